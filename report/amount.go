@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
 )
 
 const secondsPerDay = 86400
@@ -20,11 +21,11 @@ func FormatAmount(metric string, value float64) string {
 
 	switch {
 	case strings.HasSuffix(metric, "_bytes_per_second"):
-		return formatBytes(value) + "/s"
+		return amount.Size(value).String() + "/s"
 	case strings.HasSuffix(metric, "_lag_bytes"): // PostgreSQL, and so our messages, count WAL in binary units.
-		return checks.FormatNumber(value/(1<<20), 3) + " MiB"
+		return amount.BinarySize(value).String()
 	case strings.HasSuffix(metric, "_bytes"):
-		return formatBytes(value)
+		return amount.Size(value).String()
 	case strings.HasSuffix(metric, "_ratio"):
 		return fmt.Sprintf("%.0f %%", 100*value)
 	case strings.HasSuffix(metric, "_seconds"):
@@ -36,20 +37,9 @@ func FormatAmount(metric string, value float64) string {
 func formatSeconds(seconds float64) string {
 	switch {
 	case math.Abs(seconds) >= 2*secondsPerDay:
-		return fmt.Sprintf("%.0f days", seconds/secondsPerDay)
+		return amount.Age(seconds * float64(time.Second)).String()
 	case math.Abs(seconds) < 1:
 		return checks.FormatNumber(1000*seconds, 3) + " ms"
 	}
 	return time.Duration(seconds * float64(time.Second)).Round(time.Second).String()
-}
-
-// formatBytes returns a size in decimal units, which is how disks and networks are sold.
-func formatBytes(size float64) string {
-	for _, unit := range []string{"B", "kB", "MB", "GB"} {
-		if math.Abs(size) < 1000 {
-			return checks.FormatNumber(size, 3) + " " + unit
-		}
-		size /= 1000
-	}
-	return checks.FormatNumber(size, 3) + " TB"
 }

@@ -65,15 +65,15 @@ func TestAmount(t *testing.T) {
 		"93 %":     {"storage_free_ratio", 0.93},
 		"12.4 GB":  {"storage_free_bytes", 12.4e9},
 		"2.1 TB":   {"storage_free_bytes", 2.1e12},
-		"0 B":      {"storage_free_bytes", 0},
-		"3072 MiB": {"postgres_lag_bytes", 3 << 30},
+		"0 bytes":  {"storage_free_bytes", 0},
+		"3 GiB":    {"postgres_lag_bytes", 3 << 30},
 		"104 MB/s": {"s3_read_bytes_per_second", 104e6},
 		"411":      {"directory_entries", 411},
 		"1200000":  {"directory_entries", 1.2e6},
 		"0 ms":     {"clock_offset_seconds", -4.5e-8},
 		"0.012 ms": {"clock_offset_seconds", 1.23e-5},
 		"1000 ms":  {"network_rtt_seconds", 0.9997},
-		"1000 MB":  {"storage_free_bytes", 999.7e6},
+		"1 GB":     {"storage_free_bytes", 999.7e6},
 	}
 
 	for want, test := range tests {

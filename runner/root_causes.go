@@ -9,7 +9,7 @@ package runner
 //
 // A finding depends on the checks that Check.Needs lists for the same target, and on the findings that its judge
 // named with CausedBy. Only a failure can be a cause, and only a failure or an unknown can be a consequence. The
-// exception is a warning that names a failing disk as its cause, such as "no space left" in a log. An
+// exception is a warning that sets MayBeConsequence, such as "no space left" in a log. An
 // outage, such as a lost quorum, is never hidden: it names its root cause but stays a failure.
 //
 // Groups. Suppose that the /etc/hosts of svc1 lacks fourteen nodes. The judge returns a finding for each of them,
@@ -198,8 +198,7 @@ func (g causeGraph) rootCauses() map[int]int {
 	rootCauses := map[int]int{}
 	for i := range g.findings {
 		_, isGrouped := g.groupOf[i]
-		status := g.findings[i].Status
-		if !isGrouped && status != checks.Fail && status != checks.Unknown && !g.isWarningCausedByDisk(i) {
+		if !isGrouped && !canBeConsequence(&g.findings[i]) {
 			continue
 		}
 
@@ -210,15 +209,10 @@ func (g causeGraph) rootCauses() map[int]int {
 	return rootCauses
 }
 
-// isWarningCausedByDisk reports whether finding i is a warning whose direct cause is a full or dead disk.
-func (g causeGraph) isWarningCausedByDisk(i int) bool {
-	if g.findings[i].Status != checks.Warn {
-		return false
-	}
-	cause, ok := g.directCause(i)
-	return ok && slices.ContainsFunc(g.findings[i].Needs, func(ref checks.FindingRef) bool {
-		return ref.Check() == checks.StorageSpaceID && slices.Contains(g.failures[ref], cause)
-	})
+// canBeConsequence reports whether a failure may explain the finding.
+func canBeConsequence(finding *checks.Finding) bool {
+	status := finding.Status
+	return status == checks.Fail || status == checks.Unknown || status == checks.Warn && finding.MayBeConsequence
 }
 
 // rootCause follows the chain of causes from finding i, and returns the last one.

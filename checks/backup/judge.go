@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/amount"
 )
 
 // These are the names of the backup's services in the output of "carbonio backup getServices".
@@ -143,9 +143,9 @@ func judgeBackupAge(
 
 	if maxAge := time.Duration(maxBackupAgeSetting.Value(scope)); origin.At.Sub(created) > maxAge {
 		return check.Fail(provenance, node, "%s is %s old, but the limit is %s", item,
-			formatHours(origin.At.Sub(created)), formatHours(maxAge)).
+			amount.AgeAbove(origin.At.Sub(created), maxAge), amount.Period(maxAge)).
 			Got("%s UTC", date).
-			Want("at most %s old", formatHours(maxAge))
+			Want("at most %s old", amount.Period(maxAge))
 	}
 	return check.Pass(provenance, node, "%s is dated %s UTC", item, date)
 }
@@ -191,13 +191,14 @@ func judgeSpace(result destinationResult) checks.Finding {
 			"covers its free space")
 	}
 
-	mailBytes := store.Size - min(store.Free, store.Size)
-	sizes := checks.Textf("%d GB for %d GB of mail", data.Backup.Size/1e9, mailBytes/1e9)
-	if float64(data.Backup.Size) < minBackupToMailSizeRatio*float64(mailBytes) {
+	backupSize := amount.Size(data.Backup.Size)
+	mailSize := amount.Size(store.Size - min(store.Free, store.Size))
+	sizes := checks.Textf("%s for %s of mail", backupSize, mailSize)
+	if neededSize := minBackupToMailSizeRatio * mailSize; backupSize < neededSize {
 		remedy := checks.Fixf("Enlarge the file system that holds %s. This command shows its size and the space that the mail uses.", data.Path).
 			RunOn(node, "df -h %s %s", data.Path, mailDir)
-		return spaceCheck.Warn(result, node, "the backup file system on %s has %d GB, but %d GB of mail needs at least %.0f GB", node,
-			data.Backup.Size/1e9, mailBytes/1e9, math.Ceil(minBackupToMailSizeRatio*float64(mailBytes)/1e9)).
+		return spaceCheck.Warn(result, node, "the backup file system on %s has %s, but %s of mail needs at least %s", node,
+			backupSize, mailSize, neededSize).
 			Got("%s", sizes).
 			Want("at least 80%% of the mail size").
 			WithRemedy(remedy.Repeatable())
@@ -260,9 +261,4 @@ func judgeBuckets(result checks.LocalResult[[]bucketUsage]) checks.Finding {
 	}
 	return separateBucketCheck.Pass(result, node,
 		"the backup uses a separate bucket (%s)", strings.Join(backupBuckets, ", "))
-}
-
-// formatHours returns a duration in hours, rounded up, so that an age above a limit never equals the limit.
-func formatHours(duration time.Duration) checks.Amount {
-	return checks.CountOf(int(math.Ceil(duration.Hours())), "hour")
 }

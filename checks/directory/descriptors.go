@@ -2,12 +2,9 @@ package directory
 
 import (
 	"context"
-	"fmt"
-	"io/fs"
-	"strconv"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/openfiles"
 )
 
 // descriptorUsage shows how many file descriptors slapd has open, and how many it may have.
@@ -22,8 +19,6 @@ func (u descriptorUsage) isExhausted() bool {
 	return u.Limit > 0 && u.Open >= u.Limit-margin
 }
 
-var openFilesLimitPattern = lazyregexp.New(`(?m)^Max open files +(\d+)`)
-
 // readDescriptorUsage returns the usage of the local process that listens on the server's LDAP port.
 // It returns the zero value if that is unknown, because the usage only helps to explain a failure.
 func readDescriptorUsage(ctx context.Context, host checks.Host, server ldapServer) descriptorUsage {
@@ -34,11 +29,8 @@ func readDescriptorUsage(ctx context.Context, host checks.Host, server ldapServe
 			continue
 		}
 
-		limits, _ := host.ReadFile(fmt.Sprintf("/proc/%d/limits", listener.PID))
-		descriptors, err := fs.ReadDir(host.Files, fmt.Sprintf("proc/%d/fd", listener.PID))
-		if match := openFilesLimitPattern.FindStringSubmatch(limits); match != nil && err == nil {
-			limit, _ := strconv.Atoi(match[1])
-			return descriptorUsage{Open: len(descriptors), Limit: limit}
+		if usage, err := openfiles.Read(host, listener.PID); err == nil {
+			return descriptorUsage(usage)
 		}
 	}
 	return descriptorUsage{}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
 )
 
@@ -46,7 +47,7 @@ func judgeContents(scope checks.Scope, result contentsResult) checks.Finding {
 		return contentsCheck.Unknown(result, directoryTarget, "this login cannot read any LDAP entry")
 	case comparison.Compared == 0:
 		return contentsCheck.Skip(result, directoryTarget, notCompared+"all of them were changed in the last %s",
-			formatAge(minAge))
+			amount.Period(minAge))
 	}
 
 	pass := contentsCheck.Pass(result, directoryTarget, "all %d masters have the same version of %s",
@@ -93,7 +94,7 @@ func withRecentEntries(finding checks.Finding, comparison contentsComparison, mi
 		return finding
 	}
 	return finding.WithEvidence("not compared", "%s changed in the last %s", formatEntryCount(comparison.Recent),
-		formatAge(minAge))
+		amount.Period(minAge))
 }
 
 // formatEntryCount returns "1 entry" or "3 entries".
@@ -102,12 +103,4 @@ func formatEntryCount(count int) checks.Amount {
 		return "1 entry"
 	}
 	return checks.Amount(fmt.Sprintf("%d entries", count))
-}
-
-// formatAge returns a duration in words if it is a whole number of minutes.
-func formatAge(age time.Duration) checks.Amount {
-	if age%time.Minute != 0 {
-		return checks.Amount(age.String())
-	}
-	return checks.CountOf(int(age.Minutes()), "minute")
 }

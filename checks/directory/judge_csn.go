@@ -128,6 +128,7 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 			roundToTenthOfSecond(max(lag, 100*time.Millisecond)))
 	case lag <= time.Duration(lagFailSetting.Value(d.scope)):
 		finding = csnCheck.Warn(d, node, "%s is receiving changes, but is %s behind", node, roundToTenthOfSecond(lag))
+		finding.MayBeConsequence = true
 	default:
 		finding = csnCheck.Fail(d, node, "%s is receiving changes, but is %s behind", node, roundToTenthOfSecond(lag))
 	}

@@ -53,6 +53,8 @@ const (
 type agentError struct {
 	Status int
 	Reason checks.ProbeError
+	// IsRPCError is set if the agent's own call to a server failed.
+	IsRPCError bool
 }
 
 func (e *agentError) Error() string { return e.Reason.Words }
@@ -84,7 +86,11 @@ func newAgentError(status int, body string) *agentError {
 	}
 
 	message := strings.TrimSuffix(fmt.Sprintf("HTTP %d: %s", status, body), ": ")
-	return &agentError{Status: status, Reason: checks.ProbeError{Code: code, Words: message}}
+	return &agentError{
+		Status:     status,
+		Reason:     checks.ProbeError{Code: code, Words: message},
+		IsRPCError: status == http.StatusInternalServerError && strings.HasPrefix(body, "rpc error"),
+	}
 }
 
 // classifyAgentError returns the probe error for a failed request. It extends [checks.ClassifyError] to agentError.

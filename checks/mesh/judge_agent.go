@@ -82,9 +82,7 @@ func (s meshState) reachesNoServer() bool {
 // hasFailingRPCs reports whether the agent forwarded the queries for the leader and the peers to the servers, and every
 // attempt failed. A server that rejects the agent's certificate closes the connection, which causes various errors.
 func (s meshState) hasFailingRPCs() bool {
-	leaderErr := s.Leader.Err
-	return leaderErr.Code == checks.CodeOther && strings.HasPrefix(leaderErr.Words, "HTTP 500: rpc error") &&
-		!s.Peers.succeeded()
+	return s.Leader.Err.Code == checks.CodeOther && s.Leader.IsRPCError && !s.Peers.succeeded()
 }
 
 // seesOnlyItself reports whether the agent lists no live Consul member except itself, although other servers should

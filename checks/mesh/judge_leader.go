@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"fmt"
+	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
@@ -128,9 +129,8 @@ func (s meshState) findNoLeaderReply() (string, bool) {
 // isLeaderUnresponsive reports whether the agent names a leader, but a request that was forwarded to the leader failed.
 // Agents keep naming a dead leader until the other servers notice its loss.
 func (s meshState) isLeaderUnresponsive() bool {
-	requestErr := s.Services.Err
 	return s.Leader.Value != "" &&
-		(requestErr.Code == checks.CodeTimeout || strings.HasPrefix(requestErr.Words, "HTTP 500"))
+		(s.Services.Err.Code == checks.CodeTimeout || s.Services.HTTPStatus == http.StatusInternalServerError)
 }
 
 // leaderNode returns the node of the topology that has the leader's address, or "" if there is none.

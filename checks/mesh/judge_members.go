@@ -277,6 +277,12 @@ func (s meshState) judgeFlapping() []checks.Finding {
 			return nil
 		}
 	}
+
+	if journalErr := s.journal.ProbeError(); journalErr.Code == codeJournalCut {
+		// A talkative agent is no fault, so the pass claims the part that was read.
+		return []checks.Finding{membersCheck.Pass(s.journal.Proof().AcceptPartial(), wholeMeshTargetName,
+			"no node repeatedly lost its connection to Consul, but %s", checks.Amount(journalErr.Words))}
+	}
 	return []checks.Finding{membersCheck.Pass(s.journal, wholeMeshTargetName,
 		"no node repeatedly lost its connection to Consul in the last hour")}
 }

@@ -118,8 +118,8 @@ func fetchLeader(ctx context.Context, client consulClient) (apiReply[string], er
 		err = request()
 	}
 
-	if agentErr, ok := errors.AsType[*agentError](err); ok {
-		return apiReply[string]{Err: agentErr.Reason}, nil
+	if _, ok := errors.AsType[*agentError](err); ok {
+		return failedReply[string](err), nil
 	}
 	if !isHang(err) {
 		return leader, err
@@ -186,13 +186,13 @@ func fetchServiceHealth(ctx context.Context, client consulClient, secrets []stri
 
 	reply := fetchList[healthCheck](ctx, client, healthChecksAPIPath, maxHealthChecks)
 	if !reply.succeeded() {
-		return apiReply[serviceHealth]{Err: reply.Err}
+		return apiReply[serviceHealth]{Err: reply.Err, HTTPStatus: reply.HTTPStatus, IsRPCError: reply.IsRPCError}
 	}
 
 	markPendingChecks(ctx, client, reply.Value)
 	health := summarizeHealthChecks(reply.Value, secrets)
 	if len(health.NodesByService) == 0 && client.isHealthFilteredForAdmin(ctx) {
-		return apiReply[serviceHealth]{Err: classifyAgentError(errFilteredByACL)}
+		return failedReply[serviceHealth](errFilteredByACL)
 	}
 	return apiReply[serviceHealth]{Value: health}
 }
@@ -253,7 +253,7 @@ func summarizeHealthChecks(healthChecks []healthCheck, secrets []string) service
 func fetchValue[T any](ctx context.Context, get func(context.Context, string, any) error, path string) apiReply[T] {
 	var value T
 	if err := get(ctx, path, &value); err != nil {
-		return apiReply[T]{Err: classifyAgentError(err)}
+		return failedReply[T](err)
 	}
 	return apiReply[T]{Value: value}
 }
@@ -264,7 +264,7 @@ func fetchValue[T any](ctx context.Context, get func(context.Context, string, an
 func fetchList[T any](ctx context.Context, client consulClient, path string, limit int) apiReply[[]T] {
 	var list []T
 	if err := client.getACLFilteredList(ctx, path, &list, func() bool { return len(list) > 0 }); err != nil {
-		return apiReply[[]T]{Err: classifyAgentError(err)}
+		return failedReply[[]T](err)
 	}
 	if len(list) > limit {
 		return apiReply[[]T]{Err: tooManyEntriesError(len(list), limit)}

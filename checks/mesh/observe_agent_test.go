@@ -181,7 +181,8 @@ func TestObserveNoLeader(t *testing.T) {
 	tests := map[string]apiReply[string]{
 		`""`: {},
 		`500 No known Consul servers`: {
-			Err: checks.ProbeError{Code: codeNoServer, Words: "HTTP 500: No known Consul servers"},
+			Err:        checks.ProbeError{Code: codeNoServer, Words: "HTTP 500: No known Consul servers"},
+			HTTPStatus: 500,
 		},
 	}
 

@@ -7,8 +7,11 @@ import (
 	"io/fs"
 	"path"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
+	"carbonio-check/internal/journal"
 	"carbonio-check/internal/lazyregexp"
 )
 
@@ -25,21 +28,38 @@ func singleTargetFunc(name string) func(checks.Scope, checks.Host) ([]targetWith
 // memberFailureCounts maps a member's name to the number of times that it failed within the last hour.
 type memberFailureCounts map[string]int
 
-const maxJournalLines = "3000"
+const maxJournalEntries = 3000
+
+// codeJournalCut marks counts that cover less than the last hour.
+const codeJournalCut checks.ErrorCode = "journal-cut"
+
+// A journalCutError reports that the last hour of the journal has more than maxJournalEntries.
+type journalCutError struct{ covered time.Duration }
+
+func (e journalCutError) Error() string {
+	return fmt.Sprintf("only the last %s of the %s journal could be read", amount.Age(e.covered), agentUnit)
+}
+
+// ProbeErrorCode lets [checks.ClassifyError] keep the kind of the error.
+func (journalCutError) ProbeErrorCode() checks.ErrorCode { return codeJournalCut }
 
 var memberFailedPattern = lazyregexp.New(`serf\.lan: serf: EventMemberFailed: (\S+)`)
 
 // observeMemberFailures returns how often each Consul member failed in the last hour, according to the local agent's
-// log.
+// log. If that hour is too long to read, it returns the counts of its newest part, and a journalCutError.
 func observeMemberFailures(ctx context.Context, host checks.Host, _ targetWithoutParams) (memberFailureCounts, error) {
-	journal, err := readAgentLog(ctx, host)
+	excerpt, err := readAgentLog(ctx, host)
 	if err != nil {
 		return nil, err
 	}
 
 	failures := memberFailureCounts{}
-	for _, match := range memberFailedPattern.FindAllStringSubmatch(journal, -1) {
+	for _, match := range memberFailedPattern.FindAllStringSubmatch(excerpt.Text(), -1) {
 		failures[match[1]]++
+	}
+
+	if excerpt.IsCut {
+		return failures, journalCutError{excerpt.Covered(time.Now())}
 	}
 	return failures, nil
 }
@@ -55,8 +75,9 @@ var nodeIDConflictPattern = lazyregexp.New(
 
 // observeNodeIDConflict returns the conflict that the local agent has logged since it was last started.
 func observeNodeIDConflict(ctx context.Context, host checks.Host, _ targetWithoutParams) (nodeIDConflict, error) {
-	journal, err := readAgentLog(ctx, host)
-	sinceStart := journal[max(strings.LastIndex(journal, "==> Starting Consul agent"), 0):]
+	excerpt, err := readAgentLog(ctx, host)
+	log := excerpt.Text()
+	sinceStart := log[max(strings.LastIndex(log, "==> Starting Consul agent"), 0):]
 
 	if match := nodeIDConflictPattern.FindStringSubmatch(sinceStart); match != nil {
 		return nodeIDConflict{Member: match[1]}, err
@@ -65,12 +86,11 @@ func observeNodeIDConflict(ctx context.Context, host checks.Host, _ targetWithou
 }
 
 // readAgentLog returns the last hour of the local agent's log.
-func readAgentLog(ctx context.Context, host checks.Host) (string, error) {
+func readAgentLog(ctx context.Context, host checks.Host) (journal.Excerpt, error) {
 	if host.Machine.UID() != 0 {
-		return "", fmt.Errorf("%w: only root can read the service-discover log", fs.ErrPermission)
+		return journal.Excerpt{}, fmt.Errorf("%w: only root can read the service-discover log", fs.ErrPermission)
 	}
-	return host.Run(ctx, "journalctl",
-		"-u", agentUnit, "--since", "-1h", "-n", maxJournalLines, "-o", "cat", "-q", "--no-pager")
+	return journal.Read(ctx, host, journal.Query{Unit: agentUnit, Period: time.Hour, MaxEntries: maxJournalEntries})
 }
 
 // observePendingSetups returns the names of the shell scripts in the directory of pending setups. A missing directory

@@ -13,7 +13,7 @@ import (
 )
 
 func TestObserveNode(t *testing.T) {
-	journal := "journalctl -u service-discover --since -1h -n 3000 -o cat -q --no-pager"
+	journal := "journalctl -u service-discover --since -1h -r -n 3000 -o short-iso -q --no-pager"
 	ldap := "carbonio prov -l gs svc1.example.com zimbraServiceEnabled"
 
 	host := checks.Host{

@@ -1,6 +1,9 @@
 package mesh
 
 import (
+	"encoding/json"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +34,35 @@ type agentReport struct {
 type apiReply[T any] struct {
 	Value T                 `json:"value,omitempty"`
 	Err   checks.ProbeError `json:"unseen,omitzero"`
+	// HTTPStatus is set if the agent responded with an error.
+	HTTPStatus int `json:"http_status,omitempty"`
+	// IsRPCError is set if the agent forwarded the request to a server, and that call failed.
+	IsRPCError bool `json:"is_rpc_error,omitempty"`
+}
+
+// failedReply returns the reply for a request that failed.
+func failedReply[T any](err error) apiReply[T] {
+	reply := apiReply[T]{Err: classifyAgentError(err)}
+	if agentErr, ok := errors.AsType[*agentError](err); ok {
+		reply.HTTPStatus = agentErr.Status
+		reply.IsRPCError = agentErr.IsRPCError
+	}
+	return reply
+}
+
+// UnmarshalJSON decodes a reply. Releases up to 0.4.0 stored an HTTP error only as text, such as "HTTP 500: rpc error",
+// so the fields that describe it are restored from that text.
+func (r *apiReply[T]) UnmarshalJSON(data []byte) error {
+	type reply apiReply[T] // a copy of the type without UnmarshalJSON, to avoid endless recursion
+	if err := json.Unmarshal(data, (*reply)(r)); err != nil || r.HTTPStatus != 0 {
+		return err
+	}
+
+	if _, err := fmt.Sscanf(r.Err.Words, "HTTP %d", &r.HTTPStatus); err == nil {
+		_, body, _ := strings.Cut(r.Err.Words, ": ")
+		r.IsRPCError = newAgentError(r.HTTPStatus, body).IsRPCError
+	}
+	return nil
 }
 
 func (r apiReply[T]) succeeded() bool { return r.Err == checks.ProbeError{} }

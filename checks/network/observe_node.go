@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/probeerr"
 )
 
 const (
@@ -203,8 +204,7 @@ func measureMTU(ctx context.Context, host checks.Host, address netip.Addr, param
 // valueOrProbeError returns a pointer to value if err is nil, and the classified error otherwise.
 func valueOrProbeError[T any](value T, err error) (*T, *checks.ProbeError) {
 	if err != nil {
-		probeErr := checks.ClassifyError(err)
-		return nil, &probeErr
+		return nil, probeerr.Optional(err)
 	}
 	return &value, nil
 }

@@ -27,17 +27,6 @@ func formatNodes[M cluster.Member](members []M) string {
 	return formatNames(cluster.NodeNames(members))
 }
 
-// formatSize returns a size in bytes or, from 1 MiB upward, in MiB.
-func formatSize(bytes int64) checks.Amount {
-	switch {
-	case bytes < 1<<20:
-		return checks.CountOf(int(bytes), "byte")
-	case bytes%(1<<20) == 0:
-		return checks.Amount(fmt.Sprintf("%d MiB", bytes>>20))
-	}
-	return checks.Amount(fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20)))
-}
-
 // formatMillions returns a number of transactions, such as "1850 million". A number below one million is exact.
 func formatMillions(n int) checks.Amount {
 	if n < 1_000_000 {

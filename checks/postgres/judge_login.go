@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
 )
 
@@ -213,9 +214,9 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 			WithRemedy(remedy.Repeatable())
 	case len(abandoned) > 0:
 		return replicationSlotsCheck.Warn(result, node,
-			"an unused replication slot on %s retains more than %s of WAL: %s", node, formatSize(maxRetainedBytes), formatNames(abandoned)).
+			"an unused replication slot on %s retains more than %s of WAL: %s", node, amount.BinarySize(maxRetainedBytes), formatNames(abandoned)).
 			Got("%s", evidence).
-			Want("at most %s", formatSize(maxRetainedBytes)).
+			Want("at most %s", amount.BinarySize(maxRetainedBytes)).
 			WithRemedy(replicationSlotsCheck.Remedy.OnNode(node).Repeatable())
 	}
 	return replicationSlotsCheck.Pass(result, node,
@@ -245,7 +246,7 @@ func describeSlots(slots []replicationSlot) checks.TextLines {
 			usage = "active"
 		}
 
-		line := checks.Textf("%s: %s, retains %s", slot.Name, usage, formatSize(slot.RetainedBytes))
+		line := checks.Textf("%s: %s, retains %s", slot.Name, usage, amount.BinarySize(slot.RetainedBytes))
 		if slot.WALStatus != "" {
 			return checks.Textf("%s, WAL status %s", line, slot.WALStatus)
 		}

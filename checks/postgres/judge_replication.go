@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/connection"
 )
 
@@ -127,7 +128,7 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 	node := replica.Node()
 	failoverLimit := c.numericPatroniSetting("maximum_lag_on_failover")
 	warningLimit := max(failoverLimit, int64(replicaLagSetting.Value(c.scope))<<20)
-	want := checks.Textf("at most %s behind", formatSize(failoverLimit))
+	want := checks.Textf("at most %s behind", amount.BinarySize(failoverLimit))
 	isStuck := replica.LaterStatus != nil && replica.LaterStatus.WAL.Replayed == replica.Status.WAL.Replayed
 	overdue := c.overdueReplayLag(replica, leader)
 
@@ -140,7 +141,7 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 			WithRemedy(checks.Fixf("Resume WAL replay, unless it was paused on purpose.").
 				RunOn(node, "%s", psql("-c 'SELECT pg_wal_replay_resume()'")))
 	case lag > failoverLimit && isStuck:
-		return replicasCheck.Fail(replica, node, "%s is %s behind the leader and is not making progress", node, formatSize(lag)).
+		return replicasCheck.Fail(replica, node, "%s is %s behind the leader and is not making progress", node, amount.BinarySize(lag)).
 			Want("%s", want).
 			WithRemedy(diagnoseReplayRemedy(node))
 	case overdue > 0:
@@ -149,12 +150,12 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 			Want("WAL replay within %v", time.Duration(replayWaitSetting.Value(c.scope))).
 			WithRemedy(diagnoseReplayRemedy(node))
 	case lag > warningLimit || c.exceedsFailoverLag(replica, leader):
-		return replicasCheck.Warn(replica, node, "%s is %s behind the leader but is making progress", node, formatSize(lag)).
+		return replicasCheck.Warn(replica, node, "%s is %s behind the leader but is making progress", node, amount.BinarySize(lag)).
 			Want("%s", want).
 			WithRemedy(diagnoseReplayRemedy(node))
 	}
 	return replicasCheck.Pass(checks.Combine(replica, leader), node,
-		"%s is streaming and is %s behind %s", node, formatSize(lag), leader.Node())
+		"%s is streaming and is %s behind %s", node, amount.BinarySize(lag), leader.Node())
 }
 
 // overdueReplayLag returns how long WAL has waited to be replayed on the replica if that is too long, and otherwise 0.

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/amount"
 )
 
 // judgeWork returns the findings on whether one server accepts writes, archives its WAL, and has no blocked sessions.
@@ -223,10 +224,10 @@ func judgeArchive(scope checks.Scope, result loginResult, data sqlSessionData) c
 	switch {
 	case archive.Failing && (oldestWait >= maxWait || archive.WaitingBytes > maxBytes):
 		finding = archiveCheck.Warn(result, node,
-			"WAL archiving on %s is failing, and the backlog has grown to %s (%s)", node, segments, formatSize(archive.WaitingBytes))
+			"WAL archiving on %s is failing, and the backlog has grown to %s (%s)", node, segments, amount.BinarySize(archive.WaitingBytes))
 	case isStalled && oldestWait >= maxWait:
 		finding = archiveCheck.Warn(result, node,
-			"WAL archiving on %s has stalled, and the backlog has grown to %s (%s)", node, segments, formatSize(archive.WaitingBytes))
+			"WAL archiving on %s has stalled, and the backlog has grown to %s (%s)", node, segments, amount.BinarySize(archive.WaitingBytes))
 	case archive.Failing:
 		return archiveCheck.Pass(result, node,
 			"the last attempt to archive WAL on %s failed, but the backlog is only %v old", node, oldestWait)

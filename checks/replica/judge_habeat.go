@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/amount"
 	"carbonio-check/platform"
 )
 
@@ -100,30 +101,18 @@ func judgeLastHabeatRun(result habeatResult, habeat habeatData) checks.Finding {
 	age := result.At.Sub(habeat.LastRun)
 	if age <= maxHabeatRunInterval {
 		return habeatCheck.Pass(result.Proof().AcceptPartial(), habeatLogPath,
-			"habeat finished its last run %s ago", formatAge(age))
+			"habeat finished its last run %s ago", amount.Age(age))
 	}
 
 	if habeat.AnswersPing != nil && !*habeat.AnswersPing {
 		return habeatCheck.Warn(result, habeatLogPath,
 			"habeat has not finished a run for %s and %s is not responding, so a promotion may be in progress",
-			formatAge(age), habeat.Watched)
+			amount.Age(age), habeat.Watched)
 	}
-	return habeatCheck.Fail(result, habeatLogPath, "habeat last finished a run %s ago, but it should run every 5 minutes", formatAge(age)).
+	return habeatCheck.Fail(result, habeatLogPath, "habeat last finished a run %s ago, but it should run every 5 minutes", amount.Age(age)).
 		Want("a run every 5 minutes").
 		CausedBy(habeatCheck.Ref(habeatTimerUnit)).
 		WithRemedy(checks.Fixf("Find out why habeat does not finish its runs.").RunHere("journalctl -u habeat.service -n 50").Repeatable())
-}
-
-// formatAge returns a duration in whole minutes, hours or days.
-func formatAge(age time.Duration) checks.Amount {
-	hours := int(age.Hours())
-	switch {
-	case hours >= 48:
-		return checks.CountOf(hours/24, "day")
-	case hours >= 2:
-		return checks.CountOf(hours, "hour")
-	}
-	return checks.CountOf(int(age.Minutes()), "minute")
 }
 
 // judgeHabeatLock returns a finding and true if a lock file is stale, or might be. The failover tool habeat removes its
@@ -133,7 +122,7 @@ func judgeHabeatLock(result habeatResult, habeat habeatData, lock habeatLock) (c
 	age := result.At.Sub(lock.Since)
 	if habeat.AnswersPing == nil {
 		return habeatCheck.Unknown(result, lock.Path,
-			"habeat created a lock file %s ago, but it is unknown whether %s is responding", formatAge(age), habeat.Watched), true
+			"habeat created a lock file %s ago, but it is unknown whether %s is responding", amount.Age(age), habeat.Watched), true
 	}
 	if !*habeat.AnswersPing || age <= maxHabeatRunInterval {
 		return checks.Finding{}, false
@@ -141,7 +130,7 @@ func judgeHabeatLock(result habeatResult, habeat habeatData, lock habeatLock) (c
 
 	finding := habeatCheck.Fail(result, lock.Path,
 		"habeat has a lock file that is %s old, so it still treats %s as down even though that node is responding",
-		formatAge(age), habeat.Watched).
+		amount.Age(age), habeat.Watched).
 		CausedBy(habeatCheck.Ref(habeatTimerUnit), habeatCheck.Ref(habeatLogPath)).
 		WithRemedy(checks.Fixf("Delete the lock file. This command deletes the file only if habeat has not updated it since this check.").
 			RunHere("%s", lock.removalCommand()))

@@ -3,7 +3,6 @@ package services
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"net/http"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/meshdef"
 )
 
@@ -203,7 +203,7 @@ func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], metrics b
 	value, hasValue := metrics.Values[a.valueMetric]
 	limit, hasLimit := metrics.Values[a.limitMetric]
 	if hasValue && hasLimit {
-		finding = finding.Got("%s %s", formatMegabytes(value), a.valueName).Want("%s %s", a.limitName, formatMegabytes(limit))
+		finding = finding.Got("%s %s", amount.Size(value), a.valueName).Want("%s %s", a.limitName, amount.Size(limit))
 	}
 
 	switch a.name {
@@ -213,8 +213,4 @@ func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], metrics b
 		finding = finding.WithRemedy(a.remedy.RunHere("ss -tnp dst %s", metrics.amqpAddress()).Repeatable())
 	}
 	return finding
-}
-
-func formatMegabytes(bytes float64) checks.Amount {
-	return checks.Amount(fmt.Sprintf("%.0f MB", bytes/1e6))
 }

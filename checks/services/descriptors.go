@@ -1,7 +1,6 @@
 package services
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/openfiles"
 	"carbonio-check/internal/xslices"
 )
 
@@ -32,8 +32,6 @@ var zmcontrolProcessNames = []string{"slapd", "nginx", "java", "mariadbd", "mysq
 
 // serviceCgroupPattern matches the system service in /proc/PID/cgroup, with either version of control groups.
 var serviceCgroupPattern = lazyregexp.New(`(?m)^\d+:(?:name=systemd)?:/system\.slice(?:/[^/\n]+\.slice)*/([^/\n]+\.service)(?:/|$)`)
-
-var openFilesLimitPattern = lazyregexp.New(`(?m)^Max open files +(\d+)`)
 
 // fileDescriptorUsage is the number of file descriptors that a process has open, and its soft limit.
 type fileDescriptorUsage struct {
@@ -102,25 +100,20 @@ func observeFileDescriptors(ctx context.Context, host checks.Host, _ targetWitho
 			continue
 		}
 
-		procDir := "proc/" + strconv.Itoa(process.PID)
-		limits, limitsErr := host.ReadFile(procDir + "/limits")
-		descriptors, listErr := fs.ReadDir(host.Files, procDir+"/fd")
-		err := cmp.Or(limitsErr, listErr)
+		usage, err := openfiles.Read(host, process.PID)
 		if errors.Is(err, fs.ErrPermission) {
 			return nil, err
 		}
-
-		match := openFilesLimitPattern.FindStringSubmatch(limits)
-		if err != nil || match == nil {
+		if err != nil {
 			continue // The process has exited in the meantime.
 		}
-		limit, _ := strconv.Atoi(match[1])
+
 		usages = append(usages, fileDescriptorUsage{
 			Process: process.Name,
 			PID:     process.PID,
-			Open:    len(descriptors),
-			Limit:   limit,
-			Unit:    findLimitingUnit(host, procDir),
+			Open:    usage.Open,
+			Limit:   usage.Limit,
+			Unit:    findLimitingUnit(host, "proc/"+strconv.Itoa(process.PID)),
 		})
 	}
 	return usages, ctx.Err()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/journal"
 	"carbonio-check/internal/xslices"
 )
 
@@ -16,7 +17,8 @@ const (
 	// maxFrequentErrors limits how many kinds of errors are kept for a service.
 	maxFrequentErrors = 3
 	// maxFailedJournals limits how many journals are read on a node where many units have failed.
-	maxFailedJournals = 10
+	maxFailedJournals       = 10
+	maxFailedJournalEntries = 500
 )
 
 // errorCount is the number of errors of one shape in a log.
@@ -37,9 +39,9 @@ func observeFrequentErrors(ctx context.Context, host checks.Host, target targetW
 		if log.source.File == "" || log.unit == postgresService {
 			continue
 		}
-		if text, modified, err := readLogFile(ctx, host, log.source.File); err == nil && time.Since(modified) < 24*time.Hour {
+		if file, err := readLogFile(ctx, host, log.source.File); err == nil && time.Since(file.modified) < 24*time.Hour {
 			// The hour ends with the last entry, because the service may have stopped long ago.
-			text = keepRecentLines(text, log.source, modified, modified.Add(-time.Hour))
+			text := keepRecentLines(file.text, log.source, file.modified, file.modified.Add(-time.Hour))
 			found[log.unit] = append(found[log.unit], log.findErrors(text)...)
 		}
 	}
@@ -51,8 +53,8 @@ func observeFrequentErrors(ctx context.Context, host checks.Host, target targetW
 		if !isKnown {
 			log = javaJournal(service.unit)
 		}
-		if text, err := host.Run(ctx, "journalctl", "-u", service.unit, "-n", "500", "-o", "short-iso", "-q", "--no-pager"); err == nil {
-			found[log.unit] = append(found[log.unit], log.findErrors(text)...)
+		if excerpt, err := journal.Read(ctx, host, journal.Query{Unit: service.unit, MaxEntries: maxFailedJournalEntries}); err == nil {
+			found[log.unit] = append(found[log.unit], log.findErrors(excerpt.Text())...)
 		}
 	}
 

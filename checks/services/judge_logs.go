@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -61,6 +62,7 @@ func judgeLog(scope checks.Scope, result logResult) []checks.Finding {
 		}
 		if signature.needsDataDisk {
 			finding = finding.CausedBy(dataDiskRefs(signature.log.Unit, node)...)
+			finding.MayBeConsequence = true
 		}
 		findings = append(findings, finding)
 	}
@@ -73,6 +75,12 @@ func judgeLog(scope checks.Scope, result logResult) []checks.Finding {
 
 	if len(findings) > 0 {
 		return findings
+	}
+
+	if i := slices.IndexFunc(matches, func(match logSignatureMatch) bool { return match.Covered != nil }); i >= 0 {
+		return []checks.Finding{logsCheck.Pass(result, target,
+			"%s on %s contains no known errors in the last %s; its older entries were not read",
+			result.Target.Ask.describe(), node, amount.Age(*matches[i].Covered))}
 	}
 	return []checks.Finding{logsCheck.Pass(result, target,
 		"the latest entries in %s on %s contain no known errors", result.Target.Ask.describe(), node)}
@@ -122,6 +130,7 @@ func judgeExhaustedResource(scope checks.Scope, result logResult, match logSigna
 		WithEvidence("log", "%s", result.Target.Name).
 		CausedBy(causes...).
 		WithRemedy(remedy.Repeatable())
+	finding.MayBeConsequence = len(causes) > 0
 	return finding, true
 }
 

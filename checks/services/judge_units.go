@@ -135,6 +135,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 
 	if service.mayHaveCrashed() {
 		finding = n.addCrashEvidence(finding, service).CausedBy(dataDiskRefs(service.unit, n.Node)...)
+		finding.MayBeConsequence = len(finding.Needs) > 0
 	}
 
 	if service.mayHaveCrashed() && slices.Contains(unitsThatUseTheHostname, service.unit) {

@@ -141,7 +141,8 @@ func TestFrequentErrorsKeepNoMessageText(t *testing.T) {
 			if name == "systemctl" {
 				return carbonio.RunningUnit("carbonio-files.service", "carbonio.target", "ActiveState=failed"), nil
 			}
-			return asJournal("2026-01-02 10:00:00.642 [main] ERROR c.z.Boot - secret\njava.net.BindException: secret"), nil
+			log := asJournal("2026-01-02 10:00:00.642 [main] ERROR c.z.Boot - secret\njava.net.BindException: secret")
+			return carbonio.NewestFirst(log), nil
 		},
 		Machine: checkstest.FakeMachine{},
 	}

@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -343,16 +343,9 @@ func isInRestartLoop(unit systemd.UnitDetails) bool {
 func formatRestartHistory(unit systemd.UnitDetails) checks.Text {
 	history := fmt.Sprintf("%d times", unit.Restarts)
 	if unit.For > 0 {
-		history += ", most recently " + formatTimeAgo(unit.For)
+		history += ", most recently " + amount.Age(unit.For).String() + " ago"
 	}
 	return checks.Textf(", and systemd has restarted it %s", checks.Amount(history))
-}
-
-func formatTimeAgo(elapsed time.Duration) string {
-	if elapsed < time.Minute {
-		return english.Count(int(elapsed.Seconds()), "second") + " ago"
-	}
-	return english.Count(int(elapsed.Minutes()), "minute") + " ago"
 }
 
 // findStoppedTarget returns an inactive systemd target that wants the unit and should have started at boot, or "".

@@ -12,13 +12,14 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/journal"
 	"carbonio-check/internal/logtail"
 	"carbonio-check/internal/xslices"
 )
 
 const (
-	maxLogTailBytes = 2 << 20
-	maxJournalLines = "5000"
+	maxLogTailBytes   = 2 << 20
+	maxJournalEntries = 5000
 	// logTimeLayout is the timestamp that starts a line in the logs of the mailbox and the databases. Its zone is
 	// the one that the service started with, or is configured for.
 	logTimeLayout = "2006-01-02 15:04:05"
@@ -37,6 +38,9 @@ type logSignatureMatch struct {
 	Pattern  string `json:"pattern"`
 	Count    int    `json:"count"`
 	LastLine string `json:"last"`
+	// Covered is the period that was read, if the last hour was too long to read. It is set only on a last element
+	// without a pattern, because the probe's data is stored as a list.
+	Covered *time.Duration `json:"covered,omitempty"`
 }
 
 // distinctLogSources returns every log that is searched for known fault messages, without duplicates.
@@ -85,21 +89,50 @@ func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[logSource
 func observeLog(ctx context.Context, host checks.Host, target checks.Target[logSource]) ([]logSignatureMatch, error) {
 	source := target.Ask
 
-	since := time.Now().Add(-time.Hour)
-
-	var text string
+	var log recentLog
 	var err error
 	if source.Unit != "" {
-		text, err = readRecentJournal(ctx, host, source.Unit)
+		log, err = readRecentJournal(ctx, host, source.Unit)
 	} else {
-		var modified time.Time
-		text, modified, err = readLogFile(ctx, host, source.File)
-		text = keepRecentLines(text, source, modified, since)
+		log, err = readRecentFile(ctx, host, source)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return append(findLogSignatures(text, source), findExhaustedResources(text, source)...), nil
+
+	matches := append(findLogSignatures(log.text, source), findExhaustedResources(log.text, source)...)
+	if log.isCut {
+		matches = append(matches, logSignatureMatch{Covered: &log.covered})
+	}
+	return matches, nil
+}
+
+// A recentLog is the last hour of a log, or its newest part.
+type recentLog struct {
+	text string
+	// isCut is set if the hour has more entries than were read. Those that were read span the period covered.
+	isCut   bool
+	covered time.Duration
+}
+
+// readRecentFile returns the last hour of a log file, up to maxLogTailBytes.
+func readRecentFile(ctx context.Context, host checks.Host, source logSource) (recentLog, error) {
+	file, err := readLogFile(ctx, host, source.File)
+	if err != nil {
+		return recentLog{}, err
+	}
+
+	now := time.Now()
+	log := recentLog{text: keepRecentLines(file.text, source, file.modified, now.Add(-time.Hour))}
+	if !file.isCut {
+		return log, nil
+	}
+
+	if times, _ := dateLines(file.text, file.modified); len(times) > 0 && now.Sub(times[0]) < time.Hour {
+		log.isCut = true
+		log.covered = max(0, now.Sub(times[0]))
+	}
+	return log, nil
 }
 
 // findExhaustedResources returns how often a service has logged that it ran out of each resource.
@@ -120,35 +153,42 @@ func findExhaustedResources(text string, source logSource) []logSignatureMatch {
 	return matches
 }
 
-// readRecentJournal returns the last hour of a unit's journal, up to maxJournalLines.
-func readRecentJournal(ctx context.Context, host checks.Host, unit string) (string, error) {
+// readRecentJournal returns the last hour of a unit's journal, up to maxJournalEntries.
+func readRecentJournal(ctx context.Context, host checks.Host, unit string) (recentLog, error) {
 	if host.Machine.UID() != 0 {
-		return "", fmt.Errorf("%w: only root can read the journal of %s", fs.ErrPermission, unit)
+		return recentLog{}, fmt.Errorf("%w: only root can read the journal of %s", fs.ErrPermission, unit)
 	}
-	return host.Run(ctx, "journalctl",
-		"-u", unit, "--since", "-1h", "-n", maxJournalLines, "-o", "short-iso", "-q", "--no-pager")
+
+	excerpt, err := journal.Read(ctx, host, journal.Query{Unit: unit, Period: time.Hour, MaxEntries: maxJournalEntries})
+	return recentLog{text: excerpt.Text(), isCut: excerpt.IsCut, covered: excerpt.Covered(time.Now())}, err
 }
 
-// readLogFile returns the last maxLogTailBytes of a file, and when the file was modified.
-// For a directory it reads the newest file.
-func readLogFile(ctx context.Context, host checks.Host, name string) (string, time.Time, error) {
+// A logFile is the end of a log file.
+type logFile struct {
+	text     string
+	modified time.Time
+	isCut    bool
+}
+
+// readLogFile returns the last maxLogTailBytes of a file. For a directory it reads the newest file.
+func readLogFile(ctx context.Context, host checks.Host, name string) (logFile, error) {
 	name = strings.TrimPrefix(name, "/")
 	if info, err := fs.Stat(host.Files, name); err == nil && info.IsDir() {
 		entries, err := fs.ReadDir(host.Files, name)
 		if err != nil || len(entries) == 0 {
-			return "", time.Time{}, err
+			return logFile{}, err
 		}
 		return readLogFile(ctx, host, path.Join(name, findNewestFile(entries)))
 	}
 
 	tail, err := logtail.Open(ctx, host.Files, name, maxLogTailBytes)
 	if err != nil {
-		return "", time.Time{}, err
+		return logFile{}, err
 	}
 	defer tail.Close()
 
 	text, err := tail.Text()
-	return text, tail.Modified, err
+	return logFile{text: text, modified: tail.Modified, isCut: tail.IsCut}, err
 }
 
 // findNewestFile returns the name of the entry that was modified last. Among equals, the last one wins.
@@ -206,10 +246,10 @@ func keepRecentLines(text string, source logSource, modified, since time.Time) s
 	return text
 }
 
-// dropLinesBefore returns a log from its first line that was written at or after since, or "" if there is none.
-func dropLinesBefore(text string, modified, since time.Time) string {
+// dateLines returns the time of each line that has one, and the offset at which that line starts.
+// The times are zero if the log's zone is unknown.
+func dateLines(text string, modified time.Time) (times []time.Time, starts []int) {
 	var stamps []logtail.Stamp
-	var starts []int
 	start := 0
 	for line := range strings.Lines(text) {
 		timestamp := strings.ReplaceAll(line[:min(len(line), len(logTimeLayout))], "/", "-") // nginx uses slashes.
@@ -220,11 +260,19 @@ func dropLinesBefore(text string, modified, since time.Time) string {
 		start += len(line)
 	}
 	if len(stamps) == 0 {
-		return ""
+		return nil, nil
 	}
 
 	clock := logtail.Clock{LastLine: stamps[len(stamps)-1], Modified: modified, Local: time.Local}
-	times := clock.Date(stamps)
+	return clock.Date(stamps), starts
+}
+
+// dropLinesBefore returns a log from its first line that was written at or after since, or "" if there is none.
+func dropLinesBefore(text string, modified, since time.Time) string {
+	times, starts := dateLines(text, modified)
+	if len(times) == 0 {
+		return ""
+	}
 	if times[len(times)-1].IsZero() {
 		return text // The zone is unknown, so any line may be recent.
 	}

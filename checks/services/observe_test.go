@@ -567,7 +567,7 @@ func TestObserveLog(t *testing.T) {
 		Files:   os.DirFS(dir),
 		Machine: checkstest.FakeMachine{},
 		Run: checkstest.FakeCommands(map[string]string{
-			"journalctl -u service-discover --since -1h -n 5000 -o short-iso -q --no-pager": carbonio.Output(
+			"journalctl -u service-discover --since -1h -r -n 5000 -o short-iso -q --no-pager": carbonio.Output(
 				"service-discoverd/away-too-long",
 			),
 		}),

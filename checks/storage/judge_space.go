@@ -8,13 +8,13 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
 const (
-	bytesPerGB  = 1e9
-	bytesPerGiB = 1 << 30
+	bytesPerGB = 1e9
 
 	// minUsableDiskFraction is the share of the required size that a file system must have.
 	// It allows for the space that a file system keeps for itself.
@@ -74,8 +74,8 @@ func judgeFreeSpace(
 		minFreePercent: spaceFreeSetting.Value(scope),
 		isExhausted:    usage.Free < limit || len(starved) > 0,
 		starvedStores:  starved,
-		free:           formatBytes(usage.Free),
-		summary:        checks.Textf("%s of %s free", formatBytes(usage.Free), formatBytes(usage.Total)),
+		free:           checks.Amount(amount.Size(usage.Free).String()),
+		summary:        checks.Textf("%s of %s free", amount.Size(usage.Free), amount.Size(usage.Total)),
 		listLargest:    shell.Commandf("du -xh --max-depth=3 %s | sort -h | tail -20", result.Target.Name),
 	})
 
@@ -224,7 +224,7 @@ func (l mountLayout) judgeTotalSize(
 	basis := checks.Combine(measured...)
 	switch {
 	case float64(totalBytes) >= requiredGB*bytesPerGB*minUsableDiskFraction:
-		return diskSizeCheck.Pass(basis, target, "the disk size is %s, and %g GB is required", formatBytes(totalBytes), requiredGB)
+		return diskSizeCheck.Pass(basis, target, "the disk size is %s, and %g GB is required", amount.Size(totalBytes), requiredGB)
 	case len(filesystems) == 0:
 		return diskSizeCheck.Unknown(l, target, "the size of %s was not checked", target)
 	case len(unmeasuredNames) > 0:
@@ -233,9 +233,9 @@ func (l mountLayout) judgeTotalSize(
 	}
 
 	return diskSizeCheck.Warn(basis, target,
-		"the disk size of %s is %s, but %g GB is required", strings.Join(measuredNames, ", "), formatBytes(totalBytes), requiredGB).
-		Got("%s%s", formatBytes(totalBytes), mostGrowable.spareSpaceNote()).
-		Want("%g GB (%.0f GiB)", requiredGB, requiredGB*bytesPerGB/bytesPerGiB).
+		"the disk size of %s is %s, but %g GB is required", strings.Join(measuredNames, ", "), amount.Size(totalBytes), requiredGB).
+		Got("%s (%s)%s", amount.Size(totalBytes), amount.BinarySize(totalBytes), mostGrowable.spareSpaceNote()).
+		Want("%g GB (%s)", requiredGB, amount.BinarySize(requiredGB*bytesPerGB)).
 		WithEvidence("sum", "%s", calculation).
 		WithRemedy(l.createOptVolumeRemedy().Or(mostGrowable.growRemedy()))
 }
@@ -258,11 +258,3 @@ func sumRequirements(requirements []sizeRequirement) (totalGB float64, calculati
 }
 
 func toPercent(part, whole uint64) float64 { return float64(part) / float64(whole) * 100 }
-
-// formatBytes returns a size in both common units, as in "107 GB (100 GiB)". A size below 1 GB is given in MB.
-func formatBytes(n uint64) checks.Amount {
-	if n < bytesPerGB {
-		return checks.Amount(fmt.Sprintf("%.0f MB", float64(n)/1e6))
-	}
-	return checks.Amount(fmt.Sprintf("%.0f GB (%.0f GiB)", float64(n)/bytesPerGB, float64(n)/bytesPerGiB))
-}

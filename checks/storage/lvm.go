@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/amount"
 )
 
 const (
@@ -60,7 +61,7 @@ func (d filesystemData) spareSpaceNote() checks.Text {
 	if d.SpareBytes == 0 {
 		return checks.Text{}
 	}
-	return checks.Textf("; the volume group has %s unallocated", formatBytes(d.SpareBytes))
+	return checks.Textf("; the volume group has %s unallocated", amount.Size(d.SpareBytes))
 }
 
 // growRemedy returns a remedy that extends the file system into its volume group's spare space, or nil.
@@ -100,7 +101,7 @@ func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 	)
 	return checks.Fixf("Create a volume for /opt from the %s of free space in %s, unless you need that space for other "+
 		"volumes or snapshots. The commands make changes only if /opt is empty.",
-		formatBytes(l.rootFilesystem.SpareBytes), group).
+		amount.Size(l.rootFilesystem.SpareBytes), group).
 		RunHere("%s", commands)
 }
 

@@ -3,11 +3,10 @@ package storage
 import (
 	"errors"
 	"slices"
-	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/mountinfo"
 	"carbonio-check/platform"
 )
 
@@ -59,14 +58,14 @@ func (m activeMount) isLocalDisk() bool {
 
 // readMounts returns this machine's mounts. It returns an error unless they include a mount of "/".
 func readMounts(host checks.Host) ([]activeMount, error) {
-	mountinfo, err := host.ReadFile("proc/self/mountinfo")
+	table, err := host.ReadFile(mountinfo.OwnTable)
 	if err != nil {
 		return nil, err
 	}
 
-	mounts := parseMountinfo(mountinfo)
+	mounts := parseMountinfo(table)
 	if _, ok := findMount(mounts, "/"); !ok {
-		return nil, errors.New("/proc/self/mountinfo does not list the root file system")
+		return nil, errors.New(mountinfo.OwnTable + " does not list the root file system")
 	}
 	return mounts, nil
 }
@@ -89,36 +88,22 @@ func readVisibleMounts(host checks.Host) ([]activeMount, error) {
 	return visible, err
 }
 
-// parseMountinfo returns the mounts in lines of the format proc_pid_mountinfo(5):
-//
-//	137 69 8:17 / /opt rw,noatime shared:7 - ext4 /dev/sdb1 rw,errors=remount-ro
-func parseMountinfo(mountinfo string) []activeMount {
+// parseMountinfo returns the mounts of a mount table, without the secrets in their sources and options.
+func parseMountinfo(table string) []activeMount {
 	var mounts []activeMount
-	for line := range strings.Lines(mountinfo) {
-		// The separator " - " cannot occur in a name, because mountinfo writes a space in a name as \040.
-		left, right, ok := strings.Cut(line, " - ")
-		mountFields, filesystemFields := strings.Fields(left), strings.Fields(right)
-		if !ok || len(mountFields) < 6 || len(filesystemFields) < 2 {
-			continue
-		}
-
-		fsType := filesystemFields[0]
-		var filesystemOptions []string
-		if len(filesystemFields) > 2 {
-			filesystemOptions = strings.Split(filesystemFields[2], ",")
-		}
-		options := append(strings.Split(mountFields[5], ","), filesystemOptions...)
-
+	for _, mount := range mountinfo.Parse(table) {
+		options := dedupeOptions(slices.Concat(mount.Options, mount.FilesystemOptions))
 		mounts = append(mounts, activeMount{
-			Device:  mountFields[2],
-			Root:    unescapeOctal(mountFields[3]),
-			Point:   unescapeOctal(mountFields[4]),
-			Type:    fsType,
-			Source:  platform.RedactMountSource(unescapeOctal(filesystemFields[1])),
-			Options: redactOptionValues(fsType, dedupeOptions(options)),
+			Device:  mount.Device,
+			Root:    mount.Root,
+			Point:   mount.Point,
+			Type:    mount.Type,
+			Source:  platform.RedactMountSource(mount.Source),
+			Options: redactOptionValues(mount.Type, options),
 
 			// Newer kernels show "emergency_ro" for an ext4 that they have made read-only after an error.
-			isFilesystemReadOnly: slices.Contains(filesystemOptions, "ro") || slices.Contains(filesystemOptions, "emergency_ro"),
+			isFilesystemReadOnly: slices.Contains(mount.FilesystemOptions, "ro") ||
+				slices.Contains(mount.FilesystemOptions, "emergency_ro"),
 		})
 	}
 	return mounts
@@ -136,17 +121,6 @@ func dedupeOptions(options []string) []string {
 		}
 	}
 	return unique
-}
-
-var octalEscapePattern = lazyregexp.New(`\\[0-3][0-7]{2}`)
-
-// unescapeOctal returns s with escapes such as \040, which mountinfo writes for a space, replaced by their bytes.
-func unescapeOctal(s string) string {
-	return octalEscapePattern.ReplaceAllStringFunc(s, func(escape string) string {
-		// Parsing cannot fail, because the pattern matches only octal numbers that fit in a byte.
-		value, _ := strconv.ParseUint(escape[1:], 8, 8)
-		return string([]byte{byte(value)})
-	})
 }
 
 // findMount returns the mount that holds a path, which is the one with the longest matching mount point.

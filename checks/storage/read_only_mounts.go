@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/mountinfo"
 )
 
 // A readOnlyMount is a read-only mount of a writable file system, such as a bind mount, that holds a data directory.
@@ -18,8 +19,8 @@ type readOnlyMount struct {
 // also show the read-only mounts of a sandbox, such as that of carbonio-check.service. It returns none if /proc hides
 // the first process from this user.
 func findReadOnlyMounts(host checks.Host) map[string][]readOnlyMount {
-	mountinfo, _ := host.ReadFile("proc/1/mountinfo")
-	mounts := parseMountinfo(mountinfo)
+	table, _ := host.ReadFile(mountinfo.InitTable)
+	mounts := parseMountinfo(table)
 
 	byDevice := map[string][]readOnlyMount{}
 	for _, location := range dataLocations {

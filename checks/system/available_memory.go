@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
 	"carbonio-check/platform"
 )
 
@@ -93,7 +94,7 @@ func judgeAvailableMemory(result nodeResult[memoryUseData]) checks.Finding {
 	if ratio*100 < minPercent {
 		finding = availableMemoryCheck.Warn(result, node,
 			"only %.1f%% of the memory is available, but the minimum is %g%%", ratio*100, minPercent).
-			Got("%d of %d MiB", data.Available>>20, data.Total>>20)
+			Got("%s of %s", amount.BinarySize(data.Available), amount.BinarySize(data.Total))
 	}
 	return finding.WithMeasurement(availableMemoryMetric, ratio).WithMeasurement(usedSwapMetric, float64(data.SwapUsed))
 }

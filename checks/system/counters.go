@@ -2,11 +2,13 @@ package system
 
 import (
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/mountinfo"
 	"carbonio-check/platform"
 )
 
@@ -18,20 +20,21 @@ import (
 type kernelCounters struct {
 	host        checks.Host
 	inContainer bool
-	mountinfo   string
+	mounts      []mountinfo.Mount
 }
 
 // openKernelCounters returns an error if /proc cannot be read, so that this is not mistaken for a missing counter.
 func openKernelCounters(host checks.Host) (kernelCounters, error) {
-	mountinfo, err := host.ReadFile("/proc/self/mountinfo")
-	return kernelCounters{host: host, inContainer: systemd.IsInContainer(host), mountinfo: mountinfo}, err
+	table, err := host.ReadFile(mountinfo.OwnTable)
+	return kernelCounters{host: host, inContainer: systemd.IsInContainer(host), mounts: mountinfo.Parse(table)}, err
 }
 
 // readProc returns the content of a file below /proc, or "" if the file is missing or describes a container's host.
 func (c kernelCounters) readProc(name string) string {
 	file := path.Join("/proc", name)
-	isReplaced := strings.Contains(c.mountinfo, " "+file+" ") ||
-		path.Dir(name) == "pressure" && strings.Contains(c.mountinfo, " /proc/pressure ")
+	isReplaced := slices.ContainsFunc(c.mounts, func(mount mountinfo.Mount) bool {
+		return mount.Point == file || mount.Point == "/proc/pressure" && path.Dir(file) == mount.Point
+	})
 	if c.inContainer && !isReplaced {
 		return ""
 	}

@@ -9,7 +9,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/journal"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -49,8 +51,10 @@ type oomKillsData struct {
 	SinceBoot *uint64       `json:"since_boot,omitempty"`
 	Uptime    time.Duration `json:"uptime,omitempty"`
 	// Logged lists the latest kills in the journal. The counter alone does not show when they happened.
-	Logged     []oomKill         `json:"logged,omitempty"`
-	JournalErr checks.ProbeError `json:"journal_unseen,omitzero"`
+	Logged []oomKill `json:"logged,omitempty"`
+	// JournalCovers is set if the journal has more entries than were read. It is the period that those entries cover.
+	JournalCovers *time.Duration    `json:"journal_covers,omitempty"`
+	JournalErr    checks.ProbeError `json:"journal_unseen,omitzero"`
 }
 
 type oomKill struct {
@@ -60,16 +64,17 @@ type oomKill struct {
 }
 
 const (
+	maxJournalEntries = 1000
 	maxLoggedOOMKills = 100
 
 	// unitOOMMessageID identifies systemd's message that the kernel has killed a process of a unit.
 	unitOOMMessageID = "fe6faa94e7774663a0da52717891d8ef"
 )
 
-// These patterns match lines of "journalctl --output=short-unix". They capture the time and the victim.
+// These patterns match entries of the journal. They capture the victim.
 var (
-	kernelOOMPattern = lazyregexp.New(`(?m)^(\d+)\.\d+ .* Killed process \d+ \(([\w .:/@+()-]{1,15})\)`)
-	unitOOMPattern   = lazyregexp.New(`(?m)^(\d+)\.\d+ \S+ \S+ ([\w.:@\\-]+\.(?:service|scope)): `)
+	kernelOOMPattern = lazyregexp.New(`^\S+ .* Killed process \d+ \(([\w .:/@+()-]{1,15})\)`)
+	unitOOMPattern   = lazyregexp.New(`^\S+ \S+ \S+ ([\w.:@\\-]+\.(?:service|scope)): `)
 )
 
 func observeOOMKills(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (oomKillsData, error) {
@@ -86,37 +91,41 @@ func observeOOMKills(ctx context.Context, host checks.Host, _ checks.Target[chec
 	data := oomKillsData{SinceBoot: &count}
 	if count > 0 {
 		data.Uptime = systemd.Uptime(host)
-		data.Logged, err = readLoggedOOMKills(ctx, host, counters.inContainer)
-		data.JournalErr = optionalProbeError(err)
+		data.JournalErr = checks.ClassifyError(data.addLoggedKills(ctx, host, counters.inContainer))
 	}
 	return data, nil
 }
 
-// readLoggedOOMKills returns the latest kills in the journal of this boot. The journal of a container has no messages
-// from the kernel, so systemd's messages are read there.
-func readLoggedOOMKills(ctx context.Context, host checks.Host, inContainer bool) ([]oomKill, error) {
+// addLoggedKills adds the latest kills in the journal of this boot. The journal of a container has no messages from the
+// kernel, so systemd's messages are read there.
+func (d *oomKillsData) addLoggedKills(ctx context.Context, host checks.Host, inContainer bool) error {
 	matches, pattern := []string{"_TRANSPORT=kernel", "PRIORITY=3"}, kernelOOMPattern
 	if inContainer {
 		matches, pattern = []string{"_PID=1", "MESSAGE_ID=" + unitOOMMessageID}, unitOOMPattern
 	}
 
-	args := []string{"--boot", "--quiet", "--no-pager", "--output=short-unix", "--lines=1000"}
-	journal, err := host.Run(ctx, "journalctl", append(args, matches...)...)
+	excerpt, err := journal.Read(ctx, host, journal.Query{Matches: matches, ThisBoot: true, MaxEntries: maxJournalEntries})
 	if err != nil {
-		return nil, err
+		return err
 	}
 
 	var kills []oomKill
-	for _, match := range pattern.FindAllStringSubmatch(journal, -1) {
-		at := time.Unix(int64(parseNumberField(match[1], 0)), 0)
-		kills = append(kills, oomKill{Victim: match[2], Age: max(0, time.Since(at).Round(time.Second))})
+	for _, entry := range excerpt.Entries {
+		if match := pattern.FindStringSubmatch(entry.Text); match != nil {
+			kills = append(kills, oomKill{Victim: match[1], Age: max(0, time.Since(entry.At).Round(time.Second))})
+		}
 	}
 
 	// journalctl reports no error to a user who can read only a part of the journal.
 	if len(kills) == 0 && host.Machine.UID() != 0 {
-		return nil, fmt.Errorf("the system journal: %w", fs.ErrPermission)
+		return fmt.Errorf("the system journal: %w", fs.ErrPermission)
 	}
-	return kills[max(0, len(kills)-maxLoggedOOMKills):], nil
+
+	d.Logged = kills[max(0, len(kills)-maxLoggedOOMKills):]
+	if excerpt.IsCut {
+		d.JournalCovers = new(excerpt.Covered(time.Now()))
+	}
+	return nil
 }
 
 func judgeOOMKills(result nodeResult[oomKillsData]) checks.Finding {
@@ -134,24 +143,21 @@ func judgeOOMKills(result nodeResult[oomKillsData]) checks.Finding {
 	case len(recent) > 0:
 		victims := xslices.SortedUnique(xslices.Map(recent, func(kill oomKill) string { return kill.Victim }))
 		return oomKillsCheck.Warn(result, node, "the kernel killed %s in the last %s because memory ran out",
-			english.ListUpTo(victims, 5), formatHours(maxAge)).
+			english.ListUpTo(victims, 5), amount.Period(maxAge)).
 			Got("%s", checks.CountOf(len(recent), "kill"))
 
 	case data.Uptime > 0 && data.Uptime <= maxAge:
 		return oomKillsCheck.Warn(result, node, "the kernel killed %s in the last %s because memory ran out",
-			checks.CountOf(int(*data.SinceBoot), "program"), formatHours(maxAge))
+			checks.CountOf(int(*data.SinceBoot), "program"), amount.Period(maxAge))
 
 	case data.JournalErr != checks.ProbeError{}:
 		return oomKillsCheck.Unknown(result, node,
 			"the kernel has killed a program because memory ran out, but the time is unknown: %s", data.JournalErr)
-	}
-	return oomKillsCheck.Pass(result, node, "the journal shows no out-of-memory kill in the last %s", formatHours(maxAge))
-}
 
-// formatHours returns a duration in hours, or in minutes if it is not a whole number of hours.
-func formatHours(duration time.Duration) string {
-	if duration%time.Hour != 0 {
-		return english.Count(int(duration.Minutes()), "minute")
+	case data.JournalCovers != nil && *data.JournalCovers < maxAge:
+		return oomKillsCheck.Pass(result, node,
+			"the journal shows no out-of-memory kill in the last %s; its older entries were not read",
+			amount.Age(*data.JournalCovers))
 	}
-	return english.Count(int(duration.Hours()), "hour")
+	return oomKillsCheck.Pass(result, node, "the journal shows no out-of-memory kill in the last %s", amount.Period(maxAge))
 }

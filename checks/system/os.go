@@ -74,7 +74,7 @@ func observeOS(_ context.Context, host checks.Host) (osData, error) {
 	return osData{
 		Architecture: host.Machine.Architecture(),
 		Minimized:    minimized,
-		MinimizedErr: optionalProbeError(err),
+		MinimizedErr: checks.ClassifyError(err),
 		Unregistered: isUnregistered(host),
 	}, nil
 }

@@ -69,8 +69,8 @@ func observeResources(t *testing.T, extraFiles map[string]string, journal string
 }
 
 func TestResourcesOfAMachine(t *testing.T) {
-	journal := fmt.Sprintf("%d.000001 mta1 kernel: Out of memory: Killed process 812 (clamd) total-vm:1563012kB\n",
-		time.Now().Add(-time.Hour).Unix())
+	journal := fmt.Sprintf("%s mta1 kernel: Out of memory: Killed process 812 (clamd) total-vm:1563012kB\n",
+		time.Now().Add(-time.Hour).Format(time.RFC3339))
 	got := observeResources(t, nil, journal)
 
 	require.Equal(t, pressureData{&fullPressure{70.5, 60.25}, &fullPressure{70.5, 60.25}, 0.5}, got.pressure)
@@ -82,6 +82,14 @@ func TestResourcesOfAMachine(t *testing.T) {
 	require.Len(t, got.kills.Logged, 1)
 	require.Equal(t, "clamd", got.kills.Logged[0].Victim)
 	require.InDelta(t, 60, got.kills.Logged[0].Age.Minutes(), 5)
+}
+
+func TestAFloodOfKernelErrorsLimitsWhatThePassClaims(t *testing.T) {
+	entry := time.Now().Add(-10*time.Minute).Format(time.RFC3339) + " mta1 kernel: I/O error, dev sdb, sector 8\n"
+	kills := observeResources(t, nil, strings.Repeat(entry, maxJournalEntries)).kills
+
+	require.NotNil(t, kills.JournalCovers)
+	require.InDelta(t, 10, kills.JournalCovers.Minutes(), 5)
 }
 
 func TestTheCacheOfZFSIsAvailableMemory(t *testing.T) {
@@ -103,7 +111,7 @@ func TestAContainerUsesItsControlGroup(t *testing.T) {
 		"sys/fs/cgroup/memory.current":  "1000\n",
 		"sys/fs/cgroup/memory.stat":     "anon 400\nactive_file 200\ninactive_file 300\nslab_reclaimable 100\n",
 		"sys/fs/cgroup/memory.events":   "oom 1\noom_kill 1\n",
-	}, "1798000000.1 mta1 systemd[1]: clamav.service: A process of this unit has been killed by the OOM killer.\n")
+	}, "2026-12-23T04:26:40+0000 mta1 systemd[1]: clamav.service: A process of this unit has been killed by the OOM killer.\n")
 
 	require.Equal(t, pressureData{Memory: &fullPressure{1, 2}}, got.pressure)
 	require.Equal(t, memoryUseData{Total: 1000, Available: 600}, got.memory)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
 	"carbonio-check/platform"
 )
 
@@ -86,7 +87,7 @@ func judgeCPU(result nodeResult[int]) checks.Finding {
 func judgeMemory(result nodeResult[uint64]) checks.Finding {
 	node, memoryBytes := result.Vantage, result.data
 	profile := sizingProfile(result.scope, node)
-	memory := checks.Textf("%.1f GiB", float64(memoryBytes)/bytesPerGiB)
+	memory := amount.BinarySize(memoryBytes)
 
 	switch {
 	case result.scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):

@@ -55,14 +55,14 @@ func observeTools(ctx context.Context, host checks.Host) ([]toolData, error) {
 	if python.Path != "" {
 		output, err := host.Run(ctx, python.Path, "--version")
 		python.Version = pythonVersionPattern.FindString(output)
-		python.Err = optionalProbeError(err)
+		python.Err = checks.ClassifyError(err)
 	}
 
 	netcat := findTool(host, "netcat")
 	if netcat.Path != "" {
 		output, err := host.Run(ctx, "ldd", netcat.Path)
 		netcat.MissingLibraries = parseMissingLibraries(output)
-		netcat.Err = optionalProbeError(err)
+		netcat.Err = checks.ClassifyError(err)
 	}
 
 	setfacl := findTool(host, "setfacl")
@@ -92,7 +92,7 @@ func findTool(host checks.Host, name string) toolData {
 		}
 		lastErr = cmp.Or(err, lastErr)
 	}
-	return toolData{Name: name, Err: optionalProbeError(lastErr)}
+	return toolData{Name: name, Err: checks.ClassifyError(lastErr)}
 }
 
 // parseMissingLibraries returns the libraries that ldd lists in lines such as "libbsd.so.0 => not found".

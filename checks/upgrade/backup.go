@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -80,16 +81,16 @@ func judgeBackupSpace(result diskSpaceResult) checks.Finding {
 		return backupCheck.UnknownFromProbe(result, backupDir)
 	}
 
-	backupSize, free := formatGB(data.BackupBytes), formatGB(data.Backup.Free)
+	backupSize, free := amount.Size(data.BackupBytes), amount.Size(data.Backup.Free)
 	neededBytes := data.BackupBytes + data.BackupBytes/10
 	if data.Backup.Free >= neededBytes {
 		return backupCheck.Pass(result, backupDir, "the upgrade backup needs %s, and %s is free", backupSize, free)
 	}
 
 	return backupCheck.Fail(result, backupDir,
-		"the upgrade backup on %s needs %s, but /bck has only %s free", result.Vantage, formatGB(neededBytes), free).
+		"the upgrade backup on %s needs %s, but /bck has only %s free", result.Vantage, amount.Size(neededBytes), free).
 		Got("%s", free).
-		Want("%s", formatGB(neededBytes)).
+		Want("%s", amount.Size(neededBytes)).
 		WithRemedy(checks.Fixf("Remove old backups from /bck, or mount a larger file system there. These commands " +
 			"show what is using the space.").
 			RunHere("ls -lt /bck\ndu -xh --max-depth=2 / | sort -h | tail").Repeatable())
@@ -125,7 +126,7 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 	case !newest.DumpedAt.IsZero() && age <= maxAge:
 		// One recent dump is enough, even if another master could not be examined.
 		finding = backupCheck.Pass(basis.AcceptPartial(), target,
-			"the LDAP dump %s on %s was made in the last %s", newest.DumpPath, newestResult.Vantage, formatHoursOrDays(maxAge))
+			"the LDAP dump %s on %s was made in the last %s", newest.DumpPath, newestResult.Vantage, amount.Period(maxAge))
 
 	case !basis.IsComplete():
 		finding = backupCheck.UnknownFromProbe(basis, target)
@@ -137,17 +138,9 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 	default:
 		finding = backupCheck.Warn(basis, target,
 			"the newest LDAP dump (%s on %s) is %s old, but the limit is %s", newest.DumpPath, newestResult.Vantage,
-			formatHoursOrDays(age), formatHoursOrDays(maxAge)).
+			amount.AgeAbove(age, maxAge), amount.Period(maxAge)).
 			Got("%s", checks.Amount(newest.DumpedAt.Format(time.DateTime+" UTC"))).
 			WithRemedy(remedy)
 	}
 	return []checks.Finding{finding}
-}
-
-// formatHoursOrDays returns a duration in whole hours, or in whole days if it is longer than two days.
-func formatHoursOrDays(d time.Duration) checks.Amount {
-	if d > 48*time.Hour {
-		return checks.CountOf(int(d.Hours()/24), "day")
-	}
-	return checks.CountOf(int(d.Hours()), "hour")
 }

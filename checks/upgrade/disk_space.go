@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/amount"
 )
 
 // diskSpaceData describes how much the upgrade writes on a node, and the free space for that.
@@ -108,9 +108,9 @@ func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.
 	minFree := uint64(freeSpaceSetting.Value(scope) * bytesPerGB)
 	tooFull := func(disk freeDiskSpace, wantFree uint64) checks.Finding {
 		return diskSpaceCheck.Fail(result, disk.Path, "%s on %s has %s free, but the upgrade needs %s",
-			disk.Path, node, formatGB(disk.Free), formatGB(wantFree)).
-			Got("%s", formatGB(disk.Free)).
-			Want("%s", formatGB(wantFree))
+			disk.Path, node, amount.Size(disk.Free), amount.Size(wantFree)).
+			Got("%s", amount.Size(disk.Free)).
+			Want("%s", amount.Size(wantFree))
 	}
 
 	var findings []checks.Finding
@@ -135,11 +135,7 @@ func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.
 
 	if len(findings) == 0 {
 		return []checks.Finding{diskSpaceCheck.Pass(result, node,
-			"/, /opt/zextras and /var each have at least %s free", formatGB(minFree))}
+			"/, /opt/zextras and /var each have at least %s free", amount.Size(minFree))}
 	}
 	return findings
-}
-
-func formatGB(bytes uint64) checks.Amount {
-	return checks.Amount(fmt.Sprintf("%.1f GB", float64(bytes)/bytesPerGB))
 }

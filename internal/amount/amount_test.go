@@ -33,14 +33,14 @@ func TestWording(t *testing.T) {
 		{AgeAbove(60*time.Hour, 50*time.Hour), "60 hours"},
 		{AgeAbove(26*time.Hour+time.Second, 26*time.Hour), "27 hours"},
 
-		{Size(0), "0 B"},
+		{Size(0), "0 bytes"},
 		{Size(1234), "1.23 kB"},
 		{Size(12.44e9), "12.4 GB"},
 		{Size(-107.4e9), "-107 GB"},
 		{Size(999.7e6), "1 GB"},
 		{Size(2e15), "2000 TB"},
 
-		{BinarySize(1023), "1023 B"},
+		{BinarySize(1023), "1023 bytes"},
 		{BinarySize(64 << 10), "64 KiB"},
 		{BinarySize(3 << 29), "1.5 GiB"},
 	}

@@ -4,17 +4,22 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+
+	"carbonio-check/internal/english"
 )
 
 // A Size is a number of bytes in decimal units, in which disks and networks are sold. It has three significant digits:
-// "512 B", "12.4 GB".
+// "512 bytes", "12.4 GB".
 type Size float64
 
 func (s Size) String() string {
-	units := []string{"B", "kB", "MB", "GB", "TB"}
-
 	// A value from 999.5 upward would be rounded to 1000.
-	value := float64(s)
+	if math.Abs(float64(s)) < 999.5 {
+		return english.Count(int(math.Round(float64(s))), "byte")
+	}
+
+	units := []string{"kB", "MB", "GB", "TB"}
+	value := float64(s) / 1000
 	for math.Abs(value) >= 999.5 && len(units) > 1 {
 		value /= 1000
 		units = units[1:]
@@ -24,18 +29,20 @@ func (s Size) String() string {
 	for scale < 100 && math.Abs(value)*scale < 100 {
 		scale *= 10
 	}
-	rounded := math.Round(value*scale)/scale + 0 // adding 0 turns a negative zero into a positive one
-	return strconv.FormatFloat(rounded, 'f', -1, 64) + " " + units[0]
+	return strconv.FormatFloat(math.Round(value*scale)/scale, 'f', -1, 64) + " " + units[0]
 }
 
 // A BinarySize is a number of bytes in binary units, in which memory, PostgreSQL's WAL and S3 objects are counted:
-// "512 B", "64 KiB", "1.5 GiB".
+// "512 bytes", "64 KiB", "1.5 GiB".
 type BinarySize int64
 
 func (s BinarySize) String() string {
-	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
+	if s < 1024 {
+		return english.Count(int(s), "byte")
+	}
 
-	value := float64(s)
+	units := []string{"KiB", "MiB", "GiB", "TiB"}
+	value := float64(s) / 1024
 	for value >= 1024 && len(units) > 1 {
 		value /= 1024
 		units = units[1:]

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
 	"carbonio-check/report/terminal"
 )
 
@@ -72,15 +73,10 @@ func collectRows(scope checks.Scope) []waiverTableRow {
 	return rows
 }
 
-// formatTimeLeft returns the remaining time in days, or in hours if it is less than two days.
+// formatTimeLeft returns the time until a waiver expires, or "expired".
 func formatTimeLeft(timeLeft time.Duration) string {
-	const day = 24 * time.Hour
-
-	switch {
-	case timeLeft <= 0:
+	if timeLeft <= 0 {
 		return "expired"
-	case timeLeft < 2*day:
-		return fmt.Sprintf("%d h", timeLeft/time.Hour)
 	}
-	return fmt.Sprintf("%d days", timeLeft/day)
+	return amount.Age(timeLeft).String()
 }

@@ -1,0 +1,71 @@
+package subjects_test
+
+import (
+	"go/ast"
+	"go/token"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+// readersOfOldFormats may name checks and probes, because the files of earlier releases do not describe them.
+var readersOfOldFormats = []string{"report/stored.go", "runner/released_v1_data.go"}
+
+// A check declares what the runner and the reports need to know about it, so that a new check needs no change in them.
+func TestTheCoreKnowsNoCheckByName(t *testing.T) {
+	suite := programSuite(t)
+	namesACheck := regexp.MustCompile(`^\w+(ID|IDs|Ref|Refs)$`)
+
+	for name, file := range sourceFiles(t) {
+		isCore := isWithin(name, "runner") || isWithin(name, "report") || isWithin(name, "history")
+		if !isCore || slices.Contains(readersOfOldFormats, name) {
+			continue
+		}
+
+		for _, text := range stringLiterals(file) {
+			assert.Nil(t, suite.Check(text), "%s names the check %s", name, text)
+		}
+		for node := range ast.Preorder(file) {
+			selector, ok := node.(*ast.SelectorExpr)
+			if !ok || selector.Sel.Name == "FindingRef" {
+				continue
+			}
+			if pkg, ok := selector.X.(*ast.Ident); ok && pkg.Name == "checks" {
+				assert.NotRegexp(t, namesACheck, selector.Sel.Name, "%s names a check", name)
+			}
+		}
+	}
+}
+
+// Private copies of a reader drift apart. Each pattern matches a text that a reader cannot do without.
+func TestEachReaderExistsOnce(t *testing.T) {
+	for owner, pattern := range map[string]*regexp.Regexp{
+		"internal/journal":   regexp.MustCompile(`^(/usr/bin/)?journalctl$`),
+		"internal/mountinfo": regexp.MustCompile(`^\S*/mountinfo$`),
+		"internal/openfiles": regexp.MustCompile(`\^Max open files`),
+	} {
+		var readers []string
+		for name, file := range sourceFiles(t) {
+			if !isWithin(name, "fixtures") && slices.ContainsFunc(stringLiterals(file), pattern.MatchString) {
+				readers = append(readers, path.Dir(name))
+			}
+		}
+		assert.Equal(t, []string{owner}, readers, "the packages with a text that matches %s", pattern)
+	}
+}
+
+// stringLiterals returns the values of a file's string literals.
+func stringLiterals(file *ast.File) []string {
+	var texts []string
+	for node := range ast.Preorder(file) {
+		if literal, ok := node.(*ast.BasicLit); ok && literal.Kind == token.STRING {
+			text, _ := strconv.Unquote(literal.Value)
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
