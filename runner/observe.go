@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/timerdelay"
 )
 
 // The defaults of [Options]. Probes mostly wait, so their concurrency does not depend on the number of CPUs.
@@ -126,10 +127,10 @@ func Observe(
 	o := probeRunner{
 		vantage:     vantage,
 		options:     options.withDefaults(),
-		timerDelays: startTimerDelayMonitor(),
+		timerDelays: timerdelay.Start(),
 		redactor:    secretRedactor{targetNames: plan.targetNames()},
 	}
-	defer o.timerDelays.stop()
+	defer o.timerDelays.Stop()
 	host = secrets.Watch(host, o.redactor.register)
 
 	o.host = carbonio.WithAnswerCache(host)
@@ -156,7 +157,7 @@ type probeRunner struct {
 	host        checks.Host
 	vantage     string
 	options     Options
-	timerDelays *timerDelayMonitor
+	timerDelays *timerdelay.Monitor
 	redactor    secretRedactor
 }
 

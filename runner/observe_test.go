@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/timerdelay"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -525,55 +526,38 @@ func TestConcurrencyIsLimitedByDescriptors(t *testing.T) {
 	assert.Positive(t, capParallelismByFileLimit(1, descriptorsPerProbe))
 }
 
-func TestDelayMonitor(t *testing.T) {
-	monitor := &timerDelayMonitor{}
-	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	after := func(d time.Duration) time.Time { return start.Add(d) }
-	monitor.recordDelay(after(time.Second), after(time.Second+delaySamplingInterval/2)) // This delay is too short to count.
-	monitor.recordDelay(after(2*time.Second), after(3*time.Second))
-	monitor.recordDelay(after(4*time.Second), after(4500*time.Millisecond))
-
-	assert.Zero(t, monitor.longestDelay(start, after(1900*time.Millisecond)))
-	assert.Equal(t, time.Second, monitor.longestDelay(start, after(5*time.Second)))
-	assert.Equal(t, 500*time.Millisecond,
-		monitor.longestDelay(after(3500*time.Millisecond), after(4100*time.Millisecond)))
-	assert.Zero(t, monitor.totalDelay(start, after(1900*time.Millisecond)))
-	assert.Equal(t, 1500*time.Millisecond, monitor.totalDelay(start, after(5*time.Second)))
-	assert.Equal(t, 600*time.Millisecond, monitor.totalDelay(after(2500*time.Millisecond), after(4100*time.Millisecond)))
-}
-
 // With five programs on a core, every step is a little late and none is very late. A timeout there proves nothing
 // about the server.
 func TestManySmallDelaysCountAsOverload(t *testing.T) {
-	probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerDelayMonitor{}}
+	probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerdelay.Monitor{}}
 	probe := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	attempt := probeAttempt{Observation: checks.Observation{At: begin, Took: DefaultTimeout / 2}}
 
 	for at := time.Duration(0); at < attempt.Took/5; at += 100 * time.Millisecond {
-		probeObserver.timerDelays.recordDelay(begin.Add(at), begin.Add(at+90*time.Millisecond))
+		probeObserver.timerDelays.Record(begin.Add(at), begin.Add(at+90*time.Millisecond))
 	}
 
 	assert.False(t, probeObserver.mayBeOverloaded(probe, attempt), "a fifth of the time")
 
 	for at := attempt.Took / 5; at < attempt.Took; at += 100 * time.Millisecond {
-		probeObserver.timerDelays.recordDelay(begin.Add(at), begin.Add(at+50*time.Millisecond))
+		probeObserver.timerDelays.Record(begin.Add(at), begin.Add(at+50*time.Millisecond))
 	}
 	assert.True(t, probeObserver.mayBeOverloaded(probe, attempt))
 }
 
 // A probe that timed out while this machine's timers were late proves nothing, and is retried.
 func TestTimeoutDuringOverloadIsRetried(t *testing.T) {
-	probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerDelayMonitor{}}
+	probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerdelay.Monitor{}}
 	probe := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look"}}
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	attempt := probeAttempt{Observation: checks.Observation{At: begin, Took: DefaultTimeout * 9 / 10}}
 	assert.False(t, probeObserver.mayBeOverloaded(probe, attempt), "no timer was late")
 
-	probeObserver.timerDelays.recordDelay(begin.Add(time.Second), begin.Add(1200*time.Millisecond))
+	probeObserver.timerDelays.Record(begin.Add(time.Second), begin.Add(1200*time.Millisecond))
 	assert.False(t, probeObserver.mayBeOverloaded(probe, attempt), "a little late")
 
-	probeObserver.timerDelays.recordDelay(begin.Add(time.Second), begin.Add(3*time.Second))
+	probeObserver.timerDelays.Record(begin.Add(time.Second), begin.Add(3*time.Second))
 	assert.True(t, probeObserver.mayBeOverloaded(probe, attempt))
 
 	probe.Certain = func(data json.RawMessage) bool { return string(data) == `"logged in"` }
@@ -604,8 +588,8 @@ func TestSuspectResultWithoutRetryIsDiscarded(t *testing.T) {
 
 	for name, test := range tests {
 		begin := time.Now()
-		probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerDelayMonitor{}}
-		probeObserver.timerDelays.recordDelay(begin.Add(time.Second), begin.Add(3*time.Second))
+		probeObserver := probeRunner{options: Options{}.withDefaults(), timerDelays: &timerdelay.Monitor{}}
+		probeObserver.timerDelays.Record(begin.Add(time.Second), begin.Add(3*time.Second))
 		probe := scheduledProbe{subject: "m", PlannedProbe: checks.PlannedProbe{Kind: "look", Grace: test.grace}}
 
 		attempts := []probeAttempt{
@@ -617,26 +601,6 @@ func TestSuspectResultWithoutRetryIsDiscarded(t *testing.T) {
 		assert.Equal(t, checks.CodeOverloaded, attempts[0].Unseen.Code, name)
 		assert.Empty(t, attempts[0].Data, name)
 	}
-}
-
-// After a freeze all goroutines wake at once, so a caller may query the monitor before it has recorded the delay.
-func TestOngoingDelayCounts(t *testing.T) {
-	begin := time.Now().Add(-time.Minute)
-	monitor := &timerDelayMonitor{nextWakeUp: begin}
-	assert.Greater(t, monitor.longestDelay(begin, time.Now()), 59*time.Second)
-	assert.Greater(t, monitor.totalDelay(begin, time.Now()), 59*time.Second)
-	monitor.recordWakeUp(time.Now())
-	assert.Len(t, monitor.delays, 1)
-}
-
-func TestDelayMonitorRecordsNothingWhenOnTime(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		monitor := startTimerDelayMonitor()
-		start := time.Now()
-		time.Sleep(time.Second)
-		monitor.stop()
-		assert.Zero(t, monitor.longestDelay(start, time.Now()))
-	})
 }
 
 func BenchmarkObserve10000(b *testing.B) {

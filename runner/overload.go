@@ -63,7 +63,7 @@ func (o *probeRunner) retryOverloaded(ctx context.Context, plan Plan, attempts [
 // the probe. It then drops the data and records an overload error. An observation that already has an error other than
 // a timeout is left unchanged.
 func (o *probeRunner) discardIfTimersWereLate(observation *checks.Observation) {
-	delay := o.timerDelays.longestDelay(observation.At, observation.At.Add(observation.Took))
+	delay := o.timerDelays.Longest(observation.At, observation.At.Add(observation.Took))
 	hasOtherError := observation.Unseen != nil && observation.Unseen.Code != checks.CodeTimeout
 	if delay <= 0 || hasOtherError {
 		return
@@ -104,8 +104,8 @@ func (o *probeRunner) findOverloadSymptom(probe scheduledProbe, attempt probeAtt
 
 	// This machine counts as overloaded if, during the probe, its timers had one long delay or many short ones.
 	end := attempt.At.Add(attempt.Took)
-	if o.timerDelays.longestDelay(attempt.At, end) > timeout/10 ||
-		o.timerDelays.totalDelay(attempt.At, end) > attempt.Took/4 {
+	if o.timerDelays.Longest(attempt.At, end) > timeout/10 ||
+		o.timerDelays.Total(attempt.At, end) > attempt.Took/4 {
 		return overloadLateTimers
 	}
 	return overloadNone

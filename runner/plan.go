@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/timerdelay"
 )
 
 // A Plan lists the probes to run, once for each target, in the order of the modules and their targets.
@@ -149,8 +150,8 @@ func NewPlan(
 	timeout time.Duration,
 ) Plan {
 	scope = scope.WithSelectedChecks(selection.Has)
-	timerDelays := startTimerDelayMonitor()
-	defer timerDelays.stop()
+	timerDelays := timerdelay.Start()
+	defer timerDelays.Stop()
 
 	var listings []*targetListingJob
 	var pending sync.WaitGroup
@@ -204,7 +205,7 @@ type targetListingJob struct {
 
 // run lists the targets. If that times out while this machine is overloaded, it tries once more.
 func (l *targetListingJob) run(
-	ctx context.Context, scope checks.Scope, host checks.Host, timeout time.Duration, timerDelays *timerDelayMonitor,
+	ctx context.Context, scope checks.Scope, host checks.Host, timeout time.Duration, timerDelays *timerdelay.Monitor,
 ) {
 	listTargets := func() {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -217,7 +218,7 @@ func (l *targetListingJob) run(
 	start := time.Now()
 	listTargets()
 
-	if errors.Is(l.err, context.DeadlineExceeded) && timerDelays.longestDelay(start, time.Now()) > timeout/10 {
+	if errors.Is(l.err, context.DeadlineExceeded) && timerDelays.Longest(start, time.Now()) > timeout/10 {
 		slog.DebugContext(ctx, "listing targets again",
 			"subject", l.subject, "kind", l.probe.Name(), "reason", overloadLateTimers)
 		listTargets()

@@ -1,4 +1,5 @@
-package runner
+// Package timerdelay measures how busy this machine is, so that its own delays are not blamed on a server.
+package timerdelay
 
 import (
 	"slices"
@@ -6,14 +7,14 @@ import (
 	"time"
 )
 
-// delaySamplingInterval is the period of the timerDelayMonitor's timer.
-const delaySamplingInterval = 20 * time.Millisecond
+// samplingInterval is the period of the Monitor's timer.
+const samplingInterval = 20 * time.Millisecond
 
-// A timerDelayMonitor measures when this machine is overloaded. It sets a short timer again and again, and records each
+// A Monitor measures when this machine is overloaded. It sets a short timer again and again, and records each
 // time that the timer fires late. A timeout during such a delay proves nothing about the probed server.
 //
 // The delays are measured because GOMAXPROCS and load averages say nothing about a container.
-type timerDelayMonitor struct {
+type Monitor struct {
 	mu         sync.Mutex
 	delays     []timerDelay
 	nextWakeUp time.Time
@@ -25,23 +26,25 @@ type timerDelayMonitor struct {
 // A timerDelay is the period from when a timer was due until it fired.
 type timerDelay struct{ due, fired time.Time }
 
-func startTimerDelayMonitor() *timerDelayMonitor {
-	monitor := &timerDelayMonitor{stopRequested: make(chan struct{}), nextWakeUp: time.Now().Add(delaySamplingInterval)}
+// Start returns a running monitor, which the caller must stop.
+func Start() *Monitor {
+	monitor := &Monitor{stopRequested: make(chan struct{}), nextWakeUp: time.Now().Add(samplingInterval)}
 	monitor.running.Go(monitor.run)
 	return monitor
 }
 
-func (m *timerDelayMonitor) stop() {
+// Stop ends the measurement.
+func (m *Monitor) Stop() {
 	close(m.stopRequested)
 	m.running.Wait()
 }
 
-func (m *timerDelayMonitor) run() {
-	timer := time.NewTimer(delaySamplingInterval)
+func (m *Monitor) run() {
+	timer := time.NewTimer(samplingInterval)
 	defer timer.Stop()
 
 	for {
-		timer.Reset(delaySamplingInterval)
+		timer.Reset(samplingInterval)
 		select {
 		case <-m.stopRequested:
 			return
@@ -51,17 +54,18 @@ func (m *timerDelayMonitor) run() {
 	}
 }
 
-func (m *timerDelayMonitor) recordWakeUp(now time.Time) {
+func (m *Monitor) recordWakeUp(now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	m.recordDelay(m.nextWakeUp, now)
-	m.nextWakeUp = now.Add(delaySamplingInterval)
+	m.Record(m.nextWakeUp, now)
+	m.nextWakeUp = now.Add(samplingInterval)
 }
 
-// recordDelay stores the delay of a timer, unless it is shorter than delaySamplingInterval. The caller must hold m.mu.
-func (m *timerDelayMonitor) recordDelay(due, fired time.Time) {
-	if fired.Sub(due) >= delaySamplingInterval {
+// Record stores the delay of a timer, unless it is shorter than samplingInterval. A running monitor calls it with
+// m.mu held. Tests call it on a zero Monitor, to simulate a busy machine.
+func (m *Monitor) Record(due, fired time.Time) {
+	if fired.Sub(due) >= samplingInterval {
 		m.delays = append(m.delays, timerDelay{due, fired})
 	}
 }
@@ -70,16 +74,16 @@ func (m *timerDelayMonitor) recordDelay(due, fired time.Time) {
 //
 // After a freeze, such as for a VM snapshot, all goroutines wake at once. The caller may then run before the
 // monitor has recorded the delay.
-func (m *timerDelayMonitor) delaysSoFar() []timerDelay {
+func (m *Monitor) delaysSoFar() []timerDelay {
 	now := time.Now()
-	if !m.nextWakeUp.IsZero() && now.Sub(m.nextWakeUp) >= delaySamplingInterval {
+	if !m.nextWakeUp.IsZero() && now.Sub(m.nextWakeUp) >= samplingInterval {
 		return append(slices.Clip(m.delays), timerDelay{m.nextWakeUp, now})
 	}
 	return m.delays
 }
 
-// longestDelay returns the full length of the longest timer delay that overlaps the period from start to end.
-func (m *timerDelayMonitor) longestDelay(start, end time.Time) time.Duration {
+// Longest returns the full length of the longest timer delay that overlaps the period from start to end.
+func (m *Monitor) Longest(start, end time.Time) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
@@ -92,9 +96,9 @@ func (m *timerDelayMonitor) longestDelay(start, end time.Time) time.Duration {
 	return longest
 }
 
-// totalDelay returns for how much of the period from start to end the timer was overdue.
+// Total returns for how much of the period from start to end the timer was overdue.
 // It detects a machine on which every step is a little late, but none is very late.
-func (m *timerDelayMonitor) totalDelay(start, end time.Time) time.Duration {
+func (m *Monitor) Total(start, end time.Time) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
