@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
@@ -15,23 +16,7 @@ import (
 const missingValueDash = "–"
 
 // FormatSize returns a number of bytes with a binary unit, such as "64 KiB".
-func FormatSize(bytes int64) string {
-	if bytes < 1024 {
-		return fmt.Sprintf("%d B", bytes)
-	}
-
-	const prefixes = "KMGT"
-	value := float64(bytes) / 1024
-	i := 0
-	for ; value >= 1024 && i < len(prefixes)-1; i++ {
-		value /= 1024
-	}
-
-	if value == float64(int64(value)) {
-		return fmt.Sprintf("%.0f %ciB", value, prefixes[i])
-	}
-	return fmt.Sprintf("%.1f %ciB", value, prefixes[i])
-}
+func FormatSize(bytes int64) string { return amount.BinarySize(bytes).String() }
 
 // formatMeasurement returns a rate or a time in a few characters, normally with at least three digits.
 func formatMeasurement(value float64) string {

@@ -54,12 +54,27 @@ const maxSmallObjectBytes = 256 << 10
 // Judge returns a verdict on throughput, time to first byte and stability.
 // Like the Carbonio manual, it considers only reads. A step whose rate has not settled counts only where its values are
 // clearly on one side of a limit.
+// A limit that was missed only while the measuring machine was busy is undetermined.
 // It returns verdicts only for the workload "ladder", because the manual sets no limits for the others.
 func Judge(result Result, limits Limits) []Verdict {
 	if result.Config.Workload != WorkloadLadder {
 		return []Verdict{}
 	}
 
+	verdicts := judgeMeasurements(result, limits)
+	for i, undisturbed := range judgeMeasurements(result.withoutBusySteps(), limits) {
+		if verdicts[i].isBelowPolicy() && !undisturbed.isBelowPolicy() {
+			verdicts[i].Verdict = VerdictUndetermined
+			verdicts[i].Message = "this machine was too busy to judge the storage; it measured that " + verdicts[i].Message
+		}
+	}
+	return verdicts
+}
+
+func (v Verdict) isBelowPolicy() bool { return v.Verdict == VerdictBelowPolicy }
+
+// judgeMeasurements returns the verdicts on the measured values, whatever caused them.
+func judgeMeasurements(result Result, limits Limits) []Verdict {
 	return []Verdict{
 		judgeThroughput(result, limits.Throughput),
 		judgeTTFB(result, limits.TTFB),
@@ -70,7 +85,7 @@ func Judge(result Result, limits Limits) []Verdict {
 // ApplyLimits judges the result against the limits, and stores the verdicts and the warnings in it.
 func (r *Result) ApplyLimits(limits Limits) {
 	r.Verdicts = Judge(*r, limits)
-	r.Warnings = findWarnings(*r, limits)
+	r.Warnings = append(findWarnings(r.withoutBusySteps(), limits), r.warnOfBusyMachine()...)
 	if r.Config.Workload == WorkloadLadder {
 		r.LimitRate = limits.Throughput
 		r.LimitTTFB = toMilliseconds(limits.TTFB)

@@ -57,12 +57,10 @@ func (r *benchmarkRun) isStepDecided(soFar StepResult) bool {
 }
 
 // hasFailedLongEnough reports whether the run has taken maxFailingRunTime, and a finished step has missed a limit.
-// The remaining steps cannot change that verdict, and on a slow storage they would take minutes.
+// The remaining steps cannot make the verdict good, and on a slow storage or a busy machine they would take minutes.
 func (r *benchmarkRun) hasFailedLongEnough() bool {
 	if time.Since(r.result.Started) < maxFailingRunTime {
 		return false
 	}
-	return slices.ContainsFunc(Judge(r.result, *r.config.DecideBy), func(criterion Verdict) bool {
-		return criterion.Verdict == VerdictBelowPolicy
-	})
+	return slices.ContainsFunc(judgeMeasurements(r.result, *r.config.DecideBy), Verdict.isBelowPolicy)
 }

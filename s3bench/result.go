@@ -94,6 +94,10 @@ type StepResult struct {
 	// Shortened is set if a quick run ended the step before Config.Duration. Ended is then [EndedDurationLimit].
 	Shortened bool `json:"shortened,omitempty"`
 
+	// MachineBusy is set if the machine that ran the benchmark was short of CPU time during the step.
+	// The storage is then at least as fast as measured, and may be faster.
+	MachineBusy bool `json:"machine_busy,omitempty"`
+
 	Throttled int64    `json:"throttled"` // Throttled counts the responses that asked for a lower request rate.
 	Errors    int64    `json:"errors"`    // Errors counts the failed requests, except those that were throttled.
 	Samples   []string `json:"error_samples,omitempty"`

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"carbonio-check/internal/timerdelay"
 	"carbonio-check/internal/xtime"
 	"carbonio-check/s3bench/store"
 )
@@ -108,10 +109,23 @@ func (r *benchmarkRun) measureStep(plan stepPlan) {
 	if r.config.isQuick() {
 		plan.isDecided = r.isStepDecided
 	}
-	r.result.Steps = append(r.result.Steps, r.executeStep(plan)...)
+
+	timerDelays := timerdelay.Start()
+	defer timerDelays.Stop()
+
+	start := time.Now()
+	steps := r.executeStep(plan)
+	wasBusy := timerDelays.Total(start, time.Now()).Seconds() > maxTimerDelayShare*time.Since(start).Seconds()
+	for _, step := range steps {
+		step.MachineBusy = wasBusy
+		r.result.Steps = append(r.result.Steps, step)
+	}
 
 	if r.config.isQuick() && r.currentStep < r.totalSteps && !r.isStopped() && r.hasFailedLongEnough() {
 		r.result.Stopped = "the storage had already missed a limit"
+		if !slices.ContainsFunc(Judge(r.result, *r.config.DecideBy), Verdict.isBelowPolicy) {
+			r.result.Stopped = "this machine was too busy to measure the storage"
+		}
 	}
 }
 
