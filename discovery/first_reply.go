@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/platform"
 )
 
@@ -35,6 +36,7 @@ func firstReply[T any](
 	outcomes := make(chan outcome, len(nodes))
 	firstErr := errors.New("no server is known")
 
+	began := time.Now()
 	for started, finished := 0, 0; finished < len(nodes); {
 		var askNext <-chan time.Time
 		if started < len(nodes) {
@@ -51,6 +53,7 @@ func firstReply[T any](
 		case outcome := <-outcomes:
 			finished++
 			if outcome.err == nil {
+				responsetime.PauseIfSlow(ctx, began)
 				return outcome.reply, nil
 			}
 			if outcome.index == 0 {

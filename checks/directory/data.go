@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 )
 
@@ -55,6 +56,8 @@ type serverState struct {
 	HasDeployedCertificate bool `json:"has_deployed_certificate,omitempty"`
 	// UsesSocket is set if the server was read through its socket, after port 389 had responded.
 	UsesSocket bool `json:"uses_socket,omitempty"`
+	// ResponseTimes is empty if port 389 did not respond, and in observations of 0.4.0 and earlier.
+	ResponseTimes responsetime.Samples `json:"response_times,omitempty"`
 
 	// User is the DN that the probe logged in as. It is empty if the server was read anonymously.
 	User string `json:"user,omitempty"`
@@ -82,6 +85,8 @@ type serverState struct {
 
 	// session is the open LDAP connection. It is set only while the probe runs, and only if the connection succeeded.
 	session *ldapSession
+	// onFirstResponse, which may be nil, is called when port 389 has accepted the request for StartTLS.
+	onFirstResponse func(*ldapSession)
 	// socketErr is the reason why the socket of the probing node's own server was not used.
 	socketErr error
 }

@@ -17,6 +17,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/platform"
 )
 
@@ -194,7 +195,7 @@ var reachableCheck = &checks.Check{
 	Title: "Every LDAP server responds on port 389, with working TLS where that is required",
 	Why: "Without LDAP, users cannot log in and mail cannot be routed. service-discover also queries LDAP when it " +
 		"starts, and restarts every 15 seconds until LDAP responds. By default Carbonio uses no TLS towards LDAP, so " +
-		"a fault of the certificate fails only if localconfig.xml or a replication agreement requires TLS.",
+		"a fault of the certificate fails only if localconfig.xml or a replication agreement requires TLS. " + responsetime.Rule,
 	Manual: clientToolsNote +
 		"ldapsearch -x -ZZ -H ldap://svc1.example.com:389 -s base -b '' contextCSN\n" +
 		"openssl s_client -starttls ldap -connect svc1.example.com:389 </dev/null | openssl x509 -noout -dates\n" +

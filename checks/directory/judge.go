@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -60,7 +61,14 @@ func (d directoryState) judgeAllChecks() ([]checks.Finding, []checks.Cluster) {
 		return nil, nil
 	}
 
-	findings := xslices.Map(d.Members, d.judgeReachable)
+	times := responsetime.ByNode{}
+	for _, server := range d.Members {
+		times[server.Name] = server.ResponseTimes
+	}
+
+	findings := xslices.Map(d.Members, func(server *serverState) checks.Finding {
+		return times.WarnIfSlow(d.judgeReachable(server), d, "the LDAP server")
+	})
 	tolerance, clusters := d.judgeFailureTolerance()
 	findings = append(findings, tolerance, d.judgeFutureCSNs())
 	for _, server := range d.Members {

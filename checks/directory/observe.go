@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/internal/xtime"
 )
@@ -144,7 +145,7 @@ func (p *sessionPool) connectToPort(server *serverState) bool {
 		return false
 	}
 
-	certificate, err := session.startClientWithStartTLS(server.Name, p.roots)
+	certificate, err := session.startClientWithStartTLS(server.Name, p.roots, server.onFirstResponse)
 	server.LDAP.Certificate = certificate
 	if err != nil {
 		server.StartTLSError = err.Error()
@@ -166,10 +167,25 @@ func (p *sessionPool) connectToPort(server *serverState) bool {
 // only once.
 func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
 	defer recoverIntoProbeError(&server.LDAP.ProbeError)
-	if !p.connect(server) {
-		return
+
+	// A server that responds slowly is alive, so it gets more time than one that has not responded at all.
+	slowServerCtx, cancel := checks.WithTimeFraction(ctx, 0.8)
+	defer cancel()
+	start := time.Now()
+	server.onFirstResponse = func(session *ldapSession) {
+		if time.Since(start) > responsetime.MemberLimit {
+			session.useDeadlineOf(slowServerCtx)
+		}
 	}
 
+	meter := responsetime.Start(slowServerCtx, p.host.Network, server.bindAnonymously)
+	defer func() { server.ResponseTimes = meter.Finish() }()
+	if !p.connectToPort(server) {
+		return
+	}
+	meter.Responded()
+
+	p.logIn(server)
 	server.readReplicationState()
 	server.readConfig()
 	server.readGlueEntries()
@@ -177,6 +193,24 @@ func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
 
 	// The session must stay usable while the probe waits for slower servers.
 	server.session.useDeadlineOf(ctx)
+}
+
+// bindAnonymously sends the cheapest request over a new connection, as HAProxy's health check does.
+// A refusal is a response too.
+func (s ldapServer) bindAnonymously(ctx context.Context, network checks.Network) error {
+	conn, err := network.Dial(ctx, "tcp", netip.AddrPortFrom(s.Address, ldapPort).String())
+	if err != nil {
+		return err
+	}
+
+	session := newLDAPSession(ctx, conn)
+	defer session.close()
+	session.startClient(session.socket, false)
+
+	if err := session.conn.UnauthenticatedBind(""); !isServerRefusal(err) {
+		return err
+	}
+	return nil
 }
 
 // probeLDAPS records whether the server completes a TLS handshake on port 636.

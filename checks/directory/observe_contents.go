@@ -381,7 +381,7 @@ func (s *ldapSession) scanEntries() ([]entryVersion, error) {
 
 	var versions []entryVersion
 	for {
-		s.socket.renewLimit()
+		s.socket.RenewLimit()
 		page, err := s.conn.Search(request)
 		if err != nil {
 			return versions, err
@@ -441,7 +441,7 @@ func (s *ldapSession) readEntries(entries []differingEntry) (map[entryUUID]named
 	terms := xslices.Map(entries, func(entry differingEntry) string { return "(entryUUID=" + entry.uuid.String() + ")" })
 	filter := "(|" + strings.Join(terms, "") + ")"
 
-	s.socket.renewLimit()
+	s.socket.RenewLimit()
 	result, err := s.conn.Search(newSearchRequest("", ldap.ScopeWholeSubtree, filter, "entryUUID", "entryCSN"))
 	if err != nil {
 		return nil, err

@@ -18,6 +18,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/limitconn"
 )
 
 // These constants limit the data that an LDAP server may send. Real responses to the probes have a few kilobytes.
@@ -37,23 +38,14 @@ func init() {
 
 var errTooMuchData = fmt.Errorf("the server sent more than %d bytes", maxConnectionBytes)
 
-// A readLimitedConn is a connection that fails after reading maxConnectionBytes. It also remembers its first read error,
-// because the LDAP library keeps at most the text of that error.
-type readLimitedConn struct {
-	net.Conn
-	remainingBytes atomic.Int64
+// An errorRecordingConn remembers its first read error, because the LDAP library keeps at most the text of that error.
+type errorRecordingConn struct {
+	*limitconn.Conn
 	firstReadError atomic.Pointer[error]
 }
 
-// renewLimit allows another maxConnectionBytes. Call it only after the earlier responses have been discarded.
-func (c *readLimitedConn) renewLimit() { c.remainingBytes.Store(maxConnectionBytes) }
-
-func (c *readLimitedConn) Read(p []byte) (int, error) {
-	n, err := 0, errTooMuchData
-	if remaining := int(c.remainingBytes.Load()); remaining > 0 {
-		n, err = c.Conn.Read(p[:min(len(p), remaining)])
-		c.remainingBytes.Add(-int64(n))
-	}
+func (c *errorRecordingConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
 
 	// net.ErrClosed means that this program closed the connection, so that error is not recorded as the cause of a
 	// failure.
@@ -69,7 +61,7 @@ func (c *readLimitedConn) Read(p []byte) (int, error) {
 type ldapSession struct {
 	// deadlineCtx is the context whose deadline currently limits the wait for responses.
 	deadlineCtx context.Context
-	socket      *readLimitedConn
+	socket      *errorRecordingConn
 	// conn is the library's client. It is nil until startClient has run.
 	conn *ldap.Conn
 	// peerCertificate is the certificate, in DER form, with which the server completed the TLS handshake.
@@ -81,8 +73,7 @@ type ldapSession struct {
 
 // newLDAPSession returns a session over conn, which is closed when ctx ends.
 func newLDAPSession(ctx context.Context, conn net.Conn) *ldapSession {
-	socket := &readLimitedConn{Conn: conn}
-	socket.renewLimit()
+	socket := &errorRecordingConn{Conn: limitconn.New(conn, maxConnectionBytes, errTooMuchData)}
 	return &ldapSession{socket: socket, stopContextWatch: context.AfterFunc(ctx, func() { conn.Close() })}
 }
 
@@ -143,13 +134,19 @@ func (s *ldapSession) toProbeError(err error) checks.ProbeError {
 
 // startClientWithStartTLS requests StartTLS, starts the library's client and returns the server's certificate.
 // If the server refuses StartTLS, it starts an unencrypted client and returns the refusal.
+// The function beforeHandshake may be nil.
 //
 // The library's own StartTLS is not used, because it accepts a response to any request and has no handshake timeout.
-func (s *ldapSession) startClientWithStartTLS(serverName string, roots *x509.CertPool) (*peer.Certificate, error) {
+func (s *ldapSession) startClientWithStartTLS(
+	serverName string, roots *x509.CertPool, beforeHandshake func(*ldapSession),
+) (*peer.Certificate, error) {
 	var conn net.Conn = s.socket
 	var certificate *peer.Certificate
 
 	err := s.requestStartTLS()
+	if err == nil && beforeHandshake != nil {
+		beforeHandshake(s)
+	}
 	if err == nil {
 		conn, certificate, err = s.handshakeTLS(serverName, roots)
 	}

@@ -21,7 +21,7 @@ var maxResolverLatencySetting = &checks.Setting[platform.Duration]{
 	Key:     "policy.resolver_time",
 	Default: platform.Duration(200 * time.Millisecond),
 	Unit:    "a duration, such as 500ms",
-	Doc:     "The longest acceptable median response time of a resolver. A longer time causes a warning.",
+	Doc:     "The longest acceptable median response time of a resolver. A longer time causes a warning, unless repeated queries are faster or the node is too busy to measure it.",
 	Sources: []platform.Source{platform.SourcePolicy},
 	Within:  checks.Clamped(platform.Duration(time.Millisecond), platform.Duration(time.Minute)),
 }

@@ -177,6 +177,16 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 			Got("on this node, %s", evidence)
 	}
 
+	if times := resolver.responseTimes; len(times) > 0 && !times.AreSlow(maxLatency) {
+		if fastest := times.Fastest(); fastest <= maxLatency {
+			return resolversCheck.Pass(basis, server, "%s responds in %s", server, fastest).Got("at first, %s", evidence)
+		}
+		if times.SawBusyMachine() {
+			return resolversCheck.Pass(basis, server, "%s responds, but this node was too busy to measure how quickly", server).
+				Got("%s", evidence)
+		}
+	}
+
 	remedy := checks.Fixf("Measure the round-trip time to the resolver. If the resolver is far away, use %s to "+
 		"configure a closer one as the first resolver.", networkTool).
 		RunHere("ping -c 3 %s", server)

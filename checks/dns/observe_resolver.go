@@ -10,11 +10,17 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/responsetime"
+	"carbonio-check/internal/timerdelay"
 	"carbonio-check/internal/xslices"
 )
 
 // maxQuestionsPerServer limits the initial questions to one server, because there are only 65,536 query IDs.
 const maxQuestionsPerServer = 10000
+
+// maxUnrepeatedLatency is the median response time above which the probe takes further samples. It is half of the
+// default of policy.resolver_time. The probe does not use that setting, because the data may be judged with another.
+const maxUnrepeatedLatency = 100 * time.Millisecond
 
 // resolverTargets returns the node's resolvers, including those behind systemd-resolved.
 func resolverTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]dnsQuestion], error) {
@@ -57,6 +63,9 @@ type resolverData struct {
 	Waited time.Duration `json:"waited,omitempty"`
 	// MedianLatency is the median response time of the conclusive answers, rounded to 0.1 ms.
 	MedianLatency time.Duration `json:"median,omitempty"`
+	// ResponseTimes holds MedianLatency and the times of further queries. It is empty if MedianLatency is short, and in
+	// observations of 0.4.0 and earlier.
+	ResponseTimes responsetime.Samples `json:"response_times,omitempty"`
 	// Records holds the answers that consist of a single A or PTR record, in the compact form "A svc1.example.com
 	// 10.0.0.1". A fourth field, "local", marks an answer that may come from /etc/hosts (see [dnsAnswer.IsLocal]).
 	Records []string `json:"records,omitempty"`
@@ -72,12 +81,39 @@ func observeResolver(ctx context.Context, host checks.Host, target checks.Target
 			"the platform needs %d queries, but the limit for one server is %d", len(questions), maxQuestionsPerServer)
 	}
 
+	timerDelays := timerdelay.Start()
+	defer timerDelays.Stop()
+
 	start := time.Now()
 	answers, err := queryServer(ctx, host.Network, target.Address, questions, newFollowUpPlanner(questions).followUps)
 
 	data := compactAnswers(answers)
 	data.Waited = time.Since(start).Round(100 * time.Millisecond)
+
+	if err == nil && data.MedianLatency > maxUnrepeatedLatency {
+		first := responsetime.NewSample(timerDelays, start, data.MedianLatency)
+		data.ResponseTimes = repeatQuery(ctx, host.Network, target.Address, answers, first)
+	}
 	return data, err
+}
+
+// repeatQuery returns the first sample, followed by the times of a query that is sent again. It repeats the conclusive
+// query of the median time, because the fastest may have been answered from /etc/hosts.
+func repeatQuery(
+	ctx context.Context, network checks.Network, server string, answers []dnsAnswer, first responsetime.Sample,
+) responsetime.Samples {
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
+	defer cancel()
+
+	conclusive := xslices.Filter(answers, dnsAnswer.isConclusive)
+	slices.SortStableFunc(conclusive, func(a, b dnsAnswer) int { return cmp.Compare(a.Took, b.Took) })
+	question := conclusive[len(conclusive)/2].dnsQuestion
+
+	query := func(ctx context.Context, network checks.Network) error {
+		_, err := queryServer(ctx, network, server, []dnsQuestion{question}, noFollowUps)
+		return err
+	}
+	return responsetime.Repeat(ctx, network, query, first, maxUnrepeatedLatency)
 }
 
 // compactAnswers converts the answers to the form in which they are stored.

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -34,8 +35,9 @@ type resolverState struct {
 	checks.Origin
 	// Target is the server. Its questions are left out, because the answers repeat them.
 	Target checks.Target[checks.NoParams]
-	// waited and medianLatency are the times in resolverData.
+	// waited, medianLatency and responseTimes are the times in resolverData.
 	waited, medianLatency time.Duration
+	responseTimes         responsetime.Samples
 	*answerIndex
 	// responds is cluster.Yes if the server gave a conclusive answer from DNS. Answers from /etc/hosts do not count.
 	responds   cluster.Tristate
@@ -90,6 +92,7 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations) [
 			Target:        checks.Target[checks.NoParams]{Name: result.Target.Name},
 			waited:        data.Waited,
 			medianLatency: data.MedianLatency,
+			responseTimes: data.ResponseTimes,
 			answerIndex:   indexAnswers(result),
 			localNames:    localNames[result.Vantage],
 		}

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/responsetime"
 )
 
 // brokerParams holds the inventory's settings for one broker.
@@ -19,10 +20,12 @@ type brokerParams struct {
 // brokerData is one broker's description of itself and of its cluster.
 type brokerData struct {
 	// Contact is the connection failure, such as a refusal or a timeout, if the broker returned no metadata.
-	// All other fields except RequiredSecurity are then empty.
+	// All other fields except RequiredSecurity and ResponseTimes are then empty.
 	Contact peer.Contact `json:"contact,omitzero"`
 	// RequiredSecurity is ["TLS"], or "SASL" followed by the mechanisms, if the port rejects plain connections.
 	RequiredSecurity []string `json:"requires,omitempty"`
+	// ResponseTimes is empty if the broker did not respond, and in observations of 0.4.0 and earlier.
+	ResponseTimes responsetime.Samples `json:"response_times,omitempty"`
 
 	// ClusterID identifies the broker's cluster. It is empty if the broker returned no metadata.
 	ClusterID string `json:"cluster,omitempty"`

@@ -3,6 +3,7 @@ package kafka
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 )
 
@@ -33,9 +34,14 @@ func judgeKafka(scope checks.Scope, observations checks.Observations) ([]checks.
 
 // judgeEachBroker returns the findings that are about a single broker.
 func (c clusterState) judgeEachBroker() []checks.Finding {
+	times := responsetime.ByNode{}
+	for _, broker := range c.Members {
+		times[broker.Node()] = broker.ResponseTimes
+	}
+
 	var findings []checks.Finding
 	for _, broker := range c.Members {
-		finding := c.judgeBroker(broker)
+		finding := times.WarnIfSlow(c.judgeBroker(broker), broker, "the broker")
 		if c.mode != modeKRaft {
 			// The ZooKeeper server on the broker's node is a possible cause, because the broker connects only to that
 			// ZooKeeper server.

@@ -11,6 +11,7 @@ package kafka
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/platform"
 )
 
@@ -90,7 +91,7 @@ var brokersCheck = &checks.Check{
 	ID:    checks.KafkaBrokersID,
 	Title: "Every Kafka broker responds and has the expected ID",
 	Why: "Mailstores replicate mailbox changes through Kafka, so a missing broker reduces redundancy and can interrupt " +
-		"replication. A broker that uses another broker's ID cannot join the cluster.",
+		"replication. A broker that uses another broker's ID cannot join the cluster. " + responsetime.Rule,
 	Manual: "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\n" +
 		"systemctl status carbonio-kafka.service",
 	Remedy:     checks.Fixf("Check Kafka's status and log on that node.").Run("%s", showStatusCommand),

@@ -13,6 +13,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probeerr"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -41,17 +43,46 @@ func brokerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[brokerPar
 	return targets, nil
 }
 
-// observeBroker queries one broker over a single connection, and returns its description of itself and its cluster.
+// observeBroker returns one broker's description of itself and its cluster, and how quickly it responds.
 func observeBroker(ctx context.Context, host checks.Host, target checks.Target[brokerParams]) (brokerData, error) {
 	if target.Address == "" {
 		return brokerData{}, checks.ErrNoAddress
 	}
 
 	// Stop before the probe's deadline, so that there is time to record that the broker did not respond.
-	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
+	// That also leaves time for the name lookup, which must not fail only because the broker was slow.
+	brokerCtx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 
-	conn, err := host.Network.Dial(ctx, "tcp", target.Address)
+	meter := responsetime.Start(brokerCtx, host.Network, func(ctx context.Context, network checks.Network) error {
+		return requestVersions(ctx, network, target.Address)
+	})
+	data, err := queryBroker(brokerCtx, host.Network, target, meter)
+	data.ResponseTimes = meter.Finish()
+	if err != nil || data.ClusterID == "" {
+		return data, err
+	}
+
+	// A slow broker may not have forwarded the quorum request in time, which proves nothing about the controller.
+	if data.ResponseTimes.AreSlow(responsetime.MemberLimit) {
+		data.ControllerUnreachable = false
+	}
+
+	lookupCtx, cancelLookup := checks.WithTimeFraction(ctx, 0.9)
+	defer cancelLookup()
+	data.resolveAdvertisedName(lookupCtx, host.Network, target)
+
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return data, ctx.Err()
+	}
+	return data, nil
+}
+
+// queryBroker sends the probe's requests over a single connection. It notifies the meter of the first response.
+func queryBroker(
+	ctx context.Context, network checks.Network, target checks.Target[brokerParams], meter *responsetime.Meter,
+) (brokerData, error) {
+	conn, err := network.Dial(ctx, "tcp", target.Address)
 	if err != nil {
 		contact, err := peer.ClassifyDialError(ctx, err)
 		return brokerData{Contact: contact}, err
@@ -61,20 +92,30 @@ func observeBroker(ctx context.Context, host checks.Host, target checks.Target[b
 
 	client, err := newBrokerClient(conn)
 	if err != nil {
-		return diagnoseFailedMetadataRequest(ctx, host.Network, target.Address, err)
+		return diagnoseFailedMetadataRequest(ctx, network, target.Address, err)
 	}
-	data, err := fetchMetadataUntilInSync(ctx, host.Network, client, target)
+	meter.Responded()
+
+	data, err := fetchMetadataUntilInSync(ctx, network, client, target)
 	if err != nil {
-		return diagnoseFailedMetadataRequest(ctx, host.Network, target.Address, err)
+		return diagnoseFailedMetadataRequest(ctx, network, target.Address, err)
 	}
 
 	data.fetchConfigLogDirsAndQuorum(ctx, client, target.Ask.ID)
-	data.resolveAdvertisedName(ctx, host.Network, target)
-
-	if errors.Is(ctx.Err(), context.Canceled) {
-		return data, ctx.Err()
-	}
 	return data, nil
+}
+
+// requestVersions sends ApiVersions, the cheapest request, over a new connection.
+func requestVersions(ctx context.Context, network checks.Network, address string) error {
+	conn, err := network.Dial(ctx, "tcp", address)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+
+	_, err = newBrokerClient(conn)
+	return err
 }
 
 // diagnoseFailedMetadataRequest returns the data for a broker that accepted the connection but returned no metadata.
@@ -206,15 +247,11 @@ func (b *brokerData) fetchConfigLogDirsAndQuorum(ctx context.Context, client *br
 
 // toProbeError returns the reason why one of the probe's requests failed, or nil if err is nil.
 func toProbeError(err error) *checks.ProbeError {
-	if err == nil {
-		return nil
-	}
-
-	probeErr := checks.ClassifyError(err)
+	probeErr := probeerr.Optional(err)
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.TopicAuthorizationFailed) {
 		probeErr.Code = checks.CodePermissionDenied
 	}
-	return &probeErr
+	return probeErr
 }
 
 // configsByResource maps a broker ID or a topic name to its configuration keys and values.

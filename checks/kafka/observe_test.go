@@ -156,6 +156,13 @@ func TestObserve(t *testing.T) {
 		require.Nil(t, o.Unseen)
 	}
 
+	var data map[string]any
+	require.NoError(t, json.Unmarshal(observations[1].Data, &data))
+	require.NotEmpty(t, data["response_times"])
+	delete(data, "response_times")
+	withoutTimes, err := json.Marshal(data)
+	require.NoError(t, err)
+
 	// The fake cluster does not support DescribeQuorum, which must not count as a lost quorum.
 	require.JSONEq(t, `{"cluster": "double", "id": 1, "roles": "broker,controller", "controller": -1,
 		"brokers": [{"id": 0, "host": "svc1.example.com", "port": 9092}, {"id": 1, "host": "svc2.example.com", "port": 9092}, {"id": 2, "host": "svc3.example.com", "port": 9092}],
@@ -163,7 +170,7 @@ func TestObserve(t *testing.T) {
 			{"id": 0, "leader": 2, "replicas": [2, 0], "isr": [2, 0]}, {"id": 1, "leader": 1, "replicas": [1, 2], "isr": [1, 2]}, {"id": 2, "leader": 0, "replicas": [0, 1], "isr": [0, 1]}]}],
 		"defaults": {"min.insync.replicas": "1", "default.replication.factor": "2", "transaction.state.log.replication.factor": "2", "transaction.state.log.min.isr": "2"},
 		"quorum_unseen": {"code": "error", "words": "the broker and carbonio-check have no version of the DescribeQuorum request in common"},
-		"unresolved": {"code": "error", "words": "no such host"}}`, string(observations[1].Data))
+		"unresolved": {"code": "error", "words": "no such host"}}`, string(withoutTimes))
 }
 
 // With ZooKeeper the probe does not request topic configuration, and uses the broker's defaults.
@@ -244,6 +251,7 @@ func observeFirstBroker(t *testing.T, host checks.Host) map[string]any {
 	var data map[string]any
 	require.NoError(t, json.Unmarshal(observations[0].Data, &data))
 
+	delete(data, "response_times")
 	return data
 }
 

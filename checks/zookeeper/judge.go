@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -50,7 +51,14 @@ func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]chec
 }
 
 func (e ensembleState) judgeAllChecks(summary checks.Cluster) []checks.Finding {
-	findings := xslices.Map(e.Members, e.judgeServerMode)
+	times := responsetime.ByNode{}
+	for _, member := range e.Members {
+		times[member.Node()] = member.ResponseTimes
+	}
+
+	findings := xslices.Map(e.Members, func(member ensembleMember) checks.Finding {
+		return times.WarnIfSlow(e.judgeServerMode(member), member, "ZooKeeper")
+	})
 	return append(findings,
 		e.judgeLeader(), e.judgeTransactionLag(), e.judgeRegisteredBrokers(), e.judgeFailureTolerance(summary))
 }

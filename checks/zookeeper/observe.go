@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -11,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/platform"
 )
 
@@ -50,6 +52,8 @@ type serverData struct {
 	BrokersError string `json:"no_brokers,omitempty"`
 	// Voters holds the hosts of the ensemble's voting members. Only the leader lists them.
 	Voters []string `json:"voters,omitempty"`
+	// ResponseTimes is empty if the client port did not respond, and in observations of 0.4.0 and earlier.
+	ResponseTimes responsetime.Samples `json:"response_times,omitempty"`
 }
 
 // zxidEpoch returns the leadership term in which the server's last transaction was made.
@@ -90,8 +94,9 @@ func observeServer(ctx context.Context, host checks.Host, target checks.Target[c
 	// Stop before the probe's deadline, so that there is time to record that the server did not respond.
 	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
-	// The command srvr gets half of the time, which leaves the other half for the AdminServer.
-	srvrCtx, cancelSrvr := checks.WithTimeFraction(ctx, 0.5)
+	// The command srvr gets most of the time, so that a slow server is not taken for a hung one.
+	// The rest is for the AdminServer.
+	srvrCtx, cancelSrvr := checks.WithTimeFraction(ctx, 0.75)
 	defer cancelSrvr()
 
 	admin := newAdminClient(host.Network, address.Addr())
@@ -109,7 +114,11 @@ func observeServer(ctx context.Context, host checks.Host, target checks.Target[c
 	lists.Go(func() { brokerIDs, brokersErr = admin.fetchBrokerIDs(listCtx) })
 	lists.Go(func() { voters = admin.fetchVoters(listCtx) })
 
-	data, err := querySrvrAfterElection(srvrCtx, host.Network, target.Address)
+	meter := responsetime.Start(ctx, host.Network, func(ctx context.Context, network checks.Network) error {
+		_, err := querySrvr(ctx, network, target.Address)
+		return cmp.Or(err, ctx.Err())
+	})
+	data, err := querySrvrAfterElection(srvrCtx, host.Network, target.Address, meter)
 	if err == nil && data.Mode == "" && !data.Idle {
 		if state, ok := admin.fetchState(ctx); ok {
 			data = state
@@ -121,6 +130,7 @@ func observeServer(ctx context.Context, host checks.Host, target checks.Target[c
 		cancelLists()
 	}
 	lists.Wait()
+	data.ResponseTimes = meter.Finish()
 	if err != nil {
 		return serverData{}, err
 	}
@@ -140,9 +150,14 @@ func observeServer(ctx context.Context, host checks.Host, target checks.Target[c
 }
 
 // querySrvrAfterElection repeats querySrvr while the server has no leader and ctx allows.
-// An election usually takes less than a second.
-func querySrvrAfterElection(ctx context.Context, network checks.Network, address string) (serverData, error) {
+// An election usually takes less than a second. It notifies the meter if the first request gets a response.
+func querySrvrAfterElection(
+	ctx context.Context, network checks.Network, address string, meter *responsetime.Meter,
+) (serverData, error) {
 	data, err := querySrvr(ctx, network, address)
+	if err == nil && !data.hasConnectionProblem() {
+		meter.Responded()
+	}
 
 	// A server that loses its leader closes all connections, so one hang-up proves no fault.
 	if err == nil && data.Contact.State == peer.HungUp && checks.WaitBeforeRetry(ctx) {

@@ -8,6 +8,7 @@ package zookeeper
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/platform"
 )
 
@@ -49,7 +50,7 @@ var serverModeCheck = &checks.Check{
 	ID:    "zookeeper.mode",
 	Title: "One ZooKeeper server is the leader, and all others are followers",
 	Why: "Kafka cannot recover from a broker failure unless a majority of ZooKeeper servers is working. A server that is " +
-		"down or in standalone mode does not count toward the majority.",
+		"down or in standalone mode does not count toward the majority. " + responsetime.Rule,
 	Manual: "echo srvr | nc svc1.example.com 2181\n/opt/zookeeper/bin/zkServer.sh status",
 	Remedy: checks.Fixf("Check ZooKeeper's status and log on that node.").Run("%s", showStatusCommand(zookeeperUnit)),
 	Sources: []platform.Source{

@@ -224,6 +224,7 @@ func TestObserve(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, ctx.Err(), "the probe must return before its deadline")
 
+			data.ResponseTimes = nil
 			text, err := json.Marshal(data)
 			require.NoError(t, err)
 
@@ -255,7 +256,9 @@ func TestObserveElection(t *testing.T) {
 			"2": {"server_addresses": ["[::1]:2888", "10.0.0.12:2888"]}, "3": {"server_addresses": ["svc3.example.com:2888"]}}, "error": null}`,
 	}), serverTarget{Address: "10.0.0.11:2181"})
 	require.NoError(t, err)
-	require.EqualValues(t, 3, requests.Load())
+	require.EqualValues(t, 3+len(data.ResponseTimes[1:]), requests.Load())
+
+	data.ResponseTimes = nil
 	require.Equal(t, serverData{
 		Mode:    modeLeader,
 		Zxid:    0x2000000a1,
