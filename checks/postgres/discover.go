@@ -59,13 +59,13 @@ func ListHAProxyDatabaseServers(ctx context.Context, network checks.Network, nod
 	client := newHTTPClient(network, node.AddressWithPort(haproxyStatsPort))
 	defer client.Close()
 
-	rows, err := client.fetchHAProxyServers(ctx)
+	stats, err := client.fetchHAProxyStats(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	var servers []NamedServer
-	for _, row := range rows {
+	for _, row := range stats.servers {
 		host, port, _ := net.SplitHostPort(row.Address) // Both are empty if HAProxy hides the address.
 		if row.Proxy == databaseProxyName || port == strconv.Itoa(postgresPort) {
 			servers = append(servers, NamedServer{Name: row.Name, Host: host})

@@ -1,6 +1,8 @@
 package postgres
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
 	"carbonio-check/internal/redundancy"
 	"carbonio-check/platform"
@@ -9,6 +11,15 @@ import (
 // standbyPort is the port of a replica's PostgreSQL. HAProxy tests only Patroni's port, so it would forward clients to a
 // new leader that they cannot reach.
 var standbyPort = redundancy.NewStandbyPort(platform.ComponentDatabase, postgresPort)
+
+// failoverRequirements returns failoverNeeds for each member, together with the path from the probing node's HAProxy.
+func failoverRequirements(vantage string, members []string) map[string][]checks.FindingRef {
+	requirements := failoverNeeds(vantage).Of(members)
+	for member, refs := range requirements {
+		requirements[member] = append(slices.Clip(refs), haproxyCheck.Ref(failoverPathTarget(vantage, member)))
+	}
+	return requirements
+}
 
 // failoverNeeds returns what must work before a member can replace the leader for the clients on the probing node.
 func failoverNeeds(vantage string) redundancy.Needs {

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/responsetime"
 )
 
 // judgePostgres returns the findings of all PostgreSQL checks, and the state of the database cluster as observed from
@@ -61,6 +62,9 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 		state := stateSeenFrom(result.Vantage)
 		for _, port := range expectedHAProxyPorts(scope, result.Target.Name) {
 			findings = append(findings, state.judgeHAProxyPort(result, port))
+			if port == postgresPort {
+				findings = append(findings, state.judgeFailoverPaths(result)...)
+			}
 		}
 	}
 	standbyPort.Verify(observations, findings, clusters)
@@ -79,10 +83,16 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 	}
 	findings = append(findings, c.judgeSynchronousMode()...)
 
+	times := responsetime.ByNode{}
+	for _, member := range c.Members {
+		times[member.Node()] = member.ResponseTimes
+	}
+
 	readiness := map[string]failoverReadiness{}
 	var available cluster.PollResult[clusterMember]
 	for _, member := range c.Members {
-		findings = append(findings, c.judgeMembership(member), c.judgeDCSAccess(member), c.judgeMemberVersions(member))
+		membership := times.WarnIfSlow(c.judgeMembership(member), member, "Patroni")
+		findings = append(findings, membership, c.judgeDCSAccess(member), c.judgeMemberVersions(member))
 		if c.isLeader(member) == cluster.Yes {
 			available.Yes = append(available.Yes, member)
 			continue

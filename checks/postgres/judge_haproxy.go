@@ -12,7 +12,7 @@ import (
 	"carbonio-check/platform"
 )
 
-type haproxyResult = checks.ProbeResult[checks.NoParams, haproxyData]
+type haproxyResult = checks.ProbeResult[haproxyParams, haproxyData]
 
 // An haproxyBackendNode is a server in HAProxy's statistics that was matched to a node of the platform.
 type haproxyBackendNode struct {
@@ -70,13 +70,14 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 	_, hasStatsListener := data.Ports[haproxyStatsPort]
 	switch {
 	case !result.Proof().IsComplete():
-		// The probe reads HAProxy's statistics last, so a probe that was cut short lacks them and the verdict is
-		// unknown.
+		// A probe that was cut short has only the listeners for certain.
 		return haproxyCheck.UnknownFromProbe(result, target)
 	case port == haproxyStatsPort && data.StatsError != "":
 		return haproxyCheck.Unknown(result, target, "HAProxy's statistics cannot be read: %s", data.StatsError)
 	case port == haproxyStatsPort:
 		return haproxyCheck.Pass(result, target, "HAProxy's statistics are available on %s", node)
+	case (!hasStatsListener || data.StatsError != "") && port == postgresPort && data.Forwarding.hasFailed():
+		return c.judgeForwardingWithoutStats(result, target)
 	case !hasStatsListener || data.StatsError != "":
 		return haproxyCheck.Unknown(result, target,
 			"the port is open, but its backends cannot be checked without HAProxy's statistics").
@@ -126,7 +127,7 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 			Want("%s marked as up", formatNames(expected))
 	case finding.Status != checks.Fail && len(missing) > 0:
 		finding = haproxyCheck.Warn(result, target,
-			"HAProxy's configuration does not include every %s, so it cannot always fail over", noun).
+			"HAProxy's configuration does not include every %s, so it cannot fail over to %s", noun, formatNames(missing)).
 			Want("%s", formatNames(expected))
 		if port == postgresPort {
 			finding = finding.WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
@@ -136,7 +137,21 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 	lines := xslices.Map(backends, func(b haproxyBackendNode) string {
 		return strings.TrimSpace(fmt.Sprintf("%s (%s/%s): %s %s", b.node, b.Proxy, b.Name, b.Status, b.CheckStatus))
 	})
-	return finding.Got("%s", strings.Join(lines, "\n"))
+	finding = finding.Got("%s", strings.Join(lines, "\n"))
+
+	if port == ldapPort {
+		saturated := xslices.Filter(data.Saturated, func(usage haproxyUsage) bool { return usage.Proxy == backends[0].Proxy })
+		if finding.Status == checks.Pass && len(saturated) > 0 {
+			return warnOfSaturation(result, target, saturated)
+		}
+		return finding
+	}
+
+	finding = c.judgeForwarding(result, finding, backends)
+	for _, member := range missing {
+		finding = finding.WithAliases(haproxyCheck.Ref(failoverPathTarget(result.Target.Name, member)))
+	}
+	return finding
 }
 
 // judgePostgresRouting checks that HAProxy marks the leader as up, and no other database node.
@@ -151,6 +166,10 @@ func (c clusterState) judgePostgresRouting(
 
 	upNodes := cluster.NodeNames(xslices.Filter(backends, haproxyBackendNode.isUp))
 	if len(upNodes) == 0 {
+		if warning, found := c.findFailoverInProgress(result, target, backends); found {
+			return warning
+		}
+
 		remedy := checks.Fixf("Send HAProxy's health check request to Patroni on each database node. Only the leader should return HTTP status 200.")
 		for _, node := range c.nodesWith(platform.ComponentDatabase) {
 			remedy = remedy.RunHere(`curl -s -m 5 -o /dev/null -w '%%{http_code}\n' http://%s:8008/`, node)
@@ -176,6 +195,10 @@ func (c clusterState) judgePostgresRouting(
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 	if !strings.EqualFold(upNode, leader.Node()) {
+		if slices.ContainsFunc(backends, func(b haproxyBackendNode) bool { return b.isUp() && b.changedDuringWait(result) }) {
+			return haproxyCheck.Warn(result, target, "HAProxy switched from %s to %s during the check", leader.Node(), upNode).
+				WithRemedy(checks.Fixf("Run the check again in a minute."))
+		}
 		return haproxyCheck.Fail(result, target, "HAProxy forwards to %s, but the leader is %s", upNode, leader.Node()).
 			Want("%s marked as up", leader.Node())
 	}

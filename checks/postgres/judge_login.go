@@ -139,6 +139,15 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 			Got("%s", refusal.Message).
 			Want("a server that accepts logins").
 			WithRemedy(showLog)
+	case refusal.namesHBA():
+		// The file may keep out only this login, and rightly so. postgres.haproxy tests Carbonio's own roles.
+		remedy := checks.Fixf("The password was not tested. On %s, admit this user from this node in pg_hba.conf, or run "+
+			"carbonio-check on that node.", node).
+			RunOn(node, "%s", psql("-c 'SHOW hba_file' -c 'TABLE pg_hba_file_rules'"))
+		return connectionsCheck.Unknown(result, node, "pg_hba.conf on %s does not admit the login from logins.postgres", node).
+			Got("%s", refusal.Message).
+			WithRemedy(remedy.Repeatable()).
+			CausedBy(haproxyCheck.Ref(failoverPathTarget(result.Vantage, node)))
 	case refusal.isAuthFailure():
 		return connectionsCheck.Unknown(result, node,
 			"PostgreSQL on %s rejected the login from logins.postgres", node).

@@ -166,7 +166,7 @@ func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMe
 		Able:    cluster.NodeNames(available.Yes),
 		Unseen:  cluster.NodeNames(available.Unseen),
 	}
-	service.Requires = failoverNeeds(c.Vantage).Of(service.Members)
+	service.Requires = failoverRequirements(c.Vantage, service.Members)
 	// In strict synchronous mode every commit waits for a second member.
 	if c.isStrictlySynchronous() {
 		service.Needs = 2

@@ -67,7 +67,7 @@ func TestObserveHAProxy(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
 
-	got, err := observeHAProxy(ctx, host, parameterlessTarget{})
+	got, err := observeHAProxy(ctx, host, checks.Target[haproxyParams]{})
 	require.NoError(t, err)
 	require.Equal(t, haproxyData{
 		Ports: map[int]string{5432: "haproxy", 7000: ""},
@@ -213,11 +213,11 @@ func TestJudgeHAProxy(t *testing.T) {
 				text = strings.ReplaceAll(text, "pg1.example.com", "pg1")
 			}
 
-			backends, err := parseHAProxyStats([]byte(text))
+			stats, err := parseHAProxyStats([]byte(text))
 			require.NoError(t, err)
 
 			scope := twoDatabaseScope(node, true)
-			seen := singleObservation(t, node, "haproxy", node, haproxyData{test.ports, backends, test.unread})
+			seen := singleObservation(t, node, "haproxy", node, haproxyData{Ports: test.ports, Servers: stats.servers, StatsError: test.unread})
 
 			got, _ := judgePostgres(scope, seen)
 			require.Len(t, got, 3)
@@ -255,7 +255,7 @@ func TestHAProxyInterrupted(t *testing.T) {
 		}},
 	}
 
-	data, err := observeHAProxy(ctx, host, parameterlessTarget{})
+	data, err := observeHAProxy(ctx, host, checks.Target[haproxyParams]{})
 	require.ErrorIs(t, err, context.Canceled)
 
 	raw, err := json.Marshal(data)
@@ -289,8 +289,8 @@ func FuzzParseStats(f *testing.F) {
 	f.Add([]byte("<html>"))
 
 	f.Fuzz(func(t *testing.T, text []byte) {
-		backends, err := parseHAProxyStats(text)
-		require.True(t, err == nil || backends == nil)
+		stats, err := parseHAProxyStats(text)
+		require.True(t, err == nil || stats.servers == nil)
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/limitconn"
 	"carbonio-check/platform"
 )
 
@@ -79,6 +80,12 @@ const (
 
 // isAuthFailure reports whether PostgreSQL rejected the user or the password.
 func (r loginRefusal) isAuthFailure() bool { return strings.HasPrefix(r.Code, "28") }
+
+// namesHBA reports whether pg_hba.conf has no line for the login, or rejects it. The same code also stands for a role
+// that does not exist, so the message decides. Its translations keep the file's name.
+func (r loginRefusal) namesHBA() bool {
+	return r.Code == sqlStateInvalidAuthorization && strings.Contains(r.Message, "pg_hba.conf")
+}
 
 type databaseOwnership struct {
 	Name  string `json:"name"`
@@ -152,7 +159,8 @@ func observeLogin(ctx context.Context, host checks.Host, target checks.Target[lo
 		// The next transport is tried only if this one is unusable. A rejected password is never sent again.
 		isUnusableLocally := transport.isLocal &&
 			(err != nil || data.Contact.State != "" || data.Refusal.Code == sqlStateInvalidAuthorization)
-		tryNext := isUnusableLocally || data.UnverifiedReason != ""
+		// pg_hba.conf refuses before the password is sent, and a hostnossl line may admit the next transport.
+		tryNext := isUnusableLocally || data.UnverifiedReason != "" || data.Refusal.namesHBA()
 		if !tryNext || ctx.Err() != nil {
 			break
 		}
@@ -264,14 +272,15 @@ func allowedTransports(host checks.Host, target checks.Target[loginParams]) []lo
 
 // logInAndQuery opens a session over the transport and returns the server's state, or the reason why the login failed.
 func (t loginTransport) logInAndQuery(ctx context.Context, user, password string) (sqlSessionData, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
 	dialer := &progressRecordingDialer{Network: t.network}
 	config, err := t.newConfig(ctx, dialer, user, password)
 	if err != nil {
 		return sqlSessionData{}, err
 	}
 
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	conn, err := pgconn.ConnectConfig(ctx, config)
 	if err != nil {
 		return t.describeFailedLogin(ctx, dialer, err)
@@ -361,40 +370,12 @@ func (t loginTransport) newConfig(
 		if err != nil {
 			return nil, err
 		}
-		return newReadLimitedConn(ctx, conn), nil
+
+		// The limits are needed because pgconn keeps every row in memory, and may keep reading after an error.
+		context.AfterFunc(ctx, func() { conn.Close() })
+		return limitconn.New(conn, maxResponseBytes, fmt.Errorf("the response is larger than %d bytes", maxResponseBytes)), nil
 	}
 	return config, nil
-}
-
-// A readLimitedConn is a connection that closes when its context ends, and fails after reading maxResponseBytes.
-// The limits are needed because pgconn keeps every row in memory, and may keep reading after an error.
-type readLimitedConn struct {
-	net.Conn
-	remainingBytes   int
-	stopContextWatch func() bool
-}
-
-func newReadLimitedConn(ctx context.Context, conn net.Conn) *readLimitedConn {
-	return &readLimitedConn{
-		Conn:             conn,
-		remainingBytes:   maxResponseBytes,
-		stopContextWatch: context.AfterFunc(ctx, func() { conn.Close() }),
-	}
-}
-
-func (c *readLimitedConn) Read(p []byte) (int, error) {
-	if c.remainingBytes <= 0 {
-		return 0, fmt.Errorf("the response is larger than %d bytes", maxResponseBytes)
-	}
-
-	n, err := c.Conn.Read(p[:min(len(p), c.remainingBytes)])
-	c.remainingBytes -= n
-	return n, err
-}
-
-func (c *readLimitedConn) Close() error {
-	c.stopContextWatch()
-	return c.Conn.Close()
 }
 
 // parseServerState decodes the results of serverStateQuery. It returns an error if they have an unexpected shape.

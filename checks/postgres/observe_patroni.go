@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net"
 	"net/http"
@@ -17,6 +16,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probeerr"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xtime"
 )
 
@@ -67,6 +68,8 @@ type patroniData struct {
 	Config map[string]json.RawMessage `json:"config,omitempty"`
 	// Date is the time on the member's own clock when it returned its status.
 	Date time.Time `json:"date,omitzero"`
+	// ResponseTimes is empty if Patroni did not respond, and in observations of 0.4.0 and earlier.
+	ResponseTimes responsetime.Samples `json:"response_times,omitempty"`
 
 	// ClusterError and HistoryError are the reasons why a member that returned its status did not return the member
 	// list or the failover history.
@@ -191,13 +194,22 @@ func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, targe
 		statusErr, clusterErr, historyErr error
 		requests                          sync.WaitGroup
 	)
+	meter := responsetime.Start(ctx, apiNetwork, func(ctx context.Context, network checks.Network) error {
+		client := newHTTPClient(network, target.Address)
+		defer client.Close()
+
+		_, _, err := client.fetchStatus(ctx)
+		return err
+	})
 	gotStatus := make(chan bool, 1)
 	requests.Go(func() {
 		data.Status, data.Date, statusErr = statusClient.fetchStatus(ctx)
 		gotStatus <- statusErr == nil
 		if statusErr != nil {
 			data.Contact, statusErr = statusClient.classifyFailure(ctx, statusErr)
+			return
 		}
+		meter.Responded()
 	})
 	requests.Go(func() { postgresContact = pingPostgresIfPatroniSilent(ctx, gotStatus, network, target.Address) })
 	requests.Go(func() { data.Cluster, clusterErr = dcsClient.fetchCluster(ctx) })
@@ -207,13 +219,15 @@ func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, targe
 
 	data.History = data.History[max(0, len(data.History)-maxRecordedFailovers):]
 	if data.Status == nil {
+		meter.Finish()
 		data.PostgresContact = postgresContact
 		return data, statusErr
 	}
 
-	data.ClusterError = toProbeError(clusterErr)
-	data.HistoryError = toProbeError(historyErr)
+	data.ClusterError = probeerr.Optional(clusterErr)
+	data.HistoryError = probeerr.Optional(historyErr)
 	data.requeryWhileChanging(ctx, statusClient, dcsClient, target)
+	data.ResponseTimes = meter.Finish()
 
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return data, ctx.Err()
@@ -242,14 +256,6 @@ func (d *patroniData) requeryWhileChanging(
 			d.Cluster, d.ClusterError = listing, nil
 		}
 	}
-}
-
-// toProbeError returns the classified error, or nil if err is nil.
-func toProbeError(err error) *checks.ProbeError {
-	if err == nil {
-		return nil
-	}
-	return new(checks.ClassifyError(err))
 }
 
 // fetchStatus returns the member's status and the time on the member's clock.
@@ -332,14 +338,8 @@ func pingPostgresIfPatroniSilent(
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 
-	sslRequest := []byte{0, 0, 0, 8, 4, 210, 22, 47}
-	reply := make([]byte, 1)
-	if _, err = conn.Write(sslRequest); err == nil {
-		_, err = io.ReadFull(conn, reply)
-	}
-
-	// PostgreSQL replies S if it supports TLS, N if it does not, and E for an error.
-	if err == nil && !strings.Contains("SNE", string(reply)) {
+	answer, err := requestTLS(conn)
+	if err == nil && !strings.ContainsRune("SNE", rune(answer)) {
 		return peer.Contact{State: peer.WrongProtocol, Words: "PostgreSQL server"}
 	}
 	contact, _ := peer.ClassifyIOError(ctx, err)

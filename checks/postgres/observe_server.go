@@ -1,10 +1,7 @@
 package postgres
 
 import (
-	"bufio"
 	"context"
-
-	"github.com/jackc/pgx/v5/pgproto3"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
@@ -38,46 +35,12 @@ func observeServer(ctx context.Context, host checks.Host, target parameterlessTa
 	return data, err
 }
 
-// startLogin sends a startup message, and returns the meaning of the first reply.
+// startLogin begins a login as the user postgres, and returns the meaning of the first reply.
 func startLogin(ctx context.Context, network checks.Network, address string) (serverData, error) {
-	conn, err := network.Dial(ctx, "tcp", address)
-	if err != nil {
-		contact, err := peer.ClassifyDialError(ctx, err)
-		return serverData{Contact: contact}, err
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-
-	reader := bufio.NewReader(conn)
-	frontend := pgproto3.NewFrontend(reader, conn)
-	frontend.SetMaxBodyLen(maxServerMessageBytes)
-	frontend.Send(&pgproto3.StartupMessage{
-		ProtocolVersion: pgproto3.ProtocolVersion30,
-		Parameters:      map[string]string{"user": postgresUser, "database": maintenanceDatabase},
-	})
-
-	if err = frontend.Flush(); err == nil {
-		_, err = reader.Peek(1)
-	}
-	if err != nil {
-		contact, err := peer.ClassifyIOError(ctx, err)
-		return serverData{Contact: contact}, err
-	}
-
-	// The error is ignored, because a reply that cannot be decoded is no valid message either.
-	reply, _ := frontend.Receive()
-	switch reply := reply.(type) {
-	case pgproto3.AuthenticationResponseMessage:
+	reply, _, err := startupMessage{user: postgresUser, database: maintenanceDatabase}.send(ctx, network, address, false)
+	if reply.Refusal.isAuthFailure() {
+		// The server rejects only this user, and may accept others.
 		return serverData{}, nil
-	case *pgproto3.ErrorResponse:
-		refusal := loginRefusal{Code: reply.Code, Message: checks.TruncateErrorDetail(reply.Message)}
-		if refusal.isAuthFailure() {
-			// The server rejects only this user, and may accept others.
-			return serverData{}, nil
-		}
-		if refusal.Code != "" {
-			return serverData{Refusal: refusal}, nil
-		}
 	}
-	return serverData{Contact: peer.Contact{State: peer.WrongProtocol, Words: "PostgreSQL server"}}, ctx.Err()
+	return serverData{Contact: reply.Contact, Refusal: reply.Refusal}, err
 }

@@ -3,8 +3,9 @@
 //
 // There are five probes. observe_patroni.go reads Patroni's REST API on every database node. observe_login.go runs SQL
 // queries, with a configured login or as the local user postgres. observe_server.go tests whether the local PostgreSQL
-// accepts connections, and observe_local.go reads the systemd units and the HAProxy statistics of the local node. The
-// Patroni and SQL results are combined into one clusterState for each node that ran the probes (state.go), and each
+// accepts connections, and observe_local.go reads the systemd units and the HAProxy statistics of the local node.
+// It then connects through HAProxy as a client (observe_forwarding.go, observe_client.go).
+// The Patroni and SQL results are combined into one clusterState for each node that ran the probes (state.go), and each
 // state is judged separately. Start reading at judgePostgres in judge.go.
 //
 // Patroni elects the leader through a lock in a distributed configuration store (DCS), which in Carbonio is Consul.
@@ -18,6 +19,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/platform"
 )
 
@@ -192,10 +194,12 @@ var systemdUnitsProbe = &checks.Probe[checks.NoParams, []systemd.Unit]{
 	Observe: observeUnits,
 }
 
-var haproxyProbe = &checks.Probe[checks.NoParams, haproxyData]{
+var haproxyProbe = &checks.Probe[haproxyParams, haproxyData]{
 	Kind:    "haproxy",
+	Timeout: haproxyTimeout,
 	Targets: haproxyTargets,
 	Observe: observeHAProxy,
+	Certain: haproxyData.isCertain,
 }
 
 var (
@@ -224,7 +228,7 @@ var serverCheck = &checks.Check{
 var memberListAgreementCheck = &checks.Check{
 	ID:     checks.PostgresAgreementID,
 	Title:  "All database nodes respond and report the same cluster",
-	Why:    "A node that is not a working member of the Patroni cluster cannot take over when the leader fails.",
+	Why:    "A node that is not a working member of the Patroni cluster cannot take over when the leader fails. " + responsetime.Rule,
 	Manual: "curl -s http://svc1.example.com:8008/cluster   # compare the output of all database nodes",
 	Remedy: checks.Fixf("Compare Patroni's state, log and member list with those on the other database nodes.").
 		Run("systemctl status patroni\n%s\n%s", showJournalCommand, listMembersCommand),
@@ -490,9 +494,11 @@ var haproxyCheck = &checks.Check{
 	Title: "HAProxy on this node is listening and forwards to the right servers",
 	Why: "Carbonio's services reach PostgreSQL and LDAP through the local HAProxy, so they fail if it is down or " +
 		"misconfigured. HAProxy's configuration must list all database and LDAP servers, and only the leader may receive " +
-		"writes.",
+		"writes. The check connects through HAProxy as the installed services do, until PostgreSQL asks for a password. It " +
+		"fails if pg_hba.conf refuses them, if HAProxy's connection limit keeps them out, or if they get no answer for " +
+		"longer than a failover takes. It also reports a standby to which they could not follow a failover.",
 	Manual: "ss -lnt 'sport = :5432 or sport = :389 or sport = :7000'\n" +
-		"curl -s 'http://127.0.0.1:7000/;csv' | cut -d, -f1,2,18",
+		"curl -s 'http://127.0.0.1:7000/;csv' | cut -d, -f1,2,3,5,7,18,37",
 	Remedy: checks.Fixf("Validate HAProxy's configuration, and check its log for failed health checks.").
 		RunHere("haproxy -c -f %s\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath).
 		Repeatable(),

@@ -214,7 +214,7 @@ func TestClusters(t *testing.T) {
 				Needs:   1,
 				Rests:   []string{"mesh"},
 			}
-			want.Requires = failoverNeeds(want.Vantage).Of(want.Members)
+			want.Requires = failoverRequirements(want.Vantage, want.Members)
 
 			require.Equal(t, want.Members, got.Members, name)
 			require.ElementsMatch(t, want.Able, got.Able, name)

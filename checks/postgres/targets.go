@@ -115,13 +115,22 @@ func systemdUnitTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarge
 
 // haproxyTargets lists the nodes whose HAProxy the probe examines. That is the local node if it should run HAProxy, and
 // no node otherwise.
-func haproxyTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {
-	if len(expectedHAProxyPorts(scope, scope.Self().Node)) == 0 {
+func haproxyTargets(scope checks.Scope, host checks.Host) ([]checks.Target[haproxyParams], error) {
+	ports := expectedHAProxyPorts(scope, scope.Self().Node)
+	if len(ports) == 0 {
 		return nil, nil
 	}
 
+	var params haproxyParams
+	if slices.Contains(ports, postgresPort) {
+		params.Roles = installedClientRoles(scope, host)
+		params.Databases = xslices.Map(scope.Topology.NodesWith(platform.ComponentDatabase), func(node platform.Node) databaseNode {
+			return databaseNode{Name: node.Name, Address: node.AddressWithPort(postgresPort)}
+		})
+	}
+
 	node := scope.Node(scope.Self().Node)
-	return []parameterlessTarget{{Name: node.Name, Node: node.Name}}, nil
+	return []checks.Target[haproxyParams]{{Name: node.Name, Node: node.Name, Ask: params}}, nil
 }
 
 // expectedHAProxyPorts returns the ports on which HAProxy must listen on a node. In a cluster the playbook installs
