@@ -45,7 +45,7 @@ func TestTheCoreKnowsNoCheckByName(t *testing.T) {
 func TestEachReaderExistsOnce(t *testing.T) {
 	for owner, pattern := range map[string]*regexp.Regexp{
 		"internal/journal":   regexp.MustCompile(`^(/usr/bin/)?journalctl$`),
-		"internal/mountinfo": regexp.MustCompile(`^\S*/mountinfo$`),
+		"internal/mountinfo": regexp.MustCompile(`^/?proc/\S+/mountinfo$`),
 		"internal/openfiles": regexp.MustCompile(`\^Max open files`),
 	} {
 		var readers []string

@@ -68,6 +68,8 @@ var validErrorCodes = []checks.ErrorCode{
 	checks.CodePermissionDenied, checks.CodeOverloaded, checks.CodeHostUnresponsive, checks.CodeTooLarge,
 	checks.CodeObservationMissing, checks.CodePlanningFailed, checks.CodeDefect, checks.CodeNotInEdition,
 	checks.CodeOther,
+	// These codes belong to the packages carbonio and mesh.
+	"appserver-down", "journal-cut",
 }
 
 // ReadCases returns all cases in a directory, without their variants.

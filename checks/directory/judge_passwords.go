@@ -35,12 +35,14 @@ func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) che
 		return passwordsCheck.Skip(result, node, "the local configuration on %s has no LDAP password", node)
 	}
 	if len(data.Refused) == 0 {
-		pass := passwordsCheck.Pass(result, node,
-			"LDAP accepts the passwords stored on %s: %s", node, strings.Join(data.Accepted, ", "))
+		accepted := strings.Join(data.Accepted, ", ")
 		if isProbeErrorSet(data.UserManagementError) {
-			return pass.WithEvidence("not tried", "%s: %s", userManagementPasswordKey, data.UserManagementError)
+			return passwordsCheck.Pass(result, node,
+				"LDAP accepts the passwords in the local configuration on %s (%s); the one in Consul could not be read, "+
+					"and was not tried", node, accepted).
+				WithEvidence("not tried", "%s: %s", userManagementPasswordKey, data.UserManagementError)
 		}
-		return pass
+		return passwordsCheck.Pass(result, node, "LDAP accepts the passwords stored on %s: %s", node, accepted)
 	}
 
 	verdict := passwordsCheck.Fail

@@ -30,7 +30,7 @@ func TestUserManagementPassword(t *testing.T) {
 	}{
 		"current":       {stored: "of-today", want: checks.Pass, wantText: "management/ldap-password", wantRequests: true},
 		"outdated":      {stored: "of-old", want: checks.Fail, wantText: "ldap-credentials", wantRequests: true},
-		"not set up":    {want: checks.Pass, wantText: "not tried", wantRequests: true},
+		"not set up":    {want: checks.Pass, wantText: "the one in Consul could not be read", wantRequests: true},
 		"older release": {isOlderRelease: true, stored: "of-old", want: checks.Pass},
 		"another user has Consul's port": {
 			stored: "of-old", consulOwner: "nobody", want: checks.Pass, wantText: "not tried",

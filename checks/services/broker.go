@@ -93,8 +93,8 @@ func (m brokerMetrics) amqpAddress() string { return cmp.Or(m.AMQPAddress, defau
 // brokerTargets returns the local node if it has the broker's unit or its Consul service definition.
 func brokerTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
 	isDefined, _ := host.Exists(meshdef.Dir + "/" + brokerUnit + ".hcl")
-	if !isDefined && !hasUnitFile(host, brokerUnit) {
-		return nil, nil
+	if hasUnit, err := hasUnitFile(host, brokerUnit); !isDefined && !hasUnit {
+		return nil, err
 	}
 	return checks.ThisNode(scope, host)
 }

@@ -119,7 +119,7 @@ func healthTargets(scope checks.Scope, host checks.Host) ([]checks.Target[health
 			Method:           check.Method,
 			DisableRedirects: check.DisableRedirects,
 			Timeout:          check.Timeout,
-			LacksUnit:        !hasUnitFile(host, checks.UnitOfMeshService(service.Name)),
+			LacksUnit:        lacksUnitFile(host, checks.UnitOfMeshService(service.Name)),
 			Definition:       service,
 		}
 		if check.HasPrivateParts() {

@@ -70,7 +70,7 @@ func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[logSource
 			continue
 		}
 		hasSignatures := slices.ContainsFunc(logSignatures, func(s logSignature) bool { return s.log == source })
-		if source.Unit != "" && !hasSignatures && !hasUnitFile(host, source.Unit) {
+		if source.Unit != "" && !hasSignatures && lacksUnitFile(host, source.Unit) {
 			continue
 		}
 		if source.File != "" {

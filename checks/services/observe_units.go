@@ -1,6 +1,7 @@
 package services
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,10 +111,22 @@ func isCarbonioUnitFile(name string) bool {
 		shell.IsPlain(name)
 }
 
-// hasUnitFile reports whether a service is installed. The unit name has no suffix.
-func hasUnitFile(host checks.Host, unit string) bool {
-	return slices.ContainsFunc(unitFileDirs, func(dir string) bool {
-		exists, _ := host.Exists(path.Join(dir, unit+".service"))
-		return exists
-	})
+// hasUnitFile reports whether a service's unit file is installed.
+// It returns an error if it finds none, but could not search every directory.
+func hasUnitFile(host checks.Host, unit string) (bool, error) {
+	var firstErr error
+	for _, dir := range unitFileDirs {
+		exists, err := host.Exists(path.Join(dir, unit+".service"))
+		if exists {
+			return true, nil
+		}
+		firstErr = cmp.Or(firstErr, err)
+	}
+	return false, firstErr
+}
+
+// lacksUnitFile reports whether a service's unit file is known to be missing.
+func lacksUnitFile(host checks.Host, unit string) bool {
+	exists, err := hasUnitFile(host, unit)
+	return !exists && err == nil
 }

@@ -46,10 +46,18 @@ func observeMemoryUse(_ context.Context, host checks.Host) (memoryUseData, error
 		return memoryUseData{}, err
 	}
 
+	data := readMemoryUse(counters)
+	if counters.readErr != nil {
+		return memoryUseData{}, counters.readErr
+	}
+	return data, nil
+}
+
+func readMemoryUse(counters *kernelCounters) memoryUseData {
 	meminfo := parseCounters(counters.readProc("meminfo"))
 	availableKiB, isKnown := meminfo["MemAvailable"]
 	if !isKnown {
-		return readCgroupMemoryUse(counters), nil
+		return readCgroupMemoryUse(counters)
 	}
 
 	// ZFS shrinks its cache on demand, but the kernel does not count that cache as available.
@@ -58,11 +66,11 @@ func observeMemoryUse(_ context.Context, host checks.Host) (memoryUseData, error
 		Total:     meminfo["MemTotal"] * 1024,
 		Available: availableKiB*1024 + subtractOrZero(zfs["size"], zfs["c_min"]),
 		SwapUsed:  subtractOrZero(meminfo["SwapTotal"], meminfo["SwapFree"]) * 1024,
-	}, nil
+	}
 }
 
 // readCgroupMemoryUse returns the memory that a container uses of its limit.
-func readCgroupMemoryUse(counters kernelCounters) memoryUseData {
+func readCgroupMemoryUse(counters *kernelCounters) memoryUseData {
 	limit := parseNumberField(counters.readCgroup("memory.max"), 0)
 	if limit == 0 {
 		return memoryUseData{}

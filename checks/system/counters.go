@@ -1,6 +1,9 @@
 package system
 
 import (
+	"cmp"
+	"errors"
+	"io/fs"
 	"path"
 	"slices"
 	"strconv"
@@ -21,16 +24,18 @@ type kernelCounters struct {
 	host        checks.Host
 	inContainer bool
 	mounts      []mountinfo.Mount
+	// readErr is the first error from a counter that exists but could not be read. A probe must return it.
+	readErr error
 }
 
 // openKernelCounters returns an error if /proc cannot be read, so that this is not mistaken for a missing counter.
-func openKernelCounters(host checks.Host) (kernelCounters, error) {
+func openKernelCounters(host checks.Host) (*kernelCounters, error) {
 	table, err := host.ReadFile(mountinfo.OwnTable)
-	return kernelCounters{host: host, inContainer: systemd.IsInContainer(host), mounts: mountinfo.Parse(table)}, err
+	return &kernelCounters{host: host, inContainer: systemd.IsInContainer(host), mounts: mountinfo.Parse(table)}, err
 }
 
 // readProc returns the content of a file below /proc, or "" if the file is missing or describes a container's host.
-func (c kernelCounters) readProc(name string) string {
+func (c *kernelCounters) readProc(name string) string {
 	file := path.Join("/proc", name)
 	isReplaced := slices.ContainsFunc(c.mounts, func(mount mountinfo.Mount) bool {
 		return mount.Point == file || mount.Point == "/proc/pressure" && path.Dir(file) == mount.Point
@@ -39,18 +44,29 @@ func (c kernelCounters) readProc(name string) string {
 		return ""
 	}
 
-	content, _ := c.host.ReadFile(file)
-	return content
+	return c.read(file)
 }
 
 // readCgroup returns the content of a file of the container's control group (version 2), or "" if there is none.
-func (c kernelCounters) readCgroup(name string) string {
-	// The host's root group has no file cgroup.type. A container sees that group if it has no cgroup namespace.
-	if isOwnGroup, _ := c.host.Exists("/sys/fs/cgroup/cgroup.type"); !c.inContainer || !isOwnGroup {
+func (c *kernelCounters) readCgroup(name string) string {
+	if !c.inContainer {
 		return ""
 	}
 
-	content, _ := c.host.ReadFile("/sys/fs/cgroup/" + name)
+	// The host's root group has no file cgroup.type. A container sees that group if it has no cgroup namespace.
+	if c.read("/sys/fs/cgroup/cgroup.type") == "" {
+		return ""
+	}
+	return c.read("/sys/fs/cgroup/" + name)
+}
+
+// read returns the content of a file, or "" if it cannot be read. It records the error unless the counter is absent.
+// A kernel whose pressure accounting is switched off may have the files, but does not support reading them.
+func (c *kernelCounters) read(file string) string {
+	content, err := c.host.ReadFile(file)
+	if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errors.ErrUnsupported) {
+		c.readErr = cmp.Or(c.readErr, err)
+	}
 	return content
 }
 

@@ -140,7 +140,7 @@ func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
 
 	finding := findHostnameProblem(result)
 	if err := result.data.ServerNameError; finding.Status == checks.Pass && err != (checks.ProbeError{}) {
-		return finding.WithEvidence("not compared", "zimbra_server_hostname: %s", err)
+		return reportUncomparedHostname(result, err)
 	}
 	if finding.Status == checks.Fail && mayBeOtherMachine {
 		return finding.
@@ -148,6 +148,20 @@ func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
 			CausedBy(checks.HostsSelfRef(result.Vantage))
 	}
 	return finding
+}
+
+// reportUncomparedHostname returns the finding for a hostname that has no problem of its own, if Carbonio's name for the
+// node could not be read. The check runs as any user, so a lack of privileges only narrows the pass.
+func reportUncomparedHostname(result nodeResult[hostnameData], err checks.ProbeError) checks.Finding {
+	node, hostname := result.Vantage, result.data.Kernel
+	if err.Code != checks.CodePermissionDenied {
+		return hostnameCheck.Unknown(result, node,
+			"the hostname is %s, but zimbra_server_hostname could not be read: %s", hostname, err)
+	}
+
+	return hostnameCheck.Pass(result, node,
+		"the hostname is %s; it was not compared with zimbra_server_hostname, which only root can read", hostname).
+		WithEvidence("not compared", "zimbra_server_hostname: %s", err)
 }
 
 // findHostnameProblem returns a finding for the first problem with the current hostname, with "hostname -f", or with

@@ -2,8 +2,11 @@ package system
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"strconv"
 	"strings"
 
@@ -31,6 +34,9 @@ var kernelTablesProbe = checks.NewLocalProbe("kernel-tables", observeKernelTable
 
 type kernelTablesData struct {
 	Tables []kernelTable `json:"tables,omitempty"`
+	// JavaMapsError is the reason why the memory maps of a Java process were not counted. Only root may read those of
+	// other users.
+	JavaMapsError checks.ProbeError `json:"java_maps_error,omitzero"`
 }
 
 type kernelTable struct {
@@ -69,14 +75,16 @@ func observeKernelTables(ctx context.Context, host checks.Host) (kernelTablesDat
 
 	var data kernelTablesData
 	add := func(sysctl string, used uint64) {
-		content, _ := host.ReadFile("/proc/sys/" + strings.ReplaceAll(sysctl, ".", "/"))
-		if limit := parseNumberField(content, 0); used > 0 && limit > 0 {
+		if used == 0 {
+			return
+		}
+		if limit := parseNumberField(counters.read("/proc/sys/"+strings.ReplaceAll(sysctl, ".", "/")), 0); limit > 0 {
 			data.Tables = append(data.Tables, kernelTable{Sysctl: sysctl, Used: used, Limit: limit})
 		}
 	}
 
 	// Connections are counted for each network namespace, so a container has its own count.
-	connections, _ := host.ReadFile("/proc/sys/net/netfilter/nf_conntrack_count")
+	connections := counters.read("/proc/sys/net/netfilter/nf_conntrack_count")
 	add(conntrackSysctl, parseNumberField(connections, 0))
 	add(filesSysctl, parseNumberField(counters.readProc("sys/fs/file-nr"), 0))
 
@@ -86,8 +94,11 @@ func observeKernelTables(ctx context.Context, host checks.Host) (kernelTablesDat
 	add(threadsSysctl, parseNumberField(allThreads, 0))
 
 	add(arpSysctl, parseARPEntries(counters.readProc("net/stat/arp_cache")))
-	add(mapsSysctl, countMostJavaMaps(ctx, host))
-	return data, nil
+
+	javaMaps, err := countMostJavaMaps(ctx, host)
+	add(mapsSysctl, javaMaps)
+	data.JavaMapsError = checks.ClassifyError(err)
+	return data, counters.readErr
 }
 
 // parseARPEntries returns the size of the ARP table. It is the first number below the heading, in hexadecimal.
@@ -99,9 +110,9 @@ func parseARPEntries(stat string) uint64 {
 }
 
 // countMostJavaMaps returns the largest number of memory maps in a Java process. Kafka and the mailbox map each of their
-// index files. Processes that this user may not examine are left out.
-func countMostJavaMaps(ctx context.Context, host checks.Host) uint64 {
-	processes, _ := host.Machine.Processes(ctx)
+// index files. It also returns the first error from a process that it could not examine.
+func countMostJavaMaps(ctx context.Context, host checks.Host) (uint64, error) {
+	processes, firstErr := host.Machine.Processes(ctx)
 
 	var most, total uint64
 	for _, process := range processes {
@@ -109,7 +120,11 @@ func countMostJavaMaps(ctx context.Context, host checks.Host) uint64 {
 			continue
 		}
 		maps, err := host.Files.Open(fmt.Sprintf("proc/%d/maps", process.PID))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // The process has exited.
+		}
 		if err != nil {
+			firstErr = cmp.Or(firstErr, err)
 			continue
 		}
 
@@ -120,7 +135,7 @@ func countMostJavaMaps(ctx context.Context, host checks.Host) uint64 {
 		_ = maps.Close()
 		most = max(most, count)
 	}
-	return most
+	return most, firstErr
 }
 
 // judgeKernelTables returns a warning for each table that is nearly full, or one finding for the node.
@@ -145,10 +160,16 @@ func judgeKernelTables(result nodeResult[kernelTablesData]) []checks.Finding {
 	switch {
 	case len(warnings) > 0:
 		return warnings
+	case !result.Proof().IsComplete():
+		return []checks.Finding{kernelTablesCheck.UnknownFromProbe(result, result.Vantage)}
 	case len(result.data.Tables) == 0:
 		return []checks.Finding{
 			kernelTablesCheck.Skip(result, result.Vantage, "this kernel or container does not report kernel table usage"),
 		}
+	case result.data.JavaMapsError != checks.ProbeError{}:
+		return []checks.Finding{kernelTablesCheck.Pass(result, result.Vantage,
+			"no kernel table is more than %g%% full, but the memory maps of Java processes were not counted", maxPercent).
+			WithEvidence("not counted", "%s", checks.Amount(result.data.JavaMapsError.String()))}
 	}
 	return []checks.Finding{kernelTablesCheck.Pass(result, result.Vantage, "no kernel table is more than %g%% full", maxPercent)}
 }

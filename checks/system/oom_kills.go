@@ -85,7 +85,7 @@ func observeOOMKills(ctx context.Context, host checks.Host, _ checks.Target[chec
 
 	count, isCounted := parseCounters(cmp.Or(counters.readProc("vmstat"), counters.readCgroup("memory.events")))["oom_kill"]
 	if !isCounted {
-		return oomKillsData{}, nil
+		return oomKillsData{}, counters.readErr
 	}
 
 	data := oomKillsData{SinceBoot: &count}

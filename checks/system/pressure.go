@@ -80,11 +80,14 @@ func observePressure(_ context.Context, host checks.Host) (pressureData, error) 
 	read := func(resource string) *fullPressure {
 		return parseFullPressure(cmp.Or(counters.readProc("pressure/"+resource), counters.readCgroup(resource+".pressure")))
 	}
-	return pressureData{
-		Memory:           read("memory"),
-		IO:               read("io"),
-		WriteWaitSeconds: slowestWriteWait(counters.readProc("diskstats")),
-	}, nil
+	data := pressureData{Memory: read("memory"), IO: read("io")}
+	if counters.readErr != nil {
+		return pressureData{}, counters.readErr
+	}
+
+	// The wait is only a measurement, so the check does not depend on it.
+	data.WriteWaitSeconds = slowestWriteWait(counters.readProc("diskstats"))
+	return data, nil
 }
 
 var fullPressurePattern = lazyregexp.New(`(?m)^full avg10=\S+ avg60=(\d{1,3}\.\d+) avg300=(\d{1,3}\.\d+)`)
