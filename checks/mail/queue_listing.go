@@ -39,7 +39,8 @@ func (m queuedMessage) arrivalTime() time.Time { return time.Unix(m.Arrival, 0).
 
 // listQueue calls visit for each queued message. After an error, the messages so far are only a part of the queue.
 func listQueue(ctx context.Context, host checks.Host, visit func(queuedMessage)) error {
-	ctx, cancel := context.WithCancel(ctx)
+	// The rest of the time is left for the caller. The runner discards the counts of a probe that returns late.
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.9)
 	defer cancel()
 
 	listing, stdout := io.Pipe()

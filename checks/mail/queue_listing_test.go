@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -75,6 +76,19 @@ func TestListingThatWasCutNeitherPassesNorWritesTheMetric(t *testing.T) {
 			assert.Empty(t, finding.Measurements, name)
 		}
 	}
+}
+
+func TestListingEndsBeforeTheProbeDoes(t *testing.T) {
+	probeDeadline := time.Now().Add(time.Hour)
+	ctx, cancel := context.WithDeadline(t.Context(), probeDeadline)
+	defer cancel()
+
+	host := checks.Host{StreamZextras: func(ctx context.Context, _ io.Writer, _ string, _ ...string) error {
+		deadline, _ := ctx.Deadline()
+		assert.True(t, deadline.Before(probeDeadline))
+		return nil
+	}}
+	require.NoError(t, listQueue(ctx, host, func(queuedMessage) {}))
 }
 
 // streamingMTA returns an MTA that hosts example.com, and whose postqueue prints the lines that a function makes.
