@@ -30,6 +30,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	c.run.Scope = c.run.Scope.WithSelectedChecks(run.Asked.Has)
 	c.run.Scope.Identities = c.identifyNodes()
 	outputs := c.runJudges()
+	c.explainConnections(outputs)
 	redundancy.Assess(c.run.Scope, outputs, failureVisibility{c})
 
 	// Findings are large, so growing the slice step by step would spend much time on copying.
@@ -46,6 +47,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	waiverWarnings := c.applyWaivers()
 	findings := attributeRootCauses(c.findings, checks.Waivers.Value(run.Scope))
 	attributeWithdrawnPromises(findings)
+	listCausesOfOutages(findings)
 	findings = append(findings, waiverWarnings...)
 	sortFindings(suite, findings)
 	run.Scope.FitRemedies(findings)

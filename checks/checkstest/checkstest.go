@@ -21,9 +21,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"carbonio-check/internal/redundancy"
 	"carbonio-check/checks"
 	"carbonio-check/checks/identity"
+	"carbonio-check/internal/redundancy"
 )
 
 var (

@@ -22,6 +22,9 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 	if len(server.Last.CSNs) == 0 {
 		return d.judgeServerWithoutCSNs(server)
 	}
+	if source := d.findUnsharedMaster(server); source != nil {
+		return d.reportUnsharedMaster(server, source)
+	}
 
 	csns := d.latestCSNs(server)
 	gaps := d.findGaps(server, target)
@@ -188,6 +191,9 @@ func (d directoryState) addLagDetails(finding checks.Finding, server *serverStat
 		// A server that has the missing changes cannot pass them on if its access log database is full.
 		for _, source := range gap.sources {
 			finding = finding.CausedBy(outOfSpaceCauses(source.Name)...)
+			if d.findUnsharedMaster(source) != nil {
+				finding = finding.CausedBy(csnCheck.Ref(source.Name))
+			}
 		}
 	}
 	return finding.WithEvidence("lag", "%s", distances)

@@ -103,7 +103,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 func (d directoryState) markBrokenConnection(failure checks.Finding, consumer, provider *serverState) checks.Finding {
 	hasOwnFault := func(server *serverState) bool {
 		findings := []checks.Finding{d.judgeServerID(server), d.judgeAgreements(server), d.judgeDatabaseSpace(server)}
-		return server.isResponding() != cluster.Yes || server.hasNeverSynced() ||
+		return server.isResponding() != cluster.Yes || server.hasNeverSynced() || d.findUnsharedMaster(server) != nil ||
 			slices.ContainsFunc(findings, func(finding checks.Finding) bool { return finding.Status == checks.Fail })
 	}
 

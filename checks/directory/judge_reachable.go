@@ -28,10 +28,10 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 		finding := reachableCheck.Fail(d, node, "the LDAP server on %s %s", node, contact).
 			Got("%s", cmp.Or(server.StartTLSError, string(contact.State))).
 			Want("LDAP on 389/tcp").
-			CausedBy(checks.PingRef(node), checks.PortRef(node, ldapPort, "tcp"), checks.UnitRef("carbonio-openldap", node)).
-			CausedBy(checks.DataDiskRef(checks.LDAPData, node)).
+			CausedBy(checks.PingRef(node)).
 			WithRemedy(d.unresponsiveServerRemedy(server))
-		return connection.MarkIfUnreachable(finding, node, contact)
+		return connection.MarkUnresponsive(finding, node, contact, ldapPort, ldapsPort).
+			CausedBy(checks.UnitRef("carbonio-openldap", node), checks.DataDiskRef(checks.LDAPData, node))
 	case server.StartTLSError != "":
 		return d.judgeRefusedStartTLS(server)
 	}

@@ -95,6 +95,11 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 		return checks.Fixf("Check whether slapd on %s has run out of disk space or file descriptors. Then restart slapd.", server.Name).
 			RunOn(server.Name, "df -h /opt/zextras/data/ldap\n%s\n%s", showLogCommand, d.slapdServiceCommand(server, "restart"))
 	}
+	if contact.State == peer.Refused {
+		// The refusal may come from a firewall, but a start does not disturb a running server.
+		return checks.Fixf("Start slapd on %s, unless it was stopped on purpose, and read its log.", server.Name).
+			RunOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "start"), showLogCommand)
+	}
 
 	showStatus := checks.Fixf("Check the status and the log of slapd on %s.", server.Name).
 		RunOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "status"), showLogCommand).

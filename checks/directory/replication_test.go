@@ -296,3 +296,41 @@ func TestServerIDRemedy(t *testing.T) {
 		})
 	}
 }
+
+func TestMasterWithNoneOfTheOthersChanges(t *testing.T) {
+	const (
+		setup      = "20261122004000.000000Z#000000#000#000000"
+		laterSetup = "20261122005900.000000Z#000000#000#000000"
+		newOwn     = "20261122005900.000000Z#000000#002#000000"
+		justNow    = "20261122005950.000000Z#000000#001#000000"
+		yesterday  = "20261121004857.000000Z#000000#002#000000"
+	)
+
+	refreshing := serverWithCSNs("b", laterSetup)
+	refreshing.Last.Links = []replicationLink{{Provider: "ldap://a:389/", Connected: true, Phase: "Refresh"}}
+
+	tests := map[string]struct {
+		a, b  *serverState
+		fails bool
+	}{
+		"rebuilt beside a master that has replicated":     {serverWithCSNs("a", csn1, csn2), serverWithCSNs("b", laterSetup), true},
+		"rebuilt beside the only master that has written": {serverWithCSNs("a", setup, csn1), serverWithCSNs("b", laterSetup), true},
+		"rebuilt with its old ID":                         {serverWithCSNs("a", csn1, csn2), serverWithCSNs("b", newOwn), true},
+		"never joined, while the other was written to":    {serverWithCSNs("a", csn1), serverWithCSNs("b", yesterday), true},
+		"joined, and never written to":                    {serverWithCSNs("a", csn1), serverWithCSNs("b", csn1), false},
+		"a new pair with only their own setups":           {serverWithCSNs("a", csn1), serverWithCSNs("b", csn2), false},
+		"a new pair of copies":                            {serverWithCSNs("a", setup, csn1), serverWithCSNs("b", setup), false},
+		"a new pair just after its first write":           {serverWithCSNs("a", justNow), serverWithCSNs("b", setup), false},
+		"in its initial refresh":                          {serverWithCSNs("a", csn1, csn2), refreshing, false},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			state := stateWithInventory(t, test.a, test.b)
+			require.Nil(t, state.findUnsharedMaster(test.a))
+
+			finding := state.judgeCSN(test.b, state.newestCSNsAtFirstRead())
+			require.Equal(t, test.fails, finding.Status == checks.Fail, finding.Message)
+		})
+	}
+}

@@ -71,8 +71,8 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	node := broker.Node()
 	finding := brokersCheck.Fail(broker, node, "the broker on %s %s", node, broker.describeProblem()).
 		Want("a response on port 9092, without TLS or a login").
-		CausedBy(checks.PingRef(node), checks.PortRef(node, brokerPort, "tcp"), dataDiskRef(node))
-	finding = connection.MarkIfUnreachable(finding, node, broker.Contact)
+		CausedBy(checks.PingRef(node))
+	finding = connection.MarkUnresponsive(finding, node, broker.Contact, brokerPort, controllerPort).CausedBy(dataDiskRef(node))
 
 	switch {
 	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:

@@ -64,8 +64,9 @@ func (c clusterState) judgeController() checks.Finding {
 	case len(controllers) > 1:
 		return withReports(controllerCheck.Fail(c, clusterTarget, "the brokers report %d different controllers", len(controllers)))
 	case len(controllers) == 0:
-		return controllerCheck.Unknown(c, clusterTarget, "no broker reports a controller").
+		finding := controllerCheck.Unknown(c, clusterTarget, "no broker reports a controller").
 			CausedBy(quorumCheck.Ref(clusterTarget))
+		return cluster.CausedByMembers(finding, brokersCheck, c.lost)
 	case !c.knowsAllBrokers():
 		return c.unknownWithoutInventory(controllerCheck)
 	case controllers[0] == noControllerLabel:
@@ -110,9 +111,10 @@ func (c clusterState) judgeQuorum() checks.Finding {
 	case c.quorum.Leader < 0 && !c.knowsAllBrokers():
 		return c.unknownWithoutInventory(quorumCheck)
 	case c.quorum.Leader < 0:
-		return quorumCheck.Fail(c, clusterTarget, "the KRaft quorum has no leader in epoch %d", c.quorum.Epoch).
+		finding := quorumCheck.Fail(c, clusterTarget, "the KRaft quorum has no leader in epoch %d", c.quorum.Epoch).
 			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
 			AsOutage()
+		return cluster.CausedByMembers(finding, brokersCheck, xslices.Filter(c.Members, brokerState.isDown))
 	}
 
 	if c.knowsAllBrokers() && !c.hasExpectedVoters() {

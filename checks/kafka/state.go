@@ -247,6 +247,10 @@ func (c clusterState) isWorking(broker brokerState) cluster.Tristate {
 		return cluster.Unknown
 	}
 	if c.quorum == nil || c.quorum.Leader < 0 {
+		// If the lost brokers alone explain why there is no leader, the others need no repair.
+		if 2*len(c.lost) >= len(c.Members) && !slices.Contains(cluster.NodeNames(c.lost), broker.Node()) {
+			return alive
+		}
 		return cluster.No
 	}
 

@@ -37,8 +37,8 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			"the Consul agent is not running (nothing listens on %s)", agentAddress).
 			Got("connection refused").
 			Want("a response").
-			CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node))
-		return finding, "the Consul agent is not running"
+			CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node), checks.UnitRef(agentUnit, node))
+		return markAgentStopped(finding, node), "the Consul agent is not running"
 
 	case !ok:
 		return agentCheck.UnknownFromProbe(s, node), "could not check: " + s.ProbeError().String()

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 )
 
@@ -73,7 +74,8 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 		return leaderCheck.Fail(s, wholeMeshTargetName, "this node reports no Consul leader, but other nodes report one").
 			Got("%s", reply).
 			Want(`"IP:8300"`).
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy.Repeatable()).
+			CausedBy(connection.ConsulPathRef(s.Vantage))
 	}
 
 	finding := leaderCheck.Fail(s, wholeMeshTargetName, "Consul has no leader").
@@ -84,6 +86,10 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 	if working := s.classifyVotersByHealth(); working.AtLeast(s.quorum()) != cluster.Yes {
 		finding = cluster.CausedByMembers(finding, membersCheck, working.No)
 		finding = cluster.CausedByMembers(finding, agentCheck, working.Unseen)
+	}
+	if len(xslices.Filter(s.possibleVoters(), s.isAliveServer)) >= s.quorum() {
+		// The other servers may have a leader that only this node cannot reach.
+		finding = finding.CausedBy(connection.ConsulPathRef(s.Vantage))
 	}
 	return finding
 }
@@ -103,7 +109,7 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 			Want("a response from the leader").
 			WithRemedy(remedy.Repeatable())
 	}
-	return finding.Got("%s", requestErr).CausedBy(membersCheck.Ref(leader), agentCheck.Ref(leader))
+	return finding.Got("%s", requestErr).CausedBy(membersCheck.Ref(leader), agentCheck.Ref(leader), connection.ConsulPathRef(s.Vantage))
 }
 
 // isLeaderless reports whether the agent responds, but knows no leader or reaches no server.

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -153,7 +154,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 	if isInLDAP && !s.scope.Node(node).Address.IsValid() {
 		causes = append(causes, checks.HostsEntryRef(node))
 	}
-	return membersCheck.Fail(s, node, "%s is not a member of Consul", node).
+	return markAgentStopped(membersCheck.Fail(s, node, "%s is not a member of Consul", node), node).
 		Got("not listed").
 		Want("alive").
 		CausedBy(causes...).
@@ -177,6 +178,8 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 			Between(node, s.Vantage)
 	}
 
+	finding = markAgentStopped(finding, node)
+
 	// If the probing node sees no quorum, it may itself be cut off from a working mesh. Restarting a server that only
 	// seems dead could then break the quorum, so the remedy uses "start" instead of "restart".
 	lacksQuorum := s.isLeaderless() || s.isLeaderUnresponsive() || len(s.classifyVotersByHealth().Yes) < s.quorum()
@@ -190,11 +193,17 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 	return finding.WithRemedy(restart.Then(checkAddress))
 }
 
+// markAgentStopped returns the failure as the cause of the closed ports of the node's Consul agent.
+func markAgentStopped(failure checks.Finding, node string) checks.Finding {
+	const wanGossipPort = 8302
+	return connection.MarkStopped(failure, node, serverRPCPort, gossipPort, wanGossipPort)
+}
+
 // unreachableNodeCauses returns the findings that would explain why a node is not alive in the mesh.
 func unreachableNodeCauses(node string) []checks.FindingRef {
 	return []checks.FindingRef{
 		checks.PingRef(node),
-		checks.PortRef(node, gossipPort, "tcp"),
+		connection.BlockedPortRef(node, gossipPort),
 		agentCheck.Ref(node),
 		checks.DataDiskRef(checks.ConsulData, node),
 	}

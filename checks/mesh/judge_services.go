@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 )
 
@@ -134,11 +135,13 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	lines := xslices.Map(failing, func(check healthCheck) string {
 		return strings.TrimSpace(fmt.Sprintf("%s: %s %s", cmp.Or(check.Name, check.CheckID), check.Status, check.Output))
 	})
+	unit := checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)
 	finding := newFinding(s, instance.String(), "a health check for %s has the status %s", instance, status).
 		Got("%s", strings.Join(lines, "\n")).
 		Want("passing").
 		CausedBy(membersCheck.Ref(instance.node)).
-		CausedBy(checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)).
+		CausedBy(unit, connection.OwnHealthRef(instance.service, instance.node)).
+		WithAliases(connection.UnhealthyUnitRef(unit)).
 		WithRemedy(s.inspectInstanceRemedy(instance).Repeatable())
 
 	// A renamed machine is in Consul under its old name, which belongs to no node.

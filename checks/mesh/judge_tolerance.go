@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/xslices"
 )
 
 // quorum returns the number of voting servers that the mesh needs.
@@ -52,7 +53,7 @@ func (s meshState) classifyVotersByHealth() cluster.PollResult[serverName] {
 }
 
 // serverCluster returns the mesh servers as a cluster, for judgeFailureTolerance and for other modules.
-// If there is no leader, no server counts as working, even if it is alive.
+// If a majority is alive but has no leader, no server counts as working.
 func (s meshState) serverCluster() checks.Cluster {
 	servers := checks.Cluster{
 		Check:   failureToleranceCheck,
@@ -72,6 +73,10 @@ func (s meshState) serverCluster() checks.Cluster {
 		return servers
 	}
 	if leaderless {
+		// If the dead servers alone explain why there is no leader, the others need no repair.
+		if alive := xslices.Filter(s.possibleVoters(), s.isAliveServer); len(alive) < servers.Needs {
+			servers.Able = cluster.NodeNames(alive)
+		}
 		return servers
 	}
 

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 )
 
@@ -238,7 +239,8 @@ func (p measuredPeer) judgeWithoutPing() checks.Finding {
 		p.name, checks.CountOf(signs.silentPorts, "port"), reason).
 		Got("no response").
 		Want("a response").
-		WithRemedy(unreachableNodeRemedy(p.name, p.Target.Address))
+		WithRemedy(unreachableNodeRemedy(p.name, p.Target.Address)).
+		WithAliases(connection.SilentNodeRef(p.name))
 	return withRetirementHint(finding, p.from.nodeNamed(p.name).Node)
 }
 
@@ -284,7 +286,8 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 			pathEnd = checks.Textf(", and %s", describePathEnd(*p.Path))
 		}
 		finding = pingCheck.Fail(p, p.name, "%s does not respond (%s)%s", p.name, lost, pathEnd).
-			WithRemedy(unreachableNodeRemedy(p.name, address))
+			WithRemedy(unreachableNodeRemedy(p.name, address)).
+			WithAliases(connection.SilentNodeRef(p.name))
 		finding = withRetirementHint(finding, p.from.nodeNamed(p.name).Node)
 	}
 

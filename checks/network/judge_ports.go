@@ -173,13 +173,32 @@ func (p probedPort) judgeRefused() checks.Finding {
 		return p.judgeRefusedExporter()
 	}
 
-	showServices := checks.Fixf("Find out why no service listens on port %d.", p.number).
-		RunOn(p.to.Name, "systemctl --failed\nss -ltnup 'sport = :%d'", p.number)
+	units := checks.PortOwnerRefs(p.to.Name, *p.spec)
 	return portCheck.Fail(p.basis, p.target, "nothing listens on %s (%s)", p.target, p.spec.Purpose).
 		Got("refused").
 		Want("open").
-		CausedBy(checks.PortOwnerRefs(p.to.Name, *p.spec)...).
-		WithRemedy(showServices.Repeatable())
+		CausedBy(units...).
+		CausedBy(connection.StoppedServiceRef(p.to.Name, p.number)).
+		CausedBy(xslices.Map(units, connection.UnhealthyUnitRef)...).
+		WithRemedy(p.closedPortRemedy(units))
+}
+
+// closedPortRemedy returns the remedy for a port on which nothing listens. It starts the unit that owns the port, if
+// that is known. Where zmcontrol starts the mail services, they have no units.
+func (p probedPort) closedPortRemedy(units []checks.FindingRef) checks.Remedy {
+	node := p.to.Name
+	showServices := checks.Fixf("Find out why no service listens on port %d.", p.number).
+		RunOn(node, "systemctl --failed\nss -ltnup 'sport = :%d'", p.number).
+		Repeatable()
+	if len(units) == 0 || cmp.Or(p.to.vantage.OS, p.from.OS).UsesZmcontrol() {
+		return showServices
+	}
+
+	unit := checks.ParseTargetName(units[0].Target()).Service
+	return checks.Fixf("Start %s, unless it was stopped on purpose.", unit).
+		RunOn(node, "systemctl start %s", unit).
+		Then(checks.Fixf("If the port stays closed, read the log, and check on which address the service listens.").
+			RunOn(node, "journalctl -u %s -n 50\nss -ltnup 'sport = :%d'", unit, p.number))
 }
 
 // judgeUnreachable judges a port that the packets did not reach, because of a firewall, a route or a dead node.

@@ -21,6 +21,6 @@ func withRetirementHint(finding checks.Finding, node platform.Node) checks.Findi
 	finding.Message = checks.Textf("%s; it is either down, or no longer in use but still listed in %s",
 		finding.Message, strings.Join(sources, ", "))
 
-	return finding.WithRemedy(checks.Fixf("Start %s. If the node is no longer in use, make sure that no account or service depends "+
+	return finding.WithRemedy(checks.Fixf("Start %s, unless other nodes still reach it. If the node is no longer in use, make sure that no account or service depends "+
 		"on it, and remove it from %s.", node.Name, sources).Then(finding.Remedy))
 }

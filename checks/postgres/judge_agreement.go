@@ -9,6 +9,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/peer"
 	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 )
@@ -20,14 +22,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 	case member.Target.Address == "":
 		return memberListAgreementCheck.UnknownAddress(member, node, node)
 	case member.lacksStatus() && member.Contact.State != "":
-		finding := memberListAgreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
-			Got("%s", member.Contact).
-			Want("a response on port %s", strconv.Itoa(patroniPort)).
-			WithRemedy(checks.Fixf("Find out why Patroni does not respond.").
-				RunOn(node, "systemctl status patroni\n%s", showJournalCommand).
-				Repeatable()).
-			CausedBy(checks.PingRef(node), checks.PortRef(node, patroniPort, "tcp"), dataDiskRef(node))
-		return connection.MarkIfUnreachable(finding, node, member.Contact)
+		return c.judgeUnresponsivePatroni(member)
 	case member.lacksStatus():
 		return memberListAgreementCheck.UnknownFromProbe(member, node)
 	}
@@ -66,6 +61,33 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 	}
 	return memberListAgreementCheck.Pass(member, node, "%s responds as a member of %s", node, status.Patroni.Scope).
 		WithEvidence("version", "Patroni %s", status.Patroni.Version)
+}
+
+// judgeUnresponsivePatroni returns the failure for a member whose Patroni gave no usable response.
+func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Finding {
+	node := member.Node()
+	finding := memberListAgreementCheck.Fail(member, node, "Patroni on %s %s", node, member.Contact).
+		Got("%s", member.Contact).
+		Want("a response on port %s", strconv.Itoa(patroniPort)).
+		WithRemedy(checks.Fixf("Find out why Patroni does not respond.").
+			RunOn(node, "systemctl status patroni\n%s", showJournalCommand).
+			Repeatable()).
+		CausedBy(checks.PingRef(node))
+	finding = connection.MarkUnresponsive(finding, node, member.Contact, patroniPort, postgresPort).CausedBy(dataDiskRef(node))
+	if member.Contact.State == peer.AcceptsButSilent {
+		// Patroni's REST API waits for Consul while Patroni tries in vain to reach it.
+		return finding.CausedBy(connection.ConsulPathRef(node), checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node))
+	}
+	if member.Contact.State != peer.Refused {
+		return finding
+	}
+
+	// If PostgreSQL runs on its own and may accept writes, Patroni would discard them when it starts.
+	if c.isLeader(member) == cluster.No {
+		finding = finding.WithRemedy(checks.Fixf("Start Patroni, unless it was stopped on purpose, and read its log.").
+			RunOn(node, "%s\n%s", fix.StartUnit{Unit: patroniUnit}.Command(), showJournalCommand))
+	}
+	return finding.CausedBy(stoppedPatroniUnitRef(node))
 }
 
 // judgeMemberListAgreement checks that all members list the same members and the same lock holder, and that the list
@@ -175,7 +197,8 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 			CausedBy(checks.MeshLeaderRef("mesh"))
 	case c.hasLostDCS(member):
 		failure = leaderLockCheck.Fail(member, node, "Patroni on %s cannot reach Consul, which stores the leader lock", node).
-			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node))
+			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node)).
+			CausedBy(checks.PingRef(node), connection.ConsulPathRef(node))
 	case status.Unlocked, member.Cluster != nil && member.Cluster.lockHolder() == "":
 		failure = leaderLockCheck.Fail(member, node, "no cluster member holds the leader lock, according to %s", node).
 			CausedBy(leaderCheck.Ref(clusterTarget))

@@ -103,6 +103,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 			WithRemedy(releaseLockRemedy(holder.Node())).
 			CausedBy(dataDiskRef(holder.Node()))
 	}
+	finding = cluster.CausedByMembers(finding, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus))
 	return c.addLostDCSCauses(finding).Got("%s", c.describeRoles()).Want("one leader").AsOutage()
 }
 

@@ -123,7 +123,7 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 	case data.Contact.State != "":
 		return connectionsCheck.Unknown(result, node, "PostgreSQL on %s %s", node, data.Contact).
 			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp")).
-			CausedBy(serverCheck.Ref(node))
+			CausedBy(serverCheck.Ref(node), checks.PingRef(node))
 	case data.UnverifiedReason != "":
 		return connectionsCheck.Unknown(result, node,
 			"the login was not sent to %s because the server's identity could not be verified: %s", node, data.UnverifiedReason).
@@ -135,10 +135,11 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 			Want("free connections").
 			WithRemedy(noFreeConnectionRemedy(node))
 	case refusal.Code == sqlStateCannotConnectNow:
-		return connectionsCheck.Warn(result, node, "PostgreSQL on %s is temporarily not accepting logins", node).
+		warning := connectionsCheck.Warn(result, node, "PostgreSQL on %s is temporarily not accepting logins", node).
 			Got("%s", refusal.Message).
 			Want("a server that accepts logins").
 			WithRemedy(showLog)
+		return markPossibleDemotion(warning, node)
 	case refusal.namesHBA():
 		// The file may keep out only this login, and rightly so. postgres.haproxy tests Carbonio's own roles.
 		remedy := checks.Fixf("The password was not tested. On %s, admit this user from this node in pg_hba.conf, or run "+

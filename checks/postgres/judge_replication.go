@@ -45,6 +45,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 			Got("%s", state).
 			Want("%s", stateRunning).
 			CausedBy(dataDiskRef(node))
+		finding = connection.MarkStopped(finding, node, postgresPort)
 		if holder, lockIsHeld := c.lockHolder(); !hasLeader && lockIsHeld && holder.Node() == node {
 			return finding.WithRemedy(releaseLockRemedy(node)).CausedBy(leaderCheck.Ref(clusterTarget))
 		}
@@ -85,7 +86,17 @@ func warnOfReplicaInTransition(replica clusterMember) checks.Finding {
 	default:
 		warning = replicasCheck.Warn(replica, node, "PostgreSQL on %s is not ready (state: %s)", node, state)
 	}
+	if state != stateCreatingReplica {
+		warning = markPossibleDemotion(warning, node)
+	}
 	return warning.Got("%s", state).Want("%s", stateRunning).WithRemedy(showJournalRemedy(node))
+}
+
+// markPossibleDemotion returns the warning that a PostgreSQL is changing its state, as a possible consequence of the
+// node's isolation. Patroni restarts a leader as a replica when it cannot renew the lock.
+func markPossibleDemotion(warning checks.Finding, node string) checks.Finding {
+	warning.MayBeConsequence = true
+	return warning.CausedBy(checks.PingRef(node))
 }
 
 // judgeStreaming checks that a running replica is on the leader's timeline and streams from it, and then judges its

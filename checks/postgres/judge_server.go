@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
 )
 
 // judgeServer checks that a database node's own PostgreSQL accepts connections.
@@ -30,6 +31,9 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 		finding = serverCheck.Fail(result, node, "PostgreSQL on %s %s", node, data.Contact).
 			Got("%s: %s", result.Target.Address, data.Contact).
 			WithRemedy(serverCheck.Remedy.Then(showLog))
+		if data.Contact.State == peer.Refused {
+			finding = connection.MarkStopped(finding, node, postgresPort)
+		}
 
 		// A PostgreSQL that belongs to Patroni must not be started by systemd, so the units must be known.
 		if data.Contact.State == peer.Refused && len(data.Units) > 0 && !usesPatroni {
@@ -39,7 +43,7 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 		finding = serverCheck.Warn(result, node, "PostgreSQL on %s is starting or shutting down", node).
 			Got("%s", data.Refusal.Message).
 			WithRemedy(showLog)
-		finding.MayBeConsequence = true
+		finding = markPossibleDemotion(finding, node)
 	case sqlStateTooManyConnections:
 		finding = serverCheck.Fail(result, node, "PostgreSQL on %s has no free connections", node).
 			Got("%s", data.Refusal.Message).

@@ -41,6 +41,11 @@ func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit
 			"systemd starts PostgreSQL in addition to Patroni on %s: %s", node, strings.Join(names, ", "))
 		want = "disabled and not running"
 		remedy = disableCompetingUnitsRemedy(node, competingUnits)
+		if patroni.Active != "active" {
+			remedy = remedy.Then(checks.Fixf("Start Patroni. If this node has accepted writes while another was the "+
+				"leader, back up its database first, because Patroni discards them.").
+				RunOn(node, "%s", fix.StartUnit{Unit: patroniUnit}.Command()))
+		}
 	case patroni.Load == systemd.LoadStateNotFound:
 		failure = patroniUnitCheck.Fail(result, node, "%s is not installed on %s", patroniUnit, node)
 		want = "enabled and running"
@@ -68,7 +73,16 @@ func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit
 			"PostgreSQL on %s is started only by Patroni", node).Got("%s", evidence)
 	}
 
+	if patroni.Active != "active" {
+		failure = failure.WithAliases(stoppedPatroniUnitRef(node))
+	}
 	return failure.Got("%s", evidence).Want("%s", want).WithRemedy(remedy)
+}
+
+// stoppedPatroniUnitRef returns a reference to a node's own failure that its Patroni does not run. The other faults of
+// the units do not match it.
+func stoppedPatroniUnitRef(node string) checks.FindingRef {
+	return patroniUnitCheck.Ref(checks.ServiceTarget("stopped Patroni", node))
 }
 
 // disableCompetingUnitsRemedy returns the commands that leave PostgreSQL to Patroni. They stop only the units that run

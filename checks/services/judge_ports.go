@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
 	"carbonio-check/platform"
 )
 
@@ -86,7 +87,8 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, hun
 	case peer.Refused:
 		finding = portsCheck.Fail(result, target, "nothing is listening on %s (%s)", target, protocol.Name).
 			Got("refused").
-			CausedBy(causes...)
+			CausedBy(causes...).
+			CausedBy(connection.StoppedServiceRef(result.Vantage, protocol.Port))
 		remedy = checks.Fixf("Look for a failed unit, or a program that is listening on a different address.").
 			RunHere("systemctl --failed")
 	case peer.WrongProtocol:

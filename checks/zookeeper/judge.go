@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
 	"carbonio-check/internal/connection"
 	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
@@ -18,9 +19,6 @@ import (
 // maxFollowerLag is the number of transactions that a follower may be behind its leader. The limit is this project's
 // policy. Some lag is normal, because the servers are not queried at the same instant.
 const maxFollowerLag = 1000
-
-// followerPort is the port on which the followers reach their leader.
-const followerPort = 2888
 
 // judgeEnsemble returns the findings of all ZooKeeper checks, and one cluster for each node that ran the probe.
 func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
@@ -124,10 +122,14 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 			CausedBy(checks.PingRef(node))
 	}
 
-	return serverModeCheck.Fail(member, node, "ZooKeeper on %s %s", node, member.Contact).
+	finding := serverModeCheck.Fail(member, node, "ZooKeeper on %s %s", node, member.Contact).
 		Want("leader or follower").
 		WithRemedy(unreachableServerRemedy(member)).
 		CausedBy(checks.PingRef(node), dataDiskRef(node))
+	if member.Contact.State == peer.Refused {
+		return connection.MarkStopped(finding, node, clientPort, quorumPort, electionPort)
+	}
+	return finding
 }
 
 // dataDiskRef returns a reference to the failure of a full or dead disk that holds ZooKeeper's data on the node.
@@ -144,14 +146,13 @@ func (e ensembleState) judgeLeaderlessServer(member ensembleMember) checks.Findi
 		Got("not currently serving requests").
 		Want("leader or follower").
 		WithRemedy(showElectionRemedy(member)).
-		CausedBy(dataDiskRef(node))
+		CausedBy(dataDiskRef(node), checks.PingRef(node))
 
-	down := xslices.Filter(e.working.No, func(m ensembleMember) bool { return !m.Idle && m.Mode == "" })
-	if 2*len(down) >= len(e.Members) {
-		return cluster.CausedByMembers(finding, serverModeCheck, down)
+	if e.lacksMajority() {
+		return cluster.CausedByMembers(finding, serverModeCheck, e.downServers())
 	}
 	if e.hasOneLeader() {
-		return connection.MarkBroken(finding, node, e.leaders[0].Node(), followerPort)
+		return connection.MarkBroken(finding, node, e.leaders[0].Node(), quorumPort)
 	}
 	return finding
 }

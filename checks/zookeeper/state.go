@@ -107,6 +107,14 @@ func (e ensembleState) knowsAllServers() bool {
 
 func (e ensembleState) hasOneLeader() bool { return len(e.leaders) == 1 }
 
+// downServers returns the servers that are known not to run.
+func (e ensembleState) downServers() []ensembleMember {
+	return xslices.Filter(e.working.No, func(m ensembleMember) bool { return !m.Idle && m.Mode == "" })
+}
+
+// lacksMajority reports whether too few servers run to elect a leader.
+func (e ensembleState) lacksMajority() bool { return 2*len(e.downServers()) >= len(e.Members) }
+
 // isSingleServer reports whether the platform has only one server, and that server runs standalone.
 func (e ensembleState) isSingleServer() bool {
 	return e.knowsAllServers() && len(e.Members) == 1 && e.Members[0].Mode == modeStandalone
@@ -168,6 +176,11 @@ func (e ensembleState) toToleranceCluster() checks.Cluster {
 		}
 	}
 
+	if e.lacksMajority() {
+		// A server that only waits for a majority needs no repair.
+		waiting := xslices.Filter(e.Members, func(m ensembleMember) bool { return m.Idle })
+		summary.Able = append(summary.Able, cluster.NodeNames(waiting)...)
+	}
 	if e.isSingleServer() {
 		summary.Able = summary.Members
 	}

@@ -310,7 +310,7 @@ func TestInterrupted(t *testing.T) {
 
 func TestClusters(t *testing.T) {
 	nodes := []string{"svc1.example.com", "svc2.example.com", "svc3.example.com"}
-	tests := map[string][]string{"healthy": nodes, "server_down": nodes[1:], "no_quorum": {}, "standalone": nodes[1:]}
+	tests := map[string][]string{"healthy": nodes, "server_down": nodes[1:], "no_quorum": nodes[1:2], "standalone": nodes[1:]}
 
 	for name, able := range tests {
 		c := checkstest.ReadCase(t, Module, name)

@@ -1,6 +1,11 @@
 package connection
 
-import "carbonio-check/checks"
+import (
+	"net"
+	"strconv"
+
+	"carbonio-check/checks"
+)
 
 // The references in this file are aliases ([checks.Finding.WithAliases]). Each names a kind of failure, whichever check
 // finds it.
@@ -9,6 +14,38 @@ import "carbonio-check/checks"
 // [checks.PortRef], it does not match a port on which nothing listens.
 func BlockedPortRef(node string, port int) checks.FindingRef {
 	return newRef(checks.NetworkPortID, checks.PortRef(node, port, "tcp").Target()+" blocked")
+}
+
+// StoppedServiceRef returns a reference to the failure that the service which should listen on a port of the node has
+// stopped. It stands for both TCP and UDP.
+func StoppedServiceRef(node string, port int) checks.FindingRef {
+	return newRef(checks.NetworkPortID, net.JoinHostPort(node, strconv.Itoa(port))+" stopped")
+}
+
+// UnhealthyUnitRef returns a reference to the failure that Consul reports a service of the unit as critical. Every node
+// can see that, whereas only the unit's own node can make the finding to which the argument refers.
+func UnhealthyUnitRef(unit checks.FindingRef) checks.FindingRef {
+	return newRef(unit.Check(), "unhealthy "+unit.Target())
+}
+
+// OwnHealthRef returns a reference to a node's own finding that one of its services is healthy. It is not an alias.
+func OwnHealthRef(service, node string) checks.FindingRef {
+	return newRef("services.health", checks.ServiceTarget(service, node))
+}
+
+// SilentNodeRef returns a reference to the failure that nothing returns from the node, for no known reason.
+func SilentNodeRef(node string) checks.FindingRef {
+	return checks.PingRef(checks.ServiceTarget("silence", node))
+}
+
+// ConsulPathRef returns a reference to the failure that the node cannot reach a Consul server which other nodes reach.
+func ConsulPathRef(node string) checks.FindingRef {
+	return checks.PingRef(checks.ServiceTarget("path to Consul", node))
+}
+
+// pathRef returns a reference to the failure that a node found when it pinged its peer.
+func pathRef(node, peer string) checks.FindingRef {
+	return checks.PingRef(checks.ServiceTarget("path to "+peer, node))
 }
 
 func newRef(checkID, target string) checks.FindingRef {

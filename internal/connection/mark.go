@@ -1,0 +1,44 @@
+package connection
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// MarkUnresponsive returns the failure of a service on the node that gave no usable response on the given port.
+//
+// If the node refused the connection, the service has stopped, and the failure explains why that port and the service's
+// other ports are closed. Otherwise a failure of the port explains the failure of the service.
+func MarkUnresponsive(failure checks.Finding, node string, contact peer.Contact, port int, otherPorts ...int) checks.Finding {
+	if contact.State == peer.Refused {
+		return MarkStopped(failure, node, append([]int{port}, otherPorts...)...)
+	}
+	return MarkIfUnreachable(failure.CausedBy(checks.PortRef(node, port, "tcp")), node, contact)
+}
+
+// MarkStopped returns the failure of a stopped service on the node as the cause of its closed ports.
+func MarkStopped(failure checks.Finding, node string, ports ...int) checks.Finding {
+	for _, port := range ports {
+		failure = failure.WithAliases(StoppedServiceRef(node, port))
+	}
+	return failure
+}
+
+// MarkIfUnreachable returns a failure about the node, marked as a broken connection if the probing node's packets did
+// not reach that node.
+func MarkIfUnreachable(failure checks.Finding, node string, contact peer.Contact) checks.Finding {
+	if failure.Status != checks.Fail || contact.ReachedHost() || node == failure.Vantage {
+		return failure
+	}
+	return failure.Between(node, failure.Vantage)
+}
+
+// MarkBroken returns the failure of a service that runs on the node but receives nothing from the peer, marked as a
+// broken connection. The node connects to the given TCP port of the peer. If the node itself ran the probe, it may also
+// have found that port blocked, which is then the cause.
+func MarkBroken(failure checks.Finding, node, peer string, port int) checks.Finding {
+	if failure.Vantage == node {
+		failure = failure.CausedBy(BlockedPortRef(peer, port))
+	}
+	return failure.Between(node, peer)
+}

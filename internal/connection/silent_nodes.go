@@ -1,0 +1,50 @@
+package connection
+
+import (
+	"maps"
+	"slices"
+
+	"carbonio-check/checks"
+)
+
+// explainSilentNodes returns a group for each node on which several services are silent and nothing responds. The group
+// stands in for the failure of network.ping, so there is none if that check was selected.
+func (r Run) explainSilentNodes(evidence runEvidence) []checks.Finding {
+	if r.IsSelected(checks.NetworkPingID) {
+		return nil
+	}
+
+	silencesByNode := map[string][]*checks.Finding{}
+	for _, vantage := range r.Scope.Vantages {
+		for _, silence := range evidence.silencesByVantage[vantage.Node] {
+			isReported := r.IsSelected(silence.Check.ID) && slices.Contains(memberCheckIDs, silence.Check.ID)
+			if isReported && !evidence.isolated[vantage.Node] && !evidence.isRunning[silence.Node] {
+				silencesByNode[silence.Node] = append(silencesByNode[silence.Node], silence)
+			}
+		}
+	}
+
+	var groups []checks.Finding
+	for _, node := range slices.Sorted(maps.Keys(silencesByNode)) {
+		if silences := silencesByNode[node]; len(subjectsOf(silences)) >= minBrokenServices {
+			group := describeSilentNode(node, silences)
+			addToGroup(group, silences)
+			groups = append(groups, group)
+		}
+	}
+	return groups
+}
+
+func describeSilentNode(node string, silences []*checks.Finding) checks.Finding {
+	remedy := checks.Fixf("Check that %s is running and has the correct address, routes and firewall rules.", node).
+		RunOn(node, "ip -br addr\nip route\nnft list ruleset")
+	target := checks.ServiceTarget("services", node)
+
+	return silences[0].Check.Fail(commonVantageOf(silences), target,
+		"%d %s do not respond, so that node is probably down or unreachable", len(subjectsOf(silences)), target).
+		Got("%s", listSymptoms(silences)).
+		Want("a response").
+		WithRemedy(remedy.Repeatable()).
+		WithAliases(checks.PingRef(node)).
+		AsGroup()
+}
