@@ -16,7 +16,13 @@ import (
 const missingValueDash = "–"
 
 // FormatSize returns a number of bytes with a binary unit, such as "64 KiB".
-func FormatSize(bytes int64) string { return amount.BinarySize(bytes).String() }
+func FormatSize(bytes int64) string {
+	// The size is part of the names of steps and of suggested flags, which need the symbol.
+	if bytes < 1024 {
+		return fmt.Sprintf("%d B", bytes)
+	}
+	return amount.BinarySize(bytes).String()
+}
 
 // formatMeasurement returns a rate or a time in a few characters, normally with at least three digits.
 func formatMeasurement(value float64) string {
