@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/amount"
 )
 
 // judgeAcceptance returns a finding on whether an MTA accepts mail from its own address.
@@ -48,7 +49,7 @@ func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.
 			CausedBy(checks.LocalPortRef(mta, smtpPort), checks.PortRef(mta, smtpPort, "tcp"))
 	case data.State == peer.AcceptsButSilent:
 		finding = acceptanceCheck.Fail(result, mta, "Postfix accepts no mail on %s because it does not reply to %s within %s",
-			endpoint, data.Command, checks.CountOf(int(acceptanceTimeout.Seconds()), "second")).
+			endpoint, data.Command, amount.Period(acceptanceTimeout)).
 			Want("250 Ok").
 			AsOutage()
 	default:
