@@ -275,7 +275,7 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 		finding := failureToleranceCheck.Warn(p.provenance, node, "if %s%s fails, these services will stop: %s", node, also, certain).
 			Got("stops %s", certain).
 			Want("stops %s, as on a healthy platform", cmp.Or(byDesign.String(), "nothing"))
-		return p.addRepairRemedy(finding, node)
+		return p.addRepairRemedy(finding)
 	}
 
 	if partlyChecked := p.services.partlyCheckedServicesOn(node); len(partlyChecked) > 0 {
@@ -304,21 +304,17 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 		WithEvidence("by design", "%s", certain)
 }
 
-// addRepairRemedy returns the finding with the failed nodes as evidence, and with the advice to repair them before any
-// work on the given node. If no node has failed, it returns the finding unchanged.
-func (p platformState) addRepairRemedy(finding checks.Finding, node string) checks.Finding {
+// addRepairRemedy returns the finding with the failed nodes as evidence, and with the advice to repair them first.
+// If no node has failed, it returns the finding unchanged.
+//
+// The advice is the same for the loss of every node, so that a report shows these findings as one entry.
+func (p platformState) addRepairRemedy(finding checks.Finding) checks.Finding {
 	failed := p.services.describeFailedNodes()
 	if len(failed) == 0 {
 		return finding
 	}
 
-	remedy := checks.Fixf("Repair the failed services on %s before you do any other work on that node.", node)
-	others := xslices.Filter(failed, func(description string) bool { return !strings.HasPrefix(description, node+" (") })
-	if len(others) > 0 {
-		remedy = checks.Fixf("Restore %s before you do any maintenance on %s.", others, node)
-	}
-
-	return finding.
-		WithEvidence("down", "%s", strings.Join(failed, "\n")).
-		WithRemedy(remedy.Run("carbonio-check %s", p.services.modulesWithFailedMembers()))
+	remedy := checks.Fixf("Before you do any maintenance, fix the problems that keep these members out of their clusters: %s.", failed).
+		Run("carbonio-check %s", p.services.modulesWithFailedMembers())
+	return finding.WithEvidence("down", "%s", strings.Join(failed, "\n")).WithRemedy(remedy)
 }

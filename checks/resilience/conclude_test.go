@@ -82,14 +82,16 @@ func TestStoppedServiceWithMixedFindings(t *testing.T) {
 	}
 }
 
-// If the node at risk is itself the only failed one, the remedy says so and names only the affected module.
-func TestRemedyForTheFailedNodeItself(t *testing.T) {
+// The remedy names the failed members and only their modules. It does not depend on the node at risk.
+func TestRemedyNamesTheFailedMembers(t *testing.T) {
 	clusters := referenceClusters()
 	clusters[0].Together = [][]string{{svc1}, {svc2, svc3}}
 	clusters[4].Able = []string{svc2}
 
-	remedy := findingOn(t, toleranceFindings(checks.Scope{}, nil, clusters), svc1).Remedy.String()
-	require.Contains(t, remedy, "Repair the failed services on "+svc1+" before")
+	findings := toleranceFindings(checks.Scope{}, nil, clusters)
+	remedy := findingOn(t, findings, svc1).Remedy.String()
+	require.Contains(t, remedy, "out of their clusters: "+svc1+" (LDAP).")
+	require.Equal(t, remedy, findingOn(t, findings, svc2).Remedy.String())
 	require.True(t, strings.HasSuffix(remedy, "\ncarbonio-check directory"), remedy)
 }
 

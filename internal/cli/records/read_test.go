@@ -41,8 +41,9 @@ func TestJudgeReleased(t *testing.T) {
 	}
 
 	corrected := map[string]string{
-		"directory.entries directory": "unknown", // Release 0.1.0 did not observe entries that only some servers have.
-		"postgres.paused postgres":    "fail",    // In release 0.1.0 this was a warning.
+		"directory.entries directory":   "unknown", // Release 0.1.0 did not observe entries that only some servers have.
+		"directory.tolerance directory": "skip",    // Release 0.1.0 counted a master whose replication was down as a spare.
+		"postgres.paused postgres":      "fail",    // In release 0.1.0 this was a warning.
 	}
 	text, err := os.ReadFile(recorded + ".findings.txt")
 	require.NoError(t, err)
