@@ -7,12 +7,10 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 )
@@ -22,20 +20,6 @@ const (
 	maxListingLineBytes = 4 << 20
 	maxQueueNames       = 10
 )
-
-// queuedMessage is one line of "postqueue -j".
-type queuedMessage struct {
-	Queue      string `json:"queue_name"`
-	ID         string `json:"queue_id"`
-	Arrival    int64  `json:"arrival_time"`
-	Sender     string `json:"sender"`
-	Recipients []struct {
-		Address string `json:"address"`
-		Reason  string `json:"delay_reason"`
-	} `json:"recipients"`
-}
-
-func (m queuedMessage) arrivalTime() time.Time { return time.Unix(m.Arrival, 0).UTC() }
 
 // listQueue calls visit for each queued message. After an error, the messages so far are only a part of the queue.
 func listQueue(ctx context.Context, host checks.Host, visit func(queuedMessage)) error {
@@ -76,8 +60,7 @@ func parseQueueListing(listing io.Reader, visit func(queuedMessage)) error {
 			return nil
 		}
 
-		var message queuedMessage
-		err := json.Unmarshal(line, &message)
+		message, err := decodeQueuedMessage(line)
 		queueNames[message.Queue] = true
 		if err != nil || message.Queue == "" || len(queueNames) > maxQueueNames {
 			return fmt.Errorf("postqueue printed a line that cannot be read: %s",

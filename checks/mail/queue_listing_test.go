@@ -2,6 +2,7 @@ package mail
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -170,6 +171,27 @@ func TestSlowMessageWithCountlessRecipientsIsCounted(t *testing.T) {
 	data, err := observeQueue(t.Context(), streamingMTA(2, func(int) string { return line }), targetWithoutParams{})
 	require.NoError(t, err)
 	assert.Equal(t, 2, data.Progress.Groups[0].All.Messages)
+}
+
+// FuzzQueuedMessage requires that the fast decoder agrees with encoding/json, and that it rejects a truncated line.
+func FuzzQueuedMessage(f *testing.F) {
+	f.Add("a@example.com", "host a[192.0.2.1] said: 450 Later")
+	f.Add(`"a"}, {"address": "b\`, "é\t, \"recipients\": [{")
+
+	f.Fuzz(func(t *testing.T, address, reason string) {
+		line := []byte(listedMessage("deferred", reason, listedRecipient(address, reason), `{"address": "b"}`, listedRecipient(reason, address)))
+
+		var want queuedMessage
+		if json.Unmarshal(line, &want) != nil {
+			return // Go quotes some characters in a way that JSON lacks.
+		}
+		got, err := decodeQueuedMessage(line)
+		require.NoError(t, err)
+		require.Equal(t, want, got)
+
+		_, err = decodeQueuedMessage(line[:len(line)-2])
+		require.Error(t, err)
+	})
 }
 
 // BenchmarkObserveQueue counts the queues that a hijacked account or a long outage leaves.
