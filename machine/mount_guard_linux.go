@@ -119,7 +119,7 @@ func (g *mountGuard) testFor(point string) *mountTest {
 // refresh reads the mount table, and keeps only the tests that are still running on its mounts.
 func (g *mountGuard) refresh() {
 	// Without /proc no mount is known, and all paths are accessed directly.
-	table, _ := os.ReadFile("/proc/self/mountinfo")
+	table, _ := os.ReadFile(mountinfo.OwnTable)
 	g.mountIDs = parseMountsThatCanHang(string(table))
 	g.readAt = time.Now()
 
