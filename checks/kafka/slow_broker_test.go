@@ -35,7 +35,7 @@ func TestBrokerThatRespondsSlowly(t *testing.T) {
 			{ID: 2, Host: "svc3.example.com", Port: 9092},
 		}}
 		ids := map[string]int32{"10.0.0.11:9092": 0, "10.0.0.12:9092": 1, "10.0.0.13:9092": 2}
-		delays := map[string]time.Duration{"10.0.0.11:9092": 1300 * time.Millisecond}
+		delays := map[string]time.Duration{"10.0.0.11:9092": 1600 * time.Millisecond}
 
 		host := newPipeHost(nil)
 		network := host.Network.(checkstest.FakeNetwork)
@@ -52,6 +52,6 @@ func TestBrokerThatRespondsSlowly(t *testing.T) {
 
 		rendered := checkstest.RenderFindings(findings)
 		require.NotContains(t, rendered, "could not check whether svc1.example.com resolves")
-		require.Contains(t, rendered, "the broker on svc1.example.com takes 1.3s to respond, while the one on svc2.example.com takes 1ms")
+		require.Contains(t, rendered, "the broker on svc1.example.com takes 1.6s to respond, while the one on svc2.example.com takes 1ms")
 	})
 }

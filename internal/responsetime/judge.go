@@ -24,12 +24,14 @@ const Rule = "A warning is reported for a server that repeatedly takes more than
 // ByNode holds the samples that one probing node took of the members of one cluster.
 type ByNode map[string]Samples
 
-// WarnIfSlow returns a warning in place of a pass if the member is slow and one of its peers is not. Otherwise it
-// returns the finding, whose target must be the member's node. The message starts with server, such as "the broker".
+// WarnIfSlow returns a warning if the member is slow and one of its peers is not. The warning replaces a pass, or a
+// finding that is unknown because the member used up the probe's time. Otherwise WarnIfSlow returns the
+// finding, whose target must be the member's node. The message starts with server, such as "the broker".
 func (b ByNode) WarnIfSlow(finding checks.Finding, basis checks.Basis, server string) checks.Finding {
 	node := finding.Target
 	samples := b[node]
-	if finding.Status != checks.Pass || !samples.AreSlow(MemberLimit) {
+	timedOut := finding.Status == checks.Unknown && finding.ErrorCode == checks.CodeTimeout
+	if finding.Status != checks.Pass && !timedOut || !samples.AreSlow(MemberLimit) {
 		return finding
 	}
 
