@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -175,11 +176,16 @@ func (c clusterState) judgePostgresRouting(
 			remedy = remedy.RunHere(`curl -s -m 5 -o /dev/null -w '%%{http_code}\n' http://%s:8008/`, node)
 		}
 
-		return haproxyCheck.Fail(result, target,
+		finding := haproxyCheck.Fail(result, target,
 			"HAProxy has marked every database node as down, so it cannot forward connections").
 			Want("the leader marked as up").
 			CausedBy(leaderCheck.Ref(clusterTarget)).
 			WithRemedy(remedy.Repeatable())
+		if c.hasMemberWith(clusterMember.hasStatus) {
+			return finding
+		}
+		// Without any member's status, the leader is only unknown, and so cannot be the cause.
+		return cluster.CausedByMembers(finding, memberListAgreementCheck, c.Members)
 	}
 	if len(upNodes) > 1 {
 		return haproxyCheck.Fail(result, target, "HAProxy sends writes to more than one node: %s", formatNames(upNodes)).
@@ -220,6 +226,7 @@ func judgeLDAPRouting(result haproxyResult, target string, backends []haproxyBac
 
 	for _, backend := range down {
 		finding = finding.CausedBy(checks.PortRef(backend.node, ldapPort, "tcp"), checks.PingRef(backend.node))
+		finding = finding.CausedBy(connection.StoppedServiceRef(backend.node, ldapPort))
 	}
 	return finding.Want("all LDAP servers marked as up")
 }

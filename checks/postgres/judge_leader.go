@@ -103,8 +103,8 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 			WithRemedy(releaseLockRemedy(holder.Node())).
 			CausedBy(dataDiskRef(holder.Node()))
 	}
-	finding = cluster.CausedByMembers(finding, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus))
-	return c.addLostDCSCauses(finding).Got("%s", c.describeRoles()).Want("one leader").AsOutage()
+	finding = cluster.CausedByMembers(c.addLostDCSCauses(finding), memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus))
+	return finding.Got("%s", c.describeRoles()).Want("one leader").AsOutage()
 }
 
 // judgeSplitBrain returns the failure for a cluster with several leaders. The remedy stops the leaders that do not hold
