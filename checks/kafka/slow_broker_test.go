@@ -2,6 +2,8 @@ package kafka
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"net"
 	"testing"
 	"testing/synctest"
@@ -54,4 +56,31 @@ func TestBrokerThatRespondsSlowly(t *testing.T) {
 		require.NotContains(t, rendered, "could not check whether svc1.example.com resolves")
 		require.Contains(t, rendered, "the broker on svc1.example.com takes 1.6s to respond, while the one on svc2.example.com takes 1ms")
 	})
+}
+
+// If the slow broker is the controller, the others get no answer to their quorum requests in time.
+func TestQuorumWithSlowControllerIsNotLost(t *testing.T) {
+	scope := threeBrokerScope()
+	times := []string{`{"took": 2000000000}, {"took": 2000000000}`, `{"took": 1000000}`, `{"took": 1000000}`}
+
+	var observations []checks.Observation
+	for id, samples := range times {
+		node := fmt.Sprintf("svc%d.example.com", id+1)
+		observations = append(observations, checks.Observation{
+			Subject: Module.Name,
+			Kind:    brokerProbe.Kind,
+			Vantage: scope.Self().Node,
+			Target:  checks.Target[json.RawMessage]{Name: node, Node: node, Address: fmt.Sprintf("10.0.0.1%d:9092", id+1)},
+			Data: fmt.Appendf(nil, `{"cluster": "c", "id": %d, "roles": "broker,controller", "response_times": [%s],
+				"brokers": [{"id": 0}, {"id": 1}, {"id": 2}], "lost": true, "quorum_unseen": {"code": "timeout"}}`, id, samples),
+		})
+	}
+
+	findings, _ := judgeKafka(scope, checks.NewObservations(observations))
+	for _, finding := range findings {
+		require.False(t, finding.Stopped, finding.Message)
+		if finding.Check == quorumCheck || finding.Check == failureToleranceCheck {
+			require.Equal(t, checks.Unknown, finding.Status, finding.Message)
+		}
+	}
 }

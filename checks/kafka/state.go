@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -99,6 +100,12 @@ func newClusterState(scope checks.Scope, view cluster.View[brokerState]) cluster
 			c.quorum = broker.Quorum
 		}
 	}
+
+	// A slow broker may be the controller, whose answers then come too late although the quorum exists.
+	if slices.ContainsFunc(c.responding, func(b brokerState) bool { return b.ResponseTimes.AreSlow(responsetime.MemberLimit) }) {
+		c.controllerUnreachable = false
+	}
+
 	// If no broker reports its mode, the Carbonio release decides.
 	if c.mode == "" && !scope.Release.Before(platform.Release25_9) {
 		c.mode = modeKRaft
