@@ -24,6 +24,9 @@ const (
 	evidenceAnswer = "answer"
 )
 
+// evidenceCauses is the key under which the runner lists the root causes of an outage that has several, one a line.
+const evidenceCauses = "causes"
+
 // evidenceLabels holds the labels of those keys. Any other key is its own label.
 var evidenceLabels = map[string]string{evidenceGot: "found", evidenceWant: "expected", evidenceAnswer: "answer"}
 

@@ -5,6 +5,7 @@ package report
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"carbonio-check/checks"
@@ -78,15 +79,22 @@ func (p *terminalPage) drawEntryLines(entry *problemEntry, describe func(*entryL
 // entryRows returns the rows below the heading of an entry.
 // The fix comes last, so that no other text is pasted along with it.
 func (p *terminalPage) entryRows(status checks.Status, entry *problemEntry) []detailRow {
+	evidence := maps.Clone(entry.sharedEvidence())
+	causes := entry.rootCauses
+	if all, ok := evidence[evidenceCauses]; ok {
+		causes = strings.Split(all, "\n")
+		delete(evidence, evidenceCauses)
+	}
+
 	var rows []detailRow
-	for _, cause := range entry.rootCauses {
+	for _, cause := range causes {
 		rows = append(rows, detailRow{label: "cause", text: cause})
 	}
 
 	if status != checks.Unknown || p.isVerbose {
-		rows = append(rows, allEvidenceRows(entry.sharedEvidence())...)
+		rows = append(rows, allEvidenceRows(evidence)...)
 	} else {
-		rows = append(rows, foundAndExpectedRows(entry.sharedEvidence())...)
+		rows = append(rows, foundAndExpectedRows(evidence)...)
 	}
 
 	if why := entry.whyItMatters(); why != "" {
