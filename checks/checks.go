@@ -161,8 +161,9 @@ type Cluster struct {
 	// Leader is the leading member. It is empty if there is no leader, or the leader is unknown.
 	Leader string
 	// Requires lists, for each member, the findings of any module that must not fail if a failover is to rely on that
-	// member. The runner moves a member with such a failure from Able to Unseen.
+	// member. If one of them fails, the runner withdraws the pass of Check.
 	Requires map[string][]FindingRef
-	// Obstacles maps each member that the runner has moved from Able to Unseen to the failure that was the reason.
+	// Obstacles maps members to a failure that may keep them from taking over. [Module.Conclude] still finds such a
+	// member in Able, and the report lists it in Unseen.
 	Obstacles map[string]FindingRef
 }
