@@ -468,6 +468,6 @@ var failureToleranceCheck = &checks.Check{
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     serversProbeList,
+	Probes:     []checks.AnyProbe{serversProbe, forwarding.Probe},
 	Clusters:   true,
 }

@@ -1,15 +1,19 @@
 package directory
 
 import (
-	"net"
-	"strconv"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/haproxy"
 	"carbonio-check/internal/redundancy"
+	"carbonio-check/platform"
 )
 
-// haproxyCheck stands for the check of the module postgres that also tests HAProxy's port for LDAP.
-var haproxyCheck = &checks.Check{ID: "postgres.haproxy"}
+// forwarding is the way through the HAProxy of an HA platform, which forwards to the masters.
+var forwarding = redundancy.NewForwarding(redundancy.Route{
+	Component: platform.ComponentDirectory,
+	Port:      ldapPort,
+	Section:   "ldap_service_back",
+	IsUsable:  func(server haproxy.Server) bool { return !server.IsOutOfService() },
+})
 
 // failoverNeeds returns what must work before a server can replace another for the clients on the probing node.
 // A server that lacks changes is no replacement, even if it responds.
@@ -24,7 +28,7 @@ func failoverNeeds(vantage string) redundancy.Needs {
 		Shared: []checks.FindingRef{
 			entryCountCheck.Ref(directoryTarget),
 			contentsCheck.Ref(directoryTarget),
-			haproxyCheck.Ref(net.JoinHostPort(vantage, strconv.Itoa(ldapPort))),
+			redundancy.HAProxyRef(vantage, ldapPort),
 		},
 	}
 }

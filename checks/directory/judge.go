@@ -36,6 +36,8 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 		clusters = append(clusters, stateClusters...)
 	}
 
+	forwarding.Verify(scope, observations, findings, clusters)
+
 	for result := range contentsProbe.Results(observations) {
 		findings = append(findings, judgeContents(scope, result))
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/haproxy"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -56,7 +57,7 @@ func ListHAProxyDatabaseServers(ctx context.Context, network checks.Network, nod
 		return nil, checks.ErrNoAddress
 	}
 
-	client := newHTTPClient(network, node.AddressWithPort(haproxyStatsPort))
+	client := newHTTPClient(network, node.AddressWithPort(haproxy.StatsPort))
 	defer client.Close()
 
 	stats, err := client.fetchHAProxyStats(ctx)
@@ -65,7 +66,7 @@ func ListHAProxyDatabaseServers(ctx context.Context, network checks.Network, nod
 	}
 
 	var servers []NamedServer
-	for _, row := range stats.servers {
+	for _, row := range stats.Servers {
 		host, port, _ := net.SplitHostPort(row.Address) // Both are empty if HAProxy hides the address.
 		if row.Proxy == databaseProxyName || port == strconv.Itoa(postgresPort) {
 			servers = append(servers, NamedServer{Name: row.Name, Host: host})

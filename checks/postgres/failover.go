@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/haproxy"
 	"carbonio-check/internal/redundancy"
 	"carbonio-check/platform"
 )
@@ -11,6 +12,15 @@ import (
 // standbyPort is the port of a replica's PostgreSQL. HAProxy tests only Patroni's port, so it would forward clients to a
 // new leader that they cannot reach.
 var standbyPort = redundancy.NewStandbyPort(platform.ComponentDatabase, postgresPort)
+
+// forwarding is the way through the HAProxy of the database connectors. HAProxy marks a healthy replica as down, with the
+// HTTP status that it gets from Patroni.
+var forwarding = redundancy.NewForwarding(redundancy.Route{
+	Component: platform.ComponentDatabase,
+	Port:      postgresPort,
+	Section:   databaseProxyName,
+	IsUsable:  func(server haproxy.Server) bool { return !server.IsDisabled() && !server.CannotReachServer() },
+})
 
 // failoverRequirements returns failoverNeeds for each member, together with the path from the probing node's HAProxy.
 func failoverRequirements(vantage string, members []string) map[string][]checks.FindingRef {

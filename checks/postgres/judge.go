@@ -68,6 +68,7 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 		}
 	}
 	standbyPort.Verify(observations, findings, clusters)
+	forwarding.Verify(scope, observations, findings, clusters)
 	return findings, clusters
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/haproxy"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -36,7 +37,7 @@ func (c clusterState) findFailoverInProgress(
 	leader, hasLeader := c.soleLeader()
 	missesLeader := hasLeader && !slices.ContainsFunc(backends, func(b haproxyBackendNode) bool {
 		return b.node == leader.Node() && strings.HasPrefix(b.Status, "DOWN") &&
-			(!b.cannotReachPatroni() || b.changedDuringWait(result))
+			(!b.CannotReachServer() || b.changedDuringWait(result))
 	})
 
 	isRecent := func(b haproxyBackendNode) bool { return b.StatusAge != nil && *b.StatusAge < c.failoverTime() }
@@ -71,15 +72,15 @@ func (c clusterState) judgeForwarding(
 	target := routing.Target
 	client := data.Forwarding
 
-	up := xslices.Filter(backends, func(b haproxyBackendNode) bool { return !b.isOutOfService() })
+	up := xslices.Filter(backends, func(b haproxyBackendNode) bool { return !b.IsOutOfService() })
 	if client == nil || routing.Status == checks.Fail || len(up) != 1 {
 		return routing
 	}
 	server := up[0].node
 
 	// A frontend in a section of its own cannot be matched to its backend, so it counts only if it explains the silence.
-	saturated := xslices.Filter(data.Saturated, func(usage haproxyUsage) bool {
-		return usage.Proxy == up[0].Proxy || usage.Name == frontendRow && client.Contact.State != ""
+	saturated := xslices.Filter(data.Saturated, func(usage haproxy.Usage) bool {
+		return usage.Proxy == up[0].Proxy || usage.Name == haproxy.FrontendRow && client.Contact.State != ""
 	})
 
 	switch {
@@ -207,25 +208,25 @@ func (c clusterState) withHBARemedy(
 		WithRemedy(remedy)
 }
 
-func warnOfSaturation(result haproxyResult, target string, saturated []haproxyUsage) checks.Finding {
+func warnOfSaturation(result haproxyResult, target string, saturated []haproxy.Usage) checks.Finding {
 	return withSaturation(saturated, haproxyCheck.Warn(result, target,
 		"HAProxy on %s has reached its connection limit, so new clients have to wait", result.Target.Name))
 }
 
 // withSaturation adds the evidence and the remedy to a finding about HAProxy's limits.
-func withSaturation(saturated []haproxyUsage, finding checks.Finding) checks.Finding {
+func withSaturation(saturated []haproxy.Usage, finding checks.Finding) checks.Finding {
 	remedy := checks.Fixf("Raise maxconn in %s, and reload HAProxy. For a database server, stay within PostgreSQL's "+
 		"max_connections. Carbonio's playbook sets 500 for each database server, and 2000 in the section global.",
 		cluster.HAProxyConfigPath).
 		RunHere("grep -n maxconn %s", cluster.HAProxyConfigPath)
 
 	return finding.
-		Got("%s", checks.TextLines(xslices.Map(saturated, haproxyUsage.describe))).
+		Got("%s", checks.TextLines(xslices.Map(saturated, describeUsage))).
 		Want("free connections, and an empty queue").
 		WithRemedy(remedy.Repeatable())
 }
 
-func (u haproxyUsage) describe() checks.Text {
+func describeUsage(u haproxy.Usage) checks.Text {
 	if u.Limit == 0 {
 		return checks.Textf("%s/%s: %d waiting", u.Proxy, u.Name, u.Queued)
 	}
@@ -271,10 +272,10 @@ func (c clusterState) findFailoverPathProblem(
 
 	var finding checks.Finding
 	switch {
-	case standby.isDisabled():
+	case standby.IsDisabled():
 		finding = haproxyCheck.Fail(result, target,
 			"HAProxy on %s could not follow a failover to %s, because that server is disabled in HAProxy", node, standby.node)
-	case !standby.isOutOfService() || !standby.cannotReachPatroni():
+	case !standby.IsOutOfService() || !standby.CannotReachServer():
 		return checks.Finding{}, false
 	case c.hasMemberWith(func(m clusterMember) bool { return m.Node() == standby.node && m.hasStatus() }):
 		finding = haproxyCheck.Fail(result, target,
@@ -291,7 +292,7 @@ func (c clusterState) findFailoverPathProblem(
 		"\"check port %s\", and must not be disabled.", strconv.Itoa(patroniPort)).
 		RunHere("grep -n server %s\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath)
 	return finding.
-		Got("%s %s", standby.Status, standby.lastCheck()).
+		Got("%s %s", standby.Status, standby.LastCheck()).
 		Want("DOWN L7STS, which is Patroni's answer on a standby").
 		WithRemedy(remedy.Repeatable()), true
 }

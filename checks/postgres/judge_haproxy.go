@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/haproxy"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -17,7 +18,7 @@ type haproxyResult = checks.ProbeResult[haproxyParams, haproxyData]
 
 // An haproxyBackendNode is a server in HAProxy's statistics that was matched to a node of the platform.
 type haproxyBackendNode struct {
-	haproxyServer
+	haproxy.Server
 	node string
 }
 
@@ -68,21 +69,21 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 			WithRemedy(remedy)
 	}
 
-	_, hasStatsListener := data.Ports[haproxyStatsPort]
+	_, hasStatsListener := data.Ports[haproxy.StatsPort]
 	switch {
 	case !result.Proof().IsComplete():
 		// A probe that was cut short has only the listeners for certain.
 		return haproxyCheck.UnknownFromProbe(result, target)
-	case port == haproxyStatsPort && data.StatsError != "":
+	case port == haproxy.StatsPort && data.StatsError != "":
 		return haproxyCheck.Unknown(result, target, "HAProxy's statistics cannot be read: %s", data.StatsError)
-	case port == haproxyStatsPort:
+	case port == haproxy.StatsPort:
 		return haproxyCheck.Pass(result, target, "HAProxy's statistics are available on %s", node)
 	case (!hasStatsListener || data.StatsError != "") && port == postgresPort && data.Forwarding.hasFailed():
 		return c.judgeForwardingWithoutStats(result, target)
 	case !hasStatsListener || data.StatsError != "":
 		return haproxyCheck.Unknown(result, target,
 			"the port is open, but its backends cannot be checked without HAProxy's statistics").
-			CausedBy(haproxyCheck.Ref(joinHostPort(node, haproxyStatsPort)))
+			CausedBy(haproxyCheck.Ref(joinHostPort(node, haproxy.StatsPort)))
 	}
 	return c.judgeBackends(result, data, target, port)
 }
@@ -108,7 +109,7 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 	}
 
 	finding := judgeRouting(result, target, backends)
-	if changing := xslices.Filter(backends, haproxyBackendNode.isTransitioning); len(changing) > 0 {
+	if changing := xslices.Filter(backends, haproxyBackendNode.IsTransitioning); len(changing) > 0 {
 		finding = haproxyCheck.Warn(result, target,
 			"HAProxy reports that the state of %s is changing", formatNodes(changing)).
 			Want("UP or DOWN")
@@ -132,6 +133,9 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 			Want("%s", formatNames(expected))
 		if port == postgresPort {
 			finding = finding.WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
+		} else {
+			// The alias makes this warning an obstacle to LDAP's promise of redundancy.
+			finding = finding.WithAliases(haproxyCheck.Ref(target)).WithRemedy(addLDAPServersRemedy(missing, backends[0]))
 		}
 	}
 
@@ -141,7 +145,7 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 	finding = finding.Got("%s", strings.Join(lines, "\n"))
 
 	if port == ldapPort {
-		saturated := xslices.Filter(data.Saturated, func(usage haproxyUsage) bool { return usage.Proxy == backends[0].Proxy })
+		saturated := xslices.Filter(data.Saturated, func(usage haproxy.Usage) bool { return usage.Proxy == backends[0].Proxy })
 		if finding.Status == checks.Pass && len(saturated) > 0 {
 			return warnOfSaturation(result, target, saturated)
 		}
@@ -240,13 +244,13 @@ func (c clusterState) nodesWith(component platform.Component) []string {
 // or its host in haproxy.cfg. Failing that, its name decides: in the playbook's haproxy.cfg, database servers are named
 // after their nodes, and LDAP servers are numbered in inventory order.
 func (c clusterState) matchBackends(
-	servers []haproxyServer, component platform.Component, port int,
+	servers []haproxy.Server, component platform.Component, port int,
 ) []haproxyBackendNode {
 	nodes := c.scope.Topology.NodesWith(component)
 
 	var backends []haproxyBackendNode
 	for _, server := range servers {
-		i := slices.IndexFunc(nodes, func(node platform.Node) bool { return server.leadsTo(node, port) })
+		i := slices.IndexFunc(nodes, func(node platform.Node) bool { return leadsTo(server, node, port) })
 		for j := 0; i < 0 && j < len(nodes); j++ {
 			matchesName := component == platform.ComponentDatabase && strings.EqualFold(server.Name, nodes[j].Name)
 			matchesNumber := component == platform.ComponentDirectory && server.Name == "ldap-"+strconv.Itoa(j+1)
@@ -256,14 +260,22 @@ func (c clusterState) matchBackends(
 		}
 
 		if i >= 0 {
-			backends = append(backends, haproxyBackendNode{haproxyServer: server, node: nodes[i].Name})
+			backends = append(backends, haproxyBackendNode{Server: server, node: nodes[i].Name})
 		}
 	}
 	return backends
 }
 
 // leadsTo reports whether HAProxy forwards the server's connections to a port of the node.
-func (s haproxyServer) leadsTo(node platform.Node, port int) bool {
+func leadsTo(s haproxy.Server, node platform.Node, port int) bool {
 	return s.Address != "" &&
 		(s.Address == node.AddressWithPort(port) || strings.EqualFold(s.Address, joinHostPort(node.Name, port)))
+}
+
+// addLDAPServersRemedy returns the advice to add LDAP masters to the section in which HAProxy has the known one.
+func addLDAPServersRemedy(missing []string, known haproxyBackendNode) checks.Remedy {
+	return checks.Fixf("In the section %s of %s, add a server line for %s like the existing one, with the option backup.",
+		known.Proxy, cluster.HAProxyConfigPath, formatNames(missing)).
+		Then(checks.Fixf("Validate the configuration, and reload HAProxy.").
+			RunHere("haproxy -c -f %s && systemctl reload haproxy", cluster.HAProxyConfigPath))
 }

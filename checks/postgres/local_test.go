@@ -20,6 +20,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/connection"
+	"carbonio-check/internal/haproxy"
 )
 
 // sampleHAProxyStats is the CSV output of HAProxy 2.6, reduced to a few columns.
@@ -71,7 +73,7 @@ func TestObserveHAProxy(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, haproxyData{
 		Ports: map[int]string{5432: "haproxy", 7000: ""},
-		Servers: []haproxyServer{
+		Servers: []haproxy.Server{
 			{Proxy: "ldap_service_back", Name: "ldap-1", Address: "", Status: "UP", CheckStatus: "L7OK"},
 			{Proxy: "ldap_service_back", Name: "ldap-2", Address: "", Status: "UP", CheckStatus: "L7OK"},
 			{Proxy: "region_one", Name: "svc1.example.com", Address: "", Status: "UP", CheckStatus: "L7OK"},
@@ -213,11 +215,11 @@ func TestJudgeHAProxy(t *testing.T) {
 				text = strings.ReplaceAll(text, "pg1.example.com", "pg1")
 			}
 
-			stats, err := parseHAProxyStats([]byte(text))
+			stats, err := haproxy.ParseStats([]byte(text))
 			require.NoError(t, err)
 
 			scope := twoDatabaseScope(node, true)
-			seen := singleObservation(t, node, "haproxy", node, haproxyData{Ports: test.ports, Servers: stats.servers, StatsError: test.unread})
+			seen := singleObservation(t, node, "haproxy", node, haproxyData{Ports: test.ports, Servers: stats.Servers, StatsError: test.unread})
 
 			got, _ := judgePostgres(scope, seen)
 			require.Len(t, got, 3)
@@ -232,6 +234,7 @@ func TestJudgeHAProxy(t *testing.T) {
 				require.Equal(t, []checks.FindingRef{
 					checks.PortRef("svc2.example.com", ldapPort, "tcp"),
 					checks.PingRef("svc2.example.com"),
+					connection.StoppedServiceRef("svc2.example.com", ldapPort),
 				}, got[1].Needs)
 			}
 		})
@@ -289,8 +292,8 @@ func FuzzParseStats(f *testing.F) {
 	f.Add([]byte("<html>"))
 
 	f.Fuzz(func(t *testing.T, text []byte) {
-		stats, err := parseHAProxyStats(text)
-		require.True(t, err == nil || stats.servers == nil)
+		stats, err := haproxy.ParseStats(text)
+		require.True(t, err == nil || stats.Servers == nil)
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/haproxy"
 	"carbonio-check/internal/xtime"
 )
 
@@ -44,7 +45,7 @@ type databaseNode struct {
 }
 
 // isBehind reports whether one of HAProxy's servers stands for the node's PostgreSQL.
-func (n databaseNode) isBehind(server haproxyServer) bool {
+func (n databaseNode) isBehind(server haproxy.Server) bool {
 	return server.Address != "" && server.Address == n.Address ||
 		strings.EqualFold(server.Address, joinHostPort(n.Name, postgresPort)) ||
 		strings.EqualFold(server.Name, n.Name)
@@ -95,7 +96,7 @@ func (d *haproxyData) tryForwarding(ctx context.Context, host checks.Host, param
 		if !xtime.Sleep(ctx, requeryDelay) {
 			return ctx.Err()
 		}
-		d.readStats(ctx, host, haproxyServer.isTransitioning)
+		d.readStats(ctx, host, haproxy.Server.IsTransitioning)
 	}
 }
 
@@ -106,8 +107,8 @@ func (d haproxyData) explainsSilence(params haproxyParams) bool {
 		return false
 	}
 
-	isUpDatabase := func(server haproxyServer) bool {
-		return !server.isOutOfService() &&
+	isUpDatabase := func(server haproxy.Server) bool {
+		return !server.IsOutOfService() &&
 			slices.ContainsFunc(params.Databases, func(node databaseNode) bool { return node.isBehind(server) })
 	}
 	return len(d.Saturated) > 0 || !slices.ContainsFunc(d.Servers, isUpDatabase)
@@ -118,8 +119,8 @@ func (d haproxyData) explainsSilence(params haproxyParams) bool {
 func (d *haproxyData) tryStandbys(ctx context.Context, network checks.Network, params haproxyParams) {
 	for _, node := range params.Databases {
 		// Only a node whose Patroni answers HAProxy is tried, so that a dead one costs no time.
-		isLiveStandby := func(server haproxyServer) bool {
-			return node.isBehind(server) && server.isOutOfService() && strings.HasPrefix(server.lastCheck(), "L7")
+		isLiveStandby := func(server haproxy.Server) bool {
+			return node.isBehind(server) && server.IsOutOfService() && strings.HasPrefix(server.LastCheck(), "L7")
 		}
 		if node.Address == "" || !slices.ContainsFunc(d.Servers, isLiveStandby) {
 			continue

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/haproxy"
 	"carbonio-check/platform"
 )
 
@@ -129,7 +130,7 @@ func TestHAProxyServersAreMatchedByTheirHosts(t *testing.T) {
 	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
 		"etc/haproxy/haproxy.cfg": "server ldap-1 svc2.example.com:389\nserver ldap-2 svc1.example.com:389 backup\n",
 	})}
-	servers := []haproxyServer{{Name: "ldap-1"}, {Name: "ldap-2"}}
+	servers := []haproxy.Server{{Name: "ldap-1"}, {Name: "ldap-2"}}
 	addConfiguredAddresses(host, servers)
 
 	state := clusterState{scope: twoDatabaseScope("mbox1.example.com", false)}

@@ -56,10 +56,9 @@ const clusterTarget = "postgres"
 
 // Carbonio's HA setup uses these ports.
 const (
-	postgresPort     = 5432
-	patroniPort      = 8008
-	ldapPort         = 389
-	haproxyStatsPort = 7000
+	postgresPort = 5432
+	patroniPort  = 8008
+	ldapPort     = 389
 )
 
 // postgresUser is the system user that runs PostgreSQL, and the superuser as whom that user logs in locally.
@@ -560,6 +559,6 @@ var failureToleranceCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceManualHAConfiguration.WithDetail("two database nodes")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     []checks.AnyProbe{patroniProbe, loginProbe, standbyPort.Probe},
+	Probes:     []checks.AnyProbe{patroniProbe, loginProbe, haproxyProbe, standbyPort.Probe, forwarding.Probe},
 	Clusters:   true,
 }

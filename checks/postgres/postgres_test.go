@@ -120,8 +120,8 @@ func TestTargets(t *testing.T) {
 			plan, err := probe.Plan(test.scope, test.host)
 			require.NoError(t, err)
 			for _, p := range plan {
-				// The package redundancy tests the targets of its own probe.
-				if probe == standbyPort.Probe {
+				// The package redundancy tests the targets of its own probes.
+				if probe == standbyPort.Probe || probe == forwarding.Probe {
 					continue
 				}
 				got = append(got, p.Kind+" "+p.Target.Name+" "+p.Target.Address)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/haproxy"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -148,7 +149,7 @@ func expectedHAProxyPorts(scope checks.Scope, nodeName string) []int {
 	if len(scope.Topology.NodesWith(platform.ComponentDirectory)) > 1 {
 		ports = append(ports, ldapPort)
 	}
-	return append(ports, haproxyStatsPort)
+	return append(ports, haproxy.StatsPort)
 }
 
 // joinHostPort returns an address such as "mbox1.example.com:5432".

@@ -94,7 +94,7 @@ func recordObstacles(modules []Judged, s *service) {
 
 // assessPromise returns a tolerance check's finding as the run reports it. The obstacle may be nil.
 func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.Finding, visibility Visibility) checks.Finding {
-	closedPort, isPathWarning := closedPortOf(finding)
+	fault, isPathWarning := pathFaultOf(finding)
 
 	switch {
 	case finding.Status != checks.Pass && !isPathWarning:
@@ -103,8 +103,8 @@ func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.
 		return withdraw(finding, refOf(obstacle))
 	case obstacle != nil:
 		return warnOfObstacle(finding, obstacle)
-	case isPathWarning && visibility.IsIgnored(closedPort, finding.Vantage):
-		return withdraw(finding, closedPort)
+	case isPathWarning && visibility.IsIgnored(fault, finding.Vantage):
+		return withdraw(finding, fault)
 	case isPathWarning:
 		return finding
 	}

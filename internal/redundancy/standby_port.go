@@ -86,40 +86,20 @@ func observePath(ctx context.Context, host checks.Host, target checks.Target[pat
 }
 
 // Verify turns a promise among the findings into a warning if its node could not connect to the port of a counted
-// member. It records the port as that member's obstacle, and withdraws the promises of the other nodes.
-// It modifies the elements of both slices.
+// member. It modifies the elements of both slices.
 func (p *StandbyPort) Verify(observations checks.Observations, findings []checks.Finding, clusters []checks.Cluster) {
 	resultsByVantage := map[string][]pathResult{}
 	for result := range p.Probe.Results(observations) {
 		resultsByVantage[result.Vantage] = append(resultsByVantage[result.Vantage], result)
 	}
 
-	closedByVantage := map[string]pathResult{}
-	var obstacle checks.FindingRef
-	for i := range clusters {
-		report := &clusters[i]
-		if closed, ok := findClosedPort(resultsByVantage[report.Vantage], *report); ok {
-			closedByVantage[report.Vantage] = closed
-			obstacle = p.ref(closed)
-			report.Obstacles = map[string]checks.FindingRef{closed.Target.Node: obstacle}
+	applyPathFaults(findings, clusters, func(report checks.Cluster) (pathFault, bool) {
+		closed, ok := findClosedPort(resultsByVantage[report.Vantage], report)
+		if !ok {
+			return pathFault{}, false
 		}
-	}
-	if len(closedByVantage) == 0 {
-		return
-	}
-
-	for i := range findings {
-		finding := &findings[i]
-		if !finding.Check.Clusters || finding.Status != checks.Pass {
-			continue
-		}
-
-		if closed, ok := closedByVantage[finding.Vantage]; ok {
-			*finding = p.warnOfClosedPort(*finding, closed)
-		} else {
-			*finding = withdraw(*finding, obstacle)
-		}
-	}
+		return p.describeClosedPort(closed), true
+	})
 }
 
 type pathResult = checks.ProbeResult[pathParams, peer.Contact]
@@ -143,12 +123,8 @@ func findClosedPort(results []pathResult, report checks.Cluster) (pathResult, bo
 	return pathResult{}, false
 }
 
-func (p *StandbyPort) ref(result pathResult) checks.FindingRef {
-	return checks.PortRef(result.Target.Node, p.number, "tcp")
-}
-
-func (p *StandbyPort) warnOfClosedPort(promise checks.Finding, closed pathResult) checks.Finding {
-	member, port := closed.Target.Node, strconv.Itoa(p.number)
+func (p *StandbyPort) describeClosedPort(closed pathResult) pathFault {
+	member := closed.Target.Node
 	contact, _ := closed.Data()
 
 	// The check network.port tests a port only from the nodes that need it.
@@ -159,21 +135,13 @@ func (p *StandbyPort) warnOfClosedPort(promise checks.Finding, closed pathResult
 			RunHere("carbonio-check network.port")
 	}
 
-	finding := promise.Check.Warn(closed, promise.Target,
-		"redundancy is not confirmed, because %s cannot connect to port %s on %s, which a failover needs",
-		closed.Vantage, port, member).
-		Got("%s %s", member, contact).
-		WithRemedy(remedy).
-		CausedBy(p.ref(closed))
-	finding.MayBeConsequence = true
-	return finding
-}
-
-// closedPortOf returns the finding on the port of which a tolerance check's finding warns, and whether it is such a
-// warning. No other finding of these checks may be a consequence although it only warns.
-func closedPortOf(finding checks.Finding) (checks.FindingRef, bool) {
-	if finding.Status != checks.Warn || !finding.MayBeConsequence || len(finding.Needs) == 0 {
-		return checks.FindingRef{}, false
+	return pathFault{
+		members: []string{member},
+		ref:     checks.PortRef(member, p.number, "tcp"),
+		basis:   closed,
+		reason: checks.Textf("%s cannot connect to port %s on %s, which a failover needs",
+			closed.Vantage, strconv.Itoa(p.number), member),
+		got:    checks.Textf("%s %s", member, contact),
+		remedy: remedy,
 	}
-	return finding.Needs[0], true
 }
