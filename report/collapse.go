@@ -42,8 +42,8 @@ var problemSections = []problemSection{
 }
 
 // A problemEntry is one heading of a report, with the messages below it that the reader can fix together. Normally the
-// messages belong to one check, and describe one fault or have the same remedy. Results with the status unknown are an
-// exception: they share a heading across checks if they have the same reason.
+// messages belong to one check, and describe one fault or have the same remedy. Unknown results with the same reason, and
+// outages with the same cause, share a heading across checks.
 type problemEntry struct {
 	lines []*entryLine
 
@@ -155,7 +155,9 @@ func mergeAcrossTargets(lines []*entryLine) []*entryLine {
 	var collapsed []*entryLine
 	for _, key := range statements {
 		similar := linesByStatement[key]
-		if len(similar) > maxDetailedItems || differOnlyInTarget(similar) {
+		// A list of targets reads as a list of faulty nodes.
+		blamesTargets := !similar[0].results[0].moduleDefinition().BlamesNoNode
+		if len(similar) > maxDetailedItems || blamesTargets && differOnlyInTarget(similar) {
 			collapsed = append(collapsed, mergeLinesIntoFirst(similar))
 		} else {
 			collapsed = append(collapsed, similar...)
@@ -188,12 +190,11 @@ func mergeLinesIntoFirst(lines []*entryLine) *entryLine {
 // same fault, or if they have the same check and remedy.
 //
 // Lines with the status unknown are never grouped by fault. If several checks are unknown with the same message and
-// remedy, their lines share a heading.
+// remedy, their lines share a heading. So do the outages that have the same cause, which show no fix.
 func groupLinesIntoEntries(lines []*entryLine, status checks.Status) []*problemEntry {
 	type entryKey struct {
 		check, message, remedy string
-		// An outage that has a cause shows no fix, so it must not share an entry with one that needs its fix.
-		hasCause bool
+		cause                  Ref
 	}
 	isSharedMessage := findMessagesSharedByChecks(lines)
 
@@ -201,7 +202,10 @@ func groupLinesIntoEntries(lines []*entryLine, status checks.Status) []*problemE
 	entriesByKey := map[entryKey]*problemEntry{}
 	entriesByFault := map[faultKey]*problemEntry{}
 	for _, line := range lines {
-		key := entryKey{check: line.check, remedy: line.remedyText(), hasCause: line.results[0].CausedBy != nil}
+		key := entryKey{check: line.check, remedy: line.remedyText()}
+		if cause := line.results[0].CausedBy; cause != nil {
+			key = entryKey{cause: *cause}
+		}
 		if status == checks.Unknown && isSharedMessage[line.message] {
 			key = entryKey{message: line.message, remedy: key.remedy}
 		}
@@ -242,8 +246,10 @@ func linkCausesAndConsequences(entries []*problemEntry, results []Result) {
 	for _, entry := range entries {
 		for _, result := range entry.results() {
 			entriesByRef[result.ref()] = entry
-			if result.CausedBy != nil && !slices.Contains(entry.rootCauses, result.CausedBy.String()) {
-				entry.rootCauses = append(entry.rootCauses, result.CausedBy.String())
+			for _, cause := range result.describeRootCauses() {
+				if !slices.Contains(entry.rootCauses, cause) {
+					entry.rootCauses = append(entry.rootCauses, cause)
+				}
 			}
 		}
 	}

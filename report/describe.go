@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
@@ -212,6 +213,17 @@ func (e *problemEntry) describeRisks() []string {
 			isDescribed[consequence.ref()] = true
 			risks = append(risks, consequence.ownMessage)
 		}
+	}
+
+	var unconfirmed []string
+	for _, consequence := range e.consequences {
+		if consequence.ownMessage != "" && !isDescribed[consequence.ref()] {
+			isDescribed[consequence.ref()] = true
+			unconfirmed = append(unconfirmed, cluster.DisplayName(consequence.Subject()))
+		}
+	}
+	if len(unconfirmed) > 0 {
+		risks = append(risks, "a failover is not assured for "+listWithAnd(unconfirmed, len(unconfirmed)))
 	}
 	return risks
 }

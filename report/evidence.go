@@ -3,6 +3,7 @@ package report
 // This file labels and orders evidence, for all output formats that people read.
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -27,16 +28,22 @@ const (
 // evidenceCauses is the key under which the runner lists the root causes of an outage that has several, one a line.
 const evidenceCauses = "causes"
 
-// evidenceLabels holds the labels of those keys. Any other key is its own label.
-var evidenceLabels = map[string]string{evidenceGot: "found", evidenceWant: "expected", evidenceAnswer: "answer"}
+// comparedEvidenceKeys lists the evidence that is shown first, and even without --verbose.
+var comparedEvidenceKeys = []string{evidenceGot, evidenceWant, evidenceAnswer}
+
+// evidenceLabels holds the labels of the keys that scripts rely on, but that would mislead a reader. Any other key is its
+// own label. The key "down" also lists cluster members that run but cannot take over.
+var evidenceLabels = map[string]string{evidenceGot: "found", evidenceWant: "expected", "down": "not ready"}
+
+func evidenceLabel(key string) string { return cmp.Or(evidenceLabels[key], key) }
 
 // foundAndExpectedRows returns the rows for the observed value and the expected value, as far as they are present.
 // An answer that was not understood counts as observed.
 func foundAndExpectedRows(evidence map[string]string) []detailRow {
 	var rows []detailRow
-	for _, key := range []string{evidenceGot, evidenceWant, evidenceAnswer} {
+	for _, key := range comparedEvidenceKeys {
 		if text, ok := evidence[key]; ok {
-			rows = append(rows, detailRow{label: evidenceLabels[key], text: text, isVerbatim: true})
+			rows = append(rows, detailRow{label: evidenceLabel(key), text: text, isVerbatim: true})
 		}
 	}
 	return rows
@@ -46,8 +53,8 @@ func foundAndExpectedRows(evidence map[string]string) []detailRow {
 func allEvidenceRows(evidence map[string]string) []detailRow {
 	rows := foundAndExpectedRows(evidence)
 	for _, key := range slices.Sorted(maps.Keys(evidence)) {
-		if evidenceLabels[key] == "" {
-			rows = append(rows, detailRow{label: key, text: evidence[key], isVerbatim: true})
+		if !slices.Contains(comparedEvidenceKeys, key) {
+			rows = append(rows, detailRow{label: evidenceLabel(key), text: evidence[key], isVerbatim: true})
 		}
 	}
 	return rows

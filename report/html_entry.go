@@ -71,6 +71,9 @@ func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *html
 	first := entry.lines[0]
 	results := entry.results()
 	sharedEvidence := entry.sharedEvidence()
+	if len(entry.rootCauses) > 1 {
+		sharedEvidence[evidenceCauses] = strings.Join(entry.rootCauses, "\n")
+	}
 
 	prepared := &htmlEntry{
 		Status:        status,
@@ -91,6 +94,8 @@ func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *html
 	case entry.hasSingleCheck():
 		prepared.VantageSuffix = fmt.Sprintf("%s and %d similar",
 			p.reportingNodesSuffix(first, maxPreviewItems), len(entry.lines)-1)
+	case entry.isOutage():
+		prepared.VantageSuffix = fmt.Sprintf(" and %d more with the same cause", len(entry.lines)-1)
 	default: // The entry covers several checks that are unknown for the same reason, so that reason is the heading.
 		prepared.Heading = first.message
 		prepared.Check = ""
@@ -144,8 +149,11 @@ func listItemsUpTo[T any](values []T, limit int, hint string, toItem func(T) htm
 
 // listItemForLine returns the list item for one of several lines of an entry.
 func (p *htmlPage) listItemForLine(entry *problemEntry, line *entryLine) htmlListItem {
-	if entry.hasSingleCheck() {
+	switch {
+	case entry.hasSingleCheck():
 		return htmlListItem{Text: p.describeLine(line, maxNamesInList)}
+	case entry.isOutage():
+		return htmlListItem{Check: line.check, Text: p.describeLine(line, maxNamesInList)}
 	}
 	return htmlListItem{Check: line.check, Text: p.describeLine(line.withTargetsOnly(maxNamesInList), maxNamesInList)}
 }

@@ -288,6 +288,14 @@ func (r Result) nodeName() string {
 // rootCause returns the finding of which this result is a consequence, or nil.
 func (r Result) rootCause() *Ref { return cmp.Or(r.BlockedBy, r.CausedBy) }
 
+// describeRootCauses returns all root causes of an outage that another failure explains, or nil.
+func (r Result) describeRootCauses() []string {
+	if r.CausedBy == nil {
+		return nil
+	}
+	return strings.Split(cmp.Or(r.Evidence[evidenceCauses], r.CausedBy.String()), "\n")
+}
+
 // causeOrSelf returns the finding under which the report lists the result's problem.
 func (r Result) causeOrSelf() Ref { return *cmp.Or(r.rootCause(), new(r.ref())) }
 

@@ -23,7 +23,7 @@ const (
 	stateAffected     subjectState = "affected" // a problem that is reported elsewhere keeps it from passing
 	stateUnknown      subjectState = "unknown"
 	stateWarning      subjectState = "warn"
-	stateWaived       subjectState = "waived" // it has a waived outage, or nothing but waived results
+	stateWaived       subjectState = "waived" // it has a waived failure or unknown, or nothing but waived results
 	statePassed       subjectState = "pass"
 	stateInapplicable subjectState = "skip"
 )
@@ -54,7 +54,7 @@ type resultTotals struct {
 	foldedStatus checks.Status
 	// hasFoldedFailure is set if a consequence of Causes is worse than a warning, even if it is waived.
 	hasFoldedFailure bool
-	hasWaivedOutage  bool
+	hasWaivedFailure bool
 	skipReason       string
 	passMessages     []string
 }
@@ -72,7 +72,7 @@ func (t *resultTotals) State() subjectState {
 		return stateWarning
 	case len(t.Causes) > 0:
 		return stateAffected
-	case t.hasWaivedOutage, t.Waived > 0 && t.Pass == 0:
+	case t.hasWaivedFailure, t.Waived > 0 && t.Pass == 0:
 		return stateWaived
 	case t.Pass > 0:
 		return statePassed
@@ -142,7 +142,7 @@ func (t *resultTotals) includes(checkID string) bool {
 
 func (t *resultTotals) addResult(result Result, maintenance maintenanceIndex) {
 	t.add(result)
-	t.hasWaivedOutage = t.hasWaivedOutage || result.isWaivedOutage()
+	t.hasWaivedFailure = t.hasWaivedFailure || result.Waived != nil && severityOf(result.Status) > severityOf(checks.Warn)
 	if result.Status == checks.Skip && t.skipReason == "" {
 		t.skipReason = result.Message
 	}

@@ -45,6 +45,9 @@ func (p *terminalPage) drawEntry(status checks.Status, entry *problemEntry) {
 		p.WriteParagraph(2, 6, symbol, boldSpan(" "+first.check))
 		p.drawEntryLines(entry, p.lineText)
 
+	case entry.isOutage():
+		p.drawOutagesWithOneCause(entry)
+
 	default: // The entry covers several checks that are unknown for the same reason, so that reason is the heading.
 		p.WriteParagraph(2, 6, symbol, plainSpan(" "+first.message))
 		p.drawEntryLines(entry, func(line *entryLine) string {
@@ -53,6 +56,20 @@ func (p *terminalPage) drawEntry(status checks.Status, entry *problemEntry) {
 	}
 
 	p.drawRows(6, p.entryRows(status, entry))
+}
+
+// drawOutagesWithOneCause draws the outages of several checks below one mark. Only a verbose page has their evidence.
+func (p *terminalPage) drawOutagesWithOneCause(entry *problemEntry) {
+	shared := entry.sharedEvidence()
+	indent, mark := 2, statusSymbol(checks.Fail)
+
+	for _, line := range entry.lines {
+		p.WriteParagraph(indent, 6, mark, boldSpan(" "+line.check), plainSpan("  "+p.lineText(line)))
+		indent, mark = 3, plainSpan("")
+		if p.isVerbose {
+			p.drawRows(6, allEvidenceRows(evidenceExcept(line.evidence, shared)))
+		}
+	}
 }
 
 func (p *terminalPage) lineText(line *entryLine) string {
@@ -80,14 +97,12 @@ func (p *terminalPage) drawEntryLines(entry *problemEntry, describe func(*entryL
 // The fix comes last, so that no other text is pasted along with it.
 func (p *terminalPage) entryRows(status checks.Status, entry *problemEntry) []detailRow {
 	evidence := maps.Clone(entry.sharedEvidence())
-	causes := entry.rootCauses
-	if all, ok := evidence[evidenceCauses]; ok {
-		causes = strings.Split(all, "\n")
+	if entry.isConsequence() {
 		delete(evidence, evidenceCauses)
 	}
 
 	var rows []detailRow
-	for _, cause := range causes {
+	for _, cause := range entry.rootCauses {
 		rows = append(rows, detailRow{label: "cause", text: cause})
 	}
 

@@ -73,14 +73,14 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 			RunHere(inspectAgentCommand)
 		return leaderCheck.Fail(s, wholeMeshTargetName, "this node reports no Consul leader, but other nodes report one").
 			Got("%s", reply).
-			Want(`"IP:8300"`).
+			Want("the address of a leader").
 			WithRemedy(remedy.Repeatable()).
 			CausedBy(connection.ConsulPathRef(s.Vantage))
 	}
 
 	finding := leaderCheck.Fail(s, wholeMeshTargetName, "Consul has no leader").
 		Got("%s", reply).
-		Want(`"IP:8300"`).
+		Want("the address of a leader").
 		WithRemedy(runOnServers(diagnoseElectionAdvice, s.servers, inspectAgentCommand).Repeatable()).
 		AsOutage()
 	if working := s.classifyVotersByHealth(); working.AtLeast(s.quorum()) != cluster.Yes {
@@ -124,7 +124,7 @@ func (s meshState) findNoLeaderReply() (string, bool) {
 		return "", false
 	}
 	if s.Leader == (apiReply[string]{}) {
-		return `""`, true
+		return "no leader", true
 	}
 	if requestErr, found := s.findRequestError(codeNoLeader); found {
 		return requestErr.Words, true

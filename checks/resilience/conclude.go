@@ -174,7 +174,10 @@ func moduleName(check *checks.Check) string {
 
 // judgeRunningServices checks that no service has stopped. The evidence shows how many nodes each service can lose.
 func (p platformState) judgeRunningServices() checks.Finding {
-	unchecked := p.services.describeUncheckedNodes()
+	// Once a service has stopped, it does not matter which of its members could take over.
+	stopped := p.alreadyStopped.stoppedServices()
+	mayWork := xslices.Filter(p.services, func(service checks.Cluster) bool { return !slices.Contains(stopped, service.Service) })
+	unchecked := serviceSet(mayWork).describeUncheckedNodes()
 
 	var finding checks.Finding
 	switch {
@@ -194,7 +197,7 @@ func (p platformState) judgeRunningServices() checks.Finding {
 	if len(unchecked) > 0 {
 		finding = finding.WithEvidence("not seen", "%s", strings.Join(unchecked, "\n"))
 	}
-	return finding.Got("%s", p.services.describeTolerances())
+	return finding.Got("%s", p.services.describeTolerances(stopped))
 }
 
 // addCausesOfUncheckedMembers returns the finding with causes added.
@@ -314,7 +317,7 @@ func (p platformState) addRepairRemedy(finding checks.Finding) checks.Finding {
 		return finding
 	}
 
-	remedy := checks.Fixf("Before you do any maintenance, fix the problems that keep these members out of their clusters: %s.", failed).
+	remedy := checks.Fixf("Before you do any maintenance, fix the problems that keep these members from taking over: %s.", failed).
 		Run("carbonio-check %s", p.services.modulesWithFailedMembers())
 	return finding.WithEvidence("down", "%s", strings.Join(failed, "\n")).WithRemedy(remedy)
 }

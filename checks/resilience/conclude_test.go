@@ -90,7 +90,7 @@ func TestRemedyNamesTheFailedMembers(t *testing.T) {
 
 	findings := toleranceFindings(checks.Scope{}, nil, clusters)
 	remedy := findingOn(t, findings, svc1).Remedy.String()
-	require.Contains(t, remedy, "out of their clusters: "+svc1+" (LDAP).")
+	require.Contains(t, remedy, "from taking over: "+svc1+" (LDAP).")
 	require.Equal(t, remedy, findingOn(t, findings, svc2).Remedy.String())
 	require.True(t, strings.HasSuffix(remedy, "\ncarbonio-check directory"), remedy)
 }
@@ -126,5 +126,5 @@ func TestOneUncheckedDependencyMakesTheToleranceUnknown(t *testing.T) {
 	}
 
 	require.Equal(t, "app: unknown, because it depends on unchecked, healthy",
-		services.describeTolerances()[0].String())
+		services.describeTolerances(nil)[0].String())
 }

@@ -132,11 +132,11 @@ func TestMargins(t *testing.T) {
 		"PostgreSQL failover: can lose 1 more node (depends on mesh)",
 		"directory: can lose 1 more node",
 		"mesh: can lose 1 more node",
-	}, strings.Split(mergeClusters(referenceClusters()).describeTolerances().String(), "\n"))
+	}, strings.Split(mergeClusters(referenceClusters()).describeTolerances(nil).String(), "\n"))
 
-	assert.Contains(t, mergeClusters(referenceClusters(svc3)).describeTolerances().String(),
+	assert.Contains(t, mergeClusters(referenceClusters(svc3)).describeTolerances(nil).String(),
 		"PostgreSQL failover: no redundancy (depends on mesh)")
-	assert.Contains(t, mergeClusters(referenceClusters(svc2, svc3)).describeTolerances().String(),
+	assert.Contains(t, mergeClusters(referenceClusters(svc2, svc3)).describeTolerances(nil).String(),
 		"PostgreSQL failover: stopped (depends on mesh)")
 }
 
@@ -413,7 +413,7 @@ func FuzzLose(f *testing.F) {
 			require.True(t, baseline.excluding(afterLoss).isEmpty(), "losing %q starts something", n)
 		}
 
-		require.Len(t, services.describeTolerances(), 2)
+		require.Len(t, services.describeTolerances(nil), 2)
 	})
 }
 

@@ -175,8 +175,9 @@ func (s serviceSet) impactOfLosing(nodes ...string) nodeLossImpact {
 }
 
 // describeTolerances returns one line for each service with the number of nodes that it can lose.
-// A service can lose no more nodes than the services that it depends on.
-func (s serviceSet) describeTolerances() checks.TextLines {
+// A service can lose no more nodes than the services that it depends on. The argument stopped names the services that
+// have certainly stopped.
+func (s serviceSet) describeTolerances(stopped []string) checks.TextLines {
 	spare := map[string]int{}
 	uncertain := map[string]bool{}
 	for _, service := range s {
@@ -199,6 +200,9 @@ func (s serviceSet) describeTolerances() checks.TextLines {
 	}
 
 	return xslices.Map(s, func(service checks.Cluster) checks.Text {
+		if slices.Contains(stopped, service.Service) && uncertain[service.Service] {
+			return checks.Textf("%s: stopped", service.Service)
+		}
 		return describeTolerance(service, spare[service.Service], uncertain[service.Service])
 	})
 }
