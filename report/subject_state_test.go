@@ -54,7 +54,7 @@ func TestSubjectState(t *testing.T) {
 			[]checks.Finding{member, newFinding(checks.Fail, "mail.queue", "", "long")}, stateFailed, `2 "Carbonio mail"`,
 		},
 		"a waived failure": {
-			[]checks.Finding{waivedFor("", newFinding(checks.Fail, "mail.queue", "", "long"))}, statePassed, `0 "Carbonio mail"`,
+			[]checks.Finding{waivedFor("", newFinding(checks.Fail, "mail.queue", "", "long"))}, stateWaived, `0 "Carbonio mail"`,
 		},
 		"a consequence on the node under maintenance": {
 			[]checks.Finding{waivedFor("svc2", member)}, stateAffected, `0 "Carbonio mail" - affected by`,

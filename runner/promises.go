@@ -34,7 +34,7 @@ func (v failureVisibility) IsIgnored(ref checks.FindingRef, vantage string) bool
 }
 
 // attributeWithdrawnPromises makes each withdrawn promise a consequence of its obstacle's root cause, and waives it with
-// that cause. If the run does not report the obstacle, the promise has no cause. The other findings must already have
+// that cause. If no finding reports the obstacle, the promise has no cause. The other findings must already have
 // their root causes.
 func attributeWithdrawnPromises(findings []checks.Finding) {
 	// A problem that is waived on one node may stand on another, which is then the better cause.
@@ -49,8 +49,12 @@ func attributeWithdrawnPromises(findings []checks.Finding) {
 			continue
 		}
 
-		if known := problems[findingRefOf(finding)]; known == nil || known.Waived != nil {
-			problems[findingRefOf(finding)] = finding
+		ref := findingRefOf(finding)
+		if obstacle, reportsIt := redundancy.ReportedObstacle(finding); reportsIt {
+			ref = obstacle
+		}
+		if known := problems[ref]; known == nil || known.Waived != nil {
+			problems[ref] = finding
 		}
 	}
 
@@ -62,7 +66,7 @@ func attributeWithdrawnPromises(findings []checks.Finding) {
 		}
 
 		if obstacle := problems[ref]; obstacle != nil {
-			promise.Cause = cmp.Or(obstacle.Cause, &ref)
+			promise.Cause = cmp.Or(obstacle.Cause, new(findingRefOf(obstacle)))
 			promise.Waived = obstacle.Waived
 		}
 	}

@@ -39,7 +39,9 @@ func (c clusterState) assessFailoverReadiness(member clusterMember, replication 
 
 	switch {
 	case len(c.membersReportingPause()) > 0:
-		return notReadyForFailover("automatic failover is paused")
+		readiness := notReadyForFailover("automatic failover is paused")
+		readiness.remedy = c.judgeFailoverPaused().Remedy.Or(failoverPausedCheck.Remedy)
+		return readiness
 	case c.isMissingFromMemberLists(member), c.isFromOtherCluster(member):
 		return notReadyForFailover("it is not a member of this cluster")
 	case status.Tags.forbidsPromotion() || listing.Tags.forbidsPromotion():

@@ -94,7 +94,7 @@ func recordObstacles(modules []Judged, s *service) {
 
 // assessPromise returns a tolerance check's finding as the run reports it. The obstacle may be nil.
 func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.Finding, visibility Visibility) checks.Finding {
-	fault, isPathWarning := pathFaultOf(finding)
+	fault, isPathWarning := ReportedObstacle(&finding)
 
 	switch {
 	case finding.Status != checks.Pass && !isPathWarning:
@@ -113,10 +113,16 @@ func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.
 
 // warnOfObstacle returns a warning in place of a promise, for an obstacle that no other finding of the run reports.
 func warnOfObstacle(promise checks.Finding, obstacle *checks.Finding) checks.Finding {
-	return promise.Check.Warn(checks.Inferred(promise.Vantage), promise.Target,
-		"redundancy is not confirmed, because %s", obstacle.Message).
-		WithRemedy(checks.Fixf("Run the check that explains this, and fix the problem before you stop any node.").
-			RunOn(obstacle.Vantage, "carbonio-check %s", obstacle.Check.ID))
+	remedy := checks.Fixf("Run the check that explains this, and fix the problem before you stop any node.").
+		RunOn(obstacle.Vantage, "carbonio-check %s", obstacle.Check.ID)
+	return warnOf(refOf(obstacle), promise, checks.Inferred(promise.Vantage), obstacle.Message).WithRemedy(remedy)
+}
+
+// warnOf returns the warning that stands in place of a promise, and reports its obstacle.
+func warnOf(obstacle checks.FindingRef, promise checks.Finding, basis checks.Basis, reason checks.Text) checks.Finding {
+	finding := promise.Check.Warn(basis, promise.Target, "redundancy is not confirmed, because %s", reason).CausedBy(obstacle)
+	finding.MayBeConsequence = true
+	return finding
 }
 
 func withdraw(promise checks.Finding, obstacle checks.FindingRef) checks.Finding {
@@ -128,6 +134,15 @@ func Withdrawn(check *checks.Check, basis checks.Basis, target string, obstacle 
 	finding := check.Skip(basis, target, "redundancy is not confirmed because of %s", obstacle).CausedBy(obstacle)
 	finding.Original = &checks.OriginalVerdict{Status: checks.Unknown, Message: finding.Message}
 	return finding
+}
+
+// ReportedObstacle returns the obstacle that a tolerance check's warning reports in place of another check, and whether
+// the finding is such a warning. No other finding of these checks may be a consequence although it only warns.
+func ReportedObstacle(finding *checks.Finding) (checks.FindingRef, bool) {
+	if !finding.Check.Clusters || finding.Status != checks.Warn || !finding.MayBeConsequence || len(finding.Needs) == 0 {
+		return checks.FindingRef{}, false
+	}
+	return finding.Needs[0], true
 }
 
 // ObstacleOf returns the obstacle of a finding that [Withdrawn] made, and whether it is such a finding.

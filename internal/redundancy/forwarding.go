@@ -65,14 +65,14 @@ func NewForwarding(route Route) *Forwarding {
 // targets lists the statistics of this node and of the first mailstores and database connectors. The playbook installs
 // HAProxy on them if there are several members, unless they are LDAP servers.
 func (r Route) targets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	if len(scope.Topology.NodesWith(r.Component)) < 2 {
-		return nil, nil
-	}
+	// This node's HAProxy is read in any case. A discovery learns the LDAP masters from its configuration, and so takes a
+	// master that is missing there for a replica.
+	hasSeveralMembers := len(scope.Topology.NodesWith(r.Component)) > 1
 
 	var own, others []checks.Target[checks.NoParams]
 	for _, node := range scope.Topology.Nodes {
 		isClient := node.Has(platform.ComponentMailstore, platform.ComponentDBConnector)
-		if !isClient || node.Has(r.Component, platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
+		if !isClient || len(scope.Topology.Nodes) == 1 || node.Has(r.Component, platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
 			continue
 		}
 
@@ -81,7 +81,7 @@ func (r Route) targets(scope checks.Scope, _ checks.Host) ([]checks.Target[check
 		case node.Name == scope.Self().Node:
 			target.Address = net.JoinHostPort("127.0.0.1", strconv.Itoa(haproxy.StatsPort))
 			own = append(own, target)
-		case target.Address != "" && len(others) < maxClientNodes:
+		case hasSeveralMembers && target.Address != "" && len(others) < maxClientNodes:
 			others = append(others, target)
 		}
 	}
@@ -119,9 +119,14 @@ func (f *Forwarding) Verify(
 	}
 
 	applyPathFaults(findings, clusters, func(report checks.Cluster) (pathFault, bool) {
+		if len(report.Able) < 2 {
+			return pathFault{}, false
+		}
+
+		// HAProxy leaves out LDAP replicas, but without a second server it cannot fail over at all.
 		counted := xslices.Filter(report.Able, func(member string) bool { return scope.Node(member).Has(f.route.Component) })
 		if len(counted) < 2 {
-			return pathFault{}, false
+			counted = report.Able
 		}
 
 		for _, result := range resultsByVantage[report.Vantage] {

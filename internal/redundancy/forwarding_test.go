@@ -31,13 +31,15 @@ func TestForwarding(t *testing.T) {
 		able  []string
 		want  checks.Status
 	}{
-		"both are up":              {stats: header + first + "ldap,ldap-2,UP,L7OK\n", want: checks.Pass},
-		"one is down":              {stats: header + first + "ldap,ldap-2,DOWN,L4TOUT\n", want: checks.Warn},
-		"one is missing":           {stats: header + first + "other,db,UP,L7OK\n", want: checks.Warn},
-		"that one is not counted":  {stats: header + first, able: []string{"a"}, want: checks.Pass},
-		"the section is not known": {stats: header + "mine,ldap-1,DOWN,L4CON\n", want: checks.Pass},
-		"another program responds": {stats: "hello", want: checks.Pass},
-		"the port is dropped":      {want: checks.Pass},
+		"a replica is the only spare": {stats: header + first, able: []string{"a", "replica"}, want: checks.Warn},
+		"a replica is left out":       {stats: header + first + "ldap,ldap-2,UP,L7OK\n", able: []string{"a", "b", "replica"}, want: checks.Pass},
+		"both are up":                 {stats: header + first + "ldap,ldap-2,UP,L7OK\n", want: checks.Pass},
+		"one is down":                 {stats: header + first + "ldap,ldap-2,DOWN,L4TOUT\n", want: checks.Warn},
+		"one is missing":              {stats: header + first + "other,db,UP,L7OK\n", want: checks.Warn},
+		"that one is not counted":     {stats: header + first, able: []string{"a"}, want: checks.Pass},
+		"the section is not known":    {stats: header + "mine,ldap-1,DOWN,L4CON\n", want: checks.Pass},
+		"another program responds":    {stats: "hello", want: checks.Pass},
+		"the port is dropped":         {want: checks.Pass},
 	}
 
 	for name, test := range tests {

@@ -43,27 +43,9 @@ func applyPathFaults(findings []checks.Finding, clusters []checks.Cluster, find 
 		}
 
 		if fault, found := faultsByVantage[promise.Vantage]; found {
-			*promise = fault.warnInsteadOf(*promise)
+			*promise = warnOf(fault.ref, *promise, fault.basis, fault.reason).Got("%s", fault.got).WithRemedy(fault.remedy)
 		} else {
 			*promise = withdraw(*promise, obstacle)
 		}
 	}
-}
-
-func (f pathFault) warnInsteadOf(promise checks.Finding) checks.Finding {
-	finding := promise.Check.Warn(f.basis, promise.Target, "redundancy is not confirmed, because %s", f.reason).
-		Got("%s", f.got).
-		WithRemedy(f.remedy).
-		CausedBy(f.ref)
-	finding.MayBeConsequence = true
-	return finding
-}
-
-// pathFaultOf returns the reference of the path fault of which a tolerance check's finding warns, and whether it is such
-// a warning. No other finding of these checks may be a consequence although it only warns.
-func pathFaultOf(finding checks.Finding) (checks.FindingRef, bool) {
-	if finding.Status != checks.Warn || !finding.MayBeConsequence || len(finding.Needs) == 0 {
-		return checks.FindingRef{}, false
-	}
-	return finding.Needs[0], true
 }
