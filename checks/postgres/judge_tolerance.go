@@ -266,7 +266,9 @@ func (c clusterState) judgeFailureTolerance(
 	case service.Needs > 1:
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"synchronous_mode_strict is on, so all writes will hang if one of these nodes fails: %s",
-			formatNames(service.Able))
+			formatNames(service.Able)).
+			WithRemedy(checks.Fixf("Add a replica, or turn synchronous_mode_strict off if writes may continue without a second copy.").
+				Run("# %s", patronictl("edit-config -s synchronous_mode_strict=false")))
 	default:
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL will stop if %s fails, because no replica can take over", formatNames(service.Able))

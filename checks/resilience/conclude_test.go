@@ -128,3 +128,15 @@ func TestOneUncheckedDependencyMakesTheToleranceUnknown(t *testing.T) {
 	require.Equal(t, "app: unknown, because it depends on unchecked, healthy",
 		services.describeTolerances(nil)[0].String())
 }
+
+// A cluster whose members all work may still have no spare, and then no order of restarts is safe.
+func TestNoRestartOrderBesideAFailedTolerance(t *testing.T) {
+	scope := checks.Scope{Topology: platform.Topology{Inventory: &platform.Inventory{}}}
+	orderBeside := func(status checks.Status) checks.Status {
+		findings := concludeResilience(scope, findingsWithStatus(kafkaTolerance, status), referenceClusters())
+		return findings[len(findings)-1].Status
+	}
+
+	require.Equal(t, checks.Pass, orderBeside(checks.Pass))
+	require.Equal(t, checks.Skip, orderBeside(checks.Fail))
+}

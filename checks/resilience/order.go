@@ -30,6 +30,10 @@ func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Find
 		return redundancy.Withdrawn(restartOrderCheck, p.provenance, platformTarget, obstacle)
 	}
 
+	if failure, ok := redundancy.FindFailedTolerance(p.moduleFindings); ok {
+		return redundancy.Withdrawn(restartOrderCheck, p.provenance, platformTarget, failure)
+	}
+
 	// A discovery does not learn which nodes run Files, for example. Two nodes that restart together could be the only
 	// ones, so each node then gets a round of its own.
 	nodes, unknownComponents := keepKnownComponents(topology)

@@ -39,7 +39,7 @@ func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, _ [
 		conclusions = append(conclusions,
 			clustersSettledCheck.Skip(checks.Inferred(""), clustersTarget, "a single server has no clusters"))
 	}
-	return append(conclusions, judgeMaintenanceWindow(scope, nodeLosses))
+	return append(conclusions, judgeMaintenanceWindow(scope, nodeLosses, findings))
 }
 
 // clustersTarget is the target of the finding about all clusters together.
@@ -187,7 +187,7 @@ func planRestartBatches(nodes []platform.Node) [][]platform.Node {
 
 // judgeMaintenanceWindow returns a finding whose evidence lists the order of the restarts, and the services that stop
 // with each. There is no order unless every node can be restarted.
-func judgeMaintenanceWindow(scope checks.Scope, nodeLosses []checks.Finding) checks.Finding {
+func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Finding) checks.Finding {
 	if isSingleServer(scope) {
 		return maintenanceWindowCheck.Pass(checks.Inferred(""), allNodesTargetName,
 			"this is a single server, so all services stop during the upgrade")
@@ -207,6 +207,10 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses []checks.Finding) che
 			return maintenanceWindowCheck.Skip(basis, allNodesTargetName,
 				"no restart order can be determined until the clusters are repaired")
 		}
+	}
+
+	if failure, ok := redundancy.FindFailedTolerance(findings); ok {
+		return redundancy.Withdrawn(maintenanceWindowCheck, basis, allNodesTargetName, failure)
 	}
 
 	nonRedundantServices := func(node string) string {

@@ -154,6 +154,17 @@ func ObstacleOf(finding *checks.Finding) (checks.FindingRef, bool) {
 	return finding.Needs[0], true
 }
 
+// FindFailedTolerance returns the first failure of a tolerance check, and whether there is one. A cluster can lack a spare
+// although all of its members work, for example because every write needs both of them.
+func FindFailedTolerance(findings []checks.Finding) (checks.FindingRef, bool) {
+	for i := range findings {
+		if finding := &findings[i]; finding.Check.Clusters && finding.Status == checks.Fail {
+			return refOf(finding), true
+		}
+	}
+	return checks.FindingRef{}, false
+}
+
 // FirstObstacle returns the obstacle of the first member that has one, and whether there is such a member.
 func FirstObstacle(c checks.Cluster) (checks.FindingRef, bool) {
 	if len(c.Obstacles) == 0 {

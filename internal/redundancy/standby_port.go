@@ -141,7 +141,7 @@ func (p *StandbyPort) describeClosedPort(closed pathResult) pathFault {
 		basis:   closed,
 		reason: checks.Textf("%s cannot connect to port %s on %s, which a failover needs",
 			closed.Vantage, strconv.Itoa(p.number), member),
-		got:    checks.Textf("%s %s", member, contact),
+		got:    checks.Textf("port %s %s", strconv.Itoa(p.number), contact),
 		remedy: remedy,
 	}
 }
