@@ -3,6 +3,7 @@ package report
 // This file derives from a report's findings everything that more than one format shows, so that the formats agree.
 
 import (
+	"hash/maphash"
 	"slices"
 	"sync"
 
@@ -33,26 +34,50 @@ type entryCounts struct {
 	warnings, unknown int
 }
 
-// An overviewCache holds the overview of some findings, once a format has asked for it.
+// An overviewCache holds the overview of a report, once a format has asked for it.
 type overviewCache struct {
-	findings []Result
-	once     sync.Once
+	mu sync.Mutex
+	// digest identifies the findings of the overview, because a caller may modify a report between two formats.
+	digest   uint64
 	overview *overview
 }
 
-// isFor reports whether the cache belongs to the very slice findings. It does not if a caller has replaced the findings
-// of a report, or has built the report without [New].
-func (c *overviewCache) isFor(findings []Result) bool {
-	return c != nil && len(findings) > 0 && len(c.findings) == len(findings) && &c.findings[0] == &findings[0]
+var digestSeed = maphash.MakeSeed()
+
+// digestOf returns a hash of the fields that decide where and how the results are listed.
+func digestOf(results []Result) uint64 {
+	type listing struct {
+		check, target, vantage, message, remedy string
+		status                                  checks.Status
+		stopped                                 bool
+		waived                                  *Waived
+		blockedBy, causedBy                     *Ref
+	}
+
+	var hash maphash.Hash
+	hash.SetSeed(digestSeed)
+	for i := range results {
+		r := &results[i]
+		maphash.WriteComparable(&hash,
+			listing{r.Check, r.Target, r.Vantage, r.Message, r.Remedy, r.Status, r.Stopped, r.Waived, r.BlockedBy, r.CausedBy})
+	}
+	return hash.Sum64()
 }
 
-// overview returns the report's conclusions. They are computed once for all formats.
+// overview returns the report's conclusions. They are computed once for all formats, unless the report was not made by
+// [New].
 func (r Report) overview() *overview {
-	if !r.cache.isFor(r.Findings) {
+	if r.cache == nil {
 		return newOverview(r.Findings, r.modules)
 	}
 
-	r.cache.once.Do(func() { r.cache.overview = newOverview(r.Findings, r.modules) })
+	r.cache.mu.Lock()
+	defer r.cache.mu.Unlock()
+
+	if digest := digestOf(r.Findings); r.cache.overview == nil || r.cache.digest != digest {
+		r.cache.digest = digest
+		r.cache.overview = newOverview(r.Findings, r.modules)
+	}
 	return r.cache.overview
 }
 

@@ -111,7 +111,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 
 	markSelfReportedProblems(report.Findings)
 	report.Summary.Causes = countFaults(report.Findings, Result.isRootCause)
-	report.cache = &overviewCache{findings: report.Findings}
+	report.cache = &overviewCache{}
 	return report
 }
 

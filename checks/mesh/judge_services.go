@@ -140,9 +140,13 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		Got("%s", strings.Join(lines, "\n")).
 		Want("passing").
 		CausedBy(membersCheck.Ref(instance.node)).
-		CausedBy(unit, connection.OwnHealthRef(instance.service, instance.node)).
+		CausedBy(unit).
 		WithAliases(connection.UnhealthyUnitRef(unit)).
 		WithRemedy(s.inspectInstanceRemedy(instance).Repeatable())
+
+	if instance.service != "" {
+		finding = finding.CausedBy(connection.OwnHealthRef(instance.service, instance.node))
+	}
 
 	// A renamed machine is in Consul under its old name, which belongs to no node.
 	if _, isKnown := s.scope.Topology.Node(instance.node); !isKnown && len(s.scope.Topology.Nodes) == 1 {

@@ -173,12 +173,11 @@ func FirstObstacle(c checks.Cluster) (checks.FindingRef, bool) {
 	return c.Obstacles[slices.Min(slices.Collect(maps.Keys(c.Obstacles)))], true
 }
 
-// WithoutObstructedMembers returns the clusters for the report, in which the state of a member with an obstacle is
-// unknown.
+// WithoutObstructedMembers returns the clusters for the report, in which an obstacle leaves no member to spare.
 func WithoutObstructedMembers(clusters []checks.Cluster) []checks.Cluster {
 	obstructed := map[string][]string{}
 	for _, merged := range cluster.Merge(clusters) {
-		obstructed[merged.Service] = slices.Collect(maps.Keys(merged.Obstacles))
+		obstructed[merged.Service] = obstructedSpares(merged)
 	}
 
 	clusters = slices.Clone(clusters)
@@ -189,6 +188,23 @@ func WithoutObstructedMembers(clusters []checks.Cluster) []checks.Cluster {
 		}
 	}
 	return clusters
+}
+
+// obstructedSpares returns the members with an obstacle, but no more than the cluster can lose. A cluster that works
+// must not look as if it may have stopped. The leader is taken last, because it evidently works.
+func obstructedSpares(c checks.Cluster) []string {
+	candidates := cluster.Difference(slices.Sorted(maps.Keys(c.Obstacles)), []string{c.Leader})
+	if _, isObstructed := c.Obstacles[c.Leader]; isObstructed {
+		candidates = append(candidates, c.Leader)
+	}
+
+	var spares []string
+	for _, member := range candidates {
+		if tolerance, _ := cluster.FailureTolerance(c, append(slices.Clip(spares), member)...); tolerance >= 0 {
+			spares = append(spares, member)
+		}
+	}
+	return spares
 }
 
 // SeenFrom returns a promise that says from where it was seen, unless every node took part in the run. A node sees only
