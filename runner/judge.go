@@ -7,6 +7,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/connection"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/redundancy"
 	"carbonio-check/internal/xslices"
 )
@@ -40,8 +42,8 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	}
 	c.findings = slices.Grow(c.findings, capacity)
 
-	for i, module := range suite.Modules() {
-		c.collectModuleFindings(module, outputs[i])
+	for _, output := range outputs {
+		c.collectModuleFindings(output)
 	}
 
 	waiverWarnings := c.applyWaivers()
@@ -108,15 +110,16 @@ func newFindingCollector(suite checks.Suite, run MergedRun) *findingCollector {
 
 // runJudges returns the output of each module's judge, in module order.
 // The judges are independent of each other, so they run in parallel.
-func (c *findingCollector) runJudges() []redundancy.Judged {
+func (c *findingCollector) runJudges() []judged.Output {
 	modules := c.suite.Modules()
-	outputs := make([]redundancy.Judged, len(modules))
+	outputs := make([]judged.Output, len(modules))
 
 	var judges errgroup.Group
 	judges.SetLimit(runtime.GOMAXPROCS(0))
 	for i, module := range modules {
 		judges.Go(func() error {
 			outputs[i] = c.runJudge(module)
+			outputs[i].Module = module
 			return nil
 		})
 	}
@@ -127,15 +130,15 @@ func (c *findingCollector) runJudges() []redundancy.Judged {
 
 // runJudge calls the module's Judge, if it has one and any of its checks is selected.
 // A panic makes all of the module's checks unknown.
-func (c *findingCollector) runJudge(module *checks.Module) (output redundancy.Judged) {
+func (c *findingCollector) runJudge(module *checks.Module) (output judged.Output) {
 	isSelected := func(check *checks.Check) bool { return c.run.Asked.Has(check.ID) }
 	if module.Judge == nil || !slices.ContainsFunc(module.Checks, isSelected) {
-		return redundancy.Judged{}
+		return judged.Output{}
 	}
 
 	defer func() {
 		if panicValue := recover(); panicValue != nil {
-			output = redundancy.Judged{Findings: findingsForPanic(module, panicValue)}
+			output = judged.Output{Findings: findingsForPanic(module, panicValue)}
 		}
 	}()
 	observations := checks.NewObservations(c.observationsBySubject[module.Name])
@@ -145,9 +148,9 @@ func (c *findingCollector) runJudge(module *checks.Module) (output redundancy.Ju
 
 // runConclude calls the module's Conclude function, which derives further findings from all findings so far. It returns
 // the findings of the module's judge, followed by the derived ones. A panic makes all of the module's checks unknown.
-func (c *findingCollector) runConclude(module *checks.Module, judged []checks.Finding) (findings []checks.Finding) {
+func (c *findingCollector) runConclude(module *checks.Module, fromJudge []checks.Finding) (findings []checks.Finding) {
 	if module.Conclude == nil {
-		return judged
+		return fromJudge
 	}
 
 	defer func() {
@@ -155,8 +158,20 @@ func (c *findingCollector) runConclude(module *checks.Module, judged []checks.Fi
 			findings = findingsForPanic(module, panicValue)
 		}
 	}()
-	findingsSoFar := append(slices.Clip(c.findings), judged...)
-	return append(judged, module.Conclude(c.scopeFor(module), findingsSoFar, slices.Clone(c.clusters))...)
+	findingsSoFar := append(slices.Clip(c.findings), fromJudge...)
+	return append(fromJudge, module.Conclude(c.scopeFor(module), findingsSoFar, slices.Clone(c.clusters))...)
+}
+
+// explainConnections modifies the judges' outputs, so that an isolated node or a broken connection is one fault.
+// It must run before any module draws conclusions from the clusters.
+func (c *findingCollector) explainConnections(outputs []judged.Output) {
+	windows := c.activeMaintenance(c.run.Run.Started)
+	connection.Explain(connection.Run{
+		Scope:            c.run.Scope,
+		Outputs:          outputs,
+		IsSelected:       c.run.Asked.Has,
+		UnderMaintenance: xslices.Map(windows, func(window checks.Waived) string { return window.Node }),
+	})
 }
 
 // scopeFor returns the scope to pass to a module. An Ansible control node outside the platform is listed as a probing
@@ -170,7 +185,8 @@ func (c *findingCollector) scopeFor(module *checks.Module) checks.Scope {
 }
 
 // collectModuleFindings adds the clusters and findings of the module's selected checks.
-func (c *findingCollector) collectModuleFindings(module *checks.Module, output redundancy.Judged) {
+func (c *findingCollector) collectModuleFindings(output judged.Output) {
+	module := output.Module
 	c.collectClusters(module, output.Clusters)
 
 	tally := c.run.Scope.NewTally()

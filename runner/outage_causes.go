@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 )
 
@@ -23,7 +24,7 @@ func listCausesOfOutages(findings []checks.Finding) {
 	for i := range findings {
 		finding := &findings[i]
 		if finding.Status == checks.Fail || finding.Original != nil && finding.Original.Status == checks.Fail {
-			for _, ref := range append([]checks.FindingRef{findingRefOf(finding)}, finding.Aliases...) {
+			for _, ref := range append([]checks.FindingRef{judged.RefOf(finding)}, finding.Aliases...) {
 				graph.failures[ref] = append(graph.failures[ref], i)
 			}
 		}
@@ -54,7 +55,7 @@ func (g causeGraph) describeAllRootCauses(i int, visited map[int]bool) []string 
 
 			switch {
 			case failure.Cause == nil:
-				causes = append(causes, findingRefOf(failure).String())
+				causes = append(causes, judged.RefOf(failure).String())
 			case failure.Stopped:
 				causes = append(causes, g.describeAllRootCauses(j, visited)...)
 			default:

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/redundancy"
 )
 
@@ -49,7 +50,7 @@ func attributeWithdrawnPromises(findings []checks.Finding) {
 			continue
 		}
 
-		ref := findingRefOf(finding)
+		ref := judged.RefOf(finding)
 		if obstacle, reportsIt := redundancy.ReportedObstacle(finding); reportsIt {
 			ref = obstacle
 		}
@@ -66,7 +67,7 @@ func attributeWithdrawnPromises(findings []checks.Finding) {
 		}
 
 		if obstacle := problems[ref]; obstacle != nil {
-			promise.Cause = cmp.Or(obstacle.Cause, new(findingRefOf(obstacle)))
+			promise.Cause = cmp.Or(obstacle.Cause, new(judged.RefOf(obstacle)))
 			promise.Waived = obstacle.Waived
 		}
 	}

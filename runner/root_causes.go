@@ -25,6 +25,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 )
 
 // attributeRootCauses turns each finding that has a root cause into a consequence of it, and drops each group finding
@@ -47,7 +48,7 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 
 	hasMembers := map[checks.FindingRef]bool{}
 	for group, members := range candidates {
-		hasMembers[findingRefOf(&findings[group])] = graph.attributeMembersToGroup(group, members, rootCauses)
+		hasMembers[judged.RefOf(&findings[group])] = graph.attributeMembersToGroup(group, members, rootCauses)
 	}
 	rootCauses = graph.rootCauses()
 
@@ -67,19 +68,14 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 	}
 
 	return slices.DeleteFunc(findings, func(finding checks.Finding) bool {
-		return finding.Sums && !hasMembers[findingRefOf(&finding)]
+		return finding.Sums && !hasMembers[judged.RefOf(&finding)]
 	})
-}
-
-// findingRefOf returns the check and target of the finding.
-func findingRefOf(finding *checks.Finding) checks.FindingRef {
-	return finding.Check.Ref(finding.Target)
 }
 
 // markAsConsequence records the root cause in the finding.
 // Unless the finding reports an outage, its status becomes Skip, and it inherits any waiver of the root cause.
 func markAsConsequence(finding, rootCause *checks.Finding, isGrouped bool) {
-	cause := findingRefOf(rootCause)
+	cause := judged.RefOf(rootCause)
 	finding.Cause = &cause
 	finding.Original = &checks.OriginalVerdict{Status: finding.Status, Message: finding.Message, Grouped: isGrouped}
 	if finding.Waivable {
@@ -109,7 +105,7 @@ type causeGraph struct {
 // addFailureAsPossibleCause makes finding i a possible cause of other findings, if it is a failure.
 func (g causeGraph) addFailureAsPossibleCause(i int) {
 	if finding := &g.findings[i]; finding.Status == checks.Fail {
-		for _, ref := range append([]checks.FindingRef{findingRefOf(finding)}, finding.Aliases...) {
+		for _, ref := range append([]checks.FindingRef{judged.RefOf(finding)}, finding.Aliases...) {
 			g.failures[ref] = append(g.failures[ref], i)
 		}
 	}
@@ -124,7 +120,7 @@ func (g causeGraph) findPossibleGroupMembers(waivers []checks.Waiver) map[int][]
 	groups := map[checks.FindingRef]int{}
 	for i := range g.findings {
 		if finding := &g.findings[i]; finding.Sums {
-			groups[findingRefOf(finding)] = i
+			groups[judged.RefOf(finding)] = i
 		}
 	}
 
@@ -272,7 +268,7 @@ func (g causeGraph) canExplain(failure *checks.Finding, dependency checks.Findin
 
 	// A failure that a node found on itself explains the findings of all nodes. For example, only a node can see that
 	// its ZooKeeper hangs, but every node sees that the Kafka broker there is down.
-	if isAlias := dependency != findingRefOf(failure); isAlias {
+	if isAlias := dependency != judged.RefOf(failure); isAlias {
 		return dependency.IsAboutNode(failure.Vantage)
 	}
 	return isAboutNode(failure, failure.Vantage)

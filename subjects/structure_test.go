@@ -35,6 +35,7 @@ var allowedImports = map[string][]string{
 	"internal/dnfconf":      {"platform/text"},
 	"internal/httpproxy":    {"checks"},
 	"internal/journal":      {"checks"},
+	"internal/judged":       {"checks"},
 	"internal/localuser":    {"checks"},
 	"internal/meshdef":      {"checks"},
 	"internal/openfiles":    {"checks"},

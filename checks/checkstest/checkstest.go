@@ -23,6 +23,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/identity"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/redundancy"
 )
 
@@ -95,7 +96,7 @@ func RunJudge(
 	findings, clusters := module.Judge(scope, checks.NewObservations(observations))
 
 	// Without probing nodes in the scope, a promise keeps the judge's own words.
-	redundancy.Assess(checks.Scope{}, []redundancy.Judged{{Findings: findings, Clusters: clusters}}, reportAll{})
+	redundancy.Assess(checks.Scope{}, []judged.Output{{Findings: findings, Clusters: clusters}}, reportAll{})
 	return findings, clusters
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/logtail"
+	"carbonio-check/platform"
 )
 
 const syslogPort = 514
@@ -108,7 +109,4 @@ func mayReceiveSyslog(ctx context.Context, host checks.Host) bool {
 }
 
 // shortHostName returns the first label of a host name, in lower case.
-func shortHostName(name string) string {
-	label, _, _ := strings.Cut(name, ".")
-	return strings.ToLower(label)
-}
+func shortHostName(name string) string { return strings.ToLower(platform.ShortHostname(name)) }

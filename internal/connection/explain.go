@@ -5,25 +5,19 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 )
 
-// A ModuleOutput is what the judge of one module returned.
-type ModuleOutput struct {
-	Module   *checks.Module
-	Findings []checks.Finding
-	Clusters []checks.Cluster
-}
-
 // reportsClusters reports whether the module checks a clustered service.
-func (o *ModuleOutput) reportsClusters() bool {
-	return slices.ContainsFunc(o.Module.Checks, func(check *checks.Check) bool { return check.Clusters })
+func reportsClusters(output judged.Output) bool {
+	return slices.ContainsFunc(output.Module.Checks, func(check *checks.Check) bool { return check.Clusters })
 }
 
 // A Run holds the outputs of all judges. They include the findings of checks that were not selected, which count as
 // evidence but are not reported.
 type Run struct {
 	Scope   checks.Scope
-	Outputs []*ModuleOutput
+	Outputs []judged.Output
 	// IsSelected reports whether the check with the given ID was selected.
 	IsSelected func(checkID string) bool
 	// UnderMaintenance lists the nodes that are expected not to respond.
@@ -46,17 +40,17 @@ func Explain(run Run) {
 
 	// The groups are added last, because the evidence points into the slices of findings.
 	for _, group := range groups {
-		for _, output := range run.Outputs {
+		for i, output := range run.Outputs {
 			if slices.Contains(output.Module.Checks, group.Check) {
-				output.Findings = append(output.Findings, group)
+				run.Outputs[i].Findings = append(output.Findings, group)
 			}
 		}
 	}
 }
 
 // findings returns the findings of all modules, for modification.
-func (r Run) findings() iter.Seq2[*ModuleOutput, *checks.Finding] {
-	return func(yield func(*ModuleOutput, *checks.Finding) bool) {
+func (r Run) findings() iter.Seq2[judged.Output, *checks.Finding] {
+	return func(yield func(judged.Output, *checks.Finding) bool) {
 		for _, output := range r.Outputs {
 			for i := range output.Findings {
 				// A finding without a check is a bug in a judge, which the runner reports.
@@ -67,5 +61,3 @@ func (r Run) findings() iter.Seq2[*ModuleOutput, *checks.Finding] {
 		}
 	}
 }
-
-func refOf(finding *checks.Finding) checks.FindingRef { return finding.Check.Ref(finding.Target) }

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -43,8 +44,8 @@ func (r Run) explainIsolation(vantage string, evidence runEvidence) []checks.Fin
 	cause := checks.PingRef(vantage)
 	reason := checks.Textf("%s reaches no other node", vantage)
 	for _, output := range r.Outputs {
-		if output.reportsClusters() {
-			output.withdrawClusterVerdicts(vantage, reason, cause)
+		if reportsClusters(output) {
+			withdrawClusterVerdicts(output, vantage, reason, cause)
 		}
 	}
 	r.attributeToIsolation(vantage, reason, cause)
@@ -73,19 +74,19 @@ func (r Run) attributeToIsolation(vantage string, reason checks.Text, cause chec
 			continue
 		}
 
-		ref := refOf(finding)
+		ref := judged.RefOf(finding)
 		switch {
 		case finding.Stopped && slices.ContainsFunc(otherNodes, ref.IsAboutNode):
 			withdraw(finding, reason, cause)
 			isAttributed[ref] = true
-		case output.reportsClusters() && (finding.Peer != "" || finding.Status == checks.Unknown && !ref.IsAboutNode(vantage)):
+		case reportsClusters(output) && (finding.Peer != "" || finding.Status == checks.Unknown && !ref.IsAboutNode(vantage)):
 			isAttributed[ref] = true
 		}
 	}
 
 	for _, finding := range r.findings() {
 		dependsOnOthers := slices.ContainsFunc(finding.Needs, func(ref checks.FindingRef) bool { return isAttributed[ref] })
-		if isProblem(finding) && (isAttributed[refOf(finding)] || dependsOnOthers) {
+		if isProblem(finding) && (isAttributed[judged.RefOf(finding)] || dependsOnOthers) {
 			*finding = finding.CausedBy(cause)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 	"carbonio-check/platform"
 )
 
@@ -80,16 +81,16 @@ func (r Run) markConsulPaths(failure checks.Finding, pair nodePair) checks.Findi
 		cause := ConsulPathRef(node)
 		failure = failure.WithAliases(cause)
 		for _, output := range r.Outputs {
-			if output.reportsClusters() && output.hasOutageCausedBy(node, cause) {
-				output.withdrawClusterVerdicts(node, checks.Textf("%s cannot reach the Consul server %s", node, server), cause)
+			if reportsClusters(output) && hasOutageCausedBy(output, node, cause) {
+				withdrawClusterVerdicts(output, node, checks.Textf("%s cannot reach the Consul server %s", node, server), cause)
 			}
 		}
 	}
 	return failure
 }
 
-func (o *ModuleOutput) hasOutageCausedBy(vantage string, cause checks.FindingRef) bool {
-	return slices.ContainsFunc(o.Findings, func(finding checks.Finding) bool {
+func hasOutageCausedBy(output judged.Output, vantage string, cause checks.FindingRef) bool {
+	return slices.ContainsFunc(output.Findings, func(finding checks.Finding) bool {
 		return finding.Stopped && finding.Vantage == vantage && slices.Contains(finding.Needs, cause)
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 )
 
 // The references in this file are aliases ([checks.Finding.WithAliases]). Each names a kind of failure, whichever check
@@ -13,24 +14,24 @@ import (
 // BlockedPortRef returns a reference to the failure that packets do not reach a TCP port of the node. Unlike
 // [checks.PortRef], it does not match a port on which nothing listens.
 func BlockedPortRef(node string, port int) checks.FindingRef {
-	return newRef(checks.NetworkPortID, checks.PortRef(node, port, "tcp").Target()+" blocked")
+	return judged.Ref(checks.NetworkPortID, checks.PortRef(node, port, "tcp").Target()+" blocked")
 }
 
 // StoppedServiceRef returns a reference to the failure that the service which should listen on a port of the node has
 // stopped. It stands for both TCP and UDP.
 func StoppedServiceRef(node string, port int) checks.FindingRef {
-	return newRef(checks.NetworkPortID, net.JoinHostPort(node, strconv.Itoa(port))+" stopped")
+	return judged.Ref(checks.NetworkPortID, net.JoinHostPort(node, strconv.Itoa(port))+" stopped")
 }
 
 // UnhealthyUnitRef returns a reference to the failure that Consul reports a service of the unit as critical. Every node
 // can see that, whereas only the unit's own node can make the finding to which the argument refers.
 func UnhealthyUnitRef(unit checks.FindingRef) checks.FindingRef {
-	return newRef(unit.Check(), "unhealthy "+unit.Target())
+	return judged.Ref(unit.Check(), "unhealthy "+unit.Target())
 }
 
 // OwnHealthRef returns a reference to a node's own finding that one of its services is healthy. It is not an alias.
 func OwnHealthRef(service, node string) checks.FindingRef {
-	return newRef("services.health", checks.ServiceTarget(service, node))
+	return judged.Ref("services.health", checks.ServiceTarget(service, node))
 }
 
 // SilentNodeRef returns a reference to the failure that nothing returns from the node, for no known reason.
@@ -46,8 +47,4 @@ func ConsulPathRef(node string) checks.FindingRef {
 // pathRef returns a reference to the failure that a node found when it pinged its peer.
 func pathRef(node, peer string) checks.FindingRef {
 	return checks.PingRef(checks.ServiceTarget("path to "+peer, node))
-}
-
-func newRef(checkID, target string) checks.FindingRef {
-	return (&checks.Check{ID: checkID}).Ref(target)
 }

@@ -4,35 +4,36 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 )
 
 // withdrawClusterVerdicts makes unknown what a cluster's module has concluded from one probing node, which is cut off
 // from members of that cluster. A minority always sees an outage, even while the majority works.
-func (o *ModuleOutput) withdrawClusterVerdicts(vantage string, reason checks.Text, cause checks.FindingRef) {
+func withdrawClusterVerdicts(output judged.Output, vantage string, reason checks.Text, cause checks.FindingRef) {
 	var withdrawn []checks.FindingRef
-	for i := range o.Findings {
-		finding := &o.Findings[i]
+	for i := range output.Findings {
+		finding := &output.Findings[i]
 		if finding.Check == nil {
 			continue
 		}
 
-		isVerdict := finding.Check.Clusters || finding.Stopped && !refOf(finding).IsAboutNode(vantage)
+		isVerdict := finding.Check.Clusters || finding.Stopped && !judged.RefOf(finding).IsAboutNode(vantage)
 		if finding.Vantage == vantage && finding.Status == checks.Fail && isVerdict {
 			withdraw(finding, reason, cause)
-			withdrawn = append(withdrawn, refOf(finding))
+			withdrawn = append(withdrawn, judged.RefOf(finding))
 		}
 	}
 
 	// An unknown cannot be a cause, so the consequences of a withdrawn failure take over its cause.
 	isWithdrawn := func(ref checks.FindingRef) bool { return slices.Contains(withdrawn, ref) }
-	for i, finding := range o.Findings {
+	for i, finding := range output.Findings {
 		if finding.Vantage == vantage && slices.ContainsFunc(finding.Needs, isWithdrawn) {
-			o.Findings[i] = finding.CausedBy(cause)
+			output.Findings[i] = finding.CausedBy(cause)
 		}
 	}
 
-	for i := range o.Clusters {
-		if cluster := &o.Clusters[i]; cluster.Vantage == vantage {
+	for i := range output.Clusters {
+		if cluster := &output.Clusters[i]; cluster.Vantage == vantage {
 			cluster.Able = nil
 			cluster.Unseen = slices.Clone(cluster.Members)
 			cluster.Leader = ""

@@ -7,13 +7,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judged"
 )
-
-// Judged holds the return values of one module's judge.
-type Judged struct {
-	Findings []checks.Finding
-	Clusters []checks.Cluster
-}
 
 // A Visibility tells what becomes of a failure in a run. A judge also returns the failures of checks that were not
 // selected.
@@ -26,7 +21,7 @@ type Visibility interface {
 
 // Assess records the obstacles in the clusters, and withdraws the promises that have one. It modifies the elements of
 // the slices in modules. If the user would not learn of the obstacle otherwise, the promise becomes a warning instead.
-func Assess(scope checks.Scope, modules []Judged, visibility Visibility) {
+func Assess(scope checks.Scope, modules []judged.Output, visibility Visibility) {
 	obstacles := map[*checks.Check]*checks.Finding{}
 	for _, s := range assessServices(modules) {
 		if obstacles[s.Check] == nil {
@@ -45,7 +40,7 @@ func Assess(scope checks.Scope, modules []Judged, visibility Visibility) {
 }
 
 // assessServices returns the clusters of all modules with their obstacles.
-func assessServices(modules []Judged) []*service {
+func assessServices(modules []judged.Output) []*service {
 	var reports []checks.Cluster
 	failures := failureIndex{}
 	failuresByCheck := map[*checks.Check]*checks.Finding{}
@@ -57,7 +52,7 @@ func assessServices(modules []Judged) []*service {
 			switch {
 			case finding.Check == nil, finding.Sums: // a group only repeats its members
 			case finding.Status == checks.Fail:
-				failures.add(finding, refOf(finding))
+				failures.add(finding, judged.RefOf(finding))
 				failures.add(finding, finding.Aliases...)
 				failuresByCheck[finding.Check] = cmp.Or(failuresByCheck[finding.Check], finding)
 			case finding.Status == checks.Warn && len(module.Clusters) > 0:
@@ -74,14 +69,14 @@ func assessServices(modules []Judged) []*service {
 }
 
 // recordObstacles adds the service's obstacles to every report of its cluster.
-func recordObstacles(modules []Judged, s *service) {
+func recordObstacles(modules []judged.Output, s *service) {
 	if len(s.obstacles) == 0 {
 		return
 	}
 
 	obstacles := map[string]checks.FindingRef{}
 	for member, failure := range s.obstacles {
-		obstacles[member] = refOf(failure)
+		obstacles[member] = judged.RefOf(failure)
 	}
 	for _, module := range modules {
 		for i := range module.Clusters {
@@ -99,8 +94,8 @@ func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.
 	switch {
 	case finding.Status != checks.Pass && !isPathWarning:
 		return finding
-	case obstacle != nil && (visibility.IsReported(*obstacle) || visibility.IsIgnored(refOf(obstacle), obstacle.Vantage)):
-		return withdraw(finding, refOf(obstacle))
+	case obstacle != nil && (visibility.IsReported(*obstacle) || visibility.IsIgnored(judged.RefOf(obstacle), obstacle.Vantage)):
+		return withdraw(finding, judged.RefOf(obstacle))
 	case obstacle != nil:
 		return warnOfObstacle(finding, obstacle)
 	case isPathWarning && visibility.IsIgnored(fault, finding.Vantage):
@@ -115,7 +110,7 @@ func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.
 func warnOfObstacle(promise checks.Finding, obstacle *checks.Finding) checks.Finding {
 	remedy := checks.Fixf("Run the check that explains this, and fix the problem before you stop any node.").
 		RunOn(obstacle.Vantage, "carbonio-check %s", obstacle.Check.ID)
-	return warnOf(refOf(obstacle), promise, checks.Inferred(promise.Vantage), obstacle.Message).WithRemedy(remedy)
+	return warnOf(judged.RefOf(obstacle), promise, checks.Inferred(promise.Vantage), obstacle.Message).WithRemedy(remedy)
 }
 
 // warnOf returns the warning that stands in place of a promise, and reports its obstacle.
@@ -159,7 +154,7 @@ func ObstacleOf(finding *checks.Finding) (checks.FindingRef, bool) {
 func FindFailedTolerance(findings []checks.Finding) (checks.FindingRef, bool) {
 	for i := range findings {
 		if finding := &findings[i]; finding.Check.Clusters && finding.Status == checks.Fail {
-			return refOf(finding), true
+			return judged.RefOf(finding), true
 		}
 	}
 	return checks.FindingRef{}, false

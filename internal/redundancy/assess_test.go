@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/redundancy"
 	"carbonio-check/platform"
 )
@@ -29,11 +30,11 @@ func (reportAll) IsReported(checks.Finding) bool           { return true }
 func (reportAll) IsIgnored(checks.FindingRef, string) bool { return false }
 
 // A testPlatform has a database on a, b and c, which needs a lock service on a, b and d.
-type testPlatform struct{ database, lock, other redundancy.Judged }
+type testPlatform struct{ database, lock, other judged.Output }
 
 func newTestPlatform() *testPlatform {
-	judged := func(check *checks.Check, service string, quorum int, needs redundancy.Needs, members ...string) redundancy.Judged {
-		return redundancy.Judged{
+	newOutput := func(check *checks.Check, service string, quorum int, needs redundancy.Needs, members ...string) judged.Output {
+		return judged.Output{
 			Findings: []checks.Finding{check.Pass(client, service, "can lose one more")},
 			Clusters: []checks.Cluster{{
 				Check:    check,
@@ -51,14 +52,14 @@ func newTestPlatform() *testPlatform {
 	databaseNeeds := redundancy.Needs{Ports: []int{5432}, Data: checks.PostgresData, Checks: []*checks.Check{databaseMember}}
 	lockNeeds := redundancy.Needs{Ports: []int{8300}, Data: checks.ConsulData, Checks: []*checks.Check{lockMember}}
 	p := &testPlatform{
-		database: judged(databaseTolerance, "db", 1, databaseNeeds, "a", "b", "c"),
-		lock:     judged(lockTolerance, "lock", 2, lockNeeds, "a", "b", "d"),
+		database: newOutput(databaseTolerance, "db", 1, databaseNeeds, "a", "b", "c"),
+		lock:     newOutput(lockTolerance, "lock", 2, lockNeeds, "a", "b", "d"),
 	}
 	p.database.Clusters[0].Rests = []string{"lock"}
 	return p
 }
 
-func add(module *redundancy.Judged, findings ...checks.Finding) {
+func add(module *judged.Output, findings ...checks.Finding) {
 	module.Findings = append(module.Findings, findings...)
 }
 
@@ -161,10 +162,10 @@ func TestAssess(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := newTestPlatform()
 			test.change(p)
-			redundancy.Assess(checks.Scope{}, []redundancy.Judged{p.other, p.database, p.lock}, reportAll{})
+			redundancy.Assess(checks.Scope{}, []judged.Output{p.other, p.database, p.lock}, reportAll{})
 
 			var got [2]string
-			for i, module := range []redundancy.Judged{p.database, p.lock} {
+			for i, module := range []judged.Output{p.database, p.lock} {
 				obstacle, isWithdrawn := redundancy.ObstacleOf(&module.Findings[0])
 				got[i] = obstacle.String()
 				require.Equal(t, isWithdrawn, module.Findings[0].Status == checks.Skip)

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/haproxy"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -20,12 +21,10 @@ const (
 	maxStatsBytes  = 1 << 20
 )
 
-// haproxyCheck stands for the check of the module postgres that tests a node's own HAProxy, for PostgreSQL and LDAP.
-var haproxyCheck = &checks.Check{ID: "postgres.haproxy"}
-
-// HAProxyRef returns a reference to the finding that HAProxy on a node forwards a port to the right servers.
+// HAProxyRef returns a reference to the finding that HAProxy on a node forwards a port to the right servers. The module
+// postgres makes it, for PostgreSQL and for LDAP.
 func HAProxyRef(node string, port int) checks.FindingRef {
-	return haproxyCheck.Ref(net.JoinHostPort(node, strconv.Itoa(port)))
+	return judged.Ref("postgres.haproxy", net.JoinHostPort(node, strconv.Itoa(port)))
 }
 
 // A Forwarding is the way from the clients' HAProxy to a cluster. A member cannot test it, but HAProxy tests it every few
@@ -65,6 +64,10 @@ func NewForwarding(route Route) *Forwarding {
 // targets lists the statistics of this node and of the first mailstores and database connectors. The playbook installs
 // HAProxy on them if there are several members, unless they are LDAP servers.
 func (r Route) targets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+	if len(scope.Topology.Nodes) == 1 {
+		return nil, nil
+	}
+
 	// This node's HAProxy is read in any case. A discovery learns the LDAP masters from its configuration, and so takes a
 	// master that is missing there for a replica.
 	hasSeveralMembers := len(scope.Topology.NodesWith(r.Component)) > 1
@@ -72,7 +75,7 @@ func (r Route) targets(scope checks.Scope, _ checks.Host) ([]checks.Target[check
 	var own, others []checks.Target[checks.NoParams]
 	for _, node := range scope.Topology.Nodes {
 		isClient := node.Has(platform.ComponentMailstore, platform.ComponentDBConnector)
-		if !isClient || len(scope.Topology.Nodes) == 1 || node.Has(r.Component, platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
+		if !isClient || node.Has(r.Component, platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
 			continue
 		}
 
@@ -113,10 +116,7 @@ func (r Route) observe(ctx context.Context, host checks.Host, target checks.Targ
 func (f *Forwarding) Verify(
 	scope checks.Scope, observations checks.Observations, findings []checks.Finding, clusters []checks.Cluster,
 ) {
-	resultsByVantage := map[string][]forwardingResult{}
-	for result := range f.Probe.Results(observations) {
-		resultsByVantage[result.Vantage] = append(resultsByVantage[result.Vantage], result)
-	}
+	resultsByVantage := groupResultsByVantage(f.Probe, observations)
 
 	applyPathFaults(findings, clusters, func(report checks.Cluster) (pathFault, bool) {
 		if len(report.Able) < 2 {

@@ -1,9 +1,9 @@
 package redundancy
 
-import "carbonio-check/checks"
-
-// pathMTUCheck stands for the check of the module network that finds paths on which large packets are lost.
-var pathMTUCheck = &checks.Check{ID: "network.mtu"}
+import (
+	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
+)
 
 // Needs declares what must work before a failover can rely on a cluster member. Any other failure is unrelated.
 type Needs struct {
@@ -29,7 +29,7 @@ func (n Needs) Of(members []string) map[string][]checks.FindingRef {
 			refs = append(refs, checks.PortRef(node, port, "tcp"), checks.LocalPortRef(node, port))
 		}
 
-		refs = append(refs, pathMTUCheck.Ref(node), checks.HostsAgreementRef(node), checks.DataDiskRef(n.Data, node))
+		refs = append(refs, judged.Ref("network.mtu", node), checks.HostsAgreementRef(node), checks.DataDiskRef(n.Data, node))
 		requires[node] = append(refs, n.Shared...)
 	}
 	return requires

@@ -17,8 +17,6 @@ func (x failureIndex) add(finding *checks.Finding, refs ...checks.FindingRef) {
 	}
 }
 
-func refOf(finding *checks.Finding) checks.FindingRef { return finding.Check.Ref(finding.Target) }
-
 // A service is a cluster as all probing nodes together saw it.
 type service struct {
 	checks.Cluster

@@ -49,3 +49,14 @@ func applyPathFaults(findings []checks.Finding, clusters []checks.Cluster, find 
 		}
 	}
 }
+
+// groupResultsByVantage returns the results of a probe for each node that ran it.
+func groupResultsByVantage[Params, Data any](
+	probe *checks.Probe[Params, Data], observations checks.Observations,
+) map[string][]checks.ProbeResult[Params, Data] {
+	results := map[string][]checks.ProbeResult[Params, Data]{}
+	for result := range probe.Results(observations) {
+		results[result.Vantage] = append(results[result.Vantage], result)
+	}
+	return results
+}

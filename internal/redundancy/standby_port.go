@@ -88,10 +88,7 @@ func observePath(ctx context.Context, host checks.Host, target checks.Target[pat
 // Verify turns a promise among the findings into a warning if its node could not connect to the port of a counted
 // member. It modifies the elements of both slices.
 func (p *StandbyPort) Verify(observations checks.Observations, findings []checks.Finding, clusters []checks.Cluster) {
-	resultsByVantage := map[string][]pathResult{}
-	for result := range p.Probe.Results(observations) {
-		resultsByVantage[result.Vantage] = append(resultsByVantage[result.Vantage], result)
-	}
+	resultsByVantage := groupResultsByVantage(p.Probe, observations)
 
 	applyPathFaults(findings, clusters, func(report checks.Cluster) (pathFault, bool) {
 		closed, ok := findClosedPort(resultsByVantage[report.Vantage], report)
