@@ -187,7 +187,7 @@ func mergeLinesIntoFirst(lines []*entryLine) *entryLine {
 }
 
 // groupLinesIntoEntries groups message lines under the headings of a report. Lines share a heading if they describe the
-// same fault, or if they have the same check and remedy.
+// same fault, if they have the same check and remedy, or if they say the same about one port of several nodes.
 //
 // Lines with the status unknown are never grouped by fault. If several checks are unknown with the same message and
 // remedy, their lines share a heading. So do the outages that have the same cause, which show no fix.
@@ -201,6 +201,7 @@ func groupLinesIntoEntries(lines []*entryLine, status checks.Status) []*problemE
 	var entries []*problemEntry
 	entriesByKey := map[entryKey]*problemEntry{}
 	entriesByFault := map[faultKey]*problemEntry{}
+	entriesByPort := map[portFault]*problemEntry{}
 	for _, line := range lines {
 		key := entryKey{check: line.check, remedy: line.remedyText()}
 		if cause := line.results[0].CausedBy; cause != nil {
@@ -210,7 +211,7 @@ func groupLinesIntoEntries(lines []*entryLine, status checks.Status) []*problemE
 			key = entryKey{message: line.message, remedy: key.remedy}
 		}
 
-		entry := cmp.Or(entriesByFault[line.faultKey()], entriesByKey[key])
+		entry := cmp.Or(entriesByFault[line.faultKey()], entriesByKey[key], entriesByPort[line.portFault()])
 		if entry == nil {
 			entry = &problemEntry{}
 			entries = append(entries, entry)
@@ -221,8 +222,18 @@ func groupLinesIntoEntries(lines []*entryLine, status checks.Status) []*problemE
 		if status != checks.Unknown {
 			entriesByFault[line.faultKey()] = entry
 		}
+		if fault := line.portFault(); fault.port != "" && key.check != "" {
+			entriesByPort[fault] = entry
+		}
 	}
 	return entries
+}
+
+// A portFault is the same for all lines that say the same about one port, whichever node it belongs to.
+type portFault struct{ check, pattern, port string }
+
+func (l *entryLine) portFault() portFault {
+	return portFault{l.check, l.pattern, checks.ParseTargetName(l.targets[0]).Port}
 }
 
 // findMessagesSharedByChecks returns the set of messages that occur in the lines of more than one check.

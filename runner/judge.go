@@ -210,6 +210,7 @@ func (c *findingCollector) collectModuleFindings(output judged.Output) {
 			c.collectCheckFindings(module, check, findingsByCheck[check])
 		}
 	}
+	c.collectBystanderWarnings(output)
 }
 
 func (c *findingCollector) collectClusters(module *checks.Module, clusters []checks.Cluster) {

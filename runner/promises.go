@@ -34,6 +34,27 @@ func (v failureVisibility) IsIgnored(ref checks.FindingRef, vantage string) bool
 	return isWaived || isUnderMaintenance || namesIncludeCheck(v.run.Asked.skipped, ref.Check())
 }
 
+// collectBystanderWarnings adds a warning for a faulty cluster whose tolerance check applies to no probing node.
+func (c *findingCollector) collectBystanderWarnings(output judged.Output) {
+	hasWarned := map[*checks.Check]bool{}
+	for _, report := range output.Clusters {
+		check := report.Check
+		if check == nil || hasWarned[check] || !c.run.Asked.Has(check.ID) {
+			continue
+		}
+
+		applies := func(vantage probingNode) bool { return c.skipReason(output.Module, check, vantage) == "" }
+		if slices.ContainsFunc(c.vantages, applies) {
+			continue
+		}
+
+		if warning, found := redundancy.WarnBystander(output, report, failureVisibility{c}); found {
+			hasWarned[check] = true
+			c.findings = append(c.findings, withCheckDefaults(warning))
+		}
+	}
+}
+
 // attributeWithdrawnPromises makes each withdrawn promise a consequence of its obstacle's root cause, and waives it with
 // that cause. If no finding reports the obstacle, the promise has no cause. The other findings must already have
 // their root causes.

@@ -114,8 +114,8 @@ func (g causeGraph) addFailureAsPossibleCause(i int) {
 // findPossibleGroupMembers maps the index of each group finding, which summarises related findings, to the indexes of
 // the findings that may become its members. If the group is waived, those findings are waived too.
 //
-// A finding cannot become a member if it is already waived, or if a waiver matches it. A member must have the same
-// status as the group, unless the group is a failure. A waived group takes only findings of its own check.
+// A finding cannot become a member if it is already waived, or if a waiver matches it. A member must not weigh
+// more in the verdict than the group. A waived group takes only findings of its own check.
 func (g causeGraph) findPossibleGroupMembers(waivers []checks.Waiver) map[int][]int {
 	groups := map[checks.FindingRef]int{}
 	for i := range g.findings {
@@ -136,7 +136,8 @@ func (g causeGraph) findPossibleGroupMembers(waivers []checks.Waiver) map[int][]
 		}
 
 		group := &g.findings[groupIndex]
-		statusFits := group.Status == checks.Fail || member.Status == group.Status
+		statusFits := group.Status == checks.Fail || member.Status == group.Status ||
+			group.Status == checks.Unknown && member.Status == checks.Warn
 		waiverFits := group.Waived == nil || group.Check == member.Check
 		if statusFits && waiverFits {
 			member.Waived = group.Waived

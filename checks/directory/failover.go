@@ -11,6 +11,7 @@ import (
 var forwarding = redundancy.NewForwarding(redundancy.Route{
 	Component: platform.ComponentDirectory,
 	Port:      ldapPort,
+	Client:    platform.ComponentMailstore,
 	Section:   "ldap_service_back",
 	IsUsable:  func(server haproxy.Server) bool { return !server.IsOutOfService() },
 })

@@ -114,7 +114,7 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 		return d.markOutageIfNoneServes(finding, xslices.Filter(d.serversFromAllVantages, (*serverState).isMaster))
 	case hasSpareReader == cluster.No:
 		return failureToleranceCheck.Fail(d, directoryTarget,
-			"only one LDAP server is working, so Carbonio will stop if it fails")
+			"only one LDAP server can be used, so Carbonio will stop if it fails")
 	case hasEnoughWriters == cluster.No:
 		return failureToleranceCheck.Fail(d, directoryTarget,
 			"only one LDAP master accepts changes, so LDAP will become read-only if it fails")

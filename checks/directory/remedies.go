@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/connection"
 )
 
 var (
@@ -98,7 +99,8 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 	if contact.State == peer.Refused {
 		// The refusal may come from a firewall, but a start does not disturb a running server.
 		return checks.Fixf("Start slapd on %s, unless it was stopped on purpose, and read its log.", server.Name).
-			RunOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "start"), showLogCommand)
+			RunOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "start"), showLogCommand).
+			Then(connection.RejectingFirewallAdvice(server.Name, d.Vantage, ldapPort))
 	}
 
 	showStatus := checks.Fixf("Check the status and the log of slapd on %s.", server.Name).

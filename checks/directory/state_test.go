@@ -421,15 +421,15 @@ func TestUnsyncedServerIsNoSpare(t *testing.T) {
 		},
 		"a stranger": {
 			members: []*serverState{from(upServer("a", false), "b"), from(upServer("b", false))},
-			want:    "fail only one LDAP server is working",
+			want:    "fail only one LDAP server can be used",
 		},
 		"of another platform": {
 			members: []*serverState{from(upServer("a", false), "b"), from(upServer("b", false), "old")},
-			want:    "fail only one LDAP server is working",
+			want:    "fail only one LDAP server can be used",
 		},
 		"an empty one": {
 			members: []*serverState{from(upServer("a", false), "b"), empty},
-			want:    "fail only one LDAP server is working",
+			want:    "fail only one LDAP server can be used",
 		},
 		"the only master": {
 			members: []*serverState{from(upServer("a", false)), from(upServer("b", true), "a")},
@@ -437,7 +437,7 @@ func TestUnsyncedServerIsNoSpare(t *testing.T) {
 		},
 		"a replica of nobody": {
 			members: []*serverState{from(upServer("a", false)), from(upServer("b", true))},
-			want:    "fail only one LDAP server is working",
+			want:    "fail only one LDAP server can be used",
 		},
 	}
 

@@ -92,7 +92,8 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 		// start does not disturb a broker that is already running.
 		return finding.WithRemedy(checks.Fixf("Start Kafka, and read its log.").
 			DoOn(node, fix.StartUnit{Unit: kafkaUnit}).
-			RunOn(node, "%s", showJournalCommand))
+			RunOn(node, "%s", showJournalCommand).
+			Then(connection.RejectingFirewallAdvice(node, c.Vantage, brokerPort)))
 
 	case len(broker.RequiredSecurity) > 0:
 		return finding.WithRemedy(checks.Fixf("Check the broker's \"listeners\" setting. Port 9092 must use the PLAINTEXT protocol.").

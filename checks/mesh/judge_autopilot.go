@@ -32,7 +32,8 @@ func (s meshState) judgeAutopilot() checks.Finding {
 		for _, server := range s.unhealthy {
 			node := server.Node()
 			finding = finding.CausedBy(
-				replicationCheck.Ref(node), certificateCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node))
+				replicationCheck.Ref(node), certificateCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node),
+				checks.PingRef(node))
 		}
 
 	case len(health.Servers) == 1 && len(s.servers) <= 1:

@@ -75,7 +75,7 @@ func (p probedPort) judgeRefusedExporter() checks.Finding {
 	exporter := exportersByPort[p.number]
 	if p.to.exporters == nil && exporter.isOptional {
 		return portCheck.Skip(p.basis, p.target,
-			"nothing listens on %s (%s), but its package is optional and may not be installed", p.target, p.spec.Purpose)
+			"%s (%s) refuses connections, but its package is optional and may not be installed", p.target, p.spec.Purpose)
 	}
 
 	advice := checks.Fixf("Start the exporter for port %d, or install it if it is missing.", p.number)
@@ -83,7 +83,7 @@ func (p probedPort) judgeRefusedExporter() checks.Finding {
 		advice = checks.Fixf("Start the exporter of the package %s.", exporter.packageName)
 	}
 	return portCheck.Warn(p.basis, p.target,
-		"nothing listens on %s (%s), so its metrics are not collected", p.target, p.spec.Purpose).
+		"%s (%s) refuses connections, so its metrics are not collected", p.target, p.spec.Purpose).
 		Got("refused").
 		Want("open").
 		WithRemedy(advice.RunOn(p.to.Name, "systemctl list-units --all '*exporter*'").Repeatable())

@@ -211,7 +211,8 @@ func (p measuredPeer) judgePing() checks.Finding {
 			p.name, formatMillis(ping.Min), maxRTT).
 			Got("%s", formatRoundTrips(ping)).
 			Want("at most %s (%s)", maxRTT, maxRTTSetting.Key).
-			WithRemedy(measureLinkRemedy(p.Target.Address))
+			WithRemedy(measureLinkRemedy(p.Target.Address)).
+			WithAliases(connection.SlowNodeRef(p.name))
 	}
 	return pingCheck.Pass(p, p.name, "%s responds in %s", p.name, formatMillis(ping.Min)).
 		Got("%s", formatRoundTrips(ping))

@@ -16,9 +16,11 @@ import (
 // A probedPort is one port of another node as one probing node found it, with the context that is needed to judge it.
 type probedPort struct {
 	*portResult
-	basis checks.Provenance
-	from  *probingNode
-	to    *indexedNode
+	// siblings holds the results of all ports of the same node.
+	siblings portResults
+	basis    checks.Provenance
+	from     *probingNode
+	to       *indexedNode
 	// spec describes the port as the platform's list of required ports defines it.
 	spec *platform.Port
 	// target is the target of the finding, such as "svc1.example.com:8301/tcp".
@@ -54,6 +56,7 @@ func (v *probingNode) judgePorts(result portsProbeResult) {
 		port := portOfRequiredConnection(edge)
 		probed := probedPort{
 			portResult:   results.find(port),
+			siblings:     results,
 			basis:        basis,
 			from:         v,
 			to:           to,
@@ -165,40 +168,6 @@ func (p probedPort) judgeMissingGreeting() checks.Finding {
 		Got("%s", cmp.Or(p.Words, "no greeting")).
 		Want("a greeting that begins with %s", expectedGreetings[p.number]).
 		WithRemedy(showListener.Repeatable())
-}
-
-// judgeRefused judges a port on which a service should be listening but none is.
-func (p probedPort) judgeRefused() checks.Finding {
-	if p.spec.Exporter {
-		return p.judgeRefusedExporter()
-	}
-
-	units := checks.PortOwnerRefs(p.to.Name, *p.spec)
-	return portCheck.Fail(p.basis, p.target, "nothing listens on %s (%s)", p.target, p.spec.Purpose).
-		Got("refused").
-		Want("open").
-		CausedBy(units...).
-		CausedBy(connection.StoppedServiceRef(p.to.Name, p.number)).
-		CausedBy(xslices.Map(units, connection.UnhealthyUnitRef)...).
-		WithRemedy(p.closedPortRemedy(units))
-}
-
-// closedPortRemedy returns the remedy for a port on which nothing listens. It starts the unit that owns the port, if
-// that is known. Where zmcontrol starts the mail services, they have no units.
-func (p probedPort) closedPortRemedy(units []checks.FindingRef) checks.Remedy {
-	node := p.to.Name
-	showServices := checks.Fixf("Find out why no service listens on port %d.", p.number).
-		RunOn(node, "systemctl --failed\nss -ltnup 'sport = :%d'", p.number).
-		Repeatable()
-	if len(units) == 0 || cmp.Or(p.to.vantage.OS, p.from.OS).UsesZmcontrol() {
-		return showServices
-	}
-
-	unit := checks.ParseTargetName(units[0].Target()).Service
-	return checks.Fixf("Start %s, unless it was stopped on purpose.", unit).
-		RunOn(node, "systemctl start %s", unit).
-		Then(checks.Fixf("If the port stays closed, read the log, and check on which address the service listens.").
-			RunOn(node, "journalctl -u %s -n 50\nss -ltnup 'sport = :%d'", unit, p.number))
 }
 
 // judgeUnreachable judges a port that the packets did not reach, because of a firewall, a route or a dead node.

@@ -2,6 +2,7 @@ package network
 
 import (
 	"net/netip"
+	"sync"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
@@ -23,6 +24,9 @@ type platformIndex struct {
 	// portResultsFor converts the result of probing a node's ports into one result per port.
 	// Identical probe data is converted only once.
 	portResultsFor func(portsProbeResult) portResults
+	// acceptedClients returns the result of collectAcceptedClients. That reads the results of all pairs of nodes, so it
+	// is called only if a port is refused.
+	acceptedClients func() map[portAtAddress]string
 }
 
 // An indexedNode is everything that is known about a node, regardless of which node probed it.
@@ -55,6 +59,8 @@ func newPlatformIndex(scope checks.Scope, observations checks.Observations) *pla
 		listenersByNode:  collectListenerLogs(observations),
 		portResultsFor:   checks.MemoizeByData(portsProbe, newPortResults),
 	}
+	p.acceptedClients = sync.OnceValue(func() map[portAtAddress]string { return p.collectAcceptedClients(observations) })
+
 	for result := range interfacesProbe.Results(observations) {
 		if data, ok := result.Data(); ok {
 			p.interfacesByNode[result.Vantage] = data

@@ -37,7 +37,7 @@ type ContactState string
 // The states of a [Contact].
 const (
 	Open             ContactState = "open"        // the peer accepted the connection, or responded
-	Refused          ContactState = "refused"     // the peer's machine refused the connection, because nothing listens
+	Refused          ContactState = "refused"     // nothing listens on the port, or a firewall sent a TCP reset
 	NoResponse       ContactState = "silent"      // the connection attempt timed out
 	Rejected         ContactState = "rejected"    // an ICMP error came back
 	Unreachable      ContactState = "unreachable" // our own kernel has no route, or blocks the packet
@@ -62,7 +62,7 @@ func (c Contact) ReachedHost() bool {
 func (c Contact) String() string {
 	switch c.State {
 	case Refused:
-		return "refuses connections because nothing listens on the port"
+		return "refuses connections"
 	case NoResponse:
 		return "does not respond"
 	case Rejected:

@@ -44,13 +44,13 @@ func TestContacts(t *testing.T) {
 			ctx:      ctx,
 			err:      dialError(syscall.ECONNREFUSED),
 			want:     peer.Refused,
-			wantText: "refuses connections because nothing listens on the port",
+			wantText: "refuses connections",
 		},
 		{
 			ctx:      ctx,
 			err:      dialError(syscall.ECONNRESET),
 			want:     peer.Refused,
-			wantText: "refuses connections because nothing listens on the port",
+			wantText: "refuses connections",
 		},
 		{
 			ctx:      ctx,

@@ -18,6 +18,7 @@ var standbyPort = redundancy.NewStandbyPort(platform.ComponentDatabase, postgres
 var forwarding = redundancy.NewForwarding(redundancy.Route{
 	Component: platform.ComponentDatabase,
 	Port:      postgresPort,
+	Client:    platform.ComponentDBConnector,
 	Section:   databaseProxyName,
 	IsUsable:  func(server haproxy.Server) bool { return !server.IsDisabled() && !server.CannotReachServer() },
 })

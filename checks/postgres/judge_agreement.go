@@ -85,7 +85,8 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 	// If PostgreSQL runs on its own and may accept writes, Patroni would discard them when it starts.
 	if c.isLeader(member) == cluster.No {
 		finding = finding.WithRemedy(checks.Fixf("Start Patroni, unless it was stopped on purpose, and read its log.").
-			RunOn(node, "%s\n%s", fix.StartUnit{Unit: patroniUnit}.Command(), showJournalCommand))
+			RunOn(node, "%s\n%s", fix.StartUnit{Unit: patroniUnit}.Command(), showJournalCommand).
+			Then(connection.RejectingFirewallAdvice(node, c.Vantage, patroniPort)))
 	}
 	return finding.CausedBy(stoppedPatroniUnitRef(node))
 }
@@ -151,7 +152,8 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 		return c.Unknown(memberListAgreementCheck, "Patroni returned an empty member list")
 	case len(reporters) < len(c.Members):
 		finding := c.Unknown(memberListAgreementCheck, "some Patroni members did not return the member list%s", c.missingStatusSuffix())
-		return c.addLostDCSCauses(finding.Got("%s", evidence))
+		withoutList := c.filterMembers(func(m clusterMember) bool { return m.Cluster == nil })
+		return cluster.CausedByMembers(c.addLostDCSCauses(finding.Got("%s", evidence)), memberListAgreementCheck, withoutList)
 	}
 	return memberListAgreementCheck.Pass(c.provenance, clusterTarget,
 		"all Patroni members report the same member list: %s", formatNames(names))

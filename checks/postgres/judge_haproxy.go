@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/connection"
 	"carbonio-check/internal/haproxy"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -52,11 +53,15 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 
 	process, hasListener := data.Ports[port]
 	if !hasListener {
-		return haproxyCheck.Fail(result, target, "HAProxy is not listening on port %s on %s", strconv.Itoa(port), node).
+		failure := haproxyCheck.Fail(result, target, "HAProxy is not listening on port %s on %s", strconv.Itoa(port), node).
 			Got("no listener").
 			Want("haproxy").
 			WithRemedy(checks.Fixf("Validate HAProxy's configuration, start or reload HAProxy, and then read its log.").
 				RunHere("haproxy -c -f %s && systemctl reload-or-restart haproxy\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath))
+		if loss := c.describeLossWithout(node, port, data); loss != "" {
+			return failure.WithEvidence("stops", "%s", loss).AsWaivableOutage()
+		}
+		return failure
 	}
 	if process != "" && process != "haproxy" {
 		remedy := checks.Fixf("Find the program that is using the port.").
@@ -86,6 +91,27 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 			CausedBy(haproxyCheck.Ref(joinHostPort(node, haproxy.StatsPort)))
 	}
 	return c.judgeBackends(result, data, target, port)
+}
+
+// describeLossWithout returns what the platform has lost because HAProxy on the node does not listen on the port, or ""
+// if other nodes can take over. The playbook points a node's services to its own HAProxy, for PostgreSQL and for LDAP.
+// If HAProxy listens on no port at all, every port stands for the whole loss, so that they stay one entry of a report.
+func (c clusterState) describeLossWithout(node string, port int, data haproxyData) string {
+	expected := expectedHAProxyPorts(c.scope, node)
+	isLost := func(forwarded int) bool {
+		return slices.Contains(expected, forwarded) && (forwarded == port || len(data.Ports) == 0)
+	}
+
+	var losses []string
+	if isLost(postgresPort) && soleserver.Is(c.scope, node, platform.ComponentDBConnector) {
+		losses = append(losses, "all access to PostgreSQL")
+	}
+	if isLost(ldapPort) {
+		for _, role := range soleserver.Roles(c.scope, node) {
+			losses = append(losses, "LDAP for the only "+role)
+		}
+	}
+	return strings.Join(losses, ", ")
 }
 
 // judgeBackends checks that HAProxy is configured with every PostgreSQL or LDAP server that belongs behind the port,

@@ -141,7 +141,16 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 	warningLimit := max(failoverLimit, int64(replicaLagSetting.Value(c.scope))<<20)
 	want := checks.Textf("at most %s behind", amount.BinarySize(failoverLimit))
 	isStuck := replica.LaterStatus != nil && replica.LaterStatus.WAL.Replayed == replica.Status.WAL.Replayed
+	isBehind := lag > warningLimit || c.exceedsFailoverLag(replica, leader)
 	overdue := c.overdueReplayLag(replica, leader)
+
+	// Most of the lag is either WAL that has not arrived, or WAL that waits to be replayed.
+	wal := replica.latestStatus().WAL
+	lagRemedy := diagnoseReplayRemedy(node)
+	waitsForWAL := wal.Received > 0 && leader.Status.WAL.Written-wal.Received > wal.Received-wal.Replayed
+	if waitsForWAL {
+		lagRemedy = diagnoseTransferRemedy(node, leader.Node())
+	}
 
 	switch {
 	case leader.Status.WAL.Written == 0:
@@ -154,13 +163,19 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 	case lag > failoverLimit && isStuck:
 		return replicasCheck.Fail(replica, node, "%s is %s behind the leader and is not making progress", node, amount.BinarySize(lag)).
 			Want("%s", want).
-			WithRemedy(diagnoseReplayRemedy(node))
+			WithRemedy(lagRemedy)
+	case isBehind && waitsForWAL:
+		return replicasCheck.Warn(replica, node,
+			"%s is %s behind the leader, because it receives WAL more slowly than %s writes it", node, amount.BinarySize(lag), leader.Node()).
+			Want("%s", want).
+			WithRemedy(lagRemedy).
+			WithAliases(connection.SlowNodeRef(node))
 	case overdue > 0:
 		return replicasCheck.Warn(checks.Combine(replica.Proof(), leader.sqlProvenance), node,
 			"%s receives WAL, but has not replayed changes that the leader made %v ago", node, overdue).
 			Want("WAL replay within %v", time.Duration(replayWaitSetting.Value(c.scope))).
 			WithRemedy(diagnoseReplayRemedy(node))
-	case lag > warningLimit || c.exceedsFailoverLag(replica, leader):
+	case isBehind:
 		return replicasCheck.Warn(replica, node, "%s is %s behind the leader but is making progress", node, amount.BinarySize(lag)).
 			Want("%s", want).
 			WithRemedy(diagnoseReplayRemedy(node))

@@ -127,6 +127,15 @@ func diagnoseReplayRemedy(node string) checks.Remedy {
 	return showJournalRemedy(node).Then(showDelays, showActivity).Repeatable()
 }
 
+// diagnoseTransferRemedy returns the commands that show why WAL arrives slowly at a replica. The replica writes the WAL
+// to its disk before it confirms it.
+func diagnoseTransferRemedy(replica, leader string) checks.Remedy {
+	return checks.Fixf("Find out whether the network link from %s, or the replica's disk, is too slow for the leader's writes.", leader).
+		RunOn(replica, "ping -c 20 -i 0.2 %s\nip -s link\nvmstat 1 5", leader).
+		Then(showJournalRemedy(replica)).
+		Repeatable()
+}
+
 // releaseLockRemedy returns the remedy for a member that keeps the leader lock although its PostgreSQL cannot start.
 func releaseLockRemedy(node string) checks.Remedy {
 	return showJournalAndDiskRemedy(node).Then(checks.Fixf(

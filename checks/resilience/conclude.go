@@ -2,6 +2,7 @@ package resilience
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -30,8 +31,10 @@ type platformState struct {
 	moduleFindings []checks.Finding
 	// alreadyStopped lists the services that have certainly stopped. They would be down even if all of the cluster
 	// members that could not be checked were working.
-	alreadyStopped nodeLossImpact
-	provenance     checks.Provenance
+	alreadyStopped    nodeLossImpact
+	uncheckedClusters []uncheckedCluster
+	provenance        checks.Provenance
+	scope             checks.Scope
 }
 
 // concludeResilience returns a finding about the services that have already stopped, one for the loss of each node,
@@ -65,21 +68,23 @@ func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters 
 
 	services := serviceSet(cluster.Merge(clusters))
 	state := platformState{
-		services:         services,
-		reportedClusters: clusters,
-		moduleFindings:   findings,
-		alreadyStopped:   services.withUncheckedMembersWorking().impactOfLosing(),
-		provenance:       provenance,
+		services:          services,
+		reportedClusters:  clusters,
+		moduleFindings:    findings,
+		alreadyStopped:    services.withUncheckedMembersWorking().impactOfLosing(),
+		uncheckedClusters: findUncheckedClusters(scope, services),
+		provenance:        provenance,
+		scope:             scope,
 	}
 
 	conclusions := []checks.Finding{state.judgeRunningServices()}
 	for _, node := range services.possiblyWorkingNodes() {
-		conclusions = append(conclusions, state.judgeNodeLoss(node))
+		conclusions = append(conclusions, state.withUncheckedClusters(state.judgeNodeLoss(node)))
 	}
 	if !scope.Topology.IsMembershipKnown() && !scope.IsSingleServer() {
 		conclusions = limitToKnownNodes(conclusions, provenance)
 	}
-	conclusions = append(conclusions, state.judgeRestartOrder(scope.Topology))
+	conclusions = append(conclusions, state.judgeRestartOrder())
 
 	for i, conclusion := range conclusions {
 		if conclusion.Status == checks.Pass {
@@ -298,13 +303,36 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	}
 
 	if certain.isEmpty() {
-		return failureToleranceCheck.Pass(p.provenance, node,
-			"if %s%s fails, none of the checked clusters will stop", node, also).
+		noCluster := "none of the checked clusters"
+		if !p.alreadyStopped.isEmpty() || p.hasOutage() {
+			noCluster = "no further cluster"
+		}
+		return failureToleranceCheck.Pass(p.provenance, node, "if %s%s fails, %s will stop", node, also, noCluster).
 			WithEvidence("looked at", "%s", strings.Join(p.services.servicesOn(node), ", "))
 	}
+
+	if failure, ok := redundancy.FindFailedTolerance(p.findingsAbout(certain.direct)); ok {
+		return redundancy.Withdrawn(failureToleranceCheck, p.provenance, node, failure)
+	}
 	return failureToleranceCheck.Pass(p.provenance, node,
-		"if %s%s fails, only services that are not redundant by design will stop%s: %s", node, also, asWhenHealthy, certain).
+		"if %s%s fails, only services that are configured without redundancy will stop%s: %s", node, also, asWhenHealthy, certain).
 		WithEvidence("by design", "%s", certain)
+}
+
+// hasOutage reports whether a cluster's module has found an outage, which may also lie on the clients' path.
+func (p platformState) hasOutage() bool {
+	return slices.ContainsFunc(p.moduleFindings, func(finding checks.Finding) bool {
+		return finding.Stopped && p.services.hasModule(moduleName(finding.Check))
+	})
+}
+
+// findingsAbout returns the findings of the tolerance checks that report the named services.
+func (p platformState) findingsAbout(services []string) []checks.Finding {
+	return xslices.Filter(p.moduleFindings, func(finding checks.Finding) bool {
+		return slices.ContainsFunc(p.services, func(service checks.Cluster) bool {
+			return service.Check == finding.Check && slices.Contains(services, service.Service)
+		})
+	})
 }
 
 // addRepairRemedy returns the finding with the failed nodes as evidence, and with the advice to repair them first.
@@ -317,7 +345,28 @@ func (p platformState) addRepairRemedy(finding checks.Finding) checks.Finding {
 		return finding
 	}
 
-	remedy := checks.Fixf("Before you do any maintenance, fix the problems that keep these members from taking over: %s.", failed).
-		Run("carbonio-check %s", p.services.modulesWithFailedMembers())
+	// A module that does not apply to the probing node would only skip its checks there.
+	modulesByNode := map[string][]string{}
+	for _, service := range p.services {
+		if len(failedMembers(service)) > 0 {
+			node := p.nodeToCheckFrom(service)
+			modulesByNode[node] = append(modulesByNode[node], moduleName(service.Check))
+		}
+	}
+
+	remedy := checks.Fixf("Before you do any maintenance, fix the problems that keep these members from taking over: %s.", failed)
+	for _, node := range slices.Sorted(maps.Keys(modulesByNode)) {
+		remedy = remedy.RunOn(node, "carbonio-check %s", xslices.SortedUnique(modulesByNode[node]))
+	}
 	return finding.WithEvidence("down", "%s", strings.Join(failed, "\n")).WithRemedy(remedy)
+}
+
+// nodeToCheckFrom returns a working member of the service, or "" if its checks apply to one of the probing nodes.
+func (p platformState) nodeToCheckFrom(service checks.Cluster) string {
+	components := service.Check.Components
+	applies := func(vantage checks.Vantage) bool { return p.scope.Node(vantage.Node).Has(components...) }
+	if len(components) == 0 || len(service.Able) == 0 || slices.ContainsFunc(p.scope.Vantages, applies) {
+		return ""
+	}
+	return service.Able[0]
 }

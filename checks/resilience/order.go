@@ -14,7 +14,8 @@ import (
 
 // judgeRestartOrder returns a finding that lists groups of nodes to restart one group after another, and the services
 // that stop while each group is down. It skips the check unless every cluster is known to be healthy.
-func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Finding {
+func (p platformState) judgeRestartOrder() checks.Finding {
+	topology := p.scope.Topology
 	if !topology.IsMembershipKnown() {
 		return restartOrderCheck.Skip(p.provenance, platformTarget,
 			"an inventory (-i) is needed to determine which nodes share a component")
@@ -41,7 +42,9 @@ func (p platformState) judgeRestartOrder(topology platform.Topology) checks.Find
 	if len(unknownComponents) == 0 {
 		rounds = p.services.planRestartRounds(nodes)
 	}
-	describeLoss := func(node string) string { return p.services.impactOfLosing(node).String() }
+	describeLoss := func(node string) string {
+		return redundancy.DescribeNodeLoss(p.services.impactOfLosing(node).String(), p.uncheckedClustersOn(node))
+	}
 
 	var lines []string
 	for i, round := range rounds {

@@ -64,6 +64,11 @@ func (s serviceSet) servicesOn(node string) []string {
 	return xslices.Map(s.withMember(node), func(service checks.Cluster) string { return service.Service })
 }
 
+// hasModule reports whether the named module has reported one of the services.
+func (s serviceSet) hasModule(name string) bool {
+	return slices.ContainsFunc(s, func(service checks.Cluster) bool { return moduleName(service.Check) == name })
+}
+
 // firstObstacle returns a failure that may keep one of the services from failing over, and whether there is one.
 func (s serviceSet) firstObstacle() (checks.FindingRef, bool) {
 	for _, service := range s {
@@ -78,17 +83,6 @@ func (s serviceSet) firstObstacle() (checks.FindingRef, bool) {
 func (s serviceSet) partlyCheckedServicesOn(node string) []string {
 	partlyChecked := xslices.Filter(s, func(service checks.Cluster) bool { return len(service.Unseen) > 0 })
 	return serviceSet(partlyChecked).servicesOn(node)
-}
-
-// modulesWithFailedMembers returns the sorted names of the modules whose services have a failed member.
-func (s serviceSet) modulesWithFailedMembers() []string {
-	var modules []string
-	for _, service := range s {
-		if len(failedMembers(service)) > 0 {
-			modules = append(modules, moduleName(service.Check))
-		}
-	}
-	return xslices.SortedUnique(modules)
 }
 
 // withUncheckedMembersWorking returns a copy of the services in which every unchecked member counts as working.

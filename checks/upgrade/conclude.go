@@ -216,7 +216,7 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Fi
 	nonRedundantServices := func(node string) string {
 		for _, loss := range nodeLosses {
 			if loss.Target == node {
-				return loss.Evidence["by design"].String()
+				return redundancy.DescribeNodeLoss(loss.Evidence["by design"].String(), loss.Evidence["not checked"].String())
 			}
 		}
 		return ""

@@ -127,7 +127,7 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 		WithRemedy(unreachableServerRemedy(member)).
 		CausedBy(checks.PingRef(node), dataDiskRef(node))
 	if member.Contact.State == peer.Refused {
-		return connection.MarkStopped(finding, node, clientPort, quorumPort, electionPort)
+		return connection.MarkUnresponsive(finding, node, member.Contact, clientPort, quorumPort, electionPort)
 	}
 	return finding
 }

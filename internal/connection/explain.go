@@ -37,6 +37,7 @@ func Explain(run Run) {
 	}
 	groups = append(groups, run.explainBrokenPairs(evidence)...)
 	groups = append(groups, run.explainSilentNodes(evidence)...)
+	groups = append(groups, run.explainSlowNode(evidence)...)
 
 	// The groups are added last, because the evidence points into the slices of findings.
 	for _, group := range groups {

@@ -1,6 +1,10 @@
 package connection
 
 import (
+	"slices"
+	"strconv"
+	"strings"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 )
@@ -8,10 +12,14 @@ import (
 // MarkUnresponsive returns the failure of a service on the node that gave no usable response on the given port.
 //
 // If the node refused the connection, the service has stopped, and the failure explains why that port and the service's
-// other ports are closed. Otherwise a failure of the port explains the failure of the service.
+// other ports are closed. The exception is a port that is known to be blocked, because a firewall can refuse connections
+// too. In every other case, a failure of the port explains the failure of the service.
 func MarkUnresponsive(failure checks.Finding, node string, contact peer.Contact, port int, otherPorts ...int) checks.Finding {
 	if contact.State == peer.Refused {
-		return MarkStopped(failure, node, append([]int{port}, otherPorts...)...)
+		return MarkStopped(failure.CausedBy(BlockedPortRef(node, port)), node, append([]int{port}, otherPorts...)...)
+	}
+	if contact.State == peer.AcceptsButSilent {
+		failure = failure.WithAliases(SlowNodeRef(node))
 	}
 	return MarkIfUnreachable(failure.CausedBy(checks.PortRef(node, port, "tcp")), node, contact)
 }
@@ -22,6 +30,10 @@ func MarkStopped(failure checks.Finding, node string, ports ...int) checks.Findi
 		failure = failure.WithAliases(StoppedServiceRef(node, port))
 	}
 	return failure
+}
+
+func isMarkedStopped(failure *checks.Finding) bool {
+	return slices.ContainsFunc(failure.Aliases, func(ref checks.FindingRef) bool { return strings.HasSuffix(ref.Target(), stoppedSuffix) })
 }
 
 // MarkIfUnreachable returns a failure about the node, marked as a broken connection if the probing node's packets did
@@ -41,4 +53,13 @@ func MarkBroken(failure checks.Finding, node, peer string, port int) checks.Find
 		failure = failure.CausedBy(BlockedPortRef(peer, port))
 	}
 	return failure.Between(node, peer)
+}
+
+// RejectingFirewallAdvice returns the last step of a remedy that starts a service because it refused a connection.
+// It returns no step if the service runs on the probing node.
+func RejectingFirewallAdvice(node, vantage string, port int) checks.Remedy {
+	if node == vantage {
+		return nil
+	}
+	return checks.Fixf("If the service already listens, look for a firewall rule that rejects port %s.", strconv.Itoa(port))
 }

@@ -12,15 +12,17 @@ import (
 // finds it.
 
 // BlockedPortRef returns a reference to the failure that packets do not reach a TCP port of the node. Unlike
-// [checks.PortRef], it does not match a port on which nothing listens.
+// [checks.PortRef], it does not match a port whose service may have stopped.
 func BlockedPortRef(node string, port int) checks.FindingRef {
 	return judged.Ref(checks.NetworkPortID, checks.PortRef(node, port, "tcp").Target()+" blocked")
 }
 
+const stoppedSuffix = " stopped"
+
 // StoppedServiceRef returns a reference to the failure that the service which should listen on a port of the node has
 // stopped. It stands for both TCP and UDP.
 func StoppedServiceRef(node string, port int) checks.FindingRef {
-	return judged.Ref(checks.NetworkPortID, net.JoinHostPort(node, strconv.Itoa(port))+" stopped")
+	return judged.Ref(checks.NetworkPortID, net.JoinHostPort(node, strconv.Itoa(port))+stoppedSuffix)
 }
 
 // UnhealthyUnitRef returns a reference to the failure that Consul reports a service of the unit as critical. Every node
@@ -37,6 +39,11 @@ func OwnHealthRef(service, node string) checks.FindingRef {
 // SilentNodeRef returns a reference to the failure that nothing returns from the node, for no known reason.
 func SilentNodeRef(node string) checks.FindingRef {
 	return checks.PingRef(checks.ServiceTarget("silence", node))
+}
+
+// SlowNodeRef returns a reference to the finding that a service on the node responds, or receives its data, too slowly.
+func SlowNodeRef(node string) checks.FindingRef {
+	return checks.PingRef(checks.ServiceTarget("slowness", node))
 }
 
 // ConsulPathRef returns a reference to the failure that the node cannot reach a Consul server which other nodes reach.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
@@ -216,4 +217,13 @@ func SeenFrom(scope checks.Scope, promise checks.Finding) checks.Finding {
 			len(vantages), len(scope.Topology.Nodes), promise.Message)
 	}
 	return promise
+}
+
+// DescribeNodeLoss returns what stops with a node in an order of restarts: the services that certainly stop, and those
+// that were not checked. Either may be "".
+func DescribeNodeLoss(stopped, unchecked string) string {
+	if unchecked == "" {
+		return stopped
+	}
+	return strings.TrimPrefix(stopped+", possibly "+unchecked+" (not checked)", ", ")
 }

@@ -31,15 +31,24 @@ func HAProxyRef(node string, port int) checks.FindingRef {
 // seconds, and publishes the result in its statistics.
 type Forwarding struct {
 	// Probe belongs in the probes of the module's tolerance check.
-	Probe *checks.Probe[checks.NoParams, []haproxy.Server]
+	Probe *checks.Probe[checks.NoParams, forwardingData]
 
 	route Route
+}
+
+type forwardingData struct {
+	// Servers is empty if the statistics could not be read, which a firewall may prevent on a healthy platform.
+	Servers []haproxy.Server `json:"servers,omitempty"`
+	// IsClosed is set if nothing listens on the route's port on the probing node itself.
+	IsClosed bool `json:"is_closed,omitempty"`
 }
 
 // A Route describes how HAProxy forwards to the members of a cluster.
 type Route struct {
 	Component platform.Component
 	Port      int
+	// Client is the component whose nodes cannot do without the route on an HA platform.
+	Client platform.Component
 	// Section is the name that Carbonio's playbook gives the section of haproxy.cfg with the members. It identifies them,
 	// because the statistics hide the addresses by default.
 	Section string
@@ -50,13 +59,13 @@ type Route struct {
 // NewForwarding returns the forwarding on a route.
 func NewForwarding(route Route) *Forwarding {
 	forwarding := &Forwarding{route: route}
-	forwarding.Probe = &checks.Probe[checks.NoParams, []haproxy.Server]{
+	forwarding.Probe = &checks.Probe[checks.NoParams, forwardingData]{
 		Kind:     "forwarding",
 		Optional: true,
 		Targets:  route.targets,
 		Observe:  route.observe,
 		// A timeout gives no data, and so no verdict.
-		Certain: checks.AlwaysConclusive[[]haproxy.Server],
+		Certain: checks.AlwaysConclusive[forwardingData],
 	}
 	return forwarding
 }
@@ -82,7 +91,7 @@ func (r Route) targets(scope checks.Scope, _ checks.Host) ([]checks.Target[check
 		target := checks.Target[checks.NoParams]{Name: node.Name, Node: node.Name, Address: node.AddressWithPort(haproxy.StatsPort)}
 		switch {
 		case node.Name == scope.Self().Node:
-			target.Address = net.JoinHostPort("127.0.0.1", strconv.Itoa(haproxy.StatsPort))
+			target.Address = loopbackAddress(haproxy.StatsPort)
 			own = append(own, target)
 		case hasSeveralMembers && target.Address != "" && len(others) < maxClientNodes:
 			others = append(others, target)
@@ -91,9 +100,10 @@ func (r Route) targets(scope checks.Scope, _ checks.Host) ([]checks.Target[check
 	return append(own, others...), nil
 }
 
-// observe returns the route's servers in the statistics. It returns none if it cannot read the statistics, which a
-// firewall may prevent on a healthy platform.
-func (r Route) observe(ctx context.Context, host checks.Host, target checks.Target[checks.NoParams]) ([]haproxy.Server, error) {
+func loopbackAddress(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
+
+// observe returns the route's servers in the statistics. If this node's own statistics have none, it tries the port.
+func (r Route) observe(ctx context.Context, host checks.Host, target checks.Target[checks.NoParams]) (forwardingData, error) {
 	client := peer.NewHTTPClient(host.Network, maxStatsBytes, unneededPortTimeout)
 	defer client.Close()
 
@@ -105,10 +115,22 @@ func (r Route) observe(ctx context.Context, host checks.Host, target checks.Targ
 		stats, _ = haproxy.ParseStats(response.Body)
 	}
 
-	return xslices.Filter(stats.Servers, func(server haproxy.Server) bool {
+	servers := xslices.Filter(stats.Servers, func(server haproxy.Server) bool {
 		_, port, _ := net.SplitHostPort(server.Address)
 		return server.Proxy == r.Section || port == strconv.Itoa(r.Port)
-	}), nil
+	})
+	if len(servers) > 0 || target.Address != loopbackAddress(haproxy.StatsPort) {
+		return forwardingData{Servers: servers}, nil
+	}
+
+	contact, _ := dialOnce(ctx, host.Network, loopbackAddress(r.Port))
+	return forwardingData{IsClosed: contact.State == peer.Refused}, nil
+}
+
+// isRequiredOn reports whether the node must forward the route. The playbook installs HAProxy together with Patroni.
+func (r Route) isRequiredOn(scope checks.Scope, node string) bool {
+	isClustered := func(component platform.Component) bool { return len(scope.Topology.NodesWith(component)) > 1 }
+	return scope.Node(node).Has(r.Client) && isClustered(r.Component) && isClustered(platform.ComponentDatabase)
 }
 
 // Verify turns a promise among the findings into a warning if its node has read the statistics of an HAProxy that could
@@ -130,8 +152,10 @@ func (f *Forwarding) Verify(
 		}
 
 		for _, result := range resultsByVantage[report.Vantage] {
-			servers, _ := result.Data()
-			if usable := len(xslices.Filter(servers, f.route.IsUsable)); len(servers) > 0 && usable < len(counted) {
+			data, _ := result.Data()
+			usable := len(xslices.Filter(data.Servers, f.route.IsUsable))
+			isMissing := data.IsClosed && f.route.isRequiredOn(scope, result.Target.Node)
+			if isMissing || len(data.Servers) > 0 && usable < len(counted) {
 				return f.describeFault(result, usable, counted), true
 			}
 		}
@@ -139,21 +163,27 @@ func (f *Forwarding) Verify(
 	})
 }
 
-type forwardingResult = checks.ProbeResult[checks.NoParams, []haproxy.Server]
+type forwardingResult = checks.ProbeResult[checks.NoParams, forwardingData]
 
 // describeFault returns a fault of all counted members, because the names in the statistics need not be those of nodes.
 func (f *Forwarding) describeFault(result forwardingResult, usable int, counted []string) pathFault {
 	client := result.Target.Node
-	servers, _ := result.Data()
-	lines := xslices.Map(servers, func(server haproxy.Server) checks.Text {
+	data, _ := result.Data()
+
+	reason := checks.Textf("HAProxy on %s can forward to only %d of the %d working servers", client, usable, len(counted))
+	lines := xslices.Map(data.Servers, func(server haproxy.Server) checks.Text {
 		return checks.Textf("%s: %s %s", server.Name, server.Status, server.LastCheck())
 	})
+	if data.IsClosed {
+		reason = checks.Textf("HAProxy is not listening on port %s on %s", strconv.Itoa(f.route.Port), client)
+		lines = []checks.Text{checks.Textf("no listener")}
+	}
 
 	return pathFault{
 		members: slices.Clone(counted),
 		ref:     HAProxyRef(client, f.route.Port),
 		basis:   result,
-		reason:  checks.Textf("HAProxy on %s can forward to only %d of the %d working servers", client, usable, len(counted)),
+		reason:  reason,
 		got:     checks.Textf("%s", checks.TextLines(lines)),
 		remedy: checks.Fixf("Find out why, and fix it before you stop any node.").
 			RunOn(client, "carbonio-check postgres.haproxy network.port"),

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -75,6 +76,51 @@ func TestForwarding(t *testing.T) {
 			if hasObstacle {
 				require.Equal(t, redundancy.HAProxyRef("mbox", 389), obstacle)
 			}
+		})
+	}
+}
+
+func TestStoppedLocalHAProxy(t *testing.T) {
+	server := []platform.Component{platform.ComponentDirectory, platform.ComponentDatabase}
+
+	tests := map[string]struct {
+		second   []platform.Component // the components of the second server
+		portOpen bool
+		want     checks.Status
+	}{
+		"on an HA platform":                   {second: server, want: checks.Warn},
+		"only the statistics are turned off":  {second: server, portOpen: true, want: checks.Pass},
+		"a platform without Patroni has none": {second: server[:1], want: checks.Pass},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			scope := checkstest.Scope(
+				checkstest.Node("mbox", "10.0.0.9", platform.ComponentMailstore),
+				checkstest.Node("a", "10.0.0.1", server...),
+				checkstest.Node("b", "10.0.0.2", test.second...),
+			)
+			host := checks.Host{Network: checkstest.FakeNetwork{DialFunc: func(_ context.Context, _, address string) (net.Conn, error) {
+				if test.portOpen && address == "127.0.0.1:389" {
+					conn, _ := net.Pipe()
+					return conn, nil
+				}
+				return nil, syscall.ECONNREFUSED
+			}}}
+
+			forwarding := redundancy.NewForwarding(redundancy.Route{
+				Component: platform.ComponentDirectory,
+				Port:      389,
+				Client:    platform.ComponentMailstore,
+			})
+			tolerance := &checks.Check{ID: "ldap.tolerance", Clusters: true, Probes: []checks.AnyProbe{forwarding.Probe}}
+			observations := checkstest.Observe(t, &checks.Module{Name: "ldap", Checks: []*checks.Check{tolerance}}, scope, host)
+
+			findings := []checks.Finding{tolerance.Pass(checks.Inferred("mbox"), "ldap", "can lose one more")}
+			clusters := []checks.Cluster{{Vantage: "mbox", Members: []string{"a", "b"}, Able: []string{"a", "b"}}}
+			forwarding.Verify(scope, checks.NewObservations(observations), findings, clusters)
+
+			require.Equal(t, test.want, findings[0].Status, findings[0].Message)
 		})
 	}
 }

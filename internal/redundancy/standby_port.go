@@ -78,7 +78,12 @@ func observePath(ctx context.Context, host checks.Host, target checks.Target[pat
 		defer cancel()
 	}
 
-	conn, err := host.Network.Dial(ctx, "tcp", target.Address)
+	return dialOnce(ctx, host.Network, target.Address)
+}
+
+// dialOnce connects to a TCP address, and closes the connection at once.
+func dialOnce(ctx context.Context, network checks.Network, address string) (peer.Contact, error) {
+	conn, err := network.Dial(ctx, "tcp", address)
 	if err == nil {
 		conn.Close()
 	}
