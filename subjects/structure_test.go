@@ -32,6 +32,7 @@ var allowedImports = map[string][]string{
 	"internal/cli":          everyPackage,
 	"internal/connection":   {"checks", "platform"},
 	"internal/derived":      {"checks"},
+	"internal/dial":         {"checks"},
 	"internal/dnfconf":      {"platform/text"},
 	"internal/httpproxy":    {"checks"},
 	"internal/journal":      {"checks"},

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/dial"
 	"carbonio-check/platform"
 )
 
@@ -230,12 +231,7 @@ func dialMailProvider(ctx context.Context, network checks.Network) peer.Contact 
 	dialCtx, cancel := context.WithTimeout(ctx, mailProviderDialTimeout)
 	defer cancel()
 
-	conn, err := network.Dial(dialCtx, "tcp", checks.OutboundSMTPRef().Target())
-	if err == nil {
-		conn.Close()
-	}
-
-	contact, err := peer.ClassifyDialError(dialCtx, err)
+	contact, err := dial.Once(dialCtx, network, "tcp", checks.OutboundSMTPRef().Target())
 	if err != nil || ctx.Err() != nil {
 		return peer.Contact{}
 	}

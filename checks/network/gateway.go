@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/dial"
 	"carbonio-check/internal/xnetip"
 )
 
@@ -42,13 +43,8 @@ type defaultRouteData struct {
 func observeDefaultRoute(
 	ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams],
 ) (defaultRouteData, error) {
-	conn, err := host.Network.Dial(ctx, protocolUDP, routeLookupAddress)
-	if err == nil {
-		conn.Close()
-	}
-
 	// Other refusals come from a route that blocks only this address, such as a filter for reserved networks.
-	contact, err := peer.ClassifyDialError(ctx, err)
+	contact, err := dial.Once(ctx, host.Network, protocolUDP, routeLookupAddress)
 	if err != nil || contact.Words == noRouteWords {
 		return defaultRouteData{IsMissing: err == nil}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/dial"
 	"carbonio-check/internal/httpproxy"
 	"carbonio-check/internal/xslices"
 )
@@ -171,11 +172,7 @@ func connectDirectly(ctx context.Context, host checks.Host, hostPort string) (ou
 	_, err = host.Network.Lookup(attemptCtx, name)
 	switch {
 	case err == nil:
-		conn, dialErr := host.Network.Dial(attemptCtx, protocolTCP, hostPort)
-		if dialErr == nil {
-			conn.Close()
-		}
-		if data.Contact, err = peer.ClassifyDialError(attemptCtx, dialErr); err != nil {
+		if data.Contact, err = dial.Once(attemptCtx, host.Network, protocolTCP, hostPort); err != nil {
 			return data, err
 		}
 	case errors.Is(ctx.Err(), context.Canceled):

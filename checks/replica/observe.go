@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/dial"
 )
 
 // replicationFeatureName is the name under which the manual tells administrators to look for replication in the licence.
@@ -127,13 +128,10 @@ func observeBrokers(ctx context.Context, host checks.Host, _ targetWithoutParams
 
 // dialBroker opens and closes a connection to a broker, and returns the outcome.
 func dialBroker(ctx context.Context, host checks.Host, address string) configuredBroker {
-	conn, err := host.Network.Dial(ctx, "tcp", address)
-	if err == nil {
-		conn.Close()
-	}
+	contact, err := dial.Once(ctx, host.Network, "tcp", address)
 
-	broker := configuredBroker{Address: address}
-	if broker.Contact, err = peer.ClassifyDialError(ctx, err); err != nil {
+	broker := configuredBroker{Address: address, Contact: contact}
+	if err != nil {
 		broker.DialError = checks.ClassifyError(err).String()
 	}
 	return broker

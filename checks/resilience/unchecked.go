@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/platform"
 )
 
@@ -20,14 +21,14 @@ type uncheckedCluster struct {
 
 // clusteredComponents lists the components that form a cluster if several nodes have them.
 var clusteredComponents = []struct {
-	component    platform.Component
-	module, name string
+	component platform.Component
+	module    string
 }{
-	{platform.ComponentDirectory, "directory", "LDAP"},
-	{platform.ComponentMesh, "mesh", "Consul"},
-	{platform.ComponentDatabase, "postgres", "PostgreSQL"},
-	{platform.ComponentKafka, "kafka", "Kafka"},
-	{platform.ComponentZooKeeper, "zookeeper", "ZooKeeper"},
+	{platform.ComponentDirectory, "directory"},
+	{platform.ComponentMesh, "mesh"},
+	{platform.ComponentDatabase, "postgres"},
+	{platform.ComponentKafka, "kafka"},
+	{platform.ComponentZooKeeper, "zookeeper"},
 }
 
 // findUncheckedClusters returns the clusters of the platform that are missing from the services.
@@ -36,11 +37,13 @@ func findUncheckedClusters(scope checks.Scope, services serviceSet) []uncheckedC
 
 	var unchecked []uncheckedCluster
 	for _, c := range clusteredComponents {
+		name := cluster.DisplayName(c.module)
 		nodes := topology.NodesWith(c.component)
+
 		switch {
 		case services.hasModule(c.module):
 			continue
-		case c.component == platform.ComponentZooKeeper && !services.dependOn(c.name):
+		case c.component == platform.ComponentZooKeeper && !services.dependOn(name):
 			// An inventory may still list the ZooKeeper servers of a Kafka that has moved to KRaft.
 			continue
 		case c.component == platform.ComponentDatabase && scope.Scenario() == checks.HA && !topology.KnowsAllNodesWith(c.component):
@@ -49,7 +52,7 @@ func findUncheckedClusters(scope checks.Scope, services serviceSet) []uncheckedC
 		}
 
 		if len(nodes) > 1 {
-			unchecked = append(unchecked, uncheckedCluster{name: c.name, nodes: platform.NodeNames(nodes)})
+			unchecked = append(unchecked, uncheckedCluster{name: name, nodes: platform.NodeNames(nodes)})
 		}
 	}
 	return unchecked

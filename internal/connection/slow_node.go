@@ -46,8 +46,7 @@ func (r Run) explainSlowNode(evidence runEvidence) []checks.Finding {
 }
 
 func showsSlowness(finding *checks.Finding) bool {
-	timedOut := finding.Status == checks.Unknown && finding.ErrorCode == checks.CodeTimeout
-	return timedOut || slices.Contains(finding.Aliases, SlowNodeRef(finding.Target))
+	return judged.HasTimedOut(finding) || slices.Contains(finding.Aliases, SlowNodeRef(finding.Target))
 }
 
 // consequencesOf returns the other findings that the slowness of the symptoms' node explains. These are the clusters'
@@ -100,10 +99,8 @@ func describeSlowNode(serviceCount int, symptoms, members []*checks.Finding) che
 
 // describeSlowness returns the measured symptoms, followed by the subjects whose probes ran out of time.
 func describeSlowness(symptoms []*checks.Finding) checks.TextLines {
-	isTimeout := func(finding *checks.Finding) bool { return finding.Status == checks.Unknown }
-
-	lines := listSymptoms(slices.DeleteFunc(slices.Clone(symptoms), isTimeout))
-	for _, subject := range subjectsOf(xslices.Filter(symptoms, isTimeout)) {
+	lines := listSymptoms(slices.DeleteFunc(slices.Clone(symptoms), judged.HasTimedOut))
+	for _, subject := range subjectsOf(xslices.Filter(symptoms, judged.HasTimedOut)) {
 		lines = append(lines, checks.Textf("%s: no response in time", subject))
 	}
 	return lines

@@ -16,3 +16,8 @@ func RefOf(finding *checks.Finding) checks.FindingRef { return finding.Check.Ref
 
 // Ref returns a reference to a finding of another module's check, which is known only by its ID.
 func Ref(checkID, target string) checks.FindingRef { return (&checks.Check{ID: checkID}).Ref(target) }
+
+// HasTimedOut reports whether the finding is unknown because its probe ran out of time.
+func HasTimedOut(finding *checks.Finding) bool {
+	return finding.Status == checks.Unknown && finding.ErrorCode == checks.CodeTimeout
+}

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/dial"
 	"carbonio-check/internal/haproxy"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
@@ -123,7 +124,7 @@ func (r Route) observe(ctx context.Context, host checks.Host, target checks.Targ
 		return forwardingData{Servers: servers}, nil
 	}
 
-	contact, _ := dialOnce(ctx, host.Network, loopbackAddress(r.Port))
+	contact, _ := dial.Once(ctx, host.Network, "tcp", loopbackAddress(r.Port))
 	return forwardingData{IsClosed: contact.State == peer.Refused}, nil
 }
 

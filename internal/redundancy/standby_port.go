@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/dial"
 	"carbonio-check/platform"
 )
 
@@ -78,16 +79,7 @@ func observePath(ctx context.Context, host checks.Host, target checks.Target[pat
 		defer cancel()
 	}
 
-	return dialOnce(ctx, host.Network, target.Address)
-}
-
-// dialOnce connects to a TCP address, and closes the connection at once.
-func dialOnce(ctx context.Context, network checks.Network, address string) (peer.Contact, error) {
-	conn, err := network.Dial(ctx, "tcp", address)
-	if err == nil {
-		conn.Close()
-	}
-	return peer.ClassifyDialError(ctx, err)
+	return dial.Once(ctx, host.Network, "tcp", target.Address)
 }
 
 // Verify turns a promise among the findings into a warning if its node could not connect to the port of a counted

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 )
 
@@ -31,8 +32,7 @@ type ByNode map[string]Samples
 func (b ByNode) WarnIfSlow(finding checks.Finding, basis checks.Basis, server string) checks.Finding {
 	node := finding.Target
 	samples := b[node]
-	timedOut := finding.Status == checks.Unknown && finding.ErrorCode == checks.CodeTimeout
-	if finding.Status != checks.Pass && !timedOut || !samples.AreSlow(MemberLimit) {
+	if finding.Status != checks.Pass && !judged.HasTimedOut(&finding) || !samples.AreSlow(MemberLimit) {
 		return finding
 	}
 
