@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"carbonio-check/internal/userservice"
 	"carbonio-check/platform"
 )
 
@@ -71,6 +72,19 @@ type Finding struct {
 	// MayBeConsequence is set on a warning that the runner reports as a consequence if one of its causes fails.
 	// Any other warning stays a problem of its own.
 	MayBeConsequence bool
+	// IsSymptom is set on a problem that only shows what a fault does to users. If one of its causes is waived, so is it.
+	IsSymptom bool
+	// Effects are what the finding shows about the services that people use; see [Finding.Shows].
+	Effects []userservice.Effect
+
+	// Units names the systemd units, without a suffix, to whose incident the finding belongs. They run on Node, or on
+	// Vantage if Node is empty. Reports show the problems of one unit as one entry, whatever their statuses and causes.
+	Units []string
+	// ExplainsUnits is set if the finding names the reason why its Units fail. It then heads their entry.
+	ExplainsUnits bool
+	// ErrorLines are the last errors that the finding's program has logged. Their wording is not ours, so they are shown
+	// to the administrator but are no part of a fingerprint, the state, a metric or a notification.
+	ErrorLines []string
 
 	// Cause refers to the root cause that explains the finding. The runner sets it.
 	Cause *FindingRef
@@ -264,6 +278,12 @@ func (f Finding) CausedBy(causes ...FindingRef) Finding {
 // serves modules that cannot know the finding's target: PostgreSQL depends on its disk, whatever the mount point.
 func (f Finding) WithAliases(aliases ...FindingRef) Finding {
 	f.Aliases = append(slices.Clip(f.Aliases), aliases...)
+	return f
+}
+
+// Shows returns f with what it shows about the services that people use.
+func (f Finding) Shows(effects ...userservice.Effect) Finding {
+	f.Effects = append(slices.Clip(f.Effects), effects...)
 	return f
 }
 

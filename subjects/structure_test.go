@@ -45,6 +45,7 @@ var allowedImports = map[string][]string{
 	"internal/responsetime": {"checks"},
 	"internal/secrets":      {"checks", "platform"},
 	"internal/soleserver":   {"checks", "platform"},
+	"internal/userservice":  {"platform"},
 	"machine":               {"platform", "checks", "machine"},
 	"platform":              {"platform/text"},
 	"report":                {"platform", "checks", "runner", "report"},

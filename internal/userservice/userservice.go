@@ -1,0 +1,78 @@
+// Package userservice names the four things that people do with a platform, and what a finding shows about each of them.
+// Judges attach an [Effect] to a finding, and the package availability concludes the state of each service from those.
+package userservice
+
+import (
+	"fmt"
+	"time"
+
+	"carbonio-check/platform"
+)
+
+// A Service is something that people do with the platform. The values are the names in JSON and in metrics.
+type Service string
+
+// The services.
+const (
+	IncomingMail Service = "incoming-mail"
+	OutgoingMail Service = "outgoing-mail"
+	Webmail      Service = "webmail"
+	MailClients  Service = "mail-clients" // IMAP and submission
+)
+
+// All lists the services in the order in which reports show them.
+var All = []Service{IncomingMail, OutgoingMail, Webmail, MailClients}
+
+// A State says whether a service works.
+type State string
+
+// The states.
+const (
+	Works    State = "works"    // there is positive evidence, and nothing that the service needs has failed
+	Degraded State = "degraded" // a redundant node, one domain or one provider is affected
+	Broken   State = "broken"   // users cannot use the service
+	NotSeen  State = "not-seen" // there is no evidence either way
+)
+
+// An Effect is what one finding shows about one service.
+type Effect struct {
+	Service Service
+	State   State
+	// Evidence is a few words in lower case, such as "last delivery 2 minutes ago". It reaches monitoring systems, so it
+	// never quotes a server or a log, and names no person.
+	Evidence string
+	// At is the time of a success. Reports show the latest one.
+	At time.Time
+	// Role and Node are set if the effect is limited to one of several nodes that can replace each other.
+	Role platform.Component
+	Node string
+}
+
+// Works returns the effect that the service was seen to work at the given time.
+func (s Service) Works(at time.Time, format string, args ...any) Effect {
+	return Effect{Service: s, State: Works, Evidence: fmt.Sprintf(format, args...), At: at}
+}
+
+// Degraded returns the effect that the service fails for some of its users or destinations.
+func (s Service) Degraded(format string, args ...any) Effect {
+	return Effect{Service: s, State: Degraded, Evidence: fmt.Sprintf(format, args...)}
+}
+
+// Broken returns the effect that the service fails. Only a failure may have this effect.
+func (s Service) Broken(format string, args ...any) Effect {
+	return Effect{Service: s, State: Broken, Evidence: fmt.Sprintf(format, args...)}
+}
+
+// NotSeen returns the effect that a finding has no evidence. The text gives the reason, and how to get evidence.
+// On a warning, it also withdraws the earlier successes of the same node.
+func (s Service) NotSeen(format string, args ...any) Effect {
+	return Effect{Service: s, State: NotSeen, Evidence: fmt.Sprintf(format, args...)}
+}
+
+// Through returns the effect, limited to one node in one role. A service that is broken through one proxy is broken for
+// the platform only if it is broken through all proxies, and is degraded otherwise.
+func (e Effect) Through(role platform.Component, node string) Effect {
+	e.Role = role
+	e.Node = node
+	return e
+}
