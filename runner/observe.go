@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -128,10 +129,14 @@ func Observe(
 		vantage:     vantage,
 		options:     options.withDefaults(),
 		timerDelays: timerdelay.Start(),
-		redactor:    secretRedactor{targetNames: plan.targetNames()},
 	}
 	defer o.timerDelays.Stop()
-	host = secrets.Watch(host, o.redactor.register)
+
+	known := cmp.Or(plan.knownSecrets, &secrets.Set{})
+	known.KeepNames(plan.targetNames())
+	host = secrets.Watch(host, known.Add)
+	registerKnownSecrets(ctx, host, plan.logins, o.options.Timeout)
+	ctx = secrets.NewContext(ctx, known)
 
 	o.host = carbonio.WithAnswerCache(host)
 	attempts := o.runPlan(ctx, plan)
@@ -140,14 +145,14 @@ func Observe(
 	o.host = carbonio.WithAnswerCache(host)
 	o.retryOverloaded(ctx, plan, attempts)
 
-	observations := slices.Clone(plan.failures)
-	for i := range observations {
-		o.redactor.redact(&observations[i])
-	}
-
-	observations = slices.Grow(observations, len(attempts))
+	observations := slices.Grow(slices.Clone(plan.failures), len(attempts))
 	for _, attempt := range attempts {
 		observations = append(observations, attempt.Observation)
+	}
+
+	// Secrets are removed only now, because the first probe may quote a secret that the last probe has registered.
+	for i := range observations {
+		redactObservation(&observations[i], known)
 	}
 	return observations
 }
@@ -158,7 +163,6 @@ type probeRunner struct {
 	vantage     string
 	options     Options
 	timerDelays *timerdelay.Monitor
-	redactor    secretRedactor
 }
 
 // A probeAttempt is the result of running a probe once.
@@ -235,7 +239,7 @@ func (o *probeRunner) newAttempt(probe scheduledProbe) probeAttempt {
 	}}
 }
 
-// runProbe runs the probe within its timeout, and returns its data and error with secrets removed.
+// runProbe runs the probe within its timeout, and returns its data and error.
 func (o *probeRunner) runProbe(runCtx context.Context, probe scheduledProbe) probeAttempt {
 	attempt := o.newAttempt(probe)
 	label := probe.subject + " " + probe.Target.Name
@@ -276,7 +280,6 @@ func (o *probeRunner) runProbe(runCtx context.Context, probe scheduledProbe) pro
 		}
 	}
 
-	o.redactor.redact(&attempt.Observation)
 	attempt.partlyOverloaded = output.Overloaded && attempt.Data != nil
 	return attempt
 }

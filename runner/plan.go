@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/timerdelay"
+	"carbonio-check/platform"
 )
 
 // A Plan lists the probes to run, once for each target, in the order of the modules and their targets.
@@ -21,6 +23,11 @@ type Plan struct {
 	kinds    []string
 	probes   []scheduledProbe
 	failures []checks.Observation // an error observation for each probe that could not list its targets
+
+	// knownSecrets holds the secrets that the probes read while they listed their targets.
+	knownSecrets *secrets.Set
+	// logins refers to the secrets that the configuration names.
+	logins []platform.SecretRef
 }
 
 // Len returns the number of probe runs in the plan.
@@ -153,6 +160,9 @@ func NewPlan(
 	timerDelays := timerdelay.Start()
 	defer timerDelays.Stop()
 
+	plan := Plan{knownSecrets: &secrets.Set{}, logins: secrets.FindRefs(scope.Settings)}
+	host = secrets.Watch(host, plan.knownSecrets.Add)
+
 	var listings []*targetListingJob
 	var pending sync.WaitGroup
 	for _, module := range suite.Modules() {
@@ -164,7 +174,6 @@ func NewPlan(
 	}
 	pending.Wait()
 
-	var plan Plan
 	for _, listing := range listings {
 		plan.kinds = append(plan.kinds, qualifiedProbeKind(listing.subject, listing.probe.Name()))
 		if listing.err != nil {

@@ -2,97 +2,58 @@ package runner
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"slices"
 	"strings"
-	"sync"
-	"unicode"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/platform"
 )
 
-// A secretRedactor collects the credentials that probes use during a run, and removes them from observations.
-// Servers repeat their input in error messages and elsewhere. Redacting here means that no module can forget it.
-type secretRedactor struct {
-	targetNames []string // the names, nodes and addresses of all targets in the run
-
-	mu      sync.Mutex
-	secrets []registeredSecret
-}
-
-// A registeredSecret is a credential, or one of its encodings.
-type registeredSecret struct {
-	value string
-	// isSafeToRedactEverywhere is set if the value cannot be mistaken for ordinary data, and so is removed everywhere.
-	// A password such as "carbonio" is also part of many host names, and an altered host name would be judged wrongly.
-	// Such a password is removed only from free text that servers sent.
-	isSafeToRedactEverywhere bool
-}
-
-const (
-	// minUnambiguousSecretBytes is the length below which a secret might also occur in ordinary data.
-	minUnambiguousSecretBytes = 8
-	// minTruncatedSecretBytes is the length of the shortest partial secret that is redacted. A text ends in a partial
-	// secret if the text was cut off in the middle of the secret.
-	minTruncatedSecretBytes = 4
-)
-
 // serverTextJSONKey is the JSON key under which peer.Contact and [checks.ProbeError] store free text from a peer.
 const serverTextJSONKey = "words"
 
-// register adds a secret, along with the encodings in which a server might repeat it.
-func (r *secretRedactor) register(value string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, encoded := range secrets.Encodings(value) {
-		isRegistered := slices.ContainsFunc(r.secrets, func(s registeredSecret) bool { return s.value == encoded })
-		if !isRegistered {
-			r.secrets = append(r.secrets, registeredSecret{encoded, r.isSafeToRedactEverywhere(encoded)})
-		}
-	}
+// otherTextJSONKeys are the further keys under which probes store the text of another program.
+var otherTextJSONKeys = []string{
+	"details", "error", "error_lines", "message", "output", "reason", "reply", "said", "sample", "socket_error", "stderr",
 }
 
-// isSafeToRedactEverywhere reports whether a secret is long, is not a plain word, and is not part of a target's name.
-func (r *secretRedactor) isSafeToRedactEverywhere(value string) bool {
-	return len(value) >= minUnambiguousSecretBytes &&
-		strings.ContainsFunc(value, func(c rune) bool { return !unicode.IsLetter(c) }) &&
-		!slices.ContainsFunc(r.targetNames, func(name string) bool { return strings.Contains(name, value) })
+// isFreeText reports whether a string is the text of another program, from which even a weak password is removed.
+// A single word under one of the further keys may be a code that a judge compares.
+func isFreeText(key, text string) bool {
+	return key == serverTextJSONKey || slices.Contains(otherTextJSONKeys, key) && strings.Contains(text, " ")
 }
 
-// redact removes the registered secrets, and anything that has the form of a secret, from the observation.
-func (r *secretRedactor) redact(observation *checks.Observation) {
-	r.mu.Lock()
-	secrets := slices.Clone(r.secrets)
-	r.mu.Unlock()
+// registerKnownSecrets registers the configured logins and the credentials in Carbonio's files, whether or not a
+// selected probe needs them. It gives up on a file system that does not respond within the timeout.
+func registerKnownSecrets(ctx context.Context, host checks.Host, logins []platform.SecretRef, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 
-	rewriteObservationStrings(observation, func(key, text string) string {
-		text = platform.Redact(text)
-
-		isPeerText := key == serverTextJSONKey
-		for _, secret := range secrets {
-			if secret.isSafeToRedactEverywhere || isPeerText {
-				text = strings.ReplaceAll(text, secret.value, platform.RedactionMarker)
-			}
-			if isPeerText {
-				text = redactTruncatedSecret(text, secret.value)
+	// The errors are ignored, because the probes that need a secret report why it cannot be read.
+	_, _ = callWithRecoverAndTimeout(ctx, 0, func() (struct{}, error) {
+		secrets.RegisterInstalled(host)
+		for _, login := range logins {
+			if host.Secret != nil {
+				_, _ = host.Secret(login)
 			}
 		}
-		return text
+		return struct{}{}, nil
 	})
 }
 
-// redactTruncatedSecret redacts a partial secret at the end of the text, such as "hunt" for the secret "hunter2". A
-// server's text is truncated when it is recorded, and the cut may fall within a secret.
-func redactTruncatedSecret(text, secret string) string {
-	trimmed := strings.TrimSuffix(text, "…")
-	for length := min(len(secret)-1, len(trimmed)); length >= minTruncatedSecretBytes; length-- {
-		if before, ok := strings.CutSuffix(trimmed, secret[:length]); ok {
-			return before + platform.RedactionMarker
+// redactObservation removes the known secrets, and anything that has the form of a secret, from the observation.
+// Servers repeat their input in error messages and elsewhere. Redacting here means that no module can forget it.
+func redactObservation(observation *checks.Observation, known *secrets.Set) {
+	rewriteObservationStrings(observation, func(key, text string) string {
+		if isFreeText(key, text) {
+			return known.RedactText(text)
 		}
-	}
-	return text
+		return known.RedactData(text)
+	})
 }
 
 // rewriteObservationStrings applies rewrite to every string in the observation's data, and to the text of its probe

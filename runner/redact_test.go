@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"testing/fstest"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -159,6 +161,43 @@ func TestSecretsByTheirForm(t *testing.T) {
 	assert.NotContains(t, string(observation.Data), "hunter2")
 	assert.Contains(t, string(observation.Data), "username=bob")
 	assert.Equal(t, "pwd=[redacted]", observation.Unseen.Words)
+}
+
+// A probe may quote a secret that it never reads: one that another probe registers, while it lists its targets or
+// after the first has ended, one in Carbonio's files, or one that the configuration names for another check.
+func TestSecretsThatTheProbeDoesNotReadAreRedacted(t *testing.T) {
+	const line = "listed;Plum-1 later;Plum-2 stored;Plum-3 configured;Plum-4"
+	type target = checks.Target[checks.NoParams]
+
+	probe := &checks.Probe[checks.NoParams, leakyData]{
+		Kind: "x",
+		Targets: func(_ checks.Scope, host checks.Host) ([]target, error) {
+			host.RegisterSecret("listed;Plum-1")
+			return []target{{Name: "quotes"}, {Name: "registers"}}, nil
+		},
+		Observe: func(_ context.Context, host checks.Host, target target) (leakyData, error) {
+			if target.Name == "registers" {
+				synctest.Wait()
+				host.RegisterSecret("later;Plum-2")
+			}
+			return leakyData{Said: []string{line}}, nil
+		},
+	}
+	host := checks.Host{
+		Files:  fstest.MapFS{"opt/zextras/conf/ldap-vmd.cf": {Data: []byte("bind_pw = stored;Plum-3\n")}},
+		Secret: func(platform.SecretRef) (string, error) { return "configured;Plum-4", nil },
+	}
+	scope := testScope
+	scope.Settings = checks.Settings{"logins.other": platform.SecretRef{Env: "P"}}
+
+	synctest.Test(t, func(t *testing.T) {
+		suite := newSuite(t, newModule(nil, newCheck("m.a", probe)))
+		plan := NewPlan(t.Context(), suite, Selection{}, scope, host, time.Second)
+
+		for _, observation := range Observe(t.Context(), plan, host, "n1", Options{}) {
+			assert.Contains(t, string(observation.Data), `"[redacted] [redacted] [redacted] [redacted]"`)
+		}
+	})
 }
 
 func TestMapJSONStrings(t *testing.T) {

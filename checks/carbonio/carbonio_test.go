@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/xslices"
 )
 
 // hostWithOutput returns a host whose carbonio command returns the given output and error.
@@ -177,7 +178,7 @@ func TestLocalConfig(t *testing.T) {
 		require.Equal(t, want, got)
 	}
 
-	require.Equal(t, []string{"s3 & cret"}, learned)
+	require.Equal(t, []string{"s3 & cret", "s3 &amp; cret"}, xslices.SortedUnique(learned))
 
 	_, err := LocalConfig(checks.Host{Files: checkstest.FakeFiles(nil)}, "x")
 	require.ErrorIs(t, err, fs.ErrNotExist)
@@ -185,6 +186,18 @@ func TestLocalConfig(t *testing.T) {
 	_, err = LocalConfig(checks.Host{Files: checkstest.DenyingFS{}}, "x")
 	require.ErrorContains(t, err, "run carbonio-check as root")
 	require.ErrorIs(t, err, fs.ErrPermission)
+}
+
+func TestBrokenLocalConfigIsNotQuoted(t *testing.T) {
+	for _, password := range []string{"a&Plum7", "a<Plum7>"} {
+		config := carbonio.LocalConfigXML("zimbra_ldap_password", password)
+		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{localConfigPath[1:]: config})}
+
+		_, err := LocalConfig(host, "ldap_url")
+
+		require.Error(t, err)
+		require.Regexp(t, `: XML syntax error on line \d+$`, err.Error())
+	}
 }
 
 func FuzzParseServer(f *testing.F) {

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/secrets"
 )
 
 const localConfigPath = "/opt/zextras/conf/localconfig.xml"
@@ -63,7 +64,7 @@ func HasZooKeeper(host checks.Host) (bool, error) {
 }
 
 // LocalConfig returns a value from localconfig.xml, or "" if the key is not set. Only root and zextras may read that
-// file. A password is registered as a secret, so that no observation shows it.
+// file. All its passwords are registered as secrets, so that no observation shows them.
 func LocalConfig(host checks.Host, key string) (string, error) {
 	content, err := host.ReadFile(localConfigPath)
 	if errors.Is(err, fs.ErrPermission) {
@@ -73,6 +74,10 @@ func LocalConfig(host checks.Host, key string) (string, error) {
 		return "", err
 	}
 
+	for _, secret := range secrets.InLocalConfig(content) {
+		host.RegisterSecret(secret)
+	}
+
 	var config struct {
 		Entries []struct {
 			Name  string `xml:"name,attr"`
@@ -80,7 +85,11 @@ func LocalConfig(host checks.Host, key string) (string, error) {
 		} `xml:"key"`
 	}
 	if err := xml.Unmarshal([]byte(content), &config); err != nil {
-		return "", fmt.Errorf("cannot parse %s: %w", localConfigPath, err)
+		// The parser's message is dropped, because it may quote a password.
+		if syntaxErr, ok := errors.AsType[*xml.SyntaxError](err); ok {
+			return "", fmt.Errorf("cannot parse %s: XML syntax error on line %d", localConfigPath, syntaxErr.Line)
+		}
+		return "", fmt.Errorf("cannot parse %s: it is not an XML document in UTF-8", localConfigPath)
 	}
 
 	for _, entry := range config.Entries {

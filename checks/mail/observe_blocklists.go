@@ -89,6 +89,7 @@ func observeBlocklists(ctx context.Context, host checks.Host, _ targetWithoutPar
 	var queries sync.WaitGroup
 	for i := range data.Lists {
 		list := &data.Lists[i]
+		host.RegisterSecret(list.subscriptionKey())
 		queries.Go(func() {
 			list.Answers, list.QueryErr = list.queryCleanSenders(ctx, host.Network)
 			if list.blocksAddresses() && len(list.Answers) == 0 {
@@ -160,9 +161,17 @@ func (b blocklist) queryCleanSenders(ctx context.Context, network checks.Network
 	return replies, checks.ProbeError{}
 }
 
+// subscriptionKey returns the secret key with which the list's zone begins, or "" if it has none.
+func (b blocklist) subscriptionKey() string {
+	if key, _, _ := strings.Cut(b.Entry, "."); len(key) >= minBlocklistKeyLength {
+		return key
+	}
+	return ""
+}
+
 // redactSubscriptionKey removes a secret key from the list's entry and query error.
 func (b *blocklist) redactSubscriptionKey() {
-	if key, _, _ := strings.Cut(b.Entry, "."); len(key) >= minBlocklistKeyLength {
+	if key := b.subscriptionKey(); key != "" {
 		b.Entry = strings.ReplaceAll(b.Entry, key, "…")
 		b.QueryErr.Words = strings.ReplaceAll(b.QueryErr.Words, key, "…")
 	}

@@ -53,14 +53,15 @@ func readAdminToken(ctx context.Context, host checks.Host, params agentParams) (
 		return token, params.Token.String(), err
 	case params.Server:
 		token, err = decryptAdminToken(ctx, host)
+		host.RegisterSecret(token)
 		return token, credentialsPath, err
 	}
 	return "", "", nil
 }
 
 // decryptAdminToken returns the token from the credentials that Carbonio's setup leaves on each mesh server, as the
-// Carbonio manual describes. gpg reads the passphrase from its file, so the passphrase is never on a command line
-// or in this process. The options keep gpg from writing any file.
+// Carbonio manual describes. gpg reads the passphrase from its file, so the passphrase is never on a command line.
+// The options keep gpg from writing any file.
 func decryptAdminToken(ctx context.Context, host checks.Host) (string, error) {
 	if host.Machine.UID() != 0 {
 		return "", fmt.Errorf("%w: only root can read %s", fs.ErrPermission, passphrasePath)

@@ -1,31 +1,18 @@
-// Package secrets holds the parts that the redaction of observations and of the debug log have in common.
+// Package secrets keeps credentials out of everything that a run writes.
+//
+// A [Set] collects the credentials of a run from three sources: the probes register what they read ([Watch]), the
+// configuration names its logins ([FindRefs]), and [RegisterInstalled] reads the files in which Carbonio keeps its own.
+// The last two do not depend on the selected checks, because a service's log may quote a password that no selected
+// probe needs. The runner applies the set to all observations after the last probe has ended, so the order of the
+// probes does not matter. The debug log applies a set of its own to each record.
+//
+// A probe that keeps a line of another program's log passes it through [RedactLogLine] first.
 package secrets
 
 import (
-	"encoding/base64"
-	"encoding/hex"
-	"net/url"
-
 	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
-
-// Encodings returns a secret together with the encodings in which a server, a URL or an argument might repeat it.
-// It returns nil for an empty secret.
-func Encodings(secret string) []string {
-	if secret == "" {
-		return nil
-	}
-
-	return []string{
-		secret,
-		url.QueryEscape(secret),
-		url.PathEscape(secret),
-		base64.StdEncoding.EncodeToString([]byte(secret)),
-		base64.RawURLEncoding.EncodeToString([]byte(secret)),
-		hex.EncodeToString([]byte(secret)),
-	}
-}
 
 // Watch wraps host, so that register is called with each secret that a probe reads through the host or reports to it.
 // Callbacks that were installed on the host earlier are still called.

@@ -1,9 +1,9 @@
 package config
 
 import (
-	"reflect"
 	"slices"
 
+	"carbonio-check/internal/secrets"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 )
@@ -45,7 +45,7 @@ func (c Config) ReadSecret(ref platform.SecretRef) (string, error) {
 func (c Config) untrustedUsersOfSecret(ref platform.SecretRef) []string {
 	var owners []string
 	for key, owner := range c.untrustedOwnerByKey {
-		if slices.Contains(findSecretRefs(reflect.ValueOf(c.Settings[key])), ref) {
+		if slices.Contains(secrets.FindRefs(c.Settings[key]), ref) {
 			owners = append(owners, owner)
 		}
 	}
@@ -54,41 +54,5 @@ func (c Config) untrustedUsersOfSecret(ref platform.SecretRef) []string {
 
 // SecretRefs returns the references to all secrets that the settings name.
 func (c Config) SecretRefs() []platform.SecretRef {
-	return findSecretRefs(reflect.ValueOf(c.Settings))
-}
-
-// findSecretRefs returns every non-empty platform.SecretRef that value contains, at any depth.
-func findSecretRefs(value reflect.Value) []platform.SecretRef {
-	var refs []platform.SecretRef
-
-	switch value.Kind() {
-	case reflect.Map:
-		for _, key := range value.MapKeys() {
-			refs = append(refs, findSecretRefs(value.MapIndex(key))...)
-		}
-
-	case reflect.Slice:
-		for i := range value.Len() {
-			refs = append(refs, findSecretRefs(value.Index(i))...)
-		}
-
-	case reflect.Interface, reflect.Pointer:
-		if !value.IsNil() {
-			return findSecretRefs(value.Elem())
-		}
-
-	case reflect.Struct:
-		if ref, ok := reflect.TypeAssert[platform.SecretRef](value); ok {
-			if ref == (platform.SecretRef{}) {
-				return nil
-			}
-			return []platform.SecretRef{ref}
-		}
-		for i := range value.NumField() {
-			if value.Type().Field(i).IsExported() {
-				refs = append(refs, findSecretRefs(value.Field(i))...)
-			}
-		}
-	}
-	return refs
+	return secrets.FindRefs(c.Settings)
 }

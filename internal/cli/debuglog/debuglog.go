@@ -7,28 +7,18 @@
 package debuglog
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"log"
 	"log/slog"
-	"slices"
-	"strings"
-	"sync"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 )
 
 // A Redactor removes secrets from the debug log. It is safe for concurrent use.
-type Redactor struct {
-	mu sync.RWMutex
-	// secrets holds the known credentials and their encodings, longest first, so that a secret that contains
-	// another is removed as a whole.
-	secrets []string
-}
+type Redactor struct{ known secrets.Set }
 
 // Install makes the default logger write debug records to w as text. It returns the logger's Redactor,
 // which must be given each host of the run through [Redactor.WatchHost].
@@ -46,15 +36,7 @@ func Install(w io.Writer) *Redactor {
 // WatchHost returns a wrapper of host that passes to r every credential that a probe reads or reports. From then on, r
 // removes that credential from the debug log.
 func (r *Redactor) WatchHost(host checks.Host) checks.Host {
-	return secrets.Watch(host, r.registerSecret)
-}
-
-// registerSecret adds a credential, along with the encodings in which it might be part of a URL or an argument.
-func (r *Redactor) registerSecret(secret string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.secrets = xslices.SortedUnique(append(r.secrets, secrets.Encodings(secret)...))
-	slices.SortStableFunc(r.secrets, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
+	return secrets.Watch(host, r.known.Add)
 }
 
 // redactAttr returns the attribute without secrets. Numbers, durations and times are left as they are.
@@ -64,20 +46,7 @@ func (r *Redactor) redactAttr(_ []string, attr slog.Attr) slog.Attr {
 	}
 
 	if list, isList := attr.Value.Any().([]string); isList {
-		return slog.Any(attr.Key, xslices.Map(list, r.redact))
+		return slog.Any(attr.Key, xslices.Map(list, r.known.RedactText))
 	}
-	return slog.String(attr.Key, r.redact(fmt.Sprint(attr.Value.Any())))
-}
-
-// redact returns text without the known credentials, and without anything that has the syntax of a secret.
-func (r *Redactor) redact(text string) string {
-	r.mu.RLock()
-	defer r.mu.RUnlock()
-
-	// Remove the registered credentials before calling platform.Redact, which might remove only a part of a credential
-	// that contains a space.
-	for _, secret := range r.secrets {
-		text = strings.ReplaceAll(text, secret, platform.RedactionMarker)
-	}
-	return platform.Redact(text)
+	return slog.String(attr.Key, r.known.RedactText(fmt.Sprint(attr.Value.Any())))
 }
