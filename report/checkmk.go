@@ -15,8 +15,9 @@ const checkmkCacheLifetime = 24 * time.Hour
 
 // WriteCheckmk writes the report as "local checks" for the monitoring system Checkmk. The output can go into the
 // Checkmk agent's spool directory, or be printed by a script in the agent's directory "local". It defines one Checkmk
-// service for the verdict, and one for each selected subject (such as dns). That includes a subject that does not
-// apply, because Checkmk raises an alarm for a service that it once knew and no longer gets.
+// service for the verdict, one for each service that people use, and one for each selected subject (such as dns). That
+// includes a subject that does not apply, because Checkmk raises an alarm for a service that it once knew and no longer
+// gets.
 //
 // Every line must be valid: a single empty or malformed line makes Checkmk discard all local checks of the node.
 func WriteCheckmk(w io.Writer, report Report) error {
@@ -28,6 +29,13 @@ func WriteCheckmk(w io.Writer, report Report) error {
 
 	output.WriteString("<<<local:sep(0)>>>\n")
 	writeService(report.NagiosExitCode(), "Carbonio", verdictHeadline(report)+": "+describeCounts(report))
+
+	// Which services a run of only some checks knows about depends on what it finds, so such a run writes none.
+	if len(report.Run.Asked) == 0 {
+		for _, service := range report.Services {
+			writeService(checkmkState(service.alarmStatus()), "Carbonio "+service.Title(), service.summary())
+		}
+	}
 
 	describer := newDescriber(report)
 	overview := report.overview()

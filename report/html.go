@@ -80,6 +80,7 @@ type htmlPage struct {
 	Trends              []Chart
 	Subjects            []*resultTotals
 	WaivedOutages       []string
+	ServiceLines        []serviceLine
 	Sections            []htmlSection // the sections that have at least one problem
 	PlatformWideEntries []*htmlEntry  // the problems that cannot be attributed to a particular node
 
@@ -105,6 +106,7 @@ func newHTMLPage(report Report, trends []Chart) *htmlPage {
 
 	overview := report.overview()
 	page.WaivedOutages = page.describeWaivedOutages(overview.waivedOutages)
+	page.ServiceLines = page.describeServices(report)
 	page.Subjects = xslices.Filter(overview.subjects, (*resultTotals).Applies)
 	for _, section := range overview.sections {
 		entries := xslices.Map(section.entries, func(entry *problemEntry) *htmlEntry {

@@ -12,6 +12,7 @@ func WriteMarkdown(w io.Writer, report Report) error {
 	writer := &markdownWriter{describer: newDescriber(report)}
 
 	writer.writeHeader(report)
+	writer.writeServices(report)
 	for _, section := range report.overview().sections {
 		writer.writeSection(section.title, section.entries)
 	}
@@ -42,6 +43,15 @@ func (w *markdownWriter) writeHeader(report Report) {
 	}
 	for _, outage := range w.describeWaivedOutages(report.overview().waivedOutages) {
 		w.WriteString("\n" + escapeMarkdown(outage) + "\n")
+	}
+}
+
+func (w *markdownWriter) writeServices(report Report) {
+	if len(report.Services) > 0 {
+		w.WriteString("\n")
+	}
+	for _, service := range report.Services {
+		fmt.Fprintf(w, "- **%s** %s\n", service.Title(), escapeMarkdown(service.summary()))
 	}
 }
 

@@ -3,9 +3,11 @@ package report
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
@@ -34,16 +36,33 @@ var nagiosStateNames = [...]string{"OK", "WARNING", "CRITICAL", "UNKNOWN"}
 // It leaves out the evidence, because many people can read a monitoring system.
 func WriteNagios(w io.Writer, report Report) error {
 	parts := []string{verdictHeadline(report) + ": " + describeCounts(report)}
+	for _, service := range report.Services {
+		if service.State == userservice.Broken || service.State == userservice.Degraded {
+			parts = append(parts, service.Title()+" "+service.StateWords())
+		}
+	}
+
 	describer := newDescriber(report)
 	parts = append(parts, describer.describeWaivedOutages(report.overview().waivedOutages)...)
 	parts = append(parts, describer.describeWorstProblems(report.overview().entries())...)
 
 	summary := report.Summary
-	_, err := fmt.Fprintf(w, "%s - %s | causes=%d;;0 failed=%d warnings=%d unknown=%d passed=%d time=%.3fs\n",
+	_, err := fmt.Fprintf(w, "%s - %s | causes=%d;;0 failed=%d warnings=%d unknown=%d passed=%d time=%.3fs%s\n",
 		nagiosStateNames[report.NagiosExitCode()], escapeMonitorText(strings.Join(parts, "; ")),
 		summary.Causes, summary.Fail, summary.Warn, summary.Unknown, summary.Pass,
-		max(report.Run.Duration, 0).Seconds())
+		max(report.Run.Duration, 0).Seconds(), formatServicePerformanceData(report.Services))
 	return err
+}
+
+// formatServicePerformanceData returns a value for each service, such as " incoming_mail=0". The value is the rank of
+// the state: 0 works, 1 not seen, 2 degraded, 3 broken.
+func formatServicePerformanceData(services []serviceResult) string {
+	var text strings.Builder
+	for _, service := range services {
+		label := strings.ReplaceAll(string(service.Name), "-", "_")
+		fmt.Fprintf(&text, " %s=%d", label, slices.Index(userservice.States, service.State))
+	}
+	return text.String()
 }
 
 // NagiosErrorLine returns the status line for an error that prevented the run.

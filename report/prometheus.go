@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/userservice"
 )
 
 // maxPrometheusSamples limits the measured values that are written, because Prometheus keeps a series for each.
@@ -22,6 +23,7 @@ func WritePrometheus(w io.Writer, report Report) error {
 	output.writeRunMetrics(report)
 	output.writeFindingCounts(report.Summary)
 	output.writeOutageCounts(report.overview())
+	output.writeServiceStates(report.Services)
 	output.writeCheckStatuses(report.Findings)
 	output.writeMeasurements(report)
 
@@ -72,6 +74,25 @@ func (w *prometheusWriter) writeOutageCounts(overview *overview) {
 	w.declareGauge("outages", "The services that have stopped, including those that are waived or under maintenance.")
 	fmt.Fprintf(w, "carbonio_check_outages{waived=\"false\"} %d\n", overview.counts.outages)
 	fmt.Fprintf(w, "carbonio_check_outages{waived=\"true\"} %d\n", len(overview.waivedOutages))
+}
+
+// writeServiceStates writes a series for each state of each service, so that no series comes or goes with an outage.
+func (w *prometheusWriter) writeServiceStates(services []serviceResult) {
+	if len(services) == 0 {
+		return
+	}
+
+	w.declareGauge("service_state", "1 for the state of a service that people use, even if its cause is waived, and 0 for the other states.")
+	for _, service := range services {
+		for _, state := range userservice.States {
+			value := 0
+			if state == service.State {
+				value = 1
+			}
+			fmt.Fprintf(w, "carbonio_check_service_state{service=%s,state=%s} %d\n",
+				quoteLabel(string(service.Name)), quoteLabel(string(state)), value)
+		}
+	}
 }
 
 func (w *prometheusWriter) writeCheckStatuses(results []Result) {

@@ -20,6 +20,8 @@ type Report struct {
 	Verdict  runner.Verdict  `json:"verdict"`
 	Coverage runner.Coverage `json:"coverage"`
 	Summary  Summary         `json:"summary"`
+	// Services say whether mail and webmail work. There are none before the installation.
+	Services []serviceResult `json:"services,omitempty"`
 	Findings []Result        `json:"findings"`
 
 	options    Options
@@ -111,6 +113,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 
 	markSelfReportedProblems(report.Findings)
 	report.Summary.Causes = countFaults(report.Findings, Result.isRootCause)
+	report.Services = newServiceResults(judgement.Services, report.Findings)
 	report.cache = &overviewCache{}
 	return report
 }

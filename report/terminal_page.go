@@ -19,8 +19,9 @@ const (
 	longReportLines = 40
 )
 
-// WriteTerminal writes the report for a person at a terminal. It starts with the verdict, and lists every problem and
-// warning with its fix. A verbose terminal also gets what was skipped, and the full text of long lists.
+// WriteTerminal writes the report for a person at a terminal. It starts with the verdict, lists every problem and
+// warning with its fix, and ends with whether mail and webmail work. A verbose terminal also gets what was skipped, and
+// the full text of long lists.
 func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
 	page := newTerminalPage(report, term)
 	page.drawReport(report)
@@ -28,6 +29,10 @@ func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
 	if page.isLongerThanScreen(term) {
 		page.WriteNewline()
 		page.drawVerdictLine(report)
+	}
+	if len(report.Services) > 0 {
+		page.WriteNewline()
+		page.drawServices(report)
 	}
 
 	_, err := w.Write(page.Bytes())

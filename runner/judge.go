@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/availability"
 	"carbonio-check/internal/connection"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/redundancy"
@@ -20,13 +21,15 @@ type Judgement struct {
 	Clusters []checks.Cluster
 	Coverage Coverage
 	Verdict  Verdict
+	// Services say whether mail and webmail work. They refer to Findings by index, and are nil before the installation.
+	Services []availability.Status
 	// Modules are the modules that were judged. A report needs their traits, such as [checks.Module.Local].
 	Modules []*checks.Module
 }
 
 // Judge has each module judge its observations, and completes the findings. It skips the checks that do not
 // apply, reports a check without findings as unknown, withdraws promises of redundancy that a failure refutes, applies
-// waivers, and attributes findings to root causes.
+// waivers, attributes findings to root causes, and concludes whether mail and webmail work.
 func Judge(suite checks.Suite, run MergedRun) Judgement {
 	c := newFindingCollector(suite, run)
 	c.run.Scope = c.run.Scope.WithSelectedChecks(run.Asked.Has)
@@ -46,7 +49,9 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 		c.collectModuleFindings(output)
 	}
 
+	availability.Assess(c.run.Scope, c.findings)
 	waiverWarnings := c.applyWaivers()
+	waiveSymptoms(c.findings)
 	findings := attributeRootCauses(c.findings, checks.Waivers.Value(run.Scope))
 	attributeWithdrawnPromises(findings)
 	listCausesOfOutages(findings)
@@ -55,11 +60,15 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	run.Scope.FitRemedies(findings)
 	decideAutomation(c.run.Scope, findings)
 
+	services := availability.Conclude(c.run.Scope, findings, run.Asked)
+	availability.MarkOutages(findings, services)
+
 	return Judgement{
 		Findings: findings,
 		Clusters: redundancy.WithoutObstructedMembers(c.clusters),
 		Coverage: countCoverage(suite, run, findings),
 		Verdict:  decideVerdict(run, findings),
+		Services: services,
 		Modules:  suite.Modules(),
 	}
 }

@@ -73,7 +73,8 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 }
 
 // markAsConsequence records the root cause in the finding.
-// Unless the finding reports an outage, its status becomes Skip, and it inherits any waiver of the root cause.
+// Unless the finding reports an outage, its status becomes Skip, and it inherits any waiver of the root cause. The outage
+// of a symptom passes to the root cause; see [availability.MarkOutages].
 func markAsConsequence(finding, rootCause *checks.Finding, isGrouped bool) {
 	cause := judged.RefOf(rootCause)
 	finding.Cause = &cause
@@ -83,7 +84,7 @@ func markAsConsequence(finding, rootCause *checks.Finding, isGrouped bool) {
 		finding.Waived = cmp.Or(rootCause.Waived, finding.Waived)
 		finding.Stopped = finding.Stopped && !isGrouped
 	}
-	if finding.Stopped {
+	if finding.Stopped = finding.Stopped && !finding.IsSymptom; finding.Stopped {
 		return
 	}
 
@@ -239,12 +240,7 @@ func (g causeGraph) directCause(i int) (int, bool) {
 	}
 
 	finding := &g.findings[i]
-	dependencies := finding.Needs
-	for _, check := range finding.Check.Needs {
-		dependencies = append(slices.Clip(dependencies), check.Ref(finding.Target))
-	}
-
-	for _, dependency := range dependencies {
+	for _, dependency := range dependenciesOf(finding) {
 		for _, failure := range g.failures[dependency] {
 			if failure != i && g.canExplain(&g.findings[failure], dependency, finding) {
 				return failure, true
@@ -252,6 +248,15 @@ func (g causeGraph) directCause(i int) (int, bool) {
 		}
 	}
 	return 0, false
+}
+
+// dependenciesOf returns the possible causes that the finding's judge and its check name.
+func dependenciesOf(finding *checks.Finding) []checks.FindingRef {
+	dependencies := finding.Needs
+	for _, check := range finding.Check.Needs {
+		dependencies = append(slices.Clip(dependencies), check.Ref(finding.Target))
+	}
+	return dependencies
 }
 
 // canExplain reports whether a failure can be the cause of the given finding, judging by the nodes that reported the

@@ -73,9 +73,9 @@ func (c *findingCollector) activeMaintenance(now time.Time) []checks.Waived {
 }
 
 // waiveForMaintenance waives a finding from or about a node under maintenance.
-// An outage is not waived, unless it is one that an administrator may plan.
+// An outage is not waived, unless it is one that an administrator may plan, or only the symptom of one.
 func waiveForMaintenance(finding *checks.Finding, maintenance []checks.Waived) {
-	if finding.Stopped && !finding.Waivable {
+	if finding.Stopped && !finding.Waivable && !finding.IsSymptom {
 		return
 	}
 

@@ -29,6 +29,7 @@ var allowedImports = map[string][]string{
 	"fleet":                 {"ansible", "report/terminal"},
 	"history":               {"platform", "runner", "report"},
 	"internal":              nil,
+	"internal/availability": {"checks", "platform"},
 	"internal/cli":          everyPackage,
 	"internal/connection":   {"checks", "platform"},
 	"internal/derived":      {"checks"},

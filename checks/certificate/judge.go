@@ -26,7 +26,15 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	filesByNode := map[string][]certFilesResult{}
 	for result := range filesProbe.Results(observations) {
 		filesByNode[result.Vantage] = append(filesByNode[result.Vantage], result)
-		findings = append(findings, judgeFiles(scope, result, issuers)...)
+	}
+
+	for result := range filesProbe.Results(observations) {
+		for _, finding := range judgeFiles(scope, result, issuers) {
+			if finding.Check == expiryCheck {
+				finding = finding.Shows(effectsOfExpiry(scope, result, filesByNode[result.Vantage])...)
+			}
+			findings = append(findings, finding)
+		}
 	}
 
 	for result := range portProbe.Results(observations) {
@@ -363,7 +371,8 @@ func judgeServedCertificate(
 
 	finding := servedCertificateCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).
 		Got("valid until %s", formatDate(presented.NotAfter)).
-		Want("%s", expected)
+		Want("%s", expected).
+		Shows(effectsOfStaleCertificate(result, presented)...)
 	if !canReload {
 		// The service still works with the old certificate. It would not start, or be refused, with the new files.
 		return finding

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -35,6 +36,7 @@ func (v probingNode) judgeMailDomain() []checks.Finding {
 			// LDAP may also hold a domain that is parked, or whose mail has not been moved here yet.
 			if finding.Status == checks.Fail && domain != v.topology.MailDomain() {
 				finding.Status = checks.Warn
+				finding.Effects = nil
 			}
 			findings = append(findings, finding)
 		}
@@ -99,19 +101,34 @@ func (v probingNode) judgeMX(domain string) checks.Finding {
 		return *noAnswer
 	case answer.Rcode == "NXDOMAIN":
 		return mxCheck.Fail(basis, domain, "the mail domain %s does not exist in DNS (NXDOMAIN)", domain).
-			Want("an MX record")
+			Want("an MX record").
+			Shows(userservice.IncomingMail.Broken("%s does not exist in DNS", domain))
 	case len(answer.Values) == 0:
-		return mxCheck.Fail(basis, domain, "%s has no MX record", domain).Got("%s", answer.describe()).Want("an MX record")
+		return mxCheck.Fail(basis, domain, "%s has no MX record", domain).
+			Got("%s", answer.describe()).
+			Want("an MX record").
+			Shows(userservice.IncomingMail.MayBeAffectedBy("%s has no MX record", domain))
 	}
 
 	var worst checks.Finding
 	var messages []checks.Text
+	failures := 0
 	for _, value := range answer.valuesForFollowUps() {
 		finding := v.judgeExchanger(domain, hostnameOfMXValue(value), len(answer.Values) == 1)
 		messages = append(messages, finding.Message)
+		if finding.Status == checks.Fail {
+			failures++
+		}
 		if slices.Index(checks.Statuses, finding.Status) > slices.Index(checks.Statuses, worst.Status) {
 			worst = finding
 		}
+	}
+
+	switch {
+	case failures == len(answer.Values):
+		worst = worst.Shows(userservice.IncomingMail.Broken("no MX record of %s leads to a server", domain))
+	case failures > 0:
+		worst = worst.Shows(userservice.IncomingMail.Degraded("an MX record of %s leads to no server", domain))
 	}
 
 	records := strings.Join(answer.Values, ", ")
@@ -199,7 +216,8 @@ func (v probingNode) judgeWebmailName() checks.Finding {
 			Got("%s", answer.describe()).
 			Want("%s", want).
 			WithRemedy(addRecord).
-			CausedBy(v.forwardLookupCauses(name)...)
+			CausedBy(v.forwardLookupCauses(name)...).
+			Shows(userservice.Webmail.MayBeAffectedBy("%s does not resolve", name))
 
 	case !xslices.All(answer.Values, isPublicAddress):
 		queryPublicDNS := checks.Fixf("Look up the name on a machine outside your network. If it resolves to a public "+

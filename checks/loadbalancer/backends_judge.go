@@ -36,7 +36,8 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 		return backendsCheck.Skip(basis, target, "no connection through %s succeeds", target).
 			CausedBy(forwardedPortsCheck.Ref(target))
 	case data.Failures > 0:
-		return lostConnectionsFailure(basis, target, data)
+		finding := lostConnectionsFailure(basis, target, data)
+		return finding.Shows(effectsOfPort(finding, complete[0].Target.Ask.Port)...)
 	}
 
 	if problems := data.describeMixedCertificates(complete[0].At, name); problems != "" {

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 )
 
@@ -42,8 +43,21 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 		}
 	}
 
-	findings := xslices.Map(results, func(result serviceResult) checks.Finding { return judgePort(name, result) })
+	findings := xslices.Map(results, func(result serviceResult) checks.Finding {
+		finding := judgePort(name, result)
+		return finding.Shows(effectsOfPort(finding, result.Target.Ask.Port)...)
+	})
 	return append(findings, judgeProxyProtocol(name, results))
+}
+
+// effectsOfPort returns what a finding about a public port means for users. A failure that one node sees from inside the
+// network does not prove that users outside have it too.
+func effectsOfPort(finding checks.Finding, port int) []userservice.Effect {
+	service, isPublic := userservice.OnPublicPort(port)
+	if !isPublic || finding.Status != checks.Fail {
+		return nil
+	}
+	return []userservice.Effect{service.MayBeAffectedBy("connections to %s fail", finding.Target)}
 }
 
 // onlyBackendsAreReachable reports whether no port of a public name could be reached, although a backend responds to a

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
+	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -15,6 +16,7 @@ import (
 // A clientService is a service that machines outside the platform must reach.
 type clientService struct {
 	name      string
+	serves    userservice.Service
 	component platform.Component
 	// ports are alternatives, of which one must be open. A fix opens the first one that is enabled.
 	ports []int
@@ -23,10 +25,10 @@ type clientService struct {
 // clientServices leaves out POP3, plain HTTP, XMPP and the LDAP address book. The proxy listens on their ports by
 // default, but many platforms do not use them, and keep them closed on purpose.
 var clientServices = []clientService{
-	{"incoming mail", platform.ComponentMTA, []int{smtpPort}},
-	{"webmail", platform.ComponentProxy, []int{443}},
-	{"submission", platform.ComponentMTA, []int{587, 465}},
-	{"IMAP", platform.ComponentProxy, []int{993, 143}},
+	{"incoming mail", userservice.IncomingMail, platform.ComponentMTA, []int{smtpPort}},
+	{"webmail", userservice.Webmail, platform.ComponentProxy, []int{443}},
+	{"submission", userservice.MailClients, platform.ComponentMTA, []int{587, 465}},
+	{"IMAP", userservice.MailClients, platform.ComponentProxy, []int{993, 143}},
 }
 
 func clientServicesOf(node platform.Node) []clientService {
@@ -89,6 +91,7 @@ func judgeClientPorts(scope checks.Scope, result checks.LocalResult[clientPortsD
 	nodes := xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
 	portsByAccess := map[firewall.Access][]firewall.PortRange{}
 	var closedServices []string
+	var effects []userservice.Effect
 	var restricted []firewall.PortRange
 	for _, service := range clientServicesOf(node) {
 		port, access := data.widestAccess(service, nodes)
@@ -100,6 +103,8 @@ func judgeClientPorts(scope checks.Scope, result checks.LocalResult[clientPortsD
 		portsByAccess[access] = append(portsByAccess[access], port)
 		if access == firewall.Closed {
 			closedServices = append(closedServices, service.name)
+			effect := service.serves.MayBeAffectedBy("%s blocks port %d", program, service.ports[0])
+			effects = append(effects, effect.Through(service.component, target))
 		}
 	}
 
@@ -110,7 +115,8 @@ func judgeClientPorts(scope checks.Scope, result checks.LocalResult[clientPortsD
 			"%s on %s blocks %s for all machines outside the platform", program, target, formatPortRanges(closed)).
 			Got("closed: %s", strings.Join(closedServices, ", ")).
 			Want("the ports are open to clients, or to the load balancer or mail gateway in front of the node").
-			WithRemedy(firewall.OpenToEveryone{Firewall: data.Firewall, Address: node.Address, Ports: closed}.Remedy())
+			WithRemedy(firewall.OpenToEveryone{Firewall: data.Firewall, Address: node.Address, Ports: closed}.Remedy()).
+			Shows(effects...)
 	case len(uncertain) > 0:
 		return firewallCheck.Skip(result, target,
 			"the %s rules for %s could not be interpreted", program, formatPortRanges(uncertain))

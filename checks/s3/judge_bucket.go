@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -212,6 +213,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 		return bucketCheck.Fail(b, target, "the object storage is full: %s", b.Steps[i].Error).
 			Got("%s", b.Steps[i].Error).
 			WithRemedy(checks.Fixf("Free up space on the object storage, or raise the quota of bucket %s.", b.Target.Ask.Bucket)).
+			Shows(userservice.IncomingMail.MayBeAffectedBy("the object storage is full")).
 			AsOutage()
 	}
 
@@ -248,6 +250,7 @@ func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 		Want("every request succeeds").
 		WithRemedy(checks.Fixf("Check that the object storage has started and that enough of its disks and servers are online. On SeaweedFS, also check the bucket quota.")).
 		CausedBy(endpointCheck.Ref(b.Target.Address)).
+		Shows(userservice.IncomingMail.MayBeAffectedBy("the object storage returns errors")).
 		AsOutage()
 }
 

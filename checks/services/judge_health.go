@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -97,7 +98,8 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			Want("HTTP 200").
 			CausedBy(unitRef).
 			CausedBy(databaseCauses(scope)...).
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy.Repeatable()).
+			Shows(userservice.Webmail.Broken("the Auth module is not ready").Through(platform.ComponentMailstore, node))
 
 	case reply.Status == http.StatusTooManyRequests:
 		// carbonio-preview uses HTTP status 429 to report that it works with a dependency missing.

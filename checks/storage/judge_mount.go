@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -218,6 +219,11 @@ func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 		finding = dataDisksCheck.Fail(l, point,
 			"%s is not mounted because %s refers to %s, which does not exist", point, file, entry.Spec).
 			WithRemedy(attachDiskRemedy(point, boot))
+	}
+	if isWithin(point, zextrasDir) || isWithin(zextrasDir, point) {
+		for _, service := range []userservice.Service{userservice.IncomingMail, userservice.Webmail, userservice.MailClients} {
+			finding = finding.Shows(service.MayBeAffectedBy("%s is not mounted", point))
+		}
 	}
 	return finding.Got("%s", missing.ParentMount).Want("%s on %s", entry.Spec, point)
 }

@@ -34,6 +34,9 @@ const (
 	NotSeen  State = "not-seen" // there is no evidence either way
 )
 
+// States lists the states from best to worst.
+var States = []State{Works, NotSeen, Degraded, Broken}
+
 // An Effect is what one finding shows about one service.
 type Effect struct {
 	Service Service
@@ -64,7 +67,7 @@ func (s Service) Broken(format string, args ...any) Effect {
 }
 
 // NotSeen returns the effect that a finding has no evidence. The text gives the reason, and how to get evidence.
-// On a warning, it also withdraws the earlier successes of the same node.
+// On a warning, a failure or an unknown, it also rules out Works.
 func (s Service) NotSeen(format string, args ...any) Effect {
 	return Effect{Service: s, State: NotSeen, Evidence: fmt.Sprintf(format, args...)}
 }
@@ -75,4 +78,22 @@ func (e Effect) Through(role platform.Component, node string) Effect {
 	e.Role = role
 	e.Node = node
 	return e
+}
+
+// MayBeAffectedBy returns the effect of a problem that does not prove a fault of the service, but rules out Works.
+func (s Service) MayBeAffectedBy(format string, args ...any) Effect {
+	return s.NotSeen("%s, which may affect it", fmt.Sprintf(format, args...))
+}
+
+// OnPublicPort returns the service that people reach on a TCP port. It returns false for any other port.
+func OnPublicPort(port int) (Service, bool) {
+	switch port {
+	case 25:
+		return IncomingMail, true
+	case 443:
+		return Webmail, true
+	case 143, 993, 465, 587:
+		return MailClients, true
+	}
+	return "", false
 }

@@ -1,0 +1,56 @@
+package availability
+
+// This file makes a broken service an outage, without taking away a waiver that an earlier release honoured.
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
+	"carbonio-check/internal/userservice"
+)
+
+func breaksService(finding *checks.Finding) bool {
+	return slices.ContainsFunc(finding.Effects, func(effect userservice.Effect) bool { return effect.State == userservice.Broken })
+}
+
+// refuseWaiverOfNewOutage marks a failure of the module access that breaks a service as an outage, which no waiver
+// covers. The other modules' failures could be waived before they were known to break a service, so they stay waivable.
+func refuseWaiverOfNewOutage(finding *checks.Finding) {
+	if breaksService(finding) && strings.HasPrefix(finding.Check.ID, "access.") {
+		*finding = finding.AsOutage()
+	}
+}
+
+// MarkOutages marks the root cause of each broken service as an outage, unless that cause has an outage already.
+func MarkOutages(findings []checks.Finding, statuses []Status) {
+	hasOutage := map[checks.FindingRef]bool{}
+	for i := range findings {
+		if findings[i].Stopped {
+			hasOutage[judged.RefOf(&findings[i])] = true
+			hasOutage[rootCauseOf(&findings[i])] = true
+		}
+	}
+
+	lacksOutage := map[checks.FindingRef]bool{}
+	for _, status := range statuses {
+		if status.State == userservice.Broken {
+			root := rootCauseOf(&findings[status.Finding])
+			lacksOutage[root] = !hasOutage[root]
+		}
+	}
+
+	for i := range findings {
+		if lacksOutage[judged.RefOf(&findings[i])] {
+			findings[i] = findings[i].AsWaivableOutage()
+		}
+	}
+}
+
+func rootCauseOf(finding *checks.Finding) checks.FindingRef {
+	if finding.Cause != nil {
+		return *finding.Cause
+	}
+	return judged.RefOf(finding)
+}

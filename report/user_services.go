@@ -1,0 +1,132 @@
+package report
+
+// This file presents the four services that people use: incoming mail, outgoing mail, webmail and mail clients.
+
+import (
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/availability"
+	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/report/terminal"
+)
+
+// A serviceResult is the state of a service in its published form.
+type serviceResult struct {
+	Name     userservice.Service `json:"name"`
+	State    userservice.State   `json:"state"`
+	Evidence string              `json:"evidence"`
+	// LastSuccess is when the service was last seen to work, if it works or is degraded.
+	LastSuccess time.Time `json:"last_success,omitzero"`
+	// CausedBy is the root cause of the problem that decided the state, if a problem did.
+	CausedBy *Ref `json:"caused_by,omitempty"`
+	// Waived is set if that problem does not count towards the verdict.
+	Waived *Waived `json:"waived,omitempty"`
+
+	// problem is the result that decided the state, or nil.
+	problem *Result
+}
+
+// newServiceResults returns the published form of the statuses. The results are those of all findings, in order.
+func newServiceResults(statuses []availability.Status, results []Result) []serviceResult {
+	return xslices.Map(statuses, func(status availability.Status) serviceResult {
+		service := serviceResult{
+			Name:        status.Service,
+			State:       status.State,
+			Evidence:    terminal.SanitizeLine(status.Evidence),
+			LastSuccess: status.LastSuccess.UTC().Truncate(time.Second),
+		}
+
+		if status.Finding >= 0 {
+			problem := results[status.Finding]
+			service.problem = &problem
+			service.CausedBy = new(problem.causeOrSelf())
+			service.Waived = problem.Waived
+		}
+		return service
+	})
+}
+
+// Title returns the service's name in words, such as "incoming mail".
+func (s serviceResult) Title() string { return strings.ReplaceAll(string(s.Name), "-", " ") }
+
+// StateWords returns the state in words, such as "not seen".
+func (s serviceResult) StateWords() string { return strings.ReplaceAll(string(s.State), "-", " ") }
+
+// Status returns the status whose symbol and colour stand for the state.
+func (s serviceResult) Status() checks.Status {
+	switch s.State {
+	case userservice.Works:
+		return checks.Pass
+	case userservice.Degraded:
+		return checks.Warn
+	case userservice.Broken:
+		return checks.Fail
+	default:
+		return checks.Skip
+	}
+}
+
+// alarmStatus returns the status that a monitoring system should get, which leaves out what the administrator has
+// accepted.
+func (s serviceResult) alarmStatus() checks.Status {
+	if s.Waived != nil {
+		return checks.Skip
+	}
+	return s.Status()
+}
+
+// summary returns the state with its evidence, such as "works: last delivery 2 minutes ago".
+func (s serviceResult) summary() string {
+	text := s.StateWords() + ": " + s.Evidence
+	if s.Waived != nil {
+		text += " (waived)"
+	}
+	return text
+}
+
+// A serviceLine is a service with the words for its cause.
+type serviceLine struct {
+	serviceResult
+	// Cause is the headline of the entry that explains the state, or the waiver that covers it. It may be empty.
+	Cause string
+}
+
+// describeServices returns a line for each service of the report.
+func (d describer) describeServices(report Report) []serviceLine {
+	return xslices.Map(report.Services, func(service serviceResult) serviceLine {
+		line := serviceLine{serviceResult: service}
+		switch {
+		case service.Waived != nil:
+			line.Cause = service.CausedBy.String() + ", " + service.Waived.String()
+		case service.problem != nil:
+			line.Cause = service.CausedBy.String()
+		}
+		return line
+	})
+}
+
+// drawServices draws a line for each service. Services that follow each other and have the same cause name it once.
+func (p *terminalPage) drawServices(report Report) {
+	const (
+		titleWidth    = len("incoming mail  ")
+		stateWidth    = len("not seen  ")
+		evidenceStart = len("  x ") + titleWidth + stateWidth
+	)
+	pad := func(text string, width int) string { return text + strings.Repeat(" ", width-len(text)) }
+
+	lines := p.describeServices(report)
+	for i, line := range lines {
+		symbol := statusSymbol(line.Status())
+		p.WriteParagraph(2, min(evidenceStart, p.Width()/3), symbol,
+			terminal.Span{Text: " " + pad(line.Title(), titleWidth), Whole: true},
+			terminal.Span{Text: pad(line.StateWords(), stateWidth), Style: symbol.Style, Whole: true},
+			plainSpan(line.Evidence))
+
+		if isLastWithCause := i+1 == len(lines) || lines[i+1].Cause != line.Cause; line.Cause != "" && isLastWithCause {
+			p.WriteParagraph(4, 6, dimSpan("cause:"), plainSpan(" "+line.Cause))
+		}
+	}
+}
