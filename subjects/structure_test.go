@@ -35,6 +35,7 @@ var allowedImports = map[string][]string{
 	"internal/derived":      {"checks"},
 	"internal/dial":         {"checks"},
 	"internal/dnfconf":      {"platform/text"},
+	"internal/errorlines":   {"checks"},
 	"internal/httpproxy":    {"checks"},
 	"internal/journal":      {"checks"},
 	"internal/judged":       {"checks"},
