@@ -174,6 +174,7 @@ func TestPlayStartsWithItsPreconditions(t *testing.T) {
 func FuzzScalar(f *testing.F) {
 	for _, seed := range []string{
 		"", "no", "0644", "a: b", "a #b", "it's \"x\"", `^\s+`, "a\nb\n", " a\nb\n", "a\n\nb\n", "a\u2028- b", "a\u0085b", "e1", "a\n  b", "a, b", "a\x7f",
+		"\"\xf3\xc2",
 	} {
 		f.Add(seed)
 	}

@@ -105,6 +105,8 @@ func isPlainScalar(text string) bool {
 
 // scalar returns text as a YAML string, in the style that is easiest to read.
 func scalar(text string) string {
+	text = strings.ToValidUTF8(text, string(unicode.ReplacementChar))
+
 	switch {
 	case isPlainScalar(text):
 		return text
@@ -118,5 +120,5 @@ func scalar(text string) string {
 		return "'" + strings.ReplaceAll(text, "'", "''") + "'"
 	}
 	// Every escape sequence of Go is one of YAML too.
-	return strconv.Quote(strings.ToValidUTF8(text, string(unicode.ReplacementChar)))
+	return strconv.Quote(text)
 }
