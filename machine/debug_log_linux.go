@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -52,7 +53,7 @@ func logCommand(ctx context.Context, username, name string, args []string, start
 
 	attrs := []any{"program", name}
 	if len(args) > 0 {
-		attrs = append(attrs, "args", xslices.Map(args, platform.Redact))
+		attrs = append(attrs, "args", xslices.Map(args, redactArgument))
 	}
 	attrs = append(attrs, "user", username, "duration", duration)
 
@@ -64,6 +65,14 @@ func logCommand(ctx context.Context, username, name string, args []string, start
 		attrs = append(attrs, "outcome", errorCategoryForLog(err))
 	}
 	slog.DebugContext(ctx, "command ended", attrs...)
+}
+
+// urlPathPattern captures what precedes the path of a URL, also in the name under which apt stores a download.
+var urlPathPattern = lazyregexp.New(`^([\w+]+://[^/]+/|/var/lib/apt/lists/[^_]+_).+`)
+
+// redactArgument returns a command's argument without secrets. The path of a repository's URL may hold a token.
+func redactArgument(arg string) string {
+	return urlPathPattern.ReplaceAllString(platform.Redact(arg), "${1}…")
 }
 
 // logNetworkOperation writes the debug record for a network operation that has ended.

@@ -39,6 +39,8 @@ func TestDebugLogOfCommandsHasNoSecrets(t *testing.T) {
 
 	_, err = host.Run(t.Context(), "check", "-v", "password=SEKRET4", "https://user:SEKRET5@example.com/")
 	require.ErrorContains(t, err, "SEKRET2")
+	_, err = host.Run(t.Context(), "check", "https://example.com/SEKRET7/InRelease", "/var/lib/apt/lists/example.com_SEKRET8_Packages")
+	require.Error(t, err)
 	_, err = host.Plugin("")(t.Context(), plugin, "-P", "SEKRET6")
 	require.ErrorContains(t, err, "SEKRET2")
 	_, err = host.Run(t.Context(), "no-such-tool")

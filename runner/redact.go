@@ -18,13 +18,13 @@ const serverTextJSONKey = "words"
 
 // otherTextJSONKeys are the further keys under which probes store the text of another program.
 var otherTextJSONKeys = []string{
-	"details", "error", "error_lines", "message", "output", "reason", "reply", "said", "sample", "socket_error", "stderr",
+	"details", "error", "error_lines", "last", "message", "output", "reason", "reply", "sample", "socket_error", "stderr",
 }
 
 // isFreeText reports whether a string is the text of another program, from which even a weak password is removed.
 // A single word under one of the further keys may be a code that a judge compares.
 func isFreeText(key, text string) bool {
-	return key == serverTextJSONKey || slices.Contains(otherTextJSONKeys, key) && strings.Contains(text, " ")
+	return key == serverTextJSONKey || slices.Contains(otherTextJSONKeys, strings.ToLower(key)) && strings.Contains(text, " ")
 }
 
 // registerKnownSecrets registers the configured logins and the credentials in Carbonio's files, whether or not a

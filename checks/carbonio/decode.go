@@ -43,6 +43,9 @@ func (a Answer) Decode(into any) error {
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return a.Unexpected("returned an unexpected type for %q", cmp.Or(typeErr.Field, "response"))
 	}
+	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return a.Unexpected("did not return valid JSON: syntax error at byte %d", syntaxErr.Offset)
+	}
 	if err != nil {
 		return a.Unexpected("did not return valid JSON: %s", checks.TruncateErrorDetail(err.Error()))
 	}

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -91,6 +92,22 @@ func newAgentError(status int, body string) *agentError {
 		Reason:     checks.ProbeError{Code: code, Words: message},
 		IsRPCError: status == http.StatusInternalServerError && strings.HasPrefix(body, "rpc error"),
 	}
+}
+
+// knownPhrasePattern matches the fixed phrases in the errors of Consul and of Go's network code.
+var knownPhrasePattern = lazyregexp.New(
+	`rpc error(?: making call| getting client)?|No cluster leader|No known Consul servers|failed to get conn|` +
+		`Raft leader not found in server lookup mapping|rate limit|ACL not found|ACL support disabled|Permission denied|` +
+		`lacks permission '[a-z]+:(?:read|write)'|connection refused|connection reset by peer|no route to host|i/o timeout|` +
+		`\bEOF\b|bad certificate|certificate has expired or is not yet valid|certificate signed by unknown authority`)
+
+// withOnlyKnownPhrases returns the error without the rest of the response's body, which may repeat a token.
+func (e *agentError) withOnlyKnownPhrases() *agentError {
+	phrases := knownPhrasePattern.FindAllString(e.Reason.Words, -1)
+
+	cleaned := *e
+	cleaned.Reason.Words = strings.Join(append([]string{fmt.Sprintf("HTTP %d", e.Status)}, phrases...), ": ")
+	return &cleaned
 }
 
 // classifyAgentError returns the probe error for a failed request. It extends [checks.ClassifyError] to agentError.
@@ -190,7 +207,7 @@ func (c consulClient) getOnce(ctx context.Context, path, token string, into any)
 		bytes.HasPrefix(response.Body, []byte("{")):
 		// This is no error. Consul's autopilot reports an unhealthy mesh with status 429 and a normal JSON body.
 	case response.Status != http.StatusOK:
-		return newAgentError(response.Status, response.ErrorText(c.token))
+		return newAgentError(response.Status, response.ErrorText(c.token)).withOnlyKnownPhrases()
 	case response.Header.Get("X-Consul-Results-Filtered-By-Acls") == "true":
 		return errFilteredByACL
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -12,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/meshdef"
 	"carbonio-check/platform"
 )
@@ -226,6 +229,22 @@ func markPendingChecks(ctx context.Context, client consulClient, healthChecks []
 	}
 }
 
+// httpCheckOutputPattern matches the output of an HTTP check up to the status code, which it captures. Consul goes on
+// with the rest of the status line and the body.
+var httpCheckOutputPattern = lazyregexp.New(`^HTTP \w+ \S+: (\d{3})\b`)
+
+// withoutResponseText returns the output of a health check without the words of the service that answered it, because
+// the service may repeat a credential.
+func withoutResponseText(output string) string {
+	match := httpCheckOutputPattern.FindStringSubmatch(output)
+	if match == nil {
+		return output
+	}
+
+	status, _ := strconv.Atoi(match[1]) // The pattern matches only digits.
+	return match[0] + " " + http.StatusText(status)
+}
+
 // summarizeHealthChecks returns the nodes of each service, and the failing checks with their texts shortened.
 // It removes the secrets from those texts.
 func summarizeHealthChecks(healthChecks []healthCheck, secrets []string) serviceHealth {
@@ -239,7 +258,7 @@ func summarizeHealthChecks(healthChecks []healthCheck, secrets []string) service
 			continue
 		}
 
-		check.Output = peer.HTTPResponse{Body: []byte(check.Output)}.ErrorText(secrets...)
+		check.Output = peer.HTTPResponse{Body: []byte(withoutResponseText(check.Output))}.ErrorText(secrets...)
 		check.Notes = peer.HTTPResponse{Body: []byte(check.Notes)}.ErrorText()
 		if _, inMaintenance := check.serviceInMaintenance(); !inMaintenance {
 			check.Notes = ""

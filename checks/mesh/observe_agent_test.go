@@ -219,9 +219,9 @@ func TestObserveRefusals(t *testing.T) {
 		"/v1/health/state/any":          "500 No cluster leader",
 	}), configuredToken)
 
-	require.Equal(t, checks.ProbeError{Code: codeForbidden, Words: "HTTP 403: ACL not found, said [redacted]"},
+	require.Equal(t, checks.ProbeError{Code: codeForbidden, Words: "HTTP 403: ACL not found"},
 		report.Autopilot.Err)
-	require.Equal(t, checks.ProbeError{Code: checks.CodeOther, Words: "HTTP 302: elsewhere"}, report.Peers.Err)
+	require.Equal(t, checks.ProbeError{Code: checks.CodeOther, Words: "HTTP 302"}, report.Peers.Err)
 	require.Equal(t, checks.ProbeError{
 		Code:  checks.CodeOther,
 		Words: "the response to /v1/agent/members?segment=_all is not from Consul: it is not the expected JSON",
@@ -252,7 +252,12 @@ func TestObserveReflected(t *testing.T) {
 		text, err := json.Marshal(report)
 		require.NoError(t, err)
 		require.NotContains(t, string(text), testAdminToken[:10], path)
-		require.Contains(t, string(text), "[redacted", path)
+
+		want := "[redacted"
+		if path == autopilotAPIPath {
+			want = `"HTTP 500"` // Nothing of an error's body is kept.
+		}
+		require.Contains(t, string(text), want, path)
 	}
 
 	client := consulClient{token: `quo"te<d`}
@@ -337,6 +342,16 @@ func TestObserveHostile(t *testing.T) {
 }
 
 // The output of an HTTP check ends with the service's response, which may repeat a header of the request.
+func TestObserveKeepsOnlyTheStatusOfAnHTTPCheck(t *testing.T) {
+	report, _ := observeFakeConsul(t, consulWith(map[string]string{
+		healthChecksAPIPath: `[{"Node": "a", "ServiceName": "a", "Status": "critical",
+			"Output": "HTTP GET http://127.78.0.2:10000/health/: 503 No Plum7 Output: Plum7"}]`,
+	}), configuredToken)
+
+	require.Equal(t, "HTTP GET http://127.78.0.2:10000/health/: 503 Service Unavailable", report.Services.Value.Failing[0].Output)
+}
+
+// The output of any other check is kept, so the secrets of the definitions are removed from it.
 func TestObserveRedactsTheSecretsOfDefinitions(t *testing.T) {
 	report, _ := observeFakeConsul(t, consulWith(map[string]string{
 		healthChecksAPIPath: `[{"Node": "a", "ServiceName": "a", "Status": "critical", "Output": "Output: bad key ` + testCheckKey + `"}]`,

@@ -8,7 +8,9 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"time"
 
@@ -31,7 +33,7 @@ type Download struct {
 	Proxy string `json:"proxy,omitempty"`
 	// Fault is empty if the download succeeded.
 	Fault DownloadFault `json:"fault,omitempty"`
-	// Error is the package manager's own error message, without URLs.
+	// Error is the package manager's own error message, without URLs and without the words of a server.
 	Error string `json:"error,omitempty"`
 	// IsOptional is set if the package manager may succeed despite the fault. dnf does so if the repository has the
 	// option skip_if_unavailable, or further mirrors.
@@ -117,9 +119,15 @@ var faultPatterns = []struct {
 	{lazyregexp.New(`(^|code: )(404|410)\b|File not found|blank filename|Curl error \(37\)`), FaultMissing},
 }
 
+// invalidProxyResponse begins the message in which apt quotes a proxy that has refused to open a tunnel.
+const invalidProxyResponse = "Invalid response from proxy"
+
 var (
 	// quotedURLPattern matches a URL in an error message, with the word that introduces it.
 	quotedURLPattern = lazyregexp.New(`( for)? ?\S*://\S+`)
+	// statusLinePattern captures the code in the status line of a server or a proxy, as apt quotes it, and the text
+	// before that code.
+	statusLinePattern = lazyregexp.New(`^(` + invalidProxyResponse + `: HTTP/1\.\d )?(\d{3})\b`)
 	// responseDetailPattern matches the parts of an error message that change from run to run: the server's address, and
 	// the headers that apt quotes after a proxy's status line.
 	responseDetailPattern = lazyregexp.New(` ?[\[(]IP: [^\])]*[\])]|\s{2}(Server|Date|Via|Connection|(Content|Proxy|Mime|X)-[\w-]+): .*`)
@@ -130,7 +138,7 @@ func (d *Download) setError(message string) {
 	message = responseDetailPattern.ReplaceAllString(quotedURLPattern.ReplaceAllString(message, ""), "")
 	message = strings.Join(strings.Fields(message), " ")
 
-	d.Error = checks.TruncateErrorDetail(platform.Redact(message))
+	d.Error = checks.TruncateErrorDetail(platform.Redact(withoutServerWords(message)))
 	d.Fault = FaultOther
 	for _, candidate := range faultPatterns {
 		if candidate.pattern.MatchString(message) {
@@ -138,6 +146,19 @@ func (d *Download) setError(message string) {
 			return
 		}
 	}
+}
+
+// withoutServerWords returns a message with the standard words for its HTTP status. A server chooses the words of its
+// status line, and may repeat a login there.
+func withoutServerWords(message string) string {
+	if match := statusLinePattern.FindStringSubmatch(message); match != nil {
+		code, _ := strconv.Atoi(match[2]) // The pattern matches only digits.
+		return strings.TrimSpace(match[0] + " " + http.StatusText(code))
+	}
+	if strings.HasPrefix(message, invalidProxyResponse) {
+		return invalidProxyResponse
+	}
+	return message
 }
 
 // isWebPage reports whether a file starts like an HTML page, as proxies and captive portals send in place of a file.

@@ -34,10 +34,31 @@ func TestErrorsAreClassifiedWithoutTheirURLs(t *testing.T) {
 	}
 }
 
+// A server or a proxy chooses the words of its status line, and may repeat a login there.
+func TestOnlyTheCodeOfAStatusLineIsKept(t *testing.T) {
+	for message, want := range map[string]string{
+		"401  wrong password Plum7 [IP: 10.0.0.1 80]": "401 Unauthorized",
+		"499  Plum7": "499",
+		"Invalid response from proxy: HTTP/1.1 407 bob:Plum7  X-Got: Plum7": "Invalid response from proxy: HTTP/1.1 407 Proxy Authentication Required",
+		"Invalid response from proxy: who is bob:Plum7?":                    "Invalid response from proxy",
+	} {
+		var download Download
+		download.setError(message)
+
+		assert.Equal(t, want, download.Error)
+	}
+}
+
+func FuzzDuplicates(f *testing.F) {
+	f.Add("a x86_64 1-1\na x86_64 2-1\n")
+	f.Fuzz(func(_ *testing.T, output string) { parseDuplicates(output, []string{"kernel"}) })
+}
+
 func FuzzDownloadOutput(f *testing.F) {
 	for message := range faultByMessage {
 		f.Add(message)
 	}
+	f.Add("https://u:p@h:1/a?b")
 	f.Fuzz(func(t *testing.T, output string) {
 		var download Download
 		download.setError(output)

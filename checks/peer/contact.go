@@ -183,7 +183,7 @@ func ClassifyIOError(ctx context.Context, err error) (Contact, error) {
 	if opErr, ok := errors.AsType[*net.OpError](err); ok {
 		err = opErr.Err
 	}
-	return Contact{State: ConnectionBroken, Words: err.Error()}, nil
+	return Contact{State: ConnectionBroken, Words: withoutQuotedResponse(err).Error()}, nil
 }
 
 func isTimeout(err error) bool {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -80,7 +81,7 @@ func (c *HTTPClient) Get(ctx context.Context, url string, header http.Header) (H
 	body, err := io.ReadAll(io.LimitReader(response.Body, c.Max+1))
 	switch {
 	case err != nil:
-		return HTTPResponse{}, fmt.Errorf("the response is incomplete: %w", err)
+		return HTTPResponse{}, fmt.Errorf("the response is incomplete: %w", withoutQuotedResponse(err))
 	case int64(len(body)) > c.Max:
 		return HTTPResponse{}, fmt.Errorf("the response is larger than %d bytes", c.Max)
 	}
@@ -96,6 +97,19 @@ func unwrapRequestError(err error) error {
 	// net/http does not export the error for a server that hung up before the request was written.
 	if err.Error() == "http: server closed idle connection" {
 		return io.EOF
+	}
+	return withoutQuotedResponse(err)
+}
+
+// malformedResponsePattern matches the start of net/http's errors that go on to quote the response.
+var malformedResponsePattern = lazyregexp.New(
+	`malformed (?:HTTP (?:response|status code|version)|MIME header)|(?:bad|multiple|invalid empty) Content-Length|` +
+		`(?:unsupported|too many) transfer encodings?|bad trailer key`)
+
+// withoutQuotedResponse returns err without the server's words, in which the server may have repeated a credential.
+func withoutQuotedResponse(err error) error {
+	if problem := malformedResponsePattern.FindString(err.Error()); problem != "" {
+		return errors.New(problem)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package peer_test
 
 import (
+	"bufio"
 	"context"
 	"io"
 	"net"
@@ -128,4 +129,36 @@ func TestErrorText(t *testing.T) {
 	assert.Equal(t, "bad token [redacted]", errorText("  bad token hunter2\nmore", "hunter2", ""))
 	assert.Len(t, errorText(strings.Repeat("x", 1000)), 200)
 	assert.NotContains(t, errorText(strings.Repeat("x", 199)+"é"), "\xc3")
+}
+
+func TestMalformedResponseIsNotQuoted(t *testing.T) {
+	for _, response := range []string{
+		"Plum7\r\n",
+		"Plum7 200 OK\r\n",
+		"HTTP/1.1 Plum7\r\n",
+		"HTTP/1.1 200 OK\r\nPlum7\r\n\r\n",
+		"HTTP/1.1 200 OK\r\n Plum7\r\n\r\n",
+		"HTTP/1.1 200 OK\r\nContent-Length: Plum7\r\n\r\n",
+		"HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: Plum7\r\n\r\n",
+		"HTTP/1.1 200 OK\r\nTransfer-Encoding: Plum7\r\n\r\n",
+	} {
+		_, err := http.ReadResponse(bufio.NewReader(strings.NewReader(response)), nil) //nolint:bodyclose // There is none.
+		require.ErrorContains(t, err, "Plum7")
+
+		contact, _ := peer.ClassifyIOError(t.Context(), err)
+		require.NotContains(t, contact.Words, "Plum7")
+
+		network := checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+			client, server := net.Pipe()
+			go func() {
+				defer server.Close()
+				_, _ = http.ReadRequest(bufio.NewReader(server))
+				_, _ = io.WriteString(server, response)
+			}()
+			return client, nil
+		}}
+		_, err = peer.NewHTTPClient(network, 100, 0).Get(t.Context(), "http://server/", nil)
+		require.Error(t, err)
+		require.NotContains(t, err.Error(), "Plum7")
+	}
 }

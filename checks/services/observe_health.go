@@ -74,8 +74,7 @@ type healthReply struct {
 	peer.Contact
 	Status       int                 `json:"status,omitempty"`
 	Dependencies []serviceDependency `json:"dependencies,omitempty"`
-	// ErrorText is the start of the response body if the HTTP status is an error. It stays empty if the body is a
-	// health report that lists the services or databases on which this service depends.
+	// ErrorText is the start of an error's body. Only 0.4.0 and earlier stored it, because it may repeat a credential.
 	ErrorText string `json:"said,omitempty"`
 	// NoDetails is set if this Carbonio release lacks the health path that lists dependencies, so the probe requested
 	// the URL of Consul's health check instead.
@@ -152,8 +151,7 @@ func findDetailedHealthPath(service, consulPath string) string {
 // dependencies or, if there is no such path, the URL of Consul's health check.
 func observeHealth(ctx context.Context, host checks.Host, target checks.Target[healthEndpoint]) (healthReply, error) {
 	endpoint := target.Ask
-	secrets := meshdef.Secrets([]meshdef.Service{endpoint.Definition})
-	for _, secret := range secrets {
+	for _, secret := range endpoint.Definition.Secrets {
 		host.RegisterSecret(secret)
 	}
 
@@ -163,7 +161,7 @@ func observeHealth(ctx context.Context, host checks.Host, target checks.Target[h
 	defer cancel()
 
 	if endpoint.Details != "" {
-		reply, err := fetchHealthDetails(requestCtx, host, target, secrets)
+		reply, err := fetchHealthDetails(requestCtx, host, target)
 		if err != nil || reply.Status != http.StatusNotFound {
 			return reply, err
 		}
@@ -171,7 +169,7 @@ func observeHealth(ctx context.Context, host checks.Host, target checks.Target[h
 
 	started := time.Now()
 	response, err := sendHealthRequest(requestCtx, host.Network, endpoint.Definition.HTTPCheck)
-	reply, err := newHealthReply(requestCtx, response, err, secrets)
+	reply, err := newHealthReply(requestCtx, response, err)
 
 	isRedirected := errors.Is(err, errForeignRedirect)
 	gaveUpBeforeConsul := reply.State == peer.AcceptsButSilent && time.Since(started) < endpoint.Timeout
@@ -180,7 +178,7 @@ func observeHealth(ctx context.Context, host checks.Host, target checks.Target[h
 		case status == consulPassing:
 			reply, err = healthReply{Contact: peer.Contact{State: peer.Open}, PassesInConsul: true}, nil
 		case status != "" && isRedirected:
-			reply, err = newHealthReply(ctx, response, nil, secrets)
+			reply, err = newHealthReply(ctx, response, nil)
 		}
 	}
 
@@ -190,7 +188,7 @@ func observeHealth(ctx context.Context, host checks.Host, target checks.Target[h
 
 // fetchHealthDetails requests the path that lists a service's dependencies, with the headers and the login of its check.
 func fetchHealthDetails(
-	ctx context.Context, host checks.Host, target checks.Target[healthEndpoint], secrets []string,
+	ctx context.Context, host checks.Host, target checks.Target[healthEndpoint],
 ) (healthReply, error) {
 	check := target.Ask.Definition.HTTPCheck
 	checkURL, err := url.Parse(check.URL)
@@ -203,11 +201,11 @@ func fetchHealthDetails(
 	response, err := sendHealthRequest(ctx, host.Network, check)
 
 	// An incomplete list could hide a dependency that is down.
-	return newHealthReply(ctx, response, cmp.Or(err, response.bodyErr), secrets)
+	return newHealthReply(ctx, response, cmp.Or(err, response.bodyErr))
 }
 
-// newHealthReply returns the facts in the outcome of a request, without the given secrets.
-func newHealthReply(ctx context.Context, response healthResponse, err error, secrets []string) (healthReply, error) {
+// newHealthReply returns the facts in the outcome of a request.
+func newHealthReply(ctx context.Context, response healthResponse, err error) (healthReply, error) {
 	if errors.Is(err, errForeignRedirect) {
 		return healthReply{}, err
 	}
@@ -216,15 +214,11 @@ func newHealthReply(ctx context.Context, response healthResponse, err error, sec
 		return healthReply{Contact: contact}, err
 	}
 
-	reply := healthReply{
+	return healthReply{
 		Contact:      peer.Contact{State: peer.Open},
 		Status:       response.Status,
 		Dependencies: append(parseCarbonioDependencies(response.HTTPResponse), parseQuarkusDependencies(response.HTTPResponse)...),
-	}
-	if reply.isBareError() {
-		reply.ErrorText = response.ErrorText(secrets...)
-	}
-	return reply, nil
+	}, nil
 }
 
 // classifyRequestError returns the outcome of an HTTP request that got no response.

@@ -150,7 +150,7 @@ func queryMeshAgent(ctx context.Context, client *peer.HTTPClient, path string, i
 		return false, err
 	}
 	if response.Status != http.StatusOK {
-		return false, fmt.Errorf("%s: HTTP %d: %s", path, response.Status, response.ErrorText())
+		return false, fmt.Errorf("%s: HTTP %d %s", path, response.Status, http.StatusText(response.Status))
 	}
 
 	if err := response.DecodeJSON(into); err != nil {

@@ -60,8 +60,11 @@ func (a adminClient) fetchBrokerIDs(ctx context.Context) ([]string, error) {
 	if err := a.runCommand(ctx, "dump", &dump); err != nil {
 		return nil, err
 	}
+	if strings.Contains(dump.Error, notServingMessage) {
+		return nil, errors.New(notServingMessage)
+	}
 	if dump.Error != "" {
-		return nil, errors.New(dump.Error)
+		return nil, errors.New("the AdminServer refuses the command dump")
 	}
 
 	var ids []string

@@ -182,7 +182,7 @@ func TestObserve(t *testing.T) {
 		"sessions withheld": {
 			port:  replyToSrvr(leaderReply),
 			admin: map[string]string{"dump": `{"command": "dump", "error": "not now"}`},
-			want:  `{"mode": "leader", "zxid": 8589934753, "has_zxid": true, "no_brokers": "not now"}`,
+			want:  `{"mode": "leader", "zxid": 8589934753, "has_zxid": true, "no_brokers": "the AdminServer refuses the command dump"}`,
 		},
 		"no majority": {port: replyToSrvr(idleReply), want: `{"idle": true}`},
 		"not allowed": {port: replyToSrvr(notWhitelistedReply), want: `{"withheld": true}`},

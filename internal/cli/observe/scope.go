@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/network"
 	"carbonio-check/discovery"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/secrets"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -264,13 +265,25 @@ func (b scopeBuilder) discoverTopology(
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(b.opts.Timeout, runner.DefaultTimeout))
 	defer cancel()
 
-	return discovery.Discover(ctx, b.host, discovery.Request{
+	var known secrets.Set
+	host := secrets.Watch(b.host, known.Add)
+
+	topology := discovery.Discover(ctx, host, discovery.Request{
 		Self:      nodeName,
 		Installed: installed,
 		Hosts:     hosts,
 		Settings:  b.settings,
 		FilesOnly: b.opts.readsAnotherRoot(),
 	})
+
+	// A gap may quote a server or a command. It is no observation, so the runner does not redact it.
+	if topology.IsPartlyDiscovered() {
+		secrets.RegisterInstalled(host)
+		for i, gap := range topology.Discovery.Gaps {
+			topology.Discovery.Gaps[i].Reason = known.RedactText(gap.Reason)
+		}
+	}
+	return topology
 }
 
 // nameForInventoryLookup returns the name under which this machine is looked up in the inventory.
