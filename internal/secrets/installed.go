@@ -38,6 +38,7 @@ var secretFiles = []secretFile{
 	{"/etc/zextras/service-discover/*.json", inConsulConfig},
 	{"/etc/zextras/service-discover/*.hcl", inConsulConfig},
 	{"/var/lib/service-discover/password", inPasswordFile},
+	{"/etc/janus/janus.jcfg", inSettings},
 	{"/etc/patroni/*.yml", inSettings},
 	{"/etc/haproxy/haproxy.cfg", inHAProxyConfig},
 	{"/opt/kafka/config/server.properties", inSettings},
