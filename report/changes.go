@@ -18,6 +18,9 @@ import (
 // maxNodeNamesInError is how many nodes an error message names before it counts the rest.
 const maxNodeNamesInError = 2
 
+// currentChangeKinds lists the kinds of change whose problems are shown in full, because the current report has them.
+var currentChangeKinds = []ChangeKind{ChangeNew, ChangeModified, ChangeSettled, ChangeReminder}
+
 // WriteDiff writes the changes between two reports, or nothing if there are none.
 // It returns true if any problem is new. At least one node must have run probes in both reports.
 func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse bool, err error) {
@@ -44,9 +47,10 @@ func WriteChanges(w io.Writer, report Report, since time.Time, changes []Change,
 	}
 
 	page := newTerminalPage(report, term)
+	page.hidesErrorLines = true
 	page.WriteParagraph(0, 2, boldSpan(changesHeadline(report, changes)), dimSpan(comparedRunSuffix(since, report.Run)))
 
-	for _, kind := range []ChangeKind{ChangeNew, ChangeModified, ChangeSettled, ChangeReminder} {
+	for _, kind := range currentChangeKinds {
 		page.drawCurrentProblems(kind, changes, report.Findings)
 	}
 	page.drawPastProblems(ChangeFlapping, checks.Warn, changes)
@@ -82,28 +86,56 @@ func changesHeadline(report Report, changes []Change) string {
 			continue
 		}
 
-		breakdown := ""
-		if kind == ChangeNew {
-			breakdown = formatCountsBySection(results)
+		count, breakdown := 0, ""
+		if slices.Contains(currentChangeKinds, kind) {
+			entries := listChangedEntries(kind, changes, report.Findings)
+			count = countEntryFaults(entries)
+			if kind == ChangeNew {
+				breakdown = formatCountsBySection(entries)
+			}
 		} else {
-			// Results that were read from an earlier run's file lack the flag isSelfReported. countFaults needs the
-			// flag, so it is computed again.
+			// Results that were read from an earlier run's file lack the flag isSelfReported. countFaults needs the flag,
+			// so it is computed again.
 			markSelfReportedProblems(results)
+			count = countFaults(results, func(Result) bool { return true })
 		}
-		faultCount := countFaults(results, func(Result) bool { return true })
-		counts = append(counts, fmt.Sprintf("%d %s%s", faultCount, kind, breakdown))
+		counts = append(counts, fmt.Sprintf("%d %s%s", count, kind, breakdown))
 	}
 	return nodes + ": " + strings.Join(counts, ", ")
 }
 
-// formatCountsBySection returns a suffix such as " (16 problems, 10 warnings)", or "" if the results are all in one
+// listChangedEntries returns the entries for the current problems that have a change of the given kind.
+func listChangedEntries(kind ChangeKind, changes []Change, results []Result) []*problemEntry {
+	hasChanged := map[string]bool{}
+	for _, change := range changesOfKind(changes, kind) {
+		hasChanged[change.Key()] = true
+	}
+	if len(hasChanged) == 0 {
+		return nil
+	}
+	return listEntries(results, func(result Result) bool { return hasChanged[result.Key()] })
+}
+
+// countEntryFaults returns the number of distinct faults in the entries' headlines. An incident is one fault.
+func countEntryFaults(entries []*problemEntry) int {
+	incidents := 0
+	var others []Result
+	for _, entry := range entries {
+		if entry.isIncident {
+			incidents++
+		} else {
+			others = append(others, entry.results()...)
+		}
+	}
+	return incidents + countFaults(others, func(Result) bool { return true })
+}
+
+// formatCountsBySection returns a suffix such as " (16 problems, 10 warnings)", or "" if the entries are all in one
 // section.
-func formatCountsBySection(results []Result) string {
+func formatCountsBySection(entries []*problemEntry) string {
 	var counts []string
 	for _, section := range problemSections {
-		count := countFaults(results, func(result Result) bool {
-			return result.Status == section.status && section.include(result)
-		})
+		count := countEntryFaults(section.selectEntries(entries))
 		if count == 0 {
 			continue
 		}
@@ -136,16 +168,9 @@ func comparedRunSuffix(since time.Time, run RunInfo) string {
 
 // drawCurrentProblems draws the changes of one kind with their evidence and fixes, in sections such as "NEW: PROBLEMS".
 func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, results []Result) {
-	hasChanged := map[string]bool{}
-	for _, change := range changesOfKind(changes, kind) {
-		hasChanged[change.Key()] = true
-	}
-
+	entries := listChangedEntries(kind, changes, results)
 	for _, section := range problemSections {
-		entries := collapseResults(results, section.status, func(result Result) bool {
-			return hasChanged[result.Key()] && section.include(result)
-		})
-		p.drawSection(string(kind)+": "+section.title, section.status, entries)
+		p.drawSection(string(kind)+": "+section.title, section.selectEntries(entries))
 	}
 }
 
@@ -194,7 +219,7 @@ func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Stat
 	}
 	markSelfReportedProblems(results)
 
-	lines := mergeAcrossTargets(mergeAcrossNodes(results))
+	lines := mergeIntoLines(results)
 	if !p.isVerbose {
 		lines = summarizeLocalFaults(lines)
 	}

@@ -83,13 +83,13 @@ func (d describer) checkmkText(overview *overview, subject *resultTotals) string
 }
 
 // entriesOfSubject returns the entries that have lines of the subject, each with only those lines.
-// Unknown results of several subjects share an entry if they have the same reason.
+// Results of several subjects share an entry if they belong to one incident, or are unknown for the same reason.
 func entriesOfSubject(entries []*problemEntry, subject string) []*problemEntry {
 	var selected []*problemEntry
 	for _, entry := range entries {
-		lines := xslices.Filter(entry.lines, func(line *entryLine) bool { return moduleNameOf(line.check) == subject })
+		lines := xslices.Filter(entry.allLines(), func(line *entryLine) bool { return moduleNameOf(line.check) == subject })
 		if len(lines) > 0 {
-			selected = append(selected, entry.withLines(lines))
+			selected = append(selected, &problemEntry{lines: lines})
 		}
 	}
 	return selected

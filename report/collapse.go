@@ -26,30 +26,37 @@ import (
 // maxDetailedItems is the longest list of similar items that is shown in full. A longer list is summarised.
 const maxDetailedItems = 3
 
-// A problemSection is one of the categories into which reports sort their problems.
+// A problemSection is one of the categories into which reports sort their entries.
 type problemSection struct {
-	title   string
-	status  checks.Status
-	include func(Result) bool // decides which of the results with the section's status belong in the section
+	title  string
+	status checks.Status
 }
 
 // problemSections lists the sections in the order in which they are shown, the most serious first.
 var problemSections = []problemSection{
-	{"Stopped", checks.Fail, Result.isOpenOutage},
-	{"Problems", checks.Fail, func(result Result) bool { return !result.Stopped && result.Waived == nil }},
-	{"Warnings", checks.Warn, Result.isNotWaived},
-	{"Unknown", checks.Unknown, Result.isNotWaived},
+	{"Problems", checks.Fail},
+	{"Warnings", checks.Warn},
+	{"Unknown", checks.Unknown},
+}
+
+// selectEntries returns the entries that belong in the section.
+func (s problemSection) selectEntries(entries []*problemEntry) []*problemEntry {
+	return xslices.Filter(entries, func(entry *problemEntry) bool { return entry.status == s.status })
 }
 
 // A problemEntry is one heading of a report, with the messages below it that the reader can fix together. Normally the
 // messages belong to one check, and describe one fault or have the same remedy. Unknown results with the same reason, and
 // outages with the same cause, share a heading across checks.
 type problemEntry struct {
-	lines []*entryLine
+	status  checks.Status // the worst status among the entry's results
+	lines   []*entryLine  // the headline
+	related []relatedLine // the other problems of the same incident; see incident.go
+	// isIncident is set if the results share the entry because of their units or error lines.
+	isIncident bool
 
 	blockedChecks []blockedCheckCount // for each check, how many results were skipped because of this problem
 	consequences  []Result            // the skipped results and the outages that this problem caused
-	causesOutage  bool                // this problem caused at least one outage
+	causesOutage  bool                // this problem is among the causes of an outage
 	rootCauses    []string            // if this problem is an outage, the findings that caused it
 }
 
@@ -73,23 +80,37 @@ type blockedCheckCount struct {
 	count int
 }
 
-// collapseResults merges similar results into report entries, each of which is one heading with its messages. It uses
-// only the results that have the given status and for which include returns true. Problems that cause an outage come
-// first, followed by the problems that block the most checks. Ties keep their order.
+// collapseResults merges similar results into entries, the most urgent first, without regard to incidents. It uses
+// only the results that have the given status and for which include returns true.
 func collapseResults(results []Result, status checks.Status, include func(Result) bool) []*problemEntry {
 	selected := xslices.Filter(results, func(result Result) bool { return result.Status == status && include(result) })
 
-	entries := groupLinesIntoEntries(mergeAcrossTargets(mergeAcrossNodes(selected)), status)
+	entries := groupLinesIntoEntries(mergeIntoLines(selected), status)
 	linkCausesAndConsequences(entries, results)
-
-	urgency := func(entry *problemEntry) int {
-		if entry.causesOutage {
-			return len(results) + entry.blockedResultCount()
-		}
-		return entry.blockedResultCount()
-	}
-	slices.SortStableFunc(entries, func(a, b *problemEntry) int { return urgency(b) - urgency(a) })
+	sortByUrgency(entries)
 	return entries
+}
+
+// sortByUrgency puts the entries that have a fix first. Among them, outages and their causes come first, and then the
+// problems that block the most checks. Ties keep their order.
+func sortByUrgency(entries []*problemEntry) {
+	involvesOutage := map[*problemEntry]bool{}
+	for _, entry := range entries {
+		involvesOutage[entry] = entry.involvesOutage()
+	}
+
+	slices.SortStableFunc(entries, func(a, b *problemEntry) int {
+		return cmp.Or(
+			compareBool(a.isConsequence(), b.isConsequence()),
+			compareBool(involvesOutage[b], involvesOutage[a]),
+			cmp.Compare(b.blockedResultCount(), a.blockedResultCount()),
+		)
+	})
+}
+
+// mergeIntoLines merges the results that say the same, about any target and from any node.
+func mergeIntoLines(results []Result) []*entryLine {
+	return mergeAcrossTargets(mergeAcrossNodes(results))
 }
 
 // mergeAcrossNodes merges results with the same target and message into one line, whichever nodes reported them.
@@ -213,7 +234,7 @@ func groupLinesIntoEntries(lines []*entryLine, status checks.Status) []*problemE
 
 		entry := cmp.Or(entriesByFault[line.faultKey()], entriesByKey[key], entriesByPort[line.portFault()])
 		if entry == nil {
-			entry = &problemEntry{}
+			entry = &problemEntry{status: status}
 			entries = append(entries, entry)
 		}
 		entry.lines = append(entry.lines, line)
@@ -253,10 +274,12 @@ func findMessagesSharedByChecks(lines []*entryLine) map[string]bool {
 // linkCausesAndConsequences records two things for each problem in entries: the findings that caused the problem, and
 // the results that the problem caused.
 func linkCausesAndConsequences(entries []*problemEntry, results []Result) {
-	entriesByRef := map[Ref]*problemEntry{}
+	entriesByRef := map[string]*problemEntry{}
 	for _, entry := range entries {
+		for _, result := range entry.allResults() {
+			entriesByRef[result.ref().String()] = entry
+		}
 		for _, result := range entry.results() {
-			entriesByRef[result.ref()] = entry
 			for _, cause := range result.describeRootCauses() {
 				if !slices.Contains(entry.rootCauses, cause) {
 					entry.rootCauses = append(entry.rootCauses, cause)
@@ -266,14 +289,22 @@ func linkCausesAndConsequences(entries []*problemEntry, results []Result) {
 	}
 
 	for _, result := range results {
+		for _, cause := range result.describeRootCauses() {
+			if entry := entriesByRef[cause]; entry != nil {
+				entry.causesOutage = true
+			}
+		}
+
 		cause := result.rootCause()
-		if cause == nil || entriesByRef[*cause] == nil {
+		if cause == nil {
+			continue
+		}
+		entry := entriesByRef[cause.String()]
+		if entry == nil {
 			continue
 		}
 
-		entry := entriesByRef[*cause]
 		entry.consequences = append(entry.consequences, result)
-		entry.causesOutage = entry.causesOutage || result.Stopped
 		if result.BlockedBy != nil {
 			entry.recordBlockedResult(result.Check)
 		}
@@ -299,10 +330,39 @@ func (e *problemEntry) blockedResultCount() int {
 	return total
 }
 
-// results returns the results that were collapsed into the entry.
-func (e *problemEntry) results() []Result {
+// headline returns the first result of the entry's headline.
+func (e *problemEntry) headline() *Result { return &e.lines[0].results[0] }
+
+// results returns the results that were collapsed into the entry's headline.
+func (e *problemEntry) results() []Result { return resultsOfLines(e.lines) }
+
+// allResults returns the results of the headline, followed by the related ones.
+func (e *problemEntry) allResults() []Result { return resultsOfLines(e.allLines()) }
+
+// resultsToFix returns the results whose fixes the entry shows.
+func (e *problemEntry) resultsToFix() []Result {
+	return slices.Concat(e.results(), resultsOfLines(e.linesRelatedAs(relationCause)))
+}
+
+// allLines returns the lines of the headline, followed by the related ones.
+func (e *problemEntry) allLines() []*entryLine {
+	return slices.Concat(e.lines, e.linesRelatedAs(relations...))
+}
+
+// linesRelatedAs returns the related lines that have one of the relations.
+func (e *problemEntry) linesRelatedAs(wanted ...relation) []*entryLine {
+	var lines []*entryLine
+	for _, line := range e.related {
+		if slices.Contains(wanted, line.relation) {
+			lines = append(lines, line.entryLine)
+		}
+	}
+	return lines
+}
+
+func resultsOfLines(lines []*entryLine) []Result {
 	var results []Result
-	for _, line := range e.lines {
+	for _, line := range lines {
 		results = append(results, line.results...)
 	}
 	return results
@@ -337,10 +397,18 @@ func (e *problemEntry) withLines(lines []*entryLine) *problemEntry {
 	return &entry
 }
 
-func (e *problemEntry) isOutage() bool { return e.lines[0].results[0].Stopped }
+// isOutage reports whether the entry's headline is an outage.
+func (e *problemEntry) isOutage() bool { return e.headline().Stopped }
 
-// isConsequence reports whether the problem is an outage that another finding caused. The report shows no fix for such
-// an outage.
+// involvesOutage reports whether the entry has an outage, or is among the causes of one.
+func (e *problemEntry) involvesOutage() bool {
+	return e.causesOutage || slices.ContainsFunc(e.allLines(), func(line *entryLine) bool {
+		return slices.ContainsFunc(line.results, func(result Result) bool { return result.Stopped })
+	})
+}
+
+// isConsequence reports whether the problem is an outage that another finding caused. It has an entry only if that
+// finding has none, as during maintenance. The report shows no fix for such an outage.
 func (e *problemEntry) isConsequence() bool { return len(e.rootCauses) > 0 }
 
 func (l *entryLine) faultKey() faultKey { return l.results[0].faultKey() }

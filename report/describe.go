@@ -72,6 +72,65 @@ func (d describer) describeLine(line *entryLine, maxNames int) string {
 	return d.messageWithTargets(line, maxNames) + d.reportingNodesSuffix(line, maxNames)
 }
 
+// describeHeadline returns the first line of the entry's headline, with up to maxNames names in each list.
+func (d describer) describeHeadline(entry *problemEntry, maxNames int) string {
+	return d.describeLine(summarizeLocalFaults(entry.lines)[0], maxNames)
+}
+
+// relatedRows returns a row for each line below the entry's headline, with up to maxNames names in each list.
+// The units that have the headline's error share one row.
+func (d describer) relatedRows(entry *problemEntry, maxNames int) []detailRow {
+	var rows []detailRow
+	for _, relation := range relations {
+		lines := entry.linesRelatedAs(relation)
+		if relation == relationSameError && len(lines) > 0 {
+			rows = append(rows, detailRow{label: string(relation), text: d.listTargets(resultsOfLines(lines), maxNames)})
+			continue
+		}
+
+		for _, line := range lines {
+			text := line.check + "  " + d.describeLine(line, maxNames)
+			if causes := entry.otherCausesOf(line); len(causes) > 0 {
+				text += " (also caused by " + listWithAnd(causes, maxNames) + ")"
+			}
+			rows = append(rows, detailRow{label: string(relation), text: text})
+		}
+	}
+	return rows
+}
+
+// listTargets returns the targets of the results. It names each service once, and then the nodes if there are several.
+func (d describer) listTargets(results []Result, maxNames int) string {
+	var names, nodes []string
+	for _, result := range results {
+		names = append(names, cmp.Or(checks.ParseTargetName(result.Target).Service, result.Target))
+		nodes = append(nodes, cmp.Or(result.node, result.Vantage))
+	}
+
+	text := listWithAnd(xslices.SortedUnique(names), maxNames)
+	if where := d.formatReportingNodes(xslices.SortedUnique(nodes), maxNames); where != "" {
+		text += " (on " + where + ")"
+	}
+	return text
+}
+
+// otherCausesOf returns the root causes of a related outage that the entry does not list.
+func (e *problemEntry) otherCausesOf(line *entryLine) []string {
+	var causes []string
+	for _, result := range line.results {
+		causes = append(causes, result.describeRootCauses()...)
+	}
+	if len(causes) == 0 {
+		return nil
+	}
+
+	isListed := map[string]bool{}
+	for _, result := range e.allResults() {
+		isListed[result.ref().String()] = true
+	}
+	return xslices.Filter(xslices.SortedUnique(causes), func(cause string) bool { return !isListed[cause] })
+}
+
 // messageWithTargets returns the line's message.
 // It adds up to maxNames targets, unless the message is clear without them.
 func (d describer) messageWithTargets(line *entryLine, maxNames int) string {
@@ -204,7 +263,12 @@ func (e *problemEntry) describeBlockedChecks(maxNames int) string {
 
 // describeRisks returns what the problem means for the clusters that have lost their redundancy through it, such as
 // "PostgreSQL will stop if svc1 fails". It returns one sentence for each cluster, although nodes may word it differently.
-func (e *problemEntry) describeRisks() []string {
+// A single server has no redundancy to lose.
+func (d describer) describeRisks(e *problemEntry) []string {
+	if d.run.Scenario == checks.SingleServer {
+		return nil
+	}
+
 	var risks []string
 	isDescribed := map[Ref]bool{}
 	for _, consequence := range e.consequences {

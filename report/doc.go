@@ -16,10 +16,13 @@
 //
 // # Collapse
 //
-// The formats for people sort the problems into sections: stopped, to fix, warnings, and unknown. Within a section,
+// The formats for people sort the problems into sections: problems, warnings, and unknown. Within a section,
 // results that say the same thing are collapsed into an entryLine, and lines that need the same fix into a
 // problemEntry. The consequences that the runner attributed to a root cause are only counted under its entry.
-// See collapse.go. The entries, their counts and the state of each subject form the overview, which is computed once
+// See collapse.go. The problems of one incident, such as a failed unit with its ports and its log, share an entry
+// whatever their statuses are. See incident.go.
+//
+// The entries, their counts and the state of each subject form the overview, which is computed once
 // and which all formats read. See overview.go and subject_state.go.
 //
 // # Describe

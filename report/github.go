@@ -54,10 +54,13 @@ func (d describer) githubAnnotationArguments(entry *problemEntry) string {
 	if len(lines) > 1 {
 		message += fmt.Sprintf("\nand %d more", len(lines)-1)
 	}
+	for _, row := range d.relatedRows(entry, maxNamesInList) {
+		message += "\n" + row.label + ": " + row.text
+	}
 	if why := entry.whyItMatters(); why != "" {
 		message += "\nwhy: " + why
 	}
-	if fix := d.formatRemedies(entry.results()); !entry.isConsequence() && fix != "" {
+	if fix := formatRemedies(d.remediesOfEntry(entry)); fix != "" {
 		message += "\nfix:\n" + fix
 	}
 

@@ -109,13 +109,11 @@ func newHTMLPage(report Report, trends []Chart) *htmlPage {
 	page.ServiceLines = page.describeServices(report)
 	page.Subjects = xslices.Filter(overview.subjects, (*resultTotals).Applies)
 	for _, section := range overview.sections {
-		entries := xslices.Map(section.entries, func(entry *problemEntry) *htmlEntry {
-			return page.newHTMLEntry(section.status, entry)
-		})
+		entries := xslices.Map(section.entries, page.newHTMLEntry)
 		page.Sections = append(page.Sections, htmlSection{Title: section.title, Entries: entries})
 	}
 
-	page.numberAndLinkEntries()
+	page.numberEntries()
 	page.assignProblemsToNodes()
 	return page
 }

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -28,7 +29,7 @@ type htmlEntry struct {
 	Risks         []string // what the problem means for the redundancy of clusters
 	Lines         []htmlListItem
 	Evidence      []htmlEvidence // the evidence that all findings of the entry share
-	Causes        []*htmlEntry   // the entries of the problems that caused this one, if any
+	Related       []htmlEvidence // the error lines, and the other problems of the incident
 
 	DetailsLabel string // the label of the collapsed details, which counts their findings and sources
 	Findings     []htmlListItem
@@ -59,12 +60,16 @@ type htmlEvidence struct {
 }
 
 func newHTMLEvidence(evidence map[string]string) []htmlEvidence {
-	return xslices.Map(allEvidenceRows(evidence), func(row detailRow) htmlEvidence {
+	return newHTMLRows(allEvidenceRows(evidence))
+}
+
+func newHTMLRows(rows []detailRow) []htmlEvidence {
+	return xslices.Map(rows, func(row detailRow) htmlEvidence {
 		return htmlEvidence{Name: row.label, Lines: strings.Split(row.text, "\n")}
 	})
 }
 
-func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *htmlEntry {
+func (p *htmlPage) newHTMLEntry(entry *problemEntry) *htmlEntry {
 	if entry.hasSingleCheck() {
 		entry = entry.withLines(summarizeLocalFaults(entry.lines))
 	}
@@ -76,14 +81,14 @@ func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *html
 	}
 
 	prepared := &htmlEntry{
-		Status:        status,
-		IsOpen:        status == checks.Fail || p.Summary.Fail == 0,
+		Status:        entry.status,
+		IsOpen:        entry.status == checks.Fail || p.Summary.Fail == 0,
 		Heading:       p.messageWithTargets(first, maxPreviewItems),
 		Check:         first.check,
 		Evidence:      newHTMLEvidence(sharedEvidence),
 		Why:           entry.whyItMatters(),
 		BlockedChecks: entry.describeBlockedChecks(maxNamesInList),
-		Risks:         entry.describeRisks(),
+		Risks:         p.describeRisks(entry),
 		Sources:       results[0].Sources,
 		entry:         entry,
 	}
@@ -107,21 +112,26 @@ func (p *htmlPage) newHTMLEntry(status checks.Status, entry *problemEntry) *html
 		})
 	}
 
-	p.addRemedies(prepared, results)
-	p.addDetails(prepared, results, sharedEvidence)
+	related := p.relatedRows(entry, maxNamesInList)
+	if row, ok := entry.errorLinesRow(); ok {
+		related = slices.Insert(related, 0, row)
+	}
+	prepared.Related = newHTMLRows(related)
+
+	prepared.addRemedies(p.remediesOfEntry(entry))
+	p.addDetails(prepared, entry.allResults(), sharedEvidence)
 	return prepared
 }
 
-func (p *htmlPage) addRemedies(entry *htmlEntry, results []Result) {
-	remedies := p.distinctRemedies(results)
+func (e *htmlEntry) addRemedies(remedies []checks.Remedy) {
 	if len(remedies) <= maxDetailedItems {
-		entry.Remedy = slices.Concat(remedies...)
+		e.Remedy = slices.Concat(remedies...)
 		return
 	}
 
-	entry.Remedy = remedies[0]
-	entry.FixCount = len(remedies)
-	entry.AllFixes = p.formatRemedies(results)
+	e.Remedy = remedies[0]
+	e.FixCount = len(remedies)
+	e.AllFixes = formatRemedies(remedies)
 }
 
 // addDetails fills in the collapsed part of an entry, which lists its findings if there are several.
@@ -159,11 +169,14 @@ func (p *htmlPage) listItemForLine(entry *problemEntry, line *entryLine) htmlLis
 }
 
 // listItemForResult returns the list item for one of an entry's results.
-// It omits the evidence that all of the results share.
+// It omits the evidence that the entry's headline shows.
 func (p *htmlPage) listItemForResult(result Result, sharedEvidence map[string]string) htmlListItem {
+	evidence := maps.Clone(result.Evidence)
+	maps.DeleteFunc(evidence, func(name, value string) bool { return sharedEvidence[name] == value })
+
 	item := htmlListItem{
 		Text:     p.messageWithTargets(&entryLine{message: result.Message, targets: []string{result.Target}}, 1),
-		Evidence: newHTMLEvidence(evidenceExcept(result.Evidence, sharedEvidence)),
+		Evidence: newHTMLEvidence(evidence),
 	}
 	if len(p.Run.Vantages) > 1 {
 		item.Vantage = result.Vantage
@@ -189,9 +202,8 @@ func (p *htmlPage) UrgentEntries() []*htmlEntry {
 // RemainingEntries returns the entries that come after the urgent ones.
 func (p *htmlPage) RemainingEntries() []*htmlEntry { return p.allEntries()[len(p.UrgentEntries()):] }
 
-// numberAndLinkEntries gives each problem on the page a unique HTML id, and numbers the problems that need a fix. A
-// problem that other problems caused gets links to those causes.
-func (p *htmlPage) numberAndLinkEntries() {
+// numberEntries gives each problem on the page a unique HTML id, and numbers the problems that need a fix.
+func (p *htmlPage) numberEntries() {
 	entries := p.allEntries()
 	entriesPerCheck := map[string]int{}
 	lastNumber := 0
@@ -204,24 +216,14 @@ func (p *htmlPage) numberAndLinkEntries() {
 			entry.ID += fmt.Sprint("-", entriesPerCheck[check])
 		}
 
-		if entry.entry.isConsequence() {
-			entry.Causes = xslices.Filter(entries, entry.isCausedBy)
-		} else {
+		if !entry.entry.isConsequence() {
 			lastNumber++
 			entry.Number = lastNumber
 		}
 	}
 }
 
-// isCausedBy reports whether one of the other entry's results is a root cause of this entry.
-func (e *htmlEntry) isCausedBy(other *htmlEntry) bool {
-	return slices.ContainsFunc(other.entry.results(), func(result Result) bool {
-		return slices.Contains(e.entry.rootCauses, result.ref().String())
-	})
-}
-
-// CauseNames returns the names of the findings that caused this problem. It includes waived findings, although the page
-// cannot link to them.
+// CauseNames returns the names of the findings that caused this problem. They have no entry, because they are waived.
 func (e *htmlEntry) CauseNames() []string { return e.entry.rootCauses }
 
 // IsLocalFault reports whether the problem is a fault of the reporting nodes themselves.

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/english"
@@ -46,7 +47,9 @@ func (p *htmlPage) assignProblemsToNodes() {
 // assignEntryToNodes records the entry's problem in the health of the nodes that are at fault.
 // A failure is also recorded for the other nodes that it affects.
 func (p *htmlPage) assignEntryToNodes(entry *htmlEntry) {
-	results := xslices.Filter(entry.entry.results(), func(result Result) bool { return result.CausedBy == nil })
+	// A related result that is only unknown, or has a cause elsewhere, does not put its node at fault.
+	results := slices.Concat(entry.entry.resultsToFix(), resultsOfLines(entry.entry.linesRelatedAs(relationSameError)))
+	results = xslices.Filter(results, func(result Result) bool { return result.CausedBy == nil })
 
 	isAssigned := map[string]bool{}
 	for _, result := range results {

@@ -14,15 +14,27 @@ type jsonSubject struct {
 	AffectedBy []Ref        `json:"affected_by,omitempty"`
 }
 
+// A jsonResult is a result in the JSON format. It has the error lines, which a stored [Result] must not have.
+type jsonResult struct {
+	*Result
+	ErrorLines []string `json:"error_lines,omitempty"`
+}
+
 // WriteJSON writes the report in the format that docs/report.schema.json describes.
 func WriteJSON(w io.Writer, report Report) error {
 	subjects := xslices.Map(report.overview().subjects, func(subject *resultTotals) jsonSubject {
 		return jsonSubject{Name: subject.Name, State: subject.State(), AffectedBy: subject.Causes}
 	})
+	findings := make([]jsonResult, len(report.Findings))
+	for i := range findings {
+		findings[i] = jsonResult{&report.Findings[i], report.Findings[i].errorLines}
+	}
+
 	document := struct {
 		Report
+		Findings []jsonResult  `json:"findings"`
 		Subjects []jsonSubject `json:"subjects,omitempty"`
-	}{report, subjects}
+	}{report, findings, subjects}
 
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false) // People read this output, and <, > and & are harmless in JSON.

@@ -207,7 +207,7 @@ func (c *testCaseResults) writeLineDetails(text *strings.Builder, line *entryLin
 	}
 	if result.CausedBy != nil {
 		fmt.Fprintf(text, "cause: %s\n", result.CausedBy)
-	} else if fix := c.formatRemedies(line.results); fix != "" {
+	} else if fix := formatRemedies(c.distinctRemedies(line.results)); fix != "" {
 		fmt.Fprintf(text, "fix: %s\n", fix)
 	}
 }

@@ -52,7 +52,7 @@ func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 func TestRemediesOfSeveralNodes(t *testing.T) {
 	fix := func(remedy func(string) checks.Remedy) string {
 		r := localFaultScenario(remedy).report(Options{})
-		return newDescriber(r).formatRemedies(r.Findings[:2])
+		return formatRemedies(newDescriber(r).distinctRemedies(r.Findings[:2]))
 	}
 
 	assert.Equal(t, "# on svc1 and svc2\nreboot",
@@ -110,7 +110,7 @@ func TestCauseOfAnOutageComesFirst(t *testing.T) {
 	}
 
 	assert.Equal(t, "zookeeper.mode",
-		collapseResults(findings, checks.Fail, problemSections[1].include)[0].lines[0].check)
+		collapseResults(findings, checks.Fail, Result.isNotWaived)[0].lines[0].check)
 }
 
 func TestAShortTerminalEndsWithTheVerdict(t *testing.T) {

@@ -75,19 +75,33 @@ func (w *markdownWriter) writeEntry(entry *problemEntry) {
 	for _, row := range allEvidenceRows(entry.sharedEvidence()) {
 		w.writeCodeBlock(row.label, row.text)
 	}
+	if row, ok := entry.errorLinesRow(); ok {
+		w.writeCodeBlock(row.label, row.text)
+	}
+	w.writeRelated(entry)
 
 	if why := entry.whyItMatters(); why != "" {
 		fmt.Fprintf(w, "\nWhy it matters: %s\n", escapeMarkdown(why))
 	}
 
-	for _, risk := range entry.describeRisks() {
+	for _, risk := range w.describeRisks(entry) {
 		fmt.Fprintf(w, "\nRisk: %s\n", escapeMarkdown(risk))
 	}
 
 	if entry.isConsequence() {
 		fmt.Fprintf(w, "\nCause: %s\n", escapeMarkdown(strings.Join(entry.rootCauses, ", ")))
 	} else {
-		w.writeCodeBlock("fix", w.formatRemedies(entry.results()))
+		w.writeCodeBlock("fix", formatRemedies(w.remediesOfEntry(entry)))
+	}
+}
+
+// writeRelated lists the other problems of the entry's incident.
+func (w *markdownWriter) writeRelated(entry *problemEntry) {
+	for i, row := range w.relatedRows(entry, maxNamesInList) {
+		if i == 0 {
+			w.WriteString("\nIn the same incident:\n\n")
+		}
+		fmt.Fprintf(w, "- %s: %s\n", row.label, escapeMarkdown(row.text))
 	}
 }
 

@@ -84,10 +84,14 @@ func (r Report) NagiosExitCode() int {
 }
 
 // describeWorstProblems returns a short description for each of the first entries, up to maxMonitorProblems.
+// It adds the first outage that an entry lists below its headline.
 func (d describer) describeWorstProblems(entries []*problemEntry) []string {
 	return xslices.Map(entries[:min(len(entries), maxMonitorProblems)], func(entry *problemEntry) string {
-		firstLine := summarizeLocalFaults(entry.lines)[0]
-		return entry.lines[0].check + " " + d.describeLine(firstLine, 1)
+		text := entry.lines[0].check + " " + d.describeHeadline(entry, 1)
+		if outages := entry.linesRelatedAs(relationOutage); len(outages) > 0 {
+			text += " (outage: " + outages[0].check + " " + d.describeLine(outages[0], 1) + ")"
+		}
+		return text
 	})
 }
 

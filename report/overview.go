@@ -3,6 +3,7 @@ package report
 // This file derives from a report's findings everything that more than one format shows, so that the formats agree.
 
 import (
+	"cmp"
 	"hash/maphash"
 	"slices"
 	"sync"
@@ -18,6 +19,10 @@ type overview struct {
 	// waivedOutages do not count, but the reader must still learn that a service is down.
 	waivedOutages []*problemEntry
 	counts        entryCounts
+
+	// entriesByKey and entriesByRef map each listed result to its entry.
+	entriesByKey map[string]*problemEntry
+	entriesByRef map[Ref]*problemEntry
 }
 
 // An overviewSection is a section of a report with its entries.
@@ -29,7 +34,8 @@ type overviewSection struct {
 // entryCounts holds how many entries of each kind a report lists.
 type entryCounts struct {
 	// problems counts the failures that need a fix, which includes an outage that has no other cause.
-	problems          int
+	problems int
+	// outages counts the outages by themselves, whichever entries list them. Those with one cause count once.
 	outages           int
 	warnings, unknown int
 }
@@ -82,37 +88,53 @@ func (r Report) overview() *overview {
 }
 
 func newOverview(results []Result, modules []*checks.Module) *overview {
+	entries := listEntries(results, Result.isNotWaived)
 	o := &overview{
 		subjects:      totalsBySubject(results, modules),
 		waivedOutages: collapseResults(results, checks.Fail, Result.isWaivedOutage),
+		counts:        entryCounts{outages: len(collapseResults(results, checks.Fail, Result.isOpenOutage))},
+		entriesByKey:  indexEntries(entries),
+		entriesByRef:  map[Ref]*problemEntry{},
 	}
 
-	for _, section := range problemSections {
-		entries := collapseResults(results, section.status, section.include)
-		for _, entry := range entries {
-			o.counts.add(section.status, entry)
+	for _, entry := range slices.Backward(entries) {
+		o.counts.add(entry)
+		for _, result := range entry.allResults() {
+			o.entriesByRef[result.ref()] = entry
 		}
-		if len(entries) > 0 {
-			o.sections = append(o.sections, overviewSection{section, entries})
+	}
+	for _, section := range problemSections {
+		if selected := section.selectEntries(entries); len(selected) > 0 {
+			o.sections = append(o.sections, overviewSection{section, selected})
 		}
 	}
 	return o
 }
 
-func (c *entryCounts) add(status checks.Status, entry *problemEntry) {
-	if entry.isOutage() {
-		c.outages++
-	}
-
+func (c *entryCounts) add(entry *problemEntry) {
 	switch {
 	case entry.isConsequence():
-	case status == checks.Fail:
+	case entry.status == checks.Fail:
 		c.problems++
-	case status == checks.Warn:
+	case entry.status == checks.Warn:
 		c.warnings++
 	default:
 		c.unknown++
 	}
+}
+
+// entryOf returns the entry that lists the result or its root cause, or nil if there is none, as for a waived result.
+func (o *overview) entryOf(result *Result) *problemEntry {
+	if entry := o.entriesByKey[result.Key()]; entry != nil {
+		return entry
+	}
+
+	cause := result.rootCause()
+	if cause == nil {
+		return nil
+	}
+	onSameNode := Result{Check: cause.Check, Target: cause.Target, Vantage: result.Vantage}
+	return cmp.Or(o.entriesByKey[onSameNode.Key()], o.entriesByRef[*cause])
 }
 
 // entries returns the entries of all sections, the most serious first.

@@ -80,6 +80,21 @@ func (d describer) distinctRemedies(results []Result) []checks.Remedy {
 	})
 }
 
+// remediesOfEntry returns the remedies that an entry shows. Units with the same error need the same steps, so only those
+// of the headline are spelled out.
+func (d describer) remediesOfEntry(entry *problemEntry) []checks.Remedy {
+	if entry.isConsequence() {
+		return nil
+	}
+
+	remedies := d.distinctRemedies(entry.resultsToFix())
+	if len(remedies) > 0 && len(entry.linesRelatedAs(relationSameError)) > 0 {
+		last := &remedies[len(remedies)-1]
+		*last = append(*last, checks.Step{Advice: "Do the same for the others that have this error."})
+	}
+	return remedies
+}
+
 // assignRemedyToNodes fills in where the remedy must run. Each step that is marked Step.Here (run on the reporting
 // node) gets the given nodes. The remedy is modified in place and returned.
 //
@@ -204,8 +219,8 @@ func remedyRows(remedies ...checks.Remedy) []detailRow {
 	return rows
 }
 
-// formatRemedies returns the remedies of the results as one text that can be pasted into a shell.
-func (d describer) formatRemedies(results []Result) string {
-	rows := remedyRows(d.distinctRemedies(results)...)
+// formatRemedies returns the remedies as one text that can be pasted into a shell.
+func formatRemedies(remedies []checks.Remedy) string {
+	rows := remedyRows(remedies...)
 	return strings.Join(xslices.Map(rows, func(row detailRow) string { return row.text }), "\n")
 }

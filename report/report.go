@@ -30,9 +30,11 @@ type Report struct {
 	cache      *overviewCache
 }
 
-// Options control how a report's findings affect its exit code.
+// Options control what a report shows, and how its findings affect its exit code.
 type Options struct {
 	FailOnWarn bool // warnings cause a non-zero exit code too
+	// HideErrorLines keeps the lines of [checks.Finding.ErrorLines] out of every format.
+	HideErrorLines bool
 }
 
 // RunInfo describes the run from which a report was made. It comes from the observations and never from the
@@ -104,6 +106,9 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 
 	for i, finding := range judgement.Findings {
 		result := newResult(finding, modules[moduleNameOf(finding.Check.ID)])
+		if options.HideErrorLines {
+			result.errorLines = nil
+		}
 		report.Findings[i] = result
 		report.Summary.add(result)
 		for _, measurement := range finding.Measurements {

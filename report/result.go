@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
 
@@ -76,6 +77,13 @@ type Result struct {
 	// They are empty for a result that was read from a file.
 	group          checks.FindingRef
 	possibleCauses []checks.FindingRef
+	// units and explainsUnits are the fields of the same names in [checks.Finding].
+	units         []string
+	explainsUnits bool
+	// errorLines are the last errors of the finding's program, unless they are hidden. errorKey identifies the error
+	// even then. See error_lines.go.
+	errorLines []string
+	errorKey   string
 
 	// isSelfReported is set for a problem that a node reports about itself, and that no other node reports.
 	// The function markSelfReportedProblems sets it.
@@ -143,6 +151,9 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 		checkTitle:     finding.Check.Title,
 		group:          finding.Whole,
 		possibleCauses: finding.Needs,
+		units:          xslices.Map(finding.Units, terminal.SanitizeLine),
+		explainsUnits:  finding.ExplainsUnits && len(finding.Units) > 0,
+		errorLines:     lastErrorLines(finding.ErrorLines),
 	}
 
 	for name, text := range finding.Evidence {
@@ -165,6 +176,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 		result.Waived = &Waived{Until: waived.Until.String(), Reason: waived.Reason, Node: waived.Node}
 	}
 
+	result.errorKey = result.computeErrorKey()
 	result.setSources(finding)
 	result.setRootCause(finding)
 	return result.sanitized()

@@ -9,11 +9,12 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/report/terminal"
 )
 
 // drawSection draws the section's title and all of its entries.
-func (p *terminalPage) drawSection(title string, status checks.Status, entries []*problemEntry) {
+func (p *terminalPage) drawSection(title string, entries []*problemEntry) {
 	if len(entries) == 0 {
 		return
 	}
@@ -23,12 +24,12 @@ func (p *terminalPage) drawSection(title string, status checks.Status, entries [
 		if i > 0 {
 			p.WriteNewline()
 		}
-		p.drawEntry(status, entry)
+		p.drawEntry(entry)
 	}
 }
 
 // drawEntry draws a problem with its targets, evidence and fix.
-func (p *terminalPage) drawEntry(status checks.Status, entry *problemEntry) {
+func (p *terminalPage) drawEntry(entry *problemEntry) {
 	if !p.isVerbose && entry.resultCount() > maxNamesInList && entry.hasSingleCheck() {
 		summarized := summarizeLocalFaults(entry.lines)
 		p.hasOmissions = p.hasOmissions || len(summarized) < len(entry.lines)
@@ -36,7 +37,7 @@ func (p *terminalPage) drawEntry(status checks.Status, entry *problemEntry) {
 	}
 
 	first := entry.lines[0]
-	symbol := statusSymbol(status)
+	symbol := statusSymbol(entry.status)
 	switch {
 	case len(entry.lines) == 1:
 		p.WriteParagraph(2, 6, symbol, boldSpan(" "+first.check), plainSpan("  "+p.lineText(first)))
@@ -55,7 +56,25 @@ func (p *terminalPage) drawEntry(status checks.Status, entry *problemEntry) {
 		})
 	}
 
-	p.drawRows(6, p.entryRows(status, entry))
+	p.drawRows(6, p.entryRows(entry))
+	if p.isVerbose {
+		p.drawRelatedInFull(entry)
+	}
+}
+
+// drawRelatedInFull draws the evidence and the fix of each related line, in case the entry's own fix is not enough.
+func (p *terminalPage) drawRelatedInFull(entry *problemEntry) {
+	for _, line := range entry.related {
+		rows := allEvidenceRows(line.evidence)
+		if line.relation != relationCause && line.results[0].CausedBy == nil {
+			rows = append(rows, p.fixRows(p.distinctRemedies(line.results))...)
+		}
+
+		if len(rows) > 0 {
+			p.WriteParagraph(6, 10, statusSymbol(line.results[0].Status), dimSpan(" "+line.check+"  "+p.lineText(line.entryLine)))
+			p.drawRows(10, rows)
+		}
+	}
 }
 
 // drawOutagesWithOneCause draws the outages of several checks below one mark. Only a verbose page has their evidence.
@@ -95,7 +114,7 @@ func (p *terminalPage) drawEntryLines(entry *problemEntry, describe func(*entryL
 
 // entryRows returns the rows below the heading of an entry.
 // The fix comes last, so that no other text is pasted along with it.
-func (p *terminalPage) entryRows(status checks.Status, entry *problemEntry) []detailRow {
+func (p *terminalPage) entryRows(entry *problemEntry) []detailRow {
 	evidence := maps.Clone(entry.sharedEvidence())
 	if entry.isConsequence() {
 		delete(evidence, evidenceCauses)
@@ -106,25 +125,38 @@ func (p *terminalPage) entryRows(status checks.Status, entry *problemEntry) []de
 		rows = append(rows, detailRow{label: "cause", text: cause})
 	}
 
-	if status != checks.Unknown || p.isVerbose {
+	if entry.headline().Status != checks.Unknown || p.isVerbose {
 		rows = append(rows, allEvidenceRows(evidence)...)
 	} else {
 		rows = append(rows, foundAndExpectedRows(evidence)...)
 	}
 
+	if row, ok := entry.errorLinesRow(); ok && !p.hidesErrorLines {
+		rows = append(rows, row)
+	}
+	rows = append(rows, p.limitRows(p.relatedRows(entry, p.limit(maxNamesInList)))...)
+
 	if why := entry.whyItMatters(); why != "" {
 		rows = append(rows, detailRow{label: "why", text: why})
 	}
-	for _, risk := range entry.describeRisks() {
+	for _, risk := range p.describeRisks(entry) {
 		rows = append(rows, detailRow{label: "risk", text: risk})
 	}
 	if blocked := entry.describeBlockedChecks(p.limit(maxPreviewItems)); blocked != "" {
 		rows = append(rows, detailRow{label: "blocks", text: blocked})
 	}
-	if !entry.isConsequence() {
-		rows = append(rows, p.fixRows(p.distinctRemedies(entry.results()))...)
+	return append(rows, p.fixRows(p.remediesOfEntry(entry))...)
+}
+
+// limitRows returns as many of the rows as an entry may have, and then counts the rest.
+func (p *terminalPage) limitRows(rows []detailRow) []detailRow {
+	limit := p.limit(maxItemsPerEntry)
+	if len(rows) <= limit {
+		return rows
 	}
-	return rows
+
+	p.hasOmissions = true
+	return append(rows[:limit], detailRow{text: english.AndMore(len(rows) - limit), style: terminal.StyleDim})
 }
 
 // fixRows returns the rows that show a problem's remedies. A remedy is never cut short, because running half of it may

@@ -44,6 +44,8 @@ type terminalPage struct {
 	*terminal.Canvas
 	describer
 	isVerbose bool
+	// hidesErrorLines is set for a page that may be sent as a notification.
+	hidesErrorLines bool
 	// hasOmissions is set once a list has been shortened, so that the footer can recommend --verbose.
 	hasOmissions bool
 }
@@ -104,7 +106,7 @@ func (p *terminalPage) drawReport(report Report) {
 	p.drawSubjects(report.overview())
 
 	for _, section := range report.overview().sections {
-		p.drawSection(section.title, section.status, section.entries)
+		p.drawSection(section.title, section.entries)
 	}
 	p.drawWaived(report.Findings)
 

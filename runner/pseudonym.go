@@ -14,7 +14,11 @@ import (
 // accountNamePattern matches a mail address, or the uid in the DN of an LDAP account.
 var accountNamePattern = lazyregexp.New(`([\w.%+'-]+)@([\w-]+(?:\.[\w-]+)+)|\buid=([^,"\s]+)`)
 
-// Pseudonymised returns a copy of the run in which each account name is replaced by a pseudonym.
+// errorLinesJSONKey is the key under which probes store the lines for [checks.Finding.ErrorLines].
+const errorLinesJSONKey = "error_lines"
+
+// Pseudonymised returns a copy of the run in which each account name is replaced by a pseudonym. The error lines of
+// programs are left blank, because they may name a person in any form.
 // The same name and key always give the same pseudonym. System users of the nodes, such as
 // root@svc1.example.com, keep their names.
 func (n Node) Pseudonymised(key []byte) Node {
@@ -29,7 +33,10 @@ func (n Node) Pseudonymised(key []byte) Node {
 		}
 		return pseudonymFor(user, key) + "@" + domain
 	}
-	replaceAccounts := func(_, text string) string {
+	replaceAccounts := func(jsonKey, text string) string {
+		if jsonKey == errorLinesJSONKey {
+			return ""
+		}
 		if !strings.ContainsAny(text, "@=") {
 			return text
 		}

@@ -10,6 +10,13 @@ import (
 	"carbonio-check/platform"
 )
 
+func TestPseudonymisedObservationsLackErrorLines(t *testing.T) {
+	data := json.RawMessage(`{"units":[{"error_lines":["role \"ann\" does not exist","exiting"],"unit":"files"}]}`)
+	pseudonymised := Node{Observations: []checks.Observation{{Data: data}}}.Pseudonymised([]byte("key"))
+
+	assert.JSONEq(t, `{"units":[{"error_lines":["",""],"unit":"files"}]}`, string(pseudonymised.Observations[0].Data))
+}
+
 // An account gets the same pseudonym everywhere, and nothing else changes.
 func TestPseudonyms(t *testing.T) {
 	text := json.RawMessage(`{"worst":["Ann@example.com","bob@example.com"],"dn":"uid=ann,ou=people,dc=example,dc=com","by":"root@svc1.example.com","n":5}`)

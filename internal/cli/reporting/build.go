@@ -19,7 +19,7 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 		buildReportHeader(record, configPaths),
 		record.Scope.Topology.Nodes,
 		runner.Judge(suite, record),
-		report.Options{FailOnWarn: opts.FailOn == FailOnWarn},
+		opts.reportOptions(),
 	)
 }
 

@@ -7,9 +7,12 @@ package reporting
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"carbonio-check/report"
 )
 
 // These are the values of --fail-on, which decide whether a report leads to a non-zero exit status.
@@ -66,6 +69,18 @@ func (o Options) Validate() error {
 		return ErrNegativeRepeat
 	}
 	return nil
+}
+
+// hideErrorLinesVariable is set by packaging/mail-report, which mails the output of any command.
+const hideErrorLinesVariable = "CARBONIO_CHECK_HIDE_ERROR_LINES"
+
+// reportOptions returns the options of the report. With --changes no output has the error lines of programs, because
+// the outputs of a scheduled run are mailed, or kept in the state directory.
+func (o Options) reportOptions() report.Options {
+	return report.Options{
+		FailOnWarn:     o.FailOn == FailOnWarn,
+		HideErrorLines: o.Pseudonymise || o.ChangesOnly || os.Getenv(hideErrorLinesVariable) != "",
+	}
 }
 
 // HasFormat reports whether one of the outputs has the format with the given name.
