@@ -22,6 +22,7 @@ type (
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	issuers := issuersInUse(observations)
+	withoutTLS := findServicesWithoutTLS(observations)
 
 	filesByNode := map[string][]certFilesResult{}
 	for result := range filesProbe.Results(observations) {
@@ -33,6 +34,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 			if finding.Check == expiryCheck {
 				finding = finding.Shows(effectsOfExpiry(scope, result, filesByNode[result.Vantage])...)
 			}
+			if service := result.Target.Ask.Use.presentingService(); withoutTLS[serviceOnNode{service, result.Vantage}] {
+				finding = asCauseOfService(finding, service)
+			}
 			findings = append(findings, finding)
 		}
 	}
@@ -41,6 +45,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		for _, finding := range judgePort(scope, result, filesByNode[result.Vantage]) {
 			if finding.Status == checks.Fail || finding.Status == checks.Unknown {
 				finding = finding.CausedBy(portCauses(result)...)
+			}
+			if data, _ := result.Data(); finding.Status == checks.Unknown && data.Leaf == nil {
+				finding.Units = []string{unitsByService[result.Target.Ask.Use]}
 			}
 			findings = append(findings, finding)
 		}

@@ -45,6 +45,10 @@ func judgeFileExpiry(
 		return judgeCarbonioCAExpiry(scope, result, cert, issuers[cert.Subject])
 	case data.Detour != nil && cert.Ending != "":
 		return judgeExpiry(scope, result, cert).CausedBy(chainCheck.Ref(cert.target))
+	case cert.use == purposeLDAP && (cert.observedAt.After(cert.Until) || cert.observedAt.Before(cert.From)):
+		// All nodes see these dates when they connect to LDAP, and name them by the unit and its node.
+		slapd := checks.ServiceTarget(unitsByService[purposeLDAP], result.Vantage)
+		return judgeExpiry(scope, result, cert).WithAliases(checks.CertificateExpiryRef(slapd))
 	}
 	return judgeExpiry(scope, result, cert)
 }

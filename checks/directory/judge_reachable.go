@@ -12,6 +12,9 @@ import (
 	"carbonio-check/internal/connection"
 )
 
+// slapdUnit is the systemd unit of the LDAP server.
+const slapdUnit = "carbonio-openldap"
+
 // judgeReachable checks that a server responds on port 389, and that its TLS works for those who require it.
 func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 	node := server.Name
@@ -23,15 +26,22 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 	case contact.State == peer.ConnectionBroken:
 		return reachableCheck.Fail(d, node, "%s does not return a valid LDAP response on port 389", node).Got("%s", contact.Words)
 	case server.Descriptors.isExhausted():
-		return d.reportExhaustedDescriptors(server)
+		finding := d.reportExhaustedDescriptors(server)
+		finding.Units = []string{slapdUnit}
+		finding.ExplainsUnits = true
+		return finding
 	case contact.State != peer.Open:
 		finding := reachableCheck.Fail(d, node, "the LDAP server on %s %s", node, contact).
 			Got("%s", cmp.Or(server.StartTLSError, string(contact.State))).
 			Want("LDAP on 389/tcp").
 			CausedBy(checks.PingRef(node)).
 			WithRemedy(d.unresponsiveServerRemedy(server))
+		if contact.State == peer.Refused || contact.State == peer.AcceptsButSilent || contact.State == peer.HungUp {
+			// The node itself has replied, so the network is not at fault.
+			finding.Units = []string{slapdUnit}
+		}
 		return connection.MarkUnresponsive(finding, node, contact, ldapPort, ldapsPort).
-			CausedBy(checks.UnitRef("carbonio-openldap", node), checks.DataDiskRef(checks.LDAPData, node))
+			CausedBy(checks.UnitRef(slapdUnit, node), checks.DataDiskRef(checks.LDAPData, node))
 	case server.StartTLSError != "":
 		return d.judgeRefusedStartTLS(server)
 	}
@@ -117,7 +127,8 @@ func (d directoryState) reportCertificateDates(node string, clients []tlsClient)
 		finding = reachableCheck.Fail(d, node,
 			"the LDAP certificate on %s is expired or not yet valid, and %s requires TLS", node, clients[0].description)
 	}
-	return finding.WithRemedy(renewCertificateRemedy(node))
+	return finding.CausedBy(checks.CertificateExpiryRef(checks.ServiceTarget(slapdUnit, node))).
+		WithRemedy(renewCertificateRemedy(node))
 }
 
 func (d directoryState) reportWrongName(node string, client tlsClient) checks.Finding {

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
 	"carbonio-check/internal/xslices"
 )
 
@@ -33,7 +34,15 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeCertificate(scope, result))
 	}
 	for result := range ldapProbe.Results(observations) {
-		findings = append(findings, judgeLDAPServerEntry(scope, result))
+		finding := judgeLDAPServerEntry(scope, result)
+
+		// An agent that runs reads its LDAP entry only at its next start.
+		isStopped := func(s meshState) bool { return s.Vantage == result.Vantage && s.Contact.State == peer.Refused }
+		if finding.Status == checks.Fail && slices.ContainsFunc(states, isStopped) {
+			finding.Units = []string{agentUnit}
+			finding.ExplainsUnits = true
+		}
+		findings = append(findings, finding)
 	}
 	for result := range pendingSetupsProbe.Results(observations) {
 		findings = append(findings, judgePendingSetups(result))

@@ -30,6 +30,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			Want("a response").
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node)).
 			WithRemedy(checks.Fixf("Restart the Consul agent, because it is hanging.").RunHere(restartAgentCommand + "\n" + agentLogCommand))
+		finding.Units = []string{agentUnit}
 		return finding, "the Consul agent does not respond"
 
 	case s.Contact != peer.Contact{}:
@@ -38,6 +39,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			Got("connection refused").
 			Want("a response").
 			CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node), checks.UnitRef(agentUnit, node))
+		finding.Units = []string{agentUnit}
 		return markAgentStopped(finding, node), "the Consul agent is not running"
 
 	case !ok:

@@ -52,8 +52,10 @@ func (s meshState) judgeServices() []checks.Finding {
 	for _, instance := range slices.SortedStableFunc(maps.Keys(failing), byName) {
 		switch {
 		case xslices.All(ownFailures(instance, failing), s.isPending):
-			findings = append(findings, serviceHealthCheck.Unknown(s, instance.String(),
-				"the health check for %s has not run yet, so check again in a minute", instance))
+			finding := serviceHealthCheck.Unknown(s, instance.String(),
+				"the health check for %s has not run yet, so check again in a minute", instance)
+			finding.Units = instance.units()
+			findings = append(findings, finding)
 		case s.isDisabledVirusScanner(instance, failing[instance]):
 			findings = append(findings, serviceHealthCheck.Skip(s, instance.String(),
 				"the virus scanner is not enabled on %s", instance.node))
@@ -143,6 +145,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		CausedBy(unit).
 		WithAliases(connection.UnhealthyUnitRef(unit)).
 		WithRemedy(s.inspectInstanceRemedy(instance).Repeatable())
+	finding.Units = instance.units()
 
 	if instance.service != "" {
 		finding = finding.CausedBy(connection.OwnHealthRef(instance.service, instance.node))
@@ -219,6 +222,14 @@ func (i serviceInstance) findUnit() string {
 		return unit
 	}
 	return ""
+}
+
+// units returns the value of [checks.Finding.Units] for a finding about the instance.
+func (i serviceInstance) units() []string {
+	if unit := i.findUnit(); unit != "" {
+		return []string{unit}
+	}
+	return nil
 }
 
 // zmcontrolUnits are the units of Consul services that do not exist where zmcontrol starts the mail services.

@@ -137,7 +137,7 @@ var agentCheck = &checks.Check{
 	Why: "Without a working Consul agent, the services on this node and those on other nodes cannot find each " +
 		"other. Carbonio calls the agent service-discover.",
 	Manual: "systemctl status service-discover\ncurl -s http://127.0.0.1:8500/v1/status/leader",
-	Remedy: checks.Fixf("Start the Consul agent and read its log. The agent cannot start while LDAP is down.").
+	Remedy: checks.Fixf("Start the Consul agent and read its log.").
 		RunHere(startAgentCommand),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhaseList,

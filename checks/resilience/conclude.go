@@ -40,6 +40,23 @@ type platformState struct {
 // concludeResilience returns a finding about the services that have already stopped, one for the loss of each node,
 // and the restart order.
 func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
+	conclusions := concludeFromClusters(scope, findings, clusters)
+	if scope.Scenario() != checks.SingleServer || !lacksLDAP(scope, findings) {
+		return conclusions
+	}
+
+	// The checks apply only because the discovery could not rule out other nodes. LDAP's own finding reports that.
+	for i, conclusion := range conclusions {
+		if conclusion.Status != checks.Skip {
+			conclusions[i] = conclusion.Check.Skip(checks.Inferred(conclusion.Vantage), conclusion.Target,
+				"only one node is known while LDAP cannot be read")
+		}
+	}
+	return conclusions
+}
+
+// concludeFromClusters returns the findings of concludeResilience for a platform that may have several nodes.
+func concludeFromClusters(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
 	clusters = slices.Concat(clusters, placeholdersForMissingClusters(scope, findings, clusters))
 	clusters = xslices.Filter(clusters, func(c checks.Cluster) bool { return len(c.Members) > 0 })
 	clusters = xslices.Map(clusters, withDisplayNames)
@@ -92,6 +109,15 @@ func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters 
 		}
 	}
 	return conclusions
+}
+
+// lacksLDAP reports whether the only known LDAP server has failed, or could not be checked.
+func lacksLDAP(scope checks.Scope, findings []checks.Finding) bool {
+	servers := cluster.SoleLDAPServerRefs(scope)
+	return slices.ContainsFunc(findings, func(finding checks.Finding) bool {
+		isUnusable := finding.Status == checks.Fail || finding.Status == checks.Unknown
+		return isUnusable && slices.Contains(servers, finding.Check.Ref(finding.Target))
+	})
 }
 
 // withDisplayNames returns a copy of the cluster in which the services have the names that messages use.

@@ -16,6 +16,8 @@ import (
 // A dataLocation describes where a data store keeps its files.
 type dataLocation struct {
 	store checks.DataStore
+	// units are the systemd units that cannot work without the store's files.
+	units []string
 	// homes are the directories that Carbonio's packages and installer use, on Ubuntu and on RHEL.
 	// Every file system that is mounted on or below one of them belongs to the store.
 	homes []string
@@ -31,6 +33,7 @@ type dataLocation struct {
 var dataLocations = []dataLocation{
 	{
 		store:       checks.PostgresData,
+		units:       []string{"postgresql", "patroni"},
 		homes:       []string{"/var/lib/postgresql", "/var/lib/pgsql"},
 		configFiles: "/etc/postgresql/*/*/postgresql.conf",
 		setting:     lazyregexp.New(`(?m)^[ \t]*data_directory[ \t=]+'([^'\n]+)'`),
@@ -43,16 +46,19 @@ var dataLocations = []dataLocation{
 	},
 	{
 		store:    checks.LDAPData,
+		units:    []string{"carbonio-openldap"},
 		homes:    []string{"/opt/zextras/data/ldap"},
 		contents: []string{"mdb/db", "accesslog/db", "config"},
 	},
 	{
 		store:    checks.ConsulData,
+		units:    []string{"service-discover"},
 		homes:    []string{"/var/lib/service-discover"},
 		contents: []string{"data"},
 	},
 	{
 		store:       checks.KafkaData,
+		units:       []string{"carbonio-kafka"},
 		homes:       []string{"/var/lib/queue/kafka"},
 		configFiles: "/opt/kafka/config/server.properties",
 		setting:     lazyregexp.New(`(?m)^[ \t]*(?:metadata\.)?log\.dirs?[ \t]*=(.+)`),
@@ -60,6 +66,7 @@ var dataLocations = []dataLocation{
 	},
 	{
 		store:       checks.ZooKeeperData,
+		units:       []string{"carbonio-zookeeper"},
 		homes:       []string{"/var/lib/queue/zookeeper"},
 		configFiles: "/opt/zookeeper/conf/zoo.cfg",
 		setting:     lazyregexp.New(`(?m)^[ \t]*data(?:Log)?Dir[ \t]*=(.+)`),
@@ -67,6 +74,7 @@ var dataLocations = []dataLocation{
 	},
 	{
 		store:       checks.RabbitMQData,
+		units:       []string{"carbonio-message-broker"},
 		homes:       []string{"/var/lib/carbonio-message-broker"},
 		configFiles: "/etc/carbonio/message-broker/rabbitmq-env.conf",
 		setting:     lazyregexp.New(`(?m)^[ \t]*(?:RABBITMQ_)?MNESIA_(?:BASE|DIR)=["']?([^"'\s]+)`),
@@ -74,15 +82,18 @@ var dataLocations = []dataLocation{
 	},
 	{
 		store:    checks.MariaDBData,
+		units:    []string{"carbonio-appserver-db"},
 		homes:    []string{"/opt/zextras/db"},
 		contents: []string{"data"},
 	},
 	{
 		store: checks.MailboxData,
+		units: []string{"carbonio-appserver"},
 		homes: []string{"/opt/zextras/store", "/opt/zextras/index", "/opt/zextras/redolog"},
 	},
 	{
 		store: checks.MailQueueData,
+		units: []string{"carbonio-postfix"},
 		homes: []string{"/opt/zextras/data/postfix/spool"},
 	},
 }
@@ -222,6 +233,17 @@ func inferStores(point string, filesystems []filesystemResult) []checks.DataStor
 		}
 	}
 	return stores
+}
+
+// unitsWithDataBelow returns the units that have a home on or below the mount point.
+func unitsWithDataBelow(point string) []string {
+	var units []string
+	for _, location := range dataLocations {
+		if slices.ContainsFunc(location.homes, func(home string) bool { return isWithin(home, point) }) {
+			units = append(units, location.units...)
+		}
+	}
+	return units
 }
 
 // minWritableBytes returns the free space below which a store's writes start to fail.

@@ -220,6 +220,9 @@ func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 			"%s is not mounted because %s refers to %s, which does not exist", point, file, entry.Spec).
 			WithRemedy(attachDiskRemedy(point, boot))
 	}
+	finding.Units = unitsWithDataBelow(point)
+	finding.ExplainsUnits = len(finding.Units) > 0
+
 	if isWithin(point, zextrasDir) || isWithin(zextrasDir, point) {
 		for _, service := range []userservice.Service{userservice.IncomingMail, userservice.Webmail, userservice.MailClients} {
 			finding = finding.Shows(service.MayBeAffectedBy("%s is not mounted", point))

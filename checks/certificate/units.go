@@ -1,0 +1,68 @@
+package certificate
+
+// This file tells the reports which findings belong to the incident of a service's unit.
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// unitsByService maps a service that presents certificates to its systemd unit.
+var unitsByService = map[certPurpose]string{
+	purposeLDAP:    "carbonio-openldap",
+	purposeMTA:     "carbonio-postfix",
+	purposeProxy:   "carbonio-nginx",
+	purposeMailbox: "carbonio-appserver",
+}
+
+// A serviceOnNode is a service of one node that presents certificates.
+type serviceOnNode struct {
+	service certPurpose
+	node    string
+}
+
+// findServicesWithoutTLS returns the services that behave as if they could not use their files. No port of such a
+// service presents a certificate. A service that still has its old files in memory is not among them, and neither is
+// one that merely hangs, because its other problems then have another cause.
+func findServicesWithoutTLS(observations checks.Observations) map[serviceOnNode]bool {
+	withoutTLS := map[serviceOnNode]bool{}
+	var working []serviceOnNode
+
+	for result := range portProbe.Results(observations) {
+		service := serviceOnNode{result.Target.Ask.Use, result.Vantage}
+		data, _ := result.Data()
+
+		switch {
+		case data.Leaf != nil:
+			working = append(working, service)
+		case data.Contact.State == peer.ConnectionBroken:
+			withoutTLS[service] = true
+		case service.service == purposeMTA:
+			// Postfix starts even with unusable files, and then refuses TLS.
+			withoutTLS[service] = withoutTLS[service] || data.NoTLS
+		case data.Contact.State == peer.Refused:
+			withoutTLS[service] = true
+		}
+	}
+
+	for _, service := range working {
+		delete(withoutTLS, service)
+	}
+	return withoutTLS
+}
+
+// asCauseOfService returns a finding on the files of a service that has no TLS.
+// If the finding shows that the files are unusable, it then explains the other problems of the service's unit.
+func asCauseOfService(finding checks.Finding, service certPurpose) checks.Finding {
+	unit := unitsByService[service]
+	if finding.Status != checks.Fail || !slices.Contains([]*checks.Check{keyCheck, pemCheck}, finding.Check) {
+		return finding
+	}
+
+	finding.Units = []string{unit}
+	finding.ExplainsUnits = true
+	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).
+		Then(checks.Fixf("When the files are correct, restart %s.", unit)))
+}
