@@ -13,7 +13,13 @@ func judgeKafka(scope checks.Scope, observations checks.Observations) ([]checks.
 	var clusters []checks.Cluster
 	worksFromSomeNode := false
 
+	localBrokers := map[string]localBrokerData{}
+	for result := range localBrokerProbe.Results(observations) {
+		localBrokers[result.Vantage], _ = result.Data()
+	}
+
 	for _, state := range buildClusterStates(scope, observations) {
+		state.localBrokers = localBrokers
 		services := state.toToleranceClusters()
 		findings = append(findings, state.judgeEachBroker()...)
 		findings = append(findings, state.judgeWholeCluster()...)

@@ -90,10 +90,11 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	case broker.Contact.State == peer.Refused:
 		// The remedy starts the broker instead of restarting it. The refused connection may come from a firewall, and a
 		// start does not disturb a broker that is already running.
-		return finding.WithRemedy(checks.Fixf("Start Kafka, and read its log.").
+		finding = finding.WithRemedy(checks.Fixf("Start Kafka, and read its log.").
 			DoOn(node, fix.StartUnit{Unit: kafkaUnit}).
 			RunOn(node, "%s", showJournalCommand).
 			Then(connection.RejectingFirewallAdvice(node, c.Vantage, brokerPort)))
+		return c.explainStoppedBroker(finding, node)
 
 	case len(broker.RequiredSecurity) > 0:
 		return finding.WithRemedy(checks.Fixf("Check the broker's \"listeners\" setting. Port 9092 must use the PLAINTEXT protocol.").

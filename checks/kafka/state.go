@@ -61,6 +61,8 @@ func (b brokerState) electionMode() string {
 
 // A clusterState is the Kafka cluster as observed from one node.
 type clusterState struct {
+	// localBrokers holds what the brokers' nodes have found out about themselves.
+	localBrokers map[string]localBrokerData
 	cluster.View[brokerState]
 	scope checks.Scope
 

@@ -1,0 +1,102 @@
+package kafka
+
+// This file explains a broker that is down by what its own node knows.
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/errorlines"
+	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+var localBrokerProbe = &checks.LocalProbe[localBrokerData]{
+	Kind:     "local-broker",
+	Optional: true,
+	Root:     checks.RootForJournal,
+	Targets:  localBrokerTargets,
+	Observe:  observeLocalBroker,
+	Certain:  checks.AlwaysConclusive[localBrokerData],
+}
+
+// localBrokerData describes the last failure of the local broker. It is empty if the broker is running steadily.
+type localBrokerData struct {
+	HasFailed  bool             `json:"has_failed,omitempty"`
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	// IsLogDirEmpty is set if the broker uses Carbonio's log directory, and that holds neither metadata nor partitions.
+	IsLogDirEmpty bool `json:"is_log_dir_empty,omitempty"`
+}
+
+// localBrokerTargets lists the local node, if that is a broker whose files and programs are accessible.
+func localBrokerTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
+	if host.Files == nil || host.Run == nil || !scope.Node(scope.Self().Node).Has(platform.ComponentKafka) {
+		return nil, nil
+	}
+	return checks.ThisNode(scope, host)
+}
+
+func observeLocalBroker(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (localBrokerData, error) {
+	units, err := systemd.ShowDetails(ctx, host, kafkaUnit)
+	if err != nil || units[0].Active == "active" && units[0].Restarts == 0 {
+		return localBrokerData{}, err
+	}
+
+	data := localBrokerData{IsLogDirEmpty: isLogDirEmpty(host)}
+	data.ErrorLines, data.HasFailed = errorlines.OfFailedRun(ctx, host, errorlines.Source{Unit: kafkaUnit})
+	return data, nil
+}
+
+var logDirsPattern = lazyregexp.New(`(?m)^\s*log\.dirs\s*=\s*(\S+)`)
+
+func isLogDirEmpty(host checks.Host) bool {
+	properties, _ := host.ReadFile(serverPropertiesPath) // Without the file, the directory is not known.
+	settings := logDirsPattern.FindAllStringSubmatch(properties, -1)
+	if len(settings) == 0 || strings.TrimSuffix(settings[len(settings)-1][1], "/") != kafkaDataDir {
+		return false
+	}
+
+	entries, err := fs.ReadDir(host.Files, strings.TrimPrefix(kafkaDataDir, "/"))
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	return xslices.All(entries, func(entry fs.DirEntry) bool { return entry.Name() == ".lock" || entry.Name() == "lost+found" })
+}
+
+// explainStoppedBroker returns the failure of a broker that refuses connections, with what its node knows about it.
+func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) checks.Finding {
+	local := c.localBrokers[node]
+	failure.Units = []string{strings.TrimSuffix(kafkaUnit, ".service")}
+	failure.ErrorLines = local.ErrorLines.Shown()
+
+	switch {
+	case local.IsLogDirEmpty && c.mode == modeKRaft && len(c.responding) > len(c.foreign):
+		failure.Message = checks.Textf("the broker on %s cannot start because its log directory is empty", node)
+		failure.ExplainsUnits = true
+		return failure.WithRemedy(formatEmptyStorageRemedy(node, c.responding[0].ClusterID))
+	case local.HasFailed:
+		return failure.WithRemedy(checks.Fixf("Correct the error in Kafka's log.").RunOn(node, "%s", showJournalCommand).
+			Repeatable().
+			Then(checks.Fixf("Then start it.").RunOn(node, "%s", fix.StartUnit{Unit: kafkaUnit}.Command())))
+	}
+	return failure
+}
+
+// formatEmptyStorageRemedy returns the commands with which a broker that has lost its data joins its cluster again.
+func formatEmptyStorageRemedy(node, clusterID string) checks.Remedy {
+	format := fix.AsUser("carbonio-queue", "/opt/kafka/bin/kafka-storage.sh format --ignore-formatted -t %s -c %s",
+		clusterID, serverPropertiesPath)
+
+	return checks.Fixf("Check that the disk for %s is mounted.", kafkaDataDir).
+		RunOn(node, "findmnt --real").
+		Repeatable().
+		Then(checks.Fixf("If the data is really lost, format the directory with the other brokers' cluster ID, and start "+
+			"Kafka. It copies its partitions from the other brokers.").
+			RunOn(node, "%s\n%s", format, fix.StartUnit{Unit: kafkaUnit}.Command()))
+}

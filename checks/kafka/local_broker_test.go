@@ -1,0 +1,66 @@
+package kafka
+
+import (
+	"context"
+	"net"
+	"slices"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+)
+
+func TestEmptyLogDirectoryIsFormattedWithTheClustersID(t *testing.T) {
+	recorded := checkstest.ReadCase(t, Module, "broker_down")
+	isBrokerFailure := func(f checks.Finding) bool { return f.Check == brokersCheck && f.Status == checks.Fail }
+
+	judgeWithFile := func(name string) checks.Finding {
+		findings, _ := judgeKafka(recorded.Scope, checks.NewObservations(recorded.Seen))
+		down := findings[slices.IndexFunc(findings, isBrokerFailure)].Target
+
+		host := checks.Host{
+			Files: checkstest.FakeFiles(map[string]string{
+				serverPropertiesPath[1:]:      "log.dirs=" + kafkaDataDir + "\n",
+				kafkaDataDir[1:] + "/" + name: "",
+			}),
+			Machine: checkstest.FakeMachine{},
+			Run:     failedBrokerCommands,
+			Network: refusingNetwork,
+		}
+		scope := checkstest.Scope(recorded.Scope.Node(down))
+		module := &checks.Module{Name: Module.Name, Checks: []*checks.Check{brokersCheck}, Judge: judgeKafka}
+		local := slices.DeleteFunc(checkstest.Observe(t, module, scope, host), func(o checks.Observation) bool {
+			return o.Kind == brokerProbe.Kind
+		})
+
+		findings, _ = judgeKafka(recorded.Scope, checks.NewObservations(append(local, recorded.Seen...)))
+		require.True(t, slices.ContainsFunc(findings, isBrokerFailure))
+		return findings[slices.IndexFunc(findings, isBrokerFailure)]
+	}
+
+	empty := judgeWithFile(".lock")
+	assert.Regexp(t, `kafka-storage.sh format --ignore-formatted -t \S+ `, empty.Remedy.String())
+	assert.Equal(t, []string{`Exception in thread "main" java.lang.RuntimeException: No readable meta.properties files found.`}, empty.ErrorLines)
+
+	withData := judgeWithFile("events-0/00000000000000000000.log")
+	assert.NotRegexp(t, "format|Start Kafka", withData.Remedy.String())
+}
+
+var refusingNetwork = checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+	return nil, syscall.ECONNREFUSED
+}}
+
+// failedBrokerCommands answers as systemctl and journalctl do after Kafka 4.0 has failed to start.
+func failedBrokerCommands(_ context.Context, name string, _ ...string) (string, error) {
+	if name == "systemctl" {
+		return "Id=" + kafkaUnit + "\nActiveState=failed\n", nil
+	}
+	return `2026-01-02T10:00:03+0000 a systemd[1]: carbonio-kafka.service: Failed with result 'exit-code'.
+2026-01-02T10:00:03+0000 a java[7]: Exception in thread "main" java.lang.RuntimeException: No readable meta.properties files found.
+2026-01-02T10:00:00+0000 a systemd[1]: Started carbonio-kafka.service.
+`, nil
+}
