@@ -25,10 +25,12 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 		!slices.ContainsFunc(allStates, clusterState.leaderRefusesWrites)
 	isOutageRefuted := func(*checks.Check) bool { return writable }
 
+	instances := findInstances(observations)
+
 	// stateSeenFrom returns the cluster as a node observed it. The state has no members if that node did not probe Patroni.
 	stateSeenFrom := func(vantage string) clusterState {
 		state := states[vantage]
-		state.scope = scope
+		state.scope, state.instances = scope, instances
 		return state
 	}
 
@@ -67,6 +69,7 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 			}
 		}
 	}
+	instances.addErrorLines(findings)
 	standbyPort.Verify(observations, findings, clusters)
 	forwarding.Verify(scope, observations, findings, clusters)
 	return findings, clusters

@@ -60,7 +60,7 @@ func (c clusterState) judgeLogins(vantage string, observations checks.Observatio
 	}
 	result := sessions[max(0, slices.IndexFunc(sessions, isPrimary))]
 	data, _ := result.Data()
-	findings = append(findings, judgeDatabaseOwners(result, data)...)
+	findings = append(findings, c.judgeDatabaseOwners(result, data)...)
 	return append(findings, judgeWraparound(c.scope, result, data))
 }
 
@@ -266,18 +266,12 @@ func describeSlots(slots []replicationSlot) checks.TextLines {
 
 // judgeDatabaseOwners returns a failure for each Carbonio database with the wrong owner, or else one finding for all of
 // them.
-func judgeDatabaseOwners(basis checks.Basis, data sqlSessionData) []checks.Finding {
+func (c clusterState) judgeDatabaseOwners(basis loginResult, data sqlSessionData) []checks.Finding {
 	databases := xslices.Filter(data.Databases, func(d databaseOwnership) bool {
 		return slices.Contains(carbonioDatabases, d.Name)
 	})
 	if len(databases) == 0 {
-		remedy := checks.Fixf("On a database connector, create each database with its bootstrap command, as in this example.").
-			Run("# PGPASSWORD=… carbonio-files-db-bootstrap carbonio_adm 127.0.0.1")
-		warning := databaseOwnersCheck.Warn(basis, clusterTarget, "PostgreSQL has no Carbonio database").
-			Got("none").
-			Want("%s", formatNames(carbonioDatabases)).
-			WithRemedy(remedy)
-		return []checks.Finding{warning}
+		return []checks.Finding{c.judgeMissingDatabases(basis, data)}
 	}
 
 	misowned := xslices.Filter(databases, func(d databaseOwnership) bool { return d.Owner != d.Name })

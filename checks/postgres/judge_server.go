@@ -39,6 +39,9 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 		if data.Contact.State == peer.Refused && len(data.Units) > 0 && !usesPatroni {
 			finding = finding.WithRemedy(startServerRemedy(node))
 		}
+		if !usesPatroni {
+			finding = c.instances[node].explainDownServer(node, finding)
+		}
 	case sqlStateCannotConnectNow:
 		finding = serverCheck.Warn(result, node, "PostgreSQL on %s is starting or shutting down", node).
 			Got("%s", data.Refusal.Message).
@@ -62,6 +65,7 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 		finding = finding.CausedBy(dataDiskRef(node))
 	}
 	if !usesPatroni {
+		finding.Units = []string{serverIncidentUnit}
 		return finding.AsOutage()
 	}
 	if isFull {

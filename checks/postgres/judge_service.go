@@ -63,6 +63,10 @@ func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit
 		remedy = checks.Fixf("Start Patroni, and read its log.").
 			DoOn(node, fix.EnableUnit{Unit: patroniUnit, Now: true}).
 			RunOn(node, "%s", showJournalCommand)
+		if patroni.Active == "failed" || patroni.Sub == "auto-restart" {
+			remedy = checks.Fixf("Correct the error in Patroni's log.").RunOn(node, "%s", showJournalCommand).Repeatable().
+				Then(checks.Fixf("Then start it.").DoOn(node, fix.EnableUnit{Unit: patroniUnit, Now: true}))
+		}
 	case patroni.File != "enabled":
 		failure = patroniUnitCheck.Fail(result, node,
 			"%s is running on %s, but it will not start at boot because it is %s", patroniUnit, node, patroni.File)

@@ -1,10 +1,11 @@
 // Package postgres checks PostgreSQL. An HA platform has a database cluster: Patroni on every database node, PostgreSQL
 // behind it, and HAProxy in front of it. Any other platform has one server, which systemd starts.
 //
-// There are five probes. observe_patroni.go reads Patroni's REST API on every database node. observe_login.go runs SQL
+// There are six probes. observe_patroni.go reads Patroni's REST API on every database node. observe_login.go runs SQL
 // queries, with a configured login or as the local user postgres. observe_server.go tests whether the local PostgreSQL
 // accepts connections, and observe_local.go reads the systemd units and the HAProxy statistics of the local node.
-// It then connects through HAProxy as a client (observe_forwarding.go, observe_client.go).
+// It then connects through HAProxy as a client (observe_forwarding.go, observe_client.go). observe_instances.go reads
+// the errors of the local server, and finds other servers on the node.
 // The Patroni and SQL results are combined into one clusterState for each node that ran the probes (state.go), and each
 // state is judged separately. Start reading at judgePostgres in judge.go.
 //
@@ -187,6 +188,15 @@ var serverProbe = &checks.Probe[checks.NoParams, serverData]{
 	Observe: observeServer,
 }
 
+var instancesProbe = &checks.Probe[checks.NoParams, instancesData]{
+	Kind:     "instances",
+	Optional: true,
+	Root:     checks.RootForJournal,
+	Targets:  instancesTargets,
+	Observe:  observeInstances,
+	Certain:  checks.AlwaysConclusive[instancesData],
+}
+
 var systemdUnitsProbe = &checks.Probe[checks.NoParams, []systemd.Unit]{
 	Kind:    "service",
 	Targets: systemdUnitTargets,
@@ -221,7 +231,7 @@ var serverCheck = &checks.Check{
 	},
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDatabase},
-	Probes:     []checks.AnyProbe{serverProbe},
+	Probes:     []checks.AnyProbe{serverProbe, instancesProbe},
 }
 
 var memberListAgreementCheck = &checks.Check{
@@ -510,14 +520,14 @@ var haproxyCheck = &checks.Check{
 var databaseOwnersCheck = &checks.Check{
 	ID:    "postgres.databases",
 	Title: "Every Carbonio database is owned by the user of the same name",
-	Why: "An upgrade fails with \"permission denied for database\" if a service's user does not own its database. Each " +
-		"service changes its own tables during an upgrade.",
+	Why: "Files, Tasks and Chats fail without their databases, and so does an upgrade if a database has the wrong owner. " +
+		"Each service changes its own tables during an upgrade, and otherwise logs \"permission denied for database\".",
 	Manual:     manualPsql + "-c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
 	Remedy:     checks.Fixf("On the leader, change the database's owner to the user that has the same name as the database."),
 	Sources:    []platform.Source{platform.SourceManualTroubleshooting.WithDetail("databases")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     []checks.AnyProbe{loginProbe},
+	Probes:     []checks.AnyProbe{loginProbe, instancesProbe},
 	Wants:      loginSetting,
 }
 

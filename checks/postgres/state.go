@@ -71,6 +71,8 @@ func (m clusterMember) timeSinceDCSContact() (time.Duration, bool) {
 // A clusterState is the database cluster as observed from one node. A firewall may hide different members from
 // different nodes.
 type clusterState struct {
+	// instances holds what the database nodes have found out about their own servers.
+	instances instancesByNode
 	cluster.View[clusterMember]
 	scope checks.Scope
 	// provenance records where and when the data behind cluster-wide findings was observed.

@@ -47,6 +47,14 @@ func serverTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, er
 	return []parameterlessTarget{{Name: node.Name, Node: node.Name, Address: address}}, nil
 }
 
+// instancesTargets lists the local node, if that is a database node whose files and programs are accessible.
+func instancesTargets(scope checks.Scope, host checks.Host) ([]parameterlessTarget, error) {
+	if host.Files == nil || host.Run == nil || !scope.Node(scope.Self().Node).Has(platform.ComponentDatabase) {
+		return nil, nil
+	}
+	return checks.ThisNode(scope, host)
+}
+
 // patroniTargets lists what the Patroni probe examines: the address of Patroni's API on every database node. The list
 // is empty if the platform has no Patroni cluster.
 func patroniTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {

@@ -1,0 +1,82 @@
+package postgres
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/platform"
+)
+
+// hostWithoutServer returns a host whose ports refuse connections. Its unit has logged the lines, and perhaps failed.
+func hostWithoutServer(unit, state string, files map[string]string, lines ...string) checks.Host {
+	lines = slices.Insert(lines, 0, "systemd[1]: Starting "+unit+"...")
+	if state == "failed" {
+		lines = append(lines, "systemd[1]: "+unit+": Failed with result 'protocol'.")
+	}
+	const prefix = "2026-01-02T10:00:00+0000 a "
+	journal := prefix + strings.Join(lines, "\n"+prefix) + "\n"
+
+	return checks.Host{
+		Files:   checkstest.FakeFiles(files),
+		Machine: checkstest.FakeMachine{},
+		Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+			return nil, syscall.ECONNREFUSED
+		}},
+		Run: func(_ context.Context, name string, args ...string) (string, error) {
+			if name == "journalctl" && args[1] == unit {
+				return carbonio.NewestFirst(journal), nil
+			}
+			return "Id=" + unit + "\nLoadState=loaded\nActiveState=" + state + "\n", nil
+		},
+	}
+}
+
+func observeServerFinding(t *testing.T, scope checks.Scope, host checks.Host) checks.Finding {
+	module := &checks.Module{Name: Module.Name, Checks: []*checks.Check{serverCheck}, Judge: judgePostgres}
+	findings, _ := judgePostgres(scope, checks.NewObservations(checkstest.Observe(t, module, scope, host)))
+
+	i := slices.IndexFunc(findings, func(finding checks.Finding) bool { return finding.Check == serverCheck })
+	require.GreaterOrEqual(t, i, 0)
+	return findings[i]
+}
+
+func TestFailedServerShowsItsError(t *testing.T) {
+	const reason = `data directory "/var/lib/postgresql/16/main" has invalid permissions`
+	scope := checkstest.Scope(checkstest.Node("a", "10.0.0.1", platform.ComponentDatabase))
+	line := "postgresql@16-main[7]: 2026-01-02 10:00:00.101 UTC [12] FATAL:  " + reason
+
+	finding := observeServerFinding(t, scope, hostWithoutServer("postgresql@16-main.service", "failed", nil, line))
+	assert.Equal(t, []string{"FATAL: " + reason}, finding.ErrorLines)
+	assert.NotContains(t, finding.Remedy.String(), "Start PostgreSQL")
+
+	files := map[string]string{"etc/postgresql/16/main/postgresql.conf": "#port = 5432\nport = 5433 # moved\n"}
+	finding = observeServerFinding(t, scope, hostWithoutServer("postgresql@16-main.service", "active", files))
+	assert.Contains(t, finding.Message.String(), "the cluster 16/main has port 5433")
+}
+
+// The lines are those of Patroni's ha.py and of PostgreSQL 16's walreceiver.c.
+func TestPatroniMemberShowsItsError(t *testing.T) {
+	for state, want := range map[string]string{
+		"failed": "CRITICAL: system ID mismatch, node svc1 belongs to a different cluster: 7710749343399671636 != 7710749343399671701",
+		"active": `FATAL: could not connect to the primary server: connection to server at "10.0.0.2", port 5432 failed: ` +
+			`FATAL: password authentication failed for user "replicator"`,
+	} {
+		host := hostWithoutServer(patroniUnit, state, nil,
+			"patroni[7]: 2026-01-02 10:00:00,101 "+want,
+			"patroni[7]: 2026-01-02 10:00:00.101 UTC [12] FATAL:  the database system is starting up")
+
+		finding := observeServerFinding(t, twoDatabaseScope("svc1.example.com", true), host)
+		assert.Equal(t, []string{want}, finding.ErrorLines)
+		assert.Equal(t, []string{"patroni"}, finding.Units)
+	}
+}

@@ -1,0 +1,107 @@
+package postgres
+
+// This file collects what explains a local PostgreSQL that does not work: its errors, and other servers on the node.
+
+import (
+	"context"
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/errorlines"
+	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/xslices"
+)
+
+const (
+	maxInstances = 16
+	// fatalLinesPeriod is enough for a lasting fault, because Patroni and a replica retry every few seconds.
+	fatalLinesPeriod = 2 * time.Minute
+)
+
+// instancesData describes the PostgreSQL servers of the local node.
+type instancesData struct {
+	// Instances is empty on RHEL, which has one server for each installed version and no list of them.
+	Instances []instance `json:"instances,omitempty"`
+	// FailedUnit is the unit that has failed to run the server, if there is one.
+	FailedUnit string           `json:"failed_unit,omitempty"`
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	// PortHolder is the program that listens on PostgreSQL's port while the unit has failed.
+	PortHolder string `json:"port_holder,omitempty"`
+}
+
+// An instance is a server that Ubuntu's postgresql-common manages, and calls a cluster.
+type instance struct {
+	Version string `json:"version"`
+	Name    string `json:"name"`
+	Port    int    `json:"port"`
+}
+
+func (i instance) unit() string { return "postgresql@" + i.Version + "-" + i.Name + ".service" }
+
+var portSettingPattern = lazyregexp.New(`(?m)^\s*port\s*=?\s*'?(\d{1,5})\b`)
+
+// observeInstances returns the local servers, and the errors of the failed unit or else those of a running Patroni.
+func observeInstances(ctx context.Context, host checks.Host, target parameterlessTarget) (instancesData, error) {
+	data := instancesData{Instances: listInstances(host)}
+	units, err := observeUnits(ctx, host, target)
+	if err != nil {
+		return data, err
+	}
+
+	source := errorlines.Source{Unit: patroniUnit, Files: listServerLogs(host)}
+	if slices.ContainsFunc(units, func(unit systemd.Unit) bool { return unit.Name == patroniUnit && unit.Active == "active" }) {
+		data.ErrorLines = errorlines.RecentFatal(ctx, host, source, fatalLinesPeriod)
+		return data, nil
+	}
+
+	if i := slices.IndexFunc(units, data.isFailedServerUnit); i >= 0 {
+		data.FailedUnit, source.Unit = units[i].Name, units[i].Name
+		data.ErrorLines, _ = errorlines.OfFailedRun(ctx, host, source)
+
+		listeners, _ := host.Machine.Listeners(ctx) // Without them, the holder stays unknown.
+		data.PortHolder = haproxyPortOwners(listeners)[postgresPort]
+	}
+	return data, nil
+}
+
+// isFailedServerUnit reports whether a unit has failed that should serve PostgreSQL's port.
+func (d instancesData) isFailedServerUnit(unit systemd.Unit) bool {
+	hasOtherPort := slices.ContainsFunc(d.Instances, func(i instance) bool { return i.unit() == unit.Name && i.Port != postgresPort })
+	return !hasOtherPort && (unit.Active == "failed" || strings.HasPrefix(unit.Sub, "auto-restart"))
+}
+
+// listInstances returns the servers whose configuration can be read.
+func listInstances(host checks.Host) []instance {
+	configs, _ := fs.Glob(host.Files, "etc/postgresql/*/*/postgresql.conf")
+
+	var instances []instance
+	for _, config := range configs[:min(len(configs), maxInstances)] {
+		content, err := host.ReadFile(config)
+		if err != nil {
+			continue
+		}
+
+		dir := path.Dir(config)
+		found := instance{Version: path.Base(path.Dir(dir)), Name: path.Base(dir), Port: postgresPort}
+		for _, setting := range portSettingPattern.FindAllStringSubmatch(content, -1) {
+			found.Port, _ = strconv.Atoi(setting[1])
+		}
+		instances = append(instances, found)
+	}
+	return instances
+}
+
+// listServerLogs returns the log files of PostgreSQL. On RHEL there is one for each day of the week.
+func listServerLogs(host checks.Host) []errorlines.File {
+	onUbuntu, _ := fs.Glob(host.Files, "var/log/postgresql/postgresql-*-main.log")
+	onRHEL, _ := fs.Glob(host.Files, "var/lib/pgsql/*/data/log/postgresql-*.log")
+
+	paths := append(onUbuntu, onRHEL...)
+	return xslices.Map(paths[:min(len(paths), maxInstances)], func(name string) errorlines.File { return errorlines.File{Path: name} })
+}
