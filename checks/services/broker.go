@@ -199,6 +199,7 @@ func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], metrics b
 	finding := brokerCheck.Fail(result, checks.ServiceTarget(a.name, node),
 		"the message broker has a %s on %s, and %s", a.name, node, a.effect).
 		WithRemedy(a.remedy.Repeatable())
+	finding.Units, finding.ExplainsUnits = []string{brokerUnit}, true
 
 	value, hasValue := metrics.Values[a.valueMetric]
 	limit, hasLimit := metrics.Values[a.limitMetric]

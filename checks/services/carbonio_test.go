@@ -311,11 +311,6 @@ func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
 		"server-not-listed": "does not list",
 		"wrong-password":    "password",
 		"directory-down":    "is not responding",
-		"directory-busy":    "cannot search",
-		"no-user":           "user",
-		"no-urls":           "has no LDAP URL",
-		"no-localconfig":    "localconfig.xml",
-		"not-set-up":        "main.json",
 	}
 
 	for name, want := range tests {

@@ -135,12 +135,13 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 		return fileDescriptorsCheck.Skip(result, node, "none of the monitored server processes is running on %s", node)
 	}
 
-	var nearLimit []string
+	var nearLimit, units []string
 	var gotLines checks.TextLines
 	var remedy checks.Remedy
 	for _, usage := range usages {
 		if usage.Limit > 0 && usage.Open*100 >= usage.Limit*fileDescriptorWarnPercent {
 			nearLimit = append(nearLimit, usage.Process)
+			units = append(units, strings.TrimSuffix(usage.Unit, ".service"))
 			gotLines = append(gotLines,
 				checks.Textf("%s (pid %d): %d of %d open", usage.Process, usage.PID, usage.Open, usage.Limit))
 			if steps := usage.remedy(); !strings.Contains(remedy.String(), steps.String()) {
@@ -152,9 +153,15 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 	if len(nearLimit) == 0 {
 		return fileDescriptorsCheck.Pass(result, node, "the services on %s have enough free file descriptors", node)
 	}
-	return fileDescriptorsCheck.Warn(result, node,
+	finding := fileDescriptorsCheck.Warn(result, node,
 		"services on %s are running out of file descriptors: %s", node, strings.Join(xslices.SortedUnique(nearLimit), ", ")).
 		Got("%s", gotLines).
 		Want("less than %d%% of the limit", fileDescriptorWarnPercent).
 		WithRemedy(remedy)
+
+	// A finding about several units would join their incidents, which may be unrelated.
+	if units = xslices.SortedUnique(units); len(units) == 1 && units[0] != "" {
+		finding.Units = units
+	}
+	return finding
 }

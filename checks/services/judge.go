@@ -16,7 +16,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	var findings []checks.Finding
 
 	errorsByNode := map[string]errorsByUnit{}
-	for result := range frequentErrorsProbe.Results(observations) {
+	for result := range storedErrorsProbe.Results(observations) {
 		errorsByNode[result.Vantage], _ = result.Data()
 	}
 
@@ -29,8 +29,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 	for result := range healthProbe.Results(observations) {
 		finding := nodes.judgeHealth(scope, result)
+		unit := checks.UnitOfMeshService(result.Target.Name)
 		if finding.Status == checks.Fail {
-			unit := checks.UnitOfMeshService(result.Target.Name)
+			finding.Units = []string{unit}
 			finding = errorsByNode[result.Vantage].addTo(finding, unit).CausedBy(dataDiskRefs(unit, result.Vantage)...)
 		}
 		if nodes.isMailboxOutage(result) {
@@ -56,7 +57,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range fileDescriptorsProbe.Results(observations) {
 		findings = append(findings, judgeFileDescriptors(result))
 	}
-	return append(findings, judgeLogs(scope, observations)...), nil
+	return append(findings, nodes.judgeLogs(scope, observations)...), nil
 }
 
 // knowsAllNodesWith reports whether the topology has every node that should have the component.

@@ -168,8 +168,10 @@ const grepModuleErrorsCommand = "grep -E 'FATAL|PSQLException' " + mailboxLogPat
 // Where zmcontrol starts the mail services, they have no unit and so no journal.
 func showLogCommand(system checks.OS, unit string) shell.Command {
 	switch {
-	case unit == "carbonio-appserver":
+	case unit == mailboxUnit:
 		return shell.Commandf("tail -n 50 " + mailboxLogPath)
+	case unit == proxyUnit:
+		return shell.Commandf("tail -n 50 " + proxyLogPath)
 	case system.UsesZmcontrol() && serviceForUnit(unit).isMailService():
 		return shell.Commandf("tail -n 50 " + mailLogPath)
 	}

@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/peer"
 	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -15,11 +17,26 @@ import (
 
 type logResult = checks.ProbeResult[logSource, []logSignatureMatch]
 
+// A logJudge evaluates logs together with the present state of their services.
+type logJudge struct {
+	scope checks.Scope
+	nodes servicesByNode
+	// hangingUp holds the units that close connections without a response.
+	hangingUp map[checks.FindingRef]bool
+}
+
 // judgeLogs returns the findings on all logs. A fault that several logs of a node show is reported once.
-func judgeLogs(scope checks.Scope, observations checks.Observations) []checks.Finding {
+func (nodes servicesByNode) judgeLogs(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	judge := logJudge{scope: scope, nodes: nodes, hangingUp: map[checks.FindingRef]bool{}}
+	for result := range portProbe.Results(observations) {
+		if reply, _ := result.Data(); reply.State == peer.HungUp && result.Target.Ask.Unit != "" {
+			judge.hangingUp[checks.UnitRef(result.Target.Ask.Unit, result.Vantage)] = true
+		}
+	}
+
 	var findings []checks.Finding
 	for result := range logProbe.Results(observations) {
-		for _, finding := range judgeLog(scope, result) {
+		for _, finding := range judge.judgeLog(result) {
 			isReported := slices.ContainsFunc(findings, func(earlier checks.Finding) bool {
 				return earlier.Vantage == finding.Vantage && earlier.Target == finding.Target
 			})
@@ -32,7 +49,7 @@ func judgeLogs(scope checks.Scope, observations checks.Observations) []checks.Fi
 }
 
 // judgeLog returns a warning for each known fault message that was found in a log, or a pass if there is none.
-func judgeLog(scope checks.Scope, result logResult) []checks.Finding {
+func (j logJudge) judgeLog(result logResult) []checks.Finding {
 	logName, node := result.Target.Name, result.Vantage
 	target := checks.ServiceTarget(logName, node)
 	if !result.Proof().IsComplete() {
@@ -41,35 +58,11 @@ func judgeLog(scope checks.Scope, result logResult) []checks.Finding {
 
 	matches, _ := result.Data()
 	var findings []checks.Finding
-	for _, signature := range logSignatures {
-		i := slices.IndexFunc(matches, func(match logSignatureMatch) bool { return match.Pattern == signature.pattern })
-		if i < 0 || signature.log != result.Target.Ask {
-			continue
-		}
-
-		finding := logsCheck.Warn(result, signature.pattern,
-			"the log on %s shows that %s (logged %s)", node, signature.meaning, formatOccurrences(matches[i].Count)).
-			Got("%s", checks.Amount(matches[i].LastLine)).
-			WithEvidence("log", "%s", logName).
-			Want("no such error in the log").
-			WithSources(signature.source).
-			WithRemedy(signature.remedy)
-		if signature.blockedPort != (firewall.PortRange{}) {
-			finding = finding.WithRemedy(openPortRemedy(scope, node, signature.blockedPort).Then(signature.remedy))
-		}
-		if signature.needsDatabase {
-			finding = finding.CausedBy(databaseCauses(scope)...)
-		}
-		if signature.needsDataDisk {
-			finding = finding.CausedBy(dataDiskRefs(signature.log.Unit, node)...)
-			finding.MayBeConsequence = true
-		}
-		findings = append(findings, finding)
-	}
-
 	for _, match := range matches {
-		if finding, ok := judgeExhaustedResource(scope, result, match); ok {
+		if finding, ok := j.judgeExhaustedResource(result, match); ok {
 			findings = append(findings, finding)
+		} else if match.Pattern != "" {
+			findings = append(findings, j.judgeSignature(result, match))
 		}
 	}
 
@@ -86,9 +79,57 @@ func judgeLog(scope checks.Scope, result logResult) []checks.Finding {
 		"the latest entries in %s on %s contain no known errors", result.Target.Ask.describe(), node)}
 }
 
+// judgeSignature returns the warning for a known fault message, or a skip if the fault is over.
+func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) checks.Finding {
+	node := result.Vantage
+	signature, isKnown := findSignature(result.Target.Ask, match.Pattern)
+	if !isKnown {
+		// An earlier release knew the message, which error lines have replaced.
+		signature = logSignature{meaning: "a service cannot start", stops: result.Target.Ask.Unit, source: platform.SourcePolicy}
+	}
+
+	service, isObserved := j.nodes.findService(signature.stops, node)
+	hasStartedSince := isObserved && match.LaterStarts > 0 && !service.hasFailed() && service.state != runStateInTransition
+	isOwnJournal := signature.stops == result.Target.Ask.Unit
+	if signature.stops != "" && isOwnJournal && (hasStartedSince || match.LaterFailures > 0) {
+		return logsCheck.Skip(result, match.Pattern, "%s on %s has since been started without this error", signature.stops, node)
+	}
+
+	finding := logsCheck.Warn(result, match.Pattern,
+		"the log on %s shows that %s (logged %s)", node, signature.meaning, formatOccurrences(match.Count)).
+		Got("%s", checks.Amount(match.LastLine)).
+		WithEvidence("log", "%s", result.Target.Name).
+		Want("no such error in the log").
+		WithSources(signature.source).
+		WithRemedy(signature.remedy)
+
+	switch {
+	case signature.stops != "" && (!isObserved || service.state != runStateRunning):
+		finding.Units, finding.ExplainsUnits = []string{signature.stops}, true
+	case j.hangingUp[checks.UnitRef(signature.makesHangUp, node)]:
+		finding.Units, finding.ExplainsUnits = []string{signature.makesHangUp}, true
+	}
+
+	if signature.blockedPort != (firewall.PortRange{}) {
+		finding = finding.WithRemedy(openPortRemedy(j.scope, node, signature.blockedPort).Then(signature.remedy))
+	}
+	if signature.needsDatabase {
+		finding = finding.CausedBy(databaseCauses(j.scope)...)
+	}
+	if signature.needsLDAP {
+		finding = finding.CausedBy(cluster.SoleLDAPServerRefs(j.scope)...)
+		finding.MayBeConsequence = len(finding.Needs) > 0
+	}
+	if signature.needsDataDisk {
+		finding = finding.CausedBy(dataDiskRefs(signature.log.Unit, node)...)
+		finding.MayBeConsequence = true
+	}
+	return finding
+}
+
 // judgeExhaustedResource returns the warning for a resource that a service has run out of.
 // It returns false if the match is about something else.
-func judgeExhaustedResource(scope checks.Scope, result logResult, match logSignatureMatch) (checks.Finding, bool) {
+func (j logJudge) judgeExhaustedResource(result logResult, match logSignatureMatch) (checks.Finding, bool) {
 	log, isKnown := findServiceLog(result.Target.Ask)
 	if !isKnown {
 		return checks.Finding{}, false
@@ -116,7 +157,7 @@ func judgeExhaustedResource(scope checks.Scope, result logResult, match logSigna
 	case openFilesResource:
 		name = "file descriptors"
 		remedy = unitFileLimitRemedy(log.unit + ".service")
-		if scope.Vantage(node).OS.UsesZmcontrol() && isStartedByZmcontrol(log.unit) {
+		if j.scope.Vantage(node).OS.UsesZmcontrol() && isStartedByZmcontrol(log.unit) {
 			remedy = zextrasFileLimitRemedy
 		}
 	default:
@@ -131,6 +172,10 @@ func judgeExhaustedResource(scope checks.Scope, result logResult, match logSigna
 		CausedBy(causes...).
 		WithRemedy(remedy.Repeatable())
 	finding.MayBeConsequence = len(causes) > 0
+	finding.Units = []string{log.unit}
+
+	service, _ := j.nodes.findService(log.unit, node)
+	finding.ExplainsUnits = service.state == runStateDown && service.mayHaveCrashed() || j.hangingUp[checks.UnitRef(log.unit, node)]
 	return finding, true
 }
 

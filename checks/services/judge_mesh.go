@@ -35,6 +35,7 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 				service.Name, node).
 				Got("no sidecar").
 				Want("%s-sidecar-proxy", service.Name)
+			finding.Units = []string{service.Name + "-sidecar"}
 			findings = append(findings, finding)
 		}
 	}
@@ -57,9 +58,15 @@ func judgeUnregisteredService(basis checks.Basis, node string, service meshServi
 
 	showSetupLogs := checks.Fixf("If the service is still missing, look for a failed setup script.").
 		RunHere("ls %s /etc/zextras/pending-setups.d", pendingSetupsLogDir)
-	return newFinding(basis, checks.ServiceTarget(service.Name, node),
+	finding := newFinding(basis, checks.ServiceTarget(service.Name, node),
 		"%s on %s is installed but is not registered in Consul, so %s", service.Name, node, consequence).
 		Got("not registered").
 		Want("registered in Consul").
 		WithRemedy(pendingSetupsRemedy.Then(showSetupLogs.Repeatable()))
+	if service.Sidecar {
+		// A sidecar cannot start without the registration.
+		finding.Units = []string{service.Name + "-sidecar"}
+		finding.ExplainsUnits = true
+	}
+	return finding
 }

@@ -1,7 +1,9 @@
 package services
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
@@ -11,7 +13,7 @@ import (
 )
 
 type (
-	portResult          = checks.ProbeResult[portProtocol, peer.Contact]
+	portResult          = checks.ProbeResult[portProtocol, portReply]
 	disabledPortsResult = checks.ProbeResult[[]int, disabledPorts]
 )
 
@@ -23,20 +25,21 @@ func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.O
 	}
 
 	hung := findHungServices(observations)
-	programs := findListeningPrograms(observations)
+	listeners := findListeners(observations)
 
 	var findings []checks.Finding
 	for result := range portProbe.Results(observations) {
-		finding := nodes.judgePort(scope, result, hung)
-		if program := programs[result.Target.Name]; program != "" {
+		program := listeners.programAt(result)
+		finding := nodes.judgePort(scope, result, program, hung)
+		if program != "" {
 			finding = finding.WithEvidence("program", "%s", program)
 		}
 		findings = append(findings, skipIfPortDisabled(scope, finding, result, disabledByNode[result.Vantage]))
 	}
 	for result := range meshPortProbe.Results(observations) {
-		findings = append(findings, nodes.judgePort(scope, result, hung))
+		findings = append(findings, nodes.judgePort(scope, result, "", hung))
 	}
-	return groupPortsBehindOwnFirewall(scope, observations, findings)
+	return groupPortsByUnit(scope, observations, groupPortsBehindOwnFirewall(scope, observations, findings))
 }
 
 // skipIfPortDisabled turns the failure for a closed port into a skip if a setting in LDAP disables that port. If such a
@@ -63,14 +66,16 @@ func skipIfPortDisabled(
 	return finding
 }
 
-// judgePort returns a finding on whether a port responds in the expected protocol.
-func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, hung hungServices) checks.Finding {
+// judgePort returns a finding on whether a port responds in the expected protocol. The program that listens there may
+// be unknown.
+func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, program string, hung hungServices) checks.Finding {
 	target := result.Target.Name
 	if !result.Proof().IsComplete() {
 		return portsCheck.UnknownFromProbe(result, target)
 	}
 
-	contact, _ := result.Data()
+	reply, _ := result.Data()
+	contact := reply.Contact
 	protocol := result.Target.Ask
 	if contact.State == peer.Open {
 		return portsCheck.Pass(result, target, "%s is responding (%s)", target, protocol.Name)
@@ -81,8 +86,13 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, hun
 		return portsCheck.Skip(result, target, "the service for this port is still starting")
 	}
 
+	unit := cmp.Or(protocol.owner(), portOwner(scope, result.Vantage, protocol.Port))
+
 	var finding checks.Finding
-	remedy := checks.Fixf("Find out why the program on this port is not responding.")
+	remedy := checks.Fixf("Check which program is listening on the port.")
+	if unit != "" {
+		remedy = correctLoggedErrorRemedy(scope.Vantage(result.Vantage).OS, unit).Then(remedy)
+	}
 	switch contact.State {
 	case peer.Refused:
 		finding = portsCheck.Fail(result, target, "nothing is listening on %s (%s)", target, protocol.Name).
@@ -92,7 +102,8 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, hun
 		remedy = checks.Fixf("Look for a failed unit, or a program that is listening on a different address.").
 			RunHere("systemctl --failed")
 	case peer.WrongProtocol:
-		finding = portsCheck.Fail(result, target, "the program listening on %s does not use the %s protocol", target, protocol.Name).
+		finding = portsCheck.Fail(result, target, "%s listening on %s does not use the %s protocol",
+			strings.TrimSpace("the program "+program), target, protocol.Name).
 			Got("%s", contact.Words)
 		remedy = checks.Fixf("Check whether another program is using the port.")
 	case peer.AcceptsButSilent:
@@ -113,6 +124,11 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, hun
 		finding = finding.CausedBy(ownAddressCauses(scope, result.Vantage)...)
 	}
 
+	if unit != "" {
+		finding.Units = []string{unit}
+	}
+	finding.ErrorLines = reply.ErrorLines.Shown()
+
 	remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", protocol.Port)
 	return finding.Want("%s", protocol.Name).WithRemedy(remedy.Repeatable())
 }
@@ -129,7 +145,8 @@ func portFailureCauses(scope checks.Scope, node string, protocol portProtocol) [
 	if chats := scope.Topology.NodesWith(platform.ComponentChats); protocol.Name == xmppProtocol.Name && len(chats) > 0 {
 		dispatcherNode := chats[0].Name
 		causes = append(causes,
-			checks.PingRef(dispatcherNode), checks.UnitRef("carbonio-message-dispatcher", dispatcherNode))
+			checks.PingRef(dispatcherNode), checks.UnitRef("carbonio-message-dispatcher", dispatcherNode),
+			checks.UnitRef("carbonio-message-dispatcher-xmpp-sidecar", dispatcherNode), checks.UnitRef("carbonio-proxy-sidecar", node))
 	}
 	return causes
 }
@@ -141,31 +158,6 @@ func ownAddressCauses(scope checks.Scope, node string) []checks.FindingRef {
 		return nil
 	}
 	return []checks.FindingRef{checks.HostsSelfRef(node)}
-}
-
-// occupiedPort is a port on which a program listens. The program is empty if its name is unknown.
-type occupiedPort struct {
-	number  int
-	program string
-}
-
-// findOccupiedPorts returns the ports on which any program listens, by the finding on the unit that should own them.
-func findOccupiedPorts(scope checks.Scope, observations checks.Observations) map[checks.FindingRef][]occupiedPort {
-	programs := findListeningPrograms(observations)
-
-	portsByUnit := map[checks.FindingRef][]occupiedPort{}
-	for result := range portProbe.Results(observations) {
-		port := occupiedPort{number: result.Target.Ask.Port, program: programs[result.Target.Name]}
-		contact, _ := result.Data()
-		if contact.State != peer.Open && contact.State != peer.WrongProtocol && port.program == "" {
-			continue
-		}
-
-		for _, unit := range portOwnerRefs(scope, result.Vantage, port.number) {
-			portsByUnit[unit] = append(portsByUnit[unit], port)
-		}
-	}
-	return portsByUnit
 }
 
 // hungServices maps the finding on a unit to the findings on those of its health endpoints that accept connections but
@@ -191,6 +183,15 @@ func (h hungServices) healthRefs(units []checks.FindingRef) []checks.FindingRef 
 		refs = append(refs, h[unit]...)
 	}
 	return refs
+}
+
+// portOwner returns the unit that should listen on a TCP port of the node, or "" if there is none.
+func portOwner(scope checks.Scope, node string, number int) string {
+	refs := portOwnerRefs(scope, node, number)
+	if len(refs) == 0 {
+		return ""
+	}
+	return strings.TrimSuffix(refs[0].Target(), checks.ServiceTarget("", node))
 }
 
 // portOwnerRefs returns the finding on the unit that should listen on a TCP port of the node, if there is such a unit.

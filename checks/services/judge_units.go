@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
 )
 
@@ -43,7 +44,18 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 		if slices.Contains(unitsThatUseTheHostname, service.unit) {
 			finding = finding.CausedBy(checks.ServerNameRef(n.Node))
 		}
+		if service.needsMeshAgent() {
+			finding = finding.CausedBy(checks.UnitRef(meshAgentUnit, n.Node))
+		}
+		finding.Units = []string{service.unit}
+		finding.ErrorLines = service.errorLines.Shown()
 		findings = append(findings, finding)
+	}
+
+	for _, service := range running {
+		if service.recoveredFor > 0 {
+			findings = append(findings, n.judgeRecoveredService(service))
+		}
 	}
 
 	// Add a finding for the whole node if no service has a problem, or if a probe was incomplete. After an incomplete
@@ -53,6 +65,22 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 			"all required Carbonio services on %s are running (%s)", n.Node, checks.CountOf(len(running), "unit")))
 	}
 	return findings
+}
+
+// judgeRecoveredService returns the warning for a service that is running again after a restart loop.
+func (n *nodeServices) judgeRecoveredService(service serviceStatus) checks.Finding {
+	data, _ := n.units.Data()
+	unit, _ := data.findUnit(service.unitFile)
+
+	remedy := checks.Fixf("If you have corrected the cause, nothing more is needed, and this warning ends within ten minutes. "+
+		"Otherwise read in the log why the service failed.").
+		RunHere("journalctl -u %s -n 200", service.unit)
+	return unitsCheck.Warn(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
+		"%s on %s has been running again for %s, after systemd restarted it %s",
+		service.unit, n.Node, amount.Age(service.recoveredFor), formatOccurrences(unit.Restarts)).
+		Got("%s", service.reportedState).
+		Want("running without failures").
+		WithRemedy(remedy.Repeatable())
 }
 
 // servicesInNodeWideStop returns the stopped services that should be reported together instead of one by one. That
@@ -91,6 +119,14 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 		Got("%s", strings.Join(units, ", ")).
 		Want("all services are running").
 		WithRemedy(n.startAllRemedy(down))
+	finding.Units = units
+
+	if failed, ok := n.findFirstFailure(down); ok {
+		finding = finding.WithEvidence("failed", "%s%s", failed.unit, describeHeldPorts(n.heldPorts(failed))).
+			WithRemedy(n.startRemedy(failed).Then(n.startAllRemedy(down)))
+		finding.ErrorLines = failed.errorLines.Shown()
+	}
+
 	if slices.ContainsFunc(down, n.isOutage) {
 		finding = finding.AsWaivableOutage()
 	}
@@ -98,6 +134,17 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 		finding = finding.CausedBy(dataDiskRefs(service.unit, n.Node)...)
 	}
 	return finding
+}
+
+// findFirstFailure returns the service that a start of all would fail on first. The others may be down only because
+// they need it, as all of them need LDAP.
+func (n *nodeServices) findFirstFailure(down []serviceStatus) (serviceStatus, bool) {
+	for _, known := range serviceDescriptions {
+		if i := indexOfUnit(down, known.unit); i >= 0 && known.isEssential() && n.wouldFailAgain(down[i]) {
+			return down[i], true
+		}
+	}
+	return serviceStatus{}, false
 }
 
 // blockingServiceRefs finds the services that are in a restart loop and may therefore keep the waiting service from
@@ -124,11 +171,20 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		newFinding = unitsCheck.Warn
 	}
 
+	held := n.heldPorts(service)
+	details := service.restartHistory
+	if len(held) > 0 {
+		details = checks.Textf("%s", describeHeldPorts(held))
+	}
+
 	finding := newFinding(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
-		"%s on %s %s%s", service.unit, n.Node, service.problem, service.restartHistory).
+		"%s on %s %s%s", service.unit, n.Node, service.problem, details).
 		Got("%s", service.reportedState).
 		Want("running").
 		WithRemedy(n.startRemedy(service))
+	finding.Units = []string{service.unit}
+	finding.ExplainsUnits = len(held) > 0
+	finding.ErrorLines = service.errorLines.Shown()
 	if service.impact != "" {
 		finding = finding.WithEvidence("stops", "%s", service.impact)
 	}
@@ -152,7 +208,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	if service.stoppedTarget != "" {
 		finding = finding.CausedBy(checks.UnitRef(service.stoppedTarget, n.Node))
 	}
-	if strings.HasSuffix(service.unit, "-sidecar") {
+	if service.isSidecar() || service.needsMeshAgent() && service.hasFailed() {
 		finding = finding.CausedBy(checks.UnitRef(meshAgentUnit, n.Node))
 	}
 	if service.unit == meshAgentUnit && service.problem == problemRestartLoop {
@@ -161,7 +217,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	return finding
 }
 
-// addCrashEvidence returns the finding with the service's frequent errors, and with the programs that hold its ports.
+// addCrashEvidence returns the finding with the programs that listen on the service's ports, and its stored errors.
 func (n *nodeServices) addCrashEvidence(finding checks.Finding, service serviceStatus) checks.Finding {
 	var holders []string
 	for _, port := range n.occupiedPorts(service) {
@@ -175,7 +231,7 @@ func (n *nodeServices) addCrashEvidence(finding checks.Finding, service serviceS
 
 	// zmcontrol reports the mailbox and MariaDB as one service.
 	if service.unit == mailboxUnit && service.isFromZmcontrol() {
-		return n.frequentErrors.addTo(finding, mailboxUnit, mariaDBUnit)
+		return n.storedErrors.addTo(finding, mailboxUnit, mariaDBUnit)
 	}
-	return n.frequentErrors.addTo(finding, service.unit)
+	return n.storedErrors.addTo(finding, service.unit)
 }

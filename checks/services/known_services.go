@@ -26,6 +26,8 @@ type serviceDescription struct {
 	// ldapServices lists the values of zimbraServiceEnabled that need the unit. The unit is switched off if the node's
 	// LDAP entry has none of them. It is empty if LDAP has no switch for the unit.
 	ldapServices []string
+	// programs are the kernel's names for the processes that hold the service's ports.
+	programs []string
 	// impact describes the effect of the service being down.
 	impact string
 	// requires is the unit without which the service cannot run.
@@ -45,6 +47,7 @@ var serviceDescriptions = []serviceDescription{
 		unit:           "carbonio-openldap",
 		zmcontrolNames: "directory-server,directory server",
 		ldapServices:   []string{"directory-server", "ldap"},
+		programs:       []string{"slapd"},
 		impact:         "LDAP on this node, which is needed for logins and for starting services",
 	},
 	{
@@ -61,6 +64,7 @@ var serviceDescriptions = []serviceDescription{
 	{
 		unit:           "carbonio-appserver",
 		zmcontrolNames: "mailbox,service webapp",
+		programs:       []string{"java"},
 		ldapServices:   []string{"mailbox"},
 		impact:         "access to the mailboxes on this node",
 		requires:       "carbonio-appserver-db",
@@ -68,6 +72,7 @@ var serviceDescriptions = []serviceDescription{
 	{
 		unit:           "carbonio-nginx",
 		zmcontrolNames: "proxy",
+		programs:       []string{"nginx"},
 		ldapServices:   []string{"proxy"},
 		impact:         "webmail, IMAP and POP3 through this node",
 		requires:       "carbonio-configd",
@@ -75,6 +80,7 @@ var serviceDescriptions = []serviceDescription{
 	{
 		unit:           "carbonio-memcached",
 		zmcontrolNames: "memcached",
+		programs:       []string{"memcached"},
 		ldapServices:   []string{"memcached"},
 		minor:          true,
 		requires:       "carbonio-configd",
@@ -82,6 +88,7 @@ var serviceDescriptions = []serviceDescription{
 	{
 		unit:           "carbonio-postfix",
 		zmcontrolNames: "mta",
+		programs:       []string{"master", "postscreen", "smtpd"},
 		ldapServices:   []string{"mta"},
 		impact:         "mail delivery to and from this node",
 		requires:       "carbonio-configd",
@@ -96,6 +103,7 @@ var serviceDescriptions = []serviceDescription{
 	{
 		unit:           "carbonio-antivirus",
 		zmcontrolNames: "antivirus",
+		programs:       []string{"clamd"},
 		ldapServices:   []string{"antivirus"},
 		impact:         "mail filtering, so mail waits in the queue",
 		requires:       "carbonio-configd",
@@ -104,7 +112,7 @@ var serviceDescriptions = []serviceDescription{
 		unit:           "carbonio-opendkim",
 		zmcontrolNames: "opendkim",
 		ldapServices:   []string{"opendkim"},
-		impact:         "DKIM signing of outgoing mail",
+		impact:         "the mail that users send, because Postfix defers it until it can be signed",
 		requires:       "carbonio-configd",
 	},
 	{
@@ -157,6 +165,13 @@ func (s serviceDescription) isMailService() bool {
 
 // isEssential reports whether this is a mail service whose loss users notice at once.
 func (s serviceDescription) isEssential() bool { return s.isMailService() && !s.minor && !s.optional }
+
+// needsMeshAgent reports whether the service cannot start without Consul. The message broker takes a lock there.
+func (s serviceDescription) needsMeshAgent() bool {
+	return s.unit == brokerUnit || s.isSidecar()
+}
+
+func (s serviceDescription) isSidecar() bool { return strings.HasSuffix(s.unit, "-sidecar") }
 
 // dependsOn reports whether the service requires the unit, directly or through other services.
 func (s serviceDescription) dependsOn(unit string) bool {

@@ -1,7 +1,6 @@
 package services
 
 import (
-	"context"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -11,8 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/checkstest"
-	"carbonio-check/fixtures/carbonio"
 )
 
 const (
@@ -122,41 +119,6 @@ func TestServiceLogMayHaveAnotherZone(t *testing.T) {
 			assert.Len(t, matches, want, "%s ago at %s", age, offset)
 		}
 	}
-}
-
-func TestFrequentErrorsKeepNoMessageText(t *testing.T) {
-	now := time.Now()
-	dated := func(text string) *fstest.MapFile {
-		return &fstest.MapFile{Data: []byte(strings.ReplaceAll(text, "2026-01-02 10:00:00", now.Format(logTimeLayout))), ModTime: now}
-	}
-	host := checks.Host{
-		Files: fstest.MapFS{
-			"usr/lib/systemd/system/carbonio-files.service": {},
-			mailboxLogPath[1:]: dated(mailboxWarning + "secret\n" + mailboxWarning + "secret\n" + heapError + "\n" +
-				strings.Repeat(mailboxWarning+"secret\na.b.ServiceException: secret"+stackFrame+"Caused by: java.sql.SQLException: secret\n", 2)),
-			mariaDBLogPath[1:]: dated("2026-01-02 10:00:00 0 [ERROR] InnoDB: Failed to read page 3 from file './ibdata1'\n" +
-				"2026-01-02 10:00:00 0 [ERROR] Duplicate entry 'secret' for key 'name'\n"),
-		},
-		Run: func(_ context.Context, name string, _ ...string) (string, error) {
-			if name == "systemctl" {
-				return carbonio.RunningUnit("carbonio-files.service", "carbonio.target", "ActiveState=failed"), nil
-			}
-			log := asJournal("2026-01-02 10:00:00.642 [main] ERROR c.z.Boot - secret\njava.net.BindException: secret")
-			return carbonio.NewestFirst(log), nil
-		},
-		Machine: checkstest.FakeMachine{},
-	}
-
-	got, err := observeFrequentErrors(t.Context(), host, targetWithoutParams{})
-	require.NoError(t, err)
-	assert.Equal(t, errorsByUnit{
-		mailboxUnit: {{errorShape{"lmtp", "java.sql.SQLException"}, 2}, {errorShape{"lmtp", "java.lang.OutOfMemoryError"}, 1}},
-		mariaDBUnit: {
-			{errorShape{Class: "InnoDB: Failed to read page 3 from file './ibdata1'"}, 1},
-			{errorShape{Class: "Duplicate entry …"}, 1},
-		},
-		"carbonio-files": {{errorShape{"c.z.Boot", "java.net.BindException"}, 1}},
-	}, got)
 }
 
 func FuzzLogErrors(f *testing.F) {

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/errorlines"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -44,6 +45,9 @@ const (
 	maxRestartLoopUptime = 10 * time.Minute
 )
 
+// recoveryMargin allows for the journal's whole seconds, and for a failure that takes longer on a busy machine.
+const recoveryMargin = 3 * time.Second
+
 // serviceStatus is the state of one service on a node, whether systemd or zmcontrol manages it.
 type serviceStatus struct {
 	serviceDescription
@@ -54,6 +58,10 @@ type serviceStatus struct {
 	problem string
 	// restartHistory describes the restarts of a service in a restart loop.
 	restartHistory checks.Text
+	// recoveredFor is the uptime of a running service that has left a restart loop, or 0.
+	recoveredFor time.Duration
+	// errorLines are the errors with which the service has ended.
+	errorLines errorlines.Lines
 	// reportedState is the state in the words of systemd or zmcontrol.
 	reportedState string
 	// stoppedTarget is the systemd target that should start the service, if that target is stopped too.
@@ -97,7 +105,8 @@ type nodeServices struct {
 	addressCauses []checks.FindingRef
 	// occupiedPortsByUnit holds the ports on which a program listens, by the finding on the unit that should own them.
 	occupiedPortsByUnit map[checks.FindingRef][]occupiedPort
-	frequentErrors      errorsByUnit
+	failures            failuresByUnit
+	storedErrors        errorsByUnit
 }
 
 // servicesByNode maps the name of each probed node to its state.
@@ -115,6 +124,11 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 		enabledByNode[result.Vantage], _ = result.Data()
 	}
 
+	failuresByNode := map[string]failuresByUnit{}
+	for result := range failuresProbe.Results(observations) {
+		failuresByNode[result.Vantage], _ = result.Data()
+	}
+
 	occupiedPorts := findOccupiedPorts(scope, observations)
 
 	nodes := servicesByNode{}
@@ -128,7 +142,8 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 
 			irreplaceableUnits:  findIrreplaceableUnits(scope, result.Vantage),
 			occupiedPortsByUnit: occupiedPorts,
-			frequentErrors:      errorsByNode[result.Vantage],
+			failures:            failuresByNode[result.Vantage],
+			storedErrors:        errorsByNode[result.Vantage],
 		}
 		node.collectServices(scope)
 		nodes[result.Vantage] = node
@@ -174,6 +189,11 @@ func (n *nodeServices) collectServices(scope checks.Scope) {
 		}
 
 		service := data.statusOfUnit(unit)
+		failure := n.failures[service.unit]
+		service.errorLines = failure.ErrorLines
+		if service.problem == problemRestartLoop && hasLeftRestartLoop(unit, failure) {
+			service.state, service.problem, service.recoveredFor = runStateRunning, "", unit.For
+		}
 		if service.state != runStateRunning && n.isSwitchedOff(unit.Name) {
 			service.state, service.problem = runStateNotNeeded, ""
 		}
@@ -234,6 +254,7 @@ func (n *nodeServices) statusFromZmcontrol(entry zmcontrolService) serviceStatus
 		problem:            problemStopped,
 		reportedState:      strings.TrimSpace(entry.Name + ": Stopped\n" + entry.Detail),
 		onlyWarns:          info.minor,
+		errorLines:         entry.ErrorLines,
 	}
 }
 
@@ -244,6 +265,22 @@ func (n *nodeServices) provenance() checks.Provenance {
 		return n.units.Proof()
 	}
 	return checks.Combine(n.units.Proof(), n.zmcontrol.Proof())
+}
+
+// findService returns the status of a unit on a node, and whether it is known.
+func (nodes servicesByNode) findService(unit, node string) (serviceStatus, bool) {
+	if services := nodes[node]; services != nil {
+		if i := indexOfUnit(services.services, unit); i >= 0 {
+			return services.services[i], true
+		}
+	}
+	return serviceStatus{}, false
+}
+
+// wouldFailAgain reports whether the last run of a service that is down was a failure, so that a start is no fix.
+func (n *nodeServices) wouldFailAgain(service serviceStatus) bool {
+	_, hasFailedLast := n.failures[service.unit]
+	return service.hasFailed() || hasFailedLast || len(service.errorLines) > 0
 }
 
 // servicesInState returns the node's services that are in the given state.
@@ -303,7 +340,7 @@ func (d unitsData) classifyUnit(unit systemd.UnitDetails) (serviceRunState, stri
 
 	case info.optional, unit.Type == "oneshot", unit.Triggered:
 		return runStateNotNeeded, "" // The unit is not meant to run on every node, or not all the time.
-	case unit.Skipped && strings.HasSuffix(info.unit, "-sidecar"):
+	case unit.Skipped && info.isSidecar():
 		return runStateDown, problemNoMeshToken
 	case d.startsAtBoot(unit.Name):
 		return runStateDown, problemStopped
@@ -334,6 +371,12 @@ func isInRestartLoop(unit systemd.UnitDetails) bool {
 	isDying := unit.Active == "deactivating" && unit.Result != "success"
 	startedRecently := unit.Active == "active" && unit.For > 0 && unit.For < maxRestartLoopUptime
 	return unit.Restarts >= restartLoopThreshold && (isStarting || isDying || startedRecently)
+}
+
+// hasLeftRestartLoop reports whether a restarted unit has been active clearly longer than between its failures.
+// systemd keeps counting the restarts if the cause was corrected without a manual restart.
+func hasLeftRestartLoop(unit systemd.UnitDetails, failure unitFailure) bool {
+	return failure.LongestUptime != nil && unit.For > 2*(*failure.LongestUptime)+recoveryMargin
 }
 
 // formatRestartHistory returns the end of the message for a unit in a restart loop: how often the unit restarted and,

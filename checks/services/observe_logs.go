@@ -38,6 +38,9 @@ type logSignatureMatch struct {
 	Pattern  string `json:"pattern"`
 	Count    int    `json:"count"`
 	LastLine string `json:"last"`
+	// LaterStarts and LaterFailures count the runs of a unit that began after the last matching line of its journal.
+	LaterStarts   int `json:"later_starts,omitempty"`
+	LaterFailures int `json:"later_failures,omitempty"`
 	// Covered is the period that was read, if the last hour was too long to read. It is set only on a last element
 	// without a pattern, because the probe's data is stored as a list.
 	Covered *time.Duration `json:"covered,omitempty"`
@@ -100,16 +103,40 @@ func observeLog(ctx context.Context, host checks.Host, target checks.Target[logS
 		return nil, err
 	}
 
-	matches := append(findLogSignatures(log.text, source), findExhaustedResources(log.text, source)...)
+	matches := findLogSignatures(log.text, source)
+	for i := range matches {
+		matches[i].countLaterRuns(log.runs, source)
+	}
+
+	matches = append(matches, findExhaustedResources(log.text, source)...)
 	if log.isCut {
 		matches = append(matches, logSignatureMatch{Covered: &log.covered})
 	}
 	return matches, nil
 }
 
+// countLaterRuns sets LaterStarts and LaterFailures.
+func (m *logSignatureMatch) countLaterRuns(runs []journal.Run, source logSource) {
+	signature, _ := findSignature(source, m.Pattern)
+	isMatch := func(entry journal.Entry) bool { return signature.find(unescapeQuotes(entry.Text)) != "" }
+
+	for _, run := range slices.Backward(runs) {
+		if slices.ContainsFunc(run.Entries, isMatch) {
+			return
+		}
+
+		m.LaterStarts++
+		if run.HasFailed {
+			m.LaterFailures++
+		}
+	}
+}
+
 // A recentLog is the last hour of a log, or its newest part.
 type recentLog struct {
 	text string
+	// runs is empty for a file.
+	runs []journal.Run
 	// isCut is set if the hour has more entries than were read. Those that were read span the period covered.
 	isCut   bool
 	covered time.Duration
@@ -160,7 +187,7 @@ func readRecentJournal(ctx context.Context, host checks.Host, unit string) (rece
 	}
 
 	excerpt, err := journal.Read(ctx, host, journal.Query{Unit: unit, Period: time.Hour, MaxEntries: maxJournalEntries})
-	return recentLog{text: excerpt.Text(), isCut: excerpt.IsCut, covered: excerpt.Covered(time.Now())}, err
+	return recentLog{text: excerpt.Text(), runs: excerpt.Runs(), isCut: excerpt.IsCut, covered: excerpt.Covered(time.Now())}, err
 }
 
 // A logFile is the end of a log file.
@@ -207,8 +234,7 @@ func findNewestFile(entries []fs.DirEntry) string {
 
 // findLogSignatures returns the known fault messages of the given log that occur in text.
 func findLogSignatures(text string, source logSource) []logSignatureMatch {
-	// Consul puts an error in quotes, and escapes the quotes inside it.
-	lines := strings.SplitAfter(strings.ReplaceAll(text, `\"`, `"`), "\n")
+	lines := strings.SplitAfter(unescapeQuotes(text), "\n")
 
 	matches := []logSignatureMatch{}
 	for _, signature := range logSignatures {
@@ -218,9 +244,9 @@ func findLogSignatures(text string, source logSource) []logSignatureMatch {
 
 		match := logSignatureMatch{Pattern: signature.pattern}
 		for i, line := range lines {
-			if signature.matches(line) {
+			if found := signature.find(line); found != "" {
 				match.Count++
-				match.LastLine = line
+				match.LastLine = found
 				lines[i] = "" // Blank the line, so that it counts only for the first fault pattern that it matches.
 			}
 		}
@@ -232,6 +258,9 @@ func findLogSignatures(text string, source logSource) []logSignatureMatch {
 	}
 	return matches
 }
+
+// unescapeQuotes restores the quotes inside an error, which Consul escapes because it puts the error in quotes.
+func unescapeQuotes(text string) string { return strings.ReplaceAll(text, `\"`, `"`) }
 
 // keepRecentLines returns the part of a log file that was written at or after since.
 func keepRecentLines(text string, source logSource, modified, since time.Time) string {

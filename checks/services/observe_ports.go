@@ -8,11 +8,13 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/errorlines"
 	"carbonio-check/internal/meshdef"
 	"carbonio-check/platform"
 )
@@ -44,6 +46,23 @@ type portProtocol struct {
 	ReplyPrefix string `json:"begins,omitempty"`
 	// Service is the Consul service of a server that is reached only through the mesh.
 	Service string `json:"service,omitempty"`
+	// Unit is the systemd unit that should listen on a port outside the mesh. It is empty in observations of 0.4.0.
+	Unit string `json:"unit,omitempty"`
+}
+
+// owner returns the unit that should listen on the port, or "" if that is unknown.
+func (p portProtocol) owner() string {
+	if p.Service != "" {
+		return checks.UnitOfMeshService(p.Service)
+	}
+	return p.Unit
+}
+
+// portReply is the outcome of a conversation with a port.
+type portReply struct {
+	peer.Contact
+	// ErrorLines are read only if the server accepted the connection and did not respond.
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
 }
 
 const (
@@ -161,6 +180,7 @@ func portTargets(scope checks.Scope, host checks.Host) ([]checks.Target[portProt
 		}
 
 		protocol.Port = port.Number
+		protocol.Unit = portOwner(scope, node.Name, port.Number)
 		if port.Number == xmppPort && len(scope.Topology.NodesWith(platform.ComponentChats)) == 0 {
 			// Without a Chats node the proxy has no XMPP server to forward to, so only TLS is tested.
 			protocol.Request, protocol.ReplyPrefix = "", ""
@@ -193,6 +213,21 @@ func runsMemcached(scope checks.Scope, host checks.Host, node platform.Node) boo
 
 	proxies := scope.Topology.NodesWith(platform.ComponentProxy)
 	return len(proxies) > 0 && proxies[0].Name == node.Name
+}
+
+// observePortAndErrors returns the reply of a port, and the fatal lines of a server that accepts connections in vain.
+func observePortAndErrors(ctx context.Context, host checks.Host, target checks.Target[portProtocol]) (portReply, error) {
+	contact, err := observePort(ctx, host, target)
+	reply := portReply{Contact: contact}
+
+	isUnresponsive := slices.Contains([]peer.ContactState{peer.HungUp, peer.AcceptsButSilent, peer.ConnectionBroken}, contact.State)
+	if unit := target.Ask.owner(); isUnresponsive && unit != "" {
+		// The logs must not make the probe miss its deadline.
+		ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
+		defer cancel()
+		reply.ErrorLines = errorlines.RecentFatal(ctx, host, errorSourceOfUnit(unit), fatalLinesPeriod)
+	}
+	return reply, err
 }
 
 // observePort connects to a port of the local node, and returns whether the server replies in the expected protocol.

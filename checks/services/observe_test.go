@@ -49,7 +49,10 @@ func TestStoredDefinitions(t *testing.T) {
 
 func TestObserveControl(t *testing.T) {
 	observe := func(text string, err error) ([]zmcontrolService, error) {
-		host := checks.Host{Zextras: func(context.Context, string, ...string) (string, error) { return text, err }}
+		host := checks.Host{
+			Files:   checkstest.FakeFiles(nil),
+			Zextras: func(context.Context, string, ...string) (string, error) { return text, err },
+		}
 		return observeZmcontrol(t.Context(), host, checks.Target[checks.NoParams]{})
 	}
 

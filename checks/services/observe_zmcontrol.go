@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/errorlines"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
@@ -18,6 +20,8 @@ type zmcontrolService struct {
 	Running bool   `json:"runs,omitempty"`
 	// Detail is the first line that the service's own control script printed, if the service is stopped.
 	Detail string `json:"words,omitempty"`
+	// ErrorLines are the latest fatal lines in the logs of a stopped service.
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
 }
 
 // zmcontrolTargets returns the local node if zmcontrol starts its services, and no target otherwise.
@@ -44,6 +48,12 @@ func observeZmcontrol(ctx context.Context, host checks.Host, _ targetWithoutPara
 	}
 
 	services := parseZmcontrolStatus(output)
+	for i, service := range services {
+		if !service.Running {
+			services[i].ErrorLines = readStoppedServiceErrors(ctx, host, serviceForZmcontrolName(service.Name).unit)
+		}
+	}
+
 	switch {
 	case strings.Contains(output, "\nTimeout after "):
 		return services, errors.New("zmcontrol status timed out: " + lastLine(output))
@@ -53,6 +63,16 @@ func observeZmcontrol(ctx context.Context, host checks.Host, _ targetWithoutPara
 		return nil, err
 	}
 	return nil, fmt.Errorf("zmcontrol status returned no services: %s", lastLine(output))
+}
+
+// readStoppedServiceErrors returns the fatal lines of a service that zmcontrol starts. Nothing restarts such a service,
+// so they may be hours old.
+func readStoppedServiceErrors(ctx context.Context, host checks.Host, unit string) errorlines.Lines {
+	files := errorFilesByUnit[unit]
+	if unit == mailboxUnit { // zmcontrol reports the mailbox and MariaDB as one service.
+		files = slices.Concat(files, errorFilesByUnit[mariaDBUnit])
+	}
+	return errorlines.RecentFatal(ctx, host, errorlines.Source{Files: files}, 12*time.Hour)
 }
 
 // lastLine returns the last non-empty line of a command's output, truncated for a message.
@@ -82,7 +102,7 @@ func parseZmcontrolStatus(output string) []zmcontrolService {
 	rows, _, _ := strings.Cut(output, "\n\t"+advancedName+"\n")
 	services := parseZmcontrolRows(rows)
 
-	isMailboxRunning := slices.Contains(services, zmcontrolService{Name: "mailbox", Running: true})
+	isMailboxRunning := slices.ContainsFunc(services, func(s zmcontrolService) bool { return s.Name == "mailbox" && s.Running })
 	if isMailboxRunning && strings.Contains(output, advancedDownText) {
 		services = append(services, zmcontrolService{Name: advancedName, Detail: advancedDownText})
 	}

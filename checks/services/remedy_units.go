@@ -2,7 +2,6 @@ package services
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
@@ -58,7 +57,11 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 			Repeatable()
 	}
 	if service.isFromZmcontrol() && unit != meshAgentUnit {
-		remedy := n.occupiedPortsRemedy(service).Then(zmcontrolStartRemedy)
+		remedy := n.occupiedPortsRemedy(service)
+		if remedy == nil && n.wouldFailAgain(service) {
+			remedy = checks.Fixf("Correct the error in the log of %s, if it is still current.", unit)
+		}
+		remedy = remedy.Then(zmcontrolStartRemedy)
 		if unit == mailboxUnit {
 			remedy = remedy.RunHere("tail -n 50 " + mailboxLogPath + " " + mariaDBLogPath)
 		}
@@ -69,61 +72,41 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 	}
 
 	start := fix.StartUnit{Unit: unit}
-	switch service.problem {
-	case problemMasked:
+	switch {
+	case service.problem == problemMasked:
 		return unmaskRemedy([]string{unit}).Do(start)
-	case problemNoMeshToken:
+	case service.problem == problemNoMeshToken:
 		return pendingSetupsRemedy.Do(start)
 
-	case problemDisabled:
+	case service.problem == problemDisabled:
 		toEnable, masked := data.findUnitToEnable(service.unitFile)
 		if len(masked) > 0 {
 			return unmaskRemedy(masked)
 		}
-		return checks.Fixf("Enable and start %s, unless it was disabled on purpose.", toEnable).
-			Do(fix.EnableUnit{Unit: toEnable, Now: true})
+		return n.occupiedPortsRemedy(service).Then(checks.Fixf("Enable and start %s, unless it was disabled on purpose.", toEnable).
+			Do(fix.EnableUnit{Unit: toEnable, Now: true}))
 
-	case problemStopped:
+	case len(n.heldPorts(service)) > 0:
+		return n.occupiedPortsRemedy(service).Then(restartRemedy(unit))
+
+	case !n.wouldFailAgain(service):
 		showLog := checks.Fixf("Read the log of %s to see why it was stopped.", unit).RunHere("journalctl -u %s -n 50", unit)
 		return showLog.Repeatable().Then(checks.Fixf("Start %s, unless it was stopped on purpose.", unit).Do(start))
 	}
 
-	findCause := checks.Fixf("Find out why %s fails, fix the cause, and restart it.", unit).
-		RunHere("systemctl status %s\njournalctl -u %[1]s -n 50", unit)
-	for _, log := range serviceLogs {
-		if log.unit == unit && log.source.File != "" {
-			findCause = findCause.RunHere("tail -n 50 %s", log.source.File)
+	correct := checks.Fixf("Correct the error in the log of %s.", unit).RunHere("journalctl -u %s -n 50", unit)
+	for _, file := range errorFilesByUnit[unit] {
+		if file.Program == "" {
+			correct = correct.RunHere("tail -n 50 %s", file.Path)
 		}
 	}
-	return n.occupiedPortsRemedy(service).Then(findCause.Repeatable())
+	return n.occupiedPortsRemedy(service).Then(correct.Repeatable(), restartRemedy(unit))
 }
 
-// occupiedPorts returns the ports of a crashed service on which some program listens.
-// It returns none if the service is running between two failures.
-func (n *nodeServices) occupiedPorts(service serviceStatus) []occupiedPort {
-	data, _ := n.units.Data()
-	unit, _ := data.findUnit(service.unitFile)
-	isBetweenFailures := service.problem == problemRestartLoop && !strings.HasPrefix(unit.Sub, "auto-restart")
-	if !service.mayHaveCrashed() || isBetweenFailures {
-		return nil
-	}
-	return n.occupiedPortsByUnit[checks.UnitRef(service.unit, n.Node)]
-}
-
-// occupiedPortsRemedy returns the commands that show which programs listen on the ports of a crashed service.
-// It returns no remedy if there are none.
-func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy {
-	ports := n.occupiedPorts(service)
-	if len(ports) == 0 {
-		return nil
-	}
-
-	remedy := checks.Fixf("The service %s is down, but one of its ports is in use. If another program is using the port, stop that program.",
-		service.unit)
-	for _, port := range ports {
-		remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", port.number)
-	}
-	return remedy.Repeatable()
+// restartRemedy returns the step that follows the correction of a failed unit. Unlike a start, a restart also resets
+// the number of failures of a unit that systemd is restarting.
+func restartRemedy(unit string) checks.Remedy {
+	return checks.Fixf("Then restart it.").RunHere("systemctl restart %s", unit)
 }
 
 // unmaskRemedy returns the command that unmasks units. It is never automated, because only a person masks a unit.

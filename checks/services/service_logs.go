@@ -15,6 +15,7 @@ const (
 	// postgresService stands for PostgreSQL, whose unit depends on the system and on whether Patroni runs it.
 	postgresService = "postgresql"
 
+	proxyLogPath   = "/opt/zextras/log/nginx.log"
 	mariaDBLogPath = "/opt/zextras/log/mysql_error.log"
 	// mailboxOutputPath receives the standard error of the mailbox's JVM. Its lines have no timestamps.
 	mailboxOutputPath = "/opt/zextras/log/zmmailboxd.out"
@@ -37,7 +38,7 @@ var serviceLogs = []serviceLog{
 	{mailboxUnit, logSource{File: mailboxLogPath}, parseJavaLog},
 	{mailboxUnit, logSource{File: mailboxOutputPath}, parseJavaConsole},
 	{mariaDBUnit, logSource{File: mariaDBLogPath}, parseMariaDBLog},
-	{proxyUnit, logSource{File: "/opt/zextras/log/nginx.log"}, parseNginxLog},
+	{proxyUnit, logSource{File: proxyLogPath}, parseNginxLog},
 	{postgresService, logSource{File: ubuntuPostgresLogPath}, parsePostgresLog},
 	{postgresService, logSource{File: rhelPostgresLogDir}, parsePostgresLog},
 	{patroniJournal, logSource{Unit: patroniJournal}, parsePatroniLog},

@@ -11,7 +11,6 @@ package services
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/checks/peer"
 	"carbonio-check/platform"
 )
 
@@ -74,16 +73,16 @@ var (
 		Observe:  observeDisabledPorts,
 		Certain:  checks.AlwaysConclusive[disabledPorts],
 	}
-	portProbe = &checks.Probe[portProtocol, peer.Contact]{
+	portProbe = &checks.Probe[portProtocol, portReply]{
 		Kind:    "port",
 		Timeout: smtpGreetingTimeout,
 		Targets: portTargets,
-		Observe: observePort,
+		Observe: observePortAndErrors,
 	}
-	meshPortProbe = &checks.Probe[portProtocol, peer.Contact]{
+	meshPortProbe = &checks.Probe[portProtocol, portReply]{
 		Kind:    "meshed-port",
 		Targets: meshPortTargets,
-		Observe: observePort,
+		Observe: observePortAndErrors,
 	}
 	packagesProbe = &checks.LocalProbe[packagesData]{
 		Kind:    "packages",
@@ -115,12 +114,14 @@ var (
 		Targets: logTargets,
 		Observe: observeLog,
 	}
-	frequentErrorsProbe = &checks.LocalProbe[errorsByUnit]{
-		Kind:     "errors",
+	failuresProbe = &checks.LocalProbe[failuresByUnit]{
+		Kind:     "failures",
+		Timeout:  failedJournalsTimeout,
 		Optional: true,
+		Root:     checks.RootForJournal,
 		Targets:  checks.ThisNode,
-		Observe:  observeFrequentErrors,
-		Certain:  checks.AlwaysConclusive[errorsByUnit],
+		Observe:  observeFailures,
+		Certain:  checks.AlwaysConclusive[failuresByUnit],
 	}
 	listenersProbe = &checks.LocalProbe[[]checks.Listener]{
 		Kind:     "listeners",
@@ -146,6 +147,7 @@ var unitsCheck = &checks.Check{
 	Title: "All required services are running and stable",
 	Why: "If a service is down or keeps restarting, the Carbonio features that depend on it are unavailable. A " +
 		"service that is still starting does not fail the check, because the mailbox takes minutes to start. A " +
+		"service that has stayed up clearly longer than between its failures gets a warning for ten minutes. A " +
 		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition.",
 	Manual: listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
 	Remedy: checks.Fixf("Find the units that are not running, and read their logs with journalctl.").
@@ -157,7 +159,7 @@ var unitsCheck = &checks.Check{
 		platform.SourceMailboxRepo.WithDetail("carbonio-appserver.service"),
 	},
 	Phases: healthPhaseList,
-	Probes: []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe, frequentErrorsProbe},
+	Probes: []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe, failuresProbe, storedErrorsProbe},
 }
 
 var serviceManagerCheck = &checks.Check{
@@ -211,7 +213,7 @@ var healthCheck = &checks.Check{
 		platform.SourceChatsRepo.WithDetail("health"),
 	},
 	Phases: healthPhaseList,
-	Probes: []checks.AnyProbe{healthProbe, frequentErrorsProbe},
+	Probes: []checks.AnyProbe{healthProbe, storedErrorsProbe},
 }
 
 var meshRegistrationCheck = &checks.Check{

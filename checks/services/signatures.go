@@ -1,6 +1,7 @@
 package services
 
 import (
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -18,13 +19,22 @@ type logSignature struct {
 	pattern string
 	// variants matches the other forms of the text, if it has any.
 	variants *lazyregexp.Regexp
+	// position is set for a log that quotes strangers. It matches the line from its start, so that a quoted pattern does
+	// not count. Its group is the part of the line that may be stored.
+	position *lazyregexp.Regexp
 	meaning  string
-	remedy   checks.Remedy
-	source   platform.Source
+	// stops is the unit that cannot start with this fault, if there is one.
+	stops string
+	// makesHangUp is the unit that closes connections because of this fault, if there is one.
+	makesHangUp string
+	remedy      checks.Remedy
+	source      platform.Source
 	// blockedPort is the port that a firewall blocks, if that is the fault.
 	blockedPort firewall.PortRange
 	// needsDatabase is set if a stopped PostgreSQL explains the line.
 	needsDatabase bool
+	// needsLDAP is set if a stopped LDAP server explains the line.
+	needsLDAP bool
 	// needsDataDisk is set if a failure of the service's disk explains the line.
 	needsDataDisk bool
 }
@@ -38,6 +48,7 @@ const (
 	ubuntuPostgresLogPath = "/var/log/postgresql/postgresql-16-main.log"
 	rhelPostgresLogDir    = "/var/lib/pgsql/16/data/log"
 	pendingSetupsLogDir   = "/var/log/pending-setups"
+	proxyTempDir          = "/opt/zextras/data/tmp/nginx"
 	mailLogPath           = "/var/log/carbonio.log"
 )
 
@@ -73,6 +84,7 @@ var (
 		// The start of the key is the setting cluster_formation.consul.lock_prefix.
 		variants: lazyregexp.New(`lacks permission 'key:write' on "[^"]*/startup_lock"`),
 		meaning:  "the message broker cannot start because it has lost its Consul token",
+		stops:    brokerUnit,
 		remedy: checks.Fixf("Create a new token for the broker. The command prompts for the cluster credential password.").
 			RunHere("carbonio-message-broker setup"),
 		source: platform.SourceManualTroubleshooting.WithDetail("RabbitMQ"),
@@ -86,9 +98,28 @@ var (
 	}
 )
 
-// matches reports whether a log line shows the fault.
-func (s logSignature) matches(line string) bool {
-	return strings.Contains(line, s.pattern) || s.variants != nil && s.variants.MatchString(line)
+// find returns the text that shows the fault in a log line, or "" if the line does not show it.
+func (s logSignature) find(line string) string {
+	if s.position != nil {
+		if match := s.position.FindStringSubmatch(line); match != nil {
+			return match[1]
+		}
+		return ""
+	}
+
+	if strings.Contains(line, s.pattern) || s.variants != nil && s.variants.MatchString(line) {
+		return line
+	}
+	return ""
+}
+
+// findSignature returns the signature of a log that has the given pattern, and whether there is one.
+func findSignature(log logSource, pattern string) (logSignature, bool) {
+	i := slices.IndexFunc(logSignatures, func(s logSignature) bool { return s.log == log && s.pattern == pattern })
+	if i < 0 {
+		return logSignature{}, false
+	}
+	return logSignatures[i], true
 }
 
 // in returns the signature for the given log.
@@ -97,7 +128,8 @@ func (s logSignature) in(log logSource) logSignature {
 	return s
 }
 
-// logSignatures lists the log texts that indicate known faults.
+// logSignatures lists the log texts that indicate known faults. A text belongs here only if it brings a fix, or shows a
+// fault that no other check finds, because a failed unit shows its error lines anyway.
 // They come from the troubleshooting pages of the Carbonio manual and from the programs' sources.
 // The order matters, because a log line counts only for the first signature that it contains.
 var logSignatures = []logSignature{
@@ -105,6 +137,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "refusing to rejoin cluster because server has been offline",
 		meaning: "the Consul server was offline for too long and cannot rejoin the cluster automatically",
+		stops:   meshAgentJournal,
 		remedy: checks.Fixf("If the Consul server is still down, delete server_metadata.json, which records when the server last ran. Then start the server.").
 			RunHere("rm -f /var/lib/service-discover/data/server_metadata.json").
 			Do(fix.StartUnit{Unit: meshAgentUnit}),
@@ -121,19 +154,11 @@ var logSignatures = []logSignature{
 		blockedPort: firewall.PortRange{Protocol: "udp", First: 8301},
 	},
 	{
-		log:     logSource{Unit: meshAgentJournal},
-		pattern: "no ldap URLs defined in localconfig",
-		meaning: "the Consul agent cannot start because the local configuration has no LDAP URL",
-		remedy: checks.Fixf("Set ldap_url in the local configuration to the URLs of the LDAP servers. This command "+
-			"shows the current value.").
-			RunHere("%s", fix.AsZextras("zmlocalconfig ldap_url")).
-			Repeatable(),
-		source: platform.SourceServiceDiscoverRepo,
-	},
-	{
-		log:     logSource{Unit: meshAgentJournal},
-		pattern: "failed to connect to ldap",
-		meaning: "the Consul agent cannot start because LDAP is not responding",
+		log:       logSource{Unit: meshAgentJournal},
+		pattern:   "failed to connect to ldap",
+		needsLDAP: true,
+		meaning:   "the Consul agent cannot start because LDAP is not responding",
+		stops:     meshAgentJournal,
 		remedy: checks.Fixf("Check that each of these LDAP servers responds on port 389.").
 			RunHere("%s", fix.AsZextras("zmlocalconfig ldap_url")).
 			Repeatable(),
@@ -143,6 +168,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "unable to query ldap: LDAP Result Code 49",
 		meaning: "the Consul agent cannot start because LDAP rejects this node's password",
+		stops:   meshAgentJournal,
 		remedy: checks.Fixf("Compare the checksum of the password on this node with the checksum on the LDAP master.").
 			RunHere("%s | sha256sum", fix.AsZextras("zmlocalconfig -s zimbra_ldap_password")).
 			Repeatable(),
@@ -150,17 +176,9 @@ var logSignatures = []logSignature{
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
-		pattern: "unable to query ldap",
-		meaning: "the Consul agent cannot start because it cannot search LDAP",
-		remedy: checks.Fixf("Run the LDAP search manually to see why it fails.").
-			RunHere("%s", fix.AsZextras("carbonio prov -l gas service-discover")).
-			Repeatable(),
-		source: platform.SourceServiceDiscoverRepo,
-	},
-	{
-		log:     logSource{Unit: meshAgentJournal},
 		pattern: "server NOT present in ldap",
 		meaning: "the Consul agent cannot start because LDAP does not list this node as a Consul server",
+		stops:   meshAgentJournal,
 		remedy: checks.Fixf("Run the mesh.ldap check, which shows the command to add the node.").
 			RunHere("carbonio-check mesh.ldap").
 			Repeatable(),
@@ -170,6 +188,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "agent must NOT be present in ldap",
 		meaning: "the Consul agent cannot start because LDAP incorrectly lists this node as a Consul server",
+		stops:   meshAgentJournal,
 		remedy: checks.Fixf("Run the mesh.ldap check, which shows the command to remove the node.").
 			RunHere("carbonio-check mesh.ldap").
 			Repeatable(),
@@ -177,35 +196,9 @@ var logSignatures = []logSignature{
 	},
 	{
 		log:     logSource{Unit: meshAgentJournal},
-		pattern: "unable to read ldap configuration",
-		meaning: "the Consul agent cannot start because it cannot read localconfig.xml",
-		remedy: checks.Fixf("Check that the file exists and is readable. It is created by carbonio-bootstrap.").
-			RunHere("ls -l /opt/zextras/conf/localconfig.xml").
-			Repeatable(),
-		source: platform.SourceServiceDiscoverRepo,
-	},
-	{
-		log:     logSource{Unit: meshAgentJournal},
-		pattern: "Failed to read input file",
-		meaning: "the Consul agent cannot start because it cannot read main.json",
-		remedy: checks.Fixf("Check that the file exists and is readable. It is created by the service-discover setup.").
-			RunHere("ls -l /etc/zextras/service-discover/main.json").
-			Repeatable(),
-		source: platform.SourceServiceDiscoverRepo,
-	},
-	{
-		log:     logSource{Unit: meshAgentJournal},
-		pattern: "cannot find user 'service-discover'",
-		meaning: "the Consul agent cannot start because its user does not exist",
-		remedy: checks.Fixf("Recreate the service-discover user with the ID that owns its data directory.").
-			RunHere("getent passwd service-discover\nls -lnd /var/lib/service-discover").
-			Repeatable(),
-		source: platform.SourceServiceDiscoverRepo,
-	},
-	{
-		log:     logSource{Unit: meshAgentJournal},
 		pattern: "consul execute failed",
 		meaning: "the Consul agent cannot start because it cannot run /usr/bin/consul",
+		stops:   meshAgentJournal,
 		remedy: checks.Fixf("Reinstall the package that provides /usr/bin/consul. This command shows its name.").
 			RunHere("%s /usr/bin/consul", shell.PerOS(shell.Commandf("dpkg -S"), shell.Commandf("rpm -qf"))).
 			Repeatable(),
@@ -218,6 +211,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: "carbonio-configd"},
 		pattern: "libbsd.so.0",
 		meaning: "netcat is missing a library, so services that depend on configd cannot start",
+		stops:   "carbonio-configd",
 		remedy: checks.Fixf("Install the missing library, libbsd.").
 			RunHere("%s", shell.PerOS(shell.Commandf("apt-get install -y libbsd0"), shell.Commandf("dnf install -y libbsd"))),
 		source: platform.SourceReleaseNotes.WithDetail("known issues"),
@@ -243,6 +237,28 @@ var logSignatures = []logSignature{
 		source: platform.SourceManualTroubleshooting.WithDetail("database"),
 	},
 	{
+		log:         logSource{File: proxyLogPath},
+		pattern:     "worker_connections are not enough",
+		position:    lazyregexp.New(`^\S+ \S+ \[alert\] \d+#\d+: (?:\*\d+ )?(\d+ worker_connections are not enough)`),
+		meaning:     "nginx turns clients away because it has reached its limit of connections",
+		makesHangUp: proxyUnit,
+		remedy: checks.Fixf("Check whether a few clients hold most of the connections. If not, raise " +
+			"zimbraReverseProxyWorkerConnections for this server, and restart the proxy. These commands show the clients and the limit.").
+			RunHere("ss -tnp state established | grep nginx\ngrep -r worker_connections /opt/zextras/conf/nginx.conf /opt/zextras/conf/nginx/includes").
+			Repeatable(),
+		source: platform.SourceProxyRepo.WithDetail("the templates of nginx"),
+	},
+	{
+		log:     logSource{File: proxyLogPath},
+		pattern: proxyTempDir,
+		position: lazyregexp.New(`^\S+ \S+ \[crit\] \d+#\d+: (?:\*\d+ )?` +
+			`((?:open|mkdir)\(\) "` + proxyTempDir + `/[\w/]+" failed \(13: Permission denied\))`),
+		meaning: "uploads and large downloads fail because nginx cannot write its temporary files",
+		remedy: checks.Fixf("Give nginx's temporary directories back to the user zextras.").
+			RunHere("chown -R zextras:zextras " + proxyTempDir),
+		source: platform.SourceReleaseNotes.WithDetail("IN-668"),
+	},
+	{
 		log:     logSource{File: pendingSetupsLogDir},
 		pattern: "Setup script failed, keeping it",
 		meaning: "the last run of pending-setups failed for a service",
@@ -265,6 +281,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: patroniJournal},
 		pattern: "system ID mismatch",
 		meaning: "Patroni cannot start because this node's PostgreSQL data belongs to another cluster",
+		stops:   patroniJournal,
 		remedy: checks.Fixf("Confirm with patronictl that another node is the leader and has the data. Only then " +
 			"move this node's data directory aside and start Patroni, which copies the data from the leader."),
 		source: platform.SourcePatroniDocs,
@@ -273,6 +290,7 @@ var logSignatures = []logSignature{
 		log:           logSource{Unit: kafkaJournal},
 		pattern:       "No `meta.properties` found in",
 		meaning:       kafkaUnformattedMessage,
+		stops:         kafkaJournal,
 		remedy:        findKafkaDataRemedy,
 		needsDataDisk: true,
 		source:        platform.SourceKafkaDocs,
@@ -281,6 +299,7 @@ var logSignatures = []logSignature{
 		log:           logSource{Unit: kafkaJournal},
 		pattern:       "No readable meta.properties files found",
 		meaning:       kafkaUnformattedMessage,
+		stops:         kafkaJournal,
 		remedy:        findKafkaDataRemedy,
 		needsDataDisk: true,
 		source:        platform.SourceKafkaDocs,
@@ -289,6 +308,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: kafkaJournal},
 		pattern: "in meta.properties. The broker is trying to join the wrong cluster",
 		meaning: kafkaWrongClusterMessage,
+		stops:   kafkaJournal,
 		remedy:  compareClusterIDsRemedy,
 		source:  platform.SourceKafkaDocs,
 	},
@@ -296,6 +316,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: kafkaJournal},
 		pattern: "Invalid cluster.id in",
 		meaning: kafkaWrongClusterMessage,
+		stops:   kafkaJournal,
 		remedy:  compareClusterIDsRemedy,
 		source:  platform.SourceKafkaDocs,
 	},
@@ -303,6 +324,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: slapdJournal},
 		pattern: "Permission denied",
 		meaning: "the LDAP server was denied access to a file or port, which often happens after a restore as root",
+		stops:   slapdJournal,
 		remedy: checks.Fixf("List the files that have the wrong owner, and change their owner to zextras:zextras.").
 			RunHere("find /opt/zextras/data/ldap ! -user zextras -ls").
 			Repeatable(),

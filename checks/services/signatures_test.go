@@ -10,7 +10,7 @@ import (
 )
 
 // upstreamLogLines come from Patroni's ha.py, from Kafka's BrokerMetadataCheckpoint, KafkaServer and
-// MetaPropertiesEnsemble, and from slapd 2.5.
+// MetaPropertiesEnsemble, and from slapd 2.5 and nginx 1.22.
 var upstreamLogLines = map[logSource][]string{
 	{Unit: "patroni"}: {
 		"CRITICAL: system ID mismatch, node svc2 belongs to a different cluster: 7710749343399671636 != 7710749343399671701",
@@ -21,6 +21,10 @@ var upstreamLogLines = map[logSource][]string{
 		"The Cluster ID a doesn't match stored clusterId Some(b) in meta.properties. The broker is trying to join the wrong cluster.",
 		"java.lang.RuntimeException: Invalid cluster.id in: /var/lib/queue/meta.properties. Expected a, but read b",
 	},
+	{File: "/opt/zextras/log/nginx.log"}: {
+		"2026/01/02 10:00:00 [alert] 9#9: 200 worker_connections are not enough",
+		`2026/01/02 10:00:00 [crit] 9#9: *5 open() "/opt/zextras/data/tmp/nginx/client/0000000021" failed (13: Permission denied), client: 203.0.113.9`,
+	},
 	{Unit: "carbonio-openldap"}: {
 		`mdb_db_open: database "" cannot be opened: Permission denied (13). Restore from backup!`,
 	},
@@ -30,10 +34,8 @@ var upstreamLogLines = map[logSource][]string{
 var logSamples = map[logSource][]string{
 	{Unit: "service-discover"}: {
 		"service-discoverd/agent-listed", "service-discoverd/away-too-long", "service-discoverd/broker-token",
-		"service-discoverd/directory-busy", "service-discoverd/directory-down", "service-discoverd/no-consul",
-		"service-discoverd/no-localconfig", "service-discoverd/no-urls", "service-discoverd/no-user",
-		"service-discoverd/not-set-up", "service-discoverd/server-not-listed", "service-discoverd/udp-blocked",
-		"service-discoverd/wrong-password",
+		"service-discoverd/directory-down", "service-discoverd/no-consul", "service-discoverd/server-not-listed",
+		"service-discoverd/udp-blocked", "service-discoverd/wrong-password",
 	},
 	{Unit: "carbonio-message-broker"}:                    {"service-discoverd/broker-token"},
 	{Unit: "carbonio-configd"}:                           {"configd/no-libbsd"},

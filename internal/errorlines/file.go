@@ -32,6 +32,8 @@ var (
 	syslogTimePattern = lazyregexp.New(`^(?:[A-Z][a-z]{2} )?([A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d)`)
 	// syslogPrefixPattern matches the time, the host and the tag with which rsyslog starts a line.
 	syslogPrefixPattern = lazyregexp.New(`^(?:\d\S+|\w{3} [ \d]\d \S+) \S+ ([^\s:]+): ?`)
+	// postfixToolPattern matches the tags of the commands that people and checks run. They fail because Postfix is down.
+	postfixToolPattern = lazyregexp.New(`/(?:postqueue|postdrop|sendmail|postmap|postcat|postconf)\[`)
 )
 
 // readLines returns the program's lines that were written at or after since.
@@ -44,8 +46,11 @@ func (f File) readLines(ctx context.Context, host checks.Host, since time.Time) 
 
 	// The kernel dates a file by a coarse clock, which lags a little.
 	period := tail.Modified.Add(modificationLag).Sub(since)
+	if period < 0 {
+		return nil
+	}
 	text, err := tail.Text()
-	if err != nil || period < 0 {
+	if err != nil {
 		return nil
 	}
 
@@ -56,7 +61,8 @@ func (f File) readLines(ctx context.Context, host checks.Host, since time.Time) 
 
 	var own []string
 	for _, line := range lines {
-		if prefix := syslogPrefixPattern.FindStringSubmatch(line); prefix != nil && strings.HasPrefix(prefix[1], f.Program) {
+		prefix := syslogPrefixPattern.FindStringSubmatch(line)
+		if prefix != nil && strings.HasPrefix(prefix[1], f.Program) && !postfixToolPattern.MatchString(prefix[1]) {
 			own = append(own, line[len(prefix[0]):])
 		}
 	}

@@ -1,0 +1,127 @@
+package services
+
+// This file finds out how the services have failed that are down, or that systemd has restarted lately.
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/errorlines"
+	"carbonio-check/internal/journal"
+	"carbonio-check/internal/xslices"
+)
+
+const (
+	// maxFailedJournals limits how many journals are read. A single server has about thirty sidecars, which fail together.
+	maxFailedJournals = 40
+	// failedJournalsTimeout allows for that many journals on a machine that restart loops keep busy.
+	failedJournalsTimeout = 30 * time.Second
+	// maxRestartEntries is enough for systemd's messages about several runs.
+	maxRestartEntries = 50
+	// fatalLinesPeriod is how far back fatal lines are searched if no run of a unit limits them.
+	fatalLinesPeriod = 15 * time.Minute
+)
+
+// unitFailure describes the latest run of a unit that has ended, which was a failure.
+type unitFailure struct {
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	// PortHolders are the listeners on the ports that the unit has reported to be in use.
+	PortHolders []checks.Listener `json:"port_holders,omitempty"`
+	// LongestUptime is how long the unit has stayed active at most in the latest runs of its restart loop.
+	// It is nil if that is unknown.
+	LongestUptime *time.Duration `json:"longest_uptime,omitempty"`
+}
+
+// failuresByUnit maps a unit, without its suffix, to its latest failure.
+type failuresByUnit map[string]unitFailure
+
+// errorFilesByUnit lists the files in which services report the errors that do not reach their journals. syslog lines
+// of a process that exits at once often lack their unit in the journal, and zmcontrol starts services without one.
+var errorFilesByUnit = map[string][]errorlines.File{
+	mailboxUnit:           {{Path: mailboxLogPath}, {Path: mailboxOutputPath}},
+	mariaDBUnit:           {{Path: mariaDBLogPath}},
+	proxyUnit:             {{Path: proxyLogPath}},
+	ldapUnit:              {{Path: mailLogPath, Program: "slapd"}},
+	"carbonio-antivirus":  {{Path: "/opt/zextras/log/clamd.log"}},
+	"carbonio-postfix":    {{Path: mailLogPath, Program: "postfix"}},
+	"carbonio-opendkim":   {{Path: mailLogPath, Program: "opendkim"}},
+	"carbonio-mailthreat": {{Path: mailLogPath, Program: "amavis"}},
+}
+
+func errorSourceOfUnit(unit string) errorlines.Source {
+	return errorlines.Source{Unit: unit, Files: errorFilesByUnit[unit]}
+}
+
+// observeFailures returns the latest failure of each service that is not running steadily. That includes a stopped one,
+// which somebody may have stopped because it kept failing.
+func observeFailures(ctx context.Context, host checks.Host, target targetWithoutParams) (failuresByUnit, error) {
+	data, err := observeUnits(ctx, host, target)
+	if err != nil {
+		return nil, err
+	}
+
+	var failed, others []systemd.UnitDetails
+	for _, unit := range data.Units {
+		switch service := data.statusOfUnit(unit); {
+		case !strings.HasSuffix(unit.Name, ".service"), unit.Name == initScriptUnit:
+		case service.hasFailed():
+			failed = append(failed, unit)
+		case service.problem == problemStopped && !service.isSidecar(), service.state == runStateInTransition && unit.Restarts > 0:
+			others = append(others, unit)
+		}
+	}
+	units := append(failed, others...)
+
+	// The failures only explain other findings, so those that were read in time are a complete result.
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.8)
+	defer cancel()
+
+	failures := failuresByUnit{}
+	for _, unit := range units[:min(len(units), maxFailedJournals)] {
+		name := serviceForUnit(unit.Name).unit
+		lines, hasFailed := errorlines.OfFailedRun(ctx, host, errorSourceOfUnit(name))
+
+		failure := unitFailure{ErrorLines: lines, PortHolders: findListenersOn(ctx, host, lines.BusyPorts())}
+		if isInRestartLoop(unit) && unit.Active == "active" {
+			failure.LongestUptime = readLongestUptime(ctx, host, name)
+		}
+		if hasFailed || failure.LongestUptime != nil {
+			failures[name] = failure
+		}
+	}
+	return failures, nil
+}
+
+// readLongestUptime returns the value of [unitFailure.LongestUptime].
+func readLongestUptime(ctx context.Context, host checks.Host, unit string) *time.Duration {
+	// A service that has started at last may log so much that a query for all messages would miss the earlier runs.
+	query := journal.Query{Unit: unit, Matches: []string{"_PID=1"}, ThisBoot: true, MaxEntries: maxRestartEntries}
+	excerpt, _ := journal.Read(ctx, host, query)
+
+	ended := xslices.Filter(excerpt.Runs(), func(run journal.Run) bool { return !run.Began.IsZero() && !run.Ended.IsZero() })
+	if len(ended) == 0 {
+		return nil
+	}
+
+	var longest time.Duration
+	for _, run := range ended[max(0, len(ended)-restartLoopThreshold):] {
+		// A longer run was no part of a loop.
+		if uptime := run.Ended.Sub(run.Ready); !run.Ready.IsZero() && uptime < maxRestartLoopUptime {
+			longest = max(longest, uptime)
+		}
+	}
+	return &longest
+}
+
+// findListenersOn returns the known programs that listen on any of the TCP ports.
+func findListenersOn(ctx context.Context, host checks.Host, ports []int) []checks.Listener {
+	if len(ports) == 0 {
+		return nil
+	}
+	listeners, _ := listProgramsOn(ctx, host, func(port int) bool { return slices.Contains(ports, port) })
+	return listeners
+}

@@ -1,0 +1,125 @@
+package services
+
+// This file names the programs that hold the ports of a service that is down.
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
+)
+
+// occupiedPort is a port on which a program listens. The program is empty if its name is unknown.
+type occupiedPort struct {
+	number  int
+	program string
+}
+
+// findOccupiedPorts returns the ports on which any program listens, by the finding on the unit that should own them.
+// A listener on a single address counts, because it keeps a service from listening on all addresses.
+func findOccupiedPorts(scope checks.Scope, observations checks.Observations) map[checks.FindingRef][]occupiedPort {
+	listeners := findListeners(observations)
+
+	portsByUnit := map[checks.FindingRef][]occupiedPort{}
+	for result := range portProbe.Results(observations) {
+		port := occupiedPort{number: result.Target.Ask.Port, program: listeners.programAt(result)}
+		if others := listeners.onPortOf(result); port.program == "" && len(others) > 0 {
+			port.program = others[0].Process
+		}
+
+		reply, _ := result.Data()
+		if reply.State != peer.Open && reply.State != peer.WrongProtocol && port.program == "" {
+			continue
+		}
+		for _, unit := range portOwnerRefs(scope, result.Vantage, port.number) {
+			portsByUnit[unit] = append(portsByUnit[unit], port)
+		}
+	}
+	return portsByUnit
+}
+
+// occupiedPorts returns the ports of a service that is down on which some program listens.
+func (n *nodeServices) occupiedPorts(service serviceStatus) []occupiedPort {
+	data, _ := n.units.Data()
+	unit, _ := data.findUnit(service.unitFile)
+	mayBeRunning := service.problem == problemRestartLoop && !strings.HasPrefix(unit.Sub, "auto-restart")
+
+	ports := n.occupiedPortsByUnit[checks.UnitRef(service.unit, n.Node)]
+	if mayBeRunning || !service.mayHaveCrashed() {
+		ports = xslices.Filter(ports, service.isHeldByOtherProgram)
+	}
+
+	for _, holder := range n.failures[service.unit].PortHolders {
+		if !slices.ContainsFunc(ports, func(port occupiedPort) bool { return port.number == holder.Port }) {
+			ports = append(slices.Clip(ports), occupiedPort{holder.Port, holder.Process})
+		}
+	}
+	return ports
+}
+
+// heldPorts returns those of the occupied ports that are known to keep the service from starting: another program
+// listens there, or the service has reported that the port is in use.
+func (n *nodeServices) heldPorts(service serviceStatus) []occupiedPort {
+	return xslices.Filter(n.occupiedPorts(service), func(port occupiedPort) bool {
+		isReported := slices.ContainsFunc(n.failures[service.unit].PortHolders, func(holder checks.Listener) bool {
+			return holder.Port == port.number
+		})
+		return isReported && port.program != "" || service.isHeldByOtherProgram(port)
+	})
+}
+
+func (s serviceDescription) isHeldByOtherProgram(port occupiedPort) bool {
+	return port.program != "" && len(s.programs) > 0 && !slices.Contains(s.programs, port.program)
+}
+
+// describeHeldPorts returns the end of the message about a service whose ports are held, or "" if none is.
+func describeHeldPorts(ports []occupiedPort) string {
+	var description string
+	for _, program := range holdingPrograms(ports) {
+		var numbers []int
+		for _, port := range ports {
+			if port.program == program {
+				numbers = append(numbers, port.number)
+			}
+		}
+		description += ", and " + program + " is using its " + describePorts(numbers)
+	}
+	return description
+}
+
+func holdingPrograms(ports []occupiedPort) []string {
+	return xslices.SortedUnique(xslices.Map(ports, func(port occupiedPort) string { return port.program }))
+}
+
+// describePorts returns a text such as "port 25" or "ports 25, 587".
+func describePorts(numbers []int) string {
+	list := xslices.Map(xslices.SortedUnique(numbers), strconv.Itoa)
+	if len(list) == 1 {
+		return "port " + list[0]
+	}
+	return "ports " + strings.Join(list, ", ")
+}
+
+// occupiedPortsRemedy returns the commands that show which programs listen on the ports of a service that is down.
+// It returns no remedy if there are none.
+func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy {
+	ports := n.heldPorts(service)
+	remedy := checks.Fixf("Stop and disable the program that is using a port of %s, or give that program another port. "+
+		"This shows its process.", service.unit)
+	if len(ports) == 0 {
+		ports = n.occupiedPorts(service)
+		remedy = checks.Fixf("The service %s is down, but one of its ports is in use. If another program is using the port, stop that program.",
+			service.unit)
+	}
+	if len(ports) == 0 {
+		return nil
+	}
+
+	for _, port := range ports {
+		remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", port.number)
+	}
+	return remedy.Repeatable()
+}
