@@ -78,6 +78,7 @@ func refWithCurrentNames(ref *Ref) *Ref {
 // a file. The released formats do not record these flags, and the real modules are not at hand when a file is read.
 // Results of the current run never use this table. TestStoredTraitsMatchTheCatalogue keeps it in step with the modules.
 var moduleTraitsForStoredResults = map[string]*checks.Module{
+	"access":     {Local: true},
 	"backup":     {Local: true},
 	"clock":      {Local: true},
 	"hosts":      {Local: true},

@@ -24,6 +24,7 @@ var descriptions = map[string]string{
 	"zookeeper":    "The ZooKeeper ensemble",
 	"kafka":        "Kafka brokers, partitions and quorum",
 	"mail":         "Mail acceptance, delivery, queues and filters",
+	"access":       "Webmail, mail clients and outside directories",
 	"loadbalancer": "Load balancers in front of the proxies and MTAs",
 	"video":        "The video servers",
 	"replica":      "Active Replica between mailstores",

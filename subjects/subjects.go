@@ -6,6 +6,7 @@ package subjects
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/checks/access"
 	"carbonio-check/checks/advanced"
 	"carbonio-check/checks/backup"
 	"carbonio-check/checks/certificate"
@@ -58,6 +59,7 @@ func Assemble() (checks.Suite, error) {
 		zookeeper.Module,
 		kafka.Module,
 		mail.Module,
+		access.Module,
 		loadbalancer.Module,
 		video.Module,
 		replica.Module,

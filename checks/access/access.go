@@ -1,0 +1,151 @@
+// Package access checks that people can reach their mail: with a browser, and with a mail client.
+//
+// Each node probes itself, and no probe logs in. A proxy requests the login page and a path of the mailbox
+// (*_webmail.go). A mailstore connects to the outside directories that verify passwords (*_directory.go). Proxies and
+// MTAs read what IMAP and submission offer to a client (*_offers.go), and all three look for a recent login in their
+// logs (*_logins.go). This file declares the checks and probes.
+package access
+
+import (
+	"slices"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// Module holds the checks whose IDs start with "access.", and their judge.
+var Module = &checks.Module{
+	Name:   "access",
+	Checks: []*checks.Check{webmailCheck, directoryCheck, clientsCheck},
+	Judge:  judge,
+	Local:  true,
+}
+
+const (
+	nginxUnit   = "carbonio-nginx"
+	mailboxUnit = "carbonio-appserver"
+	postfixUnit = "carbonio-postfix"
+
+	nginxLogPath = "/opt/zextras/log/nginx.log"
+)
+
+type localTarget = checks.Target[checks.NoParams]
+
+var (
+	webmailProbe = &checks.Probe[webmailParams, webmailData]{
+		Kind: "webmail",
+		// nginx waits 25 seconds for a dead mailstore before it tries the next (zimbraReverseProxyUpstreamConnectTimeout).
+		Timeout: 45 * time.Second,
+		Targets: webmailTargets,
+		Observe: observeWebmail,
+		Certain: webmailData.isCertain,
+	}
+	startupProbe = &checks.LocalProbe[[]string]{
+		Kind:     "startup",
+		Optional: true,
+		Targets:  localTargetsOn(platform.ComponentProxy, platform.ComponentMailstore),
+		Observe:  observeStartingUnits,
+		Certain:  checks.AlwaysConclusive[[]string],
+	}
+	directoryProbe = &checks.LocalProbe[directoryData]{
+		Kind:    "directory",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: localTargetsOn(platform.ComponentMailstore),
+		Observe: observeDirectories,
+		Certain: directoryData.isCertain,
+	}
+	offersProbe = &checks.Probe[offersParams, offersData]{
+		Kind:    "offers",
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: offersTargets,
+		Observe: observeOffers,
+		Certain: offersData.isCertain,
+	}
+	loginsProbe = &checks.Probe[[]platform.Component, loginsData]{
+		Kind:    "logins",
+		Targets: loginsTargets,
+		Observe: observeLogins,
+		Certain: checks.AlwaysConclusive[loginsData],
+	}
+)
+
+// localTargetsOn returns a function that lists the local node if it is installed and has one of the components.
+func localTargetsOn(components ...platform.Component) func(checks.Scope, checks.Host) ([]localTarget, error) {
+	return func(scope checks.Scope, _ checks.Host) ([]localTarget, error) {
+		node, ok := installedNodeWith(scope, components...)
+		if !ok {
+			return nil, nil
+		}
+		return []localTarget{{Name: node.Name, Node: node.Name}}, nil
+	}
+}
+
+// installedNodeWith returns the local node, and whether it is installed and has one of the components.
+func installedNodeWith(scope checks.Scope, components ...platform.Component) (platform.Node, bool) {
+	node := scope.Node(scope.Self().Node)
+	return node, scope.Self().Phase == checks.Health && node.Has(components...)
+}
+
+var webmailCheck = &checks.Check{
+	ID:    "access.webmail",
+	Title: "Each proxy serves the login page and reaches a mailbox",
+	Why: "Nobody can use webmail through a proxy that does not serve the login page or cannot reach a mailbox. The " +
+		"check requests both from the proxy's own address, with the public name, and follows no redirect. It is skipped " +
+		"behind single sign-on, required client certificates or a rule of nginx, and while the mailbox is starting.",
+	Manual: "curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + loginPath + "\n" +
+		"curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + mailboxPath,
+	Remedy:     checks.Fixf("Look for the reason in nginx's error log.").RunHere("tail -n 20 %s", nginxLogPath),
+	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMailboxRepo},
+	Phases:     []checks.Phase{checks.Health},
+	Components: []platform.Component{platform.ComponentProxy},
+	Probes:     []checks.AnyProbe{webmailProbe, startupProbe},
+}
+
+var directoryCheck = &checks.Check{
+	ID:    "access.directory",
+	Title: "Each mailstore reaches the outside directories that verify passwords",
+	Why: "The users of a domain cannot log in while its Active Directory or outside LDAP server is unreachable. The " +
+		"fallback to local passwords does not help, because such users rarely have one. The check connects once to each " +
+		"server in zimbraAuthLdapURL, and sends nothing.",
+	Manual: "su - zextras -c 'carbonio prov -l gad -v zimbraAuthMech zimbraAuthLdapURL'\n" +
+		"nc -vz SERVER PORT",
+	Remedy:     checks.Fixf("Start the directory server, or correct the domain's zimbraAuthLdapURL."),
+	Sources:    []platform.Source{platform.SourceMailboxRepo},
+	Phases:     []checks.Phase{checks.Health},
+	Components: []platform.Component{platform.ComponentMailstore},
+	Probes:     []checks.AnyProbe{directoryProbe},
+}
+
+var clientsCheck = &checks.Check{
+	ID:    "access.clients",
+	Title: "IMAP and submission offer TLS and a login to mail clients",
+	Why: "A mail client cannot fetch or send mail through a port that offers no TLS or no way to log in. The check " +
+		"never logs in. It looks for a successful login of the last hour in the logs, and the lack of one is no fault.",
+	Manual: "printf 'a CAPABILITY\\nb LOGOUT\\n' | openssl s_client -quiet -crlf -starttls imap -connect PROXY:143\n" +
+		"printf 'EHLO client\\nQUIT\\n' | openssl s_client -quiet -crlf -starttls smtp -connect MTA:587",
+	Remedy:     checks.Fixf("Correct the TLS and login settings of the port."),
+	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMTARepo},
+	Phases:     []checks.Phase{checks.Health},
+	Components: clientComponents,
+	Probes:     []checks.AnyProbe{offersProbe, loginsProbe},
+}
+
+// clientComponents are the components that take part in the login of a mail client.
+var clientComponents = []platform.Component{platform.ComponentProxy, platform.ComponentMTA, platform.ComponentMailstore}
+
+func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	findings := slices.Concat(
+		judgeWebmail(scope, observations),
+		judgeDirectories(scope, observations),
+		judgeOffers(scope, observations),
+		judgeLogins(observations),
+	)
+
+	// Every problem here is what users notice of a fault, which another check may have found.
+	for i := range findings {
+		findings[i].IsSymptom = findings[i].Status != checks.Pass && findings[i].Status != checks.Skip
+	}
+	return findings, nil
+}

@@ -1,0 +1,57 @@
+package access
+
+// This file lists the findings of other modules that can explain a problem here.
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judged"
+	"carbonio-check/platform"
+)
+
+// mailboxHTTPPort is the port of the mailbox behind nginx.
+const mailboxHTTPPort = 8080
+
+// listenerCauses returns the findings that explain why a unit does not respond at the node's own address.
+func listenerCauses(scope checks.Scope, node, unit string, port int) []checks.FindingRef {
+	causes := []checks.FindingRef{checks.UnitRef(unit, node), checks.LocalPortRef(node, port)}
+
+	// The node's line in /etc/hosts can also fail for reasons that stop no service.
+	if scope.Identity(node).Address != scope.Node(node).Address {
+		causes = append(causes, checks.HostsSelfRef(node))
+	}
+	return causes
+}
+
+// mailboxCauses returns the findings that explain why a proxy gets no good response from a mailbox.
+func mailboxCauses(scope checks.Scope) []checks.FindingRef {
+	var causes []checks.FindingRef
+	for _, mailstore := range scope.Topology.NodesWith(platform.ComponentMailstore) {
+		node := mailstore.Name
+		causes = append(causes,
+			checks.UnitRef("carbonio-appserver-db", node),
+			checks.UnitRef(mailboxUnit, node),
+			checks.DataDiskRef(checks.MariaDBData, node),
+			checks.DataDiskRef(checks.MailboxData, node),
+			judged.Ref("services.health", checks.ServiceTarget("carbonio-mailbox", node)),
+			checks.LocalPortRef(node, mailboxHTTPPort),
+			checks.PingRef(node),
+			checks.PortRef(node, mailboxHTTPPort, "tcp"),
+		)
+	}
+	return append(causes, cluster.SoleLDAPServerRefs(scope)...)
+}
+
+// ldapQueryCauses returns the findings that explain why "carbonio prov -l" fails on a node.
+func ldapQueryCauses(scope checks.Scope, node string) []checks.FindingRef {
+	var causes []checks.FindingRef
+	for _, server := range scope.Topology.NodesWith(platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
+		causes = append(causes, checks.LDAPReachableRef(server.Name), checks.UnitRef("carbonio-openldap", server.Name))
+	}
+	return append(causes, checks.DirectoryPasswordsRef(node), checks.ServerNameRef(node), checks.InstallationRef(node))
+}
+
+// certificateCauses returns the findings that explain why a program cannot load a certificate and its key.
+func certificateCauses(path string) []checks.FindingRef {
+	return []checks.FindingRef{judged.Ref("certificate.pem", path), judged.Ref("certificate.key", path)}
+}

@@ -1,0 +1,183 @@
+package access
+
+import (
+	"bufio"
+	"cmp"
+	"crypto/tls"
+	"encoding/json"
+	"io"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/userservice"
+	"carbonio-check/platform"
+)
+
+// startTLS is a step of serveReplies that starts TLS.
+const startTLS = ""
+
+// serveReplies sends the first reply at once, and each other one after a line from the client. Then it hangs up.
+func serveReplies(replies ...string) func(net.Conn) {
+	return func(conn net.Conn) {
+		hasGreeted := false
+		for _, reply := range replies {
+			if reply == startTLS {
+				conn = tls.Server(conn, serverTLS())
+				continue
+			}
+			if hasGreeted {
+				_, _ = bufio.NewReader(conn).ReadString('\n')
+			}
+			hasGreeted = true
+			_, _ = io.WriteString(conn, reply+"\r\n")
+		}
+	}
+}
+
+// The replies are those of Postfix 3.7.
+func TestSubmissionOffers(t *testing.T) {
+	const (
+		greeting, ready       = "220 mail.example.com ESMTP Postfix", "220 2.0.0 Ready to start TLS"
+		offersTLS, offersNone = "250-mail.example.com\r\n250-STARTTLS\r\n250 DSN", "250-mail.example.com\r\n250 DSN"
+	)
+	withoutLogin := serveReplies(greeting, offersTLS, ready, startTLS, offersNone)
+
+	for name, test := range map[string]struct {
+		port587        func(net.Conn)
+		is465Closed    bool
+		sasl, tlsLevel string
+		postfixRule    string
+		want           string
+	}{
+		"no login":             {port587: withoutLogin, is465Closed: true, want: "fail broken"},
+		"no login on one port": {port587: withoutLogin, want: "fail degraded"},
+		"no STARTTLS":          {port587: serveReplies(greeting, offersNone), want: "fail degraded"},
+		"no key":               {port587: serveReplies(greeting, offersTLS, "454 4.7.0 TLS not available due to local problem"), want: "fail degraded"},
+		"SASL cannot start":    {port587: serveReplies(greeting, offersTLS, ready, startTLS), is465Closed: true, want: "fail broken"},
+
+		"login switched off":   {port587: withoutLogin, sasl: "no", want: "pass"},
+		"TLS switched off":     {port587: serveReplies(greeting, offersNone), is465Closed: true, tlsLevel: "none", want: "skip"},
+		"login hidden from us": {port587: withoutLogin, is465Closed: true, postfixRule: "10.0.0.0/24", want: "skip"},
+		"this node is refused": {port587: serveReplies("554 5.7.1 Access denied"), is465Closed: true, want: "skip"},
+		"PROXY protocol":       {port587: serveReplies(), is465Closed: true, want: "skip"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := newTestServer()
+			server.handlers[ownAddress(587)] = test.port587
+			if test.is465Closed {
+				delete(server.handlers, ownAddress(465))
+			}
+
+			server.setServerAttribute("zimbraMtaSaslAuthEnable", cmp.Or(test.sasl, "yes"))
+			server.setServerAttribute("zimbraMtaTlsSecurityLevel", cmp.Or(test.tlsLevel, "may"))
+
+			const postconf = "/opt/zextras/common/sbin/postconf -x smtpd_discard_ehlo_keyword_address_maps"
+			server.commands[postconf] = "smtpd_discard_ehlo_keyword_address_maps =\n"
+			server.commands[postconf+" smtpd_sasl_exceptions_networks"] = server.commands[postconf] +
+				"smtpd_sasl_exceptions_networks = " + test.postfixRule + "\n"
+
+			finding := server.judge(t, clientsCheck, "submission on "+nodeName)
+			assert.Equal(t, test.want, summarize(finding, userservice.MailClients), finding.Message)
+		})
+	}
+}
+
+func TestIMAPOffers(t *testing.T) {
+	for mode, want := range map[string]string{"only": "fail degraded", "off": "pass"} {
+		server := newTestServer()
+		server.handlers[ownAddress(143)] = serveReplies("* OK IMAP4 ready", "* CAPABILITY IMAP4rev1 AUTH=PLAIN\r\na OK completed")
+		server.setServerAttribute("zimbraReverseProxyImapStartTlsMode", mode)
+
+		assert.Equal(t, want, summarize(server.judge(t, clientsCheck, "IMAP on "+nodeName), userservice.MailClients), mode)
+	}
+
+	server := newTestServer()
+	server.editNginx(t, "mail\n{", "stream\n{")
+	assert.Equal(t, "nginx is configured without IMAP", server.judge(t, clientsCheck, "IMAP on "+nodeName).Message.String())
+}
+
+// These lines are those of nginx 1.22 and Postfix 3.7, without their times.
+const (
+	nginxLogin = ` [info] 7#7: *5 client logged in, client: 203.0.113.50, server: 0.0.0.0:993, login: "ann@example.com", upstream: 10.0.0.11:7993`
+	nginxError = ` [error] 7#7: *6 recv() failed (111: Connection refused) while in http auth state, client: 203.0.113.50, ` +
+		`server: 0.0.0.0:993, login: "ann@example.com"`
+	postfixLogin = " mail postfix/submission/smtpd[7]: 4F2C1A: client=unknown[203.0.113.50], sasl_method=PLAIN, sasl_username=ann@example.com"
+	postfixError = " mail postfix/smtps/smtpd[7]: warning: SASL authentication failure: cannot connect to saslauthd server: Permission denied"
+
+	auditLogPath = "/opt/zextras/log/audit.log"
+	mailLogPath  = "/var/log/carbonio.log"
+)
+
+func TestLoginsInLogs(t *testing.T) {
+	recently, longAgo := time.Now().Add(-5*time.Minute), time.Now().Add(-2*time.Hour)
+	nginxLine := func(at time.Time, text string) string { return at.Format("2006/01/02 15:04:05") + text + "\n" }
+	mailLine := func(at time.Time, text string) string { return at.Format(time.RFC3339) + text + "\n" }
+	auditLine := func(replacements ...string) string {
+		return carbonio.Output("mailbox/audit-imap-login", append(replacements, "TIME", recently.Format("2006-01-02 15:04:05,000"))...)
+	}
+	const works, absent, withdrawn = "pass works", "skip not-seen", "pass not-seen"
+
+	for name, test := range map[string]struct{ path, log, want string }{
+		"empty log":            {mailLogPath, "", absent},
+		"nginx":                {nginxLogPath, nginxLine(recently, nginxLogin), works},
+		"POP3":                 {nginxLogPath, nginxLine(recently, strings.Replace(nginxLogin, ":993", ":995", 1)), absent},
+		"then no route":        {nginxLogPath, nginxLine(recently, nginxLogin) + nginxLine(recently, nginxError), withdrawn},
+		"a route again":        {nginxLogPath, nginxLine(recently, nginxError) + nginxLine(recently, nginxLogin), works},
+		"mailbox":              {auditLogPath, auditLine(), works},
+		"wrong password":       {auditLogPath, auditLine("INFO ", "WARN ", "imap;", "imap; error=invalid password;"), absent},
+		"webmail":              {auditLogPath, auditLine("=imap", "=soap"), absent},
+		"Postfix":              {mailLogPath, mailLine(recently, postfixLogin), works},
+		"Postfix, no year":     {"/var/log/maillog", time.Now().Format(time.Stamp) + postfixLogin + "\n", works},
+		"two hours ago":        {mailLogPath, mailLine(longAgo, postfixLogin), absent},
+		"in the future":        {mailLogPath, mailLine(time.Now().Add(time.Hour), postfixLogin), absent},
+		"then no saslauthd":    {mailLogPath, mailLine(recently, postfixLogin) + mailLine(recently, postfixError), withdrawn},
+		"quoted by a stranger": {mailLogPath, mailLine(recently, " mail postfix/smtpd[7]: warning: non-SMTP command:"+postfixLogin), absent},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := newTestServer()
+			server.writeLog(test.path, test.log)
+			assert.Equal(t, test.want, summarize(server.judge(t, clientsCheck, "logins on "+nodeName), userservice.MailClients))
+
+			stored, err := json.Marshal(checkstest.Observe(t, Module, singleServerScope(), server.host(t)))
+			require.NoError(t, err)
+			assert.NotRegexp(t, `ann@|203\.0\.113`, string(stored))
+		})
+	}
+}
+
+func TestALoginProvesNothingWithoutBothProtocols(t *testing.T) {
+	server := newTestServer()
+	server.writeLog(mailLogPath, time.Now().Format(time.RFC3339)+postfixLogin+"\n")
+
+	onlyMTA := checkstest.Scope(checkstest.Node(nodeName, "10.0.0.11", platform.ComponentMTA))
+	findings := checkstest.ObserveAndJudge(t, Module, onlyMTA, server.host(t))
+	require.Len(t, findings, 2)
+	assert.Equal(t, []userservice.Effect{userservice.MailClients.NotSeen("IMAP runs on another node; use fleet")}, findings[1].Effects)
+
+	delete(server.handlers, ownAddress(143))
+	delete(server.handlers, ownAddress(993))
+	assert.Equal(t, "pass not-seen", summarize(server.judge(t, clientsCheck, "logins on "+nodeName), userservice.MailClients))
+}
+
+func FuzzLogsAndListings(f *testing.F) {
+	f.Add("2026/01/01 12:00:00" + nginxLogin + "\nJan  1 12:00:00" + postfixLogin)
+	f.Add(domainWithDirectory("example.com", "ldap://[::1]:389 ldaps://dc"))
+
+	f.Fuzz(func(t *testing.T, text string) {
+		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/log/nginx.log": text})}
+		for _, log := range loginLogs {
+			_, err := log.readTimes(t.Context(), host, nginxLogPath, time.Now())
+			require.NoError(t, err)
+		}
+		nginxLogMark(0).readErrorsFor(t.Context(), host, loginPath)
+		groupByDirectory(parseEntries(text), "example.com")
+	})
+}

@@ -1,0 +1,94 @@
+package access
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// maxNamedServers limits the servers that a message names.
+const maxNamedServers = 3
+
+type directoryResult = checks.ProbeResult[checks.NoParams, directoryData]
+
+func judgeDirectories(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	var findings []checks.Finding
+	for result := range directoryProbe.Results(observations) {
+		data, _ := result.Data()
+		node := result.Target.Name
+
+		switch {
+		case !result.Proof().IsComplete():
+			findings = append(findings, directoryCheck.UnknownFromProbe(result, node).CausedBy(ldapQueryCauses(scope, node)...))
+			continue
+		case data.Untested > 0:
+			findings = append(findings, directoryCheck.Skip(result, node,
+				"the limit of %d servers leaves %d of the outside directories untested", maxDirectoryServers, data.Untested))
+		case len(data.Directories) == 0:
+			findings = append(findings, directoryCheck.Skip(result, node, "no domain uses an outside directory"))
+		}
+
+		for _, directory := range data.Directories {
+			findings = append(findings, judgeDirectory(result, directory))
+		}
+	}
+	return findings
+}
+
+func judgeDirectory(result directoryResult, directory outsideDirectory) checks.Finding {
+	node := result.Target.Name
+	domains := checks.Textf("%s", directory.Domain)
+	if directory.OtherDomains > 0 {
+		domains = checks.Textf("%s and %s", directory.Domain, checks.CountOf(directory.OtherDomains, "other domain"))
+	}
+
+	down := xslices.Filter(directory.Servers, func(server directoryServer) bool { return server.State != peer.Open })
+	if len(down) == 0 {
+		return directoryCheck.Pass(result, directory.Domain, "the outside directory of %s accepts connections", domains)
+	}
+	faults := english.ListUpTo(xslices.Map(down, directoryServer.describeFault), maxNamedServers)
+
+	finding := directoryCheck.Fail(result, directory.Domain,
+		"the users of %s cannot log in because their outside directory is unreachable", domains)
+	for _, service := range []userservice.Service{userservice.Webmail, userservice.MailClients} {
+		effect := service.Degraded("the outside directory of some users is unreachable")
+		switch {
+		case len(down) < len(directory.Servers):
+			effect = service.Degraded("a server of the outside directory is unreachable")
+		case directory.IsDefault:
+			effect = service.Broken("the outside directory that verifies passwords is unreachable")
+		}
+		finding = finding.Shows(effect.Through(platform.ComponentMailstore, node))
+	}
+
+	if len(down) < len(directory.Servers) {
+		finding = directoryCheck.Warn(result, directory.Domain,
+			"the outside directory of %s is reachable on only %d of its %d servers", domains, len(directory.Servers)-len(down), len(directory.Servers)).
+			Shows(finding.Effects...)
+		finding.MayBeConsequence = true
+	}
+	if slices.ContainsFunc(down, func(server directoryServer) bool { return server.IsUnresolved }) {
+		finding = finding.CausedBy(checks.ResolversRef(node))
+	}
+	if slices.ContainsFunc(down, func(server directoryServer) bool { return server.State == peer.Unreachable }) {
+		finding = finding.CausedBy(checks.DefaultRouteRef(node))
+	}
+
+	return finding.Got("%s", faults).
+		Want("a connection to each server in zimbraAuthLdapURL").
+		WithRemedy(checks.Fixf("Start the directory server and let this node reach it, or correct the domain's zimbraAuthLdapURL.").
+			RunHere("%s", fix.AsZextras("carbonio prov -l gd %s zimbraAuthLdapURL", directory.Domain)))
+}
+
+func (s directoryServer) describeFault() string {
+	if s.IsUnresolved {
+		return s.Address + " does not resolve"
+	}
+	return s.Address + " " + s.String()
+}

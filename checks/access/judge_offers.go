@@ -1,0 +1,113 @@
+package access
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
+	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/xslices"
+)
+
+type offersResult = checks.ProbeResult[offersParams, offersData]
+
+func (o portOffer) isComplete() bool { return o.FailedStep == "" }
+
+// isFaulty reports whether the port greets, but then keeps every client from logging in safely, and not on purpose.
+// A port that does not greet is left to services.ports, which knows the ports that are disabled or still starting.
+func (o portOffer) isFaulty() bool {
+	return !o.isComplete() && o.FailedStep != stepGreeting && o.SwitchedOffBy == "" && !o.RefusesOurTLS
+}
+
+func (o portOffer) describe() string {
+	port := "port " + strconv.Itoa(o.Port)
+	switch {
+	case o.SwitchedOffBy != "":
+		return port + " is limited by " + o.SwitchedOffBy
+	case o.RefusesOurTLS:
+		return port + " requires a client certificate or other TLS settings"
+	case o.FailedStep == stepGreeting:
+		return port + " does not greet this node"
+	case o.FailedStep == stepTLSOffer:
+		return port + " does not offer STARTTLS"
+	case o.FailedStep == stepTLS:
+		return port + " fails after STARTTLS"
+	case o.FailedStep == stepLoginOffer:
+		return port + " offers no login"
+	}
+	return port + " offers TLS and a login"
+}
+
+func describeOffers(ports []portOffer) string {
+	return strings.Join(xslices.Map(ports, portOffer.describe), ", and ")
+}
+
+func judgeOffers(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	var findings []checks.Finding
+	for result := range offersProbe.Results(observations) {
+		findings = append(findings, judgeOffer(scope, result))
+	}
+	return findings
+}
+
+func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
+	data, _ := result.Data()
+	target, node, protocol := result.Target.Name, result.Vantage, result.Target.Ask.Protocol
+
+	complete := xslices.Filter(data.Ports, portOffer.isComplete)
+	faulty := xslices.Filter(data.Ports, portOffer.isFaulty)
+	undecided := slices.IndexFunc(faulty, func(port portOffer) bool { return port.SettingsError != nil })
+
+	switch {
+	case !result.Proof().IsComplete():
+		return clientsCheck.UnknownFromProbe(result, target).CausedBy(checks.AddressRefs(node)...)
+	case len(data.Ports) == 0:
+		return clientsCheck.Skip(result, target, "nginx is configured without IMAP")
+	case len(faulty) == 0 && len(complete) == 0:
+		return clientsCheck.Skip(result, target, "%s", describeOffers(data.Ports))
+	case len(faulty) == 0:
+		ports := xslices.Map(complete, func(port portOffer) string { return strconv.Itoa(port.Port) })
+		return clientsCheck.Pass(result, target, "%s offers TLS and a login on port %s", target, strings.Join(ports, " and "))
+	case undecided >= 0:
+		return clientsCheck.CouldNotCheck(result, target, "%s, but that may be on purpose, and the settings could not be read: %s",
+			faulty[undecided].describe(), *faulty[undecided].SettingsError).
+			CausedBy(ldapQueryCauses(scope, node)...)
+	}
+
+	effect := userservice.MailClients.Broken("%s offers no login over TLS", protocol)
+	if len(complete) > 0 {
+		effect = userservice.MailClients.Degraded("%s", faulty[0].describe())
+	}
+
+	info := protocols[protocol]
+	finding := clientsCheck.Fail(result, target, "%s fails for mail clients because %s", protocol, describeOffers(faulty)).
+		Got("%s", describeOffers(data.Ports)).
+		Want("TLS and a login on each port").
+		WithRemedy(offerRemedy(protocol, faulty[0].FailedStep)).
+		CausedBy(checks.UnitRef(info.unit, node)).
+		CausedBy(certificateCauses(info.certificatePath)...).
+		Shows(effect.Through(info.component, node))
+	if protocol == submission && faulty[0].FailedStep == stepTLS {
+		finding = finding.CausedBy(checks.UnitRef("carbonio-saslauthd", node), checks.LocalPortRef(node, int(info.tlsPort))).
+			CausedBy(cluster.SoleLDAPServerRefs(scope)...)
+	}
+	finding.Units = []string{info.unit}
+	return finding
+}
+
+func offerRemedy(protocol clientProtocol, step offerStep) checks.Remedy {
+	switch {
+	case protocol == imap:
+		return checks.Fixf("Check the directive starttls of nginx's IMAP server. A restart of the proxy generates it again from LDAP.").
+			RunHere("grep -r starttls /opt/zextras/conf/nginx/includes")
+	case step == stepTLS:
+		return checks.Fixf("Look in the mail log for the reason why Postfix cannot start TLS or SASL.").
+			RunHere("grep -E 'smtpd.*(warning|fatal):.*(TLS|SASL)' /var/log/carbonio.log | tail -n 5")
+	}
+	return checks.Fixf("Switch TLS and SASL on for Postfix's ports 465 and 587. A restart of the MTA generates these settings again from LDAP.").
+		RunHere("%s", fix.AsZextras("postconf smtpd_tls_security_level smtpd_sasl_auth_enable")).
+		RunHere("%s", fix.AsZextras("postconf -M submission/inet 465/inet"))
+}

@@ -1,0 +1,224 @@
+package access
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/userservice"
+	"carbonio-check/platform"
+)
+
+const nginxCertificatePath = "/opt/zextras/conf/nginx.crt"
+
+// A webmailJudge judges what one proxy has observed.
+type webmailJudge struct {
+	scope  checks.Scope
+	result checks.ProbeResult[webmailParams, webmailData]
+	data   webmailData
+	node   string
+
+	isNginxStarting, isMailboxStarting bool
+}
+
+func judgeWebmail(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	startingByNode := map[string][]string{}
+	isMailboxStarting := false
+	for result := range startupProbe.Results(observations) {
+		units, _ := result.Data()
+		startingByNode[result.Vantage] = units
+		if scope.Node(result.Vantage).Has(platform.ComponentMailstore) && slices.Contains(units, mailboxUnit) {
+			isMailboxStarting = true
+		}
+	}
+
+	var findings []checks.Finding
+	for result := range webmailProbe.Results(observations) {
+		data, _ := result.Data()
+		proxy := webmailJudge{
+			scope:             scope,
+			result:            result,
+			data:              data,
+			node:              result.Target.Name,
+			isNginxStarting:   slices.Contains(startingByNode[result.Vantage], nginxUnit),
+			isMailboxStarting: isMailboxStarting,
+		}
+		findings = append(findings, proxy.judge())
+	}
+	return findings
+}
+
+func (j webmailJudge) judge() checks.Finding {
+	login, mailbox := j.data.Login, j.data.Mailbox
+
+	switch {
+	case !j.result.Proof().IsComplete():
+		return webmailCheck.UnknownFromProbe(j.result, j.node).CausedBy(checks.AddressRefs(j.node)...)
+	case login.isFailure(), login.isUnexplainedRefusal():
+		return j.judgeLoginFailure()
+	case mailbox.isFailure():
+		return j.judgeMailboxFailure()
+
+	case login.Status != http.StatusOK:
+		return j.skip(login.describeBarrier("the login page"))
+	case mailbox.isUnexplainedRefusal():
+		finding := webmailCheck.Warn(j.result, j.node, "the request for %s through nginx returns %s", mailboxPath, mailbox.formatStatus()).
+			Got("%s", mailbox.formatStatus()).
+			Want("HTTP 200").
+			WithRemedy(upstreamRemedy).
+			CausedBy(mailboxCauses(j.scope)...).
+			Shows(j.through(userservice.Webmail.NotSeen("no mailbox answers its health path; try it in a browser")))
+		finding.MayBeConsequence = true
+		finding.ErrorLines = mailbox.ErrorLines.Shown()
+		return finding
+	case mailbox.Status != http.StatusOK:
+		return j.skip(mailbox.describeBarrier("the mailbox's health path"))
+	case j.data.HasOutsideLogin:
+		return j.skip(checks.Textf("users log in through single sign-on"))
+	}
+
+	return webmailCheck.Pass(j.result, j.node, "nginx on %s serves the login page and reaches a mailbox", j.node).
+		Shows(j.through(userservice.Webmail.Works(j.result.At, "the login page and the mailbox respond")))
+}
+
+// isFailure reports whether the request got no response or a server error, without a deliberate reason.
+func (r webResponse) isFailure() bool {
+	hasNoResponse := r.State != "" && r.State != peer.Open && !r.RefusesOurTLS
+	return !r.IsRestricted && hasNoResponse || r.Status >= http.StatusInternalServerError
+}
+
+func (r webResponse) isUnexplainedRefusal() bool {
+	return !r.IsRestricted && (r.Status == http.StatusForbidden || r.Status == http.StatusNotFound)
+}
+
+func (r webResponse) formatStatus() string { return "HTTP " + strconv.Itoa(r.Status) }
+
+// describeBarrier returns why a response that is no failure does not show whether the page works.
+func (r webResponse) describeBarrier(page string) checks.Text {
+	switch {
+	case r.RefusesOurTLS:
+		return checks.Textf("nginx requires a client certificate or other TLS settings")
+	case r.IsRestricted:
+		return checks.Textf("a rule of nginx restricts %s", page)
+	case r.Status == http.StatusBadRequest:
+		return checks.Textf("nginx requires a client certificate or another host name")
+	case r.Status == http.StatusUnauthorized:
+		return checks.Textf("%s is behind another login", page)
+	case r.Status >= http.StatusMultipleChoices && r.Status < http.StatusBadRequest:
+		return checks.Textf("%s redirects elsewhere, as with single sign-on", page)
+	}
+	return checks.Textf("%s returns %s", page, r.formatStatus())
+}
+
+// judgeLoginFailure returns the finding for a proxy that does not serve the login page.
+func (j webmailJudge) judgeLoginFailure() checks.Finding {
+	login := j.data.Login
+	port := int(j.data.Endpoint.Address.Port())
+
+	var finding checks.Finding
+	switch {
+	case login.Status == 0 && j.isNginxStarting:
+		return j.skipWhileStarting("nginx")
+	case login.State == peer.Refused && j.data.IsUnconfigured:
+		// Webmail can be switched off on a proxy (zimbraReverseProxyHttpEnabled). services.ports judges the closed port.
+		return j.skip(checks.Textf("nginx is not configured for webmail"))
+	case j.data.ConfigError != nil && login.Status < http.StatusInternalServerError:
+		// Another port, the PROXY protocol or a rule could be the reason.
+		return webmailCheck.CouldNotCheck(j.result, j.node,
+			"nginx does not serve the login page to this node, and its configuration could not be read: %s", *j.data.ConfigError).
+			CausedBy(listenerCauses(j.scope, j.node, nginxUnit, port)...)
+
+	case login.Status == 0:
+		finding = webmailCheck.Fail(j.result, j.node, "webmail on port %s %s", strconv.Itoa(port), login.Contact).
+			Got("%s", login.Contact).
+			CausedBy(certificateCauses(nginxCertificatePath)...).
+			Shows(j.through(userservice.Webmail.Broken("the proxy does not answer")))
+	default:
+		finding = webmailCheck.Fail(j.result, j.node, "the login page returns %s", login.formatStatus()).
+			Got("%s", login.formatStatus()).
+			WithRemedy(loginPageRemedy(login.Status)).
+			Shows(j.through(userservice.Webmail.Broken("the login page returns %s", login.formatStatus())))
+	}
+
+	finding.Units = []string{nginxUnit}
+	finding.ErrorLines = login.ErrorLines.Shown()
+	finding.Needs = append(listenerCauses(j.scope, j.node, nginxUnit, port), finding.Needs...)
+	return finding.Want("HTTP 200 from %s", loginPath)
+}
+
+func loginPageRemedy(status int) checks.Remedy {
+	switch status {
+	case http.StatusForbidden:
+		return checks.Fixf("Make the web client's files readable, and check that the user zextras may enter every directory above them.").
+			RunHere("chmod -R a+rX %s", webRoot).
+			RunHere("namei -l %s/login/index.html", webRoot)
+	case http.StatusNotFound:
+		return checks.Fixf("Check whether the login page is installed, and reinstall the package carbonio-login-ui if not.").
+			RunHere("ls -l %s/login/index.html", webRoot)
+	}
+	return webmailCheck.Remedy
+}
+
+var upstreamRemedy = checks.Fixf("Check that nginx's upstream servers are the mailstores, and that their names resolve to the "+
+	"right addresses. Then restart the proxy, which generates its configuration and resolves the names again.").
+	RunHere("grep -rE 'server +[^ ]+:[0-9]+' /opt/zextras/conf/nginx/includes").
+	RunHere("%s", fix.AsZextras("carbonio prov -l gas mailbox"))
+
+// judgeMailboxFailure returns the finding for a proxy that gets no good response from a mailbox.
+func (j webmailJudge) judgeMailboxFailure() checks.Finding {
+	mailbox := j.data.Mailbox
+	if j.isMailboxStarting {
+		return j.skipWhileStarting("the mailbox")
+	}
+
+	// nginx returns these statuses after it has tried every mailstore. Any other result may be that of only one.
+	isGatewayError := mailbox.Status == http.StatusBadGateway || mailbox.Status == http.StatusGatewayTimeout
+	affect := userservice.Webmail.Broken
+	if !isGatewayError && len(j.scope.Topology.NodesWith(platform.ComponentMailstore)) > 1 {
+		affect = userservice.Webmail.Degraded
+	}
+
+	var finding checks.Finding
+	switch {
+	case isGatewayError:
+		finding = webmailCheck.Fail(j.result, j.node, "webmail returns %s because nginx reaches no mailbox", mailbox.formatStatus()).
+			Got("%s", mailbox.formatStatus()).
+			WithRemedy(upstreamRemedy).
+			Shows(j.through(affect("the proxy reaches no mailbox (%s)", mailbox.formatStatus())))
+		finding.Units = []string{nginxUnit}
+	case mailbox.Status == 0:
+		finding = webmailCheck.Fail(j.result, j.node, "a request through nginx to the mailbox gets no response").
+			Got("%s", mailbox.Contact).
+			WithRemedy(upstreamRemedy).
+			Shows(j.through(affect("the mailbox does not answer through the proxy")))
+	default:
+		finding = webmailCheck.Fail(j.result, j.node, "a request through nginx to the mailbox returns %s", mailbox.formatStatus()).
+			Got("%s", mailbox.formatStatus()).
+			WithRemedy(checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log on the mailstores.").
+				RunHere("tail -n 20 %s", nginxLogPath)).
+			Shows(j.through(affect("the mailbox returns %s", mailbox.formatStatus())))
+	}
+
+	finding.ErrorLines = mailbox.ErrorLines.Shown()
+	return finding.Want("HTTP 200 from %s", mailboxPath).
+		CausedBy(mailboxCauses(j.scope)...).
+		CausedBy(checks.UnitRef(nginxUnit, j.node), checks.LocalPortRef(j.node, int(j.data.Endpoint.Address.Port())))
+}
+
+// skip returns the finding for webmail that a probe without a login cannot see.
+func (j webmailJudge) skip(reason checks.Text) checks.Finding {
+	return webmailCheck.Skip(j.result, j.node, "%s", reason).
+		Shows(j.through(userservice.Webmail.NotSeen("%s; try it in a browser", reason)))
+}
+
+func (j webmailJudge) skipWhileStarting(program string) checks.Finding {
+	return webmailCheck.Skip(j.result, j.node, "%s is still starting", program).
+		Shows(j.through(userservice.Webmail.NotSeen("%s is still starting; run the check again", program)))
+}
+
+func (j webmailJudge) through(effect userservice.Effect) userservice.Effect {
+	return effect.Through(platform.ComponentProxy, j.node)
+}

@@ -1,0 +1,228 @@
+package access
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"net/netip"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probeerr"
+	"carbonio-check/platform"
+)
+
+// A clientProtocol is a protocol in which mail clients log in.
+type clientProtocol string
+
+const (
+	imap       clientProtocol = "IMAP"
+	submission clientProtocol = "submission"
+)
+
+// A protocolInfo describes where and how Carbonio serves a clientProtocol.
+type protocolInfo struct {
+	component       platform.Component
+	unit            string
+	certificatePath string
+	// plainPort and tlsPort are the default ports.
+	plainPort, tlsPort uint16
+	// switches are the values of LDAP attributes that take an offer from the plain port on purpose. The sources are
+	// ProxyConfGen.java in carbonio-proxy, and master.cf.in in carbonio-mta.
+	switches map[offerStep]ldapSwitch
+}
+
+type ldapSwitch struct{ attribute, value string }
+
+var protocols = map[clientProtocol]protocolInfo{
+	imap: {
+		component:       platform.ComponentProxy,
+		unit:            nginxUnit,
+		certificatePath: nginxCertificatePath,
+		plainPort:       143,
+		tlsPort:         993,
+		switches:        map[offerStep]ldapSwitch{stepTLSOffer: {"zimbraReverseProxyImapStartTlsMode", "off"}},
+	},
+	submission: {
+		component:       platform.ComponentMTA,
+		unit:            postfixUnit,
+		certificatePath: "/opt/zextras/conf/smtpd.crt",
+		plainPort:       587,
+		tlsPort:         465,
+		switches: map[offerStep]ldapSwitch{
+			stepTLSOffer:   {"zimbraMtaTlsSecurityLevel", "none"},
+			stepLoginOffer: {"zimbraMtaSaslAuthEnable", "no"},
+		},
+	},
+}
+
+// An offerStep is something that a mail client needs before it can log in.
+type offerStep string
+
+const (
+	stepGreeting   offerStep = "greeting"    // the server greets, and accepts EHLO from this node
+	stepTLSOffer   offerStep = "tls-offer"   // it offers STARTTLS
+	stepTLS        offerStep = "tls"         // it starts TLS, and responds over it
+	stepLoginOffer offerStep = "login-offer" // it offers a way to log in
+)
+
+type offersParams struct {
+	Protocol   clientProtocol
+	ServerName string
+	Address    netip.Addr `json:",omitzero"`
+}
+
+type offersData struct {
+	// Ports is empty if nginx is configured without IMAP.
+	Ports []portOffer `json:",omitempty"`
+}
+
+func (d offersData) isCertain() bool {
+	return !slices.ContainsFunc(d.Ports, func(port portOffer) bool { return hasTimedOut(port.Contact) })
+}
+
+// A portOffer says how far a mail client gets on one port.
+type portOffer struct {
+	Port int
+	outcome
+	// FailedStep is empty if the port offers TLS and a login.
+	FailedStep offerStep `json:",omitempty"`
+	// SwitchedOffBy names the setting that withholds the offer on purpose.
+	SwitchedOffBy string `json:",omitempty"`
+	// SettingsError is set if such a setting may exist, but could not be read.
+	SettingsError *checks.ProbeError `json:",omitempty"`
+}
+
+func offersTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[offersParams], error) {
+	var targets []checks.Target[offersParams]
+	for _, protocol := range []clientProtocol{imap, submission} {
+		node, ok := installedNodeWith(scope, protocols[protocol].component)
+		if !ok {
+			continue
+		}
+
+		targets = append(targets, checks.Target[offersParams]{
+			Name: checks.ServiceTarget(string(protocol), node.Name),
+			Node: node.Name,
+			Ask:  offersParams{Protocol: protocol, ServerName: publicNameOf(scope, node), Address: node.Address},
+		})
+	}
+	return targets, nil
+}
+
+// observeOffers does on each port of a protocol what a mail client does before it logs in.
+func observeOffers(ctx context.Context, host checks.Host, target checks.Target[offersParams]) (offersData, error) {
+	params := target.Ask
+	endpoints, err := listClientEndpoints(ctx, host, params)
+	if err != nil {
+		return offersData{}, err
+	}
+
+	var data offersData
+	for _, endpoint := range endpoints {
+		offer := portOffer{Port: int(endpoint.Address.Port()), FailedStep: stepGreeting}
+		offer.outcome, err = endpoint.converse(ctx, host.Network, params.ServerName, replyTimeout, func(conn net.Conn) error {
+			return offer.walkSteps(newDialogue(params.Protocol, target.Node), conn, params.ServerName)
+		})
+		if err != nil {
+			return data, err
+		}
+
+		if offer.State == peer.Open {
+			offer.SwitchedOffBy, err = findSwitch(ctx, host, params.Protocol, offer.FailedStep)
+			offer.SettingsError = probeerr.Optional(err)
+		}
+		data.Ports = append(data.Ports, offer)
+	}
+	return data, nil
+}
+
+// listClientEndpoints returns the IMAP ports in nginx's configuration, or else Carbonio's default ports.
+func listClientEndpoints(ctx context.Context, host checks.Host, params offersParams) ([]endpoint, error) {
+	own, err := listOwnAddresses(host, params.Address)
+	if err != nil {
+		return nil, err
+	}
+
+	if params.Protocol == imap {
+		if config, err := readNginxConfig(ctx, host); err == nil {
+			return config.findIMAP(own), nil
+		}
+	}
+
+	info := protocols[params.Protocol]
+	return []endpoint{
+		{Address: netip.AddrPortFrom(own.primary, info.plainPort)},
+		{Address: netip.AddrPortFrom(own.primary, info.tlsPort), HasTLS: true},
+	}, nil
+}
+
+// walkSteps runs the dialogue, and leaves in FailedStep the first step that the server did not complete.
+func (o *portOffer) walkSteps(dialogue clientDialogue, conn net.Conn, serverName string) error {
+	if err := dialogue.readGreeting(conn); err != nil {
+		return err
+	}
+	defer func() { dialogue.quit(conn) }()
+
+	offers, err := dialogue.listOffers(conn)
+	if err != nil {
+		return err
+	}
+
+	if _, hasTLS := conn.(*tls.Conn); !hasTLS {
+		o.FailedStep = stepTLSOffer
+		if !offers.hasStartTLS {
+			return nil
+		}
+
+		o.FailedStep = stepTLS
+		if err := dialogue.startTLS(conn); err != nil {
+			return err
+		}
+		conn = tls.Client(conn, unverifiedTLSConfig(serverName))
+		if offers, err = dialogue.listOffers(conn); err != nil {
+			return err
+		}
+	}
+
+	o.FailedStep = stepLoginOffer
+	if offers.hasLogin {
+		o.FailedStep = ""
+	}
+	return nil
+}
+
+// findSwitch returns the setting that withholds the offer of a step on purpose, or "" if there is none.
+func findSwitch(ctx context.Context, host checks.Host, protocol clientProtocol, step offerStep) (string, error) {
+	if protocol == submission && (step == stepTLSOffer || step == stepLoginOffer) {
+		// These parameters hide offers from some clients, and this node may be one of them.
+		names := []string{"smtpd_discard_ehlo_keyword_address_maps"}
+		if step == stepLoginOffer {
+			names = append(names, "smtpd_sasl_exceptions_networks")
+		}
+
+		parameters, err := carbonio.PostfixParameters(ctx, host, names...)
+		if err != nil {
+			return "", err
+		}
+		if i := slices.IndexFunc(names, func(name string) bool { return parameters[name] != "" }); i >= 0 {
+			return names[i], nil
+		}
+	}
+
+	setting, ok := protocols[protocol].switches[step]
+	if !ok {
+		return "", nil
+	}
+
+	output, err := carbonio.ServerAttributes(ctx, host, setting.attribute)
+	isOff := slices.ContainsFunc(parseEntries(output), func(server ldapEntry) bool {
+		return server.value(setting.attribute) == setting.value
+	})
+	if !isOff {
+		return "", err
+	}
+	return setting.attribute, nil
+}

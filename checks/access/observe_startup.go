@@ -1,0 +1,41 @@
+package access
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+)
+
+const (
+	// initScriptUnit starts all services on Ubuntu 22.04 and RHEL 8, which have no unit for each of them.
+	initScriptUnit = "carbonio"
+	// warmUpTime covers the ten seconds for which nginx avoids a mailbox that was down (zimbraMailProxyReconnectTimeout).
+	warmUpTime = 15 * time.Second
+	// restartLoopThreshold is the number of automatic restarts from which a unit is failing, and not starting.
+	restartLoopThreshold = 3
+)
+
+// observeStartingUnits returns which of nginx and the mailbox are being started or restarted on this node.
+func observeStartingUnits(ctx context.Context, host checks.Host, _ localTarget) ([]string, error) {
+	units, err := systemd.ShowDetails(ctx, host, nginxUnit+".service", mailboxUnit+".service", initScriptUnit+".service")
+
+	starting := []string{}
+	for _, unit := range units {
+		name := strings.TrimSuffix(unit.Name, ".service")
+		isWarmingUp := name == mailboxUnit && unit.Active == "active" && unit.For > 0 && unit.For < warmUpTime
+		isInTransition := unit.Queued || unit.Active == "activating" || unit.Active == "deactivating"
+		isFailing := unit.Restarts >= restartLoopThreshold || strings.HasPrefix(unit.Sub, "auto-restart")
+
+		switch {
+		case isFailing || !isWarmingUp && !isInTransition:
+		case name == initScriptUnit:
+			return []string{nginxUnit, mailboxUnit}, err
+		default:
+			starting = append(starting, name)
+		}
+	}
+	return starting, err
+}

@@ -1,0 +1,202 @@
+package access
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/errorlines"
+	"carbonio-check/internal/probeerr"
+	"carbonio-check/platform"
+)
+
+// These are the paths that the probe requests. Their routes are in nginx.conf.web.https.default.template of
+// carbonio-proxy, and in the template for virtual hosts beside it.
+const (
+	// startPath redirects a browser without a session to loginPath, or to carbonioWebUILoginURL if that is set.
+	startPath = "/"
+	// loginPath is served by nginx itself, from webRoot.
+	loginPath = "/static/login/"
+	// mailboxPath is passed to a mailbox, which returns 200 if it reaches its database, and 500 if not
+	// (HealthServlet.java in carbonio-mailbox).
+	mailboxPath = "/service/health/ready"
+)
+
+const (
+	httpsPort = 443
+	// mailboxTimeout leaves nginx the time to give up on one dead mailstore.
+	mailboxTimeout = 30 * time.Second
+)
+
+type webmailParams struct {
+	// PublicName is the name in SNI and in the Host header.
+	PublicName string
+	Address    netip.Addr `json:",omitzero"`
+}
+
+type webmailData struct {
+	Endpoint endpoint
+	// ConfigError is set if nginx's configuration could not be read. Endpoint is then Carbonio's default.
+	ConfigError *checks.ProbeError `json:",omitempty"`
+	// IsUnconfigured is set if the configuration has no server for webmail. Endpoint is then Carbonio's default.
+	IsUnconfigured bool `json:",omitempty"`
+
+	Login webResponse
+	// Mailbox is zero if the request for the login page got no response.
+	Mailbox webResponse `json:",omitzero"`
+	// HasOutsideLogin is set if the start page sends browsers to another login page than Carbonio's.
+	HasOutsideLogin bool `json:",omitempty"`
+}
+
+func (d webmailData) isCertain() bool {
+	return !hasTimedOut(d.Login.Contact) && !hasTimedOut(d.Mailbox.Contact)
+}
+
+// A webResponse is the result of one request.
+type webResponse struct {
+	outcome
+	// Status is zero if there was no response.
+	Status int `json:",omitempty"`
+	// IsRestricted is set if a rule in nginx's configuration explains the result.
+	IsRestricted bool `json:",omitempty"`
+	// ErrorLines holds the last error that nginx has logged for a request that failed.
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+
+	location *url.URL
+}
+
+func webmailTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[webmailParams], error) {
+	node, ok := installedNodeWith(scope, platform.ComponentProxy)
+	if !ok {
+		return nil, nil
+	}
+
+	params := webmailParams{PublicName: publicNameOf(scope, node), Address: node.Address}
+	return []checks.Target[webmailParams]{{Name: node.Name, Node: node.Name, Ask: params}}, nil
+}
+
+// publicNameOf returns the public name of webmail, or the proxy's own name if that is unknown.
+func publicNameOf(scope checks.Scope, proxy platform.Node) string {
+	name, _ := scope.Topology.WebmailHostname()
+	return cmp.Or(name, proxy.Name)
+}
+
+// observeWebmail requests the login page, a path of the mailbox and the start page from the local nginx.
+func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[webmailParams]) (webmailData, error) {
+	own, err := listOwnAddresses(host, target.Ask.Address)
+	if err != nil {
+		return webmailData{}, err
+	}
+
+	site := website{host: host, name: target.Ask.PublicName}
+	site.config, err = readNginxConfig(ctx, host)
+	site.server, site.endpoint = site.config.findWebmail(site.name, own)
+
+	var data webmailData
+	if !errors.Is(err, fs.ErrNotExist) {
+		data.ConfigError = probeerr.Optional(err)
+	}
+	if site.server == nil {
+		data.IsUnconfigured = err == nil
+		site.server = &nginxServer{}
+		site.endpoint = endpoint{Address: netip.AddrPortFrom(own.primary, httpsPort), HasTLS: true}
+	}
+	data.Endpoint = site.endpoint
+
+	if data.Login, err = site.get(ctx, loginPath, replyTimeout); err != nil || data.Login.State != peer.Open {
+		return data, err
+	}
+	if data.Mailbox, err = site.get(ctx, mailboxPath, mailboxTimeout); err != nil {
+		return data, err
+	}
+
+	start, err := site.get(ctx, startPath, replyTimeout)
+	data.HasOutsideLogin = start.location != nil && !isOwnPage(start.location)
+	return data, err
+}
+
+// A website is webmail on the local nginx.
+type website struct {
+	host     checks.Host
+	name     string
+	config   nginxConfig
+	server   *nginxServer
+	endpoint endpoint
+}
+
+// isOwnPage reports whether a redirect leads to Carbonio's login page or web client, under whichever name.
+func isOwnPage(location *url.URL) bool {
+	return strings.HasPrefix(location.Path, strings.TrimSuffix(loginPath, "/")) || strings.HasPrefix(location.Path, "/carbonio")
+}
+
+// get requests a path on a new connection, and looks for the reason if that fails.
+func (w website) get(ctx context.Context, path string, timeout time.Duration) (webResponse, error) {
+	log := markNginxLog(w.host)
+
+	var response webResponse
+	var err error
+	response.outcome, err = w.endpoint.converse(ctx, w.host.Network, w.name, timeout, func(conn net.Conn) error {
+		return w.exchange(conn, path, &response)
+	})
+	if err != nil || response.Status > 0 && response.Status < http.StatusBadRequest {
+		return response, err
+	}
+
+	logged := log.readErrorsFor(ctx, w.host, path)
+	if line := cmp.Or(logged.ofRequest, logged.ofServer); line != "" {
+		response.ErrorLines = errorlines.Last(ctx, w.host, []string{line})
+	}
+
+	status := response.Status
+	if response.State == peer.HungUp {
+		status = statusHangUp
+	}
+
+	// A rule may be meant for other clients, so the error that nginx has logged for this request outweighs it.
+	response.IsRestricted = strings.Contains(logged.ofRequest, "access forbidden by rule") ||
+		logged.ofRequest == "" && w.config.hasRuleFor(w.server, path, status)
+	return response, nil
+}
+
+// exchange sends the request, and records the status and the target of a redirect. It does not read the body.
+func (w website) exchange(conn net.Conn, path string, response *webResponse) error {
+	authority := w.name
+	if port := w.endpoint.Address.Port(); port != httpsPort {
+		authority = net.JoinHostPort(w.name, strconv.Itoa(int(port)))
+	}
+
+	request := &http.Request{
+		Method: http.MethodGet,
+		URL:    &url.URL{Path: path},
+		Host:   authority,
+		Header: http.Header{"User-Agent": {"carbonio-check"}, "Accept": {"*/*"}},
+		Close:  true,
+	}
+	if err := request.Write(conn); err != nil {
+		return err
+	}
+
+	reader := bufio.NewReader(conn)
+	if _, err := reader.Peek(1); err != nil {
+		return err
+	}
+	reply, err := http.ReadResponse(reader, request) //nolint:bodyclose // Closing would read the body. The caller closes the connection.
+	if err != nil {
+		return unexpectedReplyError("web server")
+	}
+
+	response.Status = reply.StatusCode
+	response.location, _ = reply.Location() // A response without a valid location is no redirect.
+	return nil
+}
