@@ -9,6 +9,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/judged"
+	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -59,9 +61,14 @@ func (v probingNode) judgeTranslatedNode(node platform.Node, replies []resolverR
 		return forwardLookupCheck.Skip(basis, node.Name, behindNATSkipReason, node.Name).Got("%s", formatReplies(replies))
 	}
 
-	return forwardLookupCheck.Warn(basis, node.Name,
+	finding := forwardLookupCheck.Warn(basis, node.Name,
 		"%s has a public address in DNS, but its interfaces have only private addresses", node.Name).
 		WithRemedy(natRemedy(node))
+	if v.isInstalled[strings.ToLower(node.Name)] && node.Has(platform.ComponentMailstore) {
+		finding = finding.CausedBy(judged.MailstoreBehindNATRef(node.Name))
+		finding.MayBeConsequence = true
+	}
+	return finding
 }
 
 const behindNATSkipReason = "%s is behind NAT, so DNS has its public address and /etc/hosts has its private one"
@@ -82,5 +89,6 @@ func judgeBrokenRoute(node platform.Node, route observedRoute) checks.Finding {
 		mta, node.Name, netip.AddrPortFrom(route.Address, lmtpPort), route.Public).
 		Got("%s", route.Address).
 		Want("%s, where the mailstore responds", node.Address).
-		WithRemedy(remedy)
+		WithRemedy(remedy).
+		Shows(userservice.IncomingMail.Broken("Postfix cannot reach the mailstore").Through(platform.ComponentMailstore, node.Name))
 }

@@ -4,9 +4,7 @@ package mail
 // Carbonio sends its users' mail to amavis in this way (postfix_tag_as_originating.re.in in carbonio-mta).
 
 import (
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
@@ -56,8 +54,6 @@ func parseFilterActions(table string) []mailFilter {
 	}
 
 	return slices.DeleteFunc(filters, func(filter mailFilter) bool {
-		_, portText, _ := net.SplitHostPort(filter.Address)
-		port, _ := strconv.Atoi(portText)
-		return slices.Contains(submissionPorts, port) && !isLoopbackEndpoint(filter.Address)
+		return slices.Contains(submissionPorts, filter.port()) && !isLoopbackEndpoint(filter.Address)
 	})
 }

@@ -5,8 +5,25 @@ import "carbonio-check/checks"
 // judge returns the findings of all mail checks.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
+	refusalCauses := findRefusalCauses(observations)
+
+	networksByMTA := map[string]mynetworksData{}
+	for result := range mynetworksProbe.Results(observations) {
+		networksByMTA[result.Target.Name], _ = result.Data()
+	}
+	trafficByMTA := map[string]trafficJudge{}
+	for result := range trafficProbe.Results(observations) {
+		mta := result.Target.Name
+		trafficByMTA[mta] = newTrafficJudge(scope, result, networksByMTA[mta], refusalCauses(mta))
+	}
+
+	queuesByMTA := map[string]queueVerdict{}
 	for result := range queueProbe.Results(observations) {
-		findings = append(findings, judgeQueue(scope, result))
+		finding, verdict := judgeQueue(scope, result, trafficByMTA[result.Target.Name])
+		findings = append(findings, finding)
+		if scope.IsSelected(queueCheck.ID) {
+			queuesByMTA[result.Target.Name] = verdict
+		}
 	}
 
 	lookupsFail := map[string]bool{}
@@ -15,14 +32,16 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		lookupsFail[result.Target.Name] = data.hasFault() && scope.IsSelected(ldapLookupsCheck.ID)
 	}
 
-	refusalCauses := findRefusalCauses(observations)
 	for result := range acceptanceProbe.Results(observations) {
 		mta := result.Target.Name
-		findings = append(findings, judgeAcceptance(result, refusalCauses(mta), lookupsFail[mta]))
+		findings = append(findings, judgeAcceptance(result, refusalCauses(mta), lookupsFail[mta], trafficByMTA[mta].Inbound))
 	}
+	trafficStart := len(findings)
 	for result := range trafficProbe.Results(observations) {
-		findings = append(findings, judgeTraffic(scope, result, refusalCauses(result.Target.Name)))
+		mta := result.Target.Name
+		findings = append(findings, judgeTraffic(result, trafficByMTA[mta], queuesByMTA[mta]))
 	}
+	trafficEnd := len(findings)
 
 	for result := range policyServicesProbe.Results(observations) {
 		findings = append(findings, judgePolicyServices(scope, result)...)
@@ -45,5 +64,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range mailFlowProbe.Results(observations) {
 		findings = append(findings, judgeMailFlow(result))
 	}
-	return append(findings, judgeOpenRelays(scope, observations)...), nil
+	explainMissingEvidence(findings[trafficStart:trafficEnd], findings, trafficByMTA)
+
+	return append(findings, judgeOpenRelays(scope, observations, networksByMTA)...), nil
 }

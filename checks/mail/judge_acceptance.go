@@ -8,17 +8,22 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/judged"
 )
 
 // judgeAcceptance returns a finding on whether an MTA accepts mail from its own address.
 // The causes are the other mail findings that would explain a refusal. If mail.lookups reports the outage of this
 // MTA, the finding is not marked as a second outage, so that it is shown as a consequence.
-func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.FindingRef, lookupsFail bool) checks.Finding {
+// The refusals of outside clients may show which table is at fault.
+func judgeAcceptance(
+	result checks.LocalResult[acceptanceData], causes []checks.FindingRef, lookupsFail bool, inbound inboundTraffic,
+) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
 	endpoint := netip.AddrPortFrom(data.Address, smtpPort)
 
 	var finding checks.Finding
+	stopped := allMail
 	switch {
 	case !ok || result.ProbeError() != checks.ProbeError{}:
 		return acceptanceCheck.UnknownFromProbe(result, mta)
@@ -27,7 +32,9 @@ func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.
 	case !data.Address.IsValid():
 		return acceptanceCheck.Skip(result, mta, "the node has only loopback addresses")
 	case data.Starting:
-		return acceptanceCheck.Unknown(result, mta, "Postfix is still starting")
+		finding = acceptanceCheck.Unknown(result, mta, "Postfix is still starting")
+		finding.Units = []string{postfixDaemon.unit}
+		return finding
 	case data.Command == "":
 		return acceptanceCheck.Pass(result, mta, "Postfix accepts mail from this node on %s", endpoint)
 
@@ -35,6 +42,7 @@ func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.
 		finding = acceptanceCheck.Fail(result, mta, "Postfix refuses mail on %s for an account that LDAP has: %s", endpoint, data.Refusal).
 			Got("%s in reply to %s", data.Refusal, data.Command).
 			Want("250 Ok")
+		stopped = incomingMail
 	case data.Refusal != "" && !isServerFault(data.Refusal):
 		return acceptanceCheck.Skip(result, mta,
 			"the test is inconclusive because a Postfix restriction applies to this node: %s", data.Refusal)
@@ -43,10 +51,15 @@ func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.
 			Got("%s in reply to %s", data.Refusal, data.Command).
 			Want("250 Ok").
 			AsOutage()
+		if inbound.FailedTable != "" && inbound.Changed.IsZero() && parseReplyCode(inbound.Refusal) == parseReplyCode(data.Refusal) {
+			finding = finding.WithEvidence("unreadable table", "%s", inbound.FailedTable).
+				WithRemedy(refusalRemedy(mta, mailLogPath, inbound.FailedTable))
+		}
 	case data.Command == commandConnect:
 		finding = acceptanceCheck.Fail(result, mta, "the MTA on %s %s", endpoint, data.Contact).
 			Want("an SMTP greeting").
 			CausedBy(checks.LocalPortRef(mta, smtpPort), checks.PortRef(mta, smtpPort, "tcp"))
+		finding.Units = []string{postfixDaemon.unit}
 	case data.State == peer.AcceptsButSilent:
 		finding = acceptanceCheck.Fail(result, mta, "Postfix accepts no mail on %s because it does not reply to %s within %s",
 			endpoint, data.Command, amount.Period(acceptanceTimeout)).
@@ -59,7 +72,7 @@ func judgeAcceptance(result checks.LocalResult[acceptanceData], causes []checks.
 	}
 
 	finding.Stopped = finding.Stopped && !lookupsFail
-	return finding.CausedBy(postfixUnitRef(mta)).CausedBy(causes...)
+	return finding.CausedBy(postfixUnitRef(mta)).CausedBy(causes...).Shows(stopped.brokenAt(mta, "Postfix accepts no mail")...)
 }
 
 // isUnknownRecipient reports whether Postfix's reply means that its tables lack the recipient, or the recipient's domain.
@@ -107,6 +120,9 @@ func findRefusalCauses(observations checks.Observations) func(mta string) []chec
 		return append(slices.Clone(causesByMTA[mta]), ldapLookupsCheck.Ref(mta), checks.DataDiskRef(checks.MailQueueData, mta))
 	}
 }
+
+// nodeUnitsRef returns a reference to the failure that none of Carbonio's services runs on a node.
+func nodeUnitsRef(node string) checks.FindingRef { return judged.Ref(checks.ServicesUnitsID, node) }
 
 // postfixUnitRef returns a reference to the finding that Postfix runs on a node.
 func postfixUnitRef(node string) checks.FindingRef { return checks.UnitRef(postfixDaemon.unit, node) }

@@ -30,11 +30,14 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 	case clamd.EnabledErr != checks.ProbeError{}:
 		return antivirusCheck.Unknown(result, mta,
 			"port %s is closed, and it is unknown whether the virus scanner is enabled on this node: %s",
-			strconv.Itoa(clamdPort), clamd.EnabledErr)
+			strconv.Itoa(clamdPort), clamd.EnabledErr).
+			CausedBy(checks.UnitRef(clamdDaemon.unit, mta), checks.UnitRef("carbonio-openldap", mta), nodeUnitsRef(mta))
 	case clamd.State != peer.Open:
-		return antivirusCheck.Fail(result, mta, "the virus scanner %s", clamd.Contact).
+		finding := antivirusCheck.Fail(result, mta, "the virus scanner %s", clamd.Contact).
 			Want("PONG").
 			WithRemedy(clamdDaemon.restartRemedy(scope.Vantage(mta).OS).RunHere(clamdLogCommand))
+		finding.Units = []string{clamdDaemon.unit}
+		return finding
 	case result.ProbeError() != checks.ProbeError{} || clamd.Version == "":
 		return antivirusCheck.Unknown(result, mta, "the virus scanner responds, but does not report its version")
 	}

@@ -29,7 +29,8 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 			mta, joinBlocklistZones(rejecting)).
 			Got("%s", formatBlocklistReplies(rejecting)).
 			Want("no DNS record for a sender that is not listed").
-			WithRemedy(removeBlocklistsRemedy(mta, rejecting).Then(useLocalDNSResolverRemedy))
+			WithRemedy(removeBlocklistsRemedy(mta, rejecting).Then(useLocalDNSResolverRemedy)).
+			Shows(incomingMail.brokenAt(mta, "a blocklist lists every sender")...)
 	}
 
 	listing := xslices.Filter(data.Lists, func(list blocklist) bool { return len(list.OwnListed) > 0 })

@@ -31,22 +31,49 @@ var deferredMailRemedy = checks.Fixf("Find the cause of the deferrals in the mai
 	RunHere("grep status=deferred %s | tail", mailLogPath)
 
 // findDeferralProblems returns the problems of the deferred queue.
-func (q queueJudge) findDeferralProblems() []queueProblem {
+func (q queueJudge) findDeferralProblems() []mailProblem {
 	problems := slices.Concat(q.findOutgoingOutage(), q.findStalledHops(), q.findThrottlingProviders())
 
+	// A warning gives way to the failure that the log shows for the same route.
+	problems = slices.DeleteFunc(problems, func(problem mailProblem) bool {
+		return !problem.isFailure() && findProblem(q.logged, problem.key).isFailure()
+	})
+
 	count := q.deferredCount()
-	hasFailure := slices.ContainsFunc(problems, func(problem queueProblem) bool { return problem.status == checks.Fail })
+	explanation := q.findLoggedCauseOfLength()
 	switch {
-	case count > deferredFailSetting.Value(q.scope) && !hasFailure:
-		return append(problems, q.describeLongQueue(checks.Fail, deferredFailSetting))
-	case count > deferredWarnSetting.Value(q.scope) && len(problems) == 0:
+	case count > deferredFailSetting.Value(q.scope) && !slices.ContainsFunc(problems, mailProblem.isFailure):
+		problem := q.describeLongQueue(checks.Fail, deferredFailSetting)
+		if explanation.isFailure() {
+			explanation.text = checks.Textf("%s; the queue has %s", explanation.text, q.formatCount(count, "deferred message"))
+			explanation.isNew = false
+			problem = explanation
+		}
+		return append(problems, problem)
+	case count > deferredWarnSetting.Value(q.scope) && len(problems) == 0 && !explanation.isFailure():
 		return append(problems, q.describeLongQueue(checks.Warn, deferredWarnSetting))
 	}
 	return problems
 }
 
-func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Setting[int]) queueProblem {
-	problem := queueProblem{
+// findLoggedCauseOfLength returns the problem in the log of the route for which most deferred mail waits, if it has one.
+func (q queueJudge) findLoggedCauseOfLength() mailProblem {
+	messagesByKey := map[string]int{}
+	for _, group := range q.progress.Groups {
+		key := string(routeInternet)
+		if q.roleOf(group) != roleOutside {
+			key = q.failingHop(group).key()
+		}
+
+		if messagesByKey[key] += group.All.Messages; messagesByKey[key] > q.deferredCount()/2 {
+			return findProblem(q.logged, key)
+		}
+	}
+	return mailProblem{}
+}
+
+func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Setting[int]) mailProblem {
+	problem := mailProblem{
 		status: status,
 		text: checks.Textf("the queue has %s, more than the limit of %d",
 			q.formatCount(q.deferredCount(), "deferred message"), limit.Value(q.scope)),
@@ -60,7 +87,7 @@ func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Settin
 	}
 
 	for _, group := range q.progress.Groups {
-		problem.causes = append(problem.causes, q.connectionCauses(group)...)
+		problem.causes = append(problem.causes, q.failingHop(group).connectionCauses(q.scope, q.mta)...)
 	}
 	return problem
 }
@@ -74,26 +101,28 @@ func (q queueJudge) formatCount(n int, noun string) checks.Amount {
 }
 
 // findOutgoingOutage returns a failure if no mail can leave for the Internet.
-func (q queueJudge) findOutgoingOutage() []queueProblem {
+func (q queueJudge) findOutgoingOutage() []mailProblem {
 	waiting := q.formatCount(q.deferredCount(), "deferred message")
 
 	switch {
 	case q.isPort25Blocked():
-		return []queueProblem{{
+		return []mailProblem{{
 			status: checks.Fail,
 			text: checks.Textf(
 				"no mail can be sent to the Internet because port 25 of other mail servers is unreachable (%s)", waiting),
-			remedy: checks.Fixf("Open outgoing port 25 in your firewall and at your provider, " +
-				"or send mail through a relay host (zimbraMtaRelayHost). Postfix then retries automatically."),
-			causes: []checks.FindingRef{checks.OutboundSMTPRef()},
+			remedy:  blockedPort25Remedy,
+			causes:  []checks.FindingRef{checks.OutboundSMTPRef()},
+			key:     string(routeInternet),
+			effects: outgoingMail.brokenAt(q.mta, "port 25 of other mail servers is unreachable"),
 		}}
 	case q.isResolverBroken():
-		return []queueProblem{{
-			status: checks.Fail,
-			text:   checks.Textf("no mail can be sent to the Internet because external domain names do not resolve (%s)", waiting),
-			remedy: checks.Fixf("Fix the DNS servers that this node uses. Postfix then retries automatically.").
-				RunHere("cat /etc/resolv.conf\ngetent hosts %s", platform.PublicMailExchanger),
-			causes: []checks.FindingRef{checks.ResolversRef(q.mta), checks.DefaultRouteRef(q.mta)},
+		return []mailProblem{{
+			status:  checks.Fail,
+			text:    checks.Textf("no mail can be sent to the Internet because external domain names do not resolve (%s)", waiting),
+			remedy:  brokenResolverRemedy,
+			causes:  brokenResolverCauses(q.mta),
+			key:     string(routeInternet),
+			effects: outgoingMail.brokenAt(q.mta, "external domain names do not resolve"),
 		}}
 	}
 	return nil
@@ -238,38 +267,66 @@ func (g deferralGroup) hopKey() string {
 }
 
 // findStalledHops returns a problem for each of the platform's own hops for which old mail is waiting.
-func (q queueJudge) findStalledHops() []queueProblem {
+func (q queueJudge) findStalledHops() []mailProblem {
 	groups := xslices.Filter(q.progress.Groups, func(group deferralGroup) bool {
 		// Released messages still carry the reason for which they were deferred before they were put on hold.
 		hasStaleReason := q.wasJustReleased() && !group.LastDeferral.After(q.progress.Released)
 		return q.blamesOwnHop(group) && !hasStaleReason
 	})
 
-	var problems []queueProblem
-	for _, hop := range mergeGroups(groups, deferralGroup.hopKey) {
-		hopGroups := xslices.Filter(groups, func(group deferralGroup) bool { return group.hopKey() == hop.hopKey() })
-		name := strings.TrimSpace(string(q.roleOf(hop)) + " " + hop.Hop.endpoint())
-		waiting := q.describeWaiting(hop)
+	hops := mergeGroups(groups, deferralGroup.hopKey)
+	mailstores := xslices.Filter(hops, func(hop deferralGroup) bool {
+		return q.roleOf(hop) == roleMailstore && hop.SinceDelivery.Messages > 0
+	})
 
-		switch {
-		case q.isHopStalled(hop, hopGroups):
-			problems = append(problems, queueProblem{
-				status: checks.Fail,
-				text: checks.Textf("%s accepts no mail, and %s: %s",
-					name, waiting, checks.Amount(hop.Example)),
-				remedy: q.stalledHopRemedy(hop),
-				causes: q.stallCauses(hop),
-			})
-		case q.isOverdue(hop.All) && q.hasMany(hop.All) && hop.LastDeferral.After(hop.LastDelivery):
-			problems = append(problems, queueProblem{
-				status: checks.Warn,
-				text: checks.Textf("%s has deferred all mail since its last delivery, and %s: %s",
-					name, waiting, checks.Amount(hop.Example)),
-				remedy: q.stalledHopRemedy(hop),
-			})
+	var problems []mailProblem
+	for _, waiting := range hops {
+		hopGroups := xslices.Filter(groups, func(group deferralGroup) bool { return group.hopKey() == waiting.hopKey() })
+		if problem, found := q.judgeWaitingMail(waiting, hopGroups, len(mailstores)); found {
+			problems = append(problems, problem)
 		}
 	}
 	return problems
+}
+
+// judgeWaitingMail returns the problem of the mail that waits for one hop, when mail waits for so many mailstores.
+func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGroup, mailstores int) (mailProblem, bool) {
+	hop := q.failingHop(waiting)
+	logged := findProblem(q.logged, hop.key())
+	problem := mailProblem{key: hop.key(), status: checks.Warn, remedy: hop.remedy(q.scope, q.mta)}
+
+	isStalled := q.isHopStalled(waiting, groups)
+	isDeferring := waiting.LastDeferral.After(waiting.LastDelivery)
+	hasManyFailures := q.judgesByCounts && isDeferring && !isWaitingAllowed(q.scope) &&
+		waiting.SinceDelivery.Messages >= failedAttemptsSetting.Value(q.scope)
+
+	switch {
+	case logged.mayBeRepaired:
+		return mailProblem{}, false
+	case isStalled, hasManyFailures && !hop.mayBeRestart(hop.reason):
+		problem.status = checks.Fail
+		problem.text = checks.Textf("%s accepts no mail, and %s: %s", hop.name(), q.describeWaiting(waiting), checks.Amount(hop.reason))
+		problem.causes = hop.causes(q.scope, q.mta)
+		problem.aliases = hop.aliases(q.scope)
+		problem.isNew = !isStalled
+
+		problem.effects = hop.effects(q.scope, q.mta, mailstores)
+		if logged.isFailure() {
+			problem.effects = logged.effects
+		}
+		return problem, true
+	case q.isOverdue(waiting.All) && q.hasMany(waiting.All) && isDeferring:
+		problem.text = checks.Textf("%s has deferred all mail since its last delivery, and %s: %s",
+			hop.name(), q.describeWaiting(waiting), checks.Amount(hop.reason))
+		return problem, true
+	case hasManyFailures, q.progress.Log.Path == "" && q.Progress != nil && q.hasMany(waiting.All):
+		// Without the details of the log, the hop may have been restarted or repaired since.
+		problem.causes = hop.causes(q.scope, q.mta)
+		problem.isNew = true
+		problem.text = checks.Textf("%s has deferred mail, and %s: %s", hop.name(), q.describeWaiting(waiting), checks.Amount(hop.reason))
+		return problem, true
+	}
+	return mailProblem{}, false
 }
 
 // isHopStalled reports whether old mail waits for a hop that has delivered nothing since that mail arrived.
@@ -296,52 +353,13 @@ func (q queueJudge) describeWaiting(group deferralGroup) checks.Text {
 	return q.formatWaiting(q.formatCount(group.All.Messages, "message"), group.All)
 }
 
-// stallCauses returns the findings that would explain why one of the platform's own hops accepts no mail.
-func (q queueJudge) stallCauses(group deferralGroup) []checks.FindingRef {
-	causes := q.connectionCauses(group)
-	if group.Step == stepLookup {
-		causes = append(causes, checks.ResolversRef(q.mta))
-	}
-
-	switch q.roleOf(group) {
-	case roleMailstore:
-		if node := findNode(q.scope, group.Hop).Name; node != "" {
-			causes = append(causes,
-				checks.DataDiskRef(checks.MailboxData, node),
-				checks.DataDiskRef(checks.MariaDBData, node),
-				checks.UnitRef("carbonio-appserver", node),
-				checks.UnitRef("carbonio-appserver-db", node))
-		}
-	case roleRelay:
-		causes = append(causes, checks.DefaultRouteRef(q.mta))
-	case roleFilter, rolePostfix, roleMailstoreRoute:
-		causes = append(causes, checks.DataDiskRef(checks.MailQueueData, q.mta))
-	case roleInternal, roleOutside:
-	}
-	return causes
-}
-
-// connectionCauses returns the findings that would explain why Postfix cannot connect to a node or a filter.
-func (q queueJudge) connectionCauses(group deferralGroup) []checks.FindingRef {
-	hop := group.Hop
-	if group.Step != stepConnect {
-		return nil
-	}
-	if node := findNode(q.scope, hop).Name; node != "" {
-		causes := []checks.FindingRef{checks.PortRef(node, hop.Port, "tcp"), checks.PingRef(node)}
-		if hop.Address.IsValid() && hop.Address != q.scope.Node(node).Address {
-			causes = append(causes, checks.DNSForwardRef(node))
-		}
-		return causes
-	}
-	if hop.Address.IsLoopback() {
-		return []checks.FindingRef{filtersCheck.Ref(checks.ServiceTarget(hop.endpoint(), q.mta))}
-	}
-	return nil
+// failingHop returns the hop for which a group of messages waits.
+func (q queueJudge) failingHop(group deferralGroup) failingHop {
+	return failingHop{deliveryFailure: group.deliveryFailure, role: q.roleOf(group), reason: group.Example}
 }
 
 // findThrottlingProviders returns a warning if other organizations keep deferring much mail with the same status code.
-func (q queueJudge) findThrottlingProviders() []queueProblem {
+func (q queueJudge) findThrottlingProviders() []mailProblem {
 	groups := mergeGroups(xslices.Filter(q.progress.Groups, q.mayBeThrottling), func(group deferralGroup) string {
 		return group.Hop.provider() + " " + group.Reply.String()
 	})
@@ -350,9 +368,11 @@ func (q queueJudge) findThrottlingProviders() []queueProblem {
 	})
 	slices.SortStableFunc(groups, func(a, b deferralGroup) int { return cmp.Compare(b.All.Messages, a.All.Messages) })
 
-	return xslices.Map(groups[:min(len(groups), maxListedProviders)], func(group deferralGroup) queueProblem {
-		return queueProblem{
-			status: checks.Warn,
+	return xslices.Map(groups[:min(len(groups), maxListedProviders)], func(group deferralGroup) mailProblem {
+		return mailProblem{
+			key:     group.Hop.provider(),
+			status:  checks.Warn,
+			effects: outgoingMail.degraded("one provider defers mail"),
 			text: checks.Textf("the mail servers of %s defer mail with status %s, and %s",
 				group.Hop.provider(), group.Reply, q.describeWaiting(group)),
 			remedy: checks.Fixf("Follow the advice in the provider's reply, and check that no account is sending spam. "+

@@ -1,6 +1,8 @@
 package mail
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 )
@@ -22,11 +24,24 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter]) [
 	// failure on its first port is named as the cause of the failures on its other ports.
 	earlierPortsByUnit := map[string][]checks.FindingRef{}
 
+	hasOriginatingFilter := slices.ContainsFunc(filters, func(filter mailFilter) bool { return filter.port() == originatingFilterPort })
+
 	var findings []checks.Finding
 	for _, filter := range filters {
 		finding := judgeFilter(result, scope.Vantage(node).OS, node, filter)
+		switch services := servicesOfFilter(filter.port(), hasOriginatingFilter); {
+		case finding.Status == checks.Fail && !filter.Optional:
+			finding = finding.Shows(services.brokenAt(node, filter.daemon().name+" does not respond")...)
+		case finding.Status == checks.Warn:
+			finding = finding.Shows(services.notSeenAt(node, filter.daemon().name+" is overloaded or hung; use --mail-flow")...)
+		}
+
 		if unit := filter.daemon().unit; unit != "" {
 			finding = finding.CausedBy(checks.UnitRef(unit, node)).CausedBy(earlierPortsByUnit[unit]...)
+			if finding.Status != checks.Pass {
+				finding = finding.CausedBy(nodeUnitsRef(node))
+				finding.Units = []string{unit}
+			}
 			earlierPortsByUnit[unit] = append(earlierPortsByUnit[unit], filtersCheck.Ref(finding.Target))
 		}
 		findings = append(findings, finding)

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/userservice"
+	"carbonio-check/platform"
 )
 
 // judgeMailFlow returns a finding on whether the test message through one MTA arrived in the inbox and was removed.
@@ -13,6 +15,7 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 	messageID := checks.Amount(delivery.ID)
 	transitTime := delivery.ArrivedAfter.Round(100 * time.Millisecond)
 	cleanupFailed := delivery.CleanupErr != checks.ProbeError{}
+	arrived := userservice.IncomingMail.Works(result.At, "a test message arrived").Through(platform.ComponentMTA, mta)
 
 	switch {
 	case !ok && result.ProbeError().Code == checks.CodeNoAddress:
@@ -24,20 +27,26 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 			"no test message was sent because the test mailbox could not be opened: %s", delivery.OpenErr)
 
 	case delivery.Refusal != "":
-		return mailFlowCheck.Fail(result, mta, "%s refused a message for the test mailbox", mta).
+		finding := mailFlowCheck.Fail(result, mta, "%s refused a message for the test mailbox", mta).
 			Got("%s", delivery.Refusal).
 			Want("250 Ok")
+		if isServerFault(delivery.Refusal) {
+			return finding.Shows(incomingMail.brokenAt(mta, "the test message was refused")...)
+		}
+		return finding
 	case delivery.ID != "" && delivery.ArrivedAfter > 0 && cleanupFailed:
 		remedy := checks.Fixf(`Delete the message with the subject "%s" from the test mailbox.`, testMessageSubject)
 		return mailFlowCheck.Warn(result, mta,
 			"a test message sent through %s arrived, but could not be removed: %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID).
-			WithRemedy(remedy)
+			WithRemedy(remedy).
+			Shows(arrived)
 	case result.ProbeError() != checks.ProbeError{}:
 		return mailFlowCheck.UnknownFromProbe(result, mta).WithEvidence("message", "%s", messageID)
 	case delivery.ID == "":
 		return mailFlowCheck.Fail(result, mta, "the test message was not sent because %s %s", mta, delivery.Contact).
-			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta))
+			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta)).
+			Shows(incomingMail.brokenAt(mta, "the MTA does not respond")...)
 
 	case cleanupFailed:
 		return mailFlowCheck.Unknown(result, mta,
@@ -48,16 +57,18 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 			mta, result.Target.Ask.User, delivery.Waited.Round(time.Second)).
 			WithEvidence("message", "%s", messageID).
 			Want("delivery within seconds").
-			CausedBy(queueCheck.Ref(mta)).
+			CausedBy(queueCheck.Ref(mta), trafficCheck.Ref(mta)).
+			Shows(incomingMail.brokenAt(mta, "the test message did not arrive")...).
 			WithRemedy(traceMessageRemedy(mta, delivery.ID))
 	case delivery.Folder != inboxFolder:
 		remedy := checks.Fixf("Check the log to see why amavis classified the message as spam.").
 			RunOn(mta, "grep amavis %s | tail", mailLogPath)
 		return mailFlowCheck.Warn(result, mta,
 			"a test message sent through %s arrived after %s, but in the folder %s", mta, transitTime, delivery.Folder).
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy.Repeatable()).
+			Shows(arrived)
 	}
-	return mailFlowCheck.Pass(result, mta, "a test message sent through %s arrived after %s, and was removed", mta, transitTime)
+	return mailFlowCheck.Pass(result, mta, "a test message sent through %s arrived after %s, and was removed", mta, transitTime).Shows(arrived)
 }
 
 // traceMessageRemedy returns a command that finds the message with the given Message-ID in the MTA's log.

@@ -52,6 +52,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			WithRemedy(failedQueryRemedy(table)).
 			CausedBy(checks.DirectoryPasswordsRef(mta)).
 			CausedBy(ldapCauses...).
+			Shows(allMail.brokenAt(mta, "Postfix cannot query LDAP")...).
 			AsOutage()
 	case len(data.MissingFrom) > 0:
 		return judgeMissingRecipient(result, scope.Vantage(mta).OS, mta, data)
@@ -63,7 +64,8 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			WithRemedy(checks.Fixf("Find the tables of these parameters, and fix the error that Postfix logs for them.").
 				RunHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.FailedIn)).
 				RunHere("grep -E 'postfix/.*warning:' %s | tail", mailLogPath)).
-			CausedBy(ldapCauses...)
+			CausedBy(ldapCauses...).
+			Shows(incomingMail.brokenAt(mta, "Postfix cannot look up recipients")...)
 	case data.HasNoTables:
 		return ldapLookupsCheck.Skip(result, mta, "Postfix uses no LDAP table")
 	case data.RecipientErr != checks.ProbeError{}:
@@ -99,6 +101,7 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 	if data.QueryFailed {
 		finding = ldapLookupsCheck.Fail(basis, mta,
 			"Postfix on %s accepts no mail because the user %s cannot read its LDAP tables", mta, data.MailOwner).
+			Shows(allMail.brokenAt(mta, "Postfix cannot read its LDAP tables")...).
 			AsOutage()
 	}
 
@@ -137,15 +140,18 @@ func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, dat
 	case slices.Contains(data.MissingFrom, domainsParameter):
 		finding = ldapLookupsCheck.Fail(basis, mta,
 			"Postfix on %s does not find the domain %s, which LDAP has, so it refuses mail from outside", mta, data.Domain).
+			Shows(incomingMail.brokenAt(mta, "Postfix does not find the domain")...).
 			AsOutage()
 	case slices.Contains(data.MissingFrom, transportParameter):
 		finding = ldapLookupsCheck.Fail(basis, mta,
 			"Postfix on %s does not find the mailstore of an account in %s, so it cannot deliver mail", mta, data.Domain).
+			Shows(incomingMail.brokenAt(mta, "Postfix does not find the mailstore")...).
 			AsOutage()
 	default:
 		// This need not be an outage, because Postfix also accepts the recipients in virtual_alias_maps.
 		finding = ldapLookupsCheck.Fail(basis, mta,
-			"Postfix on %s does not find a mailbox in %s that LDAP has, so it may refuse mail for existing users", mta, data.Domain)
+			"Postfix on %s does not find a mailbox in %s that LDAP has, so it may refuse mail for existing users", mta, data.Domain).
+			Shows(incomingMail.degraded("Postfix does not find a mailbox")...)
 	}
 
 	remedy := checks.Fixf("Make sure that these parameters name Carbonio's LDAP tables.").

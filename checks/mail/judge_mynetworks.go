@@ -49,7 +49,8 @@ func judgeTrustedClients(scope checks.Scope, basis checks.Basis, mta string, dat
 			"clients' addresses when it forwards port 25."))
 		corrected = slices.Concat([]string{"!" + formatSingleAddress(data.Gateway)}, corrected)
 	}
-	if address, isMissing := data.findUntrustedOwnAddress(scope.Node(mta)); isMissing {
+	address, isMissing := data.findUntrustedOwnAddress(scope.Node(mta))
+	if isMissing {
 		problems = append(problems, checks.Textf(
 			"mynetworks lacks %s, the address of %s, so programs that connect from that address cannot send mail to other domains",
 			address, mta))
@@ -63,6 +64,10 @@ func judgeTrustedClients(scope checks.Scope, basis checks.Basis, mta string, dat
 		finding = openRelayCheck.Warn(basis, mta, "%s", checks.JoinTexts(problems, "; ")).
 			Want("the platform's nodes, and no strangers").
 			WithRemedy(advice.RunOn(mta, "%s", command).Or(advice))
+	}
+	if isMissing && len(problems) == 1 {
+		finding = finding.CausedBy(untrustedNodeRef(mta))
+		finding.MayBeConsequence = true
 	}
 
 	finding = finding.Got("%s", strings.Join(data.Networks, " "))

@@ -22,14 +22,6 @@ const (
 	minMessagesWithoutDetails = 100
 )
 
-// queueProblem is one of the problems that the finding on an MTA's queues lists.
-type queueProblem struct {
-	status checks.Status
-	text   checks.Text
-	remedy checks.Remedy
-	causes []checks.FindingRef
-}
-
 // queueJudge finds the problems in the queues of one MTA.
 type queueJudge struct {
 	queueData
@@ -40,31 +32,59 @@ type queueJudge struct {
 	progress queueProgress
 	// isPartial is set if the counts of messages are lower bounds.
 	isPartial bool
+	// logged holds the problems that mail.traffic finds in the log.
+	logged []mailProblem
+	// judgesByCounts is set if the observation is too old for mail.traffic to see deferrals.
+	judgesByCounts bool
 }
 
 // judgeQueue returns one finding that lists every problem with the queues of an MTA.
-func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData]) checks.Finding {
+func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData], traffic trafficJudge) (checks.Finding, queueVerdict) {
 	mta := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
-		return queueCheck.UnknownFromProbe(result, mta)
+		return queueCheck.UnknownFromProbe(result, mta).CausedBy(postfixUnitRef(mta), nodeUnitsRef(mta)), queueVerdict{}
 	}
 	if data.isSpoolBroken() {
-		return judgeBrokenSpool(result, mta, data)
+		finding := judgeBrokenSpool(result, scope.Vantage(mta).OS, mta, data)
+		finding.Units = []string{postfixDaemon.unit}
+		finding.ExplainsUnits = !data.ListingCrashed
+		return finding.Shows(allMail.brokenAt(mta, "Postfix cannot use its queue")...), queueVerdict{}
 	}
 
-	finding := judgeQueueContents(scope, result, data)
-	if !result.Proof().IsComplete() {
-		return finding
+	queue := queueJudge{
+		queueData:      data,
+		scope:          scope,
+		mta:            mta,
+		now:            result.At,
+		isPartial:      !result.Proof().IsComplete(),
+		judgesByCounts: traffic.isOld(),
 	}
-	return finding.WithMeasurement(deferredMessagesMetric, float64(data.deferredCount()))
+	if scope.IsSelected(trafficCheck.ID) {
+		queue.logged = traffic.findProblems()
+	}
+	if data.Progress != nil {
+		queue.progress = *data.Progress
+	} else {
+		queue.progress = data.estimateProgress()
+	}
+
+	problems := slices.Concat(queue.findDeferralProblems(), queue.findUntriedMail(), queue.findSetAsideMail())
+	finding := queue.report(result, problems)
+	if !queue.isPartial {
+		finding = finding.WithMeasurement(deferredMessagesMetric, float64(data.deferredCount()))
+	}
+
+	isForOwnHop := func(group deferralGroup) bool { return queue.roleOf(group) != roleOutside }
+	return finding, queueVerdict{problems: problems, holdsMailForOwnHops: slices.ContainsFunc(queue.progress.Groups, isForOwnHop)}
 }
 
-func judgeBrokenSpool(basis checks.Basis, mta string, data queueData) checks.Finding {
+func judgeBrokenSpool(basis checks.Basis, system checks.OS, mta string, data queueData) checks.Finding {
 	remedy := checks.Fixf("Make the user postfix the owner of the queue directories and their files. "+
 		"These commands show the current owners and the errors.").
 		RunOn(mta, "ls -l %s/\ngrep -E 'postfix/.*(fatal|Permission denied)' %s | tail", spoolDir, mailLogPath).
-		Repeatable()
+		Repeatable().
+		Then(postfixDaemon.restartRemedy(system))
 
 	if data.ListingCrashed {
 		return queueCheck.Fail(basis, mta, "Postfix cannot read its own queue").
@@ -79,54 +99,32 @@ func judgeBrokenSpool(basis checks.Basis, mta string, data queueData) checks.Fin
 		WithRemedy(remedy)
 }
 
-func judgeQueueContents(scope checks.Scope, result checks.LocalResult[queueData], data queueData) checks.Finding {
-	mta := result.Target.Name
-	queue := queueJudge{queueData: data, scope: scope, mta: mta, now: result.At, isPartial: !result.Proof().IsComplete()}
-	if data.Progress != nil {
-		queue.progress = *data.Progress
-	} else {
-		queue.progress = data.estimateProgress()
-	}
-
-	problems := slices.Concat(queue.findDeferralProblems(), queue.findUntriedMail(), queue.findSetAsideMail())
+// report returns the finding for the problems, of which there may be none.
+func (q queueJudge) report(result checks.LocalResult[queueData], problems []mailProblem) checks.Finding {
 	if len(problems) == 0 {
-		if queue.isPartial && len(data.Queues) > 0 {
-			return queueCheck.CouldNotCheck(result, mta, "%s", queue.describeCut(result.ProbeError()))
+		if q.isPartial && len(q.Queues) > 0 {
+			return queueCheck.CouldNotCheck(result, q.mta, "%s", q.describeCut(result.ProbeError()))
 		}
-		if data.CorruptErr != (checks.ProbeError{}) {
-			return queueCheck.Unknown(result, mta, "could not check for corrupt messages: %s", data.CorruptErr)
+		if q.CorruptErr != (checks.ProbeError{}) {
+			return queueCheck.Unknown(result, q.mta, "could not check for corrupt messages: %s", q.CorruptErr)
 		}
-		return queueCheck.Pass(result, mta, "the queue contains %s, and delivery has not stalled",
-			checks.CountOf(data.deferredCount(), "deferred message"))
+		return queueCheck.Pass(result, q.mta, "the queue contains %s", checks.CountOf(q.deferredCount(), "deferred message"))
 	}
 
-	newFinding := queueCheck.Warn
-	var texts checks.TextLines
-	var remedy checks.Remedy
-	var causes []checks.FindingRef
+	finding := reportProblems(queueCheck, result, q.mta, problems).Got("%s", q.formatQueues())
 	for _, problem := range problems {
-		if problem.status == checks.Fail {
-			newFinding = queueCheck.Fail
-		}
-		if !strings.Contains(remedy.String(), problem.remedy.String()) {
-			remedy = remedy.Then(problem.remedy)
-		}
-		texts = append(texts, problem.text)
-		causes = append(causes, problem.causes...)
+		finding = finding.CausedBy(problem.causes...)
 	}
+	finding.MayBeConsequence = finding.Status == checks.Warn && finding.IsSymptom
 
-	finding := newFinding(result, mta, "%s", checks.JoinTexts(texts, "; ")).
-		Got("%s", data.formatQueues()).
-		WithRemedy(remedy.OnNode(mta).Repeatable()).
-		CausedBy(causes...)
-	if queue.isPartial {
-		finding = finding.WithEvidence("listing", "%s", queue.describeCut(result.ProbeError()))
+	if q.isPartial {
+		finding = finding.WithEvidence("listing", "%s", q.describeCut(result.ProbeError()))
 	}
-	if len(data.HeldSenders) > 0 {
-		finding = finding.WithEvidence("held from", "%s", formatSenders(data.HeldSenders...))
+	if len(q.HeldSenders) > 0 {
+		finding = finding.WithEvidence("held from", "%s", formatSenders(q.HeldSenders...))
 	}
-	if queue.hasDominantSender() {
-		finding = finding.WithEvidence("sender", "%s", formatSenders(data.DominantSender))
+	if q.hasDominantSender() {
+		finding = finding.WithEvidence("sender", "%s", formatSenders(q.DominantSender))
 	}
 	return finding
 }
@@ -167,12 +165,12 @@ var untriedQueues = []struct {
 
 // findUntriedMail returns a problem for each queue in which mail has waited too long for its first delivery attempt.
 // The next hop of such mail is not known yet, so it is a failure only if nothing at all has been delivered.
-func (q queueJudge) findUntriedMail() []queueProblem {
+func (q queueJudge) findUntriedMail() []mailProblem {
 	if q.wasJustReleased() {
 		return nil
 	}
 
-	var problems []queueProblem
+	var problems []mailProblem
 	for _, queue := range untriedQueues {
 		waiting := q.progress.Untried[queue.name]
 		isStalled := q.isUntriedMailStalled(waiting)
@@ -186,7 +184,7 @@ func (q queueJudge) findUntriedMail() []queueProblem {
 			continue
 		}
 
-		problem := queueProblem{
+		problem := mailProblem{
 			status: checks.Warn,
 			text: checks.Textf("%s in the %s queue because %s",
 				q.formatWaiting(q.formatCount(waiting.All.Messages, "message"), waiting.All), queue.name, queue.reason),
@@ -195,6 +193,9 @@ func (q queueJudge) findUntriedMail() []queueProblem {
 		if isStalled {
 			problem.status = checks.Fail
 			problem.causes = []checks.FindingRef{checks.DataDiskRef(checks.MailQueueData, q.mta), postfixUnitRef(q.mta)}
+		}
+		if isStalled && queue.name != maildropQueueName {
+			problem.effects = allMail.brokenAt(q.mta, "Postfix delivers nothing")
 		}
 		problems = append(problems, problem)
 	}
@@ -226,10 +227,10 @@ var dominantSenderRemedy = checks.Fixf("Check whether the sender meant to send t
 	RunHere(`%s | grep -o '"sender": "[^"]*"' | sort | uniq -c | sort -rn | head`, fix.AsZextras(postqueuePath+" -j"))
 
 // findSetAsideMail returns the warnings about held and corrupt messages, and about one sender who fills the queue.
-func (q queueJudge) findSetAsideMail() []queueProblem {
-	var problems []queueProblem
+func (q queueJudge) findSetAsideMail() []mailProblem {
+	var problems []mailProblem
 	addWarning := func(remedy checks.Remedy, text checks.Text) {
-		problems = append(problems, queueProblem{status: checks.Warn, text: text, remedy: remedy})
+		problems = append(problems, mailProblem{status: checks.Warn, text: text, remedy: remedy})
 	}
 
 	if held := q.Queues[holdQueueName].Messages; held > heldWarnSetting.Value(q.scope) {

@@ -25,12 +25,9 @@ var rfc5737ExampleAddresses = []netip.Addr{
 // judgeOpenRelays returns findings on whether each MTA lets outsiders relay mail. It judges Postfix's list of trusted
 // networks (mynetworks), and the tests in which other nodes tried to relay through the MTA.
 // A test is conclusive only if it came from outside mynetworks, because an MTA relays for those networks by design.
-func judgeOpenRelays(scope checks.Scope, observations checks.Observations) []checks.Finding {
+func judgeOpenRelays(scope checks.Scope, observations checks.Observations, networksByMTA map[string]mynetworksData) []checks.Finding {
 	var findings []checks.Finding
-
-	networksByMTA := map[string]mynetworksData{}
 	for result := range mynetworksProbe.Results(observations) {
-		networksByMTA[result.Target.Name], _ = result.Data()
 		findings = append(findings, judgeMynetworks(scope, result))
 	}
 
@@ -58,7 +55,8 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 			mta, strings.Join(invalid, ", ")).
 			Got("%s", mynetworks).
 			Want("network addresses whose host bits are zero").
-			WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks).Or(advice))
+			WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks).Or(advice)).
+			Shows(incomingMail.brokenAt(mta, "mynetworks is invalid")...)
 	}
 	if !slices.ContainsFunc(data.Networks, networkIncludesOutsiders) {
 		return judgeTrustedClients(scope, result, mta, data)

@@ -1,68 +1,297 @@
 package mail
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
 )
 
-// judgeTraffic returns a finding on whether the mail log of the last hour shows that mail gets through.
-// The causes are the other mail findings that would explain why clients are refused.
-func judgeTraffic(scope checks.Scope, result checks.LocalResult[trafficData], causes []checks.FindingRef) checks.Finding {
+type trafficResult = checks.ProbeResult[trafficParams, trafficData]
+
+// howToSee says how an administrator gets evidence for a service.
+var howToSee = map[userservice.Service]string{
+	userservice.IncomingMail: "use --mail-flow",
+	userservice.OutgoingMail: "send a message to another domain",
+}
+
+// trafficJudge finds the problems that the mail log of one MTA shows.
+type trafficJudge struct {
+	trafficData
+	scope checks.Scope
+	mta   string
+	now   time.Time
+	// streaks holds the observed streaks, and one for the refused outside clients.
+	streaks    []failureStreak
+	mynetworks mynetworksData
+	// refusalCauses are the other mail findings that would explain why clients are refused.
+	refusalCauses []checks.FindingRef
+}
+
+func newTrafficJudge(
+	scope checks.Scope, result trafficResult, mynetworks mynetworksData, refusalCauses []checks.FindingRef,
+) trafficJudge {
+	data, _ := result.Data()
+	judge := trafficJudge{
+		trafficData:   data,
+		scope:         scope,
+		mta:           result.Target.Name,
+		now:           result.At,
+		streaks:       data.Inbound.streak(result.At),
+		mynetworks:    mynetworks,
+		refusalCauses: refusalCauses,
+	}
+	if data.Latest != nil {
+		judge.streaks = append(judge.streaks, data.Latest.Streaks...)
+	}
+	return judge
+}
+
+// streak returns the refusals as a streak, or nothing if there are none.
+func (t inboundTraffic) streak(now time.Time) []failureStreak {
+	if t.RefusedClients == 0 {
+		return nil
+	}
+
+	streak := failureStreak{
+		Route:      routeFromOutside,
+		Reason:     t.Refusal,
+		IsBounce:   true, // The mail does not wait in this queue.
+		Last:       now,
+		Attempts:   t.RefusedAttempts,
+		Recipients: t.RefusedRecipients,
+		Reloaded:   t.Changed,
+	}
+	if t.Reloaded && t.Changed.IsZero() {
+		// An old observation lacks the time of the reload, so it gets no grace period.
+		streak.Reloaded = now.Add(-day)
+	}
+	return []failureStreak{streak}
+}
+
+// isOld reports whether the observation has a log, but only the counts that release 0.4.0 took from it.
+func (j trafficJudge) isOld() bool { return j.Log.Path != "" && j.Latest == nil }
+
+// findProblems returns all problems that the log shows.
+func (j trafficJudge) findProblems() []mailProblem {
+	if j.isOld() {
+		return append(j.findStreakProblems(), j.findBouncesInCounts()...)
+	}
+	return j.findStreakProblems()
+}
+
+func (j trafficJudge) hasOnlyBounces(counts deliveryCounts) bool {
+	return counts.Sent == 0 && counts.BouncedRecipients >= bouncedRecipientsSetting.Value(j.scope)
+}
+
+// findBouncesInCounts returns the problems that the counts of an old observation show.
+func (j trafficJudge) findBouncesInCounts() []mailProblem {
+	period := j.Log.formatPeriod(j.now)
+
+	var problems []mailProblem
+	bouncing := xslices.Filter(j.Mailstores, j.hasOnlyBounces)
+	for _, mailstore := range bouncing {
+		hop := failingHop{role: roleMailstore, isBounce: true}
+		hop.Hop.Name = mailstore.Name
+
+		problems = append(problems, mailProblem{
+			status: checks.Fail,
+			text: checks.Textf("mail to the mailstore %s bounced for %s in the last %s, and none was delivered: %s",
+				mailstore.Name, checks.CountOf(mailstore.BouncedRecipients, "recipient"), period, checks.Amount(mailstore.Reason)),
+			remedy:  hop.remedy(j.scope, j.mta),
+			causes:  hop.causes(j.scope, j.mta),
+			effects: hop.effects(j.scope, j.mta, len(bouncing)),
+		})
+	}
+
+	if j.hasOnlyBounces(j.Outbound) {
+		problems = append(problems, mailProblem{
+			status: checks.Warn,
+			text: checks.Textf("other mail servers rejected mail for %s in the last %s and accepted none: %s",
+				checks.CountOf(j.Outbound.BouncedRecipients, "recipient"), period, checks.Amount(j.Outbound.Reason)),
+			remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, j.Outbound.Reason),
+			effects: outgoingMail.degraded("other mail servers reject mail"),
+		})
+	}
+	return problems
+}
+
+// judgeTraffic returns a finding on whether the mail log shows that mail gets through.
+// It leaves out the problems that the finding on the queue already reports.
+func judgeTraffic(result trafficResult, judge trafficJudge, queue queueVerdict) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
-	if !ok {
+	switch {
+	case !ok:
 		return trafficCheck.UnknownFromProbe(result, mta)
-	}
-	if data.Log.Path == "" && data.Log.IsCut {
+	case data.Log.Path == "" && data.Log.IsCut:
 		return trafficCheck.Skip(result, mta, "the last %s of the mail log have no recent Postfix lines from this host",
 			amount.BinarySize(maxMailLogBytes))
-	}
-	if data.Log.Path == "" {
+	case data.Log.Path == "":
 		return trafficCheck.Skip(result, mta, "%s is missing or has no recent Postfix lines from this host", mailLogPath)
 	}
 
-	onlyBounces := func(counts deliveryCounts) bool {
-		return counts.Sent == 0 && counts.BouncedRecipients >= bouncedRecipientsSetting.Value(scope)
-	}
-	period := data.Log.formatPeriod(result.At)
-	inbound := data.Inbound
-	refusesClients := inbound.RefusedClients >= refusedClientsSetting.Value(scope)
-	bouncingStore := slices.IndexFunc(data.Mailstores, onlyBounces)
+	all := judge.findProblems()
+	own := xslices.Filter(all, func(problem mailProblem) bool { return !queue.covers(problem) })
+	reported := xslices.Filter(own, func(problem mailProblem) bool { return problem.status != checks.Skip })
 
+	var finding checks.Finding
 	switch {
-	case refusesClients && inbound.AcceptedMessages == 0 && !inbound.Reloaded:
-		return trafficCheck.Fail(result, mta, "Postfix refused %s in the last %s and accepted none: %s",
-			checks.CountOf(inbound.RefusedClients, "outside client"), period, checks.Amount(inbound.Refusal)).
-			WithRemedy(refusedClientsRemedy(mta, data.Log)).
-			CausedBy(causes...).
-			CausedBy(acceptanceCheck.Ref(mta))
-	case bouncingStore >= 0:
-		return judgeBouncingMailstore(scope, result, data.Mailstores[bouncingStore], data.Log)
-	case refusesClients:
-		// The fault is new, or the administrator may have fixed it and no client has come since.
-		return trafficCheck.Warn(result, mta, "Postfix recently refused %s and has accepted none since: %s",
-			checks.CountOf(inbound.RefusedClients, "outside client"), checks.Amount(inbound.Refusal)).
-			WithRemedy(refusedClientsRemedy(mta, data.Log))
-	case onlyBounces(data.Outbound):
-		return trafficCheck.Warn(result, mta, "other mail servers rejected mail for %s in the last %s and accepted none: %s",
-			checks.CountOf(data.Outbound.BouncedRecipients, "recipient"), period, checks.Amount(data.Outbound.Reason)).
-			WithRemedy(checks.Fixf("Read the other servers' replies in the mail log. They may mention a blocklist that contains this server's address.").
-				RunOn(mta, "grep status=bounced %s | tail", data.Log.Path).
-				Repeatable())
+	case len(reported) > 0:
+		finding = reportTrafficProblems(result, mta, reported)
+	case len(own) > 0:
+		finding = trafficCheck.Skip(result, mta, "%s", own[0].text)
+	case len(all) > 0:
+		finding = trafficCheck.Skip(result, mta, "the failed deliveries are reported by %s", queueCheck.ID)
+	default:
+		finding = judge.judgeCounts(result, queue)
 	}
+	return finding.Shows(judge.findEvidence(all, finding.Effects)...)
+}
+
+// reportTrafficProblems returns one finding for the problems. It names only the causes that explain all of the worst
+// ones, so that a cause of one problem does not hide another.
+func reportTrafficProblems(basis checks.Basis, mta string, problems []mailProblem) checks.Finding {
+	worst := xslices.Filter(problems, mailProblem.isFailure)
+	if len(worst) == 0 {
+		worst = problems
+	}
+
+	causes := worst[0].causes
+	for _, problem := range worst[1:] {
+		causes = xslices.Filter(causes, func(cause checks.FindingRef) bool { return slices.Contains(problem.causes, cause) })
+	}
+
+	slices.SortStableFunc(problems, func(a, b mailProblem) int {
+		return cmp.Compare(slices.Index(checks.Statuses, b.status), slices.Index(checks.Statuses, a.status))
+	})
+	finding := reportProblems(trafficCheck, basis, mta, problems).CausedBy(causes...)
+	finding.MayBeConsequence = finding.Status == checks.Warn
+	return finding
+}
+
+// judgeCounts returns the finding for a log that shows no failing route.
+func (j trafficJudge) judgeCounts(basis checks.Basis, queue queueVerdict) checks.Finding {
+	period := j.Log.formatPeriod(j.now)
+	accepted := checks.CountOf(j.Inbound.AcceptedMessages, "message")
 
 	delivered := 0
-	for _, mailstore := range data.Mailstores {
+	for _, mailstore := range j.Mailstores {
 		delivered += mailstore.Sent
 	}
-	if inbound.AcceptedMessages == 0 && delivered == 0 {
-		return trafficCheck.Skip(result, mta, "the mail log shows too little traffic in the last %s to draw a conclusion", period)
+
+	switch {
+	case delivered > 0:
+		return trafficCheck.Pass(basis, j.mta, "in the last %s, Postfix accepted %s from outside and delivered %s to mailstores",
+			period, accepted, checks.CountOf(delivered, "message"))
+	case j.Inbound.AcceptedMessages == 0 && j.Latest != nil && j.now.Sub(j.Latest.LastOutgoing) <= trafficWindow:
+		return trafficCheck.Skip(basis, j.mta, "the mail log shows only outgoing mail in the last %s", period)
+	case j.Inbound.AcceptedMessages == 0:
+		return trafficCheck.Skip(basis, j.mta, "the mail log shows too little traffic in the last %s to draw a conclusion", period)
+	case j.isOld() && j.Inbound.AcceptedMessages >= failedAttemptsSetting.Value(j.scope) && !queue.holdsMailForOwnHops:
+		// The counts do not tell a bounce without a next hop from spam that the filter has discarded.
+		finding := trafficCheck.Warn(basis, j.mta,
+			"Postfix accepted %s from outside in the last %s, and none has reached a mailstore", accepted, period)
+		finding.IsSymptom = true
+		return finding
 	}
-	return trafficCheck.Pass(result, mta, "in the last %s, Postfix accepted %s from outside and delivered %s to mailstores",
-		period, checks.CountOf(inbound.AcceptedMessages, "message"), checks.CountOf(delivered, "message"))
+	return trafficCheck.Skip(basis, j.mta,
+		"Postfix accepted %s from outside in the last %s, and none has reached a mailstore yet", accepted, period)
+}
+
+// findEvidence returns what the log shows about each service, apart from the effects that the finding already has.
+func (j trafficJudge) findEvidence(problems []mailProblem, shown []userservice.Effect) []userservice.Effect {
+	var effects []userservice.Effect
+	for _, service := range allMail {
+		isInDoubt := func(effect userservice.Effect) bool {
+			return effect.Service == service && effect.State != userservice.Degraded
+		}
+
+		switch {
+		case slices.ContainsFunc(shown, isInDoubt):
+		case slices.ContainsFunc(problems, func(problem mailProblem) bool { return slices.ContainsFunc(problem.effects, isInDoubt) }):
+			effects = append(effects, j.notSeen(service, "the latest attempts failed"))
+		default:
+			effects = append(effects, j.findLastSuccess(service)...)
+		}
+	}
+	return effects
+}
+
+// findLastSuccess returns that the service works, if it did so recently and nothing that it needs has failed since.
+// Without a recent success, it returns nothing.
+func (j trafficJudge) findLastSuccess(service userservice.Service) []userservice.Effect {
+	if j.Latest == nil {
+		return nil
+	}
+	last, event := j.Latest.LastOutgoing, "message sent"
+	if service == userservice.IncomingMail {
+		last, event = j.Latest.LastIncoming, "delivery"
+	}
+
+	hasFailedSince := slices.ContainsFunc(j.streaks, func(streak failureStreak) bool {
+		return streak.Route != routeInternet && !streak.isAboutFewDomains() && !streak.Last.Before(last) &&
+			slices.ContainsFunc(j.describeStreak(streak).effects, func(effect userservice.Effect) bool {
+				return effect.Service == service && effect.State == userservice.Broken
+			})
+	})
+
+	switch {
+	case j.now.Sub(last) > trafficWindow:
+		return nil
+	case hasFailedSince:
+		return []userservice.Effect{j.notSeen(service, "the latest attempt failed")}
+	case service == userservice.IncomingMail && j.Latest.ArrivalsSince >= failedAttemptsSetting.Value(j.scope):
+		return []userservice.Effect{j.notSeen(service, "the latest messages from outside have not reached a mailbox")}
+	}
+
+	age := amount.Age(max(j.now.Sub(last), time.Second))
+	return []userservice.Effect{service.Works(last, "last %s %s ago", event, age).Through(platform.ComponentMTA, j.mta)}
+}
+
+// explainMissingEvidence adds to the findings of mail.traffic why the log shows nothing about a service.
+// It adds nothing if any of all findings shows that the service works, because the reason would rule that out on a warning.
+func explainMissingEvidence(traffic, all []checks.Finding, judgesByMTA map[string]trafficJudge) {
+	for _, service := range allMail {
+		showsSuccess := func(finding checks.Finding) bool {
+			return slices.ContainsFunc(finding.Effects, func(effect userservice.Effect) bool {
+				return effect.Service == service && effect.State == userservice.Works
+			})
+		}
+		if slices.ContainsFunc(all, showsSuccess) {
+			continue
+		}
+
+		for i, finding := range traffic {
+			isAboutService := func(effect userservice.Effect) bool { return effect.Service == service }
+			if judge := judgesByMTA[finding.Target]; !slices.ContainsFunc(finding.Effects, isAboutService) {
+				traffic[i] = finding.Shows(judge.notSeen(service, judge.describeSilence(service)))
+			}
+		}
+	}
+}
+
+// describeSilence returns why the log has no recent success of a service.
+func (j trafficJudge) describeSilence(service userservice.Service) string {
+	switch {
+	case j.Log.Path == "":
+		return "no recent mail log was read"
+	case j.isOld():
+		return "an older release made the observation"
+	case service == userservice.IncomingMail:
+		return "no mail from outside was delivered in the last " + string(j.Log.formatPeriod(j.now))
+	}
+	return "no mail went out in the last " + string(j.Log.formatPeriod(j.now))
+}
+
+// notSeen returns the effect that the log has no evidence for a service, with the way to get some.
+func (j trafficJudge) notSeen(service userservice.Service, reason string) userservice.Effect {
+	return service.NotSeen("%s; %s", reason, howToSee[service]).Through(platform.ComponentMTA, j.mta)
 }
 
 // formatPeriod returns the part of trafficWindow that the lines cover, such as "hour" or "9 minutes".
@@ -74,29 +303,4 @@ func (c logCoverage) formatPeriod(now time.Time) checks.Amount {
 		return checks.Amount(amount.Age(period).String())
 	}
 	return "minute"
-}
-
-func refusedClientsRemedy(mta string, log logCoverage) checks.Remedy {
-	return checks.Fixf("Fix the error that Postfix logs just before each refusal.").
-		RunOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", log.Path).
-		Repeatable()
-}
-
-func judgeBouncingMailstore(
-	scope checks.Scope, result checks.LocalResult[trafficData], mailstore deliveryCounts, log logCoverage,
-) checks.Finding {
-	mta := result.Target.Name
-	finding := trafficCheck.Fail(result, mta,
-		"mail to the mailstore %s bounced for %s in the last %s, and none was delivered: %s",
-		mailstore.Name, checks.CountOf(mailstore.BouncedRecipients, "recipient"), log.formatPeriod(result.At),
-		checks.Amount(mailstore.Reason)).
-		WithRemedy(checks.Fixf("Find the cause of the bounces in the mail log and in the mailstore's mailbox.log, and fix it. "+
-			"Postfix does not retry bounced mail.").
-			RunOn(mta, "grep status=bounced %s | tail", log.Path).
-			Repeatable())
-
-	if node := findNode(scope, nextHop{Name: mailstore.Name}).Name; node != "" {
-		finding = finding.CausedBy(checks.DataDiskRef(checks.MailboxData, node), checks.DataDiskRef(checks.MariaDBData, node))
-	}
-	return finding
 }

@@ -118,6 +118,8 @@ const (
 	statusSent     = "sent"
 	statusDeferred = "deferred"
 	statusBounced  = "bounced"
+	// statusRefused is not logged. It marks a recipient that Postfix's own SMTP server has refused.
+	statusRefused = "refused"
 )
 
 // deliveryAttempt is a log line about an attempt to deliver a message to one recipient.
@@ -126,6 +128,7 @@ type deliveryAttempt struct {
 	hop       nextHop // hop is the zero value if Postfix reached no server.
 	status    string
 	reason    string
+	delay     time.Duration // delay is the age of the message.
 }
 
 // deliveryAttempt parses a line such as "to=<…>, relay=mbox1[10.0.0.11]:7025, …, status=sent (250 2.1.5 OK)".
@@ -138,7 +141,7 @@ func (l logLine) deliveryAttempt() (deliveryAttempt, bool) {
 
 	text, hasRelay := strings.CutPrefix(text, ", relay=")
 	relay, _, _ := strings.Cut(text, ", ")
-	_, text, _ = strings.Cut(text, ", status=")
+	fields, text, _ := strings.Cut(text, ", status=")
 	status, reason, _ := strings.Cut(text, " (")
 
 	// Postfix does not quote a domain. It hands an address with an invalid one to the service "error", which never
@@ -153,8 +156,47 @@ func (l logLine) deliveryAttempt() (deliveryAttempt, bool) {
 		hop:       findHop(relay),
 		status:    status,
 		reason:    strings.TrimSuffix(reason, ")"),
+		delay:     parseDelay(fields),
 	}
 	return attempt, slices.Contains([]string{statusSent, statusDeferred, statusBounced}, status)
+}
+
+// parseDelay returns the duration in a field such as ", delay=0.25", or zero.
+func parseDelay(fields string) time.Duration {
+	_, seconds, _ := strings.Cut(fields, ", delay=")
+	seconds, _, _ = strings.Cut(seconds, ",")
+	delay, _ := time.ParseDuration(seconds + "s")
+	return delay
+}
+
+// isReload reports whether Postfix has read its configuration again, or was started.
+func (l logLine) isReload() bool {
+	return l.service == "master" && (strings.HasPrefix(l.text, "reload") || strings.HasPrefix(l.text, "daemon started"))
+}
+
+// loggedRefusal is a log line about a client that Postfix has turned away.
+type loggedRefusal struct {
+	command string // command is the SMTP command that was refused, such as "RCPT".
+	reply   string
+	// sender and recipient are empty if the client had not named them yet.
+	sender, recipient string
+}
+
+// refusal parses a line such as "reject: RCPT from name[192.0.2.7]: 451 4.3.0 …; from=<…> to=<…> proto=ESMTP".
+func (l logLine) refusal() (loggedRefusal, bool) {
+	text, ok := strings.CutPrefix(strings.TrimPrefix(l.text, "milter-"), "reject: ")
+	if !ok {
+		return loggedRefusal{}, false
+	}
+
+	command, _, _ := strings.Cut(text, " ")
+	_, text, _ = strings.Cut(text, "]")
+	_, text, _ = strings.Cut(text, ": ")
+	reply, envelope := splitRefusal(text)
+
+	sender, envelope, _ := cutAddressField(envelope, "; from")
+	recipient, _, _ := cutAddressField(envelope, " to")
+	return loggedRefusal{command: command, reply: reply, sender: sender, recipient: recipient}, true
 }
 
 // loggedAddressSyntax matches an address in angle brackets, as cutAddressField reads it.
@@ -165,10 +207,11 @@ const loggedAddressSyntax = `<(?:"(?:[^"\\]|\\.)*")?[^"<>]*>`
 var envelopePattern = lazyregexp.New(
 	`^; from=` + loggedAddressSyntax + `(?: to=` + loggedAddressSyntax + `)?(?: proto=\w+)?(?: helo=<[^"<>]*>)?$`)
 
-// ownWordsOfRefusal returns Postfix's reply from the end of a line about a refusal, without the address or name that
-// it repeats. That address is not quoted, so the reply ends at the last place from which the rest is an envelope.
-func ownWordsOfRefusal(text string) string {
-	reply := text
+// splitRefusal splits the end of a line about a refusal into Postfix's reply, without the address or name that it
+// repeats, and the envelope. That address is not quoted, so the reply ends at the last place from which the rest is an
+// envelope.
+func splitRefusal(text string) (reply, envelope string) {
+	reply = text
 	for {
 		end := strings.LastIndex(reply, "; from=<")
 		if end < 0 {
@@ -179,6 +222,7 @@ func ownWordsOfRefusal(text string) string {
 
 		reply = reply[:end]
 		if envelopePattern.MatchString(text[end:]) {
+			envelope = text[end:]
 			break
 		}
 	}
@@ -188,5 +232,5 @@ func ownWordsOfRefusal(text string) string {
 		reply = before + "<…>" + after
 	}
 	reply, _, _ = strings.Cut(reply, "; ")
-	return reply
+	return reply, envelope
 }

@@ -28,6 +28,7 @@ var Module = &checks.Module{
 		deferredWarnSetting, deferredFailSetting, incomingAgeWarnSetting, heldWarnSetting,
 		stalledAgeSetting, stalledMessagesSetting, throttledMessagesSetting, dominantSenderSetting,
 		refusedClientsSetting, bouncedRecipientsSetting,
+		failedAttemptsSetting, failedRecipientsSetting, repeatedFailuresSetting, failedProvidersSetting, restartGraceSetting,
 		signatureAgeWarnSetting, signatureAgeFailSetting, testMailboxSetting, mailFlowSetting,
 	},
 	Judge:            judge,
@@ -74,10 +75,20 @@ var (
 	dominantSenderSetting = newCountSetting("policy.mail_one_sender", 500, minMessagesForDominantSender, "messages",
 		"Warn if at least this many messages are deferred or on hold, and one local sender has sent most of them.")
 	refusedClientsSetting = newCountSetting("policy.mail_refused_clients", 5, 1, "clients",
-		"Fail if Postfix refused at least this many external clients with a temporary error (4.3.x) in the last hour and accepted none.")
+		"Fail if Postfix refused at least this many external clients with a temporary error (4.3.x) in the last hour, "+
+			"and has accepted none since.")
 	bouncedRecipientsSetting = newCountSetting("policy.mail_bounced_recipients", 5, 1, "recipients",
-		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
-			"If other servers reject outgoing mail in the same way, the result is a warning.")
+		"If set, fail when a mailstore has bounced mail for this many recipients since its last delivery, and warn when a "+
+			"provider has. This replaces policy.mail_failed_attempts for bounces. The default applies to the observations of 0.4.0.")
+	failedAttemptsSetting = newCountSetting("policy.mail_failed_attempts", 10, 1, "attempts",
+		"Fail if this many attempts on a mailstore, a filter or the relay host have failed since its last success.")
+	failedRecipientsSetting = newCountSetting("policy.mail_failed_recipients", 3, 1, "recipients",
+		"The failed attempts in policy.mail_failed_attempts must be for at least this many recipients. Otherwise the result is a warning.")
+	repeatedFailuresSetting = newCountSetting("policy.mail_repeated_failures", 3, 1, "attempts",
+		"Warn if this many attempts on a mailstore, a filter or the relay host, or this many messages to one provider, "+
+			"have failed since its last success.")
+	failedProvidersSetting = newCountSetting("policy.mail_failed_providers", 3, minProvidersForOutage, "providers",
+		"Fail if new messages to this many unrelated providers have failed since another server last accepted one.")
 )
 
 // newCountSetting returns a setting that limits a number of things, such as "messages".
@@ -100,7 +111,11 @@ var (
 		platform.SourcePolicy)
 	stalledAgeSetting = newAgeSetting("policy.mail_stalled", time.Hour,
 		"How long mail may wait for a mailstore, filter or relay host that is not accepting mail. "+
-			"The default allows enough time for a restart and the next delivery attempt.",
+			"Unless this is set, failed attempts in the mail log are a failure at once, and the default applies only to the age of queued mail.",
+		platform.SourcePolicy)
+	restartGraceSetting = newAgeSetting("policy.mail_restart_grace", 5*time.Minute,
+		"How long after a restart of Postfix, a mailstore or a filter its earlier failures are not reported. "+
+			"After that, they are a warning until a new attempt fails or succeeds.",
 		platform.SourcePolicy)
 	signatureAgeWarnSetting = newAgeSetting("policy.signatures_warn", 3*day,
 		"Warn if the virus signatures are older than this. New signatures are published almost every day.",
@@ -163,11 +178,11 @@ var (
 		Observe: observeAcceptance,
 		Certain: func(data acceptanceData) bool { return data.Command == "" || data.Refusal != "" },
 	}
-	trafficProbe = &checks.LocalProbe[trafficData]{
+	trafficProbe = &checks.Probe[trafficParams, trafficData]{
 		Kind:    "traffic",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: localMTATargets(""),
+		Targets: trafficTargets,
 		Observe: observeTraffic,
 		Certain: checks.AlwaysConclusive[trafficData],
 	}
@@ -271,10 +286,13 @@ var acceptanceCheck = &checks.Check{
 var trafficCheck = &checks.Check{
 	ID:    "mail.traffic",
 	Title: "The mail log shows that mail is accepted and delivered",
-	Why: "Users get no mail while Postfix refuses outside senders or a mailstore bounces every message. " +
-		"Neither problem leaves anything in the queue, so the check reads this host's Postfix log of the last hour. " +
-		"It also warns if other servers reject all outgoing mail. The check is skipped if there is no log or no traffic.",
-	Manual: "grep -E 'reject: .* 4\\.3\\.|status=bounced' " + mailLogPath + " | tail",
+	Why: "Mail does not arrive while Postfix refuses it, or while its next hop defers or bounces every message. " +
+		"The check reads this host's Postfix log, and counts the failures of each mailstore, filter and relay host since its last success. " +
+		"Ten attempts for three recipients fail, and fewer warn. Replies about single mailboxes do not count. " +
+		"It also fails if Postfix refuses outside clients with its own errors, if it does not relay the platform's own mail, " +
+		"or if new messages to three providers have failed. One provider that refuses everything is a warning. " +
+		"After a restart, earlier failures are at most a warning. The check is skipped if there is no log or no traffic.",
+	Manual: "grep -E 'reject: .* 4\\.3\\.|status=(bounced|deferred)' " + mailLogPath + " | tail",
 	Remedy: checks.Fixf("Review the rejected and bounced messages in the mail log.").
 		RunHere("grep -E 'reject:|status=bounced' %s | tail", mailLogPath).
 		Repeatable(),
@@ -313,7 +331,7 @@ var queueCheck = &checks.Check{
 		"if Postfix has not passed mail for your domains to a mailstore for an hour. Other failures are that " +
 		"no mail can be sent to the Internet, and that Postfix cannot use its queue directories. " +
 		"The check warns if a provider throttles mail, if messages are on hold, or if one sender fills the queue. " +
-		"Full or locked mailboxes are not counted as stalled delivery.",
+		"Full or locked mailboxes are not counted as stalled delivery. mail.traffic reports a failing next hop without waiting.",
 	Manual: "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
 	Remedy: checks.Fixf("List the waiting messages, with the reason for each delay.").
 		RunHere("%s | tail -n 50", fix.AsZextras(postqueuePath+" -p")).

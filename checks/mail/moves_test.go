@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -49,7 +50,9 @@ func mtaWithLog(log string, commands map[string]string) checks.Host {
 	return checks.Host{
 		Files:   checkstest.FakeFiles(map[string]string{mailLogPath[1:]: log}),
 		Zextras: checkstest.FakeCommands(commands),
+		Run:     checkstest.FakeCommands(commands),
 		Machine: checkstest.FakeMachine{Name: "mta1.example.com"},
+		Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.ECONNREFUSED }},
 	}
 }
 
@@ -146,7 +149,7 @@ func TestTraffic(t *testing.T) {
 		return logged(time.Minute, "smtpd", "NOQUEUE: reject: RCPT from unknown[192.0.2.#]: "+reply+"; from=<a@example.org> to=<b@example.com>")
 	}
 	bounces := func(reply string) string {
-		return repeatNumbered(5, loggedAttempt(time.Minute, "A#", mailstore,
+		return repeatNumbered(10, loggedAttempt(time.Minute, "A#", mailstore,
 			"bounced (host mbox1.example.com[10.0.0.11] said: "+reply+" (in reply to end of DATA command))"))
 	}
 	refused := refusal("451 4.3.0 <b@example.com>: Temporary lookup failure")
@@ -158,13 +161,14 @@ func TestTraffic(t *testing.T) {
 	}{
 		"no log":                       {"", checks.Skip},
 		"five clients are refused":     {repeatNumbered(5, refused), checks.Fail},
-		"four clients are refused":     {repeatNumbered(4, refused), checks.Skip},
-		"one client is refused often":  {strings.Repeat(repeatNumbered(1, refused), 9), checks.Skip},
-		"an outsider is accepted":      {repeatNumbered(5, refused) + accepted("a[192.0.2.99]"), checks.Pass},
-		"refusals have just begun":     {accepted("a[192.0.2.99]") + repeatNumbered(5, refused), checks.Warn},
+		"four clients are refused":     {repeatNumbered(4, refused), checks.Warn},
+		"two clients are refused":      {repeatNumbered(2, refused), checks.Skip},
+		"one client is refused often":  {strings.Repeat(repeatNumbered(1, refused), 19), checks.Warn},
+		"an outsider is accepted":      {repeatNumbered(5, refused) + accepted("a[192.0.2.99]"), checks.Skip},
+		"refusals have just begun":     {accepted("a[192.0.2.99]") + repeatNumbered(5, refused), checks.Fail},
 		"only mynetworks is accepted":  {repeatNumbered(5, refused) + accepted("a[10.0.0.5]"), checks.Fail},
 		"only a user is accepted":      {repeatNumbered(5, refused) + accepted("a[192.0.2.99], sasl_method=PLAIN"), checks.Fail},
-		"Postfix was reloaded since":   {repeatNumbered(5, refused) + logged(0, "master", "reload -- version 3.8"), checks.Warn},
+		"Postfix was reloaded since":   {repeatNumbered(5, refused) + logged(0, "master", "reload -- version 3.8"), checks.Skip},
 		"greylisting":                  {repeatNumbered(5, refusal("451 4.3.2 Greylisted")), checks.Skip},
 		"spam is refused":              {repeatNumbered(5, refusal("554 5.7.1 Blocked")), checks.Skip},
 		"postscreen tests new clients": {repeatNumbered(5, strings.Replace(refusal("450 4.3.2 Service currently unavailable"), "smtpd", "postscreen", 1)), checks.Skip},
@@ -293,8 +297,8 @@ func FuzzPostfixTexts(f *testing.F) {
 	f.Add("check_policy_service { inet:a:1, { default_action = 451 x } }")
 
 	f.Fuzz(func(t *testing.T, text string) {
-		_, _ = readMailLog(t.Context(), mtaWithTraffic(text, 0), time.Now(), newTrafficCounter(netip.Addr.IsValid).add)
-		ownWordsOfRefusal(text)
+		_, _ = observeTraffic(t.Context(), mtaWithTraffic(text, 0), checks.Target[trafficParams]{})
+		splitRefusal(text)
 		parseDeliveryFailure(text).Hop.provider()
 		parsePolicyServices(map[string]string{smtpdRestrictionParameters[0]: text})
 	})

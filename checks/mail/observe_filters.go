@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -24,6 +25,8 @@ type mailFilter struct {
 	Address string `json:"address"`
 	// Milter is set if the filter speaks the milter protocol, and not SMTP or LMTP.
 	Milter bool `json:"milter,omitempty"`
+	// Optional is set if main.cf lets mail pass while the milter is down. The observations of 0.4.0 lack it.
+	Optional bool `json:"optional,omitempty"`
 	peer.Contact
 	// Starting is set if the filter does not respond and systemd is still starting it.
 	Starting bool              `json:"starting,omitempty"`
@@ -31,7 +34,8 @@ type mailFilter struct {
 }
 
 var (
-	amavisDaemon = mailDaemon{name: "amavis", unit: "carbonio-mailthreat", script: "zmamavisdctl"}
+	amavisDaemon   = mailDaemon{name: "amavis", unit: "carbonio-mailthreat", script: "zmamavisdctl"}
+	openDKIMDaemon = mailDaemon{name: "OpenDKIM", unit: "carbonio-opendkim", script: "zmopendkimctl"}
 
 	// filterDaemonsByPort maps a TCP port to the Carbonio mail filter that listens on it.
 	// The source is postfix_master.cf.in and the FILTER tables in carbonio-mta.
@@ -39,7 +43,7 @@ var (
 		"10024": amavisDaemon,
 		"10026": amavisDaemon,
 		"10032": amavisDaemon,
-		"8465":  {name: "OpenDKIM", unit: "carbonio-opendkim", script: "zmopendkimctl"},
+		"8465":  openDKIMDaemon,
 		"7026":  {name: "Carbonio's milter", unit: "carbonio-milter", script: "zmmilterctl"},
 	}
 )
@@ -80,6 +84,7 @@ func observeFilters(ctx context.Context, host checks.Host, _ targetWithoutParams
 	filters, err := parseFilters(mainConfig, masterConfig, findTableFilters(host, mainCF))
 	var connections sync.WaitGroup
 	for i := range filters {
+		filters[i].Optional = filters[i].Milter && isMilterOptional(mainCF, filters[i].Address)
 		connections.Go(func() { filters[i].testConnection(ctx, host) })
 	}
 	connections.Wait()
@@ -155,6 +160,27 @@ func parseTCPFilters(value string, milter bool) []mailFilter {
 		filters = append(filters, mailFilter{Address: address, Milter: milter})
 	}
 	return filters
+}
+
+// milterDefaultActionPattern captures the action that main.cf sets for all milters that are down.
+var milterDefaultActionPattern = lazyregexp.New(`(?m)^milter_default_action = (\w+)`)
+
+// isMilterOptional reports whether Postfix accepts mail while a milter is down. mainCF is the output of "postconf -nx".
+func isMilterOptional(mainCF, address string) bool {
+	match := milterDefaultActionPattern.FindStringSubmatch(mainCF)
+	for _, item := range restrictionItemPattern.FindAllString(mainCF, -1) {
+		if own := ownDefaultActionPattern.FindStringSubmatch(item); own != nil && strings.Contains(item, address) {
+			match = own
+		}
+	}
+	return match != nil && match[1] == "accept"
+}
+
+// port returns the filter's TCP port.
+func (f mailFilter) port() int {
+	_, text, _ := net.SplitHostPort(f.Address)
+	port, _ := strconv.Atoi(text) // The error is ignored, because parseTCPFilters takes only digits.
+	return port
 }
 
 // testConnection performs the filter's handshake and records the outcome in f.

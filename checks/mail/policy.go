@@ -201,7 +201,8 @@ func judgePolicyService(basis checks.Basis, system checks.OS, mta string, servic
 
 	finding := policyServicesCheck.Fail(basis, target,
 		"Postfix depends on the policy service %s, which %s", target, service.describeFailure()).
-		Want("a reply to a policy request")
+		Want("a reply to a policy request").
+		Shows(incomingMail.brokenAt(mta, "a policy service does not respond")...)
 	if daemon := service.daemon(); daemon.unit != "" {
 		finding = finding.CausedBy(checks.UnitRef(daemon.unit, mta)).
 			WithRemedy(daemon.restartRemedy(system).Then(checks.Fixf("If you no longer use this policy service, remove it from the Postfix restrictions.")))

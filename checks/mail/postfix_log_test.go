@@ -60,7 +60,7 @@ func TestTrafficDoesNotDependOnTheZoneOfTheLog(t *testing.T) {
 		}{
 			"bounces": {
 				mtaWithTraffic(writer.attempts(721, 81, sentToMailstore)+writer.attempts(81, 0, bouncedByStore), 0),
-				"bounced for 30 recipients in the last hour",
+				"failed the last 41 attempts",
 			},
 			"recovered": {
 				mtaWithTraffic(writer.attempts(721, 81, bouncedByStore)+writer.attempts(81, 0, sentToMailstore), 0),
@@ -80,7 +80,7 @@ func TestTrafficDoesNotDependOnTheZoneOfTheLog(t *testing.T) {
 
 func TestLinesFromTheFutureDoNotCount(t *testing.T) {
 	future := logged(-3*time.Hour, "lmtp", "B1: to=<a@example.com>, "+sentToMailstore)
-	bounces := repeatNumbered(5, logged(time.Minute, "lmtp", "A#: to=<a#@example.com>, "+bouncedByStore))
+	bounces := repeatNumbered(10, logged(time.Minute, "lmtp", "A#: to=<a#@example.com>, "+bouncedByStore))
 
 	assert.Equal(t, checks.Fail, findingOnMTA(t, trafficCheck, mtaWithTraffic(future+bounces+future, 0)).Status)
 	assert.Equal(t, checks.Skip, findingOnMTA(t, trafficCheck, mtaWithTraffic(future, 0)).Status)
@@ -158,9 +158,9 @@ func TestQuotedAddressCannotForgeAField(t *testing.T) {
 		},
 		"HELO": {"smtpd", refusal + `Failure; from=<a@a> proto=ESMTP helo=<greylist reject: RCPT from>`, checks.Fail},
 	} {
-		log := repeatNumbered(6, logged(0, test.service, test.text))
+		log := repeatNumbered(10, logged(0, test.service, test.text))
 		if test.service == "smtpd" {
-			log = repeatNumbered(6, logged(0, "smtpd", "A#: client=a[192.0.2.#]")) + log
+			log = repeatNumbered(10, logged(0, "smtpd", "A#: client=a[192.0.2.#]")) + log
 		}
 
 		finding := findingOnMTA(t, trafficCheck, mtaWithTraffic(log, 0))
@@ -196,10 +196,11 @@ func FuzzStrangersTextInALine(f *testing.F) {
 			">, relay=mx[203.0.113.9]:25, delay=1, dsn=2.0.0, status=sent (" + text + ")"}
 		attempt, ok := line.deliveryAttempt()
 		assert.True(t, ok)
-		assert.Equal(t, deliveryAttempt{address, findHop("mx[203.0.113.9]:25"), statusSent, text}, attempt)
+		assert.Equal(t, deliveryAttempt{address, findHop("mx[203.0.113.9]:25"), statusSent, text, time.Second}, attempt)
 
 		refusal := "451 4.3.0 <" + text + "@example.net>: Temporary lookup failure; from=<" + address + "> to=<" + address +
 			"> proto=ESMTP helo=<" + helo + ">"
-		assert.Equal(t, "451 4.3.0 <…>: Temporary lookup failure", ownWordsOfRefusal(refusal))
+		parsed, _ := logLine{text: "reject: RCPT from a[192.0.2.1]: " + refusal}.refusal()
+		assert.Equal(t, loggedRefusal{"RCPT", "451 4.3.0 <…>: Temporary lookup failure", address, address}, parsed)
 	})
 }

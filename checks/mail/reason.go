@@ -46,6 +46,13 @@ func (h nextHop) endpoint() string {
 	return net.JoinHostPort(h.Name, strconv.Itoa(h.Port))
 }
 
+// mayBeFilter reports whether the hop is a local server on another port than those of mail servers and mailstores.
+func (h nextHop) mayBeFilter() bool {
+	_, isFilterPort := filterDaemonsByPort[strconv.Itoa(h.Port)]
+	isLocal := h.Address.IsLoopback() || h.Address.IsPrivate()
+	return isFilterPort || isLocal && h.Port != lmtpPort && !slices.Contains(submissionPorts, h.Port)
+}
+
 // isRelayHost reports whether the hop is the server in a relayhost value such as "[relay.example.net]:587".
 // Postfix looks up the MX records of a name without brackets, so a server in that domain counts too.
 func (h nextHop) isRelayHost(relayHost string) bool {
@@ -157,12 +164,13 @@ func (f deliveryFailure) isAboutMailbox() bool {
 	return f.Reply.hasSubject(subjectAddress)
 }
 
-// These are the SMTP reply codes (RFC 5321) for temporary failures.
+// These are the SMTP reply codes (RFC 5321) for temporary failures, and the first one that rejects a mailbox.
 const (
 	replyServiceUnavailable  = 421
 	replyMailboxUnavailable  = 450
 	replyLocalError          = 451
 	replyInsufficientStorage = 452
+	replyRejected            = 550
 )
 
 // These are the subjects of enhanced status codes (RFC 3463). The subject is the middle number of "4.3.0".
@@ -170,6 +178,7 @@ const (
 	subjectAddress    = "1"
 	subjectMailbox    = "2"
 	subjectMailSystem = "3"
+	subjectRouting    = "4"
 	subjectPolicy     = "7"
 )
 

@@ -168,6 +168,9 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 	}
 
 	finding = finding.CausedBy(checks.UnitRef(server.unit, node))
+	if finding.Status == checks.Fail || finding.Status == checks.Unknown {
+		finding.Units = []string{server.unit}
+	}
 	if server.component == platform.ComponentMailstore {
 		// A stopped mailbox service also explains a stopped MariaDB, because zmcontrol treats MariaDB as a part of that
 		// service.

@@ -36,6 +36,13 @@ func queryTable(ctx context.Context, run checks.Command, key, table string) (fou
 	return false, err
 }
 
+// indexFileOf returns the file that postmap builds for a table such as "hash:/path", if the table has such a file.
+func indexFileOf(table string) (path string, isIndexed bool) {
+	kind, source, _ := strings.Cut(table, ":")
+	suffix, isIndexed := map[string]string{"hash": ".db", "btree": ".db", "lmdb": ".lmdb", "cdb": ".cdb"}[kind]
+	return source + suffix, isIndexed
+}
+
 // queryParameters reports whether the key is listed in one of the Postfix parameters, or in a table that they name.
 // It stops at the first query that fails, and passes over tables that postmap cannot open.
 func queryParameters(ctx context.Context, host checks.Host, key string, names ...string) (found bool, err error) {

@@ -2,8 +2,10 @@ package mail
 
 import (
 	"errors"
+	"net/netip"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -24,6 +26,17 @@ func localMTATargets(address string) func(checks.Scope, checks.Host) ([]targetWi
 // acceptanceTargets returns the local node with its SMTP address, if it is an MTA.
 func acceptanceTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
 	return localMTATargets(scope.Node(scope.Self().Node).AddressWithPort(smtpPort))(scope, host)
+}
+
+// trafficTargets returns the local node with the addresses of all nodes, if it is an MTA.
+func trafficTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[trafficParams], error) {
+	self := scope.Node(scope.Self().Node)
+	if !self.Has(platform.ComponentMTA) {
+		return nil, nil
+	}
+
+	nodes := xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
+	return []checks.Target[trafficParams]{{Name: self.Name, Node: self.Name, Ask: trafficParams{Nodes: nodes}}}, nil
 }
 
 // openRelayTargets returns every MTA except the local node, because an MTA always relays for itself.

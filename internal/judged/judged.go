@@ -17,6 +17,12 @@ func RefOf(finding *checks.Finding) checks.FindingRef { return finding.Check.Ref
 // Ref returns a reference to a finding of another module's check, which is known only by its ID.
 func Ref(checkID, target string) checks.FindingRef { return (&checks.Check{ID: checkID}).Ref(target) }
 
+// MailstoreBehindNATRef returns a reference to the failure that Postfix cannot deliver mail to the public address of a
+// mailstore. The mail checks report it, and the DNS check of that address names it as its cause.
+func MailstoreBehindNATRef(node string) checks.FindingRef {
+	return Ref("mail.queue", checks.ServiceTarget("public address", node))
+}
+
 // HasTimedOut reports whether the finding is unknown because its probe ran out of time.
 func HasTimedOut(finding *checks.Finding) bool {
 	return finding.Status == checks.Unknown && finding.ErrorCode == checks.CodeTimeout

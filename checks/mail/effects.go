@@ -1,0 +1,70 @@
+package mail
+
+// This file says which of the services that people use a fault stops.
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// mailServices is a set of the directions in which mail flows.
+type mailServices []userservice.Service
+
+var (
+	incomingMail = mailServices{userservice.IncomingMail}
+	outgoingMail = mailServices{userservice.OutgoingMail}
+	allMail      = mailServices{userservice.IncomingMail, userservice.OutgoingMail}
+)
+
+// brokenAt returns the effects that no such mail passes through an MTA.
+func (s mailServices) brokenAt(mta, evidence string) []userservice.Effect {
+	return xslices.Map(s, func(service userservice.Service) userservice.Effect {
+		return service.Broken("%s", evidence).Through(platform.ComponentMTA, mta)
+	})
+}
+
+// degraded returns the effects that a part of such mail fails.
+func (s mailServices) degraded(evidence string) []userservice.Effect {
+	return xslices.Map(s, func(service userservice.Service) userservice.Effect { return service.Degraded("%s", evidence) })
+}
+
+// notSeenAt returns the effects that an MTA gives no evidence for such mail.
+func (s mailServices) notSeenAt(mta, reason string) []userservice.Effect {
+	return xslices.Map(s, func(service userservice.Service) userservice.Effect {
+		return service.NotSeen("%s", reason).Through(platform.ComponentMTA, mta)
+	})
+}
+
+// These are the ports on which Carbonio's amavis takes the mail of outsiders and of users.
+const (
+	foreignFilterPort     = 10024
+	originatingFilterPort = 10026
+)
+
+// usersFilterPorts are the ports that only the mail of users passes: those of amavis before and after signing, and those
+// of the signing itself.
+var usersFilterPorts = []int{originatingFilterPort, 10032, dkimPort, 8465}
+
+// servicesOfFilter returns whose mail passes a filter, judging by its port.
+// Without the port for users, amavis takes all mail on the other one.
+func servicesOfFilter(port int, hasOriginatingFilter bool) mailServices {
+	switch {
+	case slices.Contains(usersFilterPorts, port):
+		return outgoingMail
+	case port == foreignFilterPort && hasOriginatingFilter:
+		return incomingMail
+	}
+	return allMail
+}
+
+// mailstoreEffects returns the effects of a mailstore that accepts no mail, when so many of them fail.
+func mailstoreEffects(scope checks.Scope, mta string, failing int) []userservice.Effect {
+	if failing < len(scope.Topology.NodesWith(platform.ComponentMailstore)) {
+		return incomingMail.degraded("one of the mailstores accepts no mail")
+	}
+	return incomingMail.brokenAt(mta, "the mailstore accepts no mail")
+}

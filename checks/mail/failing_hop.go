@@ -1,0 +1,195 @@
+package mail
+
+// This file explains the failure of one of the platform's own hops: its causes, its effects and its fix.
+
+import (
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
+	"carbonio-check/internal/judged"
+	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/xnetip"
+)
+
+const mailboxLogPath = "/opt/zextras/log/mailbox.log"
+
+// failingHop is a mailstore, filter, relay host or Postfix transport that accepts no mail.
+type failingHop struct {
+	deliveryFailure
+	role     hopRole
+	reason   string
+	isBounce bool
+}
+
+// name returns the hop as messages name it, such as "the mailstore mbox1.example.com:7025".
+func (h failingHop) name() string { return strings.TrimSpace(string(h.role) + " " + h.Hop.endpoint()) }
+
+// key returns the key of the hop's problem.
+func (h failingHop) key() string {
+	switch {
+	case h.role == roleMailstore && h.Step == stepLookup:
+		return string(roleMailstoreRoute)
+	case h.role == roleRelay, h.role == roleMailstoreRoute, h.role == rolePostfix:
+		return string(h.role)
+	}
+	return h.Hop.endpoint()
+}
+
+// isAtPublicAddress reports whether Postfix connects to a public address of a mailstore that has a private one.
+func (h failingHop) isAtPublicAddress(scope checks.Scope) bool {
+	own := findNode(scope, h.Hop).Address
+	return h.role == roleMailstore && h.Step == stepConnect && xnetip.IsPublic(h.Hop.Address) && own.IsValid() && !xnetip.IsPublic(own)
+}
+
+// aliases returns the references by which other findings name the hop's failure as their cause.
+func (h failingHop) aliases(scope checks.Scope) []checks.FindingRef {
+	if !h.isAtPublicAddress(scope) {
+		return nil
+	}
+	return []checks.FindingRef{judged.MailstoreBehindNATRef(findNode(scope, h.Hop).Name)}
+}
+
+// effects returns what the failure means for users, when so many mailstores fail.
+func (h failingHop) effects(scope checks.Scope, mta string, failingMailstores int) []userservice.Effect {
+	switch h.role {
+	case roleMailstore:
+		return mailstoreEffects(scope, mta, failingMailstores)
+	case roleMailstoreRoute:
+		return incomingMail.brokenAt(mta, "mail reaches no mailstore")
+	case roleFilter:
+		return servicesOfFilter(h.Hop.Port, true).brokenAt(mta, "the mail filter accepts no mail")
+	case roleRelay:
+		return outgoingMail.brokenAt(mta, "the relay host accepts no mail")
+	case rolePostfix:
+		return outgoingMail.brokenAt(mta, "Postfix starts no delivery")
+	case roleInternal, roleOutside:
+	}
+	return nil
+}
+
+// causes returns the findings that would explain the failure.
+func (h failingHop) causes(scope checks.Scope, mta string) []checks.FindingRef {
+	causes := h.connectionCauses(scope, mta)
+	node := findNode(scope, h.Hop).Name
+	if h.Step == stepLookup {
+		causes = append(causes, checks.ResolversRef(mta))
+		if node != "" {
+			causes = append(causes, checks.DNSForwardRef(node))
+		}
+	}
+
+	switch h.role {
+	case roleMailstore:
+		if node != "" {
+			causes = append(causes, checks.DataDiskRef(checks.MailboxData, node), checks.DataDiskRef(checks.MariaDBData, node))
+			for _, unit := range mailstoreUnits {
+				causes = append(causes, checks.UnitRef(unit, node))
+			}
+			causes = append(causes, checks.LocalPortRef(node, lmtpPort), ldapLookupsCheck.Ref(mta))
+		}
+	case roleRelay:
+		if h.Reply.Code == 0 {
+			causes = append(causes, checks.DefaultRouteRef(mta))
+		}
+	case roleFilter:
+		causes = append(causes, checks.DataDiskRef(checks.MailQueueData, mta))
+		causes = append(causes, h.filterCauses(mta)...)
+	case rolePostfix, roleMailstoreRoute:
+		causes = append(causes, checks.DataDiskRef(checks.MailQueueData, mta), ldapLookupsCheck.Ref(mta))
+	case roleInternal, roleOutside:
+	}
+	return causes
+}
+
+// connectionCauses returns the findings that would explain why Postfix cannot connect to a node or a filter.
+func (h failingHop) connectionCauses(scope checks.Scope, mta string) []checks.FindingRef {
+	hop := h.Hop
+	if h.Step != stepConnect {
+		return nil
+	}
+	if node := findNode(scope, hop).Name; node != "" {
+		causes := []checks.FindingRef{checks.PortRef(node, hop.Port, "tcp"), checks.PingRef(node)}
+		if hop.Address.IsValid() && hop.Address != scope.Node(node).Address {
+			causes = append(causes, checks.DNSForwardRef(node))
+		}
+		return causes
+	}
+	if hop.Address.IsLoopback() {
+		return []checks.FindingRef{filtersCheck.Ref(checks.ServiceTarget(hop.endpoint(), mta))}
+	}
+	return nil
+}
+
+// filterCauses returns the findings about the programs behind one of Carbonio's filters.
+func (h failingHop) filterCauses(mta string) []checks.FindingRef {
+	var causes []checks.FindingRef
+	if unit := filterDaemonsByPort[strconv.Itoa(h.Hop.Port)].unit; unit != "" {
+		causes = append(causes, checks.UnitRef(unit, mta))
+	}
+
+	// amavis passes on the reply of the port at which mail is signed.
+	if h.Hop.Port == dkimPort || strings.Contains(h.reason, "]:"+strconv.Itoa(dkimPort)) {
+		causes = append(causes,
+			checks.UnitRef(openDKIMDaemon.unit, mta),
+			filtersCheck.Ref(checks.ServiceTarget("localhost:8465", mta)),
+			filtersCheck.Ref(checks.ServiceTarget("127.0.0.1:8465", mta)))
+	}
+	if strings.Contains(h.reason, "virus_scan") {
+		causes = append(causes, checks.UnitRef(clamdDaemon.unit, mta), antivirusCheck.Ref(mta))
+	}
+	return causes
+}
+
+// remedy returns the steps that show why the hop fails.
+// Postfix's line in the log only repeats the reason, so they lead to the hop's own log or to its settings.
+func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
+	hop := h.Hop
+	outlook := "Postfix then retries automatically."
+	if h.isBounce {
+		outlook = "Postfix does not retry bounced mail."
+	}
+
+	switch {
+	case h.Step == stepLookup:
+		return checks.Fixf("Make sure that the name %s resolves in DNS. %s", hop.Name, outlook).RunHere("host %s", hop.Name)
+	case isLoop(h.reason):
+		return loopRemedy
+	case h.isAtPublicAddress(scope):
+		return checks.Fixf("Make Postfix take the mailstore's address from /etc/hosts, which must have %s for %s. "+
+			"Or make the resolvers return that address (split DNS). %s", findNode(scope, hop).Address, hop.Name, outlook).
+			RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaLmtpHostLookup native", mta))
+	}
+
+	switch h.role {
+	case roleMailstore:
+		remedy := checks.Fixf("Fix the error shown in the mailbox log on %s. %s", hop.Name, outlook)
+		if h.Step == stepConnect {
+			remedy = checks.Fixf("Make sure that the mailstore %s runs, and that no firewall blocks its port. %s", hop.endpoint(), outlook)
+		}
+		if node := findNode(scope, hop).Name; node != "" {
+			return remedy.RunOn(node, "grep -E -A 2 ' (WARN|ERROR|FATAL) ' %s | tail -n 30", mailboxLogPath)
+		}
+		return remedy
+	case roleFilter:
+		return checks.Fixf("Fix the error that the filter has logged. %s "+
+			"This command shows the log entries of Carbonio's mail filters.", outlook).
+			RunHere("grep -E ' (amavis|clamd|opendkim)\\[' %s | tail -n 30", mailLogPath)
+	case roleRelay:
+		advice := checks.Fixf("Compare the relay host's name, port and credentials with the values that its operator gave you. "+
+			"If they match, report the error to the operator. %s", outlook)
+		if loginRequiredPattern.MatchString(h.reason) {
+			advice = checks.Fixf("Make Postfix log in to the relay host, with the user and password that its operator gave you "+
+				"(zimbraMtaSmtpSaslAuthEnable and zimbraMtaSmtpSaslPasswordMaps). %s", outlook)
+		}
+		return advice.RunHere("%s", fix.AsZextras(carbonio.PostconfPath+" relayhost smtp_sasl_auth_enable smtp_sasl_password_maps"))
+	case rolePostfix, roleMailstoreRoute:
+		return checks.Fixf("Make sure that defer_transports is empty, and fix the transport or table that Postfix warns about. %s", outlook).
+			RunHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail",
+				fix.AsZextras(carbonio.PostconfPath+" defer_transports virtual_transport transport_maps content_filter"), mailLogPath)
+	case roleInternal, roleOutside:
+	}
+	return checks.Fixf("Fix the error shown in the log of the server %s. %s", hop.endpoint(), outlook)
+}

@@ -1,0 +1,197 @@
+package mail
+
+// This file follows messages through the mail log. A content filter hands a message back to Postfix under a new queue
+// ID, so only the first of its IDs shows who sent it.
+
+import (
+	"net/netip"
+	"strings"
+	"time"
+
+	"carbonio-check/internal/lazyregexp"
+)
+
+const (
+	// maxFilterPasses limits the queue IDs through which a message is followed. Carbonio gives it up to four.
+	maxFilterPasses = 8
+	// maxReinjectionDelay is how far apart a filter's reply and the arrival of the filtered message may be logged.
+	maxReinjectionDelay = time.Minute
+)
+
+// A clientKind says who handed a message to Postfix.
+type clientKind int
+
+const (
+	unknownClient  clientKind = iota // the log does not show it, or Postfix wrote the message itself
+	localProgram                     // sendmail, as cron uses it
+	loopbackClient                   // a filter, or the service mesh
+	nodeClient                       // a node of the platform, such as a mailstore with its users' webmail
+	loggedInClient
+	trustedClient // another machine in mynetworks, such as a mail gateway
+	outsideClient
+)
+
+// tracedMessage is what the log shows about one queue ID.
+type tracedMessage struct {
+	client  clientKind
+	arrival time.Time
+	sender  string
+	// isQueued is set once the queue manager has the message. A client may leave before it sends one.
+	isQueued  bool
+	isRemoved bool
+	// parent is the message that a filter has turned into this one.
+	parent *tracedMessage
+}
+
+// original returns the message as it first reached Postfix.
+func (m *tracedMessage) original() *tracedMessage {
+	for range maxFilterPasses {
+		if m.parent == nil {
+			break
+		}
+		m = m.parent
+	}
+	return m
+}
+
+// isBounce reports whether the message has the empty sender of bounces and automatic replies.
+func (m *tracedMessage) isBounce() bool { return m.isQueued && m.sender == "" }
+
+// tracedAttempt is an attempt to deliver a message, or to submit one.
+type tracedAttempt struct {
+	deliveryAttempt
+	at      time.Time
+	service string
+	message *tracedMessage
+	// reloads is the number of times that Postfix was reloaded or started before the attempt.
+	reloads int
+}
+
+// isRepeatedFromMemory reports whether Postfix only repeated an earlier failure of the same server, without trying it.
+func (a *tracedAttempt) isRepeatedFromMemory() bool {
+	return strings.HasPrefix(a.reason, suspendedPrefix)
+}
+
+// mailTrace holds the delivery attempts in the log, each with its message.
+type mailTrace struct {
+	classifyClient func(netip.Addr) clientKind
+
+	messages map[string]*tracedMessage
+	attempts []*tracedAttempt
+
+	reloads    int
+	lastReload time.Time
+}
+
+func newMailTrace(classifyClient func(netip.Addr) clientKind) *mailTrace {
+	return &mailTrace{classifyClient: classifyClient, messages: map[string]*tracedMessage{}}
+}
+
+func (t *mailTrace) add(line logLine) {
+	switch {
+	case line.isReload():
+		t.reloads++
+		t.lastReload = line.at
+	case line.queueID == "":
+	case line.service == "smtpd":
+		t.addSessionLine(line)
+	case line.service == "pickup":
+		t.messages[line.queueID] = &tracedMessage{client: localProgram, arrival: line.at}
+	case line.service == "qmgr" && line.text == "removed":
+		t.messageOf(line).isRemoved = true
+	case line.service == "qmgr" && strings.HasPrefix(line.text, "from="):
+		sender, _, ok := cutAddressField(line.text, "from")
+		message := t.messageOf(line)
+		message.sender = strings.Clone(strings.ToLower(sender))
+		message.isQueued = ok
+	default:
+		if attempt, ok := line.deliveryAttempt(); ok {
+			t.addAttempt(line, attempt, t.messageOf(line))
+		}
+	}
+}
+
+// messageOf returns the message that a line is about. Postfix reuses the queue ID of a removed message.
+func (t *mailTrace) messageOf(line logLine) *tracedMessage {
+	if message := t.messages[line.queueID]; message == nil || message.isRemoved {
+		t.messages[line.queueID] = &tracedMessage{arrival: line.at}
+	}
+	return t.messages[line.queueID]
+}
+
+func (t *mailTrace) addSessionLine(line logLine) {
+	client := t.classifyClient(findHop(line.text).Address)
+	if strings.HasPrefix(line.text, "client=") {
+		if strings.Contains(line.text, ", sasl_") {
+			client = loggedInClient
+		}
+		t.messages[line.queueID] = &tracedMessage{client: client, arrival: line.at}
+		return
+	}
+
+	// The tests of mail.relay and mail.accepts may be refused in the same way. One has the empty sender, and the other is
+	// addressed to its sender.
+	refusal, ok := line.refusal()
+	isOwnMail := ok && refusal.sender != "" && refusal.sender != refusal.recipient && (client == nodeClient || client == loopbackClient)
+	if isOwnMail && isRefusedAsStranger(refusal.reply) {
+		attempt := deliveryAttempt{recipient: refusal.recipient, hop: findHop(line.text), status: statusRefused, reason: refusal.reply}
+		t.addAttempt(line, attempt, &tracedMessage{client: client, sender: strings.ToLower(refusal.sender)})
+	}
+}
+
+// reinjectedIDPattern captures the new queue ID, which a filter copies from Postfix's reply into its own.
+var reinjectedIDPattern = lazyregexp.New(`queued as (\w+)$`)
+
+func (t *mailTrace) addAttempt(line logLine, attempt deliveryAttempt, message *tracedMessage) {
+	attempt.recipient = strings.ToLower(attempt.recipient)
+	t.attempts = append(t.attempts, &tracedAttempt{
+		deliveryAttempt: attempt,
+		at:              line.at,
+		service:         line.service,
+		message:         message,
+		reloads:         t.reloads,
+	})
+
+	// Postfix logs the client of the new message before the filter can reply.
+	if attempt.status == statusSent && attempt.hop.mayBeFilter() {
+		if match := reinjectedIDPattern.FindStringSubmatch(attempt.reason); match != nil {
+			if child := t.messages[match[1]]; child != nil && child != message {
+				child.parent = message
+			}
+		}
+	}
+}
+
+// linkByEnvelope finds the parents of the messages whose filter does not quote the new queue ID. Such a message comes
+// back over loopback at once, with the same sender and recipient.
+func (t *mailTrace) linkByEnvelope() {
+	type envelope struct{ sender, recipient string }
+
+	handovers := map[envelope]*tracedAttempt{}
+	for _, attempt := range t.attempts {
+		if attempt.status == statusSent && attempt.hop.mayBeFilter() && attempt.message.isQueued &&
+			!strings.Contains(attempt.reason, "queued as ") {
+			handovers[envelope{attempt.message.sender, attempt.recipient}] = attempt
+		}
+	}
+
+	for _, attempt := range t.attempts {
+		message := attempt.message
+		handover := handovers[envelope{message.sender, attempt.recipient}]
+		if handover != nil && handover.message != message && message.client == loopbackClient && message.parent == nil &&
+			handover.at.Sub(message.arrival).Abs() <= maxReinjectionDelay {
+			message.parent = handover.message
+		}
+	}
+}
+
+// countOutsideArrivals returns how many messages from outside Postfix has queued after a time.
+func (t *mailTrace) countOutsideArrivals(after time.Time) int {
+	count := 0
+	for _, message := range t.messages {
+		if message.client == outsideClient && message.isQueued && message.arrival.After(after) {
+			count++
+		}
+	}
+	return count
+}

@@ -1,0 +1,82 @@
+package mail
+
+// This file holds what mail.queue and mail.traffic share. Each lists all problems of an MTA in one finding, and a fault
+// that both can see is reported by only one of them.
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/xslices"
+)
+
+// mailProblem is one of the problems that a finding lists.
+type mailProblem struct {
+	// key names the failing route alike in the queue and in the log. It is empty if only one of them can show the problem.
+	key     string
+	status  checks.Status
+	text    checks.Text
+	remedy  checks.Remedy
+	causes  []checks.FindingRef
+	aliases []checks.FindingRef
+	effects []userservice.Effect
+	// isNew is set if release 0.4.0 did not always report the problem, so that no waiver was written for it.
+	isNew bool
+	// mayBeRepaired is set if something has changed since the last failure, and no attempt has shown the result.
+	mayBeRepaired bool
+}
+
+func (p mailProblem) isFailure() bool { return p.status == checks.Fail }
+
+// findProblem returns the problem with a key, or the zero value.
+func findProblem(problems []mailProblem, key string) mailProblem {
+	if i := slices.IndexFunc(problems, func(problem mailProblem) bool { return problem.key == key }); i >= 0 && key != "" {
+		return problems[i]
+	}
+	return mailProblem{}
+}
+
+// reportProblems returns a finding that lists the problems, without their causes.
+func reportProblems(check *checks.Check, basis checks.Basis, mta string, problems []mailProblem) checks.Finding {
+	newFinding := check.Warn
+	var texts checks.TextLines
+	var remedy checks.Remedy
+	var aliases []checks.FindingRef
+	var effects []userservice.Effect
+
+	for _, problem := range problems {
+		if problem.isFailure() {
+			newFinding = check.Fail
+			aliases = append(aliases, problem.aliases...)
+		}
+		if !strings.Contains(remedy.String(), problem.remedy.String()) {
+			remedy = remedy.Then(problem.remedy)
+		}
+		texts = append(texts, problem.text)
+		effects = append(effects, problem.effects...)
+	}
+
+	finding := newFinding(basis, mta, "%s", checks.JoinTexts(texts, "; ")).
+		WithRemedy(remedy.OnNode(mta).Repeatable()).
+		WithAliases(aliases...).
+		Shows(effects...)
+	finding.IsSymptom = xslices.All(problems, func(problem mailProblem) bool {
+		return problem.isNew || problem.status != finding.Status
+	})
+	return finding
+}
+
+// queueVerdict is what mail.traffic needs to know about the finding on the same MTA's queue.
+type queueVerdict struct {
+	problems []mailProblem
+	// holdsMailForOwnHops is set if mail waits for a mailstore or a filter, whatever the reason.
+	holdsMailForOwnHops bool
+}
+
+// covers reports whether the finding on the queue reports the same fault, and at least as gravely.
+func (v queueVerdict) covers(problem mailProblem) bool {
+	inQueue := findProblem(v.problems, problem.key)
+	return inQueue.isFailure() || inQueue.status == checks.Warn && !problem.isFailure()
+}

@@ -1,0 +1,86 @@
+package mail
+
+// This file holds the fixes for mail that is refused, by Postfix or by other organizations.
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
+	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/platform"
+)
+
+var (
+	confirmRepairRemedy = checks.Fixf("Make Postfix retry the waiting mail now, or send a new message. Then run the check again.").
+				RunHere("%s", fix.AsZextras(postqueuePath+" -f"))
+
+	loopRemedy = checks.Fixf("Correct the route that leads back to this MTA. An account's zimbraMailTransport must be lmtp:, "+
+		"its mailstore and port 7025, and the relay host must be another server. Postfix does not retry bounced mail.").
+		RunHere("%s\ngrep 'loops back to myself' %s | tail",
+			fix.AsZextras(carbonio.PostconfPath+" relayhost transport_maps virtual_transport"), mailLogPath)
+
+	relayRestrictionsRemedy = checks.Fixf("Make sure that mynetworks has the platform's nodes, and that the restrictions "+
+		"start with permit_mynetworks.").
+		RunHere("%s", fix.AsZextras(carbonio.PostconfPath+" mynetworks smtpd_relay_restrictions smtpd_recipient_restrictions"))
+
+	blockedPort25Remedy = checks.Fixf("Open outgoing port 25 in your firewall and at your provider, " +
+		"or send mail through a relay host (zimbraMtaRelayHost). Postfix then retries automatically.")
+
+	brokenResolverRemedy = checks.Fixf("Fix the DNS servers that this node uses. Postfix then retries automatically.").
+				RunHere("cat /etc/resolv.conf\ngetent hosts %s", platform.PublicMailExchanger)
+)
+
+// brokenResolverCauses returns the findings that would explain why no outside name resolves.
+func brokenResolverCauses(mta string) []checks.FindingRef {
+	return []checks.FindingRef{checks.ResolversRef(mta), checks.DefaultRouteRef(mta)}
+}
+
+// trustAddressRemedy returns the command that adds the address of a node to mynetworks.
+func trustAddressRemedy(mta string, address netip.Addr, networks []string) checks.Remedy {
+	advice := checks.Fixf("Add the node's address to mynetworks. If the address has changed, remove the old one.")
+	corrected := slices.Concat([]string{formatSingleAddress(address)}, networks)
+	return advice.RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaMyNetworks %s", mta, strings.Join(corrected, " "))).Or(advice)
+}
+
+// refusalRemedy returns the fix for an error with which Postfix turns clients away. The table may be empty.
+func refusalRemedy(mta, logPath, table string) checks.Remedy {
+	showLog := checks.Fixf("Fix the error that Postfix logs just before each refusal.").
+		RunOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logPath).
+		Repeatable()
+	if _, isIndexed := indexFileOf(table); !isIndexed {
+		return showLog
+	}
+
+	return checks.Fixf("Build the table from its source file, or remove it from the Postfix restrictions.").
+		RunOn(mta, "%s", fix.AsZextras("%s %s", postmapPath, table)).
+		Then(checks.Fixf("If Postfix still refuses mail, fix the error that it logs.").
+			RunOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logPath)).
+		Or(showLog)
+}
+
+var (
+	reverseDNSPattern = lazyregexp.New(`(?i)\b(?:PTR|rDNS|reverse|[45]\.7\.25)\b|find your host`)
+	senderAuthPattern = lazyregexp.New(`(?i)\b(?:SPF|DKIM|DMARC|[45]\.7\.2[0-7])\b`)
+	blocklistPattern  = lazyregexp.New(`(?i)block|black-?list|listed|banned|reputation|spamhaus|\bRBL\b`)
+)
+
+// refusedByProviderRemedy returns the fix that fits the reply with which another organization has refused mail.
+func refusedByProviderRemedy(mta, logPath, reason string) checks.Remedy {
+	advice := checks.Fixf("Follow the advice in the other server's reply, and check that no account is sending spam.")
+	switch words := wordsOfReply(reason); {
+	case reverseDNSPattern.MatchString(words):
+		advice = checks.Fixf("Ask the provider of this MTA's public address for a PTR record, whose name must resolve to that address.")
+	case senderAuthPattern.MatchString(words):
+		advice = checks.Fixf("Correct the SPF, DKIM or DMARC record that the reply names. \"carbonio-check dns\" tests them.")
+	case blocklistPattern.MatchString(words):
+		advice = checks.Fixf("Check that no account is sending spam. Then ask the blocklist or the provider in the reply " +
+			"to remove this MTA's address.")
+	case loginRequiredPattern.MatchString(words):
+		advice = checks.Fixf("If this server is your relay host, make Postfix log in to it. Otherwise, report the reply to its operator.")
+	}
+	return advice.RunOn(mta, "grep -E 'status=(bounced|deferred)' %s | tail", logPath).Repeatable()
+}
