@@ -1,6 +1,6 @@
 package services
 
-// This file finds the errors in the logs of services.
+// This file finds the errors with which services report that they have run out of a resource.
 //
 // Logs quote what strangers send, such as subjects, addresses and URLs. So no parser searches a whole line for a
 // phrase. Each one reads only the position at which the program itself reports an error, in an entry whose level is at
@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/xslices"
 )
 
 // A resource is something that a service can run out of. Observations store the values.
@@ -86,7 +87,7 @@ var (
 )
 
 var (
-	mariaDBEntryPattern = lazyregexp.New(`^[\d-]+ +[\d:]+ +\d+ \[(ERROR|Warning)\] (.*)`)
+	mariaDBEntryPattern = lazyregexp.New(`^[\d-]+ +[\d:]+ +\d+ \[(?:ERROR|Warning)\] (.*)`)
 	// mariaDBDataPattern matches what may be stored data or a user's name: a quoted text, or the dump of a row.
 	mariaDBDataPattern = lazyregexp.New(`'.*'|\{.*`)
 	// mariaDBFilePattern matches the quoted path of one of MariaDB's files.
@@ -95,7 +96,7 @@ var (
 	mariaDBErrnoPattern = lazyregexp.New(`(?:errno|Errcode|system error number|failed with error):? (\d+)`)
 )
 
-// parseMariaDBLog returns the errors in mysql_error.log. Their class is MariaDB's own text, without any data.
+// parseMariaDBLog returns the shortages in mysql_error.log. Their class is MariaDB's own text, without any data.
 func parseMariaDBLog(lines []string) []logError {
 	resourcesByErrno := map[string]resource{"23": openFilesResource, "24": openFilesResource, "28": diskSpaceResource}
 
@@ -106,7 +107,7 @@ func parseMariaDBLog(lines []string) []logError {
 			continue
 		}
 
-		text := mariaDBDataPattern.ReplaceAllStringFunc(entry[2], func(data string) string {
+		text := mariaDBDataPattern.ReplaceAllStringFunc(entry[1], func(data string) string {
 			if mariaDBFilePattern.MatchString(data) {
 				return data
 			}
@@ -117,7 +118,7 @@ func parseMariaDBLog(lines []string) []logError {
 			exhausted = resourcesByErrno[errno[1]]
 		}
 
-		if entry[1] == "ERROR" || exhausted != "" {
+		if exhausted != "" {
 			found = append(found, logError{errorShape{Class: checks.TruncateErrorDetail(text)}, exhausted})
 		}
 	}
@@ -157,7 +158,7 @@ func parseJavaLog(lines []string) []logError { return parseJavaLines(lines, fals
 // parseJavaConsole returns the errors in the output of a JVM, which may mix log entries with the JVM's own messages.
 func parseJavaConsole(lines []string) []logError { return parseJavaLines(lines, true) }
 
-// parseJavaLines returns an error for each entry of level WARN with an exception, and for each entry of a higher level.
+// parseJavaLines returns an error for each entry of level WARN or higher.
 // An exception counts only where a logging library prints it: as the whole message, in the line after the message, or
 // as the cause in a stack trace.
 func parseJavaLines(lines []string, isConsole bool) []logError {
@@ -172,7 +173,6 @@ func parseJavaLines(lines []string, isConsole bool) []logError {
 		found = append(found, current)
 	}
 
-	warnings := map[*logError]bool{}
 	for _, line := range lines {
 		entry := javaEntryPattern.FindStringSubmatch(line)
 		cause, isCause := strings.CutPrefix(line, "Caused by: ")
@@ -184,7 +184,6 @@ func parseJavaLines(lines []string, isConsole bool) []logError {
 				logger, message := splitJavaLogger(line[len(entry[0]):])
 				begin(logger)
 				current.addException(message)
-				warnings[current] = strings.HasPrefix(level, "WARN")
 			}
 		case isConsole && strings.HasPrefix(line, jvmGaveUpPrefix):
 			begin("")
@@ -202,13 +201,7 @@ func parseJavaLines(lines []string, isConsole bool) []logError {
 		previous = line
 	}
 
-	var errs []logError
-	for _, err := range found {
-		if err.Class != "" || !warnings[err] {
-			errs = append(errs, *err)
-		}
-	}
-	return errs
+	return xslices.Map(found, func(err *logError) logError { return *err })
 }
 
 // splitJavaLogger splits the part of an entry after its level into the logger, which may be unknown, and the message.

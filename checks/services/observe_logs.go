@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/journal"
 	"carbonio-check/internal/logtail"
+	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/xslices"
 )
 
@@ -105,6 +106,7 @@ func observeLog(ctx context.Context, host checks.Host, target checks.Target[logS
 
 	matches := findLogSignatures(log.text, source)
 	for i := range matches {
+		matches[i].LastLine = shortenLogLine(ctx, matches[i].LastLine, source)
 		matches[i].countLaterRuns(log.runs, source)
 	}
 
@@ -113,6 +115,14 @@ func observeLog(ctx context.Context, host checks.Host, target checks.Target[logS
 		matches = append(matches, logSignatureMatch{Covered: &log.covered})
 	}
 	return matches, nil
+}
+
+// shortenLogLine returns a line as evidence, without secrets and without the time and process that the journal adds.
+func shortenLogLine(ctx context.Context, line string, source logSource) string {
+	if source.Unit != "" {
+		line = line[len(journalPrefixPattern.FindString(line)):]
+	}
+	return peer.HTTPResponse{Body: []byte(secrets.RedactLogLine(ctx, line))}.ErrorText()
 }
 
 // countLaterRuns sets LaterStarts and LaterFailures.
@@ -252,7 +262,6 @@ func findLogSignatures(text string, source logSource) []logSignatureMatch {
 		}
 
 		if match.Count > 0 {
-			match.LastLine = peer.HTTPResponse{Body: []byte(match.LastLine)}.ErrorText()
 			matches = append(matches, match)
 		}
 	}
