@@ -9,6 +9,9 @@ import "golang.org/x/sys/unix"
 // holds both ends of a pipe, which the kernel closes when the process ends. Each end is set up to send SIGKILL to the
 // group as soon as the other end is closed (O_ASYNC, F_SETOWN and F_SETSIG in fcntl(2)).
 //
+// The group exists only once the child has started. If this process is killed in the moment between that start and this
+// call, the parent-death signal ends the child, but not the processes that it has started by then.
+//
 // Errors are ignored, because the child is already running, and its deadline and parent-death signal still apply.
 func killGroupWhenParentExits(groupID int) (killGroup func()) {
 	var ends [2]int

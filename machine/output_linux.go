@@ -25,23 +25,30 @@ type outputPipe struct {
 	copied chan error
 }
 
-// newOutputPipe returns a pipe whose content is copied to destination.
-// If destination returns an error, the pipe is closed and the program gets SIGPIPE.
-func newOutputPipe(destination io.Writer) (*outputPipe, error) {
+func newOutputPipe() (*outputPipe, error) {
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	pipe := &outputPipe{reader: reader, writer: writer, copied: make(chan error, 1)}
+	return &outputPipe{reader: reader, writer: writer, copied: make(chan error, 1)}, nil
+}
 
+// startCopying copies the pipe's content to destination in the background.
+// If destination returns an error, the pipe is closed and the program gets SIGPIPE.
+func (p *outputPipe) startCopying(destination io.Writer) {
 	go func() {
-		_, err := io.Copy(destination, reader)
+		_, err := io.Copy(destination, p.reader)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			err = pipe.copyBuffered(destination)
+			err = p.copyBuffered(destination)
 		}
-		pipe.copied <- errors.Join(err, reader.Close())
+		p.copied <- errors.Join(err, p.reader.Close())
 	}()
-	return pipe, nil
+}
+
+// close closes a pipe from which nothing has been copied.
+func (p *outputPipe) close() {
+	p.reader.Close()
+	p.writer.Close()
 }
 
 // copyBuffered copies the bytes that are already in the pipe, without waiting for more.

@@ -11,8 +11,9 @@ import (
 // All of a program's output is read, however late the reader is scheduled.
 func TestOutputIsWholeForALateReader(t *testing.T) {
 	read, slow := io.Pipe()
-	o, err := newOutputPipe(slow)
+	o, err := newOutputPipe()
 	require.NoError(t, err)
+	o.startCopying(slow)
 	_, err = o.writer.WriteString("-first ")
 	require.NoError(t, err)
 

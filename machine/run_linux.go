@@ -150,14 +150,14 @@ func killSession(leaderPID int) error {
 
 // runAndCapture runs cmd with the given nice value, and copies all of its output to stdout and stderr.
 func runAndCapture(cmd *exec.Cmd, nice int, stdout, stderr io.Writer) error {
-	stdoutPipe, err := newOutputPipe(stdout)
+	stdoutPipe, err := newOutputPipe()
 	if err != nil {
 		return err
 	}
-	stderrPipe, err := newOutputPipe(stderr)
+	stderrPipe, err := newOutputPipe()
 	if err != nil {
-		stdoutPipe.finish(time.Now())
-		return cmp.Or(err, <-stdoutPipe.copied)
+		stdoutPipe.close()
+		return err
 	}
 	cmd.Stdout = stdoutPipe.writer
 	cmd.Stderr = stderrPipe.writer
@@ -167,15 +167,22 @@ func runAndCapture(cmd *exec.Cmd, nice int, stdout, stderr io.Writer) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 
-	if err = cmd.Start(); err == nil {
-		killGroup := killGroupWhenParentExits(cmd.Process.Pid)
-		defer killGroup()
-
-		// The priority is set for the process group, to include children that have already started.
-		// The call fails harmlessly if the program has already exited.
-		_ = syscall.Setpriority(syscall.PRIO_PGRP, cmd.Process.Pid, nice)
-		err = cmd.Wait()
+	if err := cmd.Start(); err != nil {
+		stdoutPipe.close()
+		stderrPipe.close()
+		return err
 	}
+	killGroup := killGroupWhenParentExits(cmd.Process.Pid)
+	defer killGroup()
+
+	// The output is read only from here on, so a program whose output has been read cannot leave children behind.
+	stdoutPipe.startCopying(stdout)
+	stderrPipe.startCopying(stderr)
+
+	// The priority is set for the process group, to include children that have already started.
+	// The call fails harmlessly if the program has already exited.
+	_ = syscall.Setpriority(syscall.PRIO_PGRP, cmd.Process.Pid, nice)
+	err = cmd.Wait()
 
 	readDeadline := time.Now().Add(childOutputGracePeriod)
 	stdoutPipe.finish(readDeadline)
