@@ -18,7 +18,8 @@ const serverTextJSONKey = "words"
 
 // otherTextJSONKeys are the further keys under which probes store the text of another program.
 var otherTextJSONKeys = []string{
-	"details", "error", "error_lines", "last", "message", "output", "reason", "reply", "sample", "socket_error", "stderr",
+	"because", "could_not_start_because", "details", "error", "error_lines", "failed", "last", "message", "output", "reason",
+	"refused", "reply", "sample", "socket_error", "stderr", "unlisted", "unopened", "unread", "unseen",
 }
 
 // isFreeText reports whether a string is the text of another program, from which even a weak password is removed.

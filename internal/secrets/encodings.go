@@ -27,13 +27,21 @@ func Encodings(secret string) []string {
 
 	// The digits of a very short secret would also match ports and other ordinary text.
 	inDigits := xslices.Filter(binaryEncodings(secret), func(form string) bool { return len(form) >= minUnambiguousBytes })
-	return xslices.SortedUnique(slices.Concat([]string{secret}, escapedForms(secret), inDigits))
+
+	// Go's errors put another program's message in quotes, which escapes an escaped secret once more.
+	escaped := escapedForms(secret)
+	return xslices.SortedUnique(slices.Concat([]string{secret}, escaped, xslices.Map(escaped, escapeQuotes), inDigits))
+}
+
+// escapeQuotes returns text as it is written between double quotes.
+func escapeQuotes(text string) string {
+	quoted := strconv.Quote(text)
+	return quoted[1 : len(quoted)-1]
 }
 
 // escapedForms returns the secret as it is written inside a URL, a quoted string and XML.
 func escapedForms(secret string) []string {
 	inJSON, _ := json.Marshal(secret) // Marshalling a string cannot fail.
-	quoted := strconv.Quote(secret)
 
 	return []string{
 		url.QueryEscape(secret),
@@ -41,7 +49,7 @@ func escapedForms(secret string) []string {
 		url.PathEscape(secret),
 		url.User(secret).String(),
 		string(inJSON[1 : len(inJSON)-1]),
-		quoted[1 : len(quoted)-1],
+		escapeQuotes(secret),
 		strings.ReplaceAll(secret, "'", "''"),
 		html.EscapeString(secret),
 		xmlTextEscaper.Replace(secret),

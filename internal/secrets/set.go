@@ -17,6 +17,8 @@ const (
 	minUnambiguousBytes = 8
 	// minFragmentBytes is the length of the shortest part of a secret that is removed where a text was cut.
 	minFragmentBytes = 4
+	// minCutTextBytes is the length from which a text may have been cut to a limit, even if no mark shows that.
+	minCutTextBytes = 60
 )
 
 // A Set holds the credentials that a run knows, and removes them from text.
@@ -54,8 +56,15 @@ func (s *Set) KeepNames(names []string) {
 // A password such as "carbonio" is also a part of many host names, and an altered host name would be judged wrongly.
 // Only [Set.RedactText] removes such a password.
 func (s *Set) RedactData(value string) string {
+	m := s.currentMatcher()
+	mayBeCutMessage := len(value) >= minCutTextBytes && strings.Contains(value, " ")
+
 	// The known secrets go first, because platform.Redact takes a space or a semicolon for the end of a password.
-	return platform.Redact(s.currentMatcher().unambiguous.Replace(value))
+	value = m.unambiguous.Replace(value)
+	if mayBeCutMessage {
+		value = m.removeFragments(value, true)
+	}
+	return platform.Redact(value)
 }
 
 // RedactText returns the free text of another program without any secret of the set, and without anything that has
@@ -132,17 +141,24 @@ const maxWordBytes = 20
 
 // isWord reports whether a secret may also be an ordinary word or a part of a name.
 func isWord(secret string, publicNames []string) bool {
-	hasOnlyLetters := !strings.ContainsFunc(secret, func(c rune) bool { return !unicode.IsLetter(c) })
-	return hasOnlyLetters && len(secret) <= maxWordBytes ||
+	return hasOnlyLetters(secret) && len(secret) <= maxWordBytes ||
 		slices.ContainsFunc(publicNames, func(name string) bool { return strings.Contains(name, secret) })
 }
 
+func hasOnlyLetters(text string) bool {
+	return !strings.ContainsFunc(text, func(c rune) bool { return !unicode.IsLetter(c) })
+}
+
 func (m *matcher) removeFromText(text string) string {
+	// A short text that ends in a word is complete. Judges compare such texts as "no route to host", which must stay
+	// intact beside the password "host1234".
+	mayBeCut := len(text) >= minCutTextBytes || !hasOnlyLetters(text[strings.LastIndex(text, " ")+1:])
+
 	text = m.nonWords.Replace(text)
 	for _, word := range m.words {
 		text = removeWord(text, word)
 	}
-	return m.removeFragments(text)
+	return m.removeFragments(text, mayBeCut)
 }
 
 var (
@@ -171,8 +187,8 @@ func removeWord(text, word string) string {
 var cutPattern = lazyregexp.New(`…|\[redacted\]`)
 
 // removeFragments returns text without the parts of secrets that touch a cut, such as "hunt" in "sent hunt…" for the
-// secret "hunter2". The end of the text counts as a cut.
-func (m *matcher) removeFragments(text string) string {
+// secret "hunter2".
+func (m *matcher) removeFragments(text string, isEndACut bool) string {
 	cuts := cutPattern.FindAllString(text, -1)
 
 	var result strings.Builder
@@ -181,7 +197,10 @@ func (m *matcher) removeFragments(text string) string {
 			result.WriteString(cuts[i-1])
 			piece = m.removeLeadingFragment(piece)
 		}
-		result.WriteString(m.removeTrailingFragment(piece))
+		if i < len(cuts) || isEndACut {
+			piece = m.removeTrailingFragment(piece)
+		}
+		result.WriteString(piece)
 	}
 	return strings.ReplaceAll(result.String(), platform.RedactionMarker+platform.RedactionMarker, platform.RedactionMarker)
 }

@@ -32,6 +32,7 @@ func TestEscapedSecretIsRemoved(t *testing.T) {
 
 	for _, text := range []string{
 		secret, "password=" + secret, string(inJSON), inXML.String(), fmt.Sprintf("%q", secret),
+		fmt.Sprintf("%q", inJSON[1:len(inJSON)-1]),
 		url.QueryEscape(secret), url.UserPassword("bob", secret).String(),
 	} {
 		assert.Regexp(t, `^(password=|bob:)?"?\[redacted\]"?$`, newSet(secret).RedactData(text))
@@ -50,7 +51,7 @@ func TestLoginInBase64IsRemoved(t *testing.T) {
 }
 
 func TestRedactText(t *testing.T) {
-	set := newSet("zextras", "Pl7x", "correct-horse;battery", "mail1")
+	set := newSet("zextras", "Pl7x", "host1234", "correct-horse;battery", "mail1")
 	set.KeepNames([]string{"mail1.example.com"})
 
 	for text, want := range map[string]string{
@@ -61,10 +62,18 @@ func TestRedactText(t *testing.T) {
 		"sent correct-ho":                        "sent [redacted]",
 		"sent correct-ho… twice":                 "sent [redacted]… twice",
 		"password=[redacted];battery":            "password=[redacted]",
+		"no route to host":                       "no route to host",
 		"a correct answer on port 5432":          "a correct answer on port 5432",
 	} {
 		assert.Equal(t, want, set.RedactText(text))
 	}
+}
+
+func TestCutMessageInAnyFieldLeavesNoPartOfASecret(t *testing.T) {
+	message := strings.Repeat("refused ", 10)
+
+	assert.Equal(t, message+"[redacted]…", newSet("correct-horse;battery").RedactData(message+"correct-ho…"))
+	assert.Equal(t, "correct-ho", newSet("correct-horse;battery").RedactData("correct-ho"))
 }
 
 func TestRedactLogLineRemovesUnknownSecrets(t *testing.T) {
