@@ -205,26 +205,35 @@ func (m *matcher) removeFragments(text string, isEndACut bool) string {
 	return strings.ReplaceAll(result.String(), platform.RedactionMarker+platform.RedactionMarker, platform.RedactionMarker)
 }
 
-// removeLeadingFragment redacts the end of a secret at the start of text.
+// removeLeadingFragment redacts the longest end of a secret at the start of text.
 func (m *matcher) removeLeadingFragment(text string) string {
-	for _, rule := range m.fragments {
-		for length := min(len(rule.form)-1, len(text)); length >= rule.minBytes; length-- {
-			if after, found := strings.CutPrefix(text, rule.form[len(rule.form)-length:]); found {
-				return platform.RedactionMarker + after
-			}
-		}
+	length := m.longestFragment(func(form string, length int) bool {
+		return strings.HasPrefix(text, form[len(form)-length:])
+	})
+	if length == 0 {
+		return text
 	}
-	return text
+	return platform.RedactionMarker + text[length:]
 }
 
-// removeTrailingFragment redacts the start of a secret at the end of text.
+// removeTrailingFragment redacts the longest start of a secret at the end of text.
 func (m *matcher) removeTrailingFragment(text string) string {
+	length := m.longestFragment(func(form string, length int) bool { return strings.HasSuffix(text, form[:length]) })
+	if length == 0 {
+		return text
+	}
+	return text[:len(text)-length] + platform.RedactionMarker
+}
+
+// longestFragment returns the greatest length at which a part of any form matches, or 0 if none does.
+func (m *matcher) longestFragment(matches func(form string, length int) bool) int {
+	longest := 0
 	for _, rule := range m.fragments {
-		for length := min(len(rule.form)-1, len(text)); length >= rule.minBytes; length-- {
-			if before, found := strings.CutSuffix(text, rule.form[:length]); found {
-				return before + platform.RedactionMarker
+		for length := len(rule.form) - 1; length >= max(rule.minBytes, longest+1); length-- {
+			if matches(rule.form, length) {
+				longest = length
 			}
 		}
 	}
-	return text
+	return longest
 }

@@ -51,7 +51,7 @@ func TestLoginInBase64IsRemoved(t *testing.T) {
 }
 
 func TestRedactText(t *testing.T) {
-	set := newSet("zextras", "Pl7x", "host1234", "correct-horse;battery", "mail1")
+	set := newSet("zextras", "Pl7x", "host1234", "horse-of-another-and-longer-secret", "correct-horse;battery", "mail1")
 	set.KeepNames([]string{"mail1.example.com"})
 
 	for text, want := range map[string]string{
@@ -59,6 +59,7 @@ func TestRedactText(t *testing.T) {
 		"cannot open /opt/zextras/conf":          "cannot open /opt/zextras/conf",
 		"mail1.example.com refuses mail1 always": "mail1.example.com refuses [redacted] always",
 		"bad entity &Pl7x;":                      "bad entity &[redacted];",
+		"sent correct-horse":                     "sent [redacted]",
 		"sent correct-ho":                        "sent [redacted]",
 		"sent correct-ho… twice":                 "sent [redacted]… twice",
 		"password=[redacted];battery":            "password=[redacted]",
