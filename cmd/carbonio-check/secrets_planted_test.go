@@ -144,12 +144,16 @@ func (p *plantedSecrets) quote() string {
 	return strings.Join(words, " ")
 }
 
-// plantedPattern matches a part of a planted secret, with its surroundings. The second form is the start of a login.
-var plantedPattern = regexp.MustCompile(`.{0,60}(?:(?i:plum)|` + encodeLogin("Plum1")[:10] + `).{0,20}`)
+var (
+	// encodedLoginStart is what all results of encodeLogin begin with.
+	encodedLoginStart = encodeLogin("Plum1")[:10]
+	// plantedPattern matches a part of a planted secret, with its surroundings.
+	plantedPattern = regexp.MustCompile(`.{0,60}(?:(?i:plum)|` + encodedLoginStart + `).{0,20}`)
+)
 
-// findIn returns the first places at which an output has a part of a secret.
-func (*plantedSecrets) findIn(output string) []string {
-	if !strings.Contains(strings.ToLower(output), "plum") && !strings.Contains(output, encodeLogin("Plum1")[:10]) {
+// findPlanted returns the first places at which an output has a part of a secret.
+func findPlanted(output string) []string {
+	if !strings.Contains(strings.ToLower(output), "plum") && !strings.Contains(output, encodedLoginStart) {
 		return nil // The pattern takes seconds for the large outputs.
 	}
 	return plantedPattern.FindAllString(output, 3)

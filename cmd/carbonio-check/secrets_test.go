@@ -35,18 +35,18 @@ import (
 // A leak is a way in which the programs on a node repeat the planted secrets.
 type leak struct {
 	name string
-	// selections are the checks to run. A narrow one leaves out the probes that read the secrets.
-	selections []string
-	arrange    func(host *checks.Host, planted *plantedSecrets)
+	// selection names the checks to run. A narrow one leaves out the probes that read the secrets.
+	selection string
+	arrange   func(host *checks.Host, planted *plantedSecrets)
 	// evidence must be in the output, to prove that the leak reached a probe.
 	evidence string
 }
 
 var leaks = []leak{
-	{"commands fail", []string{"all"}, failCommands, "refused [redacted]"},
-	{"servers refuse", []string{"all"}, refuseConnections, "500"},
-	{"units fail", []string{"services"}, failUnits, "refused [redacted]"},
-	{"files are broken", []string{"all"}, breakFiles, "XML syntax error"},
+	{"commands fail", "all", failCommands, "refused [redacted]"},
+	{"servers refuse", "all", refuseConnections, "500"},
+	{"units fail", "services", failUnits, "FATAL: refused [redacted]"},
+	{"files are broken", "all", breakFiles, "XML syntax error"},
 }
 
 func TestSlowNoSecretReachesAnyOutput(t *testing.T) {
@@ -56,10 +56,8 @@ func TestSlowNoSecretReachesAnyOutput(t *testing.T) {
 		t.Run(leak.name, func(t *testing.T) {
 			hasEvidence := false
 			for _, node := range []string{"svc1.example.com", "mbox1.example.com", "mta1.example.com", "proxy1.example.com"} {
-				outputs, planted := runWithLeak(t, leak, node)
-
-				for name, content := range outputs {
-					assert.Empty(t, planted.findIn(content), "%s of %s", name, node)
+				for name, content := range runWithLeak(t, leak, node) {
+					assert.Empty(t, findPlanted(content), "%s of %s", name, node)
 					hasEvidence = hasEvidence || strings.Contains(content, leak.evidence)
 				}
 			}
@@ -80,48 +78,51 @@ func restoreGlobalsAfter(t *testing.T) {
 }
 
 // runWithLeak checks a demo node with planted secrets, and returns everything that the runs have written, by name.
-func runWithLeak(t *testing.T, leak leak, node string) (outputs map[string]string, planted *plantedSecrets) {
+func runWithLeak(t *testing.T, leak leak, node string) map[string]string {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	require.NoError(t, os.WriteFile("config.yaml", []byte(configWithLogins), 0o600))
 
 	// The formats come from the program's own list, so that a new one is searched too.
-	reportArgs := []string{"-i", "inventory", "--bundle", "bundle.tgz", "--changes", "--state", "state"}
+	reportArgs := []string{"-i", "inventory", "--bundle", "bundle.tgz"}
 	for _, format := range output.FormatNames(output.ReportFormats()) {
 		reportArgs = append(reportArgs, "-o", format+"=report."+format)
 	}
-	commonArgs := slices.Concat(leak.selections, []string{"-c", "config.yaml", "--debug"})
+	commonArgs := []string{leak.selection, "-c", "config.yaml", "--debug"}
 
-	var stdout, stderr bytes.Buffer
+	var terminal bytes.Buffer
 	demotest.RunInSynctestBubble(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{Installed: true})
 		require.NoError(t, os.WriteFile("inventory", []byte(p.Inventory()), 0o600))
 
 		host := p.Host(node)
-		planted = plantSecrets(&host)
-		leak.arrange(&host, planted)
+		leak.arrange(&host, plantSecrets(&host))
 		newLocalHost = func(string, time.Duration) (checks.Host, error) { return host, nil }
 
-		// The second run has no inventory, so that it discovers the platform.
-		for _, args := range [][]string{slices.Concat(commonArgs, reportArgs), slices.Concat([]string{"observe"}, commonArgs)} {
+		run := func(args ...[]string) []byte {
+			var stdout bytes.Buffer
 			root := newRootCommand(assembleSuite(t))
-			root.SetArgs(args)
-			root.SetOut(&stdout)
-			root.SetErr(&stderr)
-			err := root.ExecuteContext(t.Context())
-			require.Contains(t, stderr.String(), "probe ended", "%v: %v", args, err)
-			fmt.Fprintln(&stderr, err)
+			root.SetArgs(slices.Concat(args...))
+			root.SetOut(io.MultiWriter(&stdout, &terminal))
+			root.SetErr(&terminal)
+			fmt.Fprintln(&terminal, root.ExecuteContext(t.Context()))
+			return stdout.Bytes()
 		}
+		run(commonArgs, reportArgs)
+
+		// This run has no inventory, so it discovers the platform.
+		require.NoError(t, os.WriteFile("observations", run([]string{"observe"}, commonArgs), 0o600))
+		run([]string{"judge", "observations", "--changes", "--state", "state"})
 	})
 
-	outputs = readWrittenFiles(t)
+	outputs := readWrittenFiles(t)
 	require.Contains(t, outputs, "report.json")
 	require.Contains(t, outputs, "bundle.tgz")
-	require.DirExists(t, "state")
+	require.Contains(t, outputs, "state/run-00000001.json.gz")
+	require.Contains(t, terminal.String(), "probe ended")
 
-	outputs["the observations"] = stdout.String()
-	outputs["the debug log"] = stderr.String()
-	return outputs, planted
+	outputs["the terminal, with the debug log"] = terminal.String()
+	return outputs
 }
 
 // readWrittenFiles returns the content of all files below the current directory, decompressed.
@@ -224,7 +225,10 @@ func journalOfFailedStart(unit string, planted *plantedSecrets) string {
 // breakFiles writes each secret into its file without the quotes and escapes that the file's syntax needs.
 func breakFiles(host *checks.Host, _ *plantedSecrets) {
 	files := host.Files.(fstest.MapFS)
+	unescaper := strings.NewReplacer("&amp;", "&", "&lt;", "<", `"Plum`, "*Plum")
+
 	for _, planted := range secretFiles {
-		files[planted.path].Data = []byte(strings.NewReplacer("&amp;", "&", "&lt;", "<", `"Plum`, "*Plum").Replace(string(files[planted.path].Data)))
+		file := files[planted.path]
+		file.Data = []byte(unescaper.Replace(string(file.Data)))
 	}
 }
