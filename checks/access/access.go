@@ -23,9 +23,10 @@ var Module = &checks.Module{
 }
 
 const (
-	nginxUnit   = "carbonio-nginx"
-	mailboxUnit = "carbonio-appserver"
-	postfixUnit = "carbonio-postfix"
+	nginxUnit     = "carbonio-nginx"
+	mailboxUnit   = "carbonio-appserver"
+	postfixUnit   = "carbonio-postfix"
+	saslauthdUnit = "carbonio-saslauthd"
 
 	nginxLogPath = "/opt/zextras/log/nginx.log"
 )
@@ -122,14 +123,15 @@ var clientsCheck = &checks.Check{
 	ID:    "access.clients",
 	Title: "IMAP and submission offer TLS and a login to mail clients",
 	Why: "A mail client cannot fetch or send mail through a port that offers no TLS or no way to log in. The check " +
-		"never logs in. It looks for a successful login of the last hour in the logs, and the lack of one is no fault.",
+		"never logs in. It looks for a successful login of the last hour in the logs, and the lack of one is no fault. " +
+		"It warns if the last three logins have met an error of the server.",
 	Manual: "printf 'a CAPABILITY\\nb LOGOUT\\n' | openssl s_client -quiet -crlf -starttls imap -connect PROXY:143\n" +
 		"printf 'EHLO client\\nQUIT\\n' | openssl s_client -quiet -crlf -starttls smtp -connect MTA:587",
 	Remedy:     checks.Fixf("Correct the TLS and login settings of the port."),
 	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMTARepo},
 	Phases:     []checks.Phase{checks.Health},
 	Components: clientComponents,
-	Probes:     []checks.AnyProbe{offersProbe, loginsProbe},
+	Probes:     []checks.AnyProbe{offersProbe, loginsProbe, startupProbe},
 }
 
 // clientComponents are the components that take part in the login of a mail client.
@@ -140,7 +142,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		judgeWebmail(scope, observations),
 		judgeDirectories(scope, observations),
 		judgeOffers(scope, observations),
-		judgeLogins(observations),
+		judgeLogins(scope, observations),
 	)
 
 	// Every problem here is what users notice of a fault, which another check may have found.

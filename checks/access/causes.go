@@ -9,8 +9,13 @@ import (
 	"carbonio-check/platform"
 )
 
-// mailboxHTTPPort is the port of the mailbox behind nginx.
-const mailboxHTTPPort = 8080
+// These are the ports of the mailbox that nginx uses.
+const (
+	mailboxHTTPPort  = 8080
+	mailboxIMAPPort  = 7143
+	mailboxIMAPSPort = 7993
+	routeLookupPort  = 7072
+)
 
 // listenerCauses returns the findings that explain why a unit does not respond at the node's own address.
 func listenerCauses(scope checks.Scope, node, unit string, port int) []checks.FindingRef {
@@ -23,8 +28,8 @@ func listenerCauses(scope checks.Scope, node, unit string, port int) []checks.Fi
 	return causes
 }
 
-// mailboxCauses returns the findings that explain why a proxy gets no good response from a mailbox.
-func mailboxCauses(scope checks.Scope) []checks.FindingRef {
+// mailboxCauses returns the findings that explain why a proxy gets no good response from ports of a mailbox.
+func mailboxCauses(scope checks.Scope, ports ...int) []checks.FindingRef {
 	var causes []checks.FindingRef
 	for _, mailstore := range scope.Topology.NodesWith(platform.ComponentMailstore) {
 		node := mailstore.Name
@@ -34,10 +39,11 @@ func mailboxCauses(scope checks.Scope) []checks.FindingRef {
 			checks.DataDiskRef(checks.MariaDBData, node),
 			checks.DataDiskRef(checks.MailboxData, node),
 			judged.Ref("services.health", checks.ServiceTarget("carbonio-mailbox", node)),
-			checks.LocalPortRef(node, mailboxHTTPPort),
 			checks.PingRef(node),
-			checks.PortRef(node, mailboxHTTPPort, "tcp"),
 		)
+		for _, port := range ports {
+			causes = append(causes, checks.LocalPortRef(node, port), checks.PortRef(node, port, "tcp"))
+		}
 	}
 	return append(causes, cluster.SoleLDAPServerRefs(scope)...)
 }

@@ -126,20 +126,22 @@ func TestLoginsInLogs(t *testing.T) {
 	const works, absent, withdrawn = "pass works", "skip not-seen", "pass not-seen"
 
 	for name, test := range map[string]struct{ path, log, want string }{
-		"empty log":            {mailLogPath, "", absent},
-		"nginx":                {nginxLogPath, nginxLine(recently, nginxLogin), works},
-		"POP3":                 {nginxLogPath, nginxLine(recently, strings.Replace(nginxLogin, ":993", ":995", 1)), absent},
-		"then no route":        {nginxLogPath, nginxLine(recently, nginxLogin) + nginxLine(recently, nginxError), withdrawn},
-		"a route again":        {nginxLogPath, nginxLine(recently, nginxError) + nginxLine(recently, nginxLogin), works},
-		"mailbox":              {auditLogPath, auditLine(), works},
-		"wrong password":       {auditLogPath, auditLine("INFO ", "WARN ", "imap;", "imap; error=invalid password;"), absent},
-		"webmail":              {auditLogPath, auditLine("=imap", "=soap"), absent},
-		"Postfix":              {mailLogPath, mailLine(recently, postfixLogin), works},
-		"Postfix, no year":     {"/var/log/maillog", time.Now().Format(time.Stamp) + postfixLogin + "\n", works},
-		"two hours ago":        {mailLogPath, mailLine(longAgo, postfixLogin), absent},
-		"in the future":        {mailLogPath, mailLine(time.Now().Add(time.Hour), postfixLogin), absent},
-		"then no saslauthd":    {mailLogPath, mailLine(recently, postfixLogin) + mailLine(recently, postfixError), withdrawn},
-		"quoted by a stranger": {mailLogPath, mailLine(recently, " mail postfix/smtpd[7]: warning: non-SMTP command:"+postfixLogin), absent},
+		"empty log":               {mailLogPath, "", absent},
+		"nginx":                   {nginxLogPath, nginxLine(recently, nginxLogin), works},
+		"POP3":                    {nginxLogPath, nginxLine(recently, strings.Replace(nginxLogin, ":993", ":995", 1)), absent},
+		"then no route":           {nginxLogPath, nginxLine(recently, nginxLogin) + nginxLine(recently, nginxError), withdrawn},
+		"no route three times":    {nginxLogPath, strings.Repeat(nginxLine(recently, nginxError), 3), "warn not-seen"},
+		"no route, some time ago": {nginxLogPath, strings.Repeat(nginxLine(recently.Add(-errorPeriod), nginxError), 3), absent},
+		"a route again":           {nginxLogPath, nginxLine(recently, nginxError) + nginxLine(recently, nginxLogin), works},
+		"mailbox":                 {auditLogPath, auditLine(), works},
+		"wrong password":          {auditLogPath, auditLine("INFO ", "WARN ", "imap;", "imap; error=invalid password;"), absent},
+		"webmail":                 {auditLogPath, auditLine("=imap", "=soap"), absent},
+		"Postfix":                 {mailLogPath, mailLine(recently, postfixLogin), works},
+		"Postfix, no year":        {"/var/log/maillog", time.Now().Format(time.Stamp) + postfixLogin + "\n", works},
+		"two hours ago":           {mailLogPath, mailLine(longAgo, postfixLogin), absent},
+		"in the future":           {mailLogPath, mailLine(time.Now().Add(time.Hour), postfixLogin), absent},
+		"then no saslauthd":       {mailLogPath, mailLine(recently, postfixLogin) + mailLine(recently, postfixError), withdrawn},
+		"quoted by a stranger":    {mailLogPath, mailLine(recently, " mail postfix/smtpd[7]: warning: non-SMTP command:"+postfixLogin), absent},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := newTestServer()

@@ -1,51 +1,85 @@
 package access
 
 import (
-	"maps"
 	"slices"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/amount"
 	"carbonio-check/internal/userservice"
+	"carbonio-check/platform"
 )
 
-// maxLoginAge is the age up to which a login shows that mail clients work. A running client connects far more often.
-const maxLoginAge = time.Hour
+// minLoginErrors is the number of logins in a row that must have met a server error for a warning.
+const minLoginErrors = 3
 
-// judgeLogins returns a finding on the last login in the logs of each node. None of them is a problem.
-func judgeLogins(observations checks.Observations) []checks.Finding {
+type loginsResult = checks.ProbeResult[[]platform.Component, loginsData]
+
+// judgeLogins returns a finding on the last logins in the logs of each node. The lack of a login is no problem.
+func judgeLogins(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	doubt := findDoubt(observations)
+	isMailboxStarting := findStartingUnits(observations).hasMailbox(scope)
 
 	var findings []checks.Finding
 	for result := range loginsProbe.Results(observations) {
 		data, _ := result.Data()
-		protocol, at := data.lastSuccess()
-		age := max(result.At.Sub(at), 0)
+		failing := slices.IndexFunc(clientProtocols, func(protocol clientProtocol) bool {
+			times := data.ByProtocol[protocol]
+			return times.endsInError() && times.RecentErrors >= minLoginErrors
+		})
 
-		if at.IsZero() || age > maxLoginAge || !result.Proof().IsComplete() {
-			finding := clientsCheck.Skip(result, result.Target.Name, "the logs show no login of a mail client in the last hour")
-			effect := userservice.MailClients.NotSeen("no login in the last hour; log in with a mail client, and run the check again")
-			if data.IsDenied {
-				finding = clientsCheck.Skip(result, result.Target.Name, "the logs with the logins of mail clients need root")
-				effect = userservice.MailClients.NotSeen("the logs cannot be read; run the check as root")
-			}
-			findings = append(findings, finding.Shows(effect))
-			continue
+		if failing >= 0 && !isMailboxStarting {
+			findings = append(findings, warnOfLoginErrors(scope, result, clientProtocols[failing]))
+		} else {
+			findings = append(findings, judgeLastLogin(result, doubt))
 		}
-
-		effect := userservice.MailClients.Works(at, "last %s login %s ago", protocol, amount.Age(age))
-		if doubt != "" {
-			effect = userservice.MailClients.NotSeen("%s", doubt)
-		}
-		findings = append(findings,
-			clientsCheck.Pass(result, result.Target.Name, "a mail client has logged in within the last hour").Shows(effect))
 	}
 	return findings
 }
 
+func warnOfLoginErrors(scope checks.Scope, result loginsResult, protocol clientProtocol) checks.Finding {
+	data, _ := result.Data()
+	node := result.Vantage
+	count := data.ByProtocol[protocol].RecentErrors
+
+	finding := clientsCheck.Warn(result, result.Target.Name, "the last %d IMAP logins failed because nginx reached no mailbox", count).
+		WithRemedy(checks.Fixf("Look in nginx's error log for the server that it could not reach.").
+			RunHere("grep -E 'error|crit' %s | tail -n 5", nginxLogPath)).
+		CausedBy(mailboxCauses(scope, routeLookupPort, mailboxIMAPPort, mailboxIMAPSPort)...)
+	if protocol == submission {
+		finding = clientsCheck.Warn(result, result.Target.Name, "the last %d submission logins failed because Postfix could not reach saslauthd", count).
+			WithRemedy(checks.Fixf("Check that saslauthd is running, and that the user postfix may use its socket.").
+				RunHere("grep 'cannot connect to saslauthd' /var/log/carbonio.log | tail -n 1")).
+			CausedBy(checks.UnitRef(saslauthdUnit, node))
+	}
+
+	finding.MayBeConsequence = true
+	return finding.Shows(userservice.MailClients.NotSeen("the last %s logins met a server error; try it with a mail client", protocol))
+}
+
+func judgeLastLogin(result loginsResult, doubt string) checks.Finding {
+	data, _ := result.Data()
+	target := result.Target.Name
+	protocol, at := data.lastSuccess()
+
+	switch {
+	case at.IsZero() && data.IsDenied:
+		return clientsCheck.Skip(result, target, "the logs with the logins of mail clients need root").
+			Shows(userservice.MailClients.NotSeen("the logs cannot be read; run the check as root"))
+	case at.IsZero(), !result.Proof().IsComplete():
+		return clientsCheck.Skip(result, target, "the logs show no login of a mail client in the last hour").
+			Shows(userservice.MailClients.NotSeen("no login in the last hour; log in with a mail client, and run the check again"))
+	}
+
+	effect := userservice.MailClients.Works(at, "last %s login %s ago", protocol, amount.Age(max(result.At.Sub(at), 0)))
+	if doubt != "" {
+		effect = userservice.MailClients.NotSeen("%s", doubt)
+	}
+	return clientsCheck.Pass(result, target, "a mail client has logged in within the last hour").Shows(effect)
+}
+
 func (d loginsData) lastSuccess() (protocol clientProtocol, at time.Time) {
-	for _, candidate := range slices.Sorted(maps.Keys(d.ByProtocol)) {
+	for _, candidate := range clientProtocols {
 		if success := d.ByProtocol[candidate].Success; success.After(at) {
 			protocol = candidate
 			at = success
@@ -70,20 +104,17 @@ func findDoubt(observations checks.Observations) string {
 	for result := range loginsProbe.Results(observations) {
 		data, _ := result.Data()
 		for protocol, times := range data.ByProtocol {
-			if result.At.Sub(times.ServerError) > maxLoginAge {
-				times.ServerError = time.Time{}
-			}
 			latest[protocol] = latest[protocol].merge(times)
 		}
 	}
 
-	for _, protocol := range []clientProtocol{imap, submission} {
-		switch times := latest[protocol]; {
+	for _, protocol := range clientProtocols {
+		switch {
 		case !isProbed[protocol]:
 			return string(protocol) + " runs on another node; use fleet"
 		case !isOffered[protocol]:
 			return string(protocol) + " does not offer TLS and a login to this check; try it with a mail client"
-		case !times.ServerError.IsZero() && !times.ServerError.Before(times.Success):
+		case latest[protocol].endsInError():
 			return "the last " + string(protocol) + " login met a server error; try it with a mail client"
 		}
 	}

@@ -91,7 +91,7 @@ func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
 		CausedBy(certificateCauses(info.certificatePath)...).
 		Shows(effect.Through(info.component, node))
 	if protocol == submission && faulty[0].FailedStep == stepTLS {
-		finding = finding.CausedBy(checks.UnitRef("carbonio-saslauthd", node), checks.LocalPortRef(node, int(info.tlsPort))).
+		finding = finding.CausedBy(checks.UnitRef(saslauthdUnit, node), checks.LocalPortRef(node, int(info.tlsPort))).
 			CausedBy(cluster.SoleLDAPServerRefs(scope)...)
 	}
 	finding.Units = []string{info.unit}

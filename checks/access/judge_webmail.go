@@ -25,15 +25,8 @@ type webmailJudge struct {
 }
 
 func judgeWebmail(scope checks.Scope, observations checks.Observations) []checks.Finding {
-	startingByNode := map[string][]string{}
-	isMailboxStarting := false
-	for result := range startupProbe.Results(observations) {
-		units, _ := result.Data()
-		startingByNode[result.Vantage] = units
-		if scope.Node(result.Vantage).Has(platform.ComponentMailstore) && slices.Contains(units, mailboxUnit) {
-			isMailboxStarting = true
-		}
-	}
+	starting := findStartingUnits(observations)
+	isMailboxStarting := starting.hasMailbox(scope)
 
 	var findings []checks.Finding
 	for result := range webmailProbe.Results(observations) {
@@ -43,7 +36,7 @@ func judgeWebmail(scope checks.Scope, observations checks.Observations) []checks
 			result:            result,
 			data:              data,
 			node:              result.Target.Name,
-			isNginxStarting:   slices.Contains(startingByNode[result.Vantage], nginxUnit),
+			isNginxStarting:   slices.Contains(starting[result.Vantage], nginxUnit),
 			isMailboxStarting: isMailboxStarting,
 		}
 		findings = append(findings, proxy.judge())
@@ -69,7 +62,7 @@ func (j webmailJudge) judge() checks.Finding {
 			Got("%s", mailbox.formatStatus()).
 			Want("HTTP 200").
 			WithRemedy(upstreamRemedy).
-			CausedBy(mailboxCauses(j.scope)...).
+			CausedBy(mailboxCauses(j.scope, mailboxHTTPPort)...).
 			Shows(j.through(userservice.Webmail.NotSeen("no mailbox answers its health path; try it in a browser")))
 		finding.MayBeConsequence = true
 		finding.ErrorLines = mailbox.ErrorLines.Shown()
@@ -204,7 +197,7 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 
 	finding.ErrorLines = mailbox.ErrorLines.Shown()
 	return finding.Want("HTTP 200 from %s", mailboxPath).
-		CausedBy(mailboxCauses(j.scope)...).
+		CausedBy(mailboxCauses(j.scope, mailboxHTTPPort)...).
 		CausedBy(checks.UnitRef(nginxUnit, j.node), checks.LocalPortRef(j.node, int(j.data.Endpoint.Address.Port())))
 }
 

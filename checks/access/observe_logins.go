@@ -22,6 +22,10 @@ const (
 	maxLoginLogBytes = 4 << 20
 	// maxLineLead is how far in the future a line may be and still count. A log grows while it is read.
 	maxLineLead = 2 * time.Minute
+	// maxLoginAge is the age up to which a login shows that mail clients work. A running client connects far more often.
+	maxLoginAge = time.Hour
+	// errorPeriod is short, because nothing but the next login shows that a fault was repaired.
+	errorPeriod = 10 * time.Minute
 )
 
 // A loginLog is a log in which a component records the logins of mail clients.
@@ -41,13 +45,14 @@ type loginLog struct {
 var loginLogs = []loginLog{
 	{
 		// The sources are ngx_mail_proxy_module.c and ngx_mail_log_error in nginx. Carbonio's log level is info.
-		component:   platform.ComponentProxy,
-		protocol:    imap,
-		paths:       []string{nginxLogPath},
-		cutStamp:    stampCutter("2006/01/02 15:04:05"),
-		success:     lazyregexp.New(`^ \[info\] \d+#\d+: \*\d+ client logged in, client: `),
-		ignored:     lazyregexp.New(`^[^"]*, server: \S+:(110|995),`),
-		serverError: lazyregexp.New(`^ \[(error|crit)\] [^"]* while (in http auth state|connecting to upstream), client: [^"]*, login: "`),
+		component: platform.ComponentProxy,
+		protocol:  imap,
+		paths:     []string{nginxLogPath},
+		cutStamp:  stampCutter("2006/01/02 15:04:05"),
+		success:   lazyregexp.New(`^ \[info\] \d+#\d+: \*\d+ client logged in, client: `),
+		ignored:   lazyregexp.New(`^[^"]*, server: \S+:(110|995),`),
+		serverError: lazyregexp.New(`^ \[(error|crit)\] \d+#\d+: \*\d+ (\w+\(\) (to \S+ )?failed|(upstream|auth http server \S+) timed out) ` +
+			`\([^)]*\) while (in http auth state|connecting to upstream), client: [^"]*, login: "`),
 	},
 	{
 		// The sources are authAccount in LdapProvisioning.java, and log4j.properties.production, in carbonio-mailbox.
@@ -83,14 +88,25 @@ type loginsData struct {
 	IsDenied bool `json:",omitempty"`
 }
 
-// loginTimes holds the times of the last events. A time is zero if the log has no such event.
+// loginTimes holds the times of the last events. A time is zero if the log has no such event within maxLoginAge.
 type loginTimes struct {
 	Success     time.Time `json:",omitzero"`
 	ServerError time.Time `json:",omitzero"`
+	// RecentErrors is the number of server errors after Success, and within the last errorPeriod.
+	RecentErrors int `json:",omitempty"`
 }
 
 func (t loginTimes) merge(other loginTimes) loginTimes {
-	return loginTimes{Success: later(t.Success, other.Success), ServerError: later(t.ServerError, other.ServerError)}
+	return loginTimes{
+		Success:      later(t.Success, other.Success),
+		ServerError:  later(t.ServerError, other.ServerError),
+		RecentErrors: max(t.RecentErrors, other.RecentErrors),
+	}
+}
+
+// endsInError reports whether no login has succeeded after the last server error. Logs count in seconds.
+func (t loginTimes) endsInError() bool {
+	return !t.ServerError.IsZero() && !t.ServerError.Before(t.Success)
 }
 
 func later(a, b time.Time) time.Time {
@@ -160,11 +176,14 @@ func (l loginLog) readTimes(ctx context.Context, host checks.Host, path string, 
 	var times loginTimes
 	for i, at := range clock.Date(stamps) {
 		switch {
-		case at.IsZero() || at.Sub(now) > maxLineLead:
+		case at.IsZero() || at.Sub(now) > maxLineLead || now.Sub(at) > maxLoginAge:
 		case isSuccess[i]:
 			times = loginTimes{Success: at.UTC()}
 		default:
 			times.ServerError = at.UTC()
+			if now.Sub(at) <= errorPeriod {
+				times.RecentErrors++
+			}
 		}
 	}
 	return times, nil

@@ -22,6 +22,8 @@ const (
 	submission clientProtocol = "submission"
 )
 
+var clientProtocols = []clientProtocol{imap, submission}
+
 // A protocolInfo describes where and how Carbonio serves a clientProtocol.
 type protocolInfo struct {
 	component       platform.Component
@@ -97,7 +99,7 @@ type portOffer struct {
 
 func offersTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[offersParams], error) {
 	var targets []checks.Target[offersParams]
-	for _, protocol := range []clientProtocol{imap, submission} {
+	for _, protocol := range clientProtocols {
 		node, ok := installedNodeWith(scope, protocols[protocol].component)
 		if !ok {
 			continue

@@ -2,11 +2,13 @@ package access
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/platform"
 )
 
 const (
@@ -38,4 +40,22 @@ func observeStartingUnits(ctx context.Context, host checks.Host, _ localTarget) 
 		}
 	}
 	return starting, err
+}
+
+// startingUnits maps a node to its units that are starting.
+type startingUnits map[string][]string
+
+func findStartingUnits(observations checks.Observations) startingUnits {
+	starting := startingUnits{}
+	for result := range startupProbe.Results(observations) {
+		starting[result.Vantage], _ = result.Data()
+	}
+	return starting
+}
+
+// hasMailbox reports whether the mailbox is starting on any mailstore.
+func (s startingUnits) hasMailbox(scope checks.Scope) bool {
+	return slices.ContainsFunc(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) bool {
+		return slices.Contains(s[node.Name], mailboxUnit)
+	})
 }
