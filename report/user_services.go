@@ -97,15 +97,23 @@ type serviceLine struct {
 // describeServices returns a line for each service of the report.
 func (d describer) describeServices(report Report) []serviceLine {
 	return xslices.Map(report.Services, func(service serviceResult) serviceLine {
-		line := serviceLine{serviceResult: service}
-		switch {
-		case service.Waived != nil:
-			line.Cause = service.CausedBy.String() + ", " + service.Waived.String()
-		case service.problem != nil:
-			line.Cause = service.CausedBy.String()
-		}
-		return line
+		return serviceLine{service, d.describeCauseOfService(report, service)}
 	})
+}
+
+func (d describer) describeCauseOfService(report Report, service serviceResult) string {
+	switch {
+	case service.problem == nil:
+		return ""
+	case service.Waived != nil:
+		return service.CausedBy.String() + ", " + service.Waived.String()
+	}
+
+	entry := report.overview().entryOf(service.problem)
+	if entry == nil {
+		return service.CausedBy.String()
+	}
+	return d.describeHeadline(entry, maxNamesInList) + " (" + entry.lines[0].check + ")"
 }
 
 // drawServices draws a line for each service. Services that follow each other and have the same cause name it once.
