@@ -47,8 +47,6 @@ type laneKey struct {
 // A lane records which nodes of a role cannot be relied on for a service.
 type lane struct {
 	nodes []string
-	// areAllKnown is false if discovery may have missed a node of the role.
-	areAllKnown bool
 	// isInDoubt holds each node with a problem, and isDown those through which the service is known to fail.
 	isDown, isInDoubt map[string]bool
 }
@@ -79,12 +77,7 @@ func collectLanes(scope checks.Scope, findings []checks.Finding) lanes {
 }
 
 func newLane(scope checks.Scope, role *role) *lane {
-	return &lane{
-		nodes:       role.nodeNames(scope),
-		areAllKnown: scope.IsSingleServer() || scope.Topology.KnowsAllNodesWith(role.components[0]),
-		isDown:      map[string]bool{},
-		isInDoubt:   map[string]bool{},
-	}
+	return &lane{nodes: role.nodeNames(scope), isDown: map[string]bool{}, isInDoubt: map[string]bool{}}
 }
 
 func (l *lane) areAll(condition map[string]bool) bool {
@@ -99,8 +92,7 @@ func isDoubt(finding *checks.Finding, effect userservice.Effect) bool {
 // weigh returns what an effect means for the platform. It returns false if that is nothing: a success through a node
 // that has had a problem since, or a doubt about one node while another is in order.
 func (all lanes) weigh(finding *checks.Finding, effect userservice.Effect) (userservice.Effect, bool) {
-	role := findRole(effect.Role)
-	lane := all[laneKey{effect.Service, role}]
+	lane := all[laneKey{effect.Service, findRole(effect.Role)}]
 	if lane == nil {
 		return effect, true
 	}
@@ -112,8 +104,6 @@ func (all lanes) weigh(finding *checks.Finding, effect userservice.Effect) (user
 		return effect, false
 	case effect.State == userservice.Broken && !lane.areAll(lane.isDown):
 		effect.State = userservice.Degraded
-	case effect.State == userservice.Broken && !lane.areAllKnown:
-		effect.Evidence += ", and no other " + role.name + " is known"
 	}
 
 	if len(lane.nodes) > 1 {
