@@ -1,6 +1,7 @@
 package availability
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -65,55 +66,75 @@ func TestStateOfWebmail(t *testing.T) {
 
 	tests := map[string]struct {
 		problems []checks.Finding
+		silent   []string // the proxies that do not serve the page
 		want     string
 	}{
-		"the latest success is the evidence": {nil, "works: proxy2 serves the page"},
-		"a fault of another service":         {[]checks.Finding{fail(checks.UnitRef("carbonio-postfix", "mta1"))}, "works: proxy2 serves the page"},
-		"one of two proxies is down":         {[]checks.Finding{fail(nginx("proxy1"))}, "degraded: proxy1: nginx is down"},
+		"the latest success is the evidence": {want: "works: proxy2 serves the page"},
+		"a fault of another service": {
+			problems: []checks.Finding{fail(checks.UnitRef("carbonio-postfix", "mta1"))},
+			want:     "works: proxy2 serves the page",
+		},
+		"one of two proxies is down": {
+			problems: []checks.Finding{fail(nginx("proxy1"))},
+			silent:   []string{"proxy1"},
+			want:     "degraded: proxy1: nginx is down",
+		},
 		"two proxies are down for different reasons": {
-			[]checks.Finding{fail(nginx("proxy1")), fail(checks.PingRef("proxy2"))},
-			"broken: proxy1: nginx is down",
+			problems: []checks.Finding{fail(nginx("proxy1")), fail(checks.PingRef("proxy2"))},
+			silent:   []string{"proxy1", "proxy2"},
+			want:     "broken: proxy1: nginx is down",
 		},
 		"one server of each of two roles is down": {
-			[]checks.Finding{fail(nginx("proxy1")), fail(checks.UnitRef("carbonio-openldap", "ldap2"))},
-			"degraded: proxy1: nginx is down",
+			problems: []checks.Finding{fail(nginx("proxy1")), fail(checks.UnitRef("carbonio-openldap", "ldap2"))},
+			silent:   []string{"proxy1"},
+			want:     "degraded: proxy1: nginx is down",
 		},
 		"the page loads, but nobody can log in": {
-			[]checks.Finding{fail(checks.LocalPortRef("ldap1", 389)), fail(checks.LocalPortRef("ldap2", 389))},
-			"broken: ldap1: LDAP does not respond on port 389",
+			problems: []checks.Finding{fail(checks.LocalPortRef("ldap1", 389)), fail(checks.LocalPortRef("ldap2", 389))},
+			want:     "broken: ldap1: LDAP does not respond on port 389",
 		},
 		"a success through a proxy that is restarting does not count": {
-			[]checks.Finding{newFinding(checks.Unknown, nginx("proxy2"))},
-			"works: proxy1 serves the page",
+			problems: []checks.Finding{newFinding(checks.Unknown, nginx("proxy2"))},
+			want:     "works: proxy1 serves the page",
 		},
 		"all proxies are restarting": {
-			[]checks.Finding{newFinding(checks.Unknown, nginx("proxy1")), newFinding(checks.Unknown, nginx("proxy2"))},
-			"not-seen: proxy1: nginx is starting or stopping, which may affect it",
+			problems: []checks.Finding{newFinding(checks.Unknown, nginx("proxy1")), newFinding(checks.Unknown, nginx("proxy2"))},
+			want:     "not-seen: proxy1: nginx is starting or stopping, which may affect it",
 		},
 		"a failed unit whose port responds proves no fault": {
-			[]checks.Finding{fail(nginx("proxy2")), newFinding(checks.Pass, checks.LocalPortRef("proxy2", 443))},
-			"works: proxy1 serves the page",
+			problems: []checks.Finding{fail(nginx("proxy2")), newFinding(checks.Pass, checks.LocalPortRef("proxy2", 443))},
+			silent:   []string{"proxy2"},
+			want:     "works: proxy1 serves the page",
 		},
-		"a broken link is not a lost node": {[]checks.Finding{brokenLink}, "works: proxy2 serves the page"},
+		"nginx serves the page on another port": {
+			problems: []checks.Finding{fail(checks.LocalPortRef("proxy1", 443)), fail(checks.LocalPortRef("proxy2", 443))},
+			want:     "works: proxy2 serves the page",
+		},
+		"a broken link is not a lost node": {problems: []checks.Finding{brokenLink}, want: "works: proxy2 serves the page"},
 		"the disks of all mailstores are full": {
-			[]checks.Finding{
+			problems: []checks.Finding{
 				fail(checks.FreeSpaceRef("/opt")).WithAliases(checks.DataDiskRef(checks.MailboxData, "mbox1")),
 				fail(checks.FreeSpaceRef("/opt")).WithAliases(checks.DataDiskRef(checks.MailboxData, "mbox2")),
 			},
-			"not-seen: mbox1: the disk of the mailbox service is full or has failed, which may affect it",
+			want: "not-seen: mbox1: the disk of the mailbox service is full or has failed, which may affect it",
 		},
 		"a warning that may affect all users": {
-			[]checks.Finding{newFinding(checks.Warn, otherRef, webmail.MayBeAffectedBy("the name does not resolve"))},
-			"not-seen: the name does not resolve, which may affect it",
+			problems: []checks.Finding{newFinding(checks.Warn, otherRef, webmail.MayBeAffectedBy("the name does not resolve"))},
+			want:     "not-seen: the name does not resolve, which may affect it",
 		},
 		"a check without evidence takes nothing away": {
-			[]checks.Finding{newFinding(checks.Skip, otherRef, webmail.NotSeen("single sign-on"))},
-			"works: proxy2 serves the page",
+			problems: []checks.Finding{newFinding(checks.Skip, otherRef, webmail.NotSeen("single sign-on"))},
+			want:     "works: proxy2 serves the page",
 		},
 	}
 
 	for name, test := range tests {
-		findings := append(test.problems, pageLoads("proxy1", noon), pageLoads("proxy2", noon.Add(time.Second)))
+		findings := test.problems
+		for i, proxy := range []string{"proxy1", "proxy2"} {
+			if !slices.Contains(test.silent, proxy) {
+				findings = append(findings, pageLoads(proxy, noon.Add(time.Duration(i)*time.Second)))
+			}
+		}
 		assert.Equal(t, test.want, describe(newScope("proxy1", "proxy2"), findings, nil)[webmail], name)
 	}
 }

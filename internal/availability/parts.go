@@ -19,6 +19,8 @@ type part struct {
 	unit string
 	// ports are the TCP ports on which the services use the program. One of them is enough.
 	ports []int
+	// provenBy is a service whose own check finds the program's port. If it succeeds, the usual ports do not matter.
+	provenBy userservice.Service
 	// data is what the program keeps on disk, if anything.
 	data checks.DataStore
 	// breaks lists the services that fail without the program, and mayAffect those that depend on it only in some cases.
@@ -82,7 +84,7 @@ var parts = []part{
 	{name: "amavis", role: mtaRole, unit: "carbonio-mailthreat", mayAffect: services(incoming, outgoing)},
 	{name: "OpenDKIM", role: mtaRole, unit: "carbonio-opendkim", mayAffect: services(outgoing)},
 
-	{name: "nginx", role: proxyRole, unit: "carbonio-nginx", ports: []int{443}, breaks: services(webmail)},
+	{name: "nginx", role: proxyRole, unit: "carbonio-nginx", ports: []int{443}, provenBy: webmail, breaks: services(webmail)},
 	{name: "nginx's IMAP", role: proxyRole, unit: "carbonio-nginx", ports: []int{993, 143}, breaks: services(clients)},
 
 	// The login page is a file, but the login behind it goes through the service mesh.
@@ -102,16 +104,31 @@ func addEffectsOfParts(scope checks.Scope, findings []checks.Finding) {
 	}
 }
 
-// A findingIndex holds the problems, and the passes of ports, by their references and aliases.
-type findingIndex map[checks.FindingRef][]*checks.Finding
+// A findingIndex finds what a run knows about a part.
+type findingIndex struct {
+	// byRef holds the problems, and the passes of ports, by their references and aliases.
+	byRef      map[checks.FindingRef][]*checks.Finding
+	hasSuccess map[serviceOnNode]bool
+}
+
+type serviceOnNode struct {
+	service userservice.Service
+	node    string
+}
 
 func newFindingIndex(findings []checks.Finding) findingIndex {
-	index := findingIndex{}
+	index := findingIndex{byRef: map[checks.FindingRef][]*checks.Finding{}, hasSuccess: map[serviceOnNode]bool{}}
 	for i := range findings {
 		finding := &findings[i]
 		if isProblem(finding) || finding.Check.ID == checks.ServicesPortsID {
 			for _, ref := range append([]checks.FindingRef{judged.RefOf(finding)}, finding.Aliases...) {
-				index[ref] = append(index[ref], finding)
+				index.byRef[ref] = append(index.byRef[ref], finding)
+			}
+		}
+
+		for _, effect := range finding.Effects {
+			if effect.State == userservice.Works {
+				index.hasSuccess[serviceOnNode{effect.Service, effect.Node}] = true
 			}
 		}
 	}
@@ -120,7 +137,7 @@ func newFindingIndex(findings []checks.Finding) findingIndex {
 
 func (x findingIndex) withStatus(ref checks.FindingRef, statuses ...checks.Status) []*checks.Finding {
 	var found []*checks.Finding
-	for _, finding := range x[ref] {
+	for _, finding := range x.byRef[ref] {
 		if slices.Contains(statuses, finding.Status) {
 			found = append(found, finding)
 		}
@@ -140,6 +157,10 @@ func (p partOnNode) addEffectsOfOwnFindings() {
 	hasOpenPort := slices.ContainsFunc(p.ports, func(port int) bool {
 		return len(p.index.withStatus(checks.LocalPortRef(p.node, port), checks.Pass)) > 0
 	})
+	if p.index.hasSuccess[serviceOnNode{p.provenBy, p.node}] {
+		hasOpenPort = true
+		p.ports = nil
+	}
 
 	for _, unit := range p.index.withStatus(checks.UnitRef(p.unit, p.node), checks.Fail, checks.Unknown) {
 		switch {
