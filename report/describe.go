@@ -88,6 +88,9 @@ func (d describer) relatedRows(entry *problemEntry, maxNames int) []detailRow {
 			continue
 		}
 
+		if len(lines) > maxNames {
+			lines = summarizeLocalFaults(lines)
+		}
 		for _, line := range lines {
 			text := line.check + "  " + d.describeLine(line, maxNames)
 			if causes := entry.otherCausesOf(line); len(causes) > 0 {

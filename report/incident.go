@@ -24,7 +24,7 @@ type relation string
 
 const (
 	relationCause     relation = "also"       // another reason why the units fail, with a fix of its own
-	relationSameError relation = "same error" // another unit or port with the headline's check and error lines
+	relationSameError relation = "same error" // another unit or port with the headline's check, status and error
 	relationSameUnit  relation = "with it"    // another problem of the units
 	relationOutage    relation = "outage"     // an outage that the incident has caused
 	relationUnknown   relation = "unknown"    // a check that the incident has kept from being decided
@@ -244,7 +244,7 @@ func (r Result) relationTo(headline *Result) relation {
 		return relationOutage
 	case r.explainsUnits:
 		return relationCause
-	case r.Check == headline.Check && r.errorKey != "" && r.errorKey == headline.errorKey:
+	case r.Check == headline.Check && r.Status == headline.Status && r.errorKey != "" && r.errorKey == headline.errorKey:
 		return relationSameError
 	case r.Stopped:
 		return relationOutage
@@ -268,7 +268,7 @@ func (e *problemEntry) addRelated(results []*Result) {
 	}
 
 	for _, relation := range relations {
-		for _, line := range summarizeLocalFaults(mergeIntoLines(resultsByRelation[relation])) {
+		for _, line := range mergeIntoLines(resultsByRelation[relation]) {
 			e.related = append(e.related, relatedLine{line, relation})
 		}
 	}

@@ -70,7 +70,8 @@ func (p *terminalPage) drawRelatedInFull(entry *problemEntry) {
 			rows = append(rows, p.fixRows(p.distinctRemedies(line.results))...)
 		}
 
-		if len(rows) > 0 {
+		// The entry has only the targets of the lines with the same error.
+		if len(rows) > 0 || line.relation == relationSameError {
 			p.WriteParagraph(6, 10, statusSymbol(line.results[0].Status), dimSpan(" "+line.check+"  "+p.lineText(line.entryLine)))
 			p.drawRows(10, rows)
 		}
