@@ -6,15 +6,12 @@ import "carbonio-check/checks"
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	refusalCauses := findRefusalCauses(observations)
+	statesByMTA := findCurrentStates(observations)
 
-	networksByMTA := map[string]mynetworksData{}
-	for result := range mynetworksProbe.Results(observations) {
-		networksByMTA[result.Target.Name], _ = result.Data()
-	}
 	trafficByMTA := map[string]trafficJudge{}
 	for result := range trafficProbe.Results(observations) {
 		mta := result.Target.Name
-		trafficByMTA[mta] = newTrafficJudge(scope, result, networksByMTA[mta], refusalCauses(mta))
+		trafficByMTA[mta] = newTrafficJudge(scope, result, statesByMTA[mta], refusalCauses(mta))
 	}
 
 	queuesByMTA := map[string]queueVerdict{}
@@ -66,5 +63,5 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 	explainMissingEvidence(findings[trafficStart:trafficEnd], findings, trafficByMTA)
 
-	return append(findings, judgeOpenRelays(scope, observations, networksByMTA)...), nil
+	return append(findings, judgeOpenRelays(scope, observations, statesByMTA)...), nil
 }

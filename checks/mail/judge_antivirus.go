@@ -31,7 +31,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 		return antivirusCheck.Unknown(result, mta,
 			"port %s is closed, and it is unknown whether the virus scanner is enabled on this node: %s",
 			strconv.Itoa(clamdPort), clamd.EnabledErr).
-			CausedBy(checks.UnitRef(clamdDaemon.unit, mta), checks.UnitRef("carbonio-openldap", mta), nodeUnitsRef(mta))
+			CausedBy(checks.UnitRef(clamdDaemon.unit, mta), checks.UnitRef(ldapUnit, mta), nodeUnitsRef(mta))
 	case clamd.State != peer.Open:
 		finding := antivirusCheck.Fail(result, mta, "the virus scanner %s", clamd.Contact).
 			Want("PONG").

@@ -40,6 +40,11 @@ func (q queueJudge) findDeferralProblems() []mailProblem {
 	})
 
 	count := q.deferredCount()
+	if count > min(deferredWarnSetting.Value(q.scope), deferredFailSetting.Value(q.scope)) {
+		// The problem of a long queue quotes the most frequent reason, so it replaces a mere suspicion of a hop.
+		problems = slices.DeleteFunc(problems, func(problem mailProblem) bool { return problem.isNew && !problem.isFailure() })
+	}
+
 	explanation := q.findLoggedCauseOfLength()
 	switch {
 	case count > deferredFailSetting.Value(q.scope) && !slices.ContainsFunc(problems, mailProblem.isFailure):

@@ -25,14 +25,14 @@ var rfc5737ExampleAddresses = []netip.Addr{
 // judgeOpenRelays returns findings on whether each MTA lets outsiders relay mail. It judges Postfix's list of trusted
 // networks (mynetworks), and the tests in which other nodes tried to relay through the MTA.
 // A test is conclusive only if it came from outside mynetworks, because an MTA relays for those networks by design.
-func judgeOpenRelays(scope checks.Scope, observations checks.Observations, networksByMTA map[string]mynetworksData) []checks.Finding {
+func judgeOpenRelays(scope checks.Scope, observations checks.Observations, statesByMTA map[string]currentState) []checks.Finding {
 	var findings []checks.Finding
 	for result := range mynetworksProbe.Results(observations) {
 		findings = append(findings, judgeMynetworks(scope, result))
 	}
 
 	for result := range openRelayProbe.Results(observations) {
-		findings = append(findings, judgeOpenRelayAttempt(result, networksByMTA[result.Target.Name]))
+		findings = append(findings, judgeOpenRelayAttempt(result, statesByMTA[result.Target.Name].mynetworks))
 	}
 	return findings
 }

@@ -86,10 +86,13 @@ func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
 		if j.now.Sub(restart) < j.gracePeriod() {
 			problem.status = checks.Skip
 		}
-		problem.text = checks.Textf("%s before a restart, and no new attempt shows whether the fault is fixed: %s", problem.text, reason)
+		problem.text = checks.Textf("%s, but a restart may have fixed that, and there has been no new attempt: %s", problem.text, reason)
 		problem.mayBeRepaired = true
 	case streak.Retest.State == peer.Open:
 		problem.text = checks.Textf("%s, but it responds again and Postfix will retry: %s", problem.text, reason)
+		problem.mayBeRepaired = true
+	case !j.isOld() && j.current.disproves(streak.Reason, j.Inbound.FailedTable):
+		problem.text = checks.Textf("%s, but a test no longer shows that error: %s", problem.text, reason)
 		problem.mayBeRepaired = true
 	case j.now.Sub(streak.Last) > longestRetryInterval:
 		problem.text = checks.Textf("%s, and the last one was %s ago: %s", problem.text, amount.Age(j.now.Sub(streak.Last)), reason)
@@ -97,6 +100,7 @@ func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
 		problem.text = checks.Textf("%s: %s", problem.text, reason)
 		if j.isLong(streak) && !j.mayWait(streak) && !j.affectsOnlySomeDomains(streak) {
 			problem.status = checks.Fail
+			problem.remedy = problem.remedy.Then(checks.Fixf("After the fix, send a message, so that the log shows a new attempt."))
 		}
 	}
 
@@ -278,9 +282,9 @@ func (j trafficJudge) describeRefusedOwnMail(streak failureStreak) mailProblem {
 		effects: outgoingMail.brokenAt(j.mta, "Postfix refuses mail from webmail"),
 	}
 
-	if len(j.mynetworks.Networks) > 0 && j.mynetworks.includesClient(client) == cluster.No {
+	if len(j.current.mynetworks.Networks) > 0 && j.current.mynetworks.includesClient(client) == cluster.No {
 		problem.text = checks.Textf("%s, because mynetworks lacks that address", problem.text)
-		problem.remedy = trustAddressRemedy(j.mta, client, j.mynetworks.Networks)
+		problem.remedy = trustAddressRemedy(j.mta, client, j.current.mynetworks.Networks)
 		problem.aliases = []checks.FindingRef{untrustedNodeRef(j.mta)}
 	}
 	return problem

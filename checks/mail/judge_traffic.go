@@ -27,14 +27,14 @@ type trafficJudge struct {
 	mta   string
 	now   time.Time
 	// streaks holds the observed streaks, and one for the refused outside clients.
-	streaks    []failureStreak
-	mynetworks mynetworksData
+	streaks []failureStreak
+	current currentState
 	// refusalCauses are the other mail findings that would explain why clients are refused.
 	refusalCauses []checks.FindingRef
 }
 
 func newTrafficJudge(
-	scope checks.Scope, result trafficResult, mynetworks mynetworksData, refusalCauses []checks.FindingRef,
+	scope checks.Scope, result trafficResult, current currentState, refusalCauses []checks.FindingRef,
 ) trafficJudge {
 	data, _ := result.Data()
 	judge := trafficJudge{
@@ -43,7 +43,7 @@ func newTrafficJudge(
 		mta:           result.Target.Name,
 		now:           result.At,
 		streaks:       data.Inbound.streak(result.At),
-		mynetworks:    mynetworks,
+		current:       current,
 		refusalCauses: refusalCauses,
 	}
 	if data.Latest != nil {

@@ -29,6 +29,8 @@ const (
 	dkimPort = 10030
 )
 
+const ldapUnit = "carbonio-openldap"
+
 var mailstoreUnits = []string{"carbonio-appserver", "carbonio-appserver-db"}
 
 // findLatestOutcomes returns the last successes in a trace, and the failures since then.
@@ -198,21 +200,23 @@ func (s *failureStreak) findSignsOfRepair(ctx context.Context, host checks.Host)
 	}
 }
 
-// units returns the systemd units that the route's server needs.
+// units returns the systemd units that the route's server needs. One that replies with an error may lack another service.
 func (s failureStreak) units() []string {
+	var own, needed []string
 	switch {
 	case s.Route == routeMailstore:
-		return mailstoreUnits
+		own, needed = mailstoreUnits, []string{ldapUnit}
 	case s.Route != routeFilter:
-		return nil
 	case s.Hop.Port == dkimPort:
-		return []string{openDKIMDaemon.unit}
-	case filterDaemonsByPort[strconv.Itoa(s.Hop.Port)] != amavisDaemon:
-		return nil
-	case s.Reply.Code != 0:
-		return []string{amavisDaemon.unit, clamdDaemon.unit}
+		needed = []string{openDKIMDaemon.unit, ldapUnit}
+	case filterDaemonsByPort[strconv.Itoa(s.Hop.Port)] == amavisDaemon:
+		own, needed = []string{amavisDaemon.unit}, []string{clamdDaemon.unit, openDKIMDaemon.unit, ldapUnit}
 	}
-	return []string{amavisDaemon.unit}
+
+	if s.Reply.Code == 0 {
+		return own
+	}
+	return slices.Concat(own, needed)
 }
 
 // findLastStart returns when the last of the units was started, or zero if systemd does not know.

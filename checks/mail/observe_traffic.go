@@ -179,9 +179,10 @@ func (c *trafficCounter) add(line logLine) {
 	}
 }
 
-// tableFailurePattern captures the table in the warning that smtpd logs just before it refuses a client. Only a table
-// with a plain path is taken, because the name of any other may hold a password.
-var tableFailurePattern = lazyregexp.New(`^warning: (?:proxy:)?(\w+:/[\w./-]+)(?: is unavailable| lookup error|: table lookup problem)`)
+// tableFailurePattern captures the type and the path of the table in the warning that smtpd logs just before it refuses
+// a client. A name that is no plain path is left out, because it may hold a password.
+var tableFailurePattern = lazyregexp.New(
+	`^warning: (?:proxy:)?(\w+:)(?:(/[\w./-]+)|\S+?)(?: is unavailable| lookup error|: table lookup problem)`)
 
 // maxTableFailureLead is how long before a refusal that warning may be logged.
 const maxTableFailureLead = 2 * time.Second
@@ -198,7 +199,7 @@ func (c *trafficCounter) addSessionLine(line logLine) {
 	}
 	if match := tableFailurePattern.FindStringSubmatch(line.text); match != nil {
 		c.lastTableFailure.at = line.at
-		c.lastTableFailure.table = match[1]
+		c.lastTableFailure.table = match[1] + cmp.Or(match[2], "…")
 		return
 	}
 

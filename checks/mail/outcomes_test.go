@@ -2,12 +2,15 @@ package mail
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,6 +23,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/platform"
@@ -36,6 +40,8 @@ type mailServer struct {
 	settings   func(checks.Settings)
 	moreNodes  []platform.Node
 	files      fstest.MapFS
+	// tested holds the data of further probes by their kind.
+	tested map[string]any
 }
 
 func (s mailServer) host() checks.Host {
@@ -47,23 +53,24 @@ func (s mailServer) host() checks.Host {
 		s.mailboxUptime = 50 * day
 	}
 
+	const mailboxUnits = "carbonio-appserver.service carbonio-appserver-db.service"
+	units := show("carbonio-appserver", s.mailboxUptime) + show("carbonio-appserver-db", 50*day)
+
 	domains := "virtual_mailbox_domains = example.com example.org\nvirtual_alias_domains =\n"
 	host := mtaWithLog(s.log, map[string]string{
 		postqueuePath + " -j":                    s.queue,
 		carbonio.PostconfPath + " -x mynetworks": "mynetworks = 127.0.0.0/8 10.0.0.11/32 10.0.0.40/32",
-		carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains":               domains,
-		carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains mydestination": domains + "mydestination =\n",
-		carbonio.PostconfPath + " -x virtual_mailbox_maps":                                        "virtual_mailbox_maps = " + repeatNumbered(12, "u#@example.com "),
-		"systemctl show --property=" + systemd.UnitDetailPropertyNames + " carbonio-appserver.service carbonio-appserver-db.service": show(
-			"carbonio-appserver", s.mailboxUptime) + show("carbonio-appserver-db", 50*day),
+		carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains":                                        domains,
+		carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains mydestination":                          domains + "mydestination =\n",
+		carbonio.PostconfPath + " -x virtual_mailbox_maps":                                                                 "virtual_mailbox_maps = " + repeatNumbered(12, "u#@example.com "),
+		"systemctl show --property=" + systemd.UnitDetailPropertyNames + " " + mailboxUnits:                                units,
+		"systemctl show --property=" + systemd.UnitDetailPropertyNames + " " + mailboxUnits + " carbonio-openldap.service": units,
 	})
 
 	files := host.Files.(fstest.MapFS)
 	files["proc/uptime"] = &fstest.MapFile{Data: fmt.Appendf(nil, "%.0f 0", uptime.Seconds())}
 	files["opt/zextras/common/conf/main.cf"] = &fstest.MapFile{Data: []byte("relayhost = " + s.relayHost)}
-	for name, file := range s.files {
-		files[name] = file
-	}
+	maps.Copy(files, s.files)
 
 	host.Machine = checkstest.FakeMachine{Name: "mta1.example.com", Links: []checks.Interface{
 		{Addresses: []netip.Prefix{netip.MustParsePrefix("10.0.0.11/24"), netip.MustParsePrefix("10.0.0.12/24")}},
@@ -105,6 +112,12 @@ func (s mailServer) check(t *testing.T) []checks.Finding {
 		data, err := plan[0].Observe(t.Context(), host)
 		require.NoError(t, err)
 		observations = append(observations, checks.Observation{Kind: plan[0].Kind, Target: plan[0].Target, At: time.Now(), Data: data})
+	}
+
+	for kind, value := range s.tested {
+		data, err := json.Marshal(value)
+		require.NoError(t, err)
+		observations = append(observations, checks.Observation{Kind: kind, Target: observations[0].Target, At: time.Now(), Data: data})
 	}
 
 	findings, _ := judge(scope, checks.NewObservations(observations))
@@ -158,8 +171,8 @@ func recordedLog(t *testing.T, name string) string {
 
 	lines := strings.Split(strings.TrimSpace(string(content)), "\n")
 	var end time.Time
-	for i := len(lines) - 1; i >= 0; i-- {
-		stamp, rest, _ := strings.Cut(lines[i], " mail ")
+	for i, line := range slices.Backward(lines) {
+		stamp, rest, _ := strings.Cut(line, " mail ")
 		at, err := time.Parse(time.RFC3339, stamp)
 		require.NoError(t, err)
 		if end.IsZero() {
@@ -288,7 +301,7 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		},
 
 		"a restart under traffic":     {restarted(5*time.Minute-time.Second*30, down, suspended.times(12)), "ok not-seen works", nil},
-		"just restarted":              {restarted(time.Minute, errors.times(12)), "ok not-seen works", []string{"before a restart"}},
+		"just restarted":              {restarted(time.Minute, errors.times(12)), "ok not-seen works", []string{"a restart may have fixed that"}},
 		"restarted, and no attempt":   {restarted(10*time.Minute, errors.times(12)), "warn not-seen works", []string{"postqueue -f"}},
 		"restarted, and a new error":  {restarted(time.Minute, errors.times(12), store(0, "451 4.0.0 No").times(1)), "fail broken works", nil},
 		"restarted, and never up":     {restarted(15*time.Minute, down), "fail broken works", nil},
@@ -457,7 +470,20 @@ func TestRefusalsOfPostfix(t *testing.T) {
 	built := after(unreadable)
 	built.files = fstest.MapFS{table[1:] + ".db": {ModTime: time.Now()}}
 
+	lookupFailures := refusal(outsider, "451 4.3.0 <r#@example.net>: Temporary lookup failure", "s@example.net")
+	whileLDAPWorks := func(lines string) mailServer {
+		server := after(lines)
+		server.tested = map[string]any{
+			acceptanceProbe.Kind: acceptanceData{Address: netip.MustParseAddr("10.0.0.11"), Contact: peer.Contact{State: peer.Open}},
+			ldapLookupProbe.Kind: ldapLookupData{FoundIn: []string{domainsParameter}},
+		}
+		return server
+	}
+	otherTable := logged(time.Minute, "smtpd", `warning: tcp:user:secret@db:9 lookup error for "unknown"`)
+
 	runOutcomeTests(t, map[string]outcomeTest{
+		"LDAP is back":                    {whileLDAPWorks(lookupFailures), "warn not-seen works", []string{"no longer"}},
+		"LDAP is not the failed table":    {whileLDAPWorks(otherTable + lookupFailures), "fail broken works", []string{"table tcp:…"}},
 		"one client, for many recipients": {after(unreadable), "fail broken works", []string{"cannot read the table hash:" + table}},
 		"the table was built since":       {built, "ok not-seen works", nil},
 		"webmail may not relay":           {after(refusal(webmail, denied, "u1@example.com")), "fail works broken", nil},

@@ -40,7 +40,7 @@ func queryTable(ctx context.Context, run checks.Command, key, table string) (fou
 func indexFileOf(table string) (path string, isIndexed bool) {
 	kind, source, _ := strings.Cut(table, ":")
 	suffix, isIndexed := map[string]string{"hash": ".db", "btree": ".db", "lmdb": ".lmdb", "cdb": ".cdb"}[kind]
-	return source + suffix, isIndexed
+	return source + suffix, isIndexed && strings.HasPrefix(source, "/")
 }
 
 // queryParameters reports whether the key is listed in one of the Postfix parameters, or in a table that they name.
