@@ -174,6 +174,11 @@ func TestRepairedServiceIsNoRestartLoop(t *testing.T) {
 		}
 	}
 
+	justRestarted := brokenNode{
+		component: platform.ComponentMTA, unit: meshAgentUnit, state: "NRestarts=4\nActiveEnterTimestampMonotonic=121004000",
+	}
+	assert.Equal(t, checks.Fail, justRestarted.unitFinding(t).Status)
+
 	unknownHistory := brokenNode{component: platform.ComponentMTA, unit: meshAgentUnit, state: "NRestarts=4"}
 	assert.Equal(t, checks.Fail, unknownHistory.unitFinding(t).Status)
 }

@@ -38,10 +38,13 @@ const UnitDetailPropertyNames = unitStatePropertyNames + ",Type,Result,NRestarts
 
 // ShowDetails returns the details of the named units.
 func ShowDetails(ctx context.Context, host checks.Host, names ...string) ([]UnitDetails, error) {
-	uptime := Uptime(host)
 	units, err := queryProperties(ctx, host, UnitDetailPropertyNames, names)
+	uptime := Uptime(host) // It is read last, because a unit may become active during the query.
 	return xslices.Map(units, func(unit unitProperties) UnitDetails { return parseUnitDetails(unit, uptime) }), err
 }
+
+// uptimeResolution is the step of /proc/uptime. A unit that has just become active gets it, because 0 means unknown.
+const uptimeResolution = 10 * time.Millisecond
 
 func parseUnitDetails(properties unitProperties, uptime time.Duration) UnitDetails {
 	startedBy := strings.Fields(properties["WantedBy"] + " " + properties["RequiredBy"] + " " + properties["TriggeredBy"])
@@ -60,8 +63,8 @@ func parseUnitDetails(properties unitProperties, uptime time.Duration) UnitDetai
 	details.PID, _ = strconv.Atoi(properties["MainPID"])
 
 	activeSince, err := strconv.ParseInt(properties["ActiveEnterTimestampMonotonic"], 10, 64)
-	if err == nil && activeSince > 0 && details.Active == "active" {
-		details.For = max(0, uptime-time.Duration(activeSince)*time.Microsecond)
+	if err == nil && activeSince > 0 && uptime > 0 && details.Active == "active" {
+		details.For = max(uptimeResolution, uptime-time.Duration(activeSince)*time.Microsecond)
 	}
 	return details
 }
