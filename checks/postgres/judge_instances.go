@@ -122,6 +122,7 @@ func (c clusterState) judgeMissingDatabases(result loginResult, data sqlSessionD
 		}
 	}
 
+	finding.MayBeConsequence = true
 	return finding.
 		Got("none").
 		Want("%s", formatNames(carbonioDatabases)).
