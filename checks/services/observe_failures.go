@@ -99,8 +99,12 @@ func observeFailures(ctx context.Context, host checks.Host, target targetWithout
 // readLongestUptime returns the value of [unitFailure.LongestUptime].
 func readLongestUptime(ctx context.Context, host checks.Host, unit string) *time.Duration {
 	// A service that has started at last may log so much that a query for all messages would miss the earlier runs.
-	query := journal.Query{Unit: unit, Matches: []string{"_PID=1"}, ThisBoot: true, MaxEntries: maxRestartEntries}
-	excerpt, _ := journal.Read(ctx, host, query)
+	excerpt, _ := journal.Read(ctx, host, journal.Query{
+		Unit:       unit,
+		Matches:    []string{"_PID=1"},
+		Period:     errorlines.SinceBoot(host),
+		MaxEntries: maxRestartEntries,
+	})
 
 	ended := xslices.Filter(excerpt.Runs(), func(run journal.Run) bool { return !run.Began.IsZero() && !run.Ended.IsZero() })
 	if len(ended) == 0 {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/journal"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
@@ -66,7 +67,7 @@ type Source struct {
 
 // OfFailedRun reports whether the latest run of a unit that has ended was a failure, and returns that run's errors.
 func OfFailedRun(ctx context.Context, host checks.Host, source Source) (_ Lines, hasFailed bool) {
-	excerpt, _ := journal.Read(ctx, host, journal.Query{Unit: source.Unit, ThisBoot: true, MaxEntries: maxJournalEntries})
+	excerpt, _ := journal.Read(ctx, host, journal.Query{Unit: source.Unit, Period: SinceBoot(host), MaxEntries: maxJournalEntries})
 	ended := xslices.Filter(excerpt.Runs(), func(run journal.Run) bool { return !run.Ended.IsZero() })
 	if len(ended) == 0 || !ended[len(ended)-1].HasFailed {
 		return nil, false
@@ -84,6 +85,10 @@ func OfFailedRun(ctx context.Context, host checks.Host, source Source) (_ Lines,
 	}
 	return pickMostSevere(ctx, host, append(lines, systemdReason(run)...), minSeverity), true
 }
+
+// SinceBoot returns the period in which a unit's runs count, or 0 if it is unknown. "journalctl -b" is no substitute,
+// because in a container a sandboxed unit sees the host's boot ID, and so finds no entry.
+func SinceBoot(host checks.Host) time.Duration { return systemd.Uptime(host).Round(time.Second) }
 
 // RecentFatal returns the fatal lines that a program has logged in the given period. It serves for a program that is
 // running but does not work, and for one whose runs systemd does not know.
