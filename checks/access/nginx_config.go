@@ -83,9 +83,9 @@ func (s *nginxServer) add(blocks []directive, current directive) {
 	case "server_name":
 		s.names = append(s.names, current[1:]...)
 	case "protocol":
-		s.servesIMAP = current.argument(0) == "imap"
+		s.servesIMAP = current.firstArgument() == "imap"
 	case "alias":
-		isWebRoot := strings.HasPrefix(current.argument(0), webRoot)
+		isWebRoot := strings.HasPrefix(current.firstArgument(), webRoot)
 		s.servesWebmail = s.servesWebmail || isWebRoot && locationMayMatch(innermostLocation(blocks), loginPath)
 	default:
 		s.rules = appendAccessRule(s.rules, blocks, current)
@@ -94,7 +94,7 @@ func (s *nginxServer) add(blocks []directive, current directive) {
 
 // parseListener parses a directive such as "listen [::]:443 default_server ssl". A Unix socket is not ok.
 func parseListener(listen directive) (nginxListener, bool) {
-	address := listen.argument(0)
+	address := listen.firstArgument()
 	colon := strings.LastIndexByte(address, ':')
 	port, err := strconv.ParseUint(address[colon+1:], 10, 16)
 
@@ -117,13 +117,13 @@ func appendAccessRule(rules []accessRule, blocks []directive, current directive)
 	case "deny":
 		status = http.StatusForbidden
 	case "auth_request":
-		if current.argument(0) != "off" {
+		if current.firstArgument() != "off" {
 			status = http.StatusForbidden
 		}
 	case "internal":
 		status = http.StatusNotFound
 	case "return":
-		status, _ = strconv.Atoi(current.argument(0)) // Anything else is the URL of a redirect.
+		status, _ = strconv.Atoi(current.firstArgument()) // Anything else is the URL of a redirect.
 	}
 
 	if status < http.StatusBadRequest || status >= http.StatusInternalServerError {

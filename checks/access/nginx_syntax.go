@@ -35,12 +35,12 @@ type directive []string
 
 func (d directive) name() string { return d[0] }
 
-// argument returns the argument with the given index, or "" if there is none.
-func (d directive) argument(index int) string {
-	if index+1 >= len(d) {
+// firstArgument returns "" if the directive has no argument.
+func (d directive) firstArgument() string {
+	if len(d) < 2 {
 		return ""
 	}
-	return d[index+1]
+	return d[1]
 }
 
 // An nginxWalker visits the directives of a configuration in order, without holding them in memory.
@@ -100,7 +100,7 @@ func (w *nginxWalker) handle(ctx context.Context, current directive, terminator 
 	case len(current) == 0:
 		// nginx rejects such a file. The rest of it is still the best guess at what is running.
 	case current.name() == "include":
-		return w.walkIncluded(ctx, current.argument(0), depth+1)
+		return w.walkIncluded(ctx, current.firstArgument(), depth+1)
 	case terminator == ';':
 		w.visit(w.blocks, current)
 	case len(w.blocks) == maxNginxDepth:
