@@ -41,15 +41,17 @@ type platformState struct {
 // and the restart order.
 func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
 	conclusions := concludeFromClusters(scope, findings, clusters)
-	if scope.Scenario() != checks.SingleServer || !lacksLDAP(scope, findings) {
-		return conclusions
-	}
+	mayBeSingleServer := scope.Scenario() == checks.SingleServer && lacksLDAP(scope, findings)
 
-	// The checks apply only because the discovery could not rule out other nodes. LDAP's own finding reports that.
 	for i, conclusion := range conclusions {
-		if conclusion.Status != checks.Skip {
+		switch {
+		case conclusion.Status != checks.Skip && mayBeSingleServer:
+			// The checks apply only because the discovery could not rule out other nodes. LDAP's own finding says so.
 			conclusions[i] = conclusion.Check.Skip(checks.Inferred(conclusion.Vantage), conclusion.Target,
 				"only one node is known while LDAP cannot be read")
+		case conclusion.Status == checks.Unknown && scope.Topology.Discovery != nil && conclusion.Vantage != "":
+			// A renamed machine is also discovered under its old name, as if it were a second node.
+			conclusions[i] = conclusion.CausedBy(checks.ServerNameRef(conclusion.Vantage))
 		}
 	}
 	return conclusions
