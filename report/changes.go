@@ -86,7 +86,8 @@ func changesHeadline(report Report, changes []Change) string {
 			continue
 		}
 
-		count, breakdown := 0, ""
+		var count int
+		var breakdown string
 		if slices.Contains(currentChangeKinds, kind) {
 			entries := listChangedEntries(kind, changes, report.Findings)
 			count = countEntryFaults(entries)
