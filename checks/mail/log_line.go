@@ -25,7 +25,7 @@ type syslogEntry struct {
 
 // parseSyslogEntry parses a line such as "Jan  1 12:00:00 mta1 postfix/lmtp[7]: 4F2C1A: to=<…>, …".
 func parseSyslogEntry(text string, now time.Time) (syslogEntry, bool) {
-	stamp, text, ok := cutTimestamp(text, now)
+	stamp, text, ok := logtail.CutSyslogStamp(text, now)
 	if !ok {
 		return syslogEntry{}, false
 	}
@@ -39,28 +39,6 @@ func parseSyslogEntry(text string, now time.Time) (syslogEntry, bool) {
 		entry.pid = strings.TrimSuffix(pid, "]")
 	}
 	return entry, true
-}
-
-// cutTimestamp splits a log line into its time and the rest. The rsyslog of Ubuntu 24.04 writes times as in RFC 3339.
-// Older versions of Ubuntu, and RHEL, write the local time without a zone and a year.
-func cutTimestamp(text string, now time.Time) (stamp logtail.Stamp, rest string, ok bool) {
-	if len(text) <= len(time.Stamp) {
-		return logtail.Stamp{}, "", false
-	}
-	if text[0] >= '0' && text[0] <= '9' {
-		word, rest, _ := strings.Cut(text, " ")
-		at, err := time.Parse(time.RFC3339, word)
-		return logtail.Stamp{Time: at, HasZone: true}, rest, err == nil
-	}
-
-	// The year is the latest that is possible in any zone.
-	wall, err := time.Parse(time.Stamp, text[:len(time.Stamp)])
-	latest := now.UTC().Add(2 * day)
-	year := latest.Year()
-	if wall.AddDate(year, 0, 0).After(latest) {
-		year--
-	}
-	return logtail.Stamp{Time: wall.AddDate(year, 0, 0)}, text[len(time.Stamp)+1:], err == nil
 }
 
 func (e syslogEntry) isPostfixOn(hosts []string) bool {
