@@ -3,6 +3,7 @@ package report
 // This file presents the four services that people use: incoming mail, outgoing mail, webmail and mail clients.
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -116,7 +117,8 @@ func (d describer) describeCauseOfService(report Report, service serviceResult) 
 	return d.describeHeadline(entry, maxNamesInList) + " (" + entry.lines[0].check + ")"
 }
 
-// drawServices draws a line for each service. Services that follow each other and have the same cause name it once.
+// drawServices draws a line for each service. A cause stands below the last service that has it. If there are several
+// causes, it also stands below an earlier service that the next line would separate from it.
 func (p *terminalPage) drawServices(report Report) {
 	const (
 		titleWidth    = len("incoming mail  ")
@@ -126,6 +128,9 @@ func (p *terminalPage) drawServices(report Report) {
 	pad := func(text string, width int) string { return text + strings.Repeat(" ", width-len(text)) }
 
 	lines := p.describeServices(report)
+	causes := xslices.SortedUnique(xslices.Map(lines, func(line serviceLine) string { return line.Cause }))
+	causes = slices.DeleteFunc(causes, func(cause string) bool { return cause == "" })
+
 	for i, line := range lines {
 		symbol := statusSymbol(line.Status())
 		p.WriteParagraph(2, min(evidenceStart, p.Width()/3), symbol,
@@ -133,7 +138,8 @@ func (p *terminalPage) drawServices(report Report) {
 			terminal.Span{Text: pad(line.StateWords(), stateWidth), Style: symbol.Style, Whole: true},
 			plainSpan(line.Evidence))
 
-		if isLastWithCause := i+1 == len(lines) || lines[i+1].Cause != line.Cause; line.Cause != "" && isLastWithCause {
+		isCauseRepeated := slices.ContainsFunc(lines[i+1:], func(later serviceLine) bool { return later.Cause == line.Cause })
+		if line.Cause != "" && (!isCauseRepeated || len(causes) > 1 && lines[i+1].Cause != line.Cause) {
 			p.WriteParagraph(4, 6, dimSpan("cause:"), plainSpan(" "+line.Cause))
 		}
 	}

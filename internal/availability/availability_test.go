@@ -145,7 +145,7 @@ func TestOneOfTwoPortsDegradesAService(t *testing.T) {
 		newFinding(checks.Pass, checks.LocalPortRef("mta1", 587)),
 		newFinding(checks.Fail, checks.UnitRef("carbonio-saslauthd", "mta2")),
 	}
-	assert.Equal(t, "degraded: mta1: submission does not respond on port 465", describe(newScope("mta1"), findings, nil)[clients])
+	assert.Equal(t, "degraded: mta1: Postfix does not respond on port 465", describe(newScope("mta1"), findings, nil)[clients])
 }
 
 func TestServicesWithoutEvidenceSayHowToGetIt(t *testing.T) {

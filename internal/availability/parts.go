@@ -12,20 +12,41 @@ import (
 	"carbonio-check/internal/userservice"
 )
 
-// A part is a program that services need.
-type part struct {
+// A program runs as one systemd unit on the nodes of one role.
+type program struct {
 	name string
 	role *role
 	unit string
-	// ports are the TCP ports on which the services use the program. One of them is enough.
+}
+
+var (
+	slapd     = program{"LDAP", ldapRole, "carbonio-openldap"}
+	mariaDB   = program{"the mailbox database", mailstoreRole, "carbonio-appserver-db"}
+	mailbox   = program{"the mailbox service", mailstoreRole, "carbonio-appserver"}
+	postfix   = program{"Postfix", mtaRole, "carbonio-postfix"}
+	saslauthd = program{"the login service for sending mail", mtaRole, "carbonio-saslauthd"}
+	amavis    = program{"amavis", mtaRole, "carbonio-mailthreat"}
+	openDKIM  = program{"OpenDKIM", mtaRole, "carbonio-opendkim"}
+	nginx     = program{"nginx", proxyRole, "carbonio-nginx"}
+
+	proxySidecar   = program{"the proxy's sidecar", proxyRole, "carbonio-proxy-sidecar"}
+	mailboxSidecar = program{"the mailbox's sidecar", mailstoreRole, "carbonio-mailbox-sidecar"}
+)
+
+// A part is one job of a program.
+type part struct {
+	program
+	// ports are the TCP ports of the job. One of them is enough.
 	ports []int
 	// provenBy is a service whose own check finds the program's port. If it succeeds, the usual ports do not matter.
 	provenBy userservice.Service
 	// data is what the program keeps on disk, if anything.
 	data checks.DataStore
-	// breaks lists the services that fail without the program, and mayAffect those that depend on it only in some cases.
-	breaks, mayAffect []userservice.Service
+	// breaks lists the services that fail without the part, and mayAffect those that depend on it only in some cases.
+	breaks, mayAffect services
 }
+
+type services = []userservice.Service
 
 const (
 	incoming = userservice.IncomingMail
@@ -34,62 +55,33 @@ const (
 	clients  = userservice.MailClients
 )
 
-func services(list ...userservice.Service) []userservice.Service { return list }
-
-// parts lists the programs whose failure the modules mail and access do not attribute to a service themselves. The
-// ports are those of the manual's port table; see the package platform.
+// parts lists what the services need. The ports are those of the manual's port table; see the package platform.
 var parts = []part{
-	{name: "LDAP", role: ldapRole, unit: "carbonio-openldap", ports: []int{389}, data: checks.LDAPData, breaks: userservice.All},
+	{program: slapd, ports: []int{389}, data: checks.LDAPData, breaks: userservice.All},
 
 	// Without a mailstore nobody can log in to send mail, but Postfix still sends what it has, and what applications submit.
-	{
-		name:      "the mailbox database",
-		role:      mailstoreRole,
-		unit:      "carbonio-appserver-db",
-		data:      checks.MariaDBData,
-		breaks:    services(incoming, webmail, clients),
-		mayAffect: services(outgoing),
-	},
-	{
-		name:      "the mailbox service",
-		role:      mailstoreRole,
-		unit:      "carbonio-appserver",
-		ports:     []int{8080},
-		data:      checks.MailboxData,
-		breaks:    services(webmail),
-		mayAffect: services(incoming, outgoing, clients),
-	},
-	{name: "the mailbox's LMTP", role: mailstoreRole, unit: "carbonio-appserver", ports: []int{7025}, breaks: services(incoming)},
-	{name: "the mailbox's IMAP", role: mailstoreRole, unit: "carbonio-appserver", ports: []int{7143, 7993}, breaks: services(clients)},
-	{
-		name:      "the route lookup",
-		role:      mailstoreRole,
-		unit:      "carbonio-appserver",
-		ports:     []int{7072},
-		breaks:    services(clients),
-		mayAffect: services(webmail),
-	},
-	{name: "the mailbox's SASL service", role: mailstoreRole, unit: "carbonio-appserver", ports: []int{7073}, breaks: services(clients)},
+	{program: mariaDB, data: checks.MariaDBData, breaks: services{incoming, webmail, clients}, mayAffect: services{outgoing}},
+	{program: mailbox, data: checks.MailboxData, mayAffect: userservice.All},
+	{program: mailbox, ports: []int{8080}, breaks: services{webmail}},
+	{program: mailbox, ports: []int{7025}, breaks: services{incoming}},                              // LMTP
+	{program: mailbox, ports: []int{7143, 7993}, breaks: services{clients}},                         // IMAP
+	{program: mailbox, ports: []int{7072}, breaks: services{clients}, mayAffect: services{webmail}}, // the route lookup
+	{program: mailbox, ports: []int{7073}, breaks: services{clients}},                               // logins for saslauthd
 
-	{
-		name:   "Postfix",
-		role:   mtaRole,
-		unit:   "carbonio-postfix",
-		ports:  []int{25},
-		data:   checks.MailQueueData,
-		breaks: services(incoming, outgoing),
-	},
-	{name: "submission", role: mtaRole, unit: "carbonio-postfix", ports: []int{587, 465}, breaks: services(clients)},
-	{name: "the login service for sending mail (saslauthd)", role: mtaRole, unit: "carbonio-saslauthd", breaks: services(clients)},
-	{name: "amavis", role: mtaRole, unit: "carbonio-mailthreat", mayAffect: services(incoming, outgoing)},
-	{name: "OpenDKIM", role: mtaRole, unit: "carbonio-opendkim", mayAffect: services(outgoing)},
+	{program: postfix, ports: []int{25}, data: checks.MailQueueData, breaks: services{incoming, outgoing}},
+	{program: postfix, ports: []int{587, 465}, breaks: services{clients}},
+	{program: saslauthd, breaks: services{clients}},
 
-	{name: "nginx", role: proxyRole, unit: "carbonio-nginx", ports: []int{443}, provenBy: webmail, breaks: services(webmail)},
-	{name: "nginx's IMAP", role: proxyRole, unit: "carbonio-nginx", ports: []int{993, 143}, breaks: services(clients)},
+	// Only the module mail knows whether Postfix uses a filter, and for which mail.
+	{program: amavis, mayAffect: services{incoming, outgoing}},
+	{program: openDKIM, mayAffect: services{outgoing}},
+
+	{program: nginx, ports: []int{443}, provenBy: webmail, breaks: services{webmail}},
+	{program: nginx, ports: []int{993, 143}, breaks: services{clients}},
 
 	// The login page is a file, but the login behind it goes through the service mesh.
-	{name: "the proxy's sidecar", role: proxyRole, unit: "carbonio-proxy-sidecar", mayAffect: services(webmail)},
-	{name: "the mailbox's sidecar", role: mailstoreRole, unit: "carbonio-mailbox-sidecar", mayAffect: services(webmail)},
+	{program: proxySidecar, mayAffect: services{webmail}},
+	{program: mailboxSidecar, mayAffect: services{webmail}},
 }
 
 // addEffectsOfParts adds effects to the findings that report a problem with a part.
