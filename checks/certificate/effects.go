@@ -1,5 +1,7 @@
 package certificate
 
+// This file says what an expired certificate means for the people who use the platform.
+
 import (
 	"slices"
 
@@ -8,56 +10,62 @@ import (
 	"carbonio-check/platform"
 )
 
-// effectsOfExpiry returns what it means for users that a certificate in a file has expired, or nil if it has not.
+// effectsOfExpiredFile returns the effects of the certificate in a file, or nil unless it has expired.
 // The other files are those of the same node.
-func effectsOfExpiry(scope checks.Scope, file certFilesResult, files []certFilesResult) []userservice.Effect {
+func effectsOfExpiredFile(scope checks.Scope, file certFilesResult, files []certFilesResult) []userservice.Effect {
 	data, _ := file.Data()
 	if data.Leaf == nil || !file.At.After(data.Leaf.Until) {
 		return nil
 	}
 
-	hasDomainCertificate := slices.ContainsFunc(files, func(other certFilesResult) bool {
-		use := other.Target.Ask.Use
-		return use == purposeMailDomain || use == purposeCertbot
-	})
-
-	var effect func(userservice.Service, string, ...any) userservice.Effect
-	role, services := platform.ComponentProxy, []userservice.Service{userservice.Webmail, userservice.MailClients}
-	switch use := file.Target.Ask.Use; {
-	case use == purposeMTA:
-		// Other mail servers accept an expired certificate, and users may have chosen to trust it.
-		effect = userservice.Service.MayBeAffectedBy
-		role, services = platform.ComponentMTA, []userservice.Service{userservice.MailClients}
-	case use == purposeMailDomain, use == purposeCertbot:
-		effect = userservice.Service.Degraded
-	case use != purposeProxy:
-		return nil
-	case scope.IsSingleServer() && !hasDomainCertificate:
-		effect = userservice.Service.Broken
-	default:
-		// Users may get a domain's certificate, or that of a load balancer.
-		effect = userservice.Service.MayBeAffectedBy
-	}
-
-	var effects []userservice.Effect
-	for _, service := range services {
-		effects = append(effects, effect(service, "the certificate %s has expired", file.Target.Name).Through(role, file.Vantage))
-	}
-	return effects
+	expired := expiredCertificate{use: file.Target.Ask.Use, node: file.Vantage, isTheOnlyOne: hasOneCertificate(scope, files)}
+	evidence := "the certificate " + file.Target.Name + " has expired"
+	return append(expired.effectOn(userservice.Webmail, evidence), expired.effectOn(userservice.MailClients, evidence)...)
 }
 
-// effectsOfStaleCertificate returns what it means for users that a port presents an expired certificate, although
-// another one is deployed.
-func effectsOfStaleCertificate(result portResult, presented *leafCertificate) []userservice.Effect {
-	port := result.Target.Ask.Number
-	service, isPublic := userservice.OnPublicPort(port)
-	if !isPublic || service == userservice.IncomingMail || !result.At.After(presented.Until) {
+// effectsOfExpiredPort returns the effects of the certificate that a port presents, or nil unless it has expired.
+func effectsOfExpiredPort(scope checks.Scope, port portResult, presented *leafCertificate, files []certFilesResult) []userservice.Effect {
+	service, isPublic := userservice.OnPublicPort(port.Target.Ask.Number)
+	if !isPublic || !port.At.After(presented.Until) {
 		return nil
 	}
 
+	expired := expiredCertificate{use: port.Target.Ask.Use, node: port.Vantage, isTheOnlyOne: hasOneCertificate(scope, files)}
+	return expired.effectOn(service, "clients get an expired certificate")
+}
+
+// hasOneCertificate reports whether all users get the proxy's default certificate, and not that of their domain or of a
+// load balancer.
+func hasOneCertificate(scope checks.Scope, files []certFilesResult) bool {
+	return scope.IsSingleServer() && !slices.ContainsFunc(files, func(file certFilesResult) bool {
+		return file.Target.Ask.Use == purposeMailDomain || file.Target.Ask.Use == purposeCertbot
+	})
+}
+
+type expiredCertificate struct {
+	use          certPurpose
+	node         string
+	isTheOnlyOne bool
+}
+
+// effectOn returns the effect of the certificate on a service, or nil if it has none.
+func (c expiredCertificate) effectOn(service userservice.Service, evidence string) []userservice.Effect {
+	var effect userservice.Effect
 	role := platform.ComponentProxy
-	if result.Target.Ask.Use == purposeMTA {
+
+	switch {
+	case c.use == purposeMTA && service == userservice.MailClients:
+		// Other mail servers accept an expired certificate, and users may have chosen to trust it.
+		effect = service.MayBeAffectedBy("%s", evidence)
 		role = platform.ComponentMTA
+	case c.use == purposeMailDomain, c.use == purposeCertbot:
+		effect = service.Degraded("%s", evidence)
+	case c.use == purposeProxy && c.isTheOnlyOne:
+		effect = service.Broken("%s", evidence)
+	case c.use == purposeProxy:
+		effect = service.MayBeAffectedBy("%s", evidence)
+	default:
+		return nil
 	}
-	return []userservice.Effect{service.MayBeAffectedBy("port %d presents an expired certificate", port).Through(role, result.Vantage)}
+	return []userservice.Effect{effect.Through(role, c.node)}
 }

@@ -32,7 +32,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range filesProbe.Results(observations) {
 		for _, finding := range judgeFiles(scope, result, issuers) {
 			if finding.Check == expiryCheck {
-				finding = finding.Shows(effectsOfExpiry(scope, result, filesByNode[result.Vantage])...)
+				finding = finding.Shows(effectsOfExpiredFile(scope, result, filesByNode[result.Vantage])...)
 			}
 			if service := result.Target.Ask.Use.presentingService(); withoutTLS[serviceOnNode{service, result.Vantage}] {
 				finding = asCauseOfService(finding, service)
@@ -379,7 +379,7 @@ func judgeServedCertificate(
 	finding := servedCertificateCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).
 		Got("valid until %s", formatDate(presented.NotAfter)).
 		Want("%s", expected).
-		Shows(effectsOfStaleCertificate(result, presented)...)
+		Shows(effectsOfExpiredPort(scope, result, presented, deployed)...)
 	if !canReload {
 		// The service still works with the old certificate. It would not start, or be refused, with the new files.
 		return finding

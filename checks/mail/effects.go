@@ -11,13 +11,15 @@ import (
 	"carbonio-check/platform"
 )
 
-// mailServices is a set of the directions in which mail flows.
+// mailServices is a set of the services that depend on Postfix.
 type mailServices []userservice.Service
 
 var (
 	incomingMail = mailServices{userservice.IncomingMail}
 	outgoingMail = mailServices{userservice.OutgoingMail}
 	allMail      = mailServices{userservice.IncomingMail, userservice.OutgoingMail}
+	// allSessions holds the services that need Postfix to accept a message. Mail clients submit theirs to it.
+	allSessions = mailServices{userservice.IncomingMail, userservice.OutgoingMail, userservice.MailClients}
 )
 
 // brokenAt returns the effects that no such mail passes through an MTA.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/userservice"
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/amount"
@@ -69,6 +70,11 @@ func judgeAcceptance(
 		finding = acceptanceCheck.Fail(result, mta, "Postfix accepts no mail on %s because the SMTP session is interrupted at %s",
 			endpoint, data.Command).
 			Want("250 Ok")
+	}
+
+	// The ports for submission have restrictions of their own, and services.ports tests whether they respond.
+	if data.Command != commandConnect && len(stopped) == len(allMail) {
+		finding = finding.Shows(mailServices{userservice.MailClients}.notSeenAt(mta, "Postfix may refuse their mail too")...)
 	}
 
 	finding.Stopped = finding.Stopped && !lookupsFail

@@ -52,7 +52,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			WithRemedy(failedQueryRemedy(table)).
 			CausedBy(checks.DirectoryPasswordsRef(mta)).
 			CausedBy(ldapCauses...).
-			Shows(allMail.brokenAt(mta, "Postfix cannot query LDAP")...).
+			Shows(allSessions.brokenAt(mta, "Postfix cannot query LDAP")...).
 			AsOutage()
 	case len(data.MissingFrom) > 0:
 		return judgeMissingRecipient(result, scope.Vantage(mta).OS, mta, data)
@@ -101,7 +101,7 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 	if data.QueryFailed {
 		finding = ldapLookupsCheck.Fail(basis, mta,
 			"Postfix on %s accepts no mail because the user %s cannot read its LDAP tables", mta, data.MailOwner).
-			Shows(allMail.brokenAt(mta, "Postfix cannot read its LDAP tables")...).
+			Shows(allSessions.brokenAt(mta, "Postfix cannot read its LDAP tables")...).
 			AsOutage()
 	}
 

@@ -235,15 +235,17 @@ func inferStores(point string, filesystems []filesystemResult) []checks.DataStor
 	return stores
 }
 
-// unitsWithDataBelow returns the units that have a home on or below the mount point.
-func unitsWithDataBelow(point string) []string {
-	var units []string
+// withStoresBelow returns the failure of a missing mount as the cause and the explanation of the failures of the stores
+// that have a home on or below its mount point.
+func withStoresBelow(failure checks.Finding, point string) checks.Finding {
 	for _, location := range dataLocations {
 		if slices.ContainsFunc(location.homes, func(home string) bool { return isWithin(home, point) }) {
-			units = append(units, location.units...)
+			failure = failure.WithAliases(checks.DataDiskRef(location.store, failure.Vantage))
+			failure.Units = append(failure.Units, location.units...)
+			failure.ExplainsUnits = true
 		}
 	}
-	return units
+	return failure
 }
 
 // minWritableBytes returns the free space below which a store's writes start to fail.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -220,13 +219,5 @@ func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 			"%s is not mounted because %s refers to %s, which does not exist", point, file, entry.Spec).
 			WithRemedy(attachDiskRemedy(point, boot))
 	}
-	finding.Units = unitsWithDataBelow(point)
-	finding.ExplainsUnits = len(finding.Units) > 0
-
-	if isWithin(point, zextrasDir) || isWithin(zextrasDir, point) {
-		for _, service := range []userservice.Service{userservice.IncomingMail, userservice.Webmail, userservice.MailClients} {
-			finding = finding.Shows(service.MayBeAffectedBy("%s is not mounted", point))
-		}
-	}
-	return finding.Got("%s", missing.ParentMount).Want("%s on %s", entry.Spec, point)
+	return withStoresBelow(finding, point).Got("%s", missing.ParentMount).Want("%s on %s", entry.Spec, point)
 }

@@ -44,7 +44,7 @@ func Conclude(scope checks.Scope, findings []checks.Finding, selection Selection
 	var statuses []Status
 	for _, service := range userservice.All {
 		evidence := collectEvidence(service, findings)
-		if selection.IsAll() || evidence.concernsService() {
+		if selection.IsAll() || !evidence.isEmpty() {
 			statuses = append(statuses, evidence.conclude(scope, selection))
 		}
 	}
@@ -111,10 +111,7 @@ func weight(problem *checks.Finding) int {
 	return weight
 }
 
-// concernsService reports whether the findings say more about the service than that something may affect it.
-func (e serviceEvidence) concernsService() bool {
-	return e.broken != nil || e.degraded != nil || e.success != nil || e.silence != nil
-}
+func (e serviceEvidence) isEmpty() bool { return e == serviceEvidence{service: e.service} }
 
 func (e serviceEvidence) conclude(scope checks.Scope, selection Selection) Status {
 	status := Status{Service: e.service, State: userservice.NotSeen, Finding: -1}

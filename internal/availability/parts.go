@@ -182,7 +182,7 @@ func (p partOnNode) addEffectsOfOwnFindings() {
 
 	if p.data != "" {
 		for _, disk := range p.index.withStatus(checks.DataDiskRef(p.data, p.node), checks.Fail) {
-			p.doubt(disk, "the disk of "+p.name+" is full or has failed")
+			p.doubt(disk, "the disk of "+p.name+" is full, missing or broken")
 		}
 	}
 	if p.role == ldapRole {
