@@ -69,6 +69,9 @@ func (j trafficJudge) isLong(streak failureStreak) bool {
 			hasManyAttempts && !refusedClientsSetting.Given(j.scope)
 	case streak.Route == routeMailstore && streak.IsBounce && bouncedRecipientsSetting.Given(j.scope):
 		return streak.Recipients >= bouncedRecipientsSetting.Value(j.scope)
+	case streak.Route == routeMailstore && streak.IsBounce:
+		// Bounced mail is lost, so fewer attempts are enough if nothing was delivered for an hour.
+		return hasManyAttempts || j.failsByCounts(streak)
 	}
 	return hasManyAttempts
 }

@@ -78,8 +78,8 @@ var (
 		"Fail if Postfix refused at least this many external clients with a temporary error (4.3.x) in the last hour, "+
 			"and has accepted none since.")
 	bouncedRecipientsSetting = newCountSetting("policy.mail_bounced_recipients", 5, 1, "recipients",
-		"If set, fail when a mailstore has bounced mail for this many recipients since its last delivery, and warn when a "+
-			"provider has. This replaces policy.mail_failed_attempts for bounces. The default applies to the observations of 0.4.0.")
+		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
+			"If you set this, it counts the recipients since the last delivery, and a provider that bounces as many is a warning.")
 	failedAttemptsSetting = newCountSetting("policy.mail_failed_attempts", 10, 1, "attempts",
 		"Fail if this many attempts on a mailstore, a filter or the relay host have failed since its last success.")
 	failedRecipientsSetting = newCountSetting("policy.mail_failed_recipients", 3, 1, "recipients",
