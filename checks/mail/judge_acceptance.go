@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/userservice"
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/amount"
 	"carbonio-check/internal/judged"
+	"carbonio-check/internal/userservice"
 )
 
 // judgeAcceptance returns a finding on whether an MTA accepts mail from its own address.

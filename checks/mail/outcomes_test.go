@@ -308,10 +308,11 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		"a reload repairs no storage": {after(errors.times(12), logged(0, "master", "reload -- version 3.7")), "fail broken works", nil},
 		"it responds again":           {mailServer{log: down, responding: []string{"10.0.0.11:7025"}}, "warn not-seen not-seen", []string{"responds again"}},
 
-		"old mail in the queue":      {mailServer{log: errors.times(12), queue: oldQueue}, "fail broken not-seen", nil},
-		"old mail after the repair":  {mailServer{log: errors.times(12), queue: oldQueue, mailboxUptime: time.Minute}, "ok not-seen not-seen", nil},
-		"mail may wait for an hour":  {configured(after(errors.times(12)), waitAnHour), "warn not-seen works", nil},
-		"bounced mail does not wait": {configured(after(store(0, "554 No").times(12)), waitAnHour), "fail broken works", nil},
+		"old mail in the queue":           {mailServer{log: errors.times(12), queue: oldQueue}, "fail broken not-seen", nil},
+		"old mail after the repair":       {mailServer{log: errors.times(12), queue: oldQueue, mailboxUptime: time.Minute}, "ok not-seen not-seen", nil},
+		"mail may wait for an hour":       {configured(after(errors.times(12)), waitAnHour), "warn not-seen works", nil},
+		"bounced mail does not wait":      {configured(after(store(0, "554 No").times(12)), waitAnHour), "fail broken works", nil},
+		"nothing but bounces for an hour": {mailServer{log: store(0, "554 No").times(5)}, "fail broken not-seen", nil},
 		"the released limit of bounces": {
 			configured(after(store(0, "554 No").times(4)), func(s checks.Settings) { bouncedRecipientsSetting.Set(s, 4) }),
 			"fail broken works", nil,
