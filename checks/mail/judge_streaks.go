@@ -85,7 +85,7 @@ func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
 
 	restart, wasRestarted := j.findRestart(streak)
 	switch {
-	case wasRestarted:
+	case wasRestarted && streak.Store.ClosedDir == "":
 		if j.now.Sub(restart) < j.gracePeriod() {
 			problem.status = checks.Skip
 		}
@@ -96,6 +96,9 @@ func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
 		problem.mayBeRepaired = true
 	case !j.isOld() && j.current.disproves(streak.Reason, j.Inbound.FailedTable):
 		problem.text = checks.Textf("%s, but a test no longer shows that error: %s", problem.text, reason)
+		problem.mayBeRepaired = true
+	case streak.Store.Changed.After(streak.Last):
+		problem.text = checks.Textf("%s, but the owner or mode of %s was set since, and Postfix will retry: %s", problem.text, storeDir, reason)
 		problem.mayBeRepaired = true
 	case j.now.Sub(streak.Last) > longestRetryInterval:
 		problem.text = checks.Textf("%s, and the last one was %s ago: %s", problem.text, amount.Age(j.now.Sub(streak.Last)), reason)
@@ -211,6 +214,10 @@ func (j trafficJudge) describeStreak(streak failureStreak) mailProblem {
 		causes:  hop.causes(j.scope, j.mta),
 		aliases: hop.aliases(j.scope),
 		effects: j.effectsOfStreak(streak),
+	}
+	if dir := streak.Store.ClosedDir; dir != "" {
+		problem.text = checks.Textf("%s, because the user zextras cannot write to %s", problem.text, dir)
+		problem.remedy = closedStoreRemedy(j.mta)
 	}
 	if streak.Route == routeHosted {
 		domains := "the platform's domains"

@@ -186,7 +186,8 @@ func dropUnconfirmedConnections(ctx context.Context, network checks.Network, fai
 	})
 }
 
-// findSignsOfRepair records when the failed server was restarted, and whether it sends a greeting again.
+// findSignsOfRepair records when the failed server was restarted, whether it sends a greeting again, and the state of
+// its store.
 func (s *failureStreak) findSignsOfRepair(ctx context.Context, host checks.Host) {
 	if s.Hop.Address.IsValid() && s.Hop.Port != 0 && s.lacksGreeting(s.Reason) {
 		// The error is ignored, because a test without a result shows no repair.
@@ -197,6 +198,9 @@ func (s *failureStreak) findSignsOfRepair(ctx context.Context, host checks.Host)
 	ownAddresses, _ := listOwnAddresses(host) // The probe has listed them before.
 	if s.Hop.Address.IsLoopback() || slices.Contains(ownAddresses, s.Hop.Address) {
 		s.Restarted = findLastStart(ctx, host, s.units())
+		if s.Route == routeMailstore && s.Step == stepMessage && s.Reply.Code != 0 {
+			s.Store = readStoreState(host)
+		}
 	}
 }
 

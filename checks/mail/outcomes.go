@@ -82,6 +82,8 @@ type failureStreak struct {
 	Reloaded time.Time `json:"reloaded,omitzero"`
 	// Restarted is when the hop's own service last started, if it runs on this node.
 	Restarted time.Time `json:"restarted,omitzero"`
+	// Store is set for a mailstore on this node that replies with an error.
+	Store storeState `json:"store,omitzero"`
 	// Retest is the outcome of a new connection to a hop that gave Postfix no greeting.
 	Retest peer.Contact `json:"retest,omitzero"`
 }

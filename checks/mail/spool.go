@@ -3,6 +3,7 @@ package mail
 import (
 	"context"
 	"io/fs"
+	"path"
 	"strconv"
 	"strings"
 	"syscall"
@@ -40,13 +41,18 @@ func findUnwritableQueueDirs(ctx context.Context, host checks.Host) []string {
 
 // findQueueDirsClosedTo returns the queue directories that a local user certainly cannot read and write.
 func findQueueDirsClosedTo(host checks.Host, user string) []string {
+	return xslices.Map(findDirsClosedTo(host, user, xslices.Map(writtenQueueDirs, queueDirPath)), path.Base)
+}
+
+// findDirsClosedTo returns the directories that a local user certainly cannot read and write.
+func findDirsClosedTo(host checks.Host, user string, dirs []string) []string {
 	account, found := localuser.Find(host, user)
 	if !found {
 		return nil
 	}
 
-	return xslices.Filter(writtenQueueDirs, func(name string) bool {
-		info, err := fs.Stat(host.Files, queueDirPath(name))
+	return xslices.Filter(dirs, func(dir string) bool {
+		info, err := fs.Stat(host.Files, strings.TrimPrefix(dir, "/"))
 		if err != nil {
 			return false
 		}

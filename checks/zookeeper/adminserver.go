@@ -61,7 +61,7 @@ func (a adminClient) fetchBrokerIDs(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	if strings.Contains(dump.Error, notServingMessage) {
-		return nil, errors.New(notServingMessage)
+		return nil, errors.New("the server is not serving requests")
 	}
 	if dump.Error != "" {
 		return nil, errors.New("the AdminServer refuses the command dump")
