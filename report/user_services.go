@@ -114,7 +114,13 @@ func (d describer) describeCauseOfService(report Report, service serviceResult) 
 	if entry == nil {
 		return service.CausedBy.String()
 	}
-	return d.describeHeadline(entry, maxNamesInList) + " (" + entry.lines[0].check + ")"
+
+	// A headline for several targets has a placeholder, so one of them stands for all.
+	headline := entry.headline().Message
+	if len(entry.lines[0].targets) == 1 {
+		headline = d.describeHeadline(entry, maxNamesInList)
+	}
+	return headline + " (" + entry.lines[0].check + ")"
 }
 
 // drawServices draws a line for each service. A cause stands below the last service that has it. If there are several

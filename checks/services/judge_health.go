@@ -66,7 +66,8 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 		url = "http://" + result.Target.Address + endpoint.Details
 	}
 
-	unitRef := checks.UnitRef(checks.UnitOfMeshService(service), node)
+	unit := checks.UnitOfMeshService(service)
+	unitRef := checks.UnitRef(unit, node)
 	inspectService := inspectServiceRemedy(scope, result, url).Repeatable()
 	inspectDependencies := endpoint.requestRemedy("Check the status of the service and of the units that it depends on.", url).
 		RunHere(listUnitsCommand).
@@ -75,6 +76,10 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	switch {
 	case (reply.State != peer.Open || isErrorStatus) && nodes.isInTransition(unitRef):
 		return healthCheck.Skip(result, target, "%s on %s is starting", service, node)
+	case reply.State == peer.AcceptsButSilent && endpoint.isRunBy(unit):
+		return judgeUnresponsiveService(result, target, reply.Contact).
+			CausedBy(unitRef).
+			WithRemedy(correctLoggedErrorRemedy(scope.Vantage(node).OS, unit))
 	case reply.State != peer.Open:
 		return judgeUnresponsiveService(result, target, reply.Contact).
 			CausedBy(unitRef).
@@ -147,12 +152,17 @@ func mayDependOnRequest(status int) bool {
 	return status >= http.StatusMultipleChoices && status < http.StatusInternalServerError && status != http.StatusNotFound
 }
 
+// isRunBy reports whether the node has the unit that should run the endpoint's service, or zmcontrol runs it instead.
+func (e healthEndpoint) isRunBy(unit string) bool {
+	return !e.LacksUnit || serviceForUnit(unit).isMailService()
+}
+
 // inspectServiceRemedy returns the commands that repeat a health request and lead to the service's log.
 func inspectServiceRemedy(scope checks.Scope, result healthResult, url string) checks.Remedy {
 	endpoint := result.Target.Ask
 	unit := checks.UnitOfMeshService(result.Target.Name)
 
-	if endpoint.LacksUnit && !serviceForUnit(unit).isMailService() {
+	if !endpoint.isRunBy(unit) {
 		_, port, _ := net.SplitHostPort(result.Target.Address)
 		return endpoint.requestRemedy("Request the service's health status, and find the unit that runs the service.", url).
 			RunHere("ss -ltnp 'sport = :%s'\n"+listUnitsCommand, port)
@@ -191,9 +201,14 @@ func judgeUnresponsiveService(result healthResult, target string, contact peer.C
 	case peer.AcceptsButSilent:
 		// Carbonio's definitions set a timeout of one second, unless the administrator has changed it.
 		timeout := cmp.Or(result.Target.Ask.Timeout, time.Second)
-		return healthCheck.Fail(result, target,
-			"%s on %s accepts connections but does not respond to its health check", service, node).
-			Got("no response").
+		finding := healthCheck.Fail(result, target,
+			"%s on %s accepts connections but does not respond to its health check", service, node)
+		if unit := checks.UnitOfMeshService(service); unit != service {
+			// One program registers several services, and it is the program that hangs.
+			finding = healthCheck.Fail(result, target,
+				"%s on %s accepts connections but does not respond to the health check of %s", unit, node, service)
+		}
+		return finding.Got("no response").
 			Want("a response within %s", english.Count(int(math.Ceil(timeout.Seconds())), "second"))
 	}
 	return healthCheck.Fail(result, target, "the health endpoint of %s on %s %s", service, node, contact).

@@ -62,7 +62,7 @@ var parts = []part{
 	// Without a mailstore nobody can log in to send mail, but Postfix still sends what it has, and what applications submit.
 	{program: mariaDB, data: checks.MariaDBData, breaks: services{incoming, webmail, clients}, mayAffect: services{outgoing}},
 	{program: mailbox, data: checks.MailboxData, mayAffect: userservice.All},
-	{program: mailbox, ports: []int{8080}, breaks: services{webmail}},
+	{program: mailbox, ports: []int{8080}, breaks: services{webmail}, mayAffect: services{outgoing}},
 	{program: mailbox, ports: []int{7025}, breaks: services{incoming}},                              // LMTP
 	{program: mailbox, ports: []int{7143, 7993}, breaks: services{clients}},                         // IMAP
 	{program: mailbox, ports: []int{7072}, breaks: services{clients}, mayAffect: services{webmail}}, // the route lookup
