@@ -66,6 +66,7 @@ var (
 	}
 	loginsProbe = &checks.Probe[[]platform.Component, loginsData]{
 		Kind:    "logins",
+		Root:    "the logs of nginx, the mailbox and Postfix are read",
 		Targets: loginsTargets,
 		Observe: observeLogins,
 		Certain: checks.AlwaysConclusive[loginsData],

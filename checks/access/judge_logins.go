@@ -63,10 +63,9 @@ func judgeLastLogin(result loginsResult, doubt string) checks.Finding {
 	protocol, at := data.lastSuccess()
 
 	switch {
-	case at.IsZero() && data.IsDenied:
-		return clientsCheck.Skip(result, target, "the logs with the logins of mail clients need root").
-			Shows(userservice.MailClients.NotSeen("the logs cannot be read; run the check as root"))
-	case at.IsZero(), !result.Proof().IsComplete():
+	case !result.Proof().IsComplete():
+		return clientsCheck.UnknownFromProbe(result, target)
+	case at.IsZero():
 		return clientsCheck.Skip(result, target, "the logs show no login of a mail client in the last hour").
 			Shows(userservice.MailClients.NotSeen("no login in the last hour; log in with a mail client, and run the check again"))
 	}

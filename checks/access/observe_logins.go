@@ -84,8 +84,6 @@ func stampCutter(layout string) func(string, time.Time) (logtail.Stamp, string, 
 
 type loginsData struct {
 	ByProtocol map[clientProtocol]loginTimes `json:",omitempty"`
-	// IsDenied is set if a log could not be read without root.
-	IsDenied bool `json:",omitempty"`
 }
 
 // loginTimes holds the times of the last events. A time is zero if the log has no such event within maxLoginAge.
@@ -126,11 +124,12 @@ func loginsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]platfor
 	return []checks.Target[[]platform.Component]{{Name: checks.ServiceTarget("logins", node.Name), Node: node.Name, Ask: components}}, nil
 }
 
-// observeLogins reads the logs of the node's components. A log that cannot be read holds no evidence, which is no fault.
+// observeLogins reads the logs of the node's components. A log that cannot be read matters only if no other has a login.
 func observeLogins(ctx context.Context, host checks.Host, target checks.Target[[]platform.Component]) (loginsData, error) {
 	node := platform.Node{Components: target.Ask}
 	data := loginsData{ByProtocol: map[clientProtocol]loginTimes{}}
 
+	var readErr error
 	for _, log := range loginLogs {
 		if !node.Has(log.component) {
 			continue
@@ -138,9 +137,15 @@ func observeLogins(ctx context.Context, host checks.Host, target checks.Target[[
 
 		for _, path := range log.paths {
 			times, err := log.readTimes(ctx, host, path, time.Now())
-			data.IsDenied = data.IsDenied || errors.Is(err, fs.ErrPermission)
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				readErr = err
+			}
 			data.ByProtocol[log.protocol] = data.ByProtocol[log.protocol].merge(times)
 		}
+	}
+
+	if _, at := data.lastSuccess(); at.IsZero() && readErr != nil {
+		return data, readErr
 	}
 	return data, ctx.Err()
 }
