@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -160,6 +161,8 @@ var targetsWithoutCase = []checks.FindingRef{
 	checks.FreeSpaceRef("/tmp"),
 	checks.OutboundRef("archive.ubuntu.com:80"),
 	checks.OutboundRef("security.ubuntu.com:80"),
+	judged.Ref("certificate.pem", "/opt/zextras/conf/smtpd.crt"),
+	judged.Ref("certificate.key", "/opt/zextras/conf/smtpd.crt"),
 	checks.CertificateExpiryRef("/var/lib/service-discover/dc1-client-consul-0.pem"),
 }
 

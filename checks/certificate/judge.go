@@ -248,7 +248,9 @@ func judgeHostnames(scope checks.Scope, basis checks.Basis, target string, leaf 
 	case problem != "":
 		return hostnamesCheck.Skip(basis, target, "%s", problem)
 	case leaf == nil:
-		return hostnamesCheck.Unknown(basis, target, "%s presented no certificate", target)
+		finding := hostnamesCheck.Unknown(basis, target, "%s presented no certificate", target)
+		finding.IsSymptom = true
+		return finding
 	case !leaf.Misnamed:
 		return hostnamesCheck.Pass(basis, target, "%s is valid for %s", target, publicName)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -118,7 +119,7 @@ func (q queueJudge) findOutgoingOutage() []mailProblem {
 			remedy:  blockedPort25Remedy,
 			causes:  []checks.FindingRef{checks.OutboundSMTPRef()},
 			key:     string(routeInternet),
-			effects: outgoingMail.brokenAt(q.mta, "port 25 of other mail servers is unreachable"),
+			effects: q.effectsOfOutgoingOutage("port 25 of other mail servers is unreachable"),
 		}}
 	case q.isResolverBroken():
 		return []mailProblem{{
@@ -127,10 +128,21 @@ func (q queueJudge) findOutgoingOutage() []mailProblem {
 			remedy:  brokenResolverRemedy,
 			causes:  brokenResolverCauses(q.mta),
 			key:     string(routeInternet),
-			effects: outgoingMail.brokenAt(q.mta, "external domain names do not resolve"),
+			effects: q.effectsOfOutgoingOutage("external domain names do not resolve"),
 		}}
 	}
 	return nil
+}
+
+// effectsOfOutgoingOutage returns that outgoing mail is broken, unless a message has left since the last deferral.
+func (q queueJudge) effectsOfOutgoingOutage(evidence string) []userservice.Effect {
+	hasFailedSince := func(group deferralGroup) bool {
+		return q.roleOf(group) == roleOutside && (group.LastDeferral.IsZero() || !q.lastOutgoing.After(group.LastDeferral))
+	}
+	if q.lastOutgoing.IsZero() || slices.ContainsFunc(q.progress.Groups, hasFailedSince) {
+		return outgoingMail.brokenAt(q.mta, evidence)
+	}
+	return outgoingMail.degraded("several providers are unreachable, but another has accepted mail since")
 }
 
 // hasOnlyPort25Failures reports whether the MTA has no relay host, and each of the most frequent deferral reasons

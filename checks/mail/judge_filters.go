@@ -41,6 +41,7 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter]) [
 			if finding.Status != checks.Pass {
 				finding = finding.CausedBy(nodeUnitsRef(node))
 				finding.Units = []string{unit}
+				finding.IsSymptom = filter.port() == originatingFilterPort // Waivers for 0.4.0 know only amavis's other ports.
 			}
 			earlierPortsByUnit[unit] = append(earlierPortsByUnit[unit], filtersCheck.Ref(finding.Target))
 		}

@@ -34,6 +34,8 @@ type queueJudge struct {
 	isPartial bool
 	// logged holds the problems that mail.traffic finds in the log.
 	logged []mailProblem
+	// lastOutgoing is when another organization's server last accepted a message, or zero if that is unknown.
+	lastOutgoing time.Time
 	// judgesByCounts is set if the observation is too old for mail.traffic to see deferrals.
 	judgesByCounts bool
 }
@@ -62,6 +64,9 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData], traffi
 	}
 	if scope.IsSelected(trafficCheck.ID) {
 		queue.logged = traffic.findProblems()
+	}
+	if traffic.Latest != nil {
+		queue.lastOutgoing = traffic.Latest.LastOutgoing
 	}
 	if data.Progress != nil {
 		queue.progress = *data.Progress

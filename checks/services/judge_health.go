@@ -206,7 +206,7 @@ func judgeUnresponsiveService(result healthResult, target string, contact peer.C
 		if unit := checks.UnitOfMeshService(service); unit != service {
 			// One program registers several services, and it is the program that hangs.
 			finding = healthCheck.Fail(result, target,
-				"%s on %s accepts connections but does not respond to the health check of %s", unit, node, service)
+				"%s accepts connections but does not respond to the health check of %s", unit, target)
 		}
 		return finding.Got("no response").
 			Want("a response within %s", english.Count(int(math.Ceil(timeout.Seconds())), "second"))
