@@ -17,7 +17,7 @@ func TestDemo(t *testing.T) { runDemoCommand(t, "demo --broken", 1, `(?ms)^NOT R
 
 func TestSlowDemos(t *testing.T) {
 	assert.NotContains(t, runDemoCommand(t, "demo", app.ExitOK, `(?m)^READY`), "PROBLEMS")
-	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed  Carbonio 26\.6 .*^NOT READY.*kafka\.brokers.*PROBLEMS`)
+	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed  Carbonio 26\.6 .*^NOT READY.*PROBLEMS\n  . kafka\.brokers`)
 }
 
 // runDemoCommand runs a command line with a fake clock, checks its exit status and output, and returns the output.
