@@ -58,7 +58,8 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 			WithEvidence("message", "%s", messageID).
 			Want("delivery within seconds").
 			CausedBy(queueCheck.Ref(mta), trafficCheck.Ref(mta)).
-			Shows(incomingMail.brokenAt(mta, "the test message did not arrive")...).
+			// One message does not show an outage, because the test mailbox may be full.
+			Shows(incomingMail.notSeenAt(mta, "the test message did not arrive")...).
 			WithRemedy(traceMessageRemedy(mta, delivery.ID))
 	case delivery.Folder != inboxFolder:
 		remedy := checks.Fixf("Check the log to see why amavis classified the message as spam.").

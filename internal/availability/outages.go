@@ -23,7 +23,8 @@ func refuseWaiverOfNewOutage(finding *checks.Finding) {
 	}
 }
 
-// MarkOutages marks the root cause of each broken service as an outage, unless that cause has an outage already.
+// MarkOutages marks each root cause of a broken service as an outage, unless that cause has an outage already. Waived
+// failures are not attributed to causes, so only the one that a service names is marked for all of them.
 func MarkOutages(findings []checks.Finding, statuses []Status) {
 	hasOutage := map[checks.FindingRef]bool{}
 	for i := range findings {
@@ -34,10 +35,10 @@ func MarkOutages(findings []checks.Finding, statuses []Status) {
 	}
 
 	lacksOutage := map[checks.FindingRef]bool{}
-	for _, status := range statuses {
-		if status.State == userservice.Broken {
-			root := rootCauseOf(&findings[status.Finding])
-			lacksOutage[root] = !hasOutage[root]
+	for i := range findings {
+		isNamed := slices.ContainsFunc(statuses, func(status Status) bool { return status.Finding == i })
+		if finding := &findings[i]; breaksService(finding) && (finding.Waived == nil || isNamed) {
+			lacksOutage[rootCauseOf(finding)] = !hasOutage[rootCauseOf(finding)]
 		}
 	}
 
