@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"io/fs"
-	"strings"
 	"time"
 	"unique"
 
@@ -70,7 +69,7 @@ func lastChangeOfHoldQueue(host checks.Host) time.Time {
 func (h *deliveryHistory) add(line logLine) {
 	at := line.at.UTC()
 	if line.service == "postsuper" {
-		if strings.HasPrefix(line.text, "Released from hold") || strings.HasPrefix(line.text, "Requeued") {
+		if line.isRelease() {
 			h.lastRelease = at
 		}
 		return

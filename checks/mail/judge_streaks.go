@@ -100,6 +100,9 @@ func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
 	case streak.Store.Changed.After(streak.Last):
 		problem.text = checks.Textf("%s, but the owner or mode of %s was set since, and Postfix will retry: %s", problem.text, storeDir, reason)
 		problem.mayBeRepaired = true
+	case streak.IsReleased && !streak.IsBounce:
+		problem.text = checks.Textf("%s, and no attempt has been made since the mail was released: %s", problem.text, reason)
+		problem.mayBeRepaired = true
 	case j.now.Sub(streak.Last) > longestRetryInterval:
 		problem.text = checks.Textf("%s, and the last one was %s ago: %s", problem.text, amount.Age(j.now.Sub(streak.Last)), reason)
 	default:

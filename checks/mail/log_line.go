@@ -152,6 +152,11 @@ func (l logLine) isReload() bool {
 	return l.service == "master" && (strings.HasPrefix(l.text, "reload") || strings.HasPrefix(l.text, "daemon started"))
 }
 
+// isRelease reports whether the administrator has released messages from hold, or requeued them.
+func (l logLine) isRelease() bool {
+	return l.service == "postsuper" && (strings.HasPrefix(l.text, "Released from hold") || strings.HasPrefix(l.text, "Requeued"))
+}
+
 // loggedRefusal is a log line about a client that Postfix has turned away.
 type loggedRefusal struct {
 	command string // command is the SMTP command that was refused, such as "RCPT".

@@ -81,6 +81,9 @@ type mailTrace struct {
 
 	reloads    int
 	lastReload time.Time
+
+	// lastRelease is when the administrator last released or requeued messages.
+	lastRelease time.Time
 }
 
 func newMailTrace(classifyClient func(netip.Addr) clientKind) *mailTrace {
@@ -92,6 +95,8 @@ func (t *mailTrace) add(line logLine) {
 	case line.isReload():
 		t.reloads++
 		t.lastReload = line.at
+	case line.isRelease():
+		t.lastRelease = line.at
 	case line.queueID == "":
 	case line.service == "smtpd":
 		t.addSessionLine(line)

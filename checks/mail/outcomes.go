@@ -80,6 +80,8 @@ type failureStreak struct {
 
 	// Reloaded is when Postfix was last reloaded or started, if that was after the last failure.
 	Reloaded time.Time `json:"reloaded,omitzero"`
+	// IsReleased is set if the administrator has released or requeued mail after the last failure, as one does after a repair.
+	IsReleased bool `json:"is_released,omitempty"`
 	// Restarted is when the hop's own service last started, if it runs on this node.
 	Restarted time.Time `json:"restarted,omitzero"`
 	// Store is set for a mailstore on this node that replies with an error.
@@ -452,6 +454,7 @@ func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []fa
 		deliveryFailure:  last.failure,
 		Reason:           normalizeDeferralReason(s.redact(last.reason)),
 		IsBounce:         last.status != statusDeferred,
+		IsReleased:       !s.trace.lastRelease.Before(last.at),
 		First:            failures[0].at.UTC(),
 		Last:             last.at.UTC(),
 		Attempts:         len(failures),

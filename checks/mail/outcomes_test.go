@@ -313,6 +313,10 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		"mail may wait for an hour":       {configured(after(errors.times(12)), waitAnHour), "warn not-seen works", nil},
 		"bounced mail does not wait":      {configured(after(store(0, "554 No").times(12)), waitAnHour), "fail broken works", nil},
 		"nothing but bounces for an hour": {mailServer{log: store(0, "554 No").times(5)}, "fail broken not-seen", nil},
+		"released from hold": {
+			after(errors.times(12), logged(0, "postsuper", "Released from hold: 12 messages")), "warn not-seen works", []string{"postqueue -f"},
+		},
+		"failed after a release": {after(logged(time.Hour, "postsuper", "Requeued: 12 messages"), errors.times(12)), "fail broken works", nil},
 		"the released limit of bounces": {
 			configured(after(store(0, "554 No").times(4)), func(s checks.Settings) { bouncedRecipientsSetting.Set(s, 4) }),
 			"fail broken works", nil,
