@@ -23,7 +23,7 @@ func listCausesOfOutages(findings []checks.Finding) {
 	graph := causeGraph{findings: findings, failures: map[checks.FindingRef][]int{}}
 	for i := range findings {
 		finding := &findings[i]
-		if finding.Status == checks.Fail || finding.Original != nil && finding.Original.Status == checks.Fail {
+		if judged.OwnStatus(finding) == checks.Fail {
 			for _, ref := range append([]checks.FindingRef{judged.RefOf(finding)}, finding.Aliases...) {
 				graph.failures[ref] = append(graph.failures[ref], i)
 			}

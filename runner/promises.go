@@ -4,7 +4,6 @@ package runner
 // the root causes of a run.
 
 import (
-	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
@@ -63,11 +62,7 @@ func attributeWithdrawnPromises(findings []checks.Finding) {
 	problems := map[checks.FindingRef]*checks.Finding{}
 	for i := range findings {
 		finding := &findings[i]
-		status := finding.Status
-		if finding.Original != nil {
-			status = finding.Original.Status
-		}
-		if status != checks.Fail && status != checks.Warn {
+		if status := judged.OwnStatus(finding); status != checks.Fail && status != checks.Warn {
 			continue
 		}
 
@@ -88,7 +83,7 @@ func attributeWithdrawnPromises(findings []checks.Finding) {
 		}
 
 		if obstacle := problems[ref]; obstacle != nil {
-			promise.Cause = cmp.Or(obstacle.Cause, new(judged.RefOf(obstacle)))
+			promise.Cause = new(judged.RootCauseOf(obstacle))
 			promise.Waived = obstacle.Waived
 		}
 	}

@@ -8,14 +8,12 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/errorlines"
 	"carbonio-check/internal/lazyregexp"
 )
 
 // accountNamePattern matches a mail address, or the uid in the DN of an LDAP account.
 var accountNamePattern = lazyregexp.New(`([\w.%+'-]+)@([\w-]+(?:\.[\w-]+)+)|\buid=([^,"\s]+)`)
-
-// errorLinesJSONKey is the key under which probes store the lines for [checks.Finding.ErrorLines].
-const errorLinesJSONKey = "error_lines"
 
 // Pseudonymised returns a copy of the run in which each account name is replaced by a pseudonym. The error lines of
 // programs are left blank, because they may name a person in any form.
@@ -34,7 +32,7 @@ func (n Node) Pseudonymised(key []byte) Node {
 		return pseudonymFor(user, key) + "@" + domain
 	}
 	replaceAccounts := func(jsonKey, text string) string {
-		if jsonKey == errorLinesJSONKey {
+		if jsonKey == errorlines.JSONKey {
 			return ""
 		}
 		if !strings.ContainsAny(text, "@=") {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/errorlines"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/platform"
 )
@@ -18,7 +19,7 @@ const serverTextJSONKey = "words"
 
 // otherTextJSONKeys are the further keys under which probes store the text of another program.
 var otherTextJSONKeys = []string{
-	"because", "could_not_start_because", "details", "error", "error_lines", "failed", "last", "message", "output", "reason",
+	"because", "could_not_start_because", "details", "error", errorlines.JSONKey, "failed", "last", "message", "output", "reason",
 	"refused", "reply", "sample", "socket_error", "stderr", "unlisted", "unopened", "unread", "unseen",
 }
 

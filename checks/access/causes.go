@@ -20,12 +20,7 @@ const (
 // listenerCauses returns the findings that explain why a unit does not respond at the node's own address.
 func listenerCauses(scope checks.Scope, node, unit string, port int) []checks.FindingRef {
 	causes := []checks.FindingRef{checks.UnitRef(unit, node), checks.LocalPortRef(node, port)}
-
-	// The node's line in /etc/hosts can also fail for reasons that stop no service.
-	if scope.Identity(node).Address != scope.Node(node).Address {
-		causes = append(causes, checks.HostsSelfRef(node))
-	}
-	return causes
+	return append(causes, judged.OwnAddressCauses(scope, node)...)
 }
 
 // mailboxCauses returns the findings that explain why a proxy gets no good response from ports of a mailbox.

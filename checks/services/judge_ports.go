@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/judged"
 	"carbonio-check/platform"
 )
 
@@ -121,7 +122,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 		finding = finding.CausedBy(dataDiskRefsOfUnits(causes, result.Vantage)...)
 	}
 	if result.Target.Address == scope.Node(result.Vantage).AddressWithPort(protocol.Port) {
-		finding = finding.CausedBy(ownAddressCauses(scope, result.Vantage)...)
+		finding = finding.CausedBy(judged.OwnAddressCauses(scope, result.Vantage)...)
 	}
 
 	if unit != "" {
@@ -149,15 +150,6 @@ func portFailureCauses(scope checks.Scope, node string, protocol portProtocol) [
 			checks.UnitRef("carbonio-message-dispatcher-xmpp-sidecar", dispatcherNode), checks.UnitRef("carbonio-proxy-sidecar", node))
 	}
 	return causes
-}
-
-// ownAddressCauses returns the finding on the node's own line in /etc/hosts, unless the node's address in the topology
-// is known to be right. That line can also fail for reasons that stop no service, such as the order of its names.
-func ownAddressCauses(scope checks.Scope, node string) []checks.FindingRef {
-	if scope.Identity(node).Address == scope.Node(node).Address {
-		return nil
-	}
-	return []checks.FindingRef{checks.HostsSelfRef(node)}
 }
 
 // hungServices maps the finding on a unit to the findings on those of its health endpoints that accept connections but

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/amount"
 	"carbonio-check/internal/errorlines"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -138,7 +139,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 			units:           result,
 			zmcontrol:       zmcontrolByNode[result.Vantage],
 			enabledServices: enabledByNode[result.Vantage],
-			addressCauses:   ownAddressCauses(scope, result.Vantage),
+			addressCauses:   judged.OwnAddressCauses(scope, result.Vantage),
 
 			irreplaceableUnits:  findIrreplaceableUnits(scope, result.Vantage),
 			occupiedPortsByUnit: occupiedPorts,

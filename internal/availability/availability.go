@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/userservice"
 )
 
@@ -159,15 +160,7 @@ func explainMissingEvidence(scope checks.Scope, service userservice.Service) str
 	return "no " + witness.name + " took part in this run; run carbonio-check fleet, or run on the " + witness.name
 }
 
-// ownStatus returns the status that the judge gave the finding, before it was attributed to a cause.
-func ownStatus(finding *checks.Finding) checks.Status {
-	if finding.Original != nil {
-		return finding.Original.Status
-	}
-	return finding.Status
-}
-
 func isProblem(finding *checks.Finding) bool {
-	status := ownStatus(finding)
+	status := judged.OwnStatus(finding)
 	return status != checks.Pass && status != checks.Skip
 }

@@ -30,7 +30,7 @@ func MarkOutages(findings []checks.Finding, statuses []Status) {
 	for i := range findings {
 		if findings[i].Stopped {
 			hasOutage[judged.RefOf(&findings[i])] = true
-			hasOutage[rootCauseOf(&findings[i])] = true
+			hasOutage[judged.RootCauseOf(&findings[i])] = true
 		}
 	}
 
@@ -38,7 +38,7 @@ func MarkOutages(findings []checks.Finding, statuses []Status) {
 	for i := range findings {
 		isNamed := slices.ContainsFunc(statuses, func(status Status) bool { return status.Finding == i })
 		if finding := &findings[i]; breaksService(finding) && (finding.Waived == nil || isNamed) {
-			lacksOutage[rootCauseOf(finding)] = !hasOutage[rootCauseOf(finding)]
+			lacksOutage[judged.RootCauseOf(finding)] = !hasOutage[judged.RootCauseOf(finding)]
 		}
 	}
 
@@ -47,11 +47,4 @@ func MarkOutages(findings []checks.Finding, statuses []Status) {
 			findings[i] = findings[i].AsWaivableOutage()
 		}
 	}
-}
-
-func rootCauseOf(finding *checks.Finding) checks.FindingRef {
-	if finding.Cause != nil {
-		return *finding.Cause
-	}
-	return judged.RefOf(finding)
 }

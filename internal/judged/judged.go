@@ -23,6 +23,31 @@ func MailstoreBehindNATRef(node string) checks.FindingRef {
 	return Ref("mail.queue", checks.ServiceTarget("public address", node))
 }
 
+// OwnStatus returns the status that the judge gave the finding, before it was attributed to a cause.
+func OwnStatus(finding *checks.Finding) checks.Status {
+	if finding.Original != nil {
+		return finding.Original.Status
+	}
+	return finding.Status
+}
+
+// RootCauseOf returns the root cause of the finding, or the finding itself if it has none.
+func RootCauseOf(finding *checks.Finding) checks.FindingRef {
+	if finding.Cause != nil {
+		return *finding.Cause
+	}
+	return RefOf(finding)
+}
+
+// OwnAddressCauses returns the finding on the node's own line in /etc/hosts, unless the node's address in the topology
+// is known to be right. That line can also fail for reasons that stop no service, such as the order of its names.
+func OwnAddressCauses(scope checks.Scope, node string) []checks.FindingRef {
+	if scope.Identity(node).Address == scope.Node(node).Address {
+		return nil
+	}
+	return []checks.FindingRef{checks.HostsSelfRef(node)}
+}
+
 // HasTimedOut reports whether the finding is unknown because its probe ran out of time.
 func HasTimedOut(finding *checks.Finding) bool {
 	return finding.Status == checks.Unknown && finding.ErrorCode == checks.CodeTimeout
