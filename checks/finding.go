@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"carbonio-check/internal/premise"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/platform"
 )
@@ -76,6 +77,12 @@ type Finding struct {
 	IsSymptom bool
 	// Effects are what the finding shows about the services that people use; see [Finding.Shows].
 	Effects []userservice.Effect
+
+	// Premises are the facts against which the finding was judged. Reports show each once, with its origin.
+	Premises []premise.Premise
+	// Notes are remarks that need no action, such as what the probe could not see. Reports show each once, beside the
+	// verdict, whatever the finding's status. They are written like a message.
+	Notes []string
 
 	// Units names the systemd units, without a suffix, to whose incident the finding belongs. They run on Node, or on
 	// Vantage if Node is empty. Reports show the problems of one unit as one entry, whatever their statuses and causes.

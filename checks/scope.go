@@ -111,6 +111,8 @@ type Vantage struct {
 	OS          OS     `json:"os"`
 	// Edition is the edition that is installed on the node, if the node can tell.
 	Edition Edition `json:"edition,omitempty"`
+	// Unprivileged is set if the probes are known to have run as a user other than root.
+	Unprivileged bool `json:"unprivileged,omitempty"`
 }
 
 // Values of [Vantage.ReleaseFrom] for a release that is only assumed. Observations store them, so they must not change.

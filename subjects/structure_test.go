@@ -43,6 +43,7 @@ var allowedImports = map[string][]string{
 	"internal/meshdef":      {"checks"},
 	"internal/openfiles":    {"checks"},
 	"internal/probeerr":     {"checks"},
+	"internal/mailsetup":    {"checks", "platform"},
 	"internal/redundancy":   {"checks", "platform"},
 	"internal/responsetime": {"checks"},
 	"internal/secrets":      {"checks", "platform"},

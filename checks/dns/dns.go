@@ -18,13 +18,17 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/mailsetup"
 )
 
 // Module bundles the probes, the judge and the checks whose IDs start with "dns.".
 var Module = &checks.Module{
-	Name:        "dns",
-	Checks:      allChecks,
-	Settings:    []checks.AnySetting{maxResolverLatencySetting, dkimSelectorSetting, senderIPsSetting},
+	Name:   "dns",
+	Checks: allChecks,
+	Settings: []checks.AnySetting{
+		mailsetup.Domain, mailsetup.PublicName, mailsetup.PublicAddress, mailsetup.Gateway, mailsetup.RelayHost,
+		maxResolverLatencySetting, dkimSelectorSetting, senderIPsSetting,
+	},
 	AddFacts:    addFacts,
 	Judge:       judge,
 	RemedyScope: checks.RemedyOutsideNode,

@@ -23,6 +23,12 @@ func MailstoreBehindNATRef(node string) checks.FindingRef {
 	return Ref("mail.queue", checks.ServiceTarget("public address", node))
 }
 
+// WrongHostnameRef returns a reference to the failure that a node must get another name before the installation.
+// A hostname that only /etc/hosts or /etc/hostname gets wrong does not match it.
+func WrongHostnameRef(node string) checks.FindingRef {
+	return Ref("system.hostname", checks.ServiceTarget("new name", node))
+}
+
 // OwnStatus returns the status that the judge gave the finding, before it was attributed to a cause.
 func OwnStatus(finding *checks.Finding) checks.Status {
 	if finding.Original != nil {
