@@ -12,7 +12,9 @@ var SizingProfilesSetting = &Setting[[]platform.Profile]{
 	Key:     "policy.profiles",
 	Default: platform.DefaultSizingProfiles,
 	Doc: "The minimum size of a node that has any of the listed components (Ansible groups). An entry without " +
-		"components applies to a single server. This list replaces the built-in one.",
+		"components applies to a single server. This list replaces the built-in one, whose single server is that of " +
+		"Advanced in 2025. Without this setting, any other single server needs 4 CPUs, 16 GB of memory and 50 GB of disk, " +
+		"as Community Edition does.",
 	Sources: []platform.Source{
 		platform.SourceManualSingleServer.WithDetail("2024-2025"),
 		platform.SourceManualMultiServer.WithDetail("2023-11"),

@@ -13,7 +13,8 @@ type Profile struct {
 }
 
 // DefaultSizingProfiles holds the minimum hardware given in earlier editions of the Carbonio manual.
-// The current manual gives no figures, because sizing is now agreed with Zextras.
+// The current manual gives no figures, because sizing is now agreed with Zextras. These are the sizes of Advanced; a
+// single server of Community Edition needs less.
 var DefaultSizingProfiles = []Profile{
 	// The single-server figures are from the Carbonio manual's Scenario Single Server (2024-2025).
 	{

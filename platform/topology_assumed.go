@@ -18,7 +18,7 @@ func (t Topology) DescribeAssumption() string {
 	case assumedSingleServer:
 		return "no inventory was given, so this node is checked as a single-server installation"
 	case assumedNoComponents:
-		return "no inventory was given (-i), so the components of the nodes are unknown"
+		return "no inventory was given (-i), so the hosts of this domain in /etc/hosts are assumed to be nodes, with unknown roles"
 	}
 	return t.Assumed
 }
