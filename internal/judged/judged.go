@@ -29,6 +29,18 @@ func WrongHostnameRef(node string) checks.FindingRef {
 	return Ref("system.hostname", checks.ServiceTarget("new name", node))
 }
 
+// NoWebAccessRef returns a reference to the failure that a firewall keeps a node from all web servers on the Internet.
+// It does not match if only some of them are blocked.
+func NoWebAccessRef(node string) checks.FindingRef {
+	return Ref(checks.NetworkOutboundID, checks.ServiceTarget("web access", node))
+}
+
+// NoWayOutRef returns a reference to the failure that a firewall blocks every connection to the Internet that a node
+// has tried. That also explains a silent resolver or time server.
+func NoWayOutRef(node string) checks.FindingRef {
+	return Ref(checks.NetworkOutboundID, checks.ServiceTarget("every connection", node))
+}
+
 // OwnStatus returns the status that the judge gave the finding, before it was attributed to a cause.
 func OwnStatus(finding *checks.Finding) checks.Status {
 	if finding.Original != nil {
