@@ -16,6 +16,7 @@ package report
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -91,19 +92,26 @@ func collapseResults(results []Result, status checks.Status, include func(Result
 	return entries
 }
 
-// sortByUrgency puts the entries that have a fix first. Among them, outages and their causes come first, and then the
-// problems that block the most checks. Ties keep their order.
+// sortByUrgency puts the entries that have a fix first. Among them, outages and their causes come first, then the
+// problems that must be fixed first, and then those that block the most checks. Ties keep their order.
 func sortByUrgency(entries []*problemEntry) {
 	involvesOutage := map[*problemEntry]bool{}
 	for _, entry := range entries {
 		involvesOutage[entry] = entry.involvesOutage()
 	}
 
+	weigh := func(entry *problemEntry) int {
+		if entry.headline().checkDefinition().FixFirst {
+			return math.MaxInt
+		}
+		return entry.blockedResultCount()
+	}
+
 	slices.SortStableFunc(entries, func(a, b *problemEntry) int {
 		return cmp.Or(
 			compareBool(a.isConsequence(), b.isConsequence()),
 			compareBool(involvesOutage[b], involvesOutage[a]),
-			cmp.Compare(b.blockedResultCount(), a.blockedResultCount()),
+			cmp.Compare(weigh(b), weigh(a)),
 		)
 	})
 }

@@ -40,6 +40,9 @@ func WriteGitHub(w io.Writer, report Report) error {
 	}
 
 	verdict := verdictHeadline(report) + partialRunSuffix(report) + ": " + describeCounts(report)
+	if limits := describeVerdictLimits(report); limits != "" {
+		verdict += "\n" + limits
+	}
 	_, err := fmt.Fprintf(w, "%s%s::notice title=carbonio-check::%s\n",
 		joinGitHubAnnotations(errorLines, "::error"),
 		joinGitHubAnnotations(warningLines, "::warning"),

@@ -29,6 +29,8 @@ var htmlFuncs = template.FuncMap{
 	"describeCounts":         describeCounts,
 	"describeDuration":       describeDuration,
 	"describeTotals":         describeTotals,
+	"describePremise":        describePremise,
+	"describeVerdictLimits":  describeVerdictLimits,
 	"describeTopologyOrigin": describeTopologyOrigin,
 	"headerFacts":            headerFacts,
 	"isHTTPS":                func(address string) bool { return strings.HasPrefix(address, "https://") },

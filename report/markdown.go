@@ -41,6 +41,15 @@ func (w *markdownWriter) writeHeader(report Report) {
 	if report.Run.Discovery != nil {
 		w.WriteString("\n" + escapeMarkdown(describeTopologyOrigin(report.Run)) + "\n")
 	}
+	for _, fact := range report.Run.Premises {
+		w.WriteString("\n" + escapeMarkdown(string(fact.Name)+": "+describePremise(fact)) + "\n")
+	}
+	if limits := describeVerdictLimits(report); limits != "" {
+		w.WriteString("\n" + escapeMarkdown(limits) + "\n")
+	}
+	for _, note := range report.Run.Notes {
+		w.WriteString("\nnote: " + escapeMarkdown(note) + "\n")
+	}
 	for _, outage := range w.describeWaivedOutages(report.overview().waivedOutages) {
 		w.WriteString("\n" + escapeMarkdown(outage) + "\n")
 	}

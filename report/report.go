@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/preinstall"
+	"carbonio-check/internal/premise"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -68,6 +70,11 @@ type RunInfo struct {
 	Notes []string `json:"notes,omitempty"`
 	// Unexamined lists important things that no check can verify, and that the verdict therefore does not cover.
 	Unexamined []string `json:"unexamined,omitempty"`
+	// Premises are the mail domain, the public name and the public address against which the checks were judged.
+	// [New] takes them from the findings.
+	Premises []premise.Premise `json:"premises,omitempty"`
+	// NotChecked lists the essential checks that did not run before the installation.
+	NotChecked []preinstall.Omission `json:"not_checked,omitempty"`
 }
 
 // An AnsibleLogin holds the login options of the Ansible that "carbonio-check fleet" ran.
@@ -86,6 +93,9 @@ func (r RunInfo) endTime() time.Time { return r.Started.Add(r.Duration) }
 // New returns the report for the judged findings of a platform with the given nodes.
 // It sanitizes every string that may have come from a file or a server, so the output formats do not have to.
 func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options Options) Report {
+	run.Premises = collectPremises(judgement.Findings)
+	run.Notes = appendNotes(run.Notes, judgement.Findings)
+
 	report := Report{
 		Schema:     Schema,
 		Run:        sanitizeRunInfo(run),

@@ -43,6 +43,17 @@ func sanitizeRunInfo(run RunInfo) RunInfo {
 		}
 	}
 
+	run.Premises = slices.Clone(run.Premises)
+	for i := range run.Premises {
+		p := &run.Premises[i]
+		sanitizeInPlace((*string)(&p.Name), &p.Value, &p.Origin)
+	}
+	run.NotChecked = slices.Clone(run.NotChecked)
+	for i := range run.NotChecked {
+		omission := &run.NotChecked[i]
+		sanitizeInPlace(&omission.Name, &omission.Check, &omission.Reason)
+	}
+
 	vantages := make([]checks.Vantage, len(run.Vantages))
 	for i, vantage := range run.Vantages {
 		sanitizeInPlace(&vantage.Node, &vantage.ReleaseFrom)

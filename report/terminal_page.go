@@ -153,9 +153,10 @@ func (p *terminalPage) drawHeader(report Report) {
 	if origin := describeTopologyOrigin(p.run); origin != "" {
 		p.WriteParagraph(2, 2, dimSpan(origin))
 	}
+	p.drawPremises()
 }
 
-// drawVerdictLine draws the verdict, the counts and the duration.
+// drawVerdictLine draws the verdict, the counts and the duration, and below them what the verdict does not cover.
 func (p *terminalPage) drawVerdictLine(report Report) {
 	style := terminal.StyleMagenta
 	switch report.Verdict {
@@ -170,6 +171,9 @@ func (p *terminalPage) drawVerdictLine(report Report) {
 		plainSpan(partialRunSuffix(report)+": "+describeCounts(report)),
 		terminal.Span{Text: "   " + describeDuration(report.Run), Style: terminal.StyleDim, Whole: true},
 	)
+	if limits := describeVerdictLimits(report); limits != "" {
+		p.WriteParagraph(2, 4, terminal.Span{Text: limits, Style: terminal.StyleYellow})
+	}
 }
 
 // drawSkipHint draws a hint on how to make skipped checks run, if nothing was checked or the page is verbose.

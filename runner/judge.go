@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/availability"
 	"carbonio-check/internal/connection"
 	"carbonio-check/internal/judged"
+	"carbonio-check/internal/preinstall"
 	"carbonio-check/internal/redundancy"
 	"carbonio-check/internal/xslices"
 )
@@ -52,6 +53,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	availability.Assess(c.run.Scope, c.findings)
 	waiverWarnings := c.applyWaivers()
 	waiveSymptoms(c.findings)
+	preinstall.BlameUnfitMachines(c.run.Scope, c.findings)
 	findings := attributeRootCauses(c.findings, checks.Waivers.Value(run.Scope))
 	attributeWithdrawnPromises(findings)
 	listCausesOfOutages(findings)

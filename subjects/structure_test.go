@@ -42,6 +42,7 @@ var allowedImports = map[string][]string{
 	"internal/localuser":    {"checks"},
 	"internal/meshdef":      {"checks"},
 	"internal/openfiles":    {"checks"},
+	"internal/preinstall":   {"checks"},
 	"internal/probeerr":     {"checks"},
 	"internal/mailsetup":    {"checks", "platform"},
 	"internal/redundancy":   {"checks", "platform"},

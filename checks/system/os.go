@@ -25,6 +25,8 @@ var osCheck = &checks.Check{
 		platform.SourceManualAnsibleSetup.WithDetail("all nodes run the same supported system"),
 	},
 	Probes: []checks.AnyProbe{osProbe},
+
+	FixFirst: true,
 }
 
 var archCheck = &checks.Check{
@@ -38,6 +40,8 @@ var archCheck = &checks.Check{
 		platform.SourceManualPreliminaries.WithDetail("arch=amd64"),
 	},
 	Probes: []checks.AnyProbe{osProbe},
+
+	FixFirst: true,
 }
 
 var minimizedUbuntuCheck = &checks.Check{

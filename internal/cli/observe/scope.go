@@ -125,6 +125,9 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 		vantage.Edition = discovery.Edition(ctx, b.host, self.Components)
 	}
 
+	// An inventory, a control node and a mounted image are checked without root.
+	vantage.Unprivileged = !b.selection.RunsAnywhere() && !b.opts.readsAnotherRoot() && b.host.Machine.UID() != 0
+
 	// The error is ignored, because the check "system.os" reports a missing os-release file.
 	vantage.OS, _ = machine.ReadOS(b.host)
 	return checks.Scope{

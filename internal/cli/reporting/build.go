@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/control"
 	"carbonio-check/checks/upgrade"
+	"carbonio-check/internal/preinstall"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -14,13 +15,11 @@ import (
 // are given in configPaths.
 func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, opts Options) report.Report {
 	record.Scope.EveryPass = opts.EveryPass
+	judgement := runner.Judge(suite, record)
 
-	return report.New(
-		buildReportHeader(record, configPaths),
-		record.Scope.Topology.Nodes,
-		runner.Judge(suite, record),
-		opts.reportOptions(),
-	)
+	header := buildReportHeader(record, configPaths)
+	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)
+	return report.New(header, record.Scope.Topology.Nodes, judgement, opts.reportOptions())
 }
 
 // buildReportHeader returns the facts about a run that head its report, such as the start time and the release.

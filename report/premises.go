@@ -1,0 +1,112 @@
+package report
+
+// This file presents what the verdict rests on, and what it does not cover.
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/preinstall"
+	"carbonio-check/internal/premise"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/report/terminal"
+)
+
+// collectPremises returns the distinct premises of the findings. Nodes may infer different values for one name, so that
+// name can appear more than once. An unknown value is listed only if no node knows one.
+func collectPremises(findings []checks.Finding) []premise.Premise {
+	byName := map[premise.Name][]premise.Premise{}
+	for i := range findings {
+		for _, p := range findings[i].Premises {
+			hasSameValue := func(other premise.Premise) bool { return other.Value == p.Value }
+			if known := byName[p.Name]; len(known) < maxNamesInList && !slices.ContainsFunc(known, hasSameValue) {
+				byName[p.Name] = append(known, p)
+			}
+		}
+	}
+
+	var premises []premise.Premise
+	for _, name := range premise.Names {
+		hasValue := func(p premise.Premise) bool { return p.Value != "" || len(byName[name]) == 1 }
+		premises = append(premises, xslices.Filter(byName[name], hasValue)...)
+	}
+	return premises
+}
+
+// appendNotes returns notes followed by the distinct notes of the findings that no other problem explains.
+func appendNotes(notes []string, findings []checks.Finding) []string {
+	notes = slices.Clip(notes)
+	isListed := map[string]bool{}
+	for i := range findings {
+		finding := &findings[i]
+		for _, note := range finding.Notes {
+			if !isListed[note] && (finding.Cause == nil || finding.Original.Grouped) {
+				isListed[note] = true
+				notes = append(notes, note)
+			}
+		}
+	}
+	return notes
+}
+
+// describePremise returns a premise's value with its origin, such as "example.com (from the inventory)".
+func describePremise(p premise.Premise) string {
+	switch {
+	case p.Value == "":
+		return "unknown (set it with " + p.Name.Setting() + ")"
+	case !p.IsInferred:
+		return p.Value + " (from " + p.Origin + ")"
+	case p.Name == premise.MailDomain:
+		// This is the guess that is most often wrong.
+		return p.Value + " (guessed from " + p.Origin + "; see " + p.Name.Setting() + ")"
+	}
+	return p.Value + " (inferred from " + p.Origin + ")"
+}
+
+// drawPremises draws a line for each premise.
+func (p *terminalPage) drawPremises() {
+	const nameWidth = len(premise.PublicAddress) + len("  ")
+
+	for _, fact := range p.run.Premises {
+		name := string(fact.Name) + strings.Repeat(" ", max(nameWidth-len(fact.Name), 1))
+		p.WriteParagraph(2, 4, terminal.Span{Text: name, Style: terminal.StyleDim, Whole: true}, plainSpan(describePremise(fact)))
+	}
+}
+
+// describeVerdictLimits returns the line beside the verdict that names the essential checks that did not run, and the
+// nodes that were checked without root. It returns "" if there are none.
+func describeVerdictLimits(report Report) string {
+	var parts []string
+	if omissions := report.Run.NotChecked; len(omissions) > 0 {
+		parts = append(parts, "not checked: "+describeOmissions(omissions))
+	}
+
+	vantages := report.platformVantages()
+	unprivileged := xslices.Filter(vantages, func(vantage checks.Vantage) bool { return vantage.Unprivileged })
+	switch {
+	case len(unprivileged) == 0:
+	case len(vantages) == 1:
+		parts = append(parts, "not run as root, which some checks and the fixes need (use sudo)")
+	default:
+		nodes := xslices.Map(unprivileged, func(vantage checks.Vantage) string { return vantage.Node })
+		parts = append(parts, "not run as root on "+listWithAnd(nodes, maxNamesInList))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// describeOmissions returns a text such as "MX and PTR (blocked by system.hostname), port 25 (relay_host is set)".
+func describeOmissions(omissions []preinstall.Omission) string {
+	var reasons []string
+	namesByReason := map[string][]string{}
+	for _, omission := range omissions {
+		if namesByReason[omission.Reason] == nil {
+			reasons = append(reasons, omission.Reason)
+		}
+		namesByReason[omission.Reason] = append(namesByReason[omission.Reason], omission.Name)
+	}
+
+	return strings.Join(xslices.Map(reasons, func(reason string) string {
+		return listWithAnd(namesByReason[reason], len(omissions)) + " (" + reason + ")"
+	}), ", ")
+}

@@ -1,0 +1,82 @@
+package report
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/preinstall"
+	"carbonio-check/internal/premise"
+	"carbonio-check/report/terminal"
+)
+
+func TestReportsShowWhatTheVerdictRestsOn(t *testing.T) {
+	mx := newFinding(checks.Pass, "dns.mx", "example.com", "fine")
+	mx.Premises = []premise.Premise{
+		{Name: premise.PublicAddress},
+		{Name: premise.MailDomain, Value: "example.com\x1b[2J", Origin: "the hostname", IsInferred: true},
+		{Name: premise.PublicName, Value: "mail.example.com", Origin: "the inventory"},
+	}
+	mx.Notes = []string{"the server is behind NAT"}
+	spf := mx
+	spf.Target = "other"
+
+	run := RunInfo{
+		Vantages: []checks.Vantage{{Node: fqdn("svc1"), Unprivileged: true}},
+		NotChecked: []preinstall.Omission{
+			{Name: "PTR", Reason: "a relay sends"},
+			{Name: "memory", Reason: "unreadable"},
+			{Name: "port 25", Reason: "a relay sends"},
+		},
+	}
+	report := scenario{run: run, findings: []checks.Finding{mx, spf}}.report(Options{})
+
+	writeTerminal := func(w io.Writer, r Report) error { return WriteTerminal(w, r, terminal.Terminal{Width: 120}) }
+	for _, write := range []func(io.Writer, Report) error{writeTerminal, WriteMarkdown, WriteHTML} {
+		var output strings.Builder
+		require.NoError(t, write(&output, report))
+		text := strings.Join(strings.Fields(output.String()), " ")
+
+		assert.NotContains(t, text, "\x1b")
+		for _, once := range []string{
+			"(guessed from the hostname; see --domain)",
+			"mail.example.com (from the inventory)",
+			"unknown (set it with public",
+			"the server is behind NAT",
+			"not checked: PTR and port 25 (a relay sends), memory (unreadable); not run as root",
+		} {
+			assert.Equal(t, 1, strings.Count(text, once), "%s in %s", once, text)
+		}
+	}
+}
+
+func TestPremisesOfSeveralNodes(t *testing.T) {
+	var findings []checks.Finding
+	for _, value := range []string{"", "192.0.2.1", "192.0.2.2", "192.0.2.1"} {
+		findings = append(findings, checks.Finding{Premises: []premise.Premise{{Name: premise.PublicAddress, Value: value}}})
+	}
+
+	assert.Equal(t,
+		[]premise.Premise{{Name: premise.PublicAddress, Value: "192.0.2.1"}, {Name: premise.PublicAddress, Value: "192.0.2.2"}},
+		collectPremises(findings))
+}
+
+func TestProblemsThatMustBeFixedFirstComeFirst(t *testing.T) {
+	fixFirst := func(id string) checks.Finding {
+		finding := newFinding(checks.Fail, id, "svc1", "%s is wrong", id)
+		finding.Check = &checks.Check{ID: id, FixFirst: true}
+		return finding
+	}
+	hostname := fixFirst("system.hostname")
+	route := newFinding(checks.Fail, "network.gateway", "svc1", "no route")
+
+	report := reportOfFindings(Options{},
+		route, withRootCause(newUnknown("dns.mx", "a", "no answer"), route), withRootCause(newUnknown("dns.mx", "b", "no answer"), route),
+		fixFirst("system.os"), hostname, withRootCause(newFinding(checks.Fail, "hosts.self", "svc1", "loopback"), hostname))
+
+	assert.Equal(t, []string{"fail system.os", "fail system.hostname", "fail network.gateway"}, outlineEntries(report))
+}
