@@ -3,6 +3,7 @@ package observe
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -12,6 +13,7 @@ import (
 	"carbonio-check/checks/network"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/machine"
 	"carbonio-check/platform"
 )
 
@@ -47,4 +49,39 @@ func TestScopeOfAFleetNode(t *testing.T) {
 	assert.Equal(t, "/run/listening", listenFile)
 	_, hasVisits := control.FleetVisits.Value(scope)
 	assert.True(t, hasVisits)
+}
+
+// A userMachine is a machine on which the program runs as the given user.
+type userMachine struct {
+	checks.Machine
+	uid int
+}
+
+func (m userMachine) UID() int { return m.uid }
+
+func TestScopeRecordsARunWithoutRoot(t *testing.T) {
+	for _, test := range []struct {
+		uid           int
+		subject, root string
+		want          bool
+	}{
+		{uid: 1000, subject: "system", want: true},
+		{uid: 0, subject: "system"},
+		{uid: 1000, subject: "control"},
+		{uid: 1000, subject: "system", root: t.TempDir()},
+	} {
+		env := newTestEnv(t)
+		env.NewHost = func(_ string, timeout time.Duration) (checks.Host, error) {
+			host, err := machine.Local(t.TempDir(), timeout)
+			host.Machine = userMachine{host.Machine, test.uid}
+			return host, err
+		}
+		selection, err := SelectChecks(env.Suite, []string{test.subject}, nil)
+		require.NoError(t, err)
+
+		opts := Options{Root: test.root, Phase: checks.Preinstall, NodeName: "192.0.2.1"}
+		scope, _, err := BuildScope(t.Context(), env, opts, selection)
+		require.NoError(t, err)
+		assert.Equal(t, test.want, scope.Self().Unprivileged, "%+v", test)
+	}
 }
