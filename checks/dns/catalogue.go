@@ -45,7 +45,7 @@ var senderIPsSetting = &checks.Setting[[]string]{
 	Key:  "mail_addresses",
 	Unit: "a list of addresses",
 	Doc: "The public source addresses of the platform's outgoing mail, as receiving servers see them. Set this if the MTAs are behind " +
-		"NAT. By default, each MTA's own public addresses are used.",
+		"NAT. By default, each MTA's own public addresses are used. On a single server, they also count as its public address.",
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record"),
 	},
@@ -86,9 +86,9 @@ var forwardLookupCheck = &checks.Check{
 	Title: "Every resolver returns the correct address for every node",
 	Why: "Postfix and carbonio-bootstrap ignore /etc/hosts, so they cannot reach a node whose DNS record is missing " +
 		"or wrong. A name that is only in /etc/hosts works for some programs and fails for others. " +
-		"An installed node behind NAT may have its public address in DNS. For a mailstore, the check then looks the name up " +
+		"A single server or an installed node behind NAT may have its public address in DNS. For an installed mailstore, the check then looks the name up " +
 		"as Postfix does (lmtp_host_lookup), and fails if the mailstore does not respond at that address. " +
-		"That test runs on an MTA and needs root or zextras. Without it, the result is a warning.",
+		"That test runs on an MTA and needs root or zextras. Without it, the result is a warning on a platform of several nodes.",
 	Manual: "dig +short video.example.com\nnslookup video.example.com",
 	Remedy: checks.Fixf("Add an A record for the node on the DNS server."),
 	Sources: []platform.Source{
@@ -97,7 +97,7 @@ var forwardLookupCheck = &checks.Check{
 		platform.SourceBootstrapScript.WithDetail("lookupHostName"),
 		platform.SourcePostfixDocs.WithDetail("postconf.5.html, lmtp_host_lookup"),
 	},
-	Probes: slices.Concat(nodeRecordProbes, []checks.AnyProbe{lmtpRouteProbe}),
+	Probes: slices.Concat(recordProbes, []checks.AnyProbe{lmtpRouteProbe}),
 }
 
 var hostsFileAgreementCheck = &checks.Check{
@@ -108,36 +108,39 @@ var hostsFileAgreementCheck = &checks.Check{
 	Remedy:  checks.Fixf("Correct the node's line in /etc/hosts, or its A record on the DNS server."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
 	Needs:   []*checks.Check{forwardLookupCheck},
-	Probes:  nodeRecordProbes,
+	Probes:  recordProbes,
 }
 
 var reverseLookupCheck = &checks.Check{
 	ID:    "dns.reverse",
 	Title: "Every node's address has a PTR record with the node's name",
 	Why: "Many mail servers reject mail from a public address that has no PTR record. The platform's logs and " +
-		"services also use PTR records to identify other nodes.",
+		"services also use PTR records to identify other nodes. On a single server, only the public address counts. Behind " +
+		"NAT, a missing or wrong record is a warning if that address is inferred from DNS, and a failure if it is configured. " +
+		"With a relay host, public addresses are not checked.",
 	Manual: "dig +short -x 203.0.113.124",
 	Remedy: checks.Fixf("Add a PTR record for the address. For a public address, ask the provider that assigned it."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: A, MX and PTR must be configured"),
 		platform.SourcePolicy.WithDetail("internal addresses"),
 	},
-	Probes: nodeRecordProbes,
+	Probes: recordProbes,
 }
 
 var mxCheck = &checks.Check{
 	ID:    "dns.mx",
 	Title: "The mail domain has an MX record that resolves to an address",
-	Why: "Without a valid MX record, other servers cannot deliver mail to the domain. When run manually, " +
-		"carbonio-bootstrap also prints DNS ERROR and pauses the installation.",
+	Why: "Other servers deliver the domain's mail only to the hosts in its valid MX records. When run manually, " +
+		"carbonio-bootstrap prints DNS ERROR and pauses if none of them is this server. Before a single server is installed, the check " +
+		"warns if the preferred MX record leads neither to that server nor to the configured mail_gateway.",
 	Manual: "host -t MX example.com\nhost -t A mail.example.com",
-	Remedy: mxRemedy(exampleDomain),
+	Remedy: exampleMXRemedy(exampleDomain),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS"),
 		platform.SourceBootstrapScript,
 		platform.SourceRFC2181.WithDetail("§10.3: the target is not an alias"),
 	},
-	Probes: resolverProbeList,
+	Probes: recordProbes,
 }
 
 var webmailNameCheck = &checks.Check{
@@ -151,20 +154,21 @@ var webmailNameCheck = &checks.Check{
 		platform.SourceManualPreliminaries.WithDetail("DNS: at least one public address with an A record"),
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
 	},
-	Probes: resolverProbeList,
+	Probes: recordProbes,
 }
 
 var spfCheck = &checks.Check{
-	ID:     "dns.spf",
-	Title:  "The mail domain has one valid SPF record",
-	Why:    "Receivers are more likely to treat mail as forged if the domain's SPF record is missing, duplicated or invalid.",
+	ID:    "dns.spf",
+	Title: "The mail domain has one valid SPF record",
+	Why: "Receivers are more likely to treat mail as forged if the domain's SPF record is missing, invalid or omits the sender. " +
+		"Before a single server is installed, the record must also allow its public address, unless relay_host is set.",
 	Manual: "host -t TXT example.com",
-	Remedy: spfRemedy(exampleDomain),
+	Remedy: exampleSPFRemedy(exampleDomain),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: recommended"),
 		platform.SourceRFC7208.WithDetail("§3.2, §4.5, §4.6.4"),
 	},
-	Probes: resolverProbeList,
+	Probes: recordProbes,
 }
 
 var dmarcCheck = &checks.Check{
@@ -178,7 +182,7 @@ var dmarcCheck = &checks.Check{
 		platform.SourceRFC9989,
 		platform.SourceRFC7489.WithDetail("§6.3, §6.6.3"),
 	},
-	Probes: resolverProbeList,
+	Probes: recordProbes,
 }
 
 var dkimCheck = &checks.Check{
@@ -196,7 +200,7 @@ var dkimCheck = &checks.Check{
 		platform.SourceRFC6376.WithDetail("§3.6.1"),
 		platform.SourceRFC7489.WithDetail("§3.1.1, alignment"),
 	},
-	Probes: []checks.AnyProbe{dkimProbe, resolverProbe},
+	Probes: []checks.AnyProbe{dkimProbe, resolverProbe, statementProbe},
 }
 
 var outgoingMailCheck = &checks.Check{
@@ -214,5 +218,5 @@ var outgoingMailCheck = &checks.Check{
 		platform.SourceManualPreliminaries.WithDetail("DNS: PTR must be configured, SPF is recommended"),
 		platform.SourceRFC7208.WithDetail("§4.6.2"),
 	},
-	Probes: []checks.AnyProbe{outgoingMailProbe},
+	Probes: []checks.AnyProbe{outgoingMailProbe, statementProbe},
 }

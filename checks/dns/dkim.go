@@ -207,14 +207,14 @@ func findRSAKeyProblem(der []byte) string {
 
 // judgeDKIMWithoutDomain returns a finding for each installed MTA if the mail domain cannot be looked up.
 // The probe has no target then.
-func judgeDKIMWithoutDomain(scope checks.Scope) []checks.Finding {
-	_, reason := mailDomain(scope.Topology)
-	if reason == "" {
+func judgeDKIMWithoutDomain(scope checks.Scope, setup mailSetup) []checks.Finding {
+	if setup.publicDomain() != "" {
 		return nil
 	}
 
 	report := dkimCheck.Skip
-	if opaque := explainUnevaluatedInventoryVariable(scope.Topology, platform.ComponentDirectory, "default_domain"); opaque != "" {
+	reason := setup.explainMissingDomain()
+	if opaque := setup.explainUnevaluatedDomain(); opaque != "" {
 		report, reason = dkimCheck.Unknown, opaque
 	}
 

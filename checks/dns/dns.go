@@ -9,6 +9,9 @@
 // The judge combines everything that one node observed in a probingNode (state.go). Start reading at judge in
 // judge.go.
 //
+// Mail records are judged against the mail domain, the public name and the public address. They are stated or guessed
+// (setup.go), and for a single server also inferred from its interfaces and DNS (single_server.go).
+//
 // systemd-resolved and dnsmasq answer some questions from /etc/hosts, authoritatively and with a TTL of 0. Such an
 // answer from a loopback server proves nothing about DNS, so it is ignored wherever DNS is judged. A node's records
 // are then unknown, unless the servers behind systemd-resolved are listed in its own resolv.conf and were queried.
@@ -58,6 +61,14 @@ var (
 		Targets: resolverTargets,
 		Observe: observeResolver,
 	}
+	// statementProbe records what the administrator has stated, because the questions to the resolvers depend on it.
+	statementProbe = &checks.Probe[mailsetup.Statement, mailsetup.Statement]{
+		Kind:     "statement",
+		Optional: true,
+		Repeats:  true,
+		Targets:  statementTargets,
+		Observe:  observeStatement,
+	}
 	// externalNamesProbe only explains why outside services are unreachable.
 	externalNamesProbe = &checks.LocalProbe[externalNamesData]{
 		Kind:     "external",
@@ -90,12 +101,9 @@ var (
 	}
 )
 
-var (
-	resolverProbeList = []checks.AnyProbe{resolverProbe}
-	// nodeRecordProbes includes resolvConfProbe for the addresses of the interfaces. Without them, the judge recognizes
-	// neither NAT nor a stale address in /etc/hosts.
-	nodeRecordProbes = []checks.AnyProbe{resolverProbe, hostsFileProbe, resolvConfProbe}
-)
+// recordProbes are the probes of a check that judges DNS records. They include resolvConfProbe for the addresses of the
+// interfaces. Without them, the judge recognizes neither NAT nor a stale address in /etc/hosts.
+var recordProbes = []checks.AnyProbe{resolverProbe, hostsFileProbe, resolvConfProbe, statementProbe}
 
 type (
 	resolverResult     = checks.ProbeResult[[]dnsQuestion, resolverData]

@@ -22,6 +22,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/dns"
 	"carbonio-check/fixtures/fakedns"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -53,8 +54,8 @@ func TestUnreadableFiles(t *testing.T) {
 		}
 		require.NoError(t, err)
 
-		if probe.Name() == "external" {
-			require.Empty(t, plan, "no resolver is known")
+		if probe.Name() == "external" || probe.Name() == "statement" {
+			require.Empty(t, plan, "no resolver is known, and nothing is stated")
 			continue
 		}
 		if probe.Name() == "dkim" || probe.Name() == "outgoing" || probe.Name() == "lmtp" {
@@ -105,7 +106,7 @@ func rcode(code int) fakedns.Answer { return fakedns.Answer{Rcode: code} }
 type scenario struct {
 	zones  map[string]fakedns.Zone // A resolver without a zone drops every query.
 	files  map[string]string       // These files replace the healthy ones.
-	own    string                  // This is the address of the node's interface.
+	own    string                  // These are the addresses of the node's interface, separated by spaces.
 	change func(*checks.Scope)
 	within time.Duration
 	want   []string // An example is "fail dns.forward mbox1.example.com".
@@ -152,8 +153,8 @@ var scenarios = map[string]scenario{
 			}
 		},
 		want: []string{
-			"fail dns.mx example.net", "warn dns.spf example.net", "warn dns.dmarc example.net",
-			"warn dns.mx example.org", "warn dns.spf example.org", "warn dns.dmarc example.org",
+			"fail dns.mx example.net", "skip dns.spf example.net", "skip dns.dmarc example.net",
+			"warn dns.mx example.org", "skip dns.spf example.org", "skip dns.dmarc example.org",
 		},
 	},
 	"healthy": {},
@@ -626,9 +627,8 @@ func observeScenario(t *testing.T, scope checks.Scope, test scenario) []checks.O
 
 	host := checks.Host{Files: checkstest.FakeFiles(files), Network: fakeResolvers(t, test.zones)}
 	if test.own != "" {
-		host.Machine = checkstest.FakeMachine{
-			Links: []checks.Interface{{Name: "eth0", Addresses: []netip.Prefix{netip.MustParsePrefix(test.own)}}},
-		}
+		addresses := xslices.Map(strings.Fields(test.own), netip.MustParsePrefix)
+		host.Machine = checkstest.FakeMachine{Links: []checks.Interface{{Name: "eth0", Addresses: addresses}}}
 	}
 
 	var observations []checks.Observation
@@ -646,7 +646,7 @@ func observeScenario(t *testing.T, scope checks.Scope, test scenario) []checks.O
 				Subject: "dns",
 				Kind:    planned.Kind,
 				Target:  planned.Target,
-				Vantage: core,
+				Vantage: scope.Self().Node,
 				Data:    data,
 			})
 		}

@@ -2,9 +2,11 @@ package dns
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
 // maxResolversForFacts limits the resolver results from which facts are taken. The nodes of a large platform query the
@@ -20,6 +22,8 @@ func addFacts(scope checks.Scope, observations checks.Observations, facts checks
 		factsByQuestion[dnsQuestion{"PTR", node.Address.String()}] = facts.About(node.Name)
 	}
 
+	forwarded := findForwardedAddress(scope, observations)
+
 	resolverCount := 0
 	for result := range resolverProbe.Results(observations) {
 		server := result.Target.Name
@@ -32,6 +36,7 @@ func addFacts(scope checks.Scope, observations checks.Observations, facts checks
 			node := factsByQuestion[answer.normalized()]
 			isFromHostsFile := answer.IsLocal && isLoopbackAddress(server)
 			if node != nil && answer.isConclusive() && !isFromHostsFile {
+				answer.Values = xslices.Filter(answer.Values, func(value string) bool { return value != forwarded })
 				addAnswer(node, answer)
 			}
 		}
@@ -40,6 +45,23 @@ func addFacts(scope checks.Scope, observations checks.Observations, facts checks
 			return
 		}
 	}
+}
+
+// findForwardedAddress returns the stated public address of a single server that has another public address on its
+// interface, as with a provider's floating address. Otherwise it returns "". A record with that address says nothing
+// about which machine the node is.
+func findForwardedAddress(scope checks.Scope, observations checks.Observations) string {
+	setup := observedMailSetup(scope, observations)
+	for result := range resolvConfProbe.Results(observations) {
+		conf, _ := result.Data()
+		if !setup.isServer(result.Vantage) {
+			break
+		}
+		if slices.ContainsFunc(conf.InterfaceAddresses, isPublicAddress) && !slices.Contains(conf.InterfaceAddresses, setup.stated.PublicAddress) {
+			return setup.stated.PublicAddress
+		}
+	}
+	return ""
 }
 
 func addAnswer(node *checks.NodeFacts, answer dnsAnswer) {

@@ -10,7 +10,8 @@ import (
 // judge judges the DNS observations of each node, and then the differences between the nodes.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	tally := scope.NewTally()
-	vantages := collectProbingNodes(scope, observations)
+	setup := observedMailSetup(scope, observations)
+	vantages := collectProbingNodes(scope, observations, setup)
 
 	hasNoResolver := map[string]bool{}
 	for _, vantage := range vantages {
@@ -33,24 +34,43 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		if needsNodeRecords {
 			nodeRecords.judgeFromProbingNode(vantage)
 		}
-		tally.Add(vantage.judgeExchangerPTRs()...)
-		tally.Add(vantage.judgeWebmailName())
-		tally.Add(vantage.judgeMailDomain()...)
+		tally.Add(vantage.withPremises(slices.Concat(vantage.judgePublicPTRs(), vantage.judgePublicNames(), vantage.judgeMailDomain()))...)
 	}
 
-	tally.Add(judgeDKIMWithoutDomain(scope)...)
+	tally.Add(judgeDKIMWithoutDomain(scope, setup)...)
 	for result := range dkimProbe.Results(observations) {
-		i := slices.IndexFunc(vantages, func(v probingNode) bool { return v.Vantage == result.Vantage })
-		strictAlignment := i >= 0 && vantages[i].requiresStrictDKIM(result.Target.Ask.Domain)
+		strictAlignment := findProbingNode(vantages, result.Vantage).requiresStrictDKIM(result.Target.Ask.Domain)
 		tally.Add(judgeDKIM(scope, result, strictAlignment))
 	}
 	for result := range outgoingMailProbe.Results(observations) {
-		tally.Add(judgeOutgoingMail(result, scope.IsSingleServer())...)
+		seesInternalZone := findProbingNode(vantages, result.Vantage).seesInternalZone(result.Target.Ask.Domain)
+		tally.Add(judgeOutgoingMail(result, outgoingMailContext{
+			statedRelay:      setup.stated.RelayHost,
+			isSingleServer:   scope.IsSingleServer(),
+			seesInternalZone: seesInternalZone,
+		})...)
 	}
 
 	nodeRecords.reportZoneGaps(scope.Topology)
 	tally.Add(judgeForwardLookupConsistency(scope.Topology, vantages)...)
 	return tally.Findings(), nil
+}
+
+// findProbingNode returns the named node, or one without any answers if it has probed no resolver.
+func findProbingNode(vantages []probingNode, name string) probingNode {
+	if i := slices.IndexFunc(vantages, func(v probingNode) bool { return v.Vantage == name }); i >= 0 {
+		return vantages[i]
+	}
+	return probingNode{}
+}
+
+// withPremises adds to each finding the facts against which it was judged, and returns the findings.
+func (v probingNode) withPremises(findings []checks.Finding) []checks.Finding {
+	premises := v.setup.premises()
+	for i := range findings {
+		findings[i].Premises = premises
+	}
+	return findings
 }
 
 // A findingConstructor is a method of a check that makes a finding, such as Fail or Warn.

@@ -8,33 +8,45 @@ import (
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 )
 
 // judgeMailDomain judges the MX, SPF and DMARC records of each mail domain.
 func (v probingNode) judgeMailDomain() []checks.Finding {
 	domainChecks := []*checks.Check{mxCheck, spfCheck, dmarcCheck}
-	if reason := explainUnevaluatedInventoryVariable(v.topology, platform.ComponentDirectory, "default_domain"); reason != "" {
+	reportAll := func(target string, report func(*checks.Check, checks.Basis, string, string, ...any) checks.Finding, reason string) []checks.Finding {
 		return xslices.Map(domainChecks, func(check *checks.Check) checks.Finding {
-			return check.Unknown(checks.Unobserved(v.Vantage), "mail domain", "%s", reason)
+			return report(check, checks.Unobserved(v.Vantage), target, "%s", reason)
 		})
 	}
 
-	if _, problem := mailDomain(v.topology); problem != "" {
-		var remedy checks.Remedy
-		if v.topology.Inventory != nil {
-			remedy = checks.Fixf("Set default_domain in the [masterDirectoryServers:vars] section of the inventory.")
+	if reason := v.setup.explainUnevaluatedDomain(); reason != "" {
+		return reportAll(unknownDomainTarget, (*checks.Check).Unknown, reason)
+	}
+
+	// A domain from the hostname keeps its results even if it is not the mail domain, because a waiver may name it.
+	ofHostname := v.topology.MailDomain()
+	if v.setup.publicDomain() == "" {
+		target := unknownDomainTarget
+		if v.setup.domain.Value == "" && canBePublicName(ofHostname) {
+			target = ofHostname
 		}
-		return xslices.Map(domainChecks, func(check *checks.Check) checks.Finding {
-			return check.Skip(checks.Unobserved(v.Vantage), "mail domain", "%s", problem).WithRemedy(remedy)
-		})
+
+		findings := reportAll(target, (*checks.Check).Skip, v.setup.explainMissingDomain())
+		if v.topology.Inventory != nil {
+			remedy := checks.Fixf("Set default_domain in the [masterDirectoryServers:vars] section of the inventory.")
+			findings = xslices.Map(findings, func(f checks.Finding) checks.Finding { return f.WithRemedy(remedy) })
+		}
+		return findings
 	}
 
 	var findings []checks.Finding
-	for _, domain := range publicMailDomains(v.topology) {
+	if v.setup.domain.Origin == fromDNS {
+		findings = reportAll(ofHostname, (*checks.Check).Skip, "the mail domain is "+v.setup.domain.Value)
+	}
+	for _, domain := range v.setup.publicDomains() {
 		for _, finding := range v.judgeDomainRecords(domain) {
 			// LDAP may also hold a domain that is parked, or whose mail has not been moved here yet.
-			if finding.Status == checks.Fail && domain != v.topology.MailDomain() {
+			if finding.Status == checks.Fail && domain != v.setup.domain.Value && domain != v.topology.MailDomain() {
 				finding.Status = checks.Warn
 				finding.Effects = nil
 			}
@@ -44,20 +56,52 @@ func (v probingNode) judgeMailDomain() []checks.Finding {
 	return findings
 }
 
+// unknownDomainTarget is the target of a finding about a mail domain that is not known or cannot be looked up.
+const unknownDomainTarget = "mail domain"
+
 // judgeDomainRecords judges the MX, SPF and DMARC records of one domain.
 func (v probingNode) judgeDomainRecords(domain string) []checks.Finding {
 	wantDMARC := "v=DMARC1; p=… in a TXT record of _dmarc." + domain
-	return []checks.Finding{
-		withRemedyIfProblem(v.judgeMX(domain), mxRemedy(domain)),
-		withRemedyIfProblem(v.judgePolicyRecord(spfRecordKind, domain, "v=spf1 …", domain), spfRemedy(domain)),
-		withRemedyIfProblem(v.judgePolicyRecord(dmarcRecordKind, domain, wantDMARC, dmarcRecordNames(domain)...),
-			dmarcRemedy(domain)),
+	mx := withDefaultRemedy(v.judgeMX(domain), v.mxRemedy(domain))
+	spf := withDefaultRemedy(v.judgePolicyRecord(spfRecordKind, domain, "v=spf1 …", domain), v.spfRemedy(domain))
+	dmarc := withDefaultRemedy(v.judgePolicyRecord(dmarcRecordKind, domain, wantDMARC, dmarcRecordNames(domain)...), dmarcRemedy(domain))
+
+	if spf.Status == checks.Pass && v.isBeforeServerInstallation() {
+		spf = v.judgeSPFCoverage(domain, spf)
 	}
+	// The fix of an MX record names the host.
+	if !v.setup.domain.IsInferred && v.setup.stated.PublicName == "" && !v.doesNotExist(domain) {
+		mx = v.dependingOnHostname(mx)
+	}
+
+	findings := []checks.Finding{mx, spf, dmarc}
+	for i := range findings {
+		if v.seesInternalZone(domain) {
+			findings[i] = withNote(findings[i], internalZoneNote(domain))
+		}
+		if v.setup.domain.IsInferred {
+			findings[i] = v.dependingOnHostname(v.aboutGuessedDomain(findings[i], domain))
+		}
+	}
+	return findings
 }
 
-// withRemedyIfProblem returns the finding, with the remedy if it is a failure or a warning.
-func withRemedyIfProblem(finding checks.Finding, remedy checks.Remedy) checks.Finding {
-	if finding.Status == checks.Fail || finding.Status == checks.Warn {
+// aboutGuessedDomain returns the finding with a remedy that starts by questioning the guess.
+// If the domain has no MX record, it is probably not the mail domain, so its other records are no problems of their own.
+func (v probingNode) aboutGuessedDomain(finding checks.Finding, domain string) checks.Finding {
+	if !isProblem(finding) {
+		return finding
+	}
+
+	if finding.Check != mxCheck && v.hasNoRecord("MX", domain) {
+		finding = asConsequenceOf(finding, mxCheck.Ref(domain))
+	}
+	return finding.WithRemedy(v.confirmGuessRemedy(domain).Then(finding.Remedy))
+}
+
+// withDefaultRemedy returns the finding, with the remedy if it is a failure or a warning that has none.
+func withDefaultRemedy(finding checks.Finding, remedy checks.Remedy) checks.Finding {
+	if isProblem(finding) && len(finding.Remedy) == 0 {
 		return finding.WithRemedy(remedy)
 	}
 	return finding
@@ -86,7 +130,10 @@ func (v probingNode) unanimousAnswer(
 	case firstDifferingReply(conclusive) > 0:
 		finding = check.Warn(basis, target, "the resolvers disagree about the %s record of %s", recordType, name).
 			Got("%s", formatReplies(conclusive)).
-			Want("the same answer from every resolver")
+			Want("the same answer from every resolver").
+			WithRemedy(checks.Fixf("If the record has just changed, wait until the old one has expired. Otherwise use %s to "+
+				"configure only resolvers that have the same zone, for example only the internal ones.", networkTool).
+				RunHere("%s", showResolvers).Repeatable())
 	default:
 		return conclusive[0].dnsAnswer, basis, nil
 	}
@@ -102,7 +149,11 @@ func (v probingNode) judgeMX(domain string) checks.Finding {
 	case answer.Rcode == "NXDOMAIN":
 		return mxCheck.Fail(basis, domain, "the mail domain %s does not exist in DNS (NXDOMAIN)", domain).
 			Want("an MX record").
+			WithRemedy(checks.Fixf("Check the spelling of %s. If it is right, register or renew the domain, and create its DNS zone.", domain).
+				Run("%s", lookupCommand("SOA", domain)).Repeatable()).
 			Shows(userservice.IncomingMail.Broken("%s does not exist in DNS", domain))
+	case len(answer.Values) == 0 && v.seesInternalZone(domain):
+		return mxCheck.Skip(basis, domain, notInInternalZoneReason, domain, "MX")
 	case len(answer.Values) == 0:
 		return mxCheck.Fail(basis, domain, "%s has no MX record", domain).
 			Got("%s", answer.describe()).
@@ -135,9 +186,15 @@ func (v probingNode) judgeMX(domain string) checks.Finding {
 	if worst.Status != checks.Pass {
 		return worst.WithEvidence("MX", "%s", records)
 	}
-	return mxCheck.Pass(basis, domain, "mail for %s goes to %s", domain, checks.JoinTexts(messages, ", ")).
-		Got("%s", records)
+
+	valid := mxCheck.Pass(basis, domain, "mail for %s goes to %s", domain, checks.JoinTexts(messages, ", ")).Got("%s", records)
+	if v.isBeforeServerInstallation() {
+		return v.judgeDestination(domain, answer, basis, valid)
+	}
+	return valid
 }
+
+const notInInternalZoneReason = "the internal zone of %s has no %s record, and public DNS was not seen"
 
 // judgeExchanger judges one mail exchanger that the domain's MX records name. An exchanger with a private address
 // passes for two reasons: the setup program carbonio-bootstrap expects the exchanger to be a platform node, and the
@@ -161,7 +218,9 @@ func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) chec
 	case answer.addressProblem() != "":
 		return mxCheck.Fail(basis, domain, "the mail exchanger %s of %s %s", name, domain, answer.addressProblem()).
 			Got("%s", evidence).
-			Want("an A record")
+			Want("an A record").
+			WithRemedy(v.unresolvedExchangerRemedy(domain, name)).
+			CausedBy(v.forwardLookupCauses(name)...)
 	case len(answer.Aliases) > 0:
 		return mxCheck.Warn(basis, domain,
 			"the mail exchanger %s of %s is an alias, which some mail servers reject", name, domain).
@@ -173,9 +232,20 @@ func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) chec
 	return mxCheck.Pass(basis, domain, "%s (%s)", name, answer.describe())
 }
 
-// exchangerNames returns the sorted host names in the mail domain's MX records, from all resolvers.
-func (v probingNode) exchangerNames() []string {
-	domain, _ := mailDomain(v.topology)
+// unresolvedExchangerRemedy returns the remedy for a mail exchanger without an address. It advises an A record only for
+// a name of the platform, because any other name is as likely to be a mistake in the MX record.
+func (v probingNode) unresolvedExchangerRemedy(domain, name string) checks.Remedy {
+	if v.setup.isServer(name) || v.setup.server != nil && isSameName(name, v.setup.publicName.Value) {
+		return v.serverRecordRemedy(name)
+	}
+	if _, isNode := v.topology.Node(name); isNode {
+		return checks.Fixf("On the DNS server, add an A record for %s.", name).Then(verifyRemedy("A", name))
+	}
+	return v.withMXRecord(checks.Fixf("If %s is the right name, give it an A record. Otherwise correct the MX record on the DNS server.", name), domain)
+}
+
+// exchangerNames returns the sorted host names in the MX records of domain, from all resolvers.
+func (v probingNode) exchangerNames(domain string) []string {
 	replies, _ := v.repliesTo("MX", domain)
 
 	var names []string
@@ -183,52 +253,6 @@ func (v probingNode) exchangerNames() []string {
 		names = append(names, xslices.Map(reply.valuesForFollowUps(), hostnameOfMXValue)...)
 	}
 	return xslices.SortedUnique(names)
-}
-
-// judgeWebmailName judges whether the webmail's public name resolves to public addresses.
-func (v probingNode) judgeWebmailName() checks.Finding {
-	if reason := explainUnevaluatedInventoryVariable(v.topology, platform.ComponentProxy, "webmailHostname"); reason != "" {
-		return webmailNameCheck.Unknown(checks.Unobserved(v.Vantage), "webmailHostname", "%s", reason)
-	}
-	name, problem := v.topology.WebmailHostname()
-	if problem != "" {
-		return webmailNameCheck.Skip(checks.Unobserved(v.Vantage), "webmailHostname", "%s", problem)
-	}
-
-	if v.topology.Discovery != nil && isInPrivateDomain(name) {
-		return webmailNameCheck.Skip(checks.Unobserved(v.Vantage), name, "%s is for internal use only", name)
-	}
-
-	const want = "a public address"
-	addRecord := checks.Fixf("On the DNS server, add an A record for %s with the proxy's public address.", name).
-		Then(verifyRemedy("A", name))
-
-	answer, basis, noAnswer := v.unanimousAnswer(webmailNameCheck, name, "A", name)
-	switch {
-	case noAnswer != nil && noAnswer.Status == checks.Warn:
-		return noAnswer.WithRemedy(addRecord)
-
-	case noAnswer != nil:
-		return *noAnswer
-
-	case answer.addressProblem() != "":
-		return webmailNameCheck.Fail(basis, name, "%s %s", name, answer.addressProblem()).
-			Got("%s", answer.describe()).
-			Want("%s", want).
-			WithRemedy(addRecord).
-			CausedBy(v.forwardLookupCauses(name)...).
-			Shows(userservice.Webmail.MayBeAffectedBy("%s does not resolve", name))
-
-	case !xslices.All(answer.Values, isPublicAddress):
-		queryPublicDNS := checks.Fixf("Look up the name on a machine outside your network. If it resolves to a public "+
-			"address there, nothing needs to change.").
-			Run("getent ahostsv4 %s", name)
-		return webmailNameCheck.Warn(basis, name, "on this node, %s resolves to an address that is not public", name).
-			Got("%s", answer.describe()).
-			Want("%s", want).
-			WithRemedy(queryPublicDNS.Repeatable())
-	}
-	return webmailNameCheck.Pass(basis, name, "%s resolves to %s", name, answer.describe())
 }
 
 // forwardLookupCauses returns a reference to the finding on the A record of name, if that is the name of a node.
@@ -301,5 +325,13 @@ func (v probingNode) judgePolicyRecord(kind mailPolicyRecordKind, domain, want s
 		}
 		return check.Pass(basis, domain, "%s has one %s record", name, kind.label).Got("%s", evidence)
 	}
-	return check.Warn(checks.Combine(v.Members...), domain, "%s has no %s record", domain, kind.label).Want("%s", want)
+
+	basis := checks.Combine(v.Members...)
+	switch {
+	case v.doesNotExist(domain):
+		return check.Skip(basis, domain, "%s does not exist in DNS", domain)
+	case v.seesInternalZone(domain):
+		return check.Skip(basis, domain, notInInternalZoneReason, domain, kind.label)
+	}
+	return check.Warn(basis, domain, "%s has no %s record", domain, kind.label).Want("%s", want)
 }

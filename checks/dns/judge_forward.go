@@ -3,7 +3,6 @@ package dns
 import (
 	"cmp"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -31,7 +30,11 @@ func (v probingNode) judgeForwardLookup(
 	var wrong []resolverReply
 	serversByProblem := map[string][]string{}
 	for _, reply := range replies {
-		if problem := reply.aRecordProblem(configured, actual); problem != "" {
+		problem := reply.aRecordProblem(configured, actual)
+		if problem == foreignAddressProblem && v.setup.isServer(node.Name) {
+			problem = v.describeForeignAddress(reply.dnsAnswer)
+		}
+		if problem != "" {
 			wrong = append(wrong, reply)
 			serversByProblem[problem] = append(serversByProblem[problem], reply.server)
 		}
@@ -54,6 +57,9 @@ func (v probingNode) judgeForwardLookup(
 	}
 
 	want := cmp.Or(configured, strings.Join(actual, " or "), "the same address")
+	if v.setup.isServer(node.Name) && len(wrong) > 0 && !v.looksTranslated(node, wrong) {
+		want = cmp.Or(v.wantedServerAddress(node.Name), "this server's address")
+	}
 	return finding.Got("%s", formatReplies(replies)).Want("%s from every resolver", want)
 }
 
@@ -76,6 +82,15 @@ func (v probingNode) judgeWrongReplies(
 		finding = forwardLookupCheck.Warn(basis, node.Name, "%s %s, which systemd-resolved also queries", node.Name, problems)
 	default:
 		finding = forwardLookupCheck.Fail(basis, node.Name, "%s %s", node.Name, problems)
+	}
+
+	if v.setup.isServer(node.Name) && first.isConclusive() && len(v.serverInterfaces()) > 0 {
+		// The interfaces show which addresses are the server's, so the mistake is in DNS.
+		finding = finding.WithRemedy(v.serverRecordRemedy(node.Name))
+		if finding.Status == checks.Warn {
+			return v.withExchangerCause(finding, node.Name)
+		}
+		return finding
 	}
 	finding = finding.WithRemedy(aRecordRemedy(node, v.configuredAddress(node), first))
 
@@ -145,10 +160,12 @@ func (r resolverReply) aRecordProblem(configured string, actual []string) string
 	case configured == "" && len(actual) == 0, len(r.Values) == 1 && belongsToNode(r.Values[0]):
 		return ""
 	case !slices.ContainsFunc(r.Values, belongsToNode):
-		return "does not resolve to the address that the platform uses"
+		return foreignAddressProblem
 	}
 	return "resolves to other addresses in addition to its own"
 }
+
+const foreignAddressProblem = "does not resolve to the address that the platform uses"
 
 // describeARecordProblems returns the problems of a node's A record as one text.
 // It names the affected servers unless all resolvers that replied have the problem.
@@ -177,16 +194,15 @@ func (v probingNode) hostsFileAddresses(node platform.Node) ([]string, bool) {
 }
 
 // looksTranslated reports whether the node seems to be behind NAT: its IPv4 addresses are all private, and each reply
-// has one public address.
+// has one public address. For a single server, that must be its public address.
 func (v probingNode) looksTranslated(node platform.Node, replies []resolverReply) bool {
-	isPublic := func(text string) bool {
-		address, err := netip.ParseAddr(text)
-		return err == nil && address.Is4() && address.IsGlobalUnicast() && !address.IsPrivate()
+	if v.setup.isServer(node.Name) && canBePublicName(node.Name) {
+		return v.isServerBehindNAT(replies)
 	}
 
 	actual := v.interfaceAddressesOf(node)
-	return slices.Contains(actual, node.Address.String()) && !slices.ContainsFunc(actual, isPublic) &&
-		xslices.All(replies, func(r resolverReply) bool { return len(r.Values) == 1 && isPublic(r.Values[0]) })
+	return slices.Contains(actual, node.Address.String()) && !slices.ContainsFunc(actual, isPublicAddress) &&
+		xslices.All(replies, func(r resolverReply) bool { return len(r.Values) == 1 && isPublicAddress(r.Values[0]) })
 }
 
 // natRemedy returns the advice for a node whose A record may be the public side of a NAT router.
@@ -213,8 +229,7 @@ func aRecordRemedy(node platform.Node, address string, reply resolverReply) chec
 
 	advice := checks.Fixf("On the DNS server, create a single A record for %s with the address that the other nodes use to reach it.", node.Name)
 	if address != "" {
-		advice = checks.Fixf("On the DNS server, add the following A record, and remove any other A records for this name.").
-			Run("# %s. IN A %s", node.Name, address)
+		advice = addARecordRemedy(node.Name, address)
 	}
 	return advice.Then(verifyHereRemedy("A", node.Name))
 }
@@ -252,12 +267,25 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	}
 
 	isOnInterface := func(address string) bool { return slices.Contains(v.interfaceAddressesOf(node), address) }
+	if v.setup.isOnlyServer(node.Name) && xslices.All(listed, isOnInterface) {
+		switch {
+		case xslices.All(v.addressesInDNS(node.Name), isOnInterface):
+			return hostsFileAgreementCheck.Skip(basis, node.Name, "/etc/hosts and DNS both have addresses of this single server")
+		case v.looksTranslated(node, xslices.Filter(withAddress, func(r resolverReply) bool { return !slices.Equal(r.Values, listed) })):
+			return v.skipBehindNAT(hostsFileAgreementCheck, basis, node)
+		}
+	}
+
 	if xslices.All(listed, isOnInterface) && v.looksTranslated(node, withAddress) {
-		return hostsFileAgreementCheck.Warn(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
+		finding := hostsFileAgreementCheck.Warn(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
 			Got("/etc/hosts: %s\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
 			Want("the same address in /etc/hosts and in DNS").
 			WithRemedy(natRemedy(node)).
 			CausedBy(forwardLookupCheck.Ref(node.Name))
+		if v.setup.isServer(node.Name) {
+			return v.withHowToNameRoles(finding)
+		}
+		return finding
 	}
 
 	return hostsFileAgreementCheck.Fail(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).

@@ -45,13 +45,17 @@ func (v probingNode) isInstalledBehindNAT(node platform.Node) bool {
 }
 
 // judgeTranslatedNode judges the A record of a node that seems to be behind NAT, by the address that Postfix uses for it.
-// If that address is not known, the finding is a warning.
+// If that address is not known, the finding is a warning, except on a single server.
 func (v probingNode) judgeTranslatedNode(node platform.Node, replies []resolverReply, basis checks.Provenance) checks.Finding {
 	routes := v.lmtpRoutes[strings.ToLower(node.Name)]
 	for _, route := range routes {
 		if route.Vantage == v.Vantage && route.isBroken() {
 			return judgeBrokenRoute(node, route)
 		}
+	}
+
+	if v.setup.isOnlyServer(node.Name) {
+		return v.skipBehindNAT(forwardLookupCheck, basis, node).Got("%s", formatReplies(replies))
 	}
 
 	// Another MTA reports its own broken route.
@@ -67,6 +71,9 @@ func (v probingNode) judgeTranslatedNode(node platform.Node, replies []resolverR
 	if v.isInstalled[strings.ToLower(node.Name)] && node.Has(platform.ComponentMailstore) {
 		finding = finding.CausedBy(judged.MailstoreBehindNATRef(node.Name))
 		finding.MayBeConsequence = true
+	}
+	if v.setup.isServer(node.Name) {
+		return v.withHowToNameRoles(finding)
 	}
 	return finding
 }

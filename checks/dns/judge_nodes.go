@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/identity"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -63,20 +64,23 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 		if !forwardIsExact || !j.tally.CountPasses(forwardLookupCheck, dnsBasis, 1) {
 			replies, basis := v.repliesTo("A", node.Name)
 			missingA.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
-			findings = append(findings, j.deferToNameQuestion(node, v.judgeForwardLookup(node, replies, basis)))
+			findings = append(findings, v.inViewOfSingleServer(node, j.deferToNameQuestion(node, v.judgeForwardLookup(node, replies, basis))))
 		}
 
 		bothAreExact := forwardIsExact && slices.Equal(hostsFile[want.name], []string{want.address})
 		if !bothAreExact || !j.tally.CountPasses(hostsFileAgreementCheck, dnsAndHostsBasis, 1) {
-			findings = append(findings, v.judgeHostsAgreement(node))
+			findings = append(findings, v.inViewOfSingleServer(node, v.judgeHostsAgreement(node)))
 		}
 
-		reverseIsExact := v.allResolversReturn(dnsQuestion{"PTR", want.address}, want.name)
+		reverseIsExact := v.setup.server == nil && v.allResolversReturn(dnsQuestion{"PTR", want.address}, want.name)
 		if !reverseIsExact || !j.tally.CountPasses(reverseLookupCheck, dnsBasis, 1) {
 			finding := v.judgeNodePTR(node, platformNames)
 			if finding.Status != checks.Skip && !xnetip.IsPublic(node.Address) {
 				replies, _ := v.repliesTo("PTR", want.address)
 				missingPTR.addIfMissing(replies, missingRecord{nodeIndex: i, findingIndex: len(findings)})
+			}
+			if !v.setup.isServer(node.Name) {
+				finding = v.asNeighbourWarning(finding)
 			}
 			findings = append(findings, j.deferToNameQuestion(node, finding))
 		}
@@ -89,14 +93,35 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 			j.groupIfMostNodesLackRecord(v, findings, reason, missing)
 		}
 	}
-	j.tally.Add(findings...)
+	j.tally.Add(v.withPremises(findings)...)
+}
+
+// inViewOfSingleServer returns a finding about a node's name, adapted to a platform that is or may be a single server.
+func (v probingNode) inViewOfSingleServer(node platform.Node, finding checks.Finding) checks.Finding {
+	if v.setup.isServer(node.Name) {
+		return v.withServerNameCauses(finding)
+	}
+	return v.asNeighbourWarning(finding)
+}
+
+// asNeighbourWarning returns a finding about another node than the probing one. If that node is only a line in
+// /etc/hosts, it may be no part of the platform, so its problem is only a warning.
+func (v probingNode) asNeighbourWarning(finding checks.Finding) checks.Finding {
+	if v.setup.server == nil || !isProblem(finding) {
+		return finding
+	}
+
+	if finding.Status == checks.Fail {
+		finding.Status = checks.Warn
+		finding.MayBeConsequence = true
+	}
+	return v.withHowToNameRoles(finding)
 }
 
 // deferToNameQuestion returns the finding about a node's record. If the node's name may be a typo, the remedy asks for
 // the right name, because the usual one would put the typo into DNS.
 func (j *nodeRecordsJudge) deferToNameQuestion(node platform.Node, finding checks.Finding) checks.Finding {
-	isProblem := finding.Status == checks.Fail || finding.Status == checks.Warn
-	if !isProblem || !identity.HasUnconfirmedName(j.scope.Identity(node.Name)) {
+	if !isProblem(finding) || !identity.HasUnconfirmedName(j.scope.Identity(node.Name)) {
 		return finding
 	}
 	return finding.WithRemedy(fix.IdentityConflictRemedy(j.scope, node.Name)).CausedBy(checks.HostsSelfRef(node.Name))
@@ -149,6 +174,8 @@ type missingZoneRecords struct {
 	nodeIndexes map[int]bool
 	// hasFailure is set if at least one of the findings about the missing records is a failure rather than a warning.
 	hasFailure bool
+	// mayBeSingleServer is set if the other nodes are only lines in /etc/hosts.
+	mayBeSingleServer bool
 }
 
 // findingTarget returns the name under which the missing records are reported together, such as "nodes at 10.0.0.2
@@ -171,11 +198,12 @@ func (j *nodeRecordsJudge) groupIfMostNodesLackRecord(
 
 	resolvers := v.effectiveResolvers()
 	gap := j.findOrAddZoneGap(&missingZoneRecords{
-		check:         findings[missing[0].findingIndex].Check,
-		servers:       strings.Join(cluster.NodeNames(resolvers), ", "),
-		failureReason: reason,
-		basis:         checks.Combine(resolvers...),
-		nodeIndexes:   map[int]bool{},
+		check:             findings[missing[0].findingIndex].Check,
+		servers:           strings.Join(cluster.NodeNames(resolvers), ", "),
+		failureReason:     reason,
+		basis:             checks.Combine(resolvers...),
+		nodeIndexes:       map[int]bool{},
+		mayBeSingleServer: v.setup.server != nil,
 	})
 	gap.basis = checks.Combine(gap.basis, checks.Combine(v.Members...))
 
@@ -240,6 +268,9 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 
 		if len(records) > 0 {
 			remedy = remedy.Run("%s", shell.Lines(records...))
+		}
+		if gap.mayBeSingleServer {
+			remedy = remedy.Then(checks.Fixf(soleserver.HowToNameRoles))
 		}
 		j.tally.Add(finding.Want("a record for each node").WithRemedy(remedy).AsGroup())
 	}

@@ -116,7 +116,7 @@ func nodeRecordProblems(testCase checkstest.Case, earlierPasses int) string {
 		}
 	}
 
-	vantages := collectProbingNodes(testCase.Scope, checks.NewObservations(testCase.Seen))
+	vantages := collectProbingNodes(testCase.Scope, checks.NewObservations(testCase.Seen), plannedMailSetup(testCase.Scope))
 	judge := newNodeRecordsJudge(checks.Scope{}, tally, vantages)
 
 	for _, vantage := range vantages {

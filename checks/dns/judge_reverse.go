@@ -1,42 +1,107 @@
 package dns
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
-
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
-// allowedPTRNames returns the names of the mail exchangers, the webmail and all nodes. The PTR record of a public
+// An expectedPTR describes the PTR records that one finding judges.
+type expectedPTR struct {
+	target    string
+	addresses []string
+	// name is the name that a fix puts into the records. It is empty if the platform has no name that is fit for that.
+	name string
+	// allowedNames are the names that pass.
+	allowedNames []string
+	// ifMissing and ifWrong make the findings for an address without a record, and with a record for another name.
+	ifMissing, ifWrong findingConstructor
+}
+
+// allowedPTRNames returns the names of the mail exchangers, the public names and all nodes. The PTR record of a public
 // address may hold any of them, because several machines may share that address.
 func (v probingNode) allowedPTRNames() []string {
 	webmail, _ := v.topology.WebmailHostname()
-	names := append(v.exchangerNames(), webmail)
-	for _, node := range v.topology.Nodes {
-		names = append(names, node.Name)
-	}
-	return names
+	return slices.Concat(
+		v.exchangerNames(v.setup.publicDomain()),
+		[]string{webmail, v.setup.publicName.Value},
+		platform.NodeNames(v.topology.Nodes))
 }
 
-// judgeExchangerPTRs judges the PTR records for the public addresses of the mail exchangers. It skips an exchanger
-// whose name is outside the mail domain, as with an outside provider. It also skips an exchanger that is a platform
-// node, because judgeNodePTR covers the nodes.
-func (v probingNode) judgeExchangerPTRs() []checks.Finding {
-	domain, _ := mailDomain(v.topology)
-
+// judgePublicPTRs judges the public addresses that judgeNodePTR does not cover: those of the mail exchangers, and
+// those from which a single server sends. It leaves out an exchanger whose name is outside the mail domain, as with
+// an outside provider.
+func (v probingNode) judgePublicPTRs() []checks.Finding {
 	var findings []checks.Finding
-	for _, name := range v.exchangerNames() {
+	var covered []string
+	if server := v.setup.server; server != nil && v.explainIrrelevantPTR(server.Node) == "" {
+		covered = append(covered, server.Address.String())
+	}
+
+	domain := v.setup.publicDomain()
+	for _, name := range v.exchangerNames(domain) {
 		_, isNode := v.topology.Node(name)
-		inMailDomain := strings.HasSuffix(strings.ToLower(name), "."+strings.ToLower(domain))
-		if addresses := v.publicAddresses(name); !isNode && inMailDomain && len(addresses) > 0 {
-			findings = append(findings, v.judgePTRs(name, addresses, v.allowedPTRNames()))
+		addresses := v.publicAddresses(name)
+		if isNode || !isInDomain(name, domain) || isSameName(name, domain) || len(addresses) == 0 {
+			continue
+		}
+
+		findings = append(findings, v.judgeExchangerPTR(name, addresses, covered))
+		covered = append(covered, addresses...)
+	}
+
+	if v.setup.server == nil || v.relayHost() != "" {
+		return findings
+	}
+	for _, address := range v.sendingAddresses() {
+		if !slices.Contains(covered, address) && v.shouldJudgeSender(address) {
+			findings = append(findings, v.withHowToNameRoles(v.judgeServerPTR(address, address)))
 		}
 	}
 	return findings
+}
+
+// shouldJudgeSender reports whether a sending address of the single server gets a finding of its own.
+func (v probingNode) shouldJudgeSender(address string) bool {
+	// After the installation, dns.outgoing judges the stated addresses and those of the interfaces.
+	if v.setup.server.isInstalled && (!v.setup.publicAddress.IsInferred || v.serverHas(address)) {
+		return false
+	}
+	// Releases up to 0.4.0 did not always query the record.
+	return address == v.setup.stated.PublicAddress || v.wasQueried(dnsQuestion{"PTR", address})
+}
+
+// judgeExchangerPTR judges the PTR records of a mail exchanger. Other findings judge the covered addresses.
+func (v probingNode) judgeExchangerPTR(name string, addresses, covered []string) checks.Finding {
+	unobserved := checks.Unobserved(v.Vantage)
+	switch server := v.setup.server; {
+	case v.relayHost() != "":
+		return reverseLookupCheck.Skip(unobserved, name, relaySkipReason, v.relayHost())
+	case server != nil && len(addresses) == 1 && slices.Contains(covered, addresses[0]):
+		return reverseLookupCheck.Skip(unobserved, name, "another result covers the PTR record of %s", addresses[0])
+	case server != nil && len(addresses) == 1 && slices.Contains(v.sendingAddresses(), addresses[0]):
+		return v.judgeServerPTR(name, addresses[0])
+	case v.isBeforeServerInstallation() && server.isCertain && len(v.sendingAddresses()) > 0:
+		return reverseLookupCheck.Skip(unobserved, name, "this server sends no mail from the address of %s", name)
+	}
+
+	finding := v.judgePTRs(expectedPTR{
+		target:       name,
+		addresses:    addresses,
+		name:         name,
+		allowedNames: v.allowedPTRNames(),
+		ifMissing:    reverseLookupCheck.Fail,
+		ifWrong:      reverseLookupCheck.Warn,
+	})
+	if v.setup.domain.IsInferred {
+		return v.dependingOnHostname(finding)
+	}
+	return finding
 }
 
 // publicAddresses returns the sorted public addresses of name, whose PTR records were queried.
@@ -53,28 +118,59 @@ func (v probingNode) publicAddresses(name string) []string {
 	return xslices.SortedUnique(addresses)
 }
 
+const relaySkipReason = "mail is sent through the relay host %s"
+
+// relayHost returns the host through which all mail is sent, or "" if none is known.
+func (v probingNode) relayHost() string {
+	if v.setup.server == nil {
+		return v.setup.stated.RelayHost
+	}
+	return cmp.Or(v.setup.stated.RelayHost, checks.TruncateErrorDetail(v.postfixRelay))
+}
+
+// explainIrrelevantPTR returns the reason why the PTR record of a node's address does not matter, or "" if it does.
+func (v probingNode) explainIrrelevantPTR(node platform.Node) string {
+	isPublic := xnetip.IsPublic(node.Address)
+	isOnlyServer := v.setup.isOnlyServer(node.Name)
+
+	switch {
+	case v.relayHost() != "" && (isPublic || isOnlyServer):
+		return checks.Textf(relaySkipReason, v.relayHost()).String()
+	case v.setup.isServer(node.Name) && len(v.sendingAddresses()) == 0 && (isOnlyServer && !isPublic || !node.Address.IsValid()):
+		return "the public address is not known; set public_address in the configuration"
+	case !node.Address.IsValid():
+		return "the address of " + node.Name + " is unknown"
+	case node.AddressFrom == platform.AddressFromConfiguration:
+		return node.Name + " is an address, not a name"
+	case node.AddressFrom == hostsPath && v.interfacesContradictAddress(node):
+		return "/etc/hosts maps " + node.Name + " to " + node.Address.String() + ", but the node does not have that address"
+	case isOnlyServer && !isPublic:
+		return "the private address of a single server needs no PTR record"
+	case isOnlyServer && v.isReplacedByStatedAddress(node):
+		return "the stated public address is not " + node.Address.String()
+	case !isPublic && !strings.Contains(node.Name, "."):
+		return node.Name + " has no domain, so it cannot be in DNS"
+	}
+	return ""
+}
+
+// isReplacedByStatedAddress reports whether the setting public_address names another IPv4 address than the node's, and
+// mail is not stated to leave from the node's.
+func (v probingNode) isReplacedByStatedAddress(node platform.Node) bool {
+	return isIPv4Address(v.setup.stated.PublicAddress) && !slices.Contains(v.sendingAddresses(), node.Address.String())
+}
+
 // judgeNodePTR judges the PTR record of a node's address. It is skipped if the address does not belong to the node,
 // because no PTR record would be right for it.
 func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) checks.Finding {
 	unobserved := checks.Unobserved(v.Vantage)
-	switch {
-	case !node.Address.IsValid():
-		return reverseLookupCheck.Skip(unobserved, node.Name, "the address of %s is unknown", node.Name)
-	case node.AddressFrom == platform.AddressFromConfiguration:
-		return reverseLookupCheck.Skip(unobserved, node.Name, "%s is an address, not a name", node.Name)
-	case node.AddressFrom == hostsPath && v.interfacesContradictAddress(node):
-		return reverseLookupCheck.Skip(unobserved, node.Name,
-			"/etc/hosts maps %s to %s, but the node does not have that address", node.Name, node.Address)
+	if reason := v.explainIrrelevantPTR(node); reason != "" {
+		return reverseLookupCheck.Skip(unobserved, node.Name, "%s", reason)
 	}
 
-	allowedNames := []string{node.Name}
-	if xnetip.IsPublic(node.Address) {
-		allowedNames = platformNames
-	}
-
-	finding := v.judgePTRs(node.Name, []string{node.Address.String()}, allowedNames)
+	finding := v.judgeNodeAddress(node, platformNames)
 	switch {
-	case finding.Status == checks.Pass:
+	case finding.Status == checks.Pass, finding.Status == checks.Skip:
 		return finding
 	case finding.Status == checks.Warn && v.isInstalledBehindNAT(node):
 		return reverseLookupCheck.Skip(unobserved, node.Name,
@@ -83,6 +179,9 @@ func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) ch
 		remedy := checks.Fixf("First find out which address %s has, because /etc/hosts and DNS disagree. "+
 			"Only that address needs a PTR record.", node.Name)
 		return finding.WithRemedy(remedy).CausedBy(forwardLookupCheck.Ref(node.Name))
+	case v.setup.isServer(node.Name) && slices.Contains(v.serverInterfaces(), node.Address.String()):
+		// The address is certain, so a wrong A record does not explain its PTR record.
+		return finding
 	case node.AddressFrom == hostsPath:
 		return finding.CausedBy(forwardLookupCheck.Ref(node.Name))
 	case node.HasGuessedAddress() && v.resolvesToOtherAddress(node):
@@ -90,6 +189,59 @@ func (v probingNode) judgeNodePTR(node platform.Node, platformNames []string) ch
 			"the ansible_host value of %s (%s) differs from the node's address in DNS", node.Name, node.Address)
 	}
 	return finding
+}
+
+// judgeNodeAddress judges the PTR record of an address that is taken to be the node's.
+// Only a public address without any record is a failure, because the Carbonio manual requires a PTR record for it.
+// For a private address, a PTR record is only our recommendation.
+func (v probingNode) judgeNodeAddress(node platform.Node, platformNames []string) checks.Finding {
+	expected := expectedPTR{
+		target:       node.Name,
+		addresses:    []string{node.Address.String()},
+		name:         node.Name,
+		allowedNames: []string{node.Name},
+		ifMissing:    reverseLookupCheck.Warn,
+		ifWrong:      reverseLookupCheck.Warn,
+	}
+
+	switch isPublic := xnetip.IsPublic(node.Address); {
+	case v.setup.isServer(node.Name) && isPublic:
+		return v.judgeServerPTR(node.Name, node.Address.String())
+	case v.setup.isServer(node.Name):
+		return v.withServerNameCauses(v.withHowToNameRoles(v.judgePTRs(expected)))
+	case isPublic:
+		expected.allowedNames = platformNames
+		expected.ifMissing = reverseLookupCheck.Fail
+		if !canBePublicName(node.Name) {
+			expected.name = v.setup.stated.PublicName
+		}
+	}
+	return v.judgePTRs(expected)
+}
+
+// judgeServerPTR judges the PTR record of a public address of the single server. An address that no interface has
+// causes a failure only if it was stated, because mail may leave a NAT router from another address than DNS has.
+func (v probingNode) judgeServerPTR(target, address string) checks.Finding {
+	isOwn := v.serverHas(address)
+	isStated := address == v.setup.stated.PublicAddress || slices.Contains(v.setup.senders, address)
+
+	finding := v.judgePTRs(expectedPTR{
+		target:       target,
+		addresses:    []string{address},
+		name:         v.setup.mailHostname(),
+		allowedNames: v.allowedPTRNames(),
+		ifMissing:    chooseFailOrWarn(reverseLookupCheck, isOwn || isStated),
+		ifWrong:      chooseFailOrWarn(reverseLookupCheck, isStated && !isOwn && !v.setup.server.isInstalled),
+	})
+
+	if isProblem(finding) && !isOwn && !isStated {
+		finding = finding.WithRemedy(finding.Remedy.Then(checks.Fixf("The address is inferred from the A record of %s. "+
+			"If mail leaves from another one, set mail_addresses in the configuration (-c).", v.setup.mailHostname())))
+	}
+	if v.setup.stated.PublicName != "" {
+		return finding
+	}
+	return v.withServerNameCauses(finding)
 }
 
 // resolvesToOtherAddress reports whether every resolver returns a usable address for the node that differs from the
@@ -101,54 +253,63 @@ func (v probingNode) resolvesToOtherAddress(node platform.Node) bool {
 	})
 }
 
-// judgePTRs judges whether each address of name has a PTR record with one of allowedNames on every resolver.
-func (v probingNode) judgePTRs(name string, addresses, allowedNames []string) checks.Finding {
-	isAllowed := func(ptr string) bool { return containsName(allowedNames, ptr) }
+// judgePTRs judges whether each address has a PTR record with an allowed name on every resolver.
+func (v probingNode) judgePTRs(expected expectedPTR) checks.Finding {
+	isAllowed := func(ptr string) bool { return containsName(expected.allowedNames, ptr) }
 
 	var bases []checks.Provenance
-	for _, address := range addresses {
+	for _, address := range expected.addresses {
 		replies, basis := v.repliesTo("PTR", address)
 		if len(replies) == 0 {
-			return v.unansweredFinding(reverseLookupCheck, name, dnsQuestion{"PTR", address}, "the PTR record of "+address)
+			return v.unansweredFinding(reverseLookupCheck, expected.target, dnsQuestion{"PTR", address}, "the PTR record of "+address)
 		}
 		for _, reply := range replies {
 			if !slices.ContainsFunc(reply.Values, isAllowed) {
-				return judgeWrongPTR(basis, name, address, reply).Got("%s", formatReplies(replies)).Want("%s", name)
+				return expected.judgeWrongReply(basis, address, reply).
+					Got("%s", formatReplies(replies)).
+					Want("%s", cmp.Or(expected.name, "the server's public name"))
 			}
 		}
 		// One resolver's reply is enough evidence, even if other resolvers did not reply.
 		bases = append(bases, basis.AcceptPartial())
 	}
 
-	return reverseLookupCheck.Pass(checks.Combine(bases...), name,
-		"the PTR record of %s is correct", strings.Join(addresses, ", "))
+	return reverseLookupCheck.Pass(checks.Combine(bases...), expected.target,
+		"the PTR record of %s is correct", strings.Join(expected.addresses, ", "))
 }
 
-// judgeWrongPTR returns the finding for a reply that lacks the expected PTR record.
-// Only a public address without any record is a failure, because the Carbonio manual requires a PTR record for it.
-// For a private address, a PTR record is only our recommendation.
-func judgeWrongPTR(basis checks.Provenance, name, address string, reply resolverReply) checks.Finding {
-	if !reply.isConclusive() {
+// judgeWrongReply returns the finding for a reply that lacks the expected PTR record.
+func (e expectedPTR) judgeWrongReply(basis checks.Provenance, address string, reply resolverReply) checks.Finding {
+	owner := e.target
+	if isAddress(owner) {
+		owner = cmp.Or(e.name, "this server")
+	}
+
+	switch {
+	case !reply.isConclusive():
 		remedy := checks.Fixf("Find out why %s gets no answer from the reverse zone's authoritative server.", reply.server).
 			RunHere("%s", lookupCommand("PTR", address))
-		return reverseLookupCheck.Warn(basis, name,
-			"the PTR record of %s (%s) cannot be looked up: %s", address, name, reply.describe()).
+		return reverseLookupCheck.Warn(basis, e.target,
+			"the PTR record of %s (%s) cannot be looked up: %s", address, owner, reply.describe()).
 			WithRemedy(remedy.Repeatable())
-	}
 
-	where := "On the DNS server,"
-	if isPublicAddress(address) {
-		where = "Ask the provider of the address to"
-	}
-	remedy := checks.Fixf("%s set the PTR record of %s to %s.", where, address, name).
-		Then(verifyHereRemedy("PTR", address))
+	case len(reply.Values) == 0:
+		return e.ifMissing(basis, e.target, "%s (%s) has no PTR record", address, owner).WithRemedy(e.remedy(address))
 
-	if len(reply.Values) > 0 {
-		return reverseLookupCheck.Warn(basis, name,
-			"the PTR record of %s is %s, but %s is expected", address, reply.Values[0], name).
-			WithRemedy(remedy)
+	case e.name == "":
+		return reverseLookupCheck.Skip(basis, e.target, "the hostname is no public name; set public_name in the configuration")
 	}
-	return chooseFailOrWarn(reverseLookupCheck, isPublicAddress(address))(basis, name,
-		"%s (%s) has no PTR record", address, name).
-		WithRemedy(remedy)
+	return e.ifWrong(basis, e.target, "the PTR record of %s is %s, but %s is expected", address, reply.Values[0], e.name).
+		WithRemedy(e.remedy(address))
+}
+
+func (e expectedPTR) remedy(address string) checks.Remedy {
+	remedy := checks.Fixf("On the DNS server, set the PTR record of %s to %s.", address, e.name)
+	switch {
+	case e.name == "":
+		remedy = checks.Fixf("Ask the provider of the address to set the PTR record of %s to the server's full public name.", address)
+	case isPublicAddress(address):
+		remedy = checks.Fixf("Ask the provider of the address to set the PTR record of %s to %s.", address, e.name)
+	}
+	return remedy.Then(verifyHereRemedy("PTR", address))
 }

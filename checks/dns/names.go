@@ -8,37 +8,26 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/xnetip"
-	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
 // maxDomainLength is the length of the longest valid DNS name, in characters.
 const maxDomainLength = 253
 
-// mailDomain returns the first of the platform's mail domains that can be looked up, or the reason why there is none.
-func mailDomain(topology platform.Topology) (domain, problem string) {
-	if domains := publicMailDomains(topology); len(domains) > 0 {
-		return domains[0], ""
-	}
-	return "", explainUnusableMailDomain(topology.MailDomain())
+// canBePublicName reports whether name is fully qualified and may exist in the public DNS.
+func canBePublicName(name string) bool { return platform.IsValidFQDN(name) && !isInPrivateDomain(name) }
+
+// parentOf returns name without its first label.
+func parentOf(name string) string {
+	_, parent, _ := strings.Cut(name, ".")
+	return parent
 }
 
-// publicMailDomains returns the platform's mail domains that can be looked up.
-func publicMailDomains(topology platform.Topology) []string {
-	return xslices.Filter(topology.MailDomains(), func(domain string) bool { return explainUnusableMailDomain(domain) == "" })
-}
+func isSameName(a, b string) bool { return strings.EqualFold(a, b) }
 
-// explainUnusableMailDomain returns the reason why a mail domain cannot be looked up, or "" if it can.
-func explainUnusableMailDomain(domain string) string {
-	switch {
-	case domain == "":
-		return "no node has a fully qualified name, so there is no mail domain"
-	case !platform.IsValidFQDN(domain):
-		return domain + " is not a valid mail domain"
-	case isInPrivateDomain(domain):
-		return domain + " is for internal use only, so it has no public DNS records"
-	}
-	return ""
+// isInDomain reports whether name is domain or a name below it. No name is in the empty domain.
+func isInDomain(name, domain string) bool {
+	return domain != "" && strings.HasSuffix("."+strings.ToLower(name), "."+strings.ToLower(domain))
 }
 
 // privateTopLevelDomains never appear in the public DNS. They come from RFC 6761, RFC 6762, RFC 8375, ICANN's
@@ -57,8 +46,8 @@ func isInPrivateDomain(name string) bool {
 // mailDomainIfMTA returns the mail domain if this node is an installed MTA and the domain can be looked up.
 func mailDomainIfMTA(scope checks.Scope) (string, bool) {
 	self := scope.Self()
-	domain, problem := mailDomain(scope.Topology)
-	return domain, problem == "" && self.Phase == checks.Health && scope.Node(self.Node).Has(platform.ComponentMTA)
+	domain := plannedMailSetup(scope).publicDomain()
+	return domain, domain != "" && self.Phase == checks.Health && scope.Node(self.Node).Has(platform.ComponentMTA)
 }
 
 // explainUnevaluatedInventoryVariable returns a message if a group variable of the inventory has a value that only
@@ -80,6 +69,11 @@ func parseAddress(s string) netip.Addr {
 }
 
 func isAddress(s string) bool { return parseAddress(s).IsValid() }
+
+func isIPv4Address(s string) bool { return parseAddress(s).Is4() }
+
+// isPrivateAddress reports whether s is an IP address that only other machines of the same site can reach.
+func isPrivateAddress(s string) bool { return parseAddress(s).IsGlobalUnicast() && !isPublicAddress(s) }
 
 func isLoopbackAddress(s string) bool { return parseAddress(s).IsLoopback() }
 

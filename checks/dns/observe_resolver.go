@@ -29,7 +29,7 @@ func resolverTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]dn
 		return nil, err
 	}
 
-	questions := initialQuestions(scope.Topology)
+	questions := initialQuestions(plannedMailSetup(scope), listInterfaceAddresses(host))
 	var targets []checks.Target[[]dnsQuestion]
 	for _, server := range xslices.SortedUnique(slices.Concat(conf.Servers, conf.Upstream)) {
 		targets = append(targets, checks.Target[[]dnsQuestion]{

@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"slices"
@@ -15,7 +16,8 @@ import (
 // outgoingMailParams describes the mail that an MTA sends, as far as that is known before the probe runs.
 type outgoingMailParams struct {
 	Domain string `json:"domain"`
-	// Addresses is the value of the setting mail_addresses. If it is empty, the MTA's public addresses are used.
+	// Addresses is the value of the setting mail_addresses, or a single server's public_address. If it is empty, the MTA's
+	// public addresses are used.
 	Addresses []string `json:"addresses,omitempty"`
 }
 
@@ -38,6 +40,9 @@ func outgoingMailTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[out
 
 	node := scope.Self().Node
 	params := outgoingMailParams{Domain: domain, Addresses: senderIPsSetting.Value(scope)}
+	if setup := plannedMailSetup(scope); len(params.Addresses) == 0 && setup.isOnlyServer(node) && setup.stated.PublicAddress != "" {
+		params.Addresses = []string{setup.stated.PublicAddress}
+	}
 	return []checks.Target[outgoingMailParams]{{Name: node, Node: node, Ask: params}}, nil
 }
 
@@ -124,18 +129,38 @@ func (a answersByQuestion) values(recordType, name string) ([]string, bool) {
 	return answer.Values, answer.isConclusive()
 }
 
+// findPrivatePTRName returns a name in the PTR records of address that has only private addresses, or "".
+func (a answersByQuestion) findPrivatePTRName(address string) string {
+	names, _ := a.values("PTR", address)
+	for _, name := range names {
+		if addresses, _ := a.values("A", name); len(addresses) > 0 && xslices.All(addresses, isPrivateAddress) {
+			return name
+		}
+	}
+	return ""
+}
+
+// An outgoingMailContext is what the judge knows about an MTA apart from its probe of outgoing mail.
+type outgoingMailContext struct {
+	// statedRelay is the value of the setting relay_host.
+	statedRelay    string
+	isSingleServer bool
+	// seesInternalZone is set if the MTA's resolvers have other records for the mail domain than receivers see.
+	seesInternalZone bool
+}
+
 // judgeOutgoingMail returns a finding for each address that an MTA sends from, judged as a receiving mail server would
 // judge it.
-func judgeOutgoingMail(result outgoingMailResult, isSingleServer bool) []checks.Finding {
+func judgeOutgoingMail(result outgoingMailResult, known outgoingMailContext) []checks.Finding {
 	data, ok := result.Data()
 	mta := result.Target.Name
 	switch {
 	case !ok || result.ProbeError() != checks.ProbeError{}:
 		return []checks.Finding{outgoingMailCheck.UnknownFromProbe(result, mta)}
-	case data.Relay != "":
+	case data.Relay != "" || known.statedRelay != "":
 		return []checks.Finding{outgoingMailCheck.Skip(result, mta,
 			"%s sends mail through the relay %s, so receivers see the relay's address",
-			mta, checks.TruncateErrorDetail(data.Relay))}
+			mta, checks.TruncateErrorDetail(cmp.Or(data.Relay, known.statedRelay)))}
 	case len(data.Addresses) == 0:
 		return []checks.Finding{outgoingMailCheck.Skip(result, mta,
 			"%s has no public address, and mail_addresses is not set", mta)}
@@ -154,12 +179,21 @@ func judgeOutgoingMail(result outgoingMailResult, isSingleServer bool) []checks.
 	var findings []checks.Finding
 	for _, address := range data.Addresses {
 		finding := judgeSenderName(result, answers, data.Helo, address)
-		if finding.Status == checks.Pass || finding.Status == checks.Warn {
+		switch internalName := answers.findPrivatePTRName(address); {
+		case internalName != "" && !slices.Contains(publicResolvers, data.Server):
+			finding = withNote(outgoingMailCheck.Skip(result, address,
+				"the PTR record of %s is %s, whose public records are hidden by an internal zone", address, internalName),
+				internalZoneNote(parentOf(internalName)))
+		case finding.Status == checks.Pass && known.seesInternalZone && judgeSenderSPF(result, answers, address).Status != checks.Pass:
+			domain := result.Target.Ask.Domain
+			finding = withNote(outgoingMailCheck.Skip(result, address,
+				"the PTR record of %s is correct, but an internal zone hides the public SPF record", address), internalZoneNote(domain))
+		case finding.Status == checks.Pass || finding.Status == checks.Warn && !known.seesInternalZone:
 			if spfFinding := judgeSenderSPF(result, answers, address); spfFinding.Status != checks.Pass {
 				finding = spfFinding
 			}
 		}
-		if finding.Status == checks.Unknown && hasLocalAnswer && isSingleServer {
+		if finding.Status == checks.Unknown && hasLocalAnswer && known.isSingleServer {
 			finding = outgoingMailCheck.Skip(result, address, localAnswerSkipReason, "the records of "+address)
 		}
 		findings = append(findings, finding)
@@ -242,16 +276,9 @@ func judgeSenderSPF(result outgoingMailResult, answers answersByQuestion, addres
 		return unknown.Got("%s", err)
 	}
 
-	mechanism := "ip4"
-	if parseAddress(address).Is6() {
-		mechanism = "ip6"
-	}
-	remedy := checks.Fixf("On the DNS server, insert the following term before the last term of the SPF record.").
-		Run("# %s:%s", mechanism, address).
-		Then(verifyRemedy("TXT", domain))
 	return chooseFailOrWarn(outgoingMailCheck, qualifier == "-")(result, address,
 		"the SPF record of %s does not allow the sending address %s", domain, address).
 		Got("%s", records[0]).
-		Want("%s:%s in the record", mechanism, address).
-		WithRemedy(remedy)
+		Want("%s in the record", spfTermFor(address)).
+		WithRemedy(allowInSPFRemedy(domain, address))
 }

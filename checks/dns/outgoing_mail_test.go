@@ -274,6 +274,16 @@ func TestOutgoing(t *testing.T) {
 			status:  checks.Fail,
 			message: "does not resolve to the address",
 		},
+		"split DNS": {
+			zone:    map[string]fakedns.Answer{name: records("A 10.0.0.1")},
+			status:  checks.Skip,
+			message: "hidden by an internal zone",
+		},
+		"an internal zone without SPF": {
+			zone:    map[string]fakedns.Answer{"example.com": records("MX 10 " + core + ".")},
+			status:  checks.Skip,
+			message: "hides the public SPF record",
+		},
 		"another HELO": {
 			helo:    "mta1.example.com",
 			status:  checks.Warn,

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 )
 
 // A dnsQuestion is a record type and a name, such as MX example.com. The name of a PTR question is the IP address.
@@ -24,11 +23,11 @@ func (q dnsQuestion) isQualified() bool { return q.Type != "PTR" && strings.Cont
 // packageRepositoryHostname is the name of Carbonio's package repository, which every node must be able to resolve.
 const packageRepositoryHostname = "repo.zextras.io"
 
-// initialQuestions returns the questions that are sent to every resolver. At least one question asks for a name that
-// includes a domain, because a healthy resolver never refuses such a question.
-func initialQuestions(topology platform.Topology) []dnsQuestion {
+// initialQuestions returns the questions that are sent to every resolver by a node with the given interface addresses.
+// At least one question asks for a name that includes a domain, because a healthy resolver never refuses such a question.
+func initialQuestions(setup mailSetup, interfaceAddresses []string) []dnsQuestion {
 	var questions []dnsQuestion
-	for _, node := range topology.Nodes {
+	for _, node := range setup.topology.Nodes {
 		if !isAddress(node.Name) {
 			questions = append(questions, dnsQuestion{"A", node.Name})
 		}
@@ -37,10 +36,25 @@ func initialQuestions(topology platform.Topology) []dnsQuestion {
 		}
 	}
 
-	if name, problem := topology.WebmailHostname(); problem == "" {
+	if name, problem := setup.topology.WebmailHostname(); problem == "" {
 		questions = append(questions, dnsQuestion{"A", name})
 	}
-	for _, domain := range publicMailDomains(topology) {
+	if name := setup.stated.PublicName; name != "" {
+		questions = append(questions, dnsQuestion{"A", name})
+	}
+	if setup.server != nil {
+		addresses := slices.Concat([]string{setup.stated.PublicAddress}, setup.senders, interfaceAddresses)
+		for _, address := range xslices.Filter(addresses, isPublicAddress) {
+			questions = append(questions, dnsQuestion{"PTR", address})
+		}
+	}
+
+	domains := slices.Concat(setup.publicDomains(), setup.parentDomains())
+	// Releases up to 0.4.0 know no other domain than this one, and may judge the answers.
+	if domain := setup.topology.MailDomain(); canBePublicName(domain) && !containsName(domains, domain) {
+		domains = append(domains, domain)
+	}
+	for _, domain := range domains {
 		questions = append(questions, dnsQuestion{"MX", domain}, dnsQuestion{"TXT", domain})
 		for _, name := range dmarcRecordNames(domain) {
 			questions = append(questions, dnsQuestion{"TXT", name})
@@ -67,22 +81,33 @@ type followUpFunc func(dnsAnswer) []dnsQuestion
 func noFollowUps(dnsAnswer) []dnsQuestion { return nil }
 
 // A followUpPlanner derives further questions from answers: the addresses of mail exchangers, the PTR records of the
-// mail domain's public addresses, and the records that an SPF record refers to.
+// platform's public addresses, and the records that an SPF record refers to.
 type followUpPlanner struct {
-	mailDomain string
+	mailDomains []string
+	// initial is the set of the normalized initial questions.
+	initial map[dnsQuestion]bool
 	// spfQuestionsLeft is the number of follow-up questions that may still be sent for names that SPF records refer to.
 	spfQuestionsLeft int
 }
 
-// newFollowUpPlanner returns a planner whose mail domain is the name of the first MX question.
+// newFollowUpPlanner returns a planner whose mail domains are the names of the MX questions.
 func newFollowUpPlanner(questions []dnsQuestion) *followUpPlanner {
-	mxQuestions := xslices.Filter(questions, func(q dnsQuestion) bool { return q.Type == "MX" })
-
-	planner := &followUpPlanner{spfQuestionsLeft: maxSPFQuestions * max(1, len(mxQuestions))}
-	if len(mxQuestions) > 0 {
-		planner.mailDomain = strings.ToLower(mxQuestions[0].Name)
+	planner := &followUpPlanner{initial: map[dnsQuestion]bool{}}
+	for _, question := range questions {
+		planner.initial[question.normalized()] = true
+		if question.Type == "MX" {
+			planner.mailDomains = append(planner.mailDomains, question.Name)
+		}
 	}
+
+	planner.spfQuestionsLeft = maxSPFQuestions * max(1, len(planner.mailDomains))
 	return planner
+}
+
+// isPlatformName reports whether name may belong to the platform.
+func (p *followUpPlanner) isPlatformName(name string) bool {
+	return p.initial[dnsQuestion{"A", name}.normalized()] && name != packageRepositoryHostname ||
+		slices.ContainsFunc(p.mailDomains, func(domain string) bool { return isInDomain(parentOf(name), domain) })
 }
 
 // followUps returns the further questions that must be sent because of the given answer.
@@ -97,9 +122,8 @@ func (p *followUpPlanner) followUps(answer dnsAnswer) []dnsQuestion {
 		}
 
 	case "A":
-		inMailDomain := strings.HasSuffix(strings.ToLower(answer.Name), "."+p.mailDomain)
 		for _, address := range answer.valuesForFollowUps() {
-			if inMailDomain && isPublicAddress(address) {
+			if isPublicAddress(address) && p.isPlatformName(answer.Name) {
 				questions = append(questions, dnsQuestion{"PTR", address})
 			}
 		}

@@ -6,6 +6,7 @@ package dns
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
 )
 
 var (
@@ -40,13 +41,89 @@ func verifyHereRemedy(recordType, name string) checks.Remedy {
 	return checks.Fixf("Then verify the record.").RunHere("%s", lookupCommand(recordType, name)).Repeatable()
 }
 
-func mxRemedy(domain string) checks.Remedy {
+func addARecordRemedy(name, address string) checks.Remedy {
+	return checks.Fixf("On the DNS server, add the following A record, and remove any other A records for this name.").
+		Run("# %s. IN A %s", name, address)
+}
+
+// exampleMXRemedy returns the remedy for a missing MX record if the name of the mail exchanger is not known.
+func exampleMXRemedy(domain string) checks.Remedy {
 	return checks.Fixf("On the DNS server, add an MX record like this one. The host that it points to must have an A record.").
 		Run("# %s. IN MX 10 mail.%[1]s.", domain).
 		Then(verifyRemedy("MX", domain))
 }
 
-func spfRemedy(domain string) checks.Remedy {
+// mxRemedy returns the remedy for a domain whose MX records are missing or invalid.
+func (v probingNode) mxRemedy(domain string) checks.Remedy {
+	if v.wantedExchanger() == "" {
+		return exampleMXRemedy(domain)
+	}
+	return v.withMXRecord(checks.Fixf("On the DNS server, give the domain the following MX record."), domain)
+}
+
+// wantedExchanger returns the host that belongs into the MX record, or "" if it is not known. The setting mail_gateway
+// may name only the gateway's domain, so it does not yield a host.
+func (v probingNode) wantedExchanger() string {
+	if v.setup.stated.Gateway != "" {
+		return ""
+	}
+	return v.setup.mailHostname()
+}
+
+// withMXRecord returns the advice, followed by the MX record that domain needs if that is known.
+func (v probingNode) withMXRecord(advice checks.Remedy, domain string) checks.Remedy {
+	if exchanger := v.wantedExchanger(); exchanger != "" {
+		advice = advice.Run("# %s. IN MX 10 %s.", domain, exchanger)
+	}
+	return advice.Then(verifyRemedy("MX", domain))
+}
+
+// confirmGuessRemedy returns the step that comes before any advice for a guessed mail domain.
+// An installed node must keep its name, and the names of several nodes are not changed for a mail domain.
+func (v probingNode) confirmGuessRemedy(domain string) checks.Remedy {
+	const confirm = "Confirm the mail domain, because %s is only a guess from the hostname. If it is wrong, skip the rest and "
+
+	switch {
+	case v.topology.Inventory != nil:
+		return checks.Fixf(confirm+"set default_domain in the inventory or use --domain.", domain)
+	case v.isBeforeServerInstallation():
+		return checks.Fixf(confirm+"give this machine a name in your domain, or use --domain.", domain)
+	}
+	return checks.Fixf(confirm+"use --domain.", domain)
+}
+
+// spfTermFor returns the SPF term that allows mail from address.
+func spfTermFor(address string) string {
+	if parseAddress(address).Is6() {
+		return "ip6:" + address
+	}
+	return "ip4:" + address
+}
+
+func allowInSPFRemedy(domain, address string) checks.Remedy {
+	return checks.Fixf("On the DNS server, insert the following term before the last term of the SPF record.").
+		Run("# %s", spfTermFor(address)).
+		Then(verifyRemedy("TXT", domain))
+}
+
+// spfRemedy returns the remedy for a missing or invalid SPF record. It allows the sender that is known.
+func (v probingNode) spfRemedy(domain string) checks.Remedy {
+	const publish = "On the DNS server, publish one SPF record that lists every server that sends mail for the domain. "
+
+	if relay := v.relayHost(); relay != "" {
+		return checks.Fixf(publish + "The operator of the relay host names the term that allows it.").Then(verifyRemedy("TXT", domain))
+	}
+	if v.setup.server == nil || len(v.sendingAddresses()) == 0 {
+		return exampleSPFRemedy(domain)
+	}
+
+	terms := xslices.Map(v.sendingAddresses(), func(address string) shell.Command { return shell.Commandf("%s", spfTermFor(address)) })
+	return checks.Fixf(publish+"Use this record if only this server and the MX hosts send mail.").
+		Run(`# %s. IN TXT "v=spf1 mx %s -all"`, domain, shell.Join(" ", terms...)).
+		Then(verifyRemedy("TXT", domain))
+}
+
+func exampleSPFRemedy(domain string) checks.Remedy {
 	return checks.Fixf("On the DNS server, publish one SPF record that lists every server that sends mail for the domain. "+
 		"Use this record if only the MX hosts send mail.").
 		Run(`# %s. IN TXT "v=spf1 mx -all"`, domain).

@@ -18,10 +18,11 @@ type probingNode struct {
 	conf      resolvConf
 	hostsFile hostsFileResult
 	topology  platform.Topology
+	setup     mailSetup
+	// postfixRelay is the relayhost of the node's Postfix. It is empty if there is none, or it was not observed.
+	postfixRelay string
 	// externalNames holds the results of querying each resolver for names outside the platform.
 	externalNames []externalNamesResult
-	// isSingleServer is set if the platform has no other node.
-	isSingleServer bool
 	// interfaceAddresses maps the lower-case name of each probed node to the addresses of its interfaces.
 	interfaceAddresses map[string][]string
 	// isInstalled is true for the lower-case name of each probed node on which Carbonio is installed.
@@ -58,7 +59,7 @@ func (l namesResolvedWithoutDNS) contains(name string) bool {
 }
 
 // collectProbingNodes returns the state of every node that probed at least one resolver.
-func collectProbingNodes(scope checks.Scope, observations checks.Observations) []probingNode {
+func collectProbingNodes(scope checks.Scope, observations checks.Observations, setup mailSetup) []probingNode {
 	confs := map[string]resolvConf{}
 	interfaceAddresses := map[string][]string{}
 	for result := range resolvConfProbe.Results(observations) {
@@ -106,20 +107,28 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations) [
 	}
 	lmtpRoutes := collectLMTPRoutes(observations)
 
+	postfixRelays := map[string]string{}
+	for result := range outgoingMailProbe.Results(observations) {
+		data, _ := result.Data()
+		postfixRelays[result.Vantage] = data.Relay
+	}
+
 	var vantages []probingNode
-	isSingleServer := scope.IsSingleServer() && len(scope.Topology.Nodes) == 1
 	for _, view := range cluster.ViewsByVantage(observations, resolverProbe, newResolver) {
-		vantages = append(vantages, probingNode{
+		vantage := probingNode{
 			View:               view,
 			conf:               confs[view.Vantage],
 			hostsFile:          hostsFiles[view.Vantage],
 			topology:           scope.Topology,
+			setup:              setup,
+			postfixRelay:       postfixRelays[view.Vantage],
 			externalNames:      externalNames[view.Vantage],
-			isSingleServer:     isSingleServer,
 			interfaceAddresses: interfaceAddresses,
 			isInstalled:        isInstalled,
 			lmtpRoutes:         lmtpRoutes,
-		})
+		}
+		vantage.completeSetup()
+		vantages = append(vantages, vantage)
 	}
 	return vantages
 }
@@ -198,6 +207,37 @@ func (v probingNode) repliesTo(recordType, name string) ([]resolverReply, checks
 	return replies, checks.Combine(bases...)
 }
 
+// addressesInDNS returns the sorted addresses that any resolver has for name in DNS.
+func (v probingNode) addressesInDNS(name string) []string {
+	replies, _ := v.repliesTo("A", name)
+
+	var addresses []string
+	for _, reply := range replies {
+		addresses = append(addresses, reply.Values...)
+	}
+	return xslices.SortedUnique(addresses)
+}
+
+// hasNoRecord reports whether a resolver has replied, and all that have state that there is no such record.
+func (v probingNode) hasNoRecord(recordType, name string) bool {
+	replies, _ := v.repliesTo(recordType, name)
+	return len(replies) > 0 && xslices.All(replies, resolverReply.hasNoRecord)
+}
+
+// doesNotExist reports whether a resolver has replied, and all that have state that the mail domain does not exist.
+func (v probingNode) doesNotExist(domain string) bool {
+	replies, _ := v.repliesTo("MX", domain)
+	return len(replies) > 0 && xslices.All(replies, func(r resolverReply) bool { return r.Rcode == "NXDOMAIN" })
+}
+
+// wasQueried reports whether the question was sent to any resolver.
+func (v probingNode) wasQueried(question dnsQuestion) bool {
+	return slices.ContainsFunc(v.Members, func(resolver resolverState) bool {
+		_, wasSent := resolver.answerTo(question.normalized())
+		return wasSent
+	})
+}
+
 // resolvesFromHostsFile reports whether a server on the node itself answers the question with a value from /etc/hosts.
 func (v probingNode) resolvesFromHostsFile(recordType, name string) bool {
 	question := dnsQuestion{recordType, name}.normalized()
@@ -217,18 +257,17 @@ const localAnswerSkipReason = "%s cannot be checked in DNS because the local res
 func (v probingNode) unansweredFinding(check *checks.Check, target string, q dnsQuestion, subject string) checks.Finding {
 	finding := check.Unknown(checks.Combine(v.Members...), target, "no resolver answers the query for %s", subject)
 
-	// A node queries the addresses that it knows for its peers, which differ from the platform's if its /etc/hosts is wrong.
-	wasNotAsked := func(resolver resolverState) bool {
-		_, wasAsked := resolver.answerTo(q.normalized())
-		return resolver.responds == cluster.Yes && !wasAsked
-	}
-	if q.Type == "PTR" && len(v.Members) > 0 && xslices.All(v.Members, wasNotAsked) {
-		finding.Message = checks.Textf("this node did not query %s", subject)
+	if !v.wasQueried(q) && slices.ContainsFunc(v.Members, func(r resolverState) bool { return r.responds == cluster.Yes }) {
+		finding.Message = checks.Textf("this node did not query %s; give observe the same --domain and configuration", subject)
+		// A node queries the addresses that it knows for its peers, which differ from the platform's if its /etc/hosts is wrong.
+		if q.Type == "PTR" && q.Name != v.setup.stated.PublicAddress {
+			finding.Message = checks.Textf("this node did not query %s", subject)
+		}
 	}
 
 	if v.resolvesFromHostsFile(q.Type, q.Name) {
 		mayWork := func(resolver resolverState) bool { return resolver.responds != cluster.No }
-		if v.isSingleServer && slices.ContainsFunc(v.effectiveResolvers(), mayWork) {
+		if v.setup.server != nil && slices.ContainsFunc(v.effectiveResolvers(), mayWork) {
 			return check.Skip(checks.Combine(v.Members...), target, localAnswerSkipReason, subject)
 		}
 		finding.Message = checks.Textf("could not check %s in DNS because the answer comes from /etc/hosts", subject)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/internal/cli/reporting"
+	"carbonio-check/internal/mailsetup"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -53,6 +55,8 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	flags.StringVar(&opts.UpgradeTo, "to", "", "With --phase upgrade, check for an upgrade to `RELEASE`")
 	addReleaseFlag(cmd, &opts.Release)
 	addConfigFlag(cmd, &opts.ConfigPaths)
+	opts.FlagSettings = checks.Settings{}
+	addDomainFlag(flags, opts.FlagSettings)
 	flags.StringSliceVar(&opts.Skip, "skip", nil,
 		"Skip `CHECK`, or a whole subject. Can be repeated. Because the run is then incomplete, the overall result is "+
 			"PASSED or FAILED instead of READY or NOT READY")
@@ -60,7 +64,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	help.GroupFlags(flags, selectionFlagGroup)
 
 	readSettingFlags := addSettingFlags(flags, suite)
-	cmd.PreRun = func(*cobra.Command, []string) { opts.FlagSettings = readSettingFlags() }
+	cmd.PreRun = func(*cobra.Command, []string) { maps.Copy(opts.FlagSettings, readSettingFlags()) }
 	help.GroupFlags(flags, optionalCheckFlagGroup)
 
 	addTimeoutFlag(cmd, &opts.Timeout, runner.DefaultTimeout)
@@ -72,14 +76,27 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	completeFlagValues(cmd, "phase", string(checks.Preinstall), string(checks.Health), string(checks.Upgrade))
 }
 
-// addSettingFlags adds the flags that the check modules declare for their settings, such as --trace. Call the returned
-// function after the command line has been parsed, to get the settings that the user gave as flags.
+// addDomainFlag adds --domain, which stores its value in settings. The value is stored under the setting's key, to
+// override the configuration, and under the flag's name, by which reports show its origin and fleet passes it on.
+func addDomainFlag(flags *pflag.FlagSet, settings checks.Settings) {
+	setting := mailsetup.Domain
+	flags.Func(setting.Flag, setting.Doc, func(domain string) error {
+		if domain != "" {
+			settings[setting.Key] = domain
+			settings["--"+setting.Flag] = domain
+		}
+		return setting.Check(domain)
+	})
+}
+
+// addSettingFlags adds the remaining flags that the check modules declare for their settings, such as --trace. Call the
+// returned function after the command line has been parsed, to get the settings that the user gave as flags.
 func addSettingFlags(flags *pflag.FlagSet, suite checks.Suite) func() checks.Settings {
 	boolFlags := map[string]*bool{}
 	stringFlags := map[string]*string{}
 	for _, setting := range suite.Settings() {
 		info := setting.About()
-		if info.Flag == "" {
+		if info.Flag == "" || flags.Lookup(info.Flag) != nil {
 			continue
 		}
 

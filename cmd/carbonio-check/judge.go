@@ -55,6 +55,8 @@ default thresholds apply unless you specify a configuration file with -c.`,
 	cmd.Flags().SortFlags = false
 	addReleaseFlag(cmd, &opts.read.Release)
 	addConfigFlag(cmd, &opts.read.ConfigPaths)
+	opts.read.FlagSettings = checks.Settings{}
+	addDomainFlag(cmd.Flags(), opts.read.FlagSettings)
 	addDeadlineFlag(cmd, &opts.deadline)
 	help.GroupFlags(cmd.Flags(), "Evaluation")
 	addReportFlags(cmd, &opts.report)

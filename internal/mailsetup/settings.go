@@ -1,20 +1,25 @@
 // Package mailsetup holds what an administrator can state about how the platform meets the Internet. Several modules
-// read these settings, and the module dns declares them.
+// read these settings through [Stated], and the module dns declares them.
 package mailsetup
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
+	"strings"
+	"unicode"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xnetip"
 	"carbonio-check/platform"
 )
 
 // Domain is the mail domain.
 var Domain = &checks.Setting[string]{
-	Key:    "mail_domain",
-	Flag:   "domain",
-	Doc:    "The mail `DOMAIN`. By default, it comes from the inventory or LDAP, or is guessed from the hostname.",
+	Key:  "mail_domain",
+	Flag: "domain",
+	Doc: "Check the DNS records of the mail domain `DOMAIN`, which is the part of an address after the @. By default, " +
+		"the domain comes from the inventory or LDAP, or is guessed from the hostname.",
 	Unit:   "a name",
 	Sample: "example.com",
 	Check:  validateOptionalName,
@@ -23,8 +28,8 @@ var Domain = &checks.Setting[string]{
 // PublicName is the name under which the Internet reaches the platform.
 var PublicName = &checks.Setting[string]{
 	Key: "public_name",
-	Doc: "The name under which other mail servers and users reach the platform. By default, it comes from the inventory " +
-		"or LDAP, or is the hostname.",
+	Doc: "The name under which other mail servers and users reach the platform. The fixes put it into the MX and PTR records. " +
+		"By default, it comes from the inventory or LDAP, or is the hostname of a single server.",
 	Unit:   "a name",
 	Sample: "mail.example.com",
 	Check:  validateOptionalName,
@@ -32,22 +37,20 @@ var PublicName = &checks.Setting[string]{
 
 // PublicAddress is the address at which the Internet reaches the platform.
 var PublicAddress = &checks.Setting[string]{
-	Key:    "public_address",
-	Doc:    "The address at which the Internet reaches the platform. By default, it is inferred from the interfaces and DNS.",
+	Key: "public_address",
+	Doc: "The address at which the Internet reaches a single server. Set it behind NAT or with split DNS. Its PTR record must " +
+		"then be correct, unless mail_addresses names other source addresses. By default, the address is taken from " +
+		"mail_addresses, the network interfaces or the server's A record.",
 	Unit:   "an address",
 	Sample: "203.0.113.124",
-	Check: func(address string) error {
-		if _, err := netip.ParseAddr(address); address != "" && err != nil {
-			return fmt.Errorf("%q is not an IP address", address)
-		}
-		return nil
-	},
+	Check:  validateOptionalPublicAddress,
 }
 
 // Gateway is the server that receives the platform's mail from the Internet.
 var Gateway = &checks.Setting[string]{
-	Key:    "mail_gateway",
-	Doc:    "The gateway that receives mail from the Internet and passes it on. The MX records may then name it, or hosts below it.",
+	Key: "mail_gateway",
+	Doc: "The gateway or filter service that receives mail from the Internet and passes it on. The MX records may then point " +
+		"to this name, or to names that end in it.",
 	Unit:   "a name",
 	Sample: "filter.example.net",
 	Check:  validateOptionalName,
@@ -55,16 +58,47 @@ var Gateway = &checks.Setting[string]{
 
 // RelayHost is the server through which the platform sends its mail.
 var RelayHost = &checks.Setting[string]{
-	Key:    "relay_host",
-	Doc:    "The server through which all outgoing mail is sent. The PTR record and outgoing port 25 are then not checked.",
+	Key: "relay_host",
+	Doc: "The server through which all outgoing mail is sent, without a port. The PTR records of public addresses and " +
+		"outgoing port 25 are then not checked, and SPF need not allow the platform's own address.",
 	Unit:   "a name",
 	Sample: "smtp.example.net",
-	Check:  validateOptionalName,
+	Check:  validateOptionalHost,
 }
 
+// normalizeName returns a DNS name in lower case and without a trailing dot.
+func normalizeName(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
+
+// validateOptionalName returns an error unless name is empty or fully qualified. The error does not repeat the value,
+// which may be a URL with a password.
 func validateOptionalName(name string) error {
-	if name != "" && !platform.IsValidFQDN(name) {
-		return fmt.Errorf("%q is not a fully qualified name such as example.com", name)
+	switch {
+	case name == "" || platform.IsValidFQDN(normalizeName(name)):
+		return nil
+	case strings.Contains(name, "@"):
+		return errors.New("expected only the name after the @, such as example.com")
+	case strings.ContainsFunc(name, func(r rune) bool { return r > unicode.MaxASCII }):
+		return errors.New("expected the ASCII form of the name, in which an international label starts with xn--")
+	}
+	return errors.New("expected a fully qualified name such as example.com")
+}
+
+func validateOptionalHost(host string) error {
+	if _, err := netip.ParseAddr(host); err != nil && validateOptionalName(host) != nil {
+		return errors.New("expected a fully qualified name or an IP address, without brackets or a port")
+	}
+	return nil
+}
+
+func validateOptionalPublicAddress(text string) error {
+	address, err := netip.ParseAddr(text)
+	switch {
+	case text == "":
+		return nil
+	case err != nil || address.Zone() != "":
+		return errors.New("expected an IP address such as 203.0.113.124")
+	case !xnetip.IsPublic(address.Unmap()):
+		return fmt.Errorf("%s cannot be reached from the Internet; behind NAT, give the router's public address", address)
 	}
 	return nil
 }

@@ -92,10 +92,12 @@ func TestNodeArgs(t *testing.T) {
 		Parallel:     8,
 		Phase:        checks.Health,
 		Skip:         []string{"dns", "clock"},
-		FlagSettings: checks.Settings{"--trace": true, "--of": "mbox1"},
+		FlagSettings: checks.Settings{"--trace": true, "--of": "mbox1", "--domain": "example.com", "mail_domain": "example.com"},
 	})
 
-	assert.Equal(t, []string{"--of=mbox1", "--parallel=8", "--phase=health", "--skip=dns,clock", "--timeout=5s", "--trace"}, args)
+	assert.Equal(t, []string{
+		"--domain=example.com", "--of=mbox1", "--parallel=8", "--phase=health", "--skip=dns,clock", "--timeout=5s", "--trace",
+	}, args)
 }
 
 func TestSkippingControlKeepsTheCheckForMissingNodes(t *testing.T) {

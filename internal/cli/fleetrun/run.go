@@ -164,8 +164,11 @@ func nodeObserveArgs(opts observe.Options) []string {
 		}
 	}
 
-	// Pass on the settings that were given as flags. Their names already begin with "--".
+	// Pass on the settings that were given as flags. A setting with a key is also listed under its flag's name.
 	for name, value := range opts.FlagSettings {
+		if !strings.HasPrefix(name, "--") {
+			continue
+		}
 		if word, isString := value.(string); isString {
 			args = append(args, name+"="+word)
 		} else {

@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
 
+	"carbonio-check/checks"
 	"carbonio-check/fleet"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
@@ -31,6 +33,8 @@ type ReadOptions struct {
 	Release string
 	// ConfigPaths are the configuration files whose thresholds and waivers apply.
 	ConfigPaths []string
+	// FlagSettings holds the settings that were given as flags. They override the configuration.
+	FlagSettings checks.Settings
 	// Pseudonymise replaces account names with pseudonyms.
 	Pseudonymise bool
 }
@@ -66,6 +70,7 @@ func Read(env app.Env, paths []string, opts ReadOptions) (runner.MergedRun, erro
 	if err != nil {
 		return runner.MergedRun{}, err
 	}
+	maps.Copy(loaded.Settings, opts.FlagSettings)
 	loaded.ApplyTo(&record.Scope)
 
 	record.NoteIncompatibilities(env.Suite, env.Version)

@@ -1,0 +1,87 @@
+package dns
+
+// This file judges the A record of a single server, and its agreement with /etc/hosts.
+
+import (
+	"fmt"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// isServerBehindNAT reports whether each reply holds just the single server's public address, and no interface has it.
+func (v probingNode) isServerBehindNAT(replies []resolverReply) bool {
+	address := v.incomingAddress()
+	return len(v.serverInterfaces()) > 0 && !slices.Contains(v.serverInterfaces(), address) &&
+		xslices.All(replies, func(r resolverReply) bool { return slices.Equal(r.Values, []string{address}) })
+}
+
+// skipBehindNAT returns the result of a check that does not apply to a single server behind NAT.
+func (v probingNode) skipBehindNAT(check *checks.Check, basis checks.Provenance, node platform.Node) checks.Finding {
+	note := fmt.Sprintf("this server seems to be behind NAT; whether %s forwards the mail and web ports to it was not tested",
+		v.incomingAddress())
+	return withNote(check.Skip(basis, node.Name, behindNATSkipReason, node.Name), note)
+}
+
+// describeForeignAddress returns the problem of an answer that has none of the single server's addresses.
+func (v probingNode) describeForeignAddress(answer dnsAnswer) string {
+	own := v.incomingAddress()
+	if own == "" || !slices.ContainsFunc(answer.Values, isPublicAddress) {
+		return "resolves to " + answer.describe() + ", which is not this server"
+	}
+	return "resolves to " + answer.describe() + ", but this server's public address is " + own
+}
+
+// privateServerAddress returns the single server's address in the topology if it is private and on an interface, or "".
+func (v probingNode) privateServerAddress() string {
+	if address := v.setup.server.Address.String(); isPrivateAddress(address) && v.serverHas(address) {
+		return address
+	}
+	return ""
+}
+
+// wantedServerAddress returns the address that belongs into the A record for a name of the single server, or "" if it
+// is not known. The private address fits only an internal zone, because mail from the Internet cannot reach it.
+func (v probingNode) wantedServerAddress(name string) string {
+	isInternal := isInPrivateDomain(name) || v.resolvesOnlyPrivately(name) && !v.usesPublicResolvers()
+	if private := v.privateServerAddress(); isInternal && private != "" {
+		return private
+	}
+	return v.incomingAddress()
+}
+
+// serverRecordRemedy returns the remedy for a name of the single server whose A record is missing or wrong.
+func (v probingNode) serverRecordRemedy(name string) checks.Remedy {
+	address := v.wantedServerAddress(name)
+	private := v.privateServerAddress()
+
+	var remedy checks.Remedy
+	switch {
+	case address != "":
+		remedy = addARecordRemedy(name, address)
+	case private != "":
+		remedy = checks.Fixf("On the DNS server, give %s a single A record with this server's public address. If this "+
+			"server's resolvers have an internal zone (split DNS), use %s in that zone.", name, private)
+	default:
+		remedy = checks.Fixf("On the DNS server, give %s a single A record with this server's address.", name)
+	}
+
+	switch others := xslices.Filter(v.addressesInDNS(name), isPublicAddress); {
+	case len(others) > 1:
+		remedy = remedy.Then(checks.Fixf("If a web proxy such as Cloudflare's is on for this name, turn it off, because it passes no mail."))
+	case len(others) == 1 && v.setup.stated.PublicAddress == "" && !v.isServerAddress(others[0]):
+		remedy = remedy.Then(checks.Fixf(`If %s is forwarded to this server, keep the record, and set "public_address: %[1]s" `+
+			"in the configuration (-c).", others[0]))
+	}
+	return remedy.Then(verifyRemedy("A", name))
+}
+
+// withServerNameCauses returns a finding about one of the single server's own records, with the faults that explain it.
+func (v probingNode) withServerNameCauses(finding checks.Finding) checks.Finding {
+	if domain := v.setup.publicDomain(); isInDomain(v.setup.server.Name, domain) && v.doesNotExist(domain) {
+		finding = asConsequenceOf(finding, mxCheck.Ref(domain))
+	}
+	return v.dependingOnHostname(finding)
+}
