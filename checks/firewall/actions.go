@@ -122,9 +122,18 @@ func (a OpenToEveryone) Remedy() checks.Remedy {
 	a.Ports = slices.DeleteFunc(slices.Clone(a.Ports), isClosedByRule)
 
 	var remedy checks.Remedy
-	if len(a.Ports) > 0 {
+	switch {
+	case len(a.Ports) == 0:
+	case a.Firewall.Program == iptables && slices.ContainsFunc(a.Firewall.Zones[0].Rules, Rule.bansSource):
+		// The command would put its rule first, where it would also let the banned addresses in.
+		remedy = checks.Fixf("In the chain INPUT, accept %s after the rules that block single addresses, and save the rules.",
+			portTexts(a.Ports)).Do(ShowRules{iptables})
+	default:
 		remedy = checks.Fixf("If clients connect from the Internet, open %s to everyone. If they connect only through "+
 			"a VPN, a load balancer or a mail gateway, allow access only from the addresses of that system.", portTexts(a.Ports)).Do(a)
+		if a.Firewall.Program == iptables {
+			remedy = remedy.Then(saveIPTablesRemedy)
+		}
 	}
 	if len(closedByRule) > 0 {
 		remedy = remedy.Then(checks.Fixf("Find the rule that blocks %s, and delete the rule unless it is intentional.",
@@ -133,8 +142,15 @@ func (a OpenToEveryone) Remedy() checks.Remedy {
 	return remedy
 }
 
+var saveIPTablesRemedy = checks.Fixf("Save the rules, so that they outlast a reboot. If a script of your own loads them, "+
+	"add the rule to that script instead.").
+	RunHere("%s", shell.PerOS(shell.Commandf("netfilter-persistent save"), shell.Commandf("service iptables save")))
+
 // Command implements [checks.Action].
 func (a OpenToEveryone) Command() shell.Command {
+	if a.Firewall.Program == iptables {
+		return iptablesCommands(a.Ports)
+	}
 	if a.Firewall.Program != Firewalld {
 		return ufwCommands(shell.Commandf("allow"), []string{"any"}, "any", a.Ports)
 	}
@@ -260,6 +276,8 @@ func (a ShowRules) Command() shell.Command {
 		return shell.Commandf("ufw status numbered")
 	case Firewalld:
 		return shell.Commandf("firewall-cmd --list-all-zones")
+	case iptables:
+		return shell.Commandf("iptables -S INPUT")
 	default:
 		return shell.Commandf("nft list ruleset\niptables -S")
 	}

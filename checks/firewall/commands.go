@@ -71,6 +71,15 @@ func ufwCommands(verb shell.Command, sources []string, destination string, ports
 	}).command()
 }
 
+// iptablesCommands returns the commands that accept the ports at the top of the chain INPUT, unless that rule exists.
+func iptablesCommands(ports []PortRange) shell.Command {
+	return shell.Lines(xslices.Map(portsByProtocol(ports), func(group []PortRange) shell.Command {
+		numbers := xslices.Map(group, func(port PortRange) string { return port.numbers(":") })
+		rule := shell.Commandf("INPUT -p %s -m multiport --dports %s -j ACCEPT", group[0].Protocol, strings.Join(numbers, ","))
+		return shell.Commandf("iptables -C %s 2>/dev/null || iptables -I %s", rule, rule)
+	})...)
+}
+
 // firewalldCommands returns the commands that make one change to a zone, first at run time and then permanently.
 // An empty name stands for the default zone.
 func firewalldCommands(zone string, change shell.Command) script {

@@ -1,8 +1,8 @@
 // Package firewall reads a node's own firewall, ufw or firewalld, and builds the fixes that change it.
 //
-// [Read] translates the rules of either program into one [State], which a probe stores. It does not ask the kernel for
-// its rules, because that needs CAP_NET_ADMIN, which would also allow changing them. So rules that were added with nft
-// or iptables are not seen. A judge asks the State who can reach a port (access.go).
+// [Read] translates the rules of either program into one [State], which a probe stores. It does not rely on the kernel's
+// rules, because reading them needs CAP_NET_ADMIN, which would also allow changing them. So it does not see rules that
+// were added with nft or iptables; [ReadIPTables] sees the latter. A judge asks the State who can reach a port (access.go).
 //
 // [OpenPorts], [OpenToEveryone] and [ClosePorts] are the only fixes that change a firewall. They add rules, and never
 // reload or enable a firewall, because that drops rules that exist only at run time and can lock the administrator out.

@@ -24,16 +24,22 @@ func readUFW(ctx context.Context, host checks.Host) (State, error) {
 	}
 
 	// Stopping the unit unloads the rules and leaves the files unchanged. But "ufw enable" loads them without starting
-	// the unit, so an inactive unit leaves open whether they are in force.
+	// the unit, so with an inactive unit only the kernel can tell whether they are in force.
 	state := State{Program: UFW}
 	units, err := systemd.Show(ctx, host, "ufw.service")
-	if err != nil || units[0].Active != "active" {
+	if err != nil || units[0].Active != "active" && !areUFWRulesLoaded(ctx, host) {
 		return state, err
 	}
 
 	zone, err := readUFWRules(host)
 	state.Zones = []Zone{zone}
 	return state, err
+}
+
+// areUFWRulesLoaded reports whether the kernel is known to apply the administrator's rules. Stopping ufw empties its
+// chains, but leaves the jumps to them in INPUT.
+func areUFWRulesLoaded(ctx context.Context, host checks.Host) bool {
+	return strings.Contains(saveIPTables(ctx, host), "\n-A ufw-before-input -j ufw-user-input\n")
 }
 
 func readUFWRules(host checks.Host) (Zone, error) {
