@@ -75,7 +75,7 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 	case machine.Kernel == nil && reported == "":
 		return synchronizedCheck.CouldNotCheck(node.basis, node.name,
 			"%s; %s", machine.ReadErrors["kernel"], machine.ReadErrors["timedatectl"])
-	case reported == "yes", machine.Kernel != nil && isKernelSynchronized(*machine.Kernel):
+	case node.isSynchronized():
 		return synchronizedCheck.Pass(node.basis, node.name, "the system clock is synchronized")
 	case judgeTimeService(node).Status == checks.Warn && len(machine.Services) == 0:
 		// A warning cannot be a root cause, so the same fault would be reported twice.
@@ -90,12 +90,21 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 		Got("System clock synchronized: no").
 		Want("System clock synchronized: yes")
 	if machine.Container != "" {
+		// A container has no failure of clock.sources that leads to the network, which may also keep its host from a time server.
+		if len(node.servers) > 0 && xslices.All(node.servers, timeServerResult.mayBeBlocked) {
+			finding = finding.CausedBy(lookupCauses(node.name)...).CausedBy(node.firewallCauses()...)
+		}
 		return finding.WithRemedy(checks.Fixf("Start a time service on the container's host. This may immediately " +
 			"change the time in all containers on that host."))
 	}
 
 	watch := checks.Fixf("Then wait until the system clock is shown as synchronized.").RunHere("timedatectl").Repeatable()
 	return finding.WithRemedy(node.stepClockRemedy().Then(watch))
+}
+
+// isSynchronized reports whether systemd or the kernel considers the clock synchronised.
+func (n nodeClock) isSynchronized() bool {
+	return n.machine.Timedatectl["NTPSynchronized"] == "yes" || n.machine.Kernel != nil && isKernelSynchronized(*n.machine.Kernel)
 }
 
 func isKernelSynchronized(kernel checks.Clock) bool {

@@ -70,10 +70,16 @@ func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding 
 	case len(node.servers) == 0 && refclocks != "":
 		return offsetCheck.Skip(node.basis, node.name,
 			"the clock is synchronized to %s, and no time server is configured for comparison", refclocks)
+	case len(readings) == 0 && node.usesHostClock() && node.isSynchronized():
+		// Such a container needs no access to a time server.
+		return offsetCheck.Skip(node.basis, node.name,
+			"this container (%s) uses the synchronized clock of its host, and no time server responded for comparison",
+			node.machine.Container)
 	case len(readings) == 0:
 		return offsetCheck.Unknown(node.basis, node.name,
 			"the clock could not be checked because no time server returned a usable time").
-			CausedBy(lookupCauses(node.name)...)
+			CausedBy(lookupCauses(node.name)...).
+			CausedBy(node.firewallCauses()...)
 	case slices.Min(offsets) > l.fail:
 		return offsetCheck.Fail(basis, node.name, "the time servers disagree, and the clock is wrong according to all of them").
 			Got("%s", checks.JoinTexts(readings, ", ")).

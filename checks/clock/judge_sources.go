@@ -1,6 +1,7 @@
 package clock
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -8,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 )
 
@@ -42,6 +44,7 @@ func judgeTimeSources(node nodeClock) []checks.Finding {
 		if xslices.All(node.servers, timeServerResult.mayNeedDefaultRoute) {
 			summary = summary.CausedBy(checks.DefaultRouteRef(node.name))
 		}
+		summary = summary.CausedBy(node.firewallCauses()...)
 		return []checks.Finding{summary}
 	}
 	return append([]checks.Finding{summary}, serverFindings...)
@@ -128,6 +131,20 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 // lookupCauses returns the findings that can explain why the lookup of a time server's name did not finish.
 func lookupCauses(node string) []checks.FindingRef {
 	return []checks.FindingRef{checks.ResolversRef(node), checks.DefaultRouteRef(node)}
+}
+
+// firewallCauses returns the finding that a firewall lets nothing out, if that can be why no time server is usable.
+func (n nodeClock) firewallCauses() []checks.FindingRef {
+	if len(n.servers) == 0 || !xslices.All(n.servers, timeServerResult.mayBeBlocked) {
+		return nil
+	}
+	return []checks.FindingRef{judged.NoWayOutRef(n.name)}
+}
+
+// mayBeBlocked reports whether the server gave no reply, and may be on the Internet.
+func (s timeServerResult) mayBeBlocked() bool {
+	address, err := netip.ParseAddr(s.Node())
+	return s.Best == nil && (err != nil || !address.IsPrivate() && !address.IsLoopback())
 }
 
 // hasErrors reports whether the time service rejects its configuration or ignores part of it.
