@@ -27,9 +27,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	typicalLatency := typicalLatencies(vantages)
 	maxLatency := time.Duration(maxResolverLatencySetting.Value(scope))
 	for _, vantage := range vantages {
-		for _, resolver := range vantage.Members {
-			tally.Add(vantage.judgeResolver(resolver, maxLatency, typicalLatency[vantage.resolverIdentityKey(resolver)]))
-		}
+		tally.Add(vantage.judgeResolvers(maxLatency, typicalLatency)...)
 		tally.Add(vantage.judgeExternalNames(scope, vantage.judgeAnyResolverResponds())...)
 		if needsNodeRecords {
 			nodeRecords.judgeFromProbingNode(vantage)

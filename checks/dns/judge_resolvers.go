@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
@@ -106,6 +107,67 @@ func warnOfSurplusServers(basis checks.Basis, conf resolvConf) checks.Finding {
 		WithRemedy(remedy.Repeatable())
 }
 
+// judgeResolvers judges each of the node's resolvers. If a firewall seems to block them all, that is one problem.
+func (v probingNode) judgeResolvers(maxLatency time.Duration, typicalLatencies map[string]time.Duration) []checks.Finding {
+	findings := xslices.Map(v.Members, func(resolver resolverState) checks.Finding {
+		return v.judgeResolver(resolver, maxLatency, typicalLatencies[v.resolverIdentityKey(resolver)])
+	})
+	if len(v.effectiveResolvers()) < 2 || !v.areAllResolversBlocked() {
+		return findings
+	}
+
+	servers := cluster.NodeNames(v.effectiveResolvers())
+	suspect := "a firewall probably blocks"
+	if xslices.All(v.effectiveResolvers(), resolverState.isBlockedByOwnFirewall) {
+		suspect = "this node's own firewall blocks"
+	}
+
+	var failures checks.TextLines
+	group := resolversCheck.Fail(checks.Combine(v.effectiveResolvers()...), checks.ServiceTarget("all resolvers", v.Vantage),
+		"none of the resolvers %s responds, so %s DNS or all outgoing traffic", strings.Join(servers, ", "), suspect)
+	for i, finding := range findings {
+		if slices.Contains(servers, finding.Target) {
+			findings[i] = finding.InGroup(group)
+			failures = append(failures, finding.Message)
+		}
+	}
+
+	return append(findings, group.
+		Got("%s", failures).
+		Want("an answer").
+		WithRemedy(blockedResolversRemedy(servers)).
+		CausedBy(judged.NoWayOutRef(v.Vantage)).
+		AsGroup())
+}
+
+// areAllResolversBlocked reports whether every resolver that the node depends on fails as it does behind a firewall.
+func (v probingNode) areAllResolversBlocked() bool {
+	return xslices.All(v.effectiveResolvers(), resolverState.looksBlocked)
+}
+
+// looksBlocked reports whether the queries to a resolver on another machine were dropped or rejected on the way.
+// A closed port counts only for a public resolver, because a server of one's own is more often stopped.
+func (r resolverState) looksBlocked() bool {
+	server := r.Target.Name
+	isBlocked := func(answer *dnsAnswer) bool {
+		contact := answer.Contact
+		return answer.timedOut() || contact.State == peer.Rejected || contact.Words == checks.StopReasonLocalFirewall ||
+			contact.State == peer.Refused && isPublicAddress(server)
+	}
+	return r.responds == cluster.No && !isLoopbackAddress(server) && xslices.All(r.answers, isBlocked)
+}
+
+func (r resolverState) isBlockedByOwnFirewall() bool {
+	return r.answers[0].Contact.Words == checks.StopReasonLocalFirewall
+}
+
+func blockedResolversRemedy(servers []string) checks.Remedy {
+	return checks.Fixf("Allow outgoing DNS (53/udp and 53/tcp) to %s in the firewall of this node, of its network or of the "+
+		"provider. If that firewall blocks all outgoing traffic, also allow 80/tcp, 443/tcp, 123/udp and, for mail, 25/tcp.", servers).
+		Then(checks.Fixf("If no firewall is in the way, repair the resolver, or set another one in the network configuration.").
+			RunHere("%s", showResolvers).Repeatable())
+}
+
 // judgeResolver judges whether one resolver responds, and does so within maxLatency.
 // typicalLatency is the resolver's median latency across all nodes that use it.
 func (v probingNode) judgeResolver(resolver resolverState, maxLatency, typicalLatency time.Duration) checks.Finding {
@@ -134,6 +196,13 @@ func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Fin
 		Want("an answer").
 		WithRemedy(remedy.Repeatable())
 
+	if resolver.looksBlocked() && v.areAllResolversBlocked() {
+		finding = finding.WithRemedy(blockedResolversRemedy([]string{server}))
+		if len(v.effectiveResolvers()) == 1 && !resolver.isBlockedByOwnFirewall() {
+			finding.Message = checks.Textf("%s, so either a firewall blocks outgoing traffic or the resolver is down", finding.Message)
+		}
+	}
+
 	// The stub of systemd-resolved only forwards queries, so its upstream servers are the likely cause.
 	if isSystemdResolvedStub(server) {
 		remedy := checks.Fixf("Find out which DNS servers systemd-resolved uses, and repair them.").RunHere("resolvectl status")
@@ -145,6 +214,9 @@ func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Fin
 	}
 	if resolver.mayNeedDefaultRoute() {
 		finding = finding.CausedBy(checks.DefaultRouteRef(v.Vantage))
+	}
+	if resolver.looksBlocked() && isPublicAddress(server) {
+		finding = finding.CausedBy(judged.NoWayOutRef(v.Vantage))
 	}
 	return finding
 }
@@ -190,6 +262,10 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 	remedy := checks.Fixf("Measure the round-trip time to the resolver. If the resolver is far away, use %s to "+
 		"configure a closer one as the first resolver.", networkTool).
 		RunHere("ping -c 3 %s", server)
+	if isLoopbackAddress(server) {
+		remedy = checks.Fixf("This resolver runs on the node and forwards the queries. Find out which servers it uses, and "+
+			"whether the first one is slow or does not respond.").RunHere("%s", showResolvers)
+	}
 	return resolversCheck.Warn(resolver, server,
 		"the resolver %s responds in %s, but the limit is %s", server, latency, maxLatency).
 		Got("%s", evidence).
