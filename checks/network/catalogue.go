@@ -82,11 +82,11 @@ var firewallCheck = &checks.Check{
 	Title: "The node's firewall allows incoming mail and client connections",
 	Why: "If the firewall blocks these ports, no mail arrives and users cannot log in, although the server looks " +
 		"healthy. The ufw or firewalld rules must open SMTP, HTTPS, submission and IMAP to at least one machine " +
-		"outside the platform, if those services are enabled. The check cannot detect a firewall in front of the node.",
+		"outside the platform, if those services are enabled. Before the installation, all four count as enabled, and the " +
+		"check also reads the chain INPUT of iptables. It cannot detect a firewall in front of the node.",
 	Manual:     "ufw status verbose   # on Ubuntu\nfirewall-cmd --list-all-zones   # on RHEL",
 	Remedy:     checks.Fixf("Open the client ports in the node's firewall."),
 	Sources:    []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
-	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMTA, platform.ComponentProxy},
 	Probes:     []checks.AnyProbe{clientPortsProbe},
 	Local:      true,
@@ -113,7 +113,7 @@ var gatewayCheck = &checks.Check{
 		"to other domains. The check fails only if network.outbound cannot reach a required service because of the " +
 		"route. A node that uses a proxy, a local mirror and a mail relay does not need one.",
 	Manual: "ip route get 192.88.99.1\nip neigh",
-	Remedy: checks.Fixf("Add a default route through the gateway of this network in %s.", networkTool).
+	Remedy: checks.Fixf("In the node's network configuration, add a default route through the gateway of its network.").
 		RunHere("ip -br addr\nip route").Repeatable(),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Probes:  []checks.AnyProbe{defaultRouteProbe},
@@ -125,7 +125,7 @@ var outboundCheck = &checks.Check{
 	Title: "The node reaches the repositories and external services that it needs",
 	Why: "Without these services, the node cannot install packages, renew its license or send mail to other domains. " +
 		"Only Carbonio Advanced needs the license server. Many providers block outgoing port 25, which an MTA needs " +
-		"unless it uses a relay. The proxy of apt or dnf counts only for repositories and their keys.",
+		"unless it uses a relay (relay_host). The proxy of apt or dnf counts only for repositories and their keys.",
 	Manual: "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",
 	Remedy: checks.Fixf("Allow outgoing connections to this host and port in the firewall. For a package " +
 		"repository, you can instead configure a proxy for apt or dnf."),
@@ -142,7 +142,7 @@ var interfaceCheck = &checks.Check{
 	ID:    "network.interface",
 	Title: "The node's name resolves to a private address on one of its interfaces",
 	Why: "Consul does not start if the node's name resolves to a loopback address, or to an address that the node " +
-		"does not have. Traffic between nodes should use private addresses.",
+		"does not have. Traffic between nodes should use private addresses. A single server needs none.",
 	Manual: "ip -br addr\ngetent ahostsv4 \"$(hostname -f)\"",
 	Remedy: checks.Fixf("In /etc/hosts, map the node's name to the address of its internal interface, and remove the " +
 		"name from all other lines.").RunHere("ip -br addr"),

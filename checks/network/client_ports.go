@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -31,9 +32,22 @@ var clientServices = []clientService{
 	{"IMAP", userservice.MailClients, platform.ComponentProxy, []int{993, 143}},
 }
 
-func clientServicesOf(node platform.Node) []clientService {
+// clientServicesOf returns the services that a node offers. A node whose roles are unknown may offer all.
+func clientServicesOf(scope checks.Scope, name string) []clientService {
+	if soleserver.MayBe(scope, name) {
+		return clientServices
+	}
+	node := scope.Node(name)
 	return xslices.Filter(clientServices, func(service clientService) bool { return node.Has(service.component) })
 }
+
+type clientPortsParams struct {
+	// ReadsIPTables asks for the kernel's rules too. It is set only before the installation, because the scheduled runs
+	// of an installed node may not read them, and would disagree with a run by hand.
+	ReadsIPTables bool `json:",omitempty"`
+}
+
+type clientPortsResult = checks.ProbeResult[clientPortsParams, clientPortsData]
 
 // clientPortsData holds what decides whether clients get past a node's own firewall.
 type clientPortsData struct {
@@ -41,28 +55,34 @@ type clientPortsData struct {
 	// A protocol that is switched off in LDAP has no listener.
 	Listening []int          `json:"listening"`
 	Firewall  firewall.State `json:"firewall"`
+	// IPTables holds the kernel's rules, if they refuse what they do not list. They apply in addition to Firewall.
+	IPTables firewall.State `json:",omitzero"`
 }
 
 // clientPortsTargets returns this node, if it serves clients.
-func clientPortsTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
-	if len(clientServicesOf(scope.Node(scope.Self().Node))) == 0 {
+func clientPortsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[clientPortsParams], error) {
+	self := scope.Self()
+	if len(clientServicesOf(scope, self.Node)) == 0 {
 		return nil, nil
 	}
-	return checks.ThisNode(scope, host)
+
+	params := clientPortsParams{ReadsIPTables: self.Phase == checks.Preinstall}
+	return []checks.Target[clientPortsParams]{{Name: self.Node, Node: self.Node, Ask: params}}, nil
 }
 
-func observeClientPorts(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (clientPortsData, error) {
+func observeClientPorts(ctx context.Context, host checks.Host, target checks.Target[clientPortsParams]) (clientPortsData, error) {
 	state, err := firewall.Read(ctx, host)
 	data := clientPortsData{Firewall: state}
+	if err == nil && target.Ask.ReadsIPTables {
+		data.IPTables = firewall.ReadIPTables(ctx, host)
+	}
 	if err != nil || !state.HasRules() {
 		return data, err
 	}
 
 	listeners, err := host.Machine.Listeners(ctx)
 	for _, listener := range listeners {
-		isForClients := slices.ContainsFunc(clientServices, func(service clientService) bool {
-			return slices.Contains(service.ports, listener.Port)
-		})
+		isForClients := slices.Contains(allClientPorts(), listener.Port)
 		if isForClients && listener.Protocol == protocolTCP && !listener.Address.Unmap().IsLoopback() {
 			data.Listening = append(data.Listening, listener.Port)
 		}
@@ -73,15 +93,55 @@ func observeClientPorts(ctx context.Context, host checks.Host, _ checks.Target[c
 
 // judgeClientPorts judges whether the node's own firewall lets any machine outside the platform reach each service.
 // It reads the rules, because a node's connection to itself passes its firewall whatever they say.
-func judgeClientPorts(scope checks.Scope, result checks.LocalResult[clientPortsData]) checks.Finding {
-	node := scope.Node(result.Vantage)
+func judgeClientPorts(scope checks.Scope, result clientPortsResult) checks.Finding {
 	target := result.Vantage
 	data, _ := result.Data()
+	isInstalled := scope.Vantage(target).Phase != checks.Preinstall
+
+	// Closed ports do not stop the installation, so rules that cannot be read leave no doubt about being ready for it.
+	switch {
+	case result.Proof().IsComplete():
+	case isInstalled:
+		return firewallCheck.UnknownFromProbe(result, target)
+	default:
+		return firewallCheck.Skip(checks.Unobserved(target), target, "the firewall's rules were not read: %s", result.ProbeError())
+	}
+
+	if !isInstalled {
+		data.Listening = allClientPorts()
+	}
+	finding := judgeFirewallRules(scope, result, data)
+	if finding.Status != checks.Warn && data.IPTables.HasRules() {
+		isOnlyFirewall := data.Firewall.Program == firewall.None
+		data.Firewall = data.IPTables
+		inKernel := judgeFirewallRules(scope, result, data)
+		if inKernel.Status == checks.Warn || isOnlyFirewall {
+			finding = inKernel
+		}
+	}
+
+	if !isInstalled {
+		finding.Effects = nil
+	}
+	return finding
+}
+
+// allClientPorts returns the ports of all client services, on which a new installation listens.
+func allClientPorts() []int {
+	var ports []int
+	for _, service := range clientServices {
+		ports = append(ports, service.ports...)
+	}
+	return ports
+}
+
+// judgeFirewallRules judges the rules in data.Firewall for the ports in data.Listening.
+func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clientPortsData) checks.Finding {
+	node := scope.Node(result.Vantage)
+	target := result.Vantage
 	program := data.Firewall.Program
 
 	switch {
-	case !result.Proof().IsComplete():
-		return firewallCheck.UnknownFromProbe(result, target)
 	case program == firewall.None:
 		return firewallCheck.Skip(result, target, "neither ufw nor firewalld is active")
 	case !data.Firewall.HasRules():
@@ -93,7 +153,7 @@ func judgeClientPorts(scope checks.Scope, result checks.LocalResult[clientPortsD
 	var closedServices []string
 	var effects []userservice.Effect
 	var restricted []firewall.PortRange
-	for _, service := range clientServicesOf(node) {
+	for _, service := range clientServicesOf(scope, target) {
 		port, access := data.widestAccess(service, nodes)
 		if access == firewall.Closed && data.hasChoiceFor(service, nodes) {
 			restricted = append(restricted, port)

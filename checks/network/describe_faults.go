@@ -96,6 +96,9 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 	case len(node.ListedIn) > 0:
 		finding = withRetirementHint(check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
 			WithRemedy(showNetwork(checks.Fixf("If the node is running, check its network configuration."))), node.Node)
+	case d.scope.Topology.Inventory == nil:
+		finding = check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
+			WithRemedy(showNetwork(checks.Fixf("Start %s. If it is running, check its network configuration.", node.Name)))
 	default:
 		finding = check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
 			WithRemedy(showNetwork(checks.Fixf(

@@ -12,7 +12,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/dial"
 	"carbonio-check/internal/xnetip"
 )
@@ -214,15 +213,22 @@ func asConsequenceOfGateway(finding checks.Finding) checks.Finding {
 
 func (v *probingNode) failGateway(basis checks.Provenance, route defaultRouteData, unreachable []string) checks.Finding {
 	var finding checks.Finding
-	if route.IsMissing {
+	switch {
+	case route.IsMissing && v.interfacesByNode[v.Node].isOffline():
+		finding = gatewayCheck.Fail(basis, v.Node,
+			"%s has no network address and no default route, so it cannot reach the Internet", v.Node).
+			Want("an address, and a default route through a gateway").
+			WithRemedy(checks.Fixf("Connect the node to a network, and configure its address, gateway and name servers.").
+				RunHere("ip -br link\nip -br addr").Repeatable())
+	case route.IsMissing:
 		finding = gatewayCheck.Fail(basis, v.Node, "%s has no default route, so it cannot reach the Internet", v.Node).
 			Want("a default route through a gateway")
-	} else {
+	default:
 		finding = gatewayCheck.Fail(basis, v.Node,
 			"the default gateway %s does not respond on %s, so %s cannot reach the Internet",
 			route.Gateway, route.Interface, v.Node).
 			Want("an ARP reply from the gateway").
-			WithRemedy(checks.Fixf("Check that the router is running, or correct the gateway's address in %s.", networkTool).
+			WithRemedy(checks.Fixf("Check that the router is running, or correct the gateway's address in the network configuration.").
 				RunHere("ip route\nip neigh show %s", route.Gateway).Repeatable())
 	}
 
@@ -244,6 +250,3 @@ func judgeUnneededOrWorkingRoute(basis checks.Provenance, node string, route def
 	}
 	return gatewayCheck.Pass(basis, node, "%s has a default route", node)
 }
-
-// networkTool is the program in which a node's addresses, routes and name servers are configured.
-var networkTool = shell.PerOS(shell.Sentencef("netplan"), shell.Sentencef("NetworkManager"))

@@ -8,6 +8,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judged"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -59,6 +62,14 @@ func (d interfacesData) hasAddress(address netip.Addr) bool {
 	return d.interfaceWith(address).Name != ""
 }
 
+// isOffline reports whether the interfaces are known, and none has an address that other machines can use.
+func (d interfacesData) isOffline() bool {
+	isUsable := func(prefix netip.Prefix) bool { return prefix.Addr().IsGlobalUnicast() }
+	return len(d.Interfaces) > 0 && !slices.ContainsFunc(d.Interfaces, func(iface checks.Interface) bool {
+		return slices.ContainsFunc(iface.Addresses, isUsable)
+	})
+}
+
 // resolvedLocalAddress returns an address to which the node's name resolves and which is on one of the node's
 // interfaces. If several addresses qualify, the one passed as an argument is preferred. If none qualifies, it returns
 // the zero address.
@@ -87,7 +98,7 @@ func (d interfacesData) String() string {
 }
 
 // judgeInterface judges whether node resolves its own name to the private address by which the others know it.
-func judgeInterface(result checks.LocalResult[interfacesData], node platform.Node) checks.Finding {
+func judgeInterface(scope checks.Scope, result checks.LocalResult[interfacesData], node platform.Node) checks.Finding {
 	data, ok := result.Data()
 	name := result.Target.Name
 	if !ok || result.ProbeError() != (checks.ProbeError{}) {
@@ -101,20 +112,20 @@ func judgeInterface(result checks.LocalResult[interfacesData], node platform.Nod
 	})
 
 	var finding checks.Finding
-	remedy := hostsLineRemedy(data, node)
+	remedy := hostsLineRemedy(scope, data, node)
 	switch {
 	case len(data.Resolved) == 0:
 		finding = interfaceCheck.Fail(result, name,
 			"%s does not resolve on the node itself: %s", name, cmp.Or(data.LookupError, "no address")).
-			CausedBy(checks.HostsSelfRef(name))
+			CausedBy(checks.HostsSelfRef(name), judged.WrongHostnameRef(name))
 	case loopback >= 0:
 		finding = interfaceCheck.Fail(result, name,
 			"%s resolves to the loopback address %s, so Consul cannot start", name, data.Resolved[loopback]).
-			CausedBy(checks.HostsSelfRef(name))
+			CausedBy(checks.HostsSelfRef(name), judged.WrongHostnameRef(name))
 	case !local.IsValid():
 		finding = interfaceCheck.Fail(result, name,
 			"%s resolves to %s, but the node does not have that address", name, resolved).
-			CausedBy(checks.HostsSelfRef(name))
+			CausedBy(checks.HostsSelfRef(name), judged.WrongHostnameRef(name))
 	case node.Address.IsValid() && !data.hasAddress(node.Address):
 		finding = interfaceCheck.Warn(result, name,
 			"the other nodes connect to %s at %s (%s), but it does not have that address",
@@ -123,26 +134,56 @@ func judgeInterface(result checks.LocalResult[interfacesData], node platform.Nod
 		finding = interfaceCheck.Fail(result, name,
 			"%s resolves to %s on the node itself, but the other nodes use %s (%s)",
 			name, resolved, node.Address, node.AddressFrom)
+	case !local.IsPrivate() && scope.IsSingleServer():
+		return interfaceCheck.Skip(result, name,
+			"%s resolves to %s on %s, and a single server needs no private address", name, local, data.interfaceWith(local).Name)
 	case !local.IsPrivate():
 		finding = interfaceCheck.Warn(result, name, "the address %s of %s is not private", local, name)
-		remedy = checks.Fixf("Assign the internal interface an address in 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16, " +
-			"and use it in the inventory and in /etc/hosts.").RunHere("ip -br addr").Repeatable()
+		remedy = privateAddressRemedy(scope, name)
 	default:
 		return interfaceCheck.Pass(result, name, "%s resolves to %s on %s", name, local, data.interfaceWith(local).Name)
 	}
 
+	if data.isOffline() {
+		finding = finding.CausedBy(checks.DefaultRouteRef(name))
+	}
+
+	wanted := "a private address"
+	if scope.IsSingleServer() {
+		wanted = "an address"
+	}
 	return finding.
 		Got("%s resolves to %s; %s", name, cmp.Or(resolved, "nothing"), data).
-		Want("the name resolves to a private address on one of the node's interfaces").
+		Want("the name resolves to %s on one of the node's interfaces", wanted).
 		WithRemedy(remedy)
+}
+
+// privateAddressRemedy returns the remedy for a node whose name resolves to a public address. A node that may be a single
+// server is not told to change its address, because its hosts file would then disagree with DNS.
+func privateAddressRemedy(scope checks.Scope, node string) checks.Remedy {
+	if areOtherNodesAssumed(scope, node) {
+		return checks.Fixf("Keep the address for now. Only a platform of several nodes should use private addresses, and " +
+			"the other nodes are only assumed, because /etc/hosts lists them.").
+			Then(checks.Fixf(soleserver.HowToNameRoles))
+	}
+
+	return checks.Fixf("Assign the internal interface an address in 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16, "+
+		"and use it in %s.", placesOfAddress(scope)).RunHere("ip -br addr").Repeatable()
+}
+
+// placesOfAddress returns the files in which the administrator states a node's address, for use in a remedy.
+func placesOfAddress(scope checks.Scope) shell.Command {
+	if scope.Topology.Inventory == nil {
+		return shell.Sentencef("/etc/hosts")
+	}
+	return shell.Sentencef("the inventory and in /etc/hosts")
 }
 
 // hostsLineRemedy returns the advice to put the node's line into /etc/hosts.
 // If the node's expected address is on none of its interfaces, it returns commands that help to find the right address.
-func hostsLineRemedy(data interfacesData, node platform.Node) checks.Remedy {
+func hostsLineRemedy(scope checks.Scope, data interfacesData, node platform.Node) checks.Remedy {
 	if !data.hasAddress(node.Address) {
-		return checks.Fixf("Map %s to the address of its internal interface, both in /etc/hosts and in the inventory.",
-			node.Name).
+		return checks.Fixf("Map %s to the address of its internal interface in %s.", node.Name, placesOfAddress(scope)).
 			RunHere("ip -br addr\ngetent ahostsv4 %s", node.Name).Repeatable()
 	}
 

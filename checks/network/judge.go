@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -27,7 +28,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		responses.add(vantage)
 
 		outbound := judgeOutboundServices(scope, vantage.Vantage, vantageObservations)
-		tally.Add(vantage.judgeGateway(vantageObservations, outbound)...)
+		gateway := vantage.judgeGateway(vantageObservations, outbound)
+		tally.Add(gateway...)
+		if xslices.All(gateway, func(route checks.Finding) bool { return route.Status == checks.Pass }) {
+			tally.Add(vantage.groupBlockedServices(vantageObservations, outbound)...)
+		}
 		tally.Add(outbound...)
 		isolated[name] = vantage.isIsolated
 	}
@@ -37,7 +42,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 	for result := range interfacesProbe.Results(observations) {
 		node := index.nodeNamedIgnoringCase(result.Vantage)
-		finding := judgeInterface(result, node.Node)
+		finding := judgeInterface(scope, result, node.Node)
 		if cause := diagnosis.addressCauseByNode[node.index]; cause != nil && finding.Status == checks.Warn {
 			finding = finding.InGroup(cause.finding)
 		}
@@ -54,6 +59,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	findings := tally.Findings()
 	addIsolationCauses(findings, isolated)
 	findings = append(findings, diagnosis.rootCauseFindings()...)
+	explainAssumedNodes(scope, findings)
 	responses.markOutages(scope, findings)
 	return findings, nil
 }

@@ -55,8 +55,12 @@ func (v *probingNode) judgeIsolation() []checks.Finding {
 	}
 
 	v.isIsolated = true
+	conclusion := ", so the problem is probably on this node"
+	if areOtherNodesAssumed(v.scope, v.Node) {
+		conclusion = "" // Hosts that only /etc/hosts lists may all be switched off.
+	}
 	finding := pingCheck.Fail(checks.Combine(silent...), v.Node,
-		"%s cannot reach any of the %d other nodes, so the problem is probably on this node", v.Node, len(tried)).
+		"%s cannot reach any of the %d other nodes%s", v.Node, len(tried), conclusion).
 		Got("no response from %s", strings.Join(cluster.NodeNames(silent), ", ")).
 		Want("a response from at least one node").
 		WithRemedy(checks.Fixf("Check the addresses, routes and firewall rules of this node.").

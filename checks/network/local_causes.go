@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
 )
 
@@ -104,7 +105,8 @@ func (d *networkDiagnosis) subnetOf(node *indexedNode) netip.Prefix {
 }
 
 func (d *networkDiagnosis) describeWrongNetmask(general checks.Finding, node, other *indexedNode) checks.Finding {
-	remedy := checks.Fixf("Find out which netmask is right for this network, and correct the wrong one in %s.", networkTool).
+	remedy := checks.Fixf("Find out which netmask is right for this network, and correct the wrong one in %s.",
+		shell.PerOS(shell.Sentencef("netplan"), shell.Sentencef("NetworkManager"))).
 		RunOn(node.Name, "ip -br addr\nip route")
 
 	return general.Check.Fail(inferredFromAllNodes, general.Target,

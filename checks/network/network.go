@@ -66,7 +66,7 @@ var (
 		Targets: listenerTargets,
 		Observe: observeListener,
 	}
-	clientPortsProbe = &checks.LocalProbe[clientPortsData]{
+	clientPortsProbe = &checks.Probe[clientPortsParams, clientPortsData]{
 		Kind:    "client-ports",
 		Root:    firewall.RootReason,
 		Targets: clientPortsTargets,

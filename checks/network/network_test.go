@@ -150,12 +150,12 @@ func TestObserveAndJudge(t *testing.T) {
 	}
 
 	// The passes are svc2's ping, its MTU, its 12 ports and the route. mbox1 has no address, which gives the unknown and the skips.
-	// The outside services fail because they refuse, and the warning is about the vantage's own address.
+	// The outside services fail because they refuse, as does their group. The warning is about the vantage's own address.
 	require.Equal(t, map[checks.Status]int{
 		checks.Pass:    15,
 		checks.Unknown: 1,
 		checks.Skip:    7,
-		checks.Fail:    3,
+		checks.Fail:    4,
 		checks.Warn:    1,
 	}, byStatus)
 }

@@ -9,6 +9,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/mailsetup"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
 )
 
@@ -26,15 +28,21 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 	var findings []checks.Finding
 	for _, service := range requiredOutboundServices(scope, vantage) {
 		result, wasProbed := results[service.String()]
-		if !wasProbed {
+		switch {
+		case isReplacedByRelay(scope, service):
+			findings = append(findings, outboundCheck.Skip(checks.Unobserved(vantage.Node), service.String(),
+				"mail is sent through the relay host %s", mailsetup.RelayHost.Value(scope)))
+			continue
+		case mayNeedSMTP(scope, vantage.Node, service):
+			findings = append(findings, judgeSMTPOfUnknownRoles(vantage.Node, result, wasProbed, service))
+			continue
+		case !wasProbed:
 			findings = append(findings, outboundCheck.Unknown(checks.Unobserved(vantage.Node), service.String(),
 				"%s (%s) was not probed from this node", service, service.Why))
 			continue
 		}
 
-		// Before the installation it is open whether the node will get the edition that needs the service.
-		mayBeUnneeded := service.Edition != checks.EditionUnknown && scope.Edition() == checks.EditionUnknown &&
-			vantage.Phase == checks.Preinstall
+		mayBeUnneeded := service.Edition != checks.EditionUnknown && isEditionOpen(scope, vantage)
 		service.Optional = service.Optional || mayBeUnneeded
 
 		// A package mirror may also be listed in the setting policy.outbound.
@@ -51,6 +59,32 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 		}
 	}
 	return findings
+}
+
+// isEditionOpen reports whether the node is not installed yet, and nothing says which edition it will get.
+func isEditionOpen(scope checks.Scope, vantage checks.Vantage) bool {
+	return scope.Edition() == checks.EditionUnknown && vantage.Phase == checks.Preinstall
+}
+
+// judgeSMTPOfUnknownRoles judges outgoing port 25 for a node that may or may not become an MTA.
+// The result is never worse than a warning, and a port that could not be tried is skipped.
+func judgeSMTPOfUnknownRoles(node string, result checks.LocalResult[outboundData], wasProbed bool, service Outbound) checks.Finding {
+	if !wasProbed {
+		return outboundCheck.Skip(checks.Unobserved(node), service.String(), "the observations do not include it")
+	}
+
+	service.Optional = true
+	finding := judgeServiceOrMirrors(result, service)[0]
+	data, _ := result.Data()
+	switch {
+	case data.LookupTimedOut || data.LookupError != "":
+		return outboundCheck.Skip(checks.Unobserved(node), service.String(), "%s does not resolve", service.Host)
+	case finding.Status == checks.Unknown:
+		return outboundCheck.Skip(checks.Unobserved(node), service.String(), "%s", finding.Message)
+	case finding.Status == checks.Warn:
+		return finding.WithRemedy(finding.Remedy.Then(checks.Fixf("Only an MTA needs this port. " + soleserver.HowToNameRoles)))
+	}
+	return finding
 }
 
 // judgeServiceOrMirrors judges an outside service, or the mirrors that the node uses in its place.
@@ -112,8 +146,10 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 		return outboundCheck.Skip(origin, target,
 			"%s (%s) is not reachable directly, and the proxy %s cannot be tested", target, service.Why, data.Proxy)
 	case data.State == peer.Open && wasReachedThroughForeignProxy(data, service):
-		return outboundCheck.Skip(origin, target,
-			"%s (%s) was tried only through the package manager's proxy, which does not apply to it", target, service.Why)
+		return outboundCheck.Warn(origin, target,
+			"%s (%s) was reached only through the package manager's proxy, which does not apply to it", target, service.Why).
+			WithSources(service.Sources...).
+			WithRemedy(checks.Fixf("Run this version of carbonio-check on the node, because it also tries a direct connection."))
 	case data.IsOnlyForApt:
 		return outboundCheck.Warn(origin, target,
 			"%s (%s) is reachable only through the proxy %s, which the installer does not use for keys",
@@ -159,17 +195,26 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 		WithRemedy(unreachableServiceRemedy(data, service))
 }
 
+var (
+	blockedSMTPRemedy = checks.Fixf("Open outgoing port 25 in the firewall, and ask your provider to unblock it. If Carbonio " +
+		`will send mail through a relay host instead (zimbraMtaRelayHost), set "relay_host: NAME" in the configuration (-c).`)
+
+	packageProxyFile = shell.PerOS(shell.Sentencef("/etc/apt/apt.conf.d/95proxy"), shell.Sentencef("/etc/dnf/dnf.conf"))
+	packageProxyLine = shell.PerOS(
+		shell.Commandf(`# Acquire::https::Proxy "http://HOST:PORT";`),
+		shell.Commandf("# proxy=http://HOST:PORT"))
+)
+
 func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy {
 	switch {
 	case data.Proxy != "":
 		return checks.Fixf("Make sure that the proxy works, and that it allows this node to connect to %s.", service)
 	case data.LookupError != "":
 		showResolvers := shell.PerOS(shell.Commandf("resolvectl status"), shell.Commandf("nmcli device show"))
-		return checks.Fixf("In %s, configure name servers that can resolve public names.", networkTool).
+		return checks.Fixf("In the node's network configuration, set name servers that can resolve public names.").
 			RunHere("getent ahosts %s\ncat /etc/resolv.conf\n%s", service.Host, showResolvers).Repeatable()
-	case service.Port == smtpPort:
-		return checks.Fixf("Open outgoing port 25 in the firewall, and ask your provider to unblock it. If mail will " +
-			"be sent through a relay, waive this check until zimbraMtaRelayHost is set.")
+	case service.isBuiltInSMTP():
+		return blockedSMTPRemedy
 	case slices.Contains(keyServers, service.String()):
 		return installerProxyRemedy(service)
 	case !slices.Contains(builtInRepositories, service.String()):
@@ -177,13 +222,9 @@ func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy
 			"this service has a proxy of its own, waive this check.", service.Port, service.Host)
 	}
 
-	proxyFile := shell.PerOS(shell.Sentencef("/etc/apt/apt.conf.d/95proxy"), shell.Sentencef("/etc/dnf/dnf.conf"))
-	proxyLine := shell.PerOS(
-		shell.Commandf(`# Acquire::https::Proxy "http://HOST:PORT";`),
-		shell.Commandf("# proxy=http://HOST:PORT"))
 	return checks.Fixf("Allow outgoing connections on %d/tcp to %s in the firewall, or configure a proxy in %s with a line like this.",
-		service.Port, service.Host, proxyFile).
-		RunHere("%s", proxyLine)
+		service.Port, service.Host, packageProxyFile).
+		RunHere("%s", packageProxyLine)
 }
 
 func installerProxyRemedy(service Outbound) checks.Remedy {

@@ -56,7 +56,10 @@ type mirrorData struct {
 
 // outboundTargets returns the outside services that this node needs.
 func outboundTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
-	return xslices.Map(requiredOutboundServices(scope, scope.Self()), func(service Outbound) checks.Target[checks.NoParams] {
+	services := xslices.Filter(requiredOutboundServices(scope, scope.Self()), func(service Outbound) bool {
+		return !isReplacedByRelay(scope, service)
+	})
+	return xslices.Map(services, func(service Outbound) checks.Target[checks.NoParams] {
 		return checks.Target[checks.NoParams]{Name: service.String(), Address: service.String()}
 	}), nil
 }

@@ -58,7 +58,7 @@ func wasReachedThroughForeignProxy(data outboundData, service Outbound) bool {
 	isOfPackageManager := slices.ContainsFunc([]string{"(/etc/apt/", "(/etc/dnf/", "(/etc/yum.conf"}, func(file string) bool {
 		return strings.Contains(data.Proxy, file)
 	})
-	isBuiltIn := slices.ContainsFunc(defaultOutboundServices, func(builtIn Outbound) bool { return builtIn.String() == service.String() })
 
-	return isOfPackageManager && isBuiltIn && !slices.Contains(slices.Concat(builtInRepositories, keyServers), service.String())
+	return isOfPackageManager && isBuiltInService(service.String()) &&
+		!slices.Contains(slices.Concat(builtInRepositories, keyServers), service.String())
 }

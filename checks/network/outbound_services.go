@@ -9,10 +9,15 @@ import (
 	"strconv"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/mailsetup"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/platform"
 )
 
-const smtpPort = 25
+const (
+	smtpPort          = 25
+	licenseServerHost = "api.zextras.io"
+)
 
 // An Outbound is a service outside the platform that some nodes must reach.
 // It is an entry of the setting policy.outbound.
@@ -70,7 +75,7 @@ func requiredOutboundServices(scope checks.Scope, vantage checks.Vantage) []Outb
 
 	var required []Outbound
 	for _, service := range outboundSetting.Value(scope) {
-		applies := node.Has(service.Components...) &&
+		applies := (node.Has(service.Components...) || mayNeedSMTP(scope, vantage.Node, service)) &&
 			(service.OS == "" || service.OS == vantage.OS.Family()) &&
 			(service.Edition == checks.EditionUnknown || edition == checks.EditionUnknown || service.Edition == edition) &&
 			(service.Until.IsZero() || vantage.Release.Before(service.Until))
@@ -80,6 +85,23 @@ func requiredOutboundServices(scope checks.Scope, vantage checks.Vantage) []Outb
 		}
 	}
 	return required
+}
+
+// mayNeedSMTP reports whether the service is the built-in one on port 25, and the node's unknown roles may need it.
+func mayNeedSMTP(scope checks.Scope, node string, service Outbound) bool {
+	return service.isBuiltInSMTP() && soleserver.MayBe(scope, node) && !scope.Node(node).Has(service.Components...)
+}
+
+// isReplacedByRelay reports whether the service is the built-in one on port 25, and the settings name a relay host.
+func isReplacedByRelay(scope checks.Scope, service Outbound) bool {
+	return service.isBuiltInSMTP() && mailsetup.RelayHost.Value(scope) != ""
+}
+
+func (o Outbound) isBuiltInSMTP() bool { return o.String() == checks.OutboundSMTPRef().Target() }
+
+// isBuiltInService reports whether a host and port are in the built-in list.
+func isBuiltInService(hostPort string) bool {
+	return slices.ContainsFunc(defaultOutboundServices, func(service Outbound) bool { return service.String() == hostPort })
 }
 
 var (
@@ -155,7 +177,7 @@ var defaultOutboundServices = []Outbound{
 		Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper},
 	},
 	{
-		Host:       "api.zextras.io",
+		Host:       licenseServerHost,
 		Port:       443,
 		Components: []platform.Component{platform.ComponentMailstore},
 		Edition:    checks.EditionAdvanced,

@@ -16,6 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/mailsetup"
 	"carbonio-check/platform"
 )
 
@@ -207,4 +208,20 @@ func TestObserveOutboundLocalFailure(t *testing.T) {
 	self, err := observeInterfaces(t.Context(), host, checks.Target[checks.NoParams]{Name: "svc1.example.com"})
 	require.ErrorIs(t, err, syscall.EMFILE)
 	require.Empty(t, self.LookupError)
+}
+
+func TestRelayHostReplacesPort25(t *testing.T) {
+	scope := checkstest.Scope(checkstest.Node("mail.example.com", "10.0.0.11", platform.ComponentMTA))
+	mailsetup.RelayHost.Set(scope.Settings, "smtp.example.net")
+	require.NotContains(t, outboundTargetNames(t, scope), platform.PublicMailExchanger)
+
+	host := checks.Host{
+		Files:   checkstest.FakeFiles(nil),
+		Run:     printingSettings("", ""),
+		Network: checkstest.FakeNetwork{LookupFunc: lookupSucceeds, DialFunc: dialRefused},
+	}
+	observations := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{outboundCheck}}, scope, host)
+	findings := judgeOutboundServices(scope, scope.Self(), checks.NewObservations(observations))
+	require.Contains(t, checkstest.RenderFindings(findings), "skip network.outbound ["+platform.PublicMailExchanger+
+		":25] from \"mail.example.com\"\n  mail is sent through the relay host smtp.example.net\n")
 }

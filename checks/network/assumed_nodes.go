@@ -1,0 +1,64 @@
+package network
+
+// Before the installation and without an inventory, the hosts of the node's domain in /etc/hosts are taken for nodes.
+// Such a host may as well be the old mail server or a domain controller, which need not respond.
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/soleserver"
+)
+
+// checksBetweenNodes are the checks that judge the traffic from one node to another.
+var checksBetweenNodes = []*checks.Check{pingCheck, tracePathCheck, mtuCheck, portCheck}
+
+// assumedNodes returns the nodes of which nothing is known but their line in /etc/hosts.
+func assumedNodes(scope checks.Scope) []string {
+	var names []string
+	for _, node := range scope.Topology.Nodes {
+		ranProbes := slices.ContainsFunc(scope.Vantages, func(vantage checks.Vantage) bool {
+			return strings.EqualFold(vantage.Node, node.Name)
+		})
+		if !ranProbes && soleserver.MayBe(scope, node.Name) {
+			names = append(names, node.Name)
+		}
+	}
+	return names
+}
+
+// areOtherNodesAssumed reports whether only this node ran probes, and all others come from its /etc/hosts.
+func areOtherNodesAssumed(scope checks.Scope, node string) bool {
+	return soleserver.MayBe(scope, node) && len(scope.Vantages) == 1
+}
+
+// explainAssumedNodes modifies the findings in place. A problem with the traffic to an assumed node then says that the
+// node is only assumed, and its remedy starts with how to correct that.
+func explainAssumedNodes(scope checks.Scope, findings []checks.Finding) {
+	assumed := assumedNodes(scope)
+	if len(assumed) == 0 {
+		return
+	}
+
+	for i := range findings {
+		finding := &findings[i]
+		if finding.Status != checks.Fail && finding.Status != checks.Warn || !slices.Contains(checksBetweenNodes, finding.Check) {
+			continue
+		}
+
+		isAbout := finding.Check.Ref(finding.Target).IsAboutNode
+		switch named := slices.IndexFunc(assumed, isAbout); {
+		case named >= 0:
+			finding.Message = checks.Textf("%s; %s is only assumed to be a node, because /etc/hosts lists it",
+				finding.Message, assumed[named])
+		case len(scope.Vantages) == 1:
+			finding.Message = checks.Textf("%s; the other nodes are only assumed, because /etc/hosts lists them", finding.Message)
+		default:
+			continue // The problem may be between two nodes that both ran the checks.
+		}
+
+		finding.Remedy = checks.Fixf(soleserver.HowToNameRoles).
+			Then(checks.Fixf("The rest of this fix applies only to hosts that will run Carbonio."), finding.Remedy.Or(finding.Check.Remedy))
+	}
+}

@@ -1,0 +1,160 @@
+package network
+
+// A firewall that blocks outgoing connections makes every outside service fail at once, and with them the downloads and
+// perhaps DNS and the time service. This file reports that as one problem.
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judged"
+	"carbonio-check/internal/xslices"
+)
+
+// minBlockedWebServers is the number of unreachable web servers from which a firewall is likelier than their outage.
+const minBlockedWebServers = 2
+
+// A blockedWayOut holds what a node's direct connections to the built-in services show about a firewall. Other services
+// do not count, because they may be on the node's own network.
+type blockedWayOut struct {
+	// blocked are the findings about the services that the firewall seems to block, except the waived ones.
+	blocked []*checks.Finding
+	// reachesWeb and reachesSMTP are set if a direct connection of that kind was accepted.
+	reachesWeb, reachesSMTP bool
+	// mayBeOtherEdition is set if the node may not get the edition that needs the license server.
+	mayBeOtherEdition bool
+}
+
+// groupBlockedServices returns the group finding for a firewall that blocks several outside services, if there is one.
+// It makes the findings about those services its members.
+func (v *probingNode) groupBlockedServices(observations checks.Observations, outbound []checks.Finding) []checks.Finding {
+	wayOut := v.examineWayOut(collectOutboundAttempts(observations), outbound)
+	if len(wayOut.blockedWebServers()) < minBlockedWebServers {
+		return nil
+	}
+
+	group := wayOut.describe(v.Node)
+	for _, member := range wayOut.blocked {
+		*member = member.InGroup(group)
+	}
+	return []checks.Finding{group}
+}
+
+func (v *probingNode) examineWayOut(attempts outboundAttempts, outbound []checks.Finding) blockedWayOut {
+	wayOut := blockedWayOut{mayBeOtherEdition: isEditionOpen(v.scope, v.Vantage)}
+	for i := range outbound {
+		finding := &outbound[i]
+		attempt := attempts[finding.Target]
+		isProblem := (finding.Status == checks.Fail || finding.Status == checks.Warn) && !v.isWaived(*finding)
+
+		switch {
+		case !isBuiltInService(finding.Target), attempt.Proxy != "" && !attempt.IsOnlyForApt:
+		case attempt.IsOnlyForApt:
+			if isProblem {
+				wayOut.blocked = append(wayOut.blocked, finding)
+			}
+		case attempt.State == peer.Open && isAboutSMTP(finding):
+			wayOut.reachesSMTP = true
+		case attempt.State == peer.Open:
+			wayOut.reachesWeb = true
+		case isProblem && attempt.looksBlocked():
+			wayOut.blocked = append(wayOut.blocked, finding)
+		}
+	}
+
+	// Many providers block port 25 alone. That is a fault of its own, unless nothing else gets out either.
+	if wayOut.reachesWeb {
+		wayOut.blocked = wayOut.blockedWebServers()
+	}
+	return wayOut
+}
+
+// looksBlocked reports whether the connection ended as it does at a firewall, which may drop, reject or reset it.
+func (d outboundData) looksBlocked() bool {
+	return d.State == peer.NoResponse || d.State == peer.Rejected || d.State == peer.Refused
+}
+
+func isAboutSMTP(finding *checks.Finding) bool {
+	return judged.RefOf(finding) == checks.OutboundSMTPRef()
+}
+
+func isAboutLicenseServer(finding *checks.Finding) bool { return hostOf(finding) == licenseServerHost }
+
+// hostOf returns the host of the built-in service that a finding is about.
+func hostOf(finding *checks.Finding) string {
+	host, _, _ := strings.Cut(finding.Target, ":")
+	return host
+}
+
+func (w blockedWayOut) blockedWebServers() []*checks.Finding {
+	return xslices.Filter(w.blocked, func(finding *checks.Finding) bool { return !isAboutSMTP(finding) })
+}
+
+func (w blockedWayOut) reachesNothing() bool { return !w.reachesWeb && !w.reachesSMTP }
+
+func (w blockedWayOut) blocksSMTP() bool { return slices.ContainsFunc(w.blocked, isAboutSMTP) }
+
+// describe returns the group finding. It is a failure if one of its members is.
+func (w blockedWayOut) describe(node string) checks.Finding {
+	report := outboundCheck.Warn
+	if slices.ContainsFunc(w.blocked, func(finding *checks.Finding) bool { return finding.Status == checks.Fail }) {
+		report = outboundCheck.Fail
+	}
+
+	traffic := "outgoing HTTPS (443/tcp)"
+	switch {
+	case w.reachesWeb:
+		traffic += " to some servers"
+	case w.blocksSMTP():
+		traffic += " and SMTP (25/tcp)"
+	}
+
+	messages := xslices.Map(w.blocked, func(finding *checks.Finding) checks.Text { return finding.Message })
+	group := report(checks.Inferred(node), checks.ServiceTarget("outgoing connections", node),
+		"a firewall seems to block %s, so %s cannot reach %s that it needs",
+		traffic, node, checks.CountOf(len(w.blocked), "outside service")).
+		Got("%s", checks.TextLines(messages)).
+		Want("a TCP connection to each").
+		WithRemedy(w.remedy()).
+		AsGroup()
+
+	if !w.reachesWeb {
+		group = group.WithAliases(judged.NoWebAccessRef(node))
+	}
+	if w.reachesNothing() {
+		group = group.WithAliases(judged.NoWayOutRef(node))
+	}
+	return group
+}
+
+func (w blockedWayOut) remedy() checks.Remedy {
+	remedy := checks.Fixf("Allow outgoing connections on 443/tcp to %s in the firewall of this node, of its network or "+
+		"of the provider.", xslices.Map(w.blockedWebServers(), hostOf))
+
+	blocksRepository := slices.ContainsFunc(w.blocked, func(finding *checks.Finding) bool {
+		return slices.Contains(builtInRepositories, finding.Target)
+	})
+	if blocksRepository && !w.reachesWeb {
+		remedy = remedy.Then(checks.Fixf("Also allow 80/tcp and 443/tcp to the distribution's repositories."))
+	}
+	if w.reachesNothing() {
+		remedy = remedy.Then(checks.Fixf("If the firewall blocks everything, also allow DNS (port 53) and NTP (123/udp)."))
+	}
+
+	remedy = remedy.Then(checks.Fixf("If the network has a proxy instead, add https_proxy=http://HOST:PORT to /etc/environment."))
+	if blocksRepository {
+		remedy = remedy.Then(checks.Fixf("For the packages, also add a line like this to %s.", packageProxyFile).
+			RunHere("%s", packageProxyLine))
+	}
+
+	if w.mayBeOtherEdition && slices.ContainsFunc(w.blocked, isAboutLicenseServer) {
+		remedy = remedy.Then(checks.Fixf(`Only Advanced needs %s. If you are installing a different edition, set "edition" `+
+			"in the configuration file.", licenseServerHost))
+	}
+	if w.blocksSMTP() {
+		remedy = remedy.Then(blockedSMTPRemedy)
+	}
+	return remedy
+}
