@@ -31,7 +31,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 		switch {
 		case isReplacedByRelay(scope, service):
 			findings = append(findings, outboundCheck.Skip(checks.Unobserved(vantage.Node), service.String(),
-				"mail is sent through the relay host %s", mailsetup.RelayHost.Value(scope)))
+				"mail is sent through the relay host %s", mailsetup.Stated(scope).RelayHost))
 			continue
 		case mayNeedSMTP(scope, vantage.Node, service):
 			findings = append(findings, judgeSMTPOfUnknownRoles(vantage.Node, result, wasProbed, service))

@@ -94,7 +94,7 @@ func mayNeedSMTP(scope checks.Scope, node string, service Outbound) bool {
 
 // isReplacedByRelay reports whether the service is the built-in one on port 25, and the settings name a relay host.
 func isReplacedByRelay(scope checks.Scope, service Outbound) bool {
-	return service.isBuiltInSMTP() && mailsetup.RelayHost.Value(scope) != ""
+	return service.isBuiltInSMTP() && mailsetup.Stated(scope).RelayHost != ""
 }
 
 func (o Outbound) isBuiltInSMTP() bool { return o.String() == checks.OutboundSMTPRef().Target() }
