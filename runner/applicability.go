@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/derived"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -47,12 +48,21 @@ func (v probingNode) skipReason(
 		return ""
 	case check.Wants != nil && selection.IsNamed(check.ID) && check.Wants.Given(scope):
 		return ""
+	case v.mayNeed(check, scope):
+		return ""
 	case len(v.node.Components) == 0 && !scope.Topology.IsMembershipKnown():
 		return "the components of this node are unknown without an inventory (-i)"
 	}
 
 	titles := xslices.Map(check.Components, platform.Component.Title)
 	return "this node has no " + strings.Join(titles, " or ")
+}
+
+// mayNeed reports whether the check is for components that the node has if it is a single server, while its roles are
+// unknown. Such a check runs, but only warns. A check that needs a setting, such as a bucket, runs only if it is named.
+func (v probingNode) mayNeed(check *checks.Check, scope checks.Scope) bool {
+	return len(check.Components) > 0 && check.Wants == nil && soleserver.MayBe(scope, v.Node) &&
+		soleserver.Node(v.Node).Has(check.Components...)
 }
 
 // appliesToScenario reports whether the check applies to the platform's scenario. A partial discovery that found only

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/derived"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
 )
 
@@ -14,8 +15,10 @@ import (
 // status Skip or Unknown. It drops the findings of nodes to which the check does not apply.
 func (c *findingCollector) collectCheckFindings(module *checks.Module, check *checks.Check, judged []*checks.Finding) {
 	skipReasons := map[string]string{}
+	onlyWarns := map[string]bool{}
 	for _, vantage := range c.vantages {
 		skipReasons[vantage.Node] = c.skipReason(module, check, vantage)
+		onlyWarns[vantage.Node] = vantage.mayNeed(check, c.run.Scope)
 	}
 
 	isNode := c.knownNodeNames()
@@ -32,6 +35,9 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 			if finding.Vantage == "" && finding.Status != checks.Pass {
 				platformPassed = false
 			}
+		}
+		if onlyWarns[finding.Vantage] {
+			*finding = soleserver.AsWarning(*finding)
 		}
 		if skipReasons[finding.Vantage] == "" {
 			fillNode(finding, isNode)

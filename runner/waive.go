@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -141,6 +142,8 @@ func (c *findingCollector) areWaivedFindingsSkipped(waiver checks.Waiver) bool {
 		}
 
 		switch {
+		case judged.KeepsWaiver(&finding) && waiver.Matches(finding):
+			return true
 		case finding.Status != checks.Skip:
 			isJudgedOnNode = true
 			namesJudgedFinding = namesJudgedFinding || waiver.Matches(finding)

@@ -48,6 +48,7 @@ var allowedImports = map[string][]string{
 	"internal/redundancy":   {"checks", "platform"},
 	"internal/responsetime": {"checks"},
 	"internal/secrets":      {"checks", "platform"},
+	"internal/sizing":       {"checks", "platform"},
 	"internal/soleserver":   {"checks", "platform"},
 	"internal/userservice":  {"platform"},
 	"machine":               {"platform", "checks", "machine"},

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -18,6 +19,8 @@ type mountLayout struct {
 	rootFilesystem filesystemData
 	isMailstore    bool
 	isInstalled    bool
+	// wantsSeparateOpt is not set on a node that is, or may be, a single server. The size of its disk is checked instead.
+	wantsSeparateOpt bool
 	// requiresSeparateOpt is set in the HA scenario, the only one for which the manual demands a separate /opt.
 	requiresSeparateOpt bool
 }
@@ -43,6 +46,7 @@ func judgeLayout(
 		mountLayoutData:     data,
 		isMailstore:         scope.Node(result.Vantage).Has(platform.ComponentMailstore),
 		isInstalled:         scope.Vantage(result.Vantage).Phase != checks.Preinstall,
+		wantsSeparateOpt:    !scope.IsSingleServer() && !soleserver.IsScenarioGuessed(scope, result.Vantage),
 		requiresSeparateOpt: scope.Scenario() == checks.HA,
 	}
 	for _, filesystem := range filesystems {
@@ -124,13 +128,28 @@ func (l mountLayout) judgeOptMount() checks.Finding {
 		finding = optMountCheck.Warn(l, optDir, "/opt is an overlay mount, so its data is stored on another file system")
 
 	case l.isOptOnRootDevice():
-		finding = optMountCheck.Warn(l, optDir,
+		finding = l.judgeNotSeparate(optMountCheck.Warn,
 			"/opt is on the root file system (%s), so mail can fill the system disk", mount.Source)
 
 	default:
 		return afterBoot
 	}
+
+	if finding.Status == checks.Skip {
+		return finding
+	}
 	return finding.Got("%s", mount).Want("a local file system mounted on /opt")
+}
+
+// A verdictFunc is a method of a check that returns a finding, such as [checks.Check.Warn].
+type verdictFunc = func(basis checks.Basis, target, format string, args ...any) checks.Finding
+
+// judgeNotSeparate returns the finding for an /opt that works, but is no separate mount.
+func (l mountLayout) judgeNotSeparate(verdict verdictFunc, format string, args ...any) checks.Finding {
+	if !l.wantsSeparateOpt {
+		return optMountCheck.Skip(l, optDir, "a single server needs no separate /opt")
+	}
+	return verdict(l, optDir, format, args...)
 }
 
 // judgeOptWithoutMount returns the finding for a node that has nothing mounted on /opt itself.
@@ -150,10 +169,10 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 
 	switch {
 	case isSymlink && l.isOptOnRootDevice():
-		return notSeparate(l, optDir, "/opt is a symbolic link to %s, which is on the root file system", l.OptPath)
+		return l.judgeNotSeparate(notSeparate, "/opt is a symbolic link to %s, which is on the root file system", l.OptPath)
 
 	case isSymlink:
-		return optMountCheck.Warn(l, optDir,
+		return l.judgeNotSeparate(optMountCheck.Warn,
 			"/opt is a symbolic link to %s (on %s) instead of a mount point", l.OptPath, parent.Point)
 
 	case boot.Fault == unitFaultMasked && boot.Fstab != nil:
@@ -170,18 +189,17 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 			WithRemedy(mountIfEmptyRemedy(optDir))
 
 	case l.isOptOnRootDevice() && l.ZextrasMount.Device != l.RootMount.Device:
-		return optMountCheck.Warn(l, optDir,
+		return l.judgeNotSeparate(optMountCheck.Warn,
 			"/opt/zextras is a separate mount (%s), but /opt is part of %s", l.ZextrasMount.Source, parent.Point)
 	}
 
-	remedy := l.createOptVolumeRemedy()
+	const partOfParent = "/opt is part of %s (%s) instead of a separate mount"
 	if boot.DiskMissing && boot.isMountedAfterBoot() {
 		// A disk that is configured but absent is a fault in any scenario.
-		notSeparate = optMountCheck.Fail
-		remedy = attachDiskRemedy(optDir, boot)
+		return optMountCheck.Fail(l, optDir, partOfParent, parent.Point, parent.Source).
+			WithRemedy(attachDiskRemedy(optDir, boot))
 	}
-	return notSeparate(l, optDir, "/opt is part of %s (%s) instead of a separate mount", parent.Point, parent.Source).
-		WithRemedy(remedy)
+	return l.judgeNotSeparate(notSeparate, partOfParent, parent.Point, parent.Source).WithRemedy(l.createOptVolumeRemedy())
 }
 
 // judgeDataDisks returns a finding for each disk below /opt or /var, whether it is mounted or missing.

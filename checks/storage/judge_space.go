@@ -1,29 +1,15 @@
 package storage
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 )
 
-const (
-	bytesPerGB = 1e9
-
-	// minUsableDiskFraction is the share of the required size that a file system must have.
-	// It allows for the space that a file system keeps for itself.
-	// A disk that is sold as 100 GB shows a few per cent less.
-	minUsableDiskFraction = 0.95
-
-	// minFreeBytes is the free space below which a file system counts as full. Carbonio's zmcontrol uses this limit.
-	minFreeBytes = 100e6
-)
+// minFreeBytes is the free space below which a file system counts as full. Carbonio's zmcontrol uses this limit.
+const minFreeBytes = 100e6
 
 // judgeUsage returns two findings for a file system: one on its free space and one on its free inodes.
 func judgeUsage(scope checks.Scope, result filesystemResult, stores []checks.DataStore) []checks.Finding {
@@ -147,114 +133,6 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 		Got("%s%s", summary, usage.spareSpaceNote()).
 		Want("%g%% free", resource.minFreePercent).
 		WithRemedy(remedy)
-}
-
-// A sizeRequirement is an amount of disk space that a node needs.
-type sizeRequirement struct {
-	gigabytes float64
-	reason    string
-}
-
-// judgeSize returns the findings on whether the disks are large enough for the node's sizing profile and, on a
-// mailstore, for its users. If /opt is on the root file system, that disk must hold both the system and the mail.
-func (l mountLayout) judgeSize(scope checks.Scope, filesystems []filesystemResult) []checks.Finding {
-	profile := platform.SizingProfileFor(checks.SizingProfilesSetting.Value(scope), scope.Node(l.Vantage), scope.Topology)
-	system := sizeRequirement{profile.DiskGB, fmt.Sprintf("%g GB for the system (profile %s)", profile.DiskGB, profile.Name)}
-
-	var mail sizeRequirement
-	if l.isMailstore {
-		users, quotaGB := plannedUsersSetting.Value(scope), userQuotaSetting.Value(scope)
-		mail.gigabytes = float64(users) * quotaGB
-		mail.reason = fmt.Sprintf("%d users × %g GB = %g GB of mail", users, quotaGB, mail.gigabytes)
-	}
-
-	if l.isOptOnRootDevice() || !l.isMailstore {
-		return []checks.Finding{l.judgeTotalSize("/", filesystems, system, mail)}
-	}
-
-	var systemFilesystems, mailFilesystems []filesystemResult
-	for _, result := range filesystems {
-		if result.Target.Ask.Device == l.OptMount.Device || isWithin(result.Target.Name, optDir) {
-			mailFilesystems = append(mailFilesystems, result)
-		} else {
-			systemFilesystems = append(systemFilesystems, result)
-		}
-	}
-
-	findings := []checks.Finding{l.judgeTotalSize("/", systemFilesystems, system)}
-	if mail.gigabytes > 0 {
-		findings = append(findings, l.judgeTotalSize(optDir, mailFilesystems, mail))
-	}
-	return findings
-}
-
-// judgeTotalSize returns the finding on whether the file systems together meet the requirements.
-// A file system that could not be measured matters only if the others are too small.
-func (l mountLayout) judgeTotalSize(
-	target string, filesystems []filesystemResult, requirements ...sizeRequirement,
-) checks.Finding {
-	requiredGB, calculation := sumRequirements(requirements)
-	if requiredGB == 0 {
-		return diskSizeCheck.Skip(l, target, "policy.profiles sets no disk size for this node's components")
-	}
-
-	var (
-		totalBytes                     uint64
-		mostGrowable                   filesystemData
-		measured                       []filesystemResult
-		measuredNames, unmeasuredNames []string
-	)
-	for _, result := range filesystems {
-		usage, hasData := result.Data()
-		if !hasData || usage.isUnreadable() {
-			unmeasuredNames = append(unmeasuredNames, result.Target.Name)
-			continue
-		}
-
-		totalBytes += usage.Total
-		measured = append(measured, result)
-		measuredNames = append(measuredNames, result.Target.Name)
-		if usage.SpareBytes > mostGrowable.SpareBytes {
-			mostGrowable = usage
-		}
-	}
-	slices.Sort(measuredNames)
-	slices.Sort(unmeasuredNames)
-
-	basis := checks.Combine(measured...)
-	switch {
-	case float64(totalBytes) >= requiredGB*bytesPerGB*minUsableDiskFraction:
-		return diskSizeCheck.Pass(basis, target, "the disk size is %s, and %g GB is required", amount.Size(totalBytes), requiredGB)
-	case len(filesystems) == 0:
-		return diskSizeCheck.Unknown(l, target, "the size of %s was not checked", target)
-	case len(unmeasuredNames) > 0:
-		return diskSizeCheck.Unknown(l, target, "could not check the size of %s", strings.Join(unmeasuredNames, ", ")).
-			CausedBy(xslices.Map(unmeasuredNames, diskErrorsCheck.Ref)...)
-	}
-
-	return diskSizeCheck.Warn(basis, target,
-		"the disk size of %s is %s, but %g GB is required", strings.Join(measuredNames, ", "), amount.Size(totalBytes), requiredGB).
-		Got("%s (%s)%s", amount.Size(totalBytes), amount.BinarySize(totalBytes), mostGrowable.spareSpaceNote()).
-		Want("%g GB (%s)", requiredGB, amount.BinarySize(requiredGB*bytesPerGB)).
-		WithEvidence("sum", "%s", calculation).
-		WithRemedy(l.createOptVolumeRemedy().Or(mostGrowable.growRemedy()))
-}
-
-// sumRequirements returns the total size of the requirements, and a text that shows how the total was calculated.
-func sumRequirements(requirements []sizeRequirement) (totalGB float64, calculation string) {
-	var reasons []string
-	for _, requirement := range requirements {
-		if requirement.gigabytes > 0 {
-			totalGB += requirement.gigabytes
-			reasons = append(reasons, requirement.reason)
-		}
-	}
-
-	calculation = strings.Join(reasons, " + ")
-	if len(reasons) > 1 {
-		calculation += fmt.Sprintf(" = %g GB", totalGB)
-	}
-	return totalGB, calculation
 }
 
 func toPercent(part, whole uint64) float64 { return float64(part) / float64(whole) * 100 }

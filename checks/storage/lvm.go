@@ -75,13 +75,13 @@ func (d filesystemData) growRemedy() checks.Remedy {
 }
 
 // createOptVolumeRemedy returns a remedy that creates a volume for /opt in the spare space of the system's volume
-// group. It returns nil except on a mailstore that has /opt on its root file system and is not installed yet.
+// group. It returns nil except on a mailstore that should have a separate /opt, has none, and is not installed yet.
 //
 // Each command runs only if the one before it has succeeded. So only a volume that has just been created is formatted,
 // and the mount hides no files.
 func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 	group := volumeGroupName(l.rootFilesystem.LogicalVolume)
-	if !l.isMailstore || l.isInstalled || !l.isOptOnRootDevice() || !shell.IsPlain(group) {
+	if !l.isMailstore || !l.wantsSeparateOpt || l.isInstalled || !l.isOptOnRootDevice() || !shell.IsPlain(group) {
 		return nil
 	}
 

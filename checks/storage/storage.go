@@ -4,7 +4,8 @@
 //
 //   - mountLayoutProbe (layout.go) records the mounts that hold Carbonio's data, now and after the next boot.
 //     judge_mount.go and judge_options.go compare the two, and remedy.go repairs a difference with actions.go.
-//   - filesystemProbe (filesystem.go) records the usage of each file system, for judge_space.go, and whether it can be read.
+//   - filesystemProbe (filesystem.go) records the usage of each file system, for judge_space.go and judge_size.go, and
+//     whether it can be read.
 //     data_directories.go finds the file systems that hold the data of PostgreSQL, LDAP and the other stores.
 //   - tmpProbe (tmp.go) records whether /tmp allows programs to run.
 //   - tmpAccessProbe (tmp_access.go) records whether ordinary users can write to /tmp, now and after the next boot.
@@ -16,6 +17,7 @@ package storage
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/sizing"
 	"carbonio-check/platform"
 )
 
@@ -127,8 +129,8 @@ var optMountCheck = &checks.Check{
 	ID:    "storage.opt-mount",
 	Title: "On a mailstore, /opt is a separate mount, now and after a reboot",
 	Why: "Without a separate /opt, mail can fill the system disk, and if /opt is not mounted after a reboot, mail is " +
-		"unavailable. Carbonio's documentation requires a separate /opt only for HA. In other scenarios, a shared disk " +
-		"causes only a warning.",
+		"unavailable. Carbonio's documentation requires a separate /opt only for HA. On other platforms with several " +
+		"servers, a shared disk causes only a warning. A single server needs no separate /opt, but one that it has must work.",
 	Manual: "df -h /opt\n" +
 		"findmnt -T /opt\n" +
 		"grep /opt /etc/fstab\n" +
@@ -245,15 +247,17 @@ var diskSizeCheck = &checks.Check{
 	Title: "The disks are large enough for the node's components and users",
 	Why: "A disk that is too small fills up, which stops mail delivery. The required size is the number of users times " +
 		"their quota, plus space for the system. For example, 150 users with 5 GB each and 30 GB for the system need " +
-		"780 GB. Sizes are in GB of 10^9 bytes, and a disk that is up to 5 % smaller still passes. Ubuntu's installer " +
-		"uses half of the " +
-		"disk, at most 100 GiB, and leaves the rest free in the volume group.",
+		"780 GB. Sizes are in GB of 10^9 bytes, and a disk that is up to 5 % smaller still passes. A single server " +
+		"needs 50 GB for Community Edition, where /opt counts too and 10 % less still passes. For Advanced, it needed 100 GB " +
+		"in 2025. Ubuntu's installer uses half of the disk, at most 100 GiB, and leaves the rest free in the volume group.",
 	Manual: "df -H / /opt /var     # -H counts in GB, -h in GiB",
 	Remedy: checks.Fixf("Enlarge the disk, or set policy.profiles, policy.users and policy.quota_gb to the values agreed with Zextras.").
 		RunHere("lsblk").Repeatable(),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail("profiles, users, quota_gb"),
 		platform.SourceManualRequirements.WithDetail("the sizing example"),
+		sizing.SourceCommunity,
+		platform.SourceManualSingleServer.WithDetail("2024-2025"),
 		platform.SourceUbuntuAutoinstallDocs.WithDetail("sizing-policy"),
 	},
 	Probes: []checks.AnyProbe{mountLayoutProbe, filesystemProbe},

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/soleserver"
 )
 
 // tmpMountData describes the mount that holds /tmp. Only its current state matters, because the playbooks do not reboot.
@@ -32,11 +33,16 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 	if scope.IsSingleServer() && scope.Topology.Inventory == nil {
 		verdict = tmpExecutableCheck.Warn
 	}
-	return verdict(result, tmpDir,
+	finding := verdict(result, tmpDir,
 		"/tmp is mounted with noexec, so Carbonio's installer cannot run its setup script there").
 		Got("noexec on %s", data.Point).
 		Want("exec").
 		WithRemedy(remountExecRemedy(data.Point))
+
+	if soleserver.IsScenarioGuessed(scope, result.Vantage) {
+		return soleserver.AsWarning(finding)
+	}
+	return finding
 }
 
 // remountExecRemedy returns a remedy that is no task of the playbook, because only a person hardens /tmp.

@@ -17,10 +17,10 @@ var conflictingSoftwareCheck = &checks.Check{
 	ID:    "system.conflicts",
 	Title: "No installed software conflicts with Carbonio",
 	Why: "Other mail, web or database servers can occupy the ports that Carbonio's services need, either now or " +
-		"after the next reboot.",
+		"after the next reboot. A machine on which Zimbra is installed cannot run Carbonio too.",
 	Manual: "systemctl list-units --type=service,socket --state=running\n" +
-		"dpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool'     # on Ubuntu\n" +
-		"rpm -qa | grep -E 'postfix|exim|httpd|nginx|cockpit|pgpool'        # on RHEL",
+		"dpkg -l | grep -E 'postfix|exim4|apache2|nginx|cockpit|pgpool|zimbra-core'     # on Ubuntu\n" +
+		"rpm -qa | grep -E 'postfix|exim|httpd|nginx|cockpit|pgpool|zimbra-core'        # on RHEL",
 	Remedy: checks.Fixf("If you no longer need the program, remove its packages, or stop and disable its service."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("a node must run only Carbonio"),
@@ -95,7 +95,8 @@ func (p conflictingProgram) ownsListener(listener listenerData) bool {
 func observeConflictingPackages(ctx context.Context, host checks.Host) ([]string, error) {
 	names, err := packages.InstalledNames(ctx, host)
 	return slices.DeleteFunc(names, func(name string) bool {
-		return !slices.ContainsFunc(conflictingPrograms, func(p conflictingProgram) bool { return p.ownsPackage(name) })
+		isOwner := func(p conflictingProgram) bool { return p.ownsPackage(name) }
+		return !isZimbraPackage(name) && !slices.ContainsFunc(conflictingPrograms, isOwner)
 	}), err
 }
 
@@ -158,9 +159,13 @@ type nodeSoftware struct {
 }
 
 // judgeNodeConflicts returns a failure for each conflicting program that is running, and a warning for each one that
-// is only installed.
+// is only installed. Zimbra has rules of its own.
 func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, software nodeSoftware) []checks.Finding {
 	var findings []checks.Finding
+	if names := xslices.Filter(software.packages, isZimbraPackage); len(names) > 0 {
+		findings = append(findings, judgeZimbra(basis, node, names))
+	}
+
 	for _, program := range conflictingPrograms {
 		packageNames := xslices.Filter(software.packages, program.ownsPackage)
 		processNames := xslices.Filter(software.processes, program.ownsProcess)

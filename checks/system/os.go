@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/platform"
 )
 
@@ -110,10 +111,26 @@ func judgeOS(result nodeResult[osData]) checks.Finding {
 	case isRHEL(os) && hasSupportedRHELVersion:
 		finding = judgeOtherRHELRebuild(result, name)
 	default:
-		finding = osCheck.Fail(result, node, "%s is not supported by Carbonio %s", name, release).
-			WithRemedy(checks.Fixf("Reinstall %s with %s.", node, want))
+		finding = osCheck.Fail(result, node, "this is %s, but Carbonio %s needs %s", name, release, want).
+			WithRemedy(unsupportedOSRemedy(result, want))
 	}
 	return finding.Got("%s", name).Want("%s", want)
+}
+
+// unsupportedOSRemedy returns the remedy for a system that is none of the wanted ones. A machine with another
+// distribution and no inventory is probably no candidate at all, such as the laptop on which somebody tries this program.
+func unsupportedOSRemedy(result nodeResult[osData], want string) checks.Remedy {
+	if isCarbonioInstalled(result.node) {
+		return checks.Fixf("Move Carbonio to %s. Make a backup first.", want)
+	}
+
+	isCandidate := isUbuntu(result.node.OS) || isRHEL(result.node.OS) || result.scope.Topology.Inventory != nil
+	if isCandidate {
+		return checks.Fixf("Reinstall %s with %s. This erases the machine.", result.Vantage, want)
+	}
+	return checks.Fixf("Use a server with one of these systems. Reinstalling this machine would erase it. To see what " +
+		"carbonio-check reports on such a server, run the demo.").
+		Run("carbonio-check demo").Repeatable()
 }
 
 // judgeOtherRHELRebuild returns the finding on a rebuild of RHEL other than Rocky Linux, such as AlmaLinux.
@@ -128,10 +145,16 @@ func judgeOtherRHELRebuild(result nodeResult[osData], name string) checks.Findin
 	if usesPlaybooks(result.scope) {
 		verdict = osCheck.Fail
 	}
-	return verdict(result, result.Vantage,
+	finding := verdict(result, result.Vantage,
 		"%s is not officially supported, and Carbonio's installer fails on it when it runs subscription-manager", name).
 		WithSources(platform.SourceInstallPlaybook.WithDetail("set-repos")).
-		WithRemedy(checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, or install Carbonio manually."))
+		WithRemedy(checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, which erases it, or install " +
+			"Carbonio manually."))
+
+	if soleserver.IsScenarioGuessed(result.scope, result.Vantage) {
+		return soleserver.AsWarning(finding)
+	}
+	return finding
 }
 
 // compareOperatingSystems returns the finding on whether all nodes run the same operating system.

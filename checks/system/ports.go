@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -38,26 +39,35 @@ type occupiedPort struct {
 	listeners []listenerData
 }
 
-// judgeOccupiedPorts returns a failure for each occupied port.
+// judgeOccupiedPorts returns a failure for each occupied port. While the node's roles are unknown, it checks the ports of
+// a single server, and only warns about those that some roles do not need.
 func judgeOccupiedPorts(result nodeResult[[]listenerData]) []checks.Finding {
-	required := result.scope.Node(result.Vantage).ListeningPorts(result.node.Release)
+	node, needs := result.scope.Node(result.Vantage), "the node's components need"
+	hasUnknownRoles := soleserver.MayBe(result.scope, result.Vantage)
+	if hasUnknownRoles {
+		node, needs = soleserver.Node(result.Vantage), "a single server needs"
+	}
 
 	var findings []checks.Finding
-	for _, port := range findOccupiedPorts(required, result.data) {
+	for _, port := range findOccupiedPorts(node.ListeningPorts(result.node.Release), result.data) {
 		holder := port.listeners[0].describeProcess()
-		findings = append(findings, occupiedPortsCheck.Fail(result, port.label,
+		finding := occupiedPortsCheck.Fail(result, port.label,
 			"port %s (%s, %s) is in use by %s", port.label, port.required.Purpose, componentNameForPort(port.required), holder).
 			Got("%s", port.formatAddresses()).
 			Want("free").
 			WithRemedy(port.listeners[0].stopRemedy()).
-			CausedBy(port.conflictingProgramRefs()...))
+			CausedBy(port.conflictingProgramRefs()...)
+
+		if hasUnknownRoles && port.required.Component != platform.ComponentAny {
+			finding = soleserver.AsWarning(finding)
+		}
+		findings = append(findings, finding)
 	}
 
 	// Add a finding for the whole node if no port is occupied, or if the socket list is incomplete. For an incomplete
 	// list, Pass returns a finding with the status "unknown", because some ports could not be checked.
 	if len(findings) == 0 || !result.Proof().IsComplete() {
-		findings = append(findings,
-			occupiedPortsCheck.Pass(result, result.Vantage, "all ports that the node's components need are free"))
+		findings = append(findings, occupiedPortsCheck.Pass(result, result.Vantage, "all ports that %s are free", needs))
 	}
 	return findings
 }

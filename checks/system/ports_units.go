@@ -133,6 +133,9 @@ func (l listenerData) stopRemedy() checks.Remedy {
 		return checks.Fixf("The unit %s is part of Carbonio. To check a node where Carbonio is already installed, use "+
 			"--phase health.", l.Unit)
 
+	case l.Unit == zimbraUnit:
+		return useAnotherMachineRemedy
+
 	case isEssential:
 		return checks.Fixf("Configure %s to use a port other than %d. Do not stop this service, because the node could "+
 			"become unreachable.", l.Unit, l.Port)

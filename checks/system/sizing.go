@@ -4,14 +4,17 @@ import (
 	"context"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/sizing"
 	"carbonio-check/platform"
 )
 
 var cpuCheck = &checks.Check{
-	ID:      "system.cpu",
-	Title:   "The node has enough CPUs for its components",
-	Why:     "With too few CPUs, services start so slowly that their initial setup can time out.",
+	ID:    "system.cpu",
+	Title: "The node has enough CPUs for its components",
+	Why: "With too few CPUs, services start so slowly that their initial setup can time out. A single server " +
+		"needs 4 CPUs for Community Edition. For Advanced, it needed 8 in 2025.",
 	Manual:  "nproc",
 	Remedy:  checks.Fixf("Add CPUs to the machine, or set policy.profiles to the sizes agreed with Zextras."),
 	Sources: sizingDocumentationSources,
@@ -23,7 +26,7 @@ var memoryCheck = &checks.Check{
 	Title: "The node has enough memory for its components",
 	Why: "With too little memory, services run slowly or are killed by the kernel. Up to 10 % less than the required " +
 		"size still passes, because the kernel reserves some memory. For example, a machine with 16 GB reports 15.6 " +
-		"GiB or less.",
+		"GiB or less. A single server needs 16 GB for Community Edition. For Advanced, it needed 24 GB in 2025.",
 	Manual:  "free -h",
 	Remedy:  checks.Fixf("Add memory to the machine, or set policy.profiles to the sizes agreed with Zextras."),
 	Sources: sizingDocumentationSources,
@@ -31,6 +34,7 @@ var memoryCheck = &checks.Check{
 }
 
 var sizingDocumentationSources = []platform.Source{
+	sizing.SourceCommunity,
 	platform.SourceManualSingleServer.WithDetail("2024-2025"),
 	platform.SourceManualMultiServer.WithDetail("2023-11"),
 	platform.SourcePolicy.WithDetail("sizes are agreed with Zextras"),
@@ -60,38 +64,43 @@ const (
 	bytesPerGiB = 1 << 30
 )
 
-// sizingProfile returns the minimum size of a machine for the node's components.
-func sizingProfile(scope checks.Scope, node string) platform.Profile {
-	return platform.SizingProfileFor(checks.SizingProfilesSetting.Value(scope), scope.Node(node), scope.Topology)
-}
-
 func judgeCPU(result nodeResult[int]) checks.Finding {
 	node, cpus := result.Vantage, result.data
-	profile := sizingProfile(result.scope, node)
+	minimum := sizing.MinimumFor(result.scope, node)
 	cpuCount := checks.CountOf(cpus, "CPU")
+	need := minimum.Describe(func(profile platform.Profile) checks.Text { return checks.Textf("%d", profile.CPUs) })
 
+	var finding checks.Finding
 	switch {
-	case profile.CPUs == 0:
+	case minimum.CPUs == 0:
 		return cpuCheck.Skip(result, node, "policy.profiles sets no CPU count for this node's components")
-
-	case cpus < profile.CPUs:
-		advice := checks.Fixf("Increase %s to %d CPUs, or set policy.profiles to the sizes agreed with Zextras.", node, profile.CPUs)
-		return cpuCheck.Warn(result, node, "the node has %s, but its components need %d", cpuCount, profile.CPUs).
-			Got("%d", cpus).
-			Want("%d (%s)", profile.CPUs, profile.Name).
-			WithRemedy(advice)
+	case cpus < minimum.SmallestRole.CPUs:
+		finding = cpuCheck.Fail(result, node,
+			"the node has %s, but even the smallest role needs %d", cpuCount, minimum.SmallestRole.CPUs)
+	case cpus < minimum.CPUs:
+		finding = cpuCheck.Warn(result, node, "the node has %s, but %s", cpuCount, need)
+	case minimum.IsForSingleServer():
+		return minimum.Complete(cpuCheck.Pass(result, node, "the node has %s, and %s", cpuCount, need))
+	default:
+		return cpuCheck.Pass(result, node, "the node has %s", cpuCount)
 	}
-	return cpuCheck.Pass(result, node, "the node has %s", cpuCount)
+
+	return minimum.Complete(finding.
+		Got("%d", cpus).
+		Want("%d (%s)", minimum.CPUs, minimum.Name).
+		WithRemedy(enlargeRemedy(minimum, shell.Sentencef("Increase %s to %d CPUs", node, minimum.CPUs))))
 }
 
 func judgeMemory(result nodeResult[uint64]) checks.Finding {
 	node, memoryBytes := result.Vantage, result.data
-	profile := sizingProfile(result.scope, node)
+	minimum := sizing.MinimumFor(result.scope, node)
 	memory := amount.BinarySize(memoryBytes)
+	need := minimum.Describe(func(profile platform.Profile) checks.Text { return checks.Textf("%g GB", profile.MemoryGB) })
 
+	var finding checks.Finding
 	switch {
 	case result.scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):
-		advice := checks.Fixf("Increase the memory of %s to %g GB.", node, max(profile.MemoryGB, minCarbonioFilesMemoryGB))
+		advice := checks.Fixf("Increase the memory of %s to %g GB.", node, max(minimum.MemoryGB, minCarbonioFilesMemoryGB))
 		return memoryCheck.Fail(result, node,
 			"the node has %s of memory, but Carbonio Files needs at least %d GB", memory, minCarbonioFilesMemoryGB).
 			Got("%s", memory).
@@ -99,18 +108,31 @@ func judgeMemory(result nodeResult[uint64]) checks.Finding {
 			WithSources(platform.SourceManualRequirements).
 			WithRemedy(advice)
 
-	case profile.MemoryGB == 0:
+	case minimum.MemoryGB == 0:
 		return memoryCheck.Skip(result, node, "policy.profiles sets no memory size for this node's components")
-
-	case isBelowNominalMemory(memoryBytes, profile.MemoryGB):
-		advice := checks.Fixf(
-			"Increase the memory of %s to %g GB, or set policy.profiles to the sizes agreed with Zextras.", node, profile.MemoryGB)
-		return memoryCheck.Warn(result, node, "the node has %s of memory, but its components need %g GB", memory, profile.MemoryGB).
-			Got("%s", memory).
-			Want("%g GB (%s)", profile.MemoryGB, profile.Name).
-			WithRemedy(advice)
+	case isBelowNominalMemory(memoryBytes, minimum.SmallestRole.MemoryGB):
+		finding = memoryCheck.Fail(result, node,
+			"the node has %s of memory, but even the smallest role needs %g GB", memory, minimum.SmallestRole.MemoryGB)
+	case isBelowNominalMemory(memoryBytes, minimum.MemoryGB):
+		finding = memoryCheck.Warn(result, node, "the node has %s of memory, but %s", memory, need)
+	case minimum.IsForSingleServer():
+		return minimum.Complete(memoryCheck.Pass(result, node, "the node has %s of memory, and %s", memory, need))
+	default:
+		return memoryCheck.Pass(result, node, "the node has %s of memory", memory)
 	}
-	return memoryCheck.Pass(result, node, "the node has %s of memory", memory)
+
+	return minimum.Complete(finding.
+		Got("%s", memory).
+		Want("%g GB (%s)", minimum.MemoryGB, minimum.Name).
+		WithRemedy(enlargeRemedy(minimum, shell.Sentencef("Increase the memory of %s to %g GB", node, minimum.MemoryGB))))
+}
+
+// enlargeRemedy completes the advice to increase a size. Only the sizes of Advanced are agreed with Zextras.
+func enlargeRemedy(minimum sizing.Minimum, increase shell.Command) checks.Remedy {
+	if minimum.IsCommunity {
+		return checks.Fixf("%s.", increase)
+	}
+	return checks.Fixf("%s, or set policy.profiles to the sizes agreed with Zextras.", increase)
 }
 
 // isBelowNominalMemory reports whether memoryBytes is less than the kernel reports on a machine that is sold with

@@ -17,9 +17,8 @@ var userCheck = &checks.Check{
 		"do not start.",
 	Manual: "grep ^zextras: /etc/passwd",
 	Remedy: checks.Fixf("Rename the user zextras and its group, but only if Carbonio is not installed yet. First move "+
-		"any person, service or cron job that uses this account to another account.").
-		RunHere("%s", unlessInstalled("usermod --login zextras-old zextras")).
-		RunHere("%s", unlessInstalled("groupmod --new-name zextras-old zextras")),
+		"any person, service or cron job that uses this account to another account. The user must not be logged in.").
+		RunHere("%s", unlessInstalled("{ usermod --login zextras-old zextras && groupmod --new-name zextras-old zextras; }")),
 	Sources: []platform.Source{platform.SourceManualRequirements},
 	Phases:  preinstallPhases,
 	Probes:  []checks.AnyProbe{userProbe},

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/discovery"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -59,6 +60,7 @@ func BuildScope(
 	}
 
 	loaded.ApplyTo(&scope)
+	soleserver.ApplyScenario(&scope, nil)
 	setFleetInputs(&scope.Inputs, opts)
 	return scope, host, nil
 }

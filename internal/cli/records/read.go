@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -72,6 +73,7 @@ func Read(env app.Env, paths []string, opts ReadOptions) (runner.MergedRun, erro
 	}
 	maps.Copy(loaded.Settings, opts.FlagSettings)
 	loaded.ApplyTo(&record.Scope)
+	record.Observations = soleserver.ApplyScenario(&record.Scope, record.Observations)
 
 	record.NoteIncompatibilities(env.Suite, env.Version)
 	return record, nil
