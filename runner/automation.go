@@ -37,8 +37,16 @@ func decideAutomation(scope checks.Scope, findings []checks.Finding) {
 		}
 
 		findings[index].Remedy = withoutRiskyNameEdits(scope, phases, finding)
-		cautionAboutOtherMachines(scope, nodesInDoubt, findings[index])
+		if !isLocalRun(scope) {
+			cautionAboutOtherMachines(scope, nodesInDoubt, findings[index])
+		}
 	}
+}
+
+// isLocalRun reports whether the only probing node is the machine on which somebody started a run without an inventory.
+// Such a run cannot have reached a different machine.
+func isLocalRun(scope checks.Scope) bool {
+	return len(scope.Vantages) == 1 && scope.Topology.Inventory == nil
 }
 
 // cautionAboutOtherMachines starts the finding's remedy with a caution if it has commands for a node whose machine may
@@ -63,11 +71,11 @@ func cautionAboutOtherMachines(scope checks.Scope, nodesInDoubt []string, findin
 	}
 
 	caution := fmt.Sprintf("First confirm which machine is %s, because the check may have reached a different one. "+
-		"Do not run any command there until then.", affected[0])
+		"Only then do the following.", affected[0])
 	if len(affected) > 1 {
 		const maxListed = 4
 		caution = fmt.Sprintf("First confirm which machines are %s, because the check may have reached different ones. "+
-			"Do not run any command there until then.", english.ListUpTo(affected, maxListed))
+			"Only then do the following.", english.ListUpTo(affected, maxListed))
 	}
 
 	if first := &finding.Remedy[0]; first.Run == "" {

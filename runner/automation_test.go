@@ -58,4 +58,7 @@ func TestCommandsForAMachineInDoubtStartWithACaution(t *testing.T) {
 
 	identityFix := fix.IdentityConflictRemedy(scope, "mail2")
 	assert.Equal(t, identityFix, decide("mail2", identityFix))
+
+	scope.Vantages = scope.Vantages[1:]
+	assert.Equal(t, here, decide("mail2", here), "a local run without an inventory reaches no other machine")
 }

@@ -44,14 +44,20 @@ func (a SetHostname) Automation() checks.Automation {
 }
 
 // HostnameRemedy returns the remedy that gives a machine the name of the node that it was checked as. current is the
-// kernel's host name. It returns nil if the node's name is not a valid full name.
+// kernel's host name. Before the installation, it returns nil if the node's name is not a valid full name.
 //
 // The remedy changes nothing unless [MayRename] allows it.
 func HostnameRemedy(scope checks.Scope, node, current string) checks.Remedy {
+	isFullName := platform.IsValidFQDN(node) && platform.ShortHostname(node) != "localhost"
+
 	switch {
 	case scope.Identity(node).MayBeOtherMachine:
 		return IdentityConflictRemedy(scope, node)
-	case !platform.IsValidFQDN(node):
+	case !isFullName && scope.Vantage(node).Phase == checks.Health:
+		return checks.Fixf("Carbonio works only with the host name that it was installed with, which is " +
+			"zimbra_server_hostname in localconfig.xml. Restore that name with hostnamectl and in /etc/hosts. Choose a " +
+			"new name only if carbonio-bootstrap has never run.")
+	case !isFullName:
 		return nil
 	case MayRename(scope, node), current == node:
 		return checks.Fixf("Set the host name to the node's full name.").Automate(SetHostname{Name: node, Current: current})

@@ -44,14 +44,15 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		for _, finding := range findings {
 			fix.RedirectTasks(finding.Remedy, hostsPath, file.LinkTarget)
 		}
-		tally.Add(appendStepsToRemedies(findings, fleet.persistRemedies[file.Vantage])...)
+		findings = appendStepsToRemedies(file.deferToNewName(findings), fleet.persistRemedies[file.Vantage])
+		tally.Add(fleet.mentionLeases(findings)...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(missing.addressless)) {
 		tally.Add(missing.addressless[name])
 	}
 
 	if scope.IsSelected(crossNodeAgreementCheck.ID) {
-		tally.Add(fleet.judgeAgreement(scope.Topology)...)
+		tally.Add(fleet.mentionLeases(fleet.judgeAgreement(scope.Topology))...)
 	}
 	return tally.Findings(), nil
 }
@@ -63,6 +64,8 @@ type allHostsFiles struct {
 	unreadableOn []string
 	// interfaceAddresses maps the lower-case name of a probed node to the addresses of its interfaces.
 	interfaceAddresses map[string][]netip.Addr
+	// leasedAddresses maps the lower-case name of a probed node to its addresses from DHCP.
+	leasedAddresses map[string][]netip.Addr
 	// persistRemedies maps a node to the commands that make an edit of its /etc/hosts survive a reboot.
 	// It lacks the nodes for which the check hosts.managed already gives these commands.
 	persistRemedies map[string]checks.Remedy
@@ -93,6 +96,7 @@ func collectHostsFiles(scope checks.Scope, observations checks.Observations, tal
 
 	fleet := allHostsFiles{
 		interfaceAddresses: map[string][]netip.Addr{},
+		leasedAddresses:    map[string][]netip.Addr{},
 		persistRemedies:    map[string]checks.Remedy{},
 	}
 	nodeNames := newNodeNameIndex(scope.Topology)
@@ -110,6 +114,7 @@ func collectHostsFiles(scope checks.Scope, observations checks.Observations, tal
 		}
 		identity, _ := machines[result.Vantage].Data()
 		fleet.interfaceAddresses[strings.ToLower(result.Vantage)] = identity.Addresses
+		fleet.leasedAddresses[strings.ToLower(result.Vantage)] = identity.Leased
 		fleet.files = append(fleet.files, nodeHostsFile{
 			LocalResult:        result,
 			hostsFileData:      data,

@@ -49,7 +49,7 @@ func (f nodeHostsFile) judgeAmbiguousNames() []checks.Finding {
 		if f.isOwningNode(name) {
 			finding = finding.CausedBy(ownHostnameCheck.Ref(f.Vantage))
 		}
-		findings = append(findings, finding)
+		findings = append(findings, f.softenForNeighbour(name, finding))
 	}
 	return findings
 }

@@ -157,6 +157,8 @@ func (f nodeHostsFile) judgeIPv6Line(line platform.HostsLine) checks.Finding {
 
 	if hasLocalhost {
 		finding = finding.CausedBy(localhostCheck.Ref("localhost"))
+	} else if !lineHasName(line, f.Vantage) {
+		finding = f.softenForNeighbour(name, finding)
 	}
 	if isLoopbackLine(line) && lineHasName(line, f.Vantage) {
 		finding = finding.CausedBy(ownHostnameCheck.Ref(f.Vantage))

@@ -49,7 +49,7 @@ func (f nodeHostsFile) judgeNodes(tally *checks.Tally, missing missingNodes) []c
 			continue
 		}
 
-		finding := f.judgeNode(node, addresses)
+		finding := f.softenForNeighbour(node.Name, f.judgeNode(node, addresses))
 		if isAddressless {
 			finding = finding.InGroup(addresslessGroup)
 		} else if isInSummary {

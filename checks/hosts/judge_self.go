@@ -80,7 +80,8 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 			Got("%s", formatLines(line)).
 			Want("%s", want).
 			WithRemedy(f.correctAddressRemedy(f.owningNode(), line)).
-			CausedBy(crossNodeAgreementCheck.Ref(name))
+			CausedBy(crossNodeAgreementCheck.Ref(name)).
+			CausedBy(f.offlineCauses()...)
 
 	case !strings.EqualFold(line.Names[0], name):
 		entry := f.entryWithNameFirst(line, name)
@@ -101,7 +102,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 
 	case f.machineError.Code != "" || len(f.Addresses) == 0:
 		reason := cmp.Or(f.machineError.String(), "no interface is up")
-		return ownHostnameCheck.Unknown(f, name, "could not check the line for %s: %s", name, reason)
+		return ownHostnameCheck.Unknown(f, name, "could not check the line for %s: %s", name, reason).CausedBy(f.offlineCauses()...)
 
 	case f.isRenamedAtBoot():
 		return ownHostnameCheck.Warn(f, name,
@@ -112,6 +113,14 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 			WithRemedy(fix.HostnameRemedy(f.scope, name, f.Hostname))
 	}
 	return ownHostnameCheck.Pass(f, name, "%s resolves to %s, which is an address of this node", name, address)
+}
+
+// offlineCauses returns a reference to the finding on the default route, if the machine has no IPv4 address at all.
+func (f nodeHostsFile) offlineCauses() []checks.FindingRef {
+	if f.machineError.Code != "" || slices.ContainsFunc(f.Addresses, netip.Addr.Is4) {
+		return nil
+	}
+	return []checks.FindingRef{checks.DefaultRouteRef(f.Vantage)}
 }
 
 // otherNodeWithThisAddress returns the name of another node whose address is on an interface of the probed node, or ""

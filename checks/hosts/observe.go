@@ -78,13 +78,15 @@ type hostIdentity struct {
 	StaticHostname string `json:"static,omitempty"`
 	// Addresses are the addresses of all interfaces except loopback.
 	Addresses []netip.Addr `json:"addresses,omitempty"`
+	// Leased are the addresses that are known to come from DHCP.
+	Leased []netip.Addr `json:"leased,omitempty"`
 }
 
-func observeHostIdentity(_ context.Context, host checks.Host) (hostIdentity, error) {
+func observeHostIdentity(ctx context.Context, host checks.Host) (hostIdentity, error) {
 	hostname, hostnameErr := host.Machine.Hostname()
 	interfaces, err := host.Machine.Interfaces()
 
-	identity := hostIdentity{Hostname: hostname, StaticHostname: readStaticHostname(host)}
+	identity := hostIdentity{Hostname: hostname, StaticHostname: readStaticHostname(host), Leased: readLeasedAddresses(ctx, host)}
 	for _, iface := range interfaces {
 		if iface.Loopback {
 			continue

@@ -170,7 +170,7 @@ func (f nodeHostsFile) addNodesRemedy(nodes ...platform.Node) checks.Remedy {
 		case !entry.address.IsValid():
 			addressless = append(addressless, node)
 		case hasAddress && !slices.ContainsFunc(line.Names, f.isNodeName):
-			if strings.EqualFold(line.Names[0], platform.ShortHostname(node.Name)) {
+			if strings.EqualFold(line.Names[0], platform.ShortHostname(node.Name)) || f.isSelfNamed(node.Name) {
 				completions = completions.Then(f.replaceLineRemedy(line, f.entryWithNameFirst(line, node.Name)))
 			} else {
 				questions = questions.Then(checks.Fixf(

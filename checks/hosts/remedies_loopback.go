@@ -18,8 +18,11 @@ import (
 var localhostEntry = hostsEntry{address: netip.AddrFrom4([4]byte{127, 0, 0, 1}), names: []string{"localhost"}}
 
 // renameMachineRemedy returns the advice to change this machine's host name. If the machine has the address of another
-// node, it suggests that node's name.
+// node, it suggests that node's name. An installed node may only get its old name back.
 func (f nodeHostsFile) renameMachineRemedy() checks.Remedy {
+	if f.isInstalled() {
+		return fix.HostnameRemedy(f.scope, f.Vantage, f.Hostname)
+	}
 	if name := f.otherNodeWithThisAddress(); name != "" {
 		return checks.Fixf("If this machine should be %s, change its host name with hostnamectl.", name)
 	}
@@ -36,7 +39,7 @@ func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
 	hasOtherName := f.Hostname != "" && !strings.EqualFold(f.Hostname, node.Name)
 
 	switch {
-	case isLocalhostName(node.Name):
+	case isLocalhostName(node.Name), !platform.IsValidFQDN(node.Name) && f.isInstalled():
 		return f.renameMachineRemedy()
 	case !platform.IsValidFQDN(node.Name):
 		return checks.Fixf("Use hostnamectl to add the domain to the host name %s. Then list the node once in /etc/hosts, "+
@@ -60,6 +63,8 @@ func (f nodeHostsFile) addOwnHostnameRemedy() checks.Remedy {
 	}
 	return remedy.Then(f.addNodesRemedy(node), f.removeSelfFromLoopbackRemedy(lines))
 }
+
+func (f nodeHostsFile) isInstalled() bool { return f.scope.Vantage(f.Vantage).Phase == checks.Health }
 
 func (f nodeHostsFile) hasLineFor(address netip.Addr) bool {
 	_, found := f.firstLineByAddress[address]

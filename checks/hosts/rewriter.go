@@ -7,14 +7,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/proxmox"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
-
-// proxmoxIgnorePath is the file whose existence stops Proxmox from editing a container's /etc/hosts
-// (pve-container, PVE::LXC::Setup::Base).
-const proxmoxIgnorePath = "/etc/.pve-ignore.hosts"
 
 // These are the ways in which /etc/hosts is rewritten at boot. "template" and "localhost" are values of cloud-init's
 // setting manage_etc_hosts.
@@ -39,21 +35,13 @@ type bootRewriteConfig struct {
 	Stages []cloudInitStage `json:"stages,omitempty"`
 }
 
-var proxmoxMarkerPattern = lazyregexp.New(`(?m)^#\s*---\s*BEGIN\s*PVE`)
-
 func bootRewriteTargets(checks.Scope, checks.Host) ([]checks.Target[checks.NoParams], error) {
 	return []checks.Target[checks.NoParams]{{Name: cloudInitConfigPath}}, nil
 }
 
 func observeBootRewrite(_ context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (bootRewriteConfig, error) {
-	// A read error is ignored here, because the probe that records /etc/hosts reports it.
-	content, _ := host.ReadFile(hostsPath)
-
-	// Find out whether this is a container. Proxmox edits /etc/hosts only there; on any other host, its marker comments
-	// may just have been copied along with the file.
-	container, _ := host.ReadFile("/run/systemd/container")
-	if proxmoxMarkerPattern.MatchString(content) && strings.TrimSpace(container) == "lxc" {
-		ignored, err := host.Exists(proxmoxIgnorePath)
+	if proxmox.IsContainer(host) {
+		ignored, err := host.Exists(proxmox.IgnoreHostsPath)
 		if err != nil {
 			return bootRewriteConfig{}, err
 		}
@@ -85,7 +73,7 @@ func (r bootRewriteConfig) stopRewritingRemedy() checks.Remedy {
 		return nil
 	case rewriteModeProxmox:
 		return checks.Fixf("Stop Proxmox from changing /etc/hosts whenever the container starts.").
-			Automate(fix.WriteFile{Path: proxmoxIgnorePath, Lines: []string{"Proxmox leaves /etc/hosts alone."}})
+			Automate(fix.WriteFile{Path: proxmox.IgnoreHostsPath, Lines: []string{"Proxmox leaves /etc/hosts alone."}})
 	}
 	return r.stopCloudInitRemedy()
 }
@@ -112,7 +100,7 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 	case rewriter.Mode == rewriteModeProxmox:
 		return rewrittenAtBootCheck.Warn(result, hostsPath,
 			"Proxmox rewrites the lines between BEGIN PVE and END PVE whenever the container starts").
-			Want("%s", proxmoxIgnorePath).
+			Want("%s", proxmox.IgnoreHostsPath).
 			WithSources(platform.SourceProxmoxContainerRepo).
 			WithRemedy(rewriter.stopRewritingRemedy())
 	}
@@ -125,10 +113,13 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 
 	var finding checks.Finding
 	lost := rewriter.nodesLostAtBoot(fleet.files[i])
+	_, needsNewName := fleet.files[i].findWrongName()
 	switch {
-	case rewriter.Mode == rewriteModeLoopbackLine, len(lost) == 0 && rewriter.templatePutsSelfOnLoopback():
+	case rewriter.Mode == rewriteModeLoopbackLine, (len(lost) == 0 || needsNewName) && rewriter.templatePutsSelfOnLoopback():
 		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
 			"cloud-init maps the host name to a loopback address at every boot")
+	case len(lost) > 0 && needsNewName:
+		finding = rewrittenAtBootCheck.Warn(result, hostsPath, "cloud-init overwrites /etc/hosts at every boot")
 	case len(lost) > 0:
 		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
 			"cloud-init overwrites /etc/hosts at every boot, and its template is missing %s", formatList(lost))

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -30,7 +31,11 @@ func Resolve(topology platform.Topology, facts checks.Facts) map[string]checks.I
 	}
 
 	nodes := xslices.Map(topology.Nodes, func(node platform.Node) sources {
-		return newSources(node, *facts.About(node.Name), ansibleHosts[node.Name], ansiblePorts[node.Name])
+		s := newSources(node, *facts.About(node.Name), ansibleHosts[node.Name], ansiblePorts[node.Name])
+		if topology.Assumed != "" && s.wasProbed() && s.hasNodesShortName() {
+			return s.asSelfNamed()
+		}
+		return s
 	})
 	index := newNodeIndex(nodes)
 
@@ -74,6 +79,9 @@ type sources struct {
 	// loginAddress is ansibleHost as an address. It is zero if the inventory sets a port too, because a router may then
 	// forward the login to any machine.
 	loginAddress netip.Addr
+
+	// isSelfNamed is set if no inventory or discovery names the node, so that it is the machine that the check ran on.
+	isSelfNamed bool
 }
 
 func newSources(node platform.Node, facts checks.NodeFacts, ansibleHost, ansiblePort string) sources {
@@ -105,6 +113,14 @@ func newSources(node platform.Node, facts checks.NodeFacts, ansibleHost, ansible
 	return s
 }
 
+// asSelfNamed returns the sources for a node that is the checked machine by definition. An A record that points elsewhere,
+// as it does until the end of a migration, is then a fault of DNS and casts no doubt on the machine.
+func (s sources) asSelfNamed() sources {
+	s.isSelfNamed = true
+	s.inDNS = xslices.Filter(s.inDNS, s.isOnInterface)
+	return s
+}
+
 // usableAddresses returns the sorted IPv4 addresses at which another machine could reach a node.
 func usableAddresses(addresses []netip.Addr) []netip.Addr {
 	usable := xslices.Filter(addresses, func(address netip.Addr) bool {
@@ -130,8 +146,8 @@ func (s sources) mayResolveItselfToAnyInterface() bool {
 // neither confirm nor contradict the machine. If ansible_host leads elsewhere than DNS, the machine must at least have
 // the node's short name.
 func (s sources) isBehindNAT() bool {
-	isTranslated := len(s.onInterfaces) > 0 && xslices.All(s.onInterfaces, netip.Addr.IsPrivate) &&
-		!slices.ContainsFunc(s.inDNS, netip.Addr.IsPrivate)
+	isTranslated := len(s.onInterfaces) > 0 && !slices.ContainsFunc(s.onInterfaces, xnetip.IsPublic) &&
+		xslices.All(s.inDNS, xnetip.IsPublic)
 	return isTranslated && (s.ansibleHost == "" || slices.Contains(s.inDNS, s.loginAddress) || s.hasNodesShortName())
 }
 
@@ -155,6 +171,10 @@ func (s sources) chooseAddress() (address netip.Addr, isConfirmed bool) {
 		return s.onInterfaces[0], s.onInterfaces[0] == s.loginAddress
 	}
 
+	if len(candidates) == 0 && s.isSelfNamed {
+		return s.mainAddress(), false
+	}
+
 	if s.wasProbed() {
 		candidates = xslices.Filter(candidates, s.isOnInterface)
 	}
@@ -168,6 +188,24 @@ func (s sources) chooseAddress() (address netip.Addr, isConfirmed bool) {
 		return candidates[0], s.facts.InHostsFiles[candidates[0]] > 1
 	}
 	return candidates[0], len(s.inDNS) <= 1
+}
+
+// mainAddress returns the machine's only public address, or else its only private one. It returns the zero address if there
+// is a choice. A private address that ends in .1 does not count, because Docker and libvirt give those to their bridges.
+func (s sources) mainAddress() netip.Addr {
+	const gatewayOctet = 1
+
+	candidates := xslices.Filter(s.onInterfaces, xnetip.IsPublic)
+	if len(candidates) == 0 {
+		candidates = xslices.Filter(s.onInterfaces, func(address netip.Addr) bool {
+			return address.IsPrivate() && address.As4()[3] != gatewayOctet
+		})
+	}
+
+	if len(candidates) != 1 {
+		return netip.Addr{}
+	}
+	return candidates[0]
 }
 
 // isOutvoted reports whether more /etc/hosts files give the node another address than this one.

@@ -17,13 +17,16 @@ var hostnameCheck = &checks.Check{
 	Title: "The hostname is the node's fully qualified domain name",
 	Why: "Carbonio uses the hostname in LDAP, Consul, Kafka and its certificates, so a wrong name breaks the " +
 		"installation. From release 26.6, Carbonio's installer stops with \"FQDN MISMATCH\". After the installation, the " +
-		"hostname must stay equal to zimbra_server_hostname, which is compared if the check runs as root.",
+		"hostname must stay equal to zimbra_server_hostname, which is compared if the check runs as root. The installer " +
+		"also takes the mail domain from the hostname. So before an installation without an inventory, a provider's " +
+		"default name and a bare domain are problems too.",
 	Manual: "uname -n; hostname -f\n" +
 		"su - zextras -c 'zmlocalconfig zimbra_server_hostname'   # after the installation",
 	Remedy: checks.Fixf("Set the hostname to the node's fully qualified name, and add that name and the node's address to /etc/hosts."),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries,
 		platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks"),
+		platform.SourceBootstrapScript.WithDetail("CREATEDOMAIN"),
 	},
 	Probes: []checks.AnyProbe{hostnameProbe},
 
@@ -53,6 +56,8 @@ type hostnameData struct {
 	ServerName string `json:"server_name,omitempty"`
 	// ServerNameError is the reason why the name was not read. Only root and zextras may read it.
 	ServerNameError checks.ProbeError `json:"server_name_error,omitzero"`
+	// Setter is the program that may replace the hostname at boot. It is empty if none was found.
+	Setter hostnameSetter `json:"setter,omitempty"`
 }
 
 func observeHostname(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (hostnameData, error) {
@@ -60,7 +65,7 @@ func observeHostname(ctx context.Context, host checks.Host, _ checks.Target[chec
 	if err != nil {
 		return hostnameData{}, err
 	}
-	data := hostnameData{Kernel: kernelName, Addresses: reachableAddresses(host)}
+	data := hostnameData{Kernel: kernelName, Addresses: reachableAddresses(host), Setter: findHostnameSetter(host)}
 
 	data.ServerName, err = readServerName(host)
 	data.ServerNameError = checks.ClassifyError(err)
@@ -138,6 +143,10 @@ func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
 		return reportChangedName(result, current)
 	}
 
+	if wrong, isWrong := findWrongName(result); isWrong {
+		return reportWrongName(result, wrong)
+	}
+
 	finding := findHostnameProblem(result)
 	if err := result.data.ServerNameError; finding.Status == checks.Pass && err != (checks.ProbeError{}) {
 		return reportUncomparedHostname(result, err)
@@ -168,7 +177,7 @@ func reportUncomparedHostname(result nodeResult[hostnameData], err checks.ProbeE
 // the hostname after the next boot.
 func findHostnameProblem(result nodeResult[hostnameData]) checks.Finding {
 	node, data := result.Vantage, result.data
-	setHostname := fix.HostnameRemedy(result.scope, node, data.Kernel)
+	setHostname := withKeptName(result, fix.HostnameRemedy(result.scope, node, data.Kernel))
 	editHosts := etcHostsLineRemedy(result)
 
 	lowerName := strings.ToLower(node)
@@ -225,9 +234,12 @@ func findHostnameProblem(result nodeResult[hostnameData]) checks.Finding {
 // judgeHostnameAfterBoot returns the finding on whether a correct hostname survives the next boot.
 func judgeHostnameAfterBoot(result nodeResult[hostnameData], setHostname checks.Remedy) checks.Finding {
 	node, data := result.Vantage, result.data
+	isSaved := data.Static == nil || strings.EqualFold(*data.Static, node)
 
 	switch {
-	case data.Static == nil || strings.EqualFold(*data.Static, node):
+	case isSaved && isShortenedByProxmox(result):
+		return reportShortenedByProxmox(result)
+	case isSaved:
 		return hostnameCheck.Pass(result, node, "the hostname is %s", data.Kernel)
 	case *data.Static == "":
 		return hostnameCheck.Warn(result, node, "the hostname is %s, but it is not saved in /etc/hostname and may change after a reboot", data.Kernel).

@@ -56,7 +56,7 @@ func reportChangedName(result nodeResult[hostnameData], current string) checks.F
 
 	remedy := checks.Fixf("Restore the hostname with which Carbonio was installed.")
 	if platform.IsValidFQDN(serverName) {
-		remedy = remedy.RunHere("%s", fix.SetHostname{Name: serverName}.Command())
+		remedy = withKeptName(result, remedy.RunHere("%s", fix.SetHostname{Name: serverName}.Command()))
 	}
 	remedy = remedy.Then(checks.Fixf("Make %s the first name of this node's address in /etc/hosts, and restore its DNS "+
 		"records. Then restart Carbonio.", serverName))
