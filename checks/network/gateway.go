@@ -212,9 +212,11 @@ func asConsequenceOfGateway(finding checks.Finding) checks.Finding {
 }
 
 func (v *probingNode) failGateway(basis checks.Provenance, route defaultRouteData, unreachable []string) checks.Finding {
+	interfaces, areKnown := v.interfacesByNode[v.Node]
+
 	var finding checks.Finding
 	switch {
-	case route.IsMissing && v.interfacesByNode[v.Node].isOffline():
+	case route.IsMissing && areKnown && interfaces.isOffline():
 		finding = gatewayCheck.Fail(basis, v.Node,
 			"%s has no network address and no default route, so it cannot reach the Internet", v.Node).
 			Want("an address, and a default route through a gateway").

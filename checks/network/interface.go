@@ -62,10 +62,10 @@ func (d interfacesData) hasAddress(address netip.Addr) bool {
 	return d.interfaceWith(address).Name != ""
 }
 
-// isOffline reports whether the interfaces are known, and none has an address that other machines can use.
+// isOffline reports whether no interface has an address that other machines can use.
 func (d interfacesData) isOffline() bool {
 	isUsable := func(prefix netip.Prefix) bool { return prefix.Addr().IsGlobalUnicast() }
-	return len(d.Interfaces) > 0 && !slices.ContainsFunc(d.Interfaces, func(iface checks.Interface) bool {
+	return !slices.ContainsFunc(d.Interfaces, func(iface checks.Interface) bool {
 		return slices.ContainsFunc(iface.Addresses, isUsable)
 	})
 }

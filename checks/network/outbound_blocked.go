@@ -28,7 +28,7 @@ type blockedWayOut struct {
 }
 
 // groupBlockedServices returns the group finding for a firewall that blocks several outside services, if there is one.
-// It makes the findings about those services its members.
+// It makes the findings about those services its members. The default route must work.
 func (v *probingNode) groupBlockedServices(observations checks.Observations, outbound []checks.Finding) []checks.Finding {
 	wayOut := v.examineWayOut(collectOutboundAttempts(observations), outbound)
 	if len(wayOut.blockedWebServers()) < minBlockedWebServers {
@@ -72,8 +72,9 @@ func (v *probingNode) examineWayOut(attempts outboundAttempts, outbound []checks
 }
 
 // looksBlocked reports whether the connection ended as it does at a firewall, which may drop, reject or reset it.
+// The kernel words an ICMP rejection like a missing route, so the caller must know that the default route works.
 func (d outboundData) looksBlocked() bool {
-	return d.State == peer.NoResponse || d.State == peer.Rejected || d.State == peer.Refused
+	return slices.Contains([]peer.ContactState{peer.NoResponse, peer.Rejected, peer.Refused, peer.Unreachable}, d.State)
 }
 
 func isAboutSMTP(finding *checks.Finding) bool {
