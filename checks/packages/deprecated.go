@@ -1,4 +1,4 @@
-// This file keeps the names of release 0.3.0 working. Nothing in the project uses them.
+// This file keeps the names of earlier releases working. Nothing in the project uses them.
 
 package packages
 
@@ -6,11 +6,17 @@ import (
 	"context"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/releasesig"
 )
 
 // Deprecated: Use [InstalledNames].
 func Installed(ctx context.Context, host checks.Host) ([]string, error) {
 	return InstalledNames(ctx, host)
+}
+
+// Deprecated: Use [DownloadAndVerifyReleaseFiles].
+func DownloadReleaseFiles(ctx context.Context, host checks.Host) ([]Download, error) {
+	return DownloadAndVerifyReleaseFiles(ctx, host, func(context.Context, releasesig.AptRelease) *releasesig.Result { return nil })
 }
 
 // Deprecated: Use [JoinNames].

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/httpproxy"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/releasesig"
 	"carbonio-check/platform"
 )
 
@@ -38,6 +39,8 @@ type Download struct {
 	// IsOptional is set if the package manager may succeed despite the fault. dnf does so if the repository has the
 	// option skip_if_unavailable, or further mirrors.
 	IsOptional bool `json:"optional,omitempty"`
+	// Signature is nil if the package manager needs no signature, or if the signature could not be verified.
+	Signature *releasesig.Result `json:"signature,omitempty"`
 }
 
 // A DownloadFault is the reason why a download failed or was not attempted.
@@ -64,7 +67,7 @@ const (
 )
 
 const (
-	// DownloadCleanupTime is the time that [DownloadReleaseFiles] may need after its deadline to remove its files.
+	// DownloadCleanupTime is the time that the downloads may need after their deadline to remove their files.
 	DownloadCleanupTime = 2 * time.Second
 
 	// maxDownloads limits the repositories that are tested. A real machine has about ten.
@@ -73,11 +76,12 @@ const (
 	downloadTimeFraction = 0.9
 )
 
-// DownloadReleaseFiles downloads the release file of every enabled repository concurrently, and discards it.
+// DownloadAndVerifyReleaseFiles downloads the release file of every enabled repository concurrently, verifies its
+// signature, and discards it. For apt the caller provides the verifier, because apt does not print an entry's keys.
 // If dnf rejects its own configuration, it returns no downloads. For apt it returns [ErrAptRejectsConfig].
-func DownloadReleaseFiles(ctx context.Context, host checks.Host) ([]Download, error) {
+func DownloadAndVerifyReleaseFiles(ctx context.Context, host checks.Host, verifyForApt releasesig.AptVerifier) ([]Download, error) {
 	if apt, isApt := ManagerOf(host).(aptManager); isApt {
-		return apt.downloadReleaseFiles(ctx)
+		return apt.downloadReleaseFiles(ctx, verifyForApt)
 	}
 	return dnfManager{host}.downloadReleaseFiles(ctx)
 }

@@ -7,7 +7,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
+	"math"
 	"net/url"
 	"path"
 	"slices"
@@ -19,6 +21,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/httpproxy"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/releasesig"
 	"carbonio-check/internal/xslices"
 )
 
@@ -147,7 +150,7 @@ func (m aptManager) withDownloader(ctx context.Context, use func(aptDownloader))
 // AptTempDirScript creates a temporary directory, and prints its path.
 const AptTempDirScript = `dir=$(mktemp -d -t carbonio-check.XXXXXXXX) && chmod 711 "$dir" && echo "$dir"`
 
-func (m aptManager) downloadReleaseFiles(ctx context.Context) ([]Download, error) {
+func (m aptManager) downloadReleaseFiles(ctx context.Context, verify releasesig.AptVerifier) ([]Download, error) {
 	sources, err := m.listSources(ctx)
 	if err != nil || len(sources) == 0 {
 		return nil, err
@@ -166,7 +169,7 @@ func (m aptManager) downloadReleaseFiles(ctx context.Context) ([]Download, error
 		group.SetLimit(maxParallelAptDownloads)
 		for i, source := range sources {
 			group.Go(func() error {
-				downloads[i] = downloader.downloadRelease(downloadCtx, strconv.Itoa(i), source, settings)
+				downloads[i] = downloader.downloadRelease(downloadCtx, strconv.Itoa(i), source, settings, verify)
 				return nil
 			})
 		}
@@ -179,7 +182,10 @@ func (m aptManager) downloadReleaseFiles(ctx context.Context) ([]Download, error
 }
 
 // downloadRelease downloads the file with which apt starts to update a source, into the subdirectory of the given name.
-func (d aptDownloader) downloadRelease(ctx context.Context, subdir string, source aptSource, settings aptSettings) Download {
+// It then verifies the file.
+func (d aptDownloader) downloadRelease(
+	ctx context.Context, subdir string, source aptSource, settings aptSettings, verify releasesig.AptVerifier,
+) Download {
 	download := Download{
 		Name:   source.suite,
 		File:   source.file,
@@ -199,15 +205,64 @@ func (d aptDownloader) downloadRelease(ctx context.Context, subdir string, sourc
 		urls = append(urls, xslices.Map(indexExtensions, func(extension string) string { return source.indexes[0].url + extension })...)
 	}
 
+	var name string
 	for _, address := range urls {
+		name = path.Base(address)
 		download.Fault, download.Error = "", ""
 		d.download(ctx, subdir, address, &download)
 
-		if download.Fault != FaultMissing && download.Fault != FaultDenied {
+		if !download.isAbsent() {
 			break
 		}
 	}
+	if name != "InRelease" && name != "Release" {
+		return download
+	}
+
+	if limit := settings.maxReleaseFileSize(); d.sizeOf(subdir, name) > limit {
+		download.Fault = FaultOther
+		download.Error = fmt.Sprintf("the release file is larger than the %d bytes that apt accepts", limit)
+	}
+	if download.Fault == "" {
+		download.Signature = d.verifyRelease(ctx, subdir, name, source, verify)
+	}
 	return download
+}
+
+// isAbsent reports whether the server has answered that it has no such file. Some storage services deny access instead.
+func (d *Download) isAbsent() bool { return d.Fault == FaultMissing || d.Fault == FaultDenied }
+
+// sizeOf returns the size of a file that was downloaded, even partly. It returns 0 if there is none.
+func (d aptDownloader) sizeOf(subdir, name string) int64 {
+	info, err := fs.Stat(d.host.Files, strings.TrimPrefix(path.Join(d.dir, subdir, name), "/"))
+	if err != nil {
+		return 0
+	}
+	return info.Size()
+}
+
+// verifyRelease verifies the downloaded file InRelease or Release. For the latter it downloads the signature first.
+func (d aptDownloader) verifyRelease(
+	ctx context.Context, subdir, name string, source aptSource, verify releasesig.AptVerifier,
+) *releasesig.Result {
+	file := path.Join(d.dir, subdir, name)
+	release := releasesig.AptRelease{BaseURL: source.baseURL(), WorkDir: path.Join(d.dir, subdir+"-keys")}
+	if name == "InRelease" {
+		release.SignaturePath = file
+		return verify(ctx, release)
+	}
+
+	var signature Download
+	d.download(ctx, subdir, source.baseURL()+"Release.gpg", &signature)
+
+	release.DataPath = file
+	switch {
+	case signature.Fault == "" || signature.Fault == FaultWebPage:
+		release.SignaturePath = file + ".gpg"
+	case !signature.isAbsent():
+		return nil
+	}
+	return verify(ctx, release)
 }
 
 // examineCDROM returns the result for a source on an installation disc, without mounting the disc.
@@ -280,6 +335,14 @@ func (d aptDownloader) download(ctx context.Context, subdir, address string, res
 
 // aptSettings maps the options of apt.conf, in lower case, and the environment's variables to their values.
 type aptSettings map[string]string
+
+// maxReleaseFileSize returns the size in bytes above which apt rejects a release file.
+func (s aptSettings) maxReleaseFileSize() int64 {
+	if limit, err := strconv.ParseInt(s["acquire::maxreleasefilesize"], 10, 64); err == nil {
+		return cmp.Or(limit, math.MaxInt64)
+	}
+	return 10_000_000
+}
 
 // AptSettingsScript prints apt's options and the environment, each as "NAME=VALUE".
 const AptSettingsScript = `apt-config dump --format '%f=%v%n' Acquire; env`
@@ -369,7 +432,7 @@ func (d aptDownloader) downloadIndex(ctx context.Context, subdir string, index a
 		if result.Fault == "" {
 			return []string{path.Join(d.dir, subdir, "Packages"+extension)}
 		}
-		if result.Fault != FaultMissing && result.Fault != FaultDenied {
+		if !result.isAbsent() {
 			break
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/internal/httpproxy"
+	"carbonio-check/internal/releasesig"
 	"carbonio-check/internal/xslices"
 )
 
@@ -32,6 +33,40 @@ type dnfDownload struct {
 	OffersCarbonio bool                  `json:"carbonio"`
 	Proxy          string                `json:"proxy"`
 	Environment    httpproxy.Environment `json:"environment"`
+	// Signature is nil unless the repository has the option repo_gpgcheck.
+	Signature *dnfSignature `json:"signature"`
+}
+
+// A dnfSignature is the outcome of verifying repomd.xml.
+type dnfSignature struct {
+	// Error is set if the signature could not be downloaded.
+	Error string `json:"error"`
+	// Status holds the status lines of gpgv.
+	Status string `json:"status"`
+	// ImportedKeys is the directory in dnf's cache, if a key in it has made the signature.
+	ImportedKeys     string `json:"imported"`
+	IsKeyUnavailable bool   `json:"key_unavailable"`
+}
+
+// evaluate returns dnf's verdict on the signature, or nil if it is unknown.
+func (s dnfSignature) evaluate() *releasesig.Result {
+	if s.Error != "" {
+		var download Download
+		if download.setError(s.Error); download.isAbsent() {
+			return &releasesig.Result{Fault: releasesig.Unsigned}
+		}
+		return nil
+	}
+
+	result := releasesig.Policy{}.Evaluate(s.Status)
+	if result == nil {
+		return nil
+	}
+	result.ImportedKeys = s.ImportedKeys
+	if s.IsKeyUnavailable {
+		result.KeyringFault = releasesig.KeyringUnavailable
+	}
+	return result
 }
 
 // runDownloadScript returns the last line that dnfDownloadScript printed about each repository, sorted by ID.
@@ -77,6 +112,8 @@ func (d dnfDownload) withoutSecrets() Download {
 	switch {
 	case d.State == "done" && isWebPage(d.Head):
 		download.Fault = FaultWebPage
+	case d.State == "done" && d.Signature != nil:
+		download.Signature = d.Signature.evaluate()
 	case d.State == "done":
 	case d.State == "unsupported" || download.Server == unknownServer:
 		download.Fault = FaultUnsupported

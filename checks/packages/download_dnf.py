@@ -1,16 +1,18 @@
 # Downloads repomd.xml of every enabled repository with dnf's library, which applies the repository's proxy, login and
 # certificates. Unlike the dnf command, the library writes no log and no cache. The only files are unnamed temporary ones.
+# If the repository has the option repo_gpgcheck, gpgv then verifies the file.
 #
 # The first argument is the time limit in seconds. Any further arguments are IDs: only these repositories are then
 # examined, and their package lists are searched for Carbonio.
 #
 # Each repository gets a process, because the library blocks all threads. Before each download the process prints the
 # result that holds if it runs out of time, so the last line of a repository counts. download_dnf.go reads the lines.
-import bz2, gzip, json, logging, lzma, os, re, signal, sys, tempfile
+import base64, bz2, gzip, json, logging, lzma, os, re, signal, subprocess, sys, tempfile
 import dnf
 
 MAX_MIRRORS = 3
 MAX_INDEX_BYTES = 32 << 20
+MAX_STATUS_LINES = 16
 
 
 class DownloadError(Exception):
@@ -31,8 +33,8 @@ def download(repo, url):
     return file
 
 
-def download_text(repo, url):
-    return download(repo, url).read(1 << 20).decode(errors="replace")
+def read_text(file):
+    return file.read(1 << 20).decode(errors="replace")
 
 
 def append_path(base, path):
@@ -41,7 +43,7 @@ def append_path(base, path):
 
 
 def list_mirrors(repo, url):
-    text = download_text(repo, url)
+    text = read_text(download(repo, url))
     urls = re.findall(r">\s*(https?://[^<]+)/repodata/repomd\.xml\s*<", text)
     urls = urls or re.findall(r"(?m)^\s*((?:https?|file)://\S+)", text)
     if not urls:
@@ -56,6 +58,56 @@ def offers_carbonio(repo, base_url, repomd):
     file = download(repo, append_path(base_url, match.group(1)))
     decompress = {".gz": gzip.open, ".xz": lzma.open, ".bz2": bz2.open}.get(match.group(2), lambda plain: plain)
     return b"<name>carbonio-core</name>" in decompress(file).read(MAX_INDEX_BYTES)
+
+
+# Returns the status lines that matter, without the names of the keys' owners.
+def run_gpgv(keyrings, signature, repomd):
+    files = keyrings + [signature, repomd]
+    paths = ["/dev/fd/%d" % file.fileno() for file in files]
+    options = [word for path in paths[:-2] for word in ("--keyring", path)]
+    output = subprocess.run(["gpgv", "--homedir", "/", "--ignore-time-conflict", "--status-fd", "1"] + options + paths[-2:],
+                            pass_fds=[file.fileno() for file in files], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL).stdout
+    lines = re.findall(r"(?m)^\[GNUPG:\] (?:VALIDSIG .*|(?:\w+SIG|NO_PUBKEY|NODATA) \w+)", output.decode(errors="replace"))
+    return "\n".join(lines) if len(lines) <= MAX_STATUS_LINES else ""
+
+
+def download_keys(repo, signature):
+    keyring = tempfile.TemporaryFile()
+    for url in repo.gpgkey:
+        try:
+            content = download(repo, url).read(1 << 20)
+        except DownloadError:
+            signature["key_unavailable"] = True
+            continue
+        blocks = re.findall(rb"(?s)-----BEGIN PGP PUBLIC KEY BLOCK-----.*?\n\s*\n([\w+/=\s]*?)\n[=-]", content)
+        keyring.write(b"".join(map(base64.b64decode, blocks)) if content[:1] < b"\x80" else content)
+    keyring.flush()
+    return keyring
+
+
+# dnf uses the keys that it has imported for this repository. If those fail, it adds the keys of the option gpgkey, but
+# keeps its copy of a key that it knows (Repo::Impl::importRepoKeys in libdnf). gpgv likewise uses the first copy.
+def verify(repo, base_url, repomd):
+    try:
+        detached = download(repo, append_path(base_url, "repodata/repomd.xml.asc"))
+    except DownloadError as error:
+        return {"error": str(error)}
+
+    cache = base.conf.cachedir if os.geteuid() == 0 else base.conf.system_cachedir
+    directory = os.path.join(cache, os.path.basename(repo._repo.getCachedir()), "pubring")
+    imported = []
+    for name in ("pubring.kbx", "pubring.gpg"):
+        try:
+            imported.append(open(os.path.join(directory, name), "rb"))
+        except FileNotFoundError:
+            pass
+
+    signature = {"status": run_gpgv(imported, detached, repomd) if imported else ""}
+    if "VALIDSIG" in signature["status"]:
+        signature["imported"] = directory
+    if "GOODSIG" not in signature["status"]:
+        signature["status"] = run_gpgv(imported + [download_keys(repo, signature)], detached, repomd)
+    return signature
 
 
 def examine(repo, result):
@@ -79,11 +131,18 @@ def examine(repo, result):
             return result.update(state="unsupported")
         report(result)
         try:
-            repomd = download_text(repo, append_path(url, "repodata/repomd.xml"))
+            file = download(repo, append_path(url, "repodata/repomd.xml"))
         except DownloadError as error:
             result.update(state="failed", error=str(error))
             continue
+        repomd = read_text(file)
         result.update(state="done", head=repomd[:100])
+        if repo.repo_gpgcheck and not wanted_ids:
+            report(result)
+            try:
+                result.update(signature=verify(repo, url, file))
+            except (OSError, ValueError):
+                pass  # gpgv is missing, or a keyring cannot be read, so dnf's verdict is unknown.
         return result.update(carbonio=bool(wanted_ids) and offers_carbonio(repo, url, repomd))
 
 

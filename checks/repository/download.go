@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -22,7 +23,8 @@ var downloadCheck = &checks.Check{
 	Title: "The package manager can download from every configured repository",
 	Why: "An installation or upgrade stops if apt or dnf cannot refresh one of its repositories, even an unrelated one. " +
 		"The check downloads each repository's release file with the node's own proxy, credentials and trusted CAs. " +
-		"It does not verify the file's signature.",
+		"It then verifies the file's signature with gpgv and the keys that the package manager would use. dnf verifies " +
+		"it only if the repository has repo_gpgcheck=1.",
 	Manual: "# On Ubuntu:\napt-get update --error-on=any\n# On RHEL:\ndnf makecache --refresh",
 	Remedy: checks.Fixf("Make the repository reachable, or disable it if it is no longer needed."),
 	Sources: []platform.Source{
@@ -63,7 +65,7 @@ type downloadData struct {
 }
 
 func observeDownloads(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (downloadData, error) {
-	downloads, err := packages.DownloadReleaseFiles(ctx, host)
+	downloads, err := packages.DownloadAndVerifyReleaseFiles(ctx, host, newAptVerifier(ctx, host).verify)
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
 		return downloadData{IsImage: true}, nil
@@ -80,26 +82,40 @@ type nodeDownloads struct {
 	checks.LocalResult[downloadData]
 	downloadData
 	packageSystem
+	// sources is the zero value if only the downloads were observed.
+	sources nodeSources
 	// configFailures are the failures of the other checks of this node's repository files.
 	configFailures []checks.Finding
 }
 
-// judgeDownloads returns a finding for each server that the node downloads from, and a group finding for each fault that
-// several servers share. The parameter others holds the findings of the module's other checks on this node.
-func judgeDownloads(scope checks.Scope, result checks.LocalResult[downloadData], others []checks.Finding) []checks.Finding {
-	data, hasData := result.Data()
-	n := nodeDownloads{
+// newNodeDownloads returns a node's downloads. The parameter others holds the findings of the module's other checks on
+// this node.
+func newNodeDownloads(
+	scope checks.Scope, result checks.LocalResult[downloadData], sources nodeSources, others []checks.Finding,
+) nodeDownloads {
+	data, _ := result.Data()
+	return nodeDownloads{
 		LocalResult:    result,
 		downloadData:   data,
 		packageSystem:  packageSystemFor(scope.Vantage(result.Vantage)),
+		sources:        sources,
 		configFailures: xslices.Filter(others, func(finding checks.Finding) bool { return finding.Status == checks.Fail }),
 	}
+}
+
+// judge returns a finding for each server that the node downloads from, and a group finding for each fault that several
+// servers share.
+func (n nodeDownloads) judge(scope checks.Scope) []checks.Finding {
+	data, hasData := n.Data()
 
 	switch {
-	case scope.Vantage(result.Vantage).OS.ID == "":
+	case scope.Vantage(n.Vantage).OS.ID == "":
 		return []checks.Finding{downloadCheck.CouldNotCheck(n, n.Vantage, "the operating system is unknown")}
 	case !n.isUbuntuOrRHEL():
 		return []checks.Finding{downloadCheck.Skip(n, n.Vantage, "the operating system is neither Ubuntu nor RHEL")}
+	case !hasData && n.ProbeError().Code == checks.CodeTimeout:
+		return []checks.Finding{downloadCheck.UnknownFromProbe(n, n.Vantage).
+			CausedBy(checks.DefaultRouteRef(n.Vantage), checks.ResolversRef(n.Vantage), judged.NoWebAccessRef(n.Vantage))}
 	case !hasData:
 		return []checks.Finding{downloadCheck.UnknownFromProbe(n, n.Vantage)}
 	case data.IsImage:
@@ -119,7 +135,7 @@ func judgeDownloads(scope checks.Scope, result checks.LocalResult[downloadData],
 	var findings []checks.Finding
 	var failed []failedServer
 	for _, server := range slices.Sorted(maps.Keys(byServer)) {
-		worst := slices.MaxFunc(byServer[server], func(a, b packages.Download) int { return cmp.Compare(severity(a), severity(b)) })
+		worst := slices.MaxFunc(byServer[server], func(a, b packages.Download) int { return cmp.Compare(n.severity(a), n.severity(b)) })
 		finding := n.judgeServer(worst, byServer[server])
 
 		if finding.Status == checks.Fail || finding.Status == checks.Warn {
@@ -127,7 +143,7 @@ func judgeDownloads(scope checks.Scope, result checks.LocalResult[downloadData],
 		}
 		findings = append(findings, finding)
 	}
-	return n.groupSharedFaults(findings, failed)
+	return n.groupSharedRejection(n.groupSharedFaults(findings, failed), failed)
 }
 
 // judgeRejectedConfig returns the failure for an apt that does not start. The other checks explain it if a source list is
@@ -143,26 +159,33 @@ func (n nodeDownloads) judgeRejectedConfig() checks.Finding {
 }
 
 // severity orders the results of the repositories on one server. The most severe one decides the server's finding.
-func severity(download packages.Download) int {
+func (n nodeDownloads) severity(download packages.Download) int {
 	switch {
 	case download.Fault == packages.FaultUnsupported, download.Fault == packages.FaultSecretURL:
 		return 0
-	case download.Fault == "":
+	case download.Fault == "" && n.rejectionOf(download) == "":
 		return 1
 	case download.Fault == packages.FaultLocal:
 		return 2
 	case download.IsOptional:
 		return 3
+	case download.Fault == "":
+		return 4
 	}
-	return 4
+	return 5
 }
 
 // judgeServer returns the finding for a server, given the results of all its repositories and the worst of them.
 func (n nodeDownloads) judgeServer(worst packages.Download, all []packages.Download) checks.Finding {
 	server, manager := worst.Server, n.managerName()
 	mayNeedRoot := worst.Fault == packages.FaultDenied || worst.Fault == packages.FaultCertificate
+	isVerified := xslices.All(all, func(download packages.Download) bool { return download.Signature != nil })
 
 	switch {
+	case n.rejectionOf(worst) != "":
+		return n.judgeRejection(worst, all)
+	case worst.Fault == "" && isVerified:
+		return downloadCheck.Pass(n, server, "%s can download from %s%s, and the signature is valid", manager, server, throughProxy(worst))
 	case worst.Fault == "":
 		return downloadCheck.Pass(n, server, "%s can download from %s%s", manager, server, throughProxy(worst))
 	case worst.Fault == packages.FaultUnsupported:
@@ -191,6 +214,7 @@ func (n nodeDownloads) judgeServer(worst packages.Download, all []packages.Downl
 		WithEvidence("repositories", "%s in %s", listNames(names), worst.File).
 		CausedBy(n.possibleCauses(worst)...).
 		WithRemedy(n.faultRemedy(worst))
+	finding.MayBeConsequence = worst.IsOptional
 	if worst.Error != "" {
 		finding = finding.Got("%s", worst.Error)
 	}
@@ -242,7 +266,7 @@ func (n nodeDownloads) possibleCauses(download packages.Download) []checks.Findi
 		causes = append(causes, checks.ResolversRef(n.Vantage))
 	}
 	if download.Proxy == "" && (isConnectionFault(fault) || fault == packages.FaultTimeout) {
-		causes = append(causes, checks.OutboundRef(download.Server))
+		causes = append(causes, checks.OutboundRef(download.Server), judged.NoWebAccessRef(n.Vantage))
 	}
 	if fault == packages.FaultCertificate {
 		causes = append(causes, checks.ClockOffsetRef(n.Vantage))
@@ -349,6 +373,7 @@ func (n nodeDownloads) groupSharedFaults(findings []checks.Finding, failed []fai
 	if len(ofNetwork) > 1 {
 		addGroup(ofNetwork, downloadCheck.Fail(n, checks.ServiceTarget("connections", n.Vantage),
 			"%s cannot connect to the repository servers %s", manager, listServers(ofNetwork)).
+			CausedBy(judged.NoWebAccessRef(n.Vantage)).
 			WithRemedy(checks.Fixf("Allow outbound connections to these servers in the firewall, or configure a proxy "+
 				"or a mirror for %s. "+
 				"Disable any repository that is no longer needed.", manager)))

@@ -68,7 +68,7 @@ type installKey struct {
 
 // primaryFingerprintsFilter reduces the output of "gpg --with-colons" to the fingerprints of the primary keys.
 // The first record "fpr" after a key holds its fingerprint, in the tenth field (doc/DETAILS of GnuPG).
-const primaryFingerprintsFilter = `awk -F: '/^(pub|sec)/ {key=1} key && /^fpr/ {print $10; key=0}'`
+const primaryFingerprintsFilter = `awk -F: '/^(pub|sec)/,/^fpr/ {if (/^fpr/) print $10}'`
 
 // Command implements [checks.Action].
 func (a installKey) Command() shell.Command {
@@ -79,18 +79,18 @@ func (a installKey) Command() shell.Command {
 	download := "/var/cache/apt/archives/partial/" + name + ".asc"
 	candidate := "/var/cache/apt/" + name + ".key"
 
-	write := shell.Commandf("install -D -m 644 %s %s", candidate, a.path)
+	write := shell.Commandf("install -D -m 644 $key %s", a.path)
 	if a.exists {
-		write = shell.Commandf("cp %s %s", candidate, a.path)
+		write = shell.Commandf("cp $key %s", a.path)
 	}
 
+	// The first "gpg --show-keys" fails for a download without a key, which the comparison would miss if the keyring has it.
 	return allOrNothing(
-		shell.Commandf("rm -f %s", download),
-		shell.Commandf("/usr/lib/apt/apt-helper download-file %s %s", a.vendor.keyURL, download),
-		shell.Commandf("%s < %s > %s", a.converter(), download, candidate),
-		shell.Commandf("gpg --show-keys %s", candidate),
-		shell.Commandf("gpg --show-keys --with-colons %s %s 2>/dev/null |\n  "+
-			primaryFingerprintsFilter+" | uniq |\n  diff - <(echo %s)", candidate, a.path, a.vendor.fingerprint),
+		shell.Commandf("asc=%s key=%s", download, candidate),
+		shell.Commandf("url=%s", a.vendor.keyURL),
+		shell.Commandf(`rm -f $asc && /usr/lib/apt/apt-helper download-file "$url" $asc && %s < $asc > $key`, a.converter()),
+		shell.Commandf("gpg --show-keys $key && gpg --show-keys --with-colons $key %s 2>/dev/null |\n  "+
+			primaryFingerprintsFilter+" | uniq | diff - <(echo %s)", a.path, a.vendor.fingerprint),
 		write,
 	)
 }

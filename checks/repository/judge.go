@@ -15,18 +15,26 @@ import (
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	var nodes []nodeSources
+	sourcesByNode := map[string]nodeSources{}
 	findingsByNode := map[string][]checks.Finding{}
 	for result := range sourcesProbe.Results(observations) {
 		node := newNodeSources(result, scope)
 		nodes = append(nodes, node)
+		sourcesByNode[result.Vantage] = node
 		findingsByNode[result.Vantage] = node.judgeNode()
-		findings = append(findings, findingsByNode[result.Vantage]...)
-	}
-	for result := range downloadProbe.Results(observations) {
-		findings = append(findings, judgeDownloads(scope, result, findingsByNode[result.Vantage])...)
 	}
 
-	findings = append(findings, compareChannels(scope, nodes)...)
+	var downloadFindings []checks.Finding
+	for result := range downloadProbe.Results(observations) {
+		downloads := newNodeDownloads(scope, result, sourcesByNode[result.Vantage], findingsByNode[result.Vantage])
+		downloads.foldKeyDoubts(findingsByNode[result.Vantage])
+		downloadFindings = append(downloadFindings, downloads.judge(scope)...)
+	}
+
+	for _, node := range nodes {
+		findings = append(findings, findingsByNode[node.Vantage]...)
+	}
+	findings = slices.Concat(findings, downloadFindings, compareChannels(scope, nodes))
 	return addPlaybookURLFailures(scope, nodes, findings), nil
 }
 

@@ -204,8 +204,8 @@ func (k keyFile) isArmoured() bool {
 }
 
 // findFormatFault returns the reason why the file's content is not a key that the package manager accepts.
-// apt reads binary keys from .gpg files, armoured keys from .asc files, and no other files (is_supported_keyring in
-// apt-key).
+// apt reads binary keys from .gpg files, armoured keys from .asc files, and both from any other file that an entry names
+// (dearmor_filename in apt-key).
 func (k keyFile) findFormatFault(usesApt bool) keyFileFault {
 	extension := path.Ext(k.Path)
 	isBinary, isArmoured := k.isBinary(), k.isArmoured()
@@ -220,12 +220,6 @@ func (k keyFile) findFormatFault(usesApt bool) keyFileFault {
 			"the output of gpg --export")
 	case !isArmoured && !isBinary:
 		return wrongContent("the file is not an OpenPGP key", "an OpenPGP public key")
-	case usesApt && extension != ".gpg" && extension != ".asc":
-		return keyFileFault{
-			message: "apt ignores the key file because its name does not end in .gpg or .asc",
-			got:     k.Path,
-			want:    "a name that ends in .gpg",
-		}
 	case usesApt && extension == ".gpg" && isArmoured:
 		return wrongContent("the key is ASCII-armored, but apt accepts only binary keys in a .gpg file",
 			"the output of gpg --dearmor")

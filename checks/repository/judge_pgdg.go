@@ -147,7 +147,6 @@ func (n nodeSources) addPGDGRemedy() checks.Remedy {
 	}
 
 	return n.withRefresh(n.addUnlessMirroredSentence(shell.Sentencef("the PostgreSQL repository.")).
-		RunHere("dnf -y install https://download.postgresql.org/pub/repos/yum/reporpms/EL-%s-x86_64/pgdg-redhat-repo-latest.noarch.rpm",
-			n.osRelease).
+		RunHere("dnf -y install "+pgdgRepoPackageFormat, n.osRelease).
 		Then(disableModuleRemedy))
 }

@@ -42,8 +42,7 @@ func (a addRepository) Command() shell.Command {
 	return allOrNothing(
 		shell.Commandf("test ! -s %s", a.path),
 		a.key.Command(),
-		shell.Commandf(`printf '%%s\n' %s > %s`, a.lines, a.path),
-		shell.Commandf("chmod 644 %s", a.path),
+		shell.Commandf(`printf '%%s\n' %s \`+"\n  > %s && chmod 644 %[2]s", a.lines, a.path),
 	)
 }
 

@@ -84,17 +84,41 @@ func (k keyFile) canReceiveKeyOf(vendor vendor) bool {
 // provideKey returns a keyring that is for the vendor's key alone, and the actions that put the key there.
 // There are no actions if the key is there already.
 func (n nodeSources) provideKey(vendor vendor) (keyringPath string, actions sequence) {
+	if key, _ := n.findKeyFile(vendor.keyringPath); key.holdsOnlyKeyOf(vendor) && key.findFault(n.usesApt) == (keyFileFault{}) {
+		return key.Path, nil
+	}
+
+	key := n.chooseKeyring(vendor)
+	return key.Path, n.installKeyActions(vendor, key)
+}
+
+// chooseKeyring returns the file to which the vendor's key can be written without a loss.
+func (n nodeSources) chooseKeyring(vendor vendor) keyFile {
 	key, isRecorded := n.findKeyFile(vendor.keyringPath)
 
 	switch {
 	case !isRecorded:
-		key = keyFile{Path: vendor.keyringPath, Missing: true}
-	case key.holdsOnlyKeyOf(vendor) && key.findFault(n.usesApt) == keyFileFault{}:
-		return key.Path, nil
+		return keyFile{Path: vendor.keyringPath, Missing: true}
 	case !key.canReceiveKeyOf(vendor):
-		key = keyFile{Path: vendor.spareKeyringPath(), Missing: true}
+		return keyFile{Path: vendor.spareKeyringPath(), Missing: true}
 	}
-	return key.Path, n.installKeyActions(vendor, key)
+	return key
+}
+
+// renewKeyRemedy returns the remedy that downloads the key of an apt entry's vendor, even if the node has that key.
+// The node's copy may have expired, or lack a new subkey.
+func (n nodeSources) renewKeyRemedy(entry repoEntry) checks.Remedy {
+	vendor := entry.vendor()
+
+	if len(entry.Keys) == 1 {
+		if key, isRecorded := n.findKeyFile(keyFilePath(entry.Keys[0])); isRecorded && key.canReceiveKeyOf(vendor) {
+			install := n.installKeyActions(vendor, key)
+			return n.automate(checks.Fixf("Replace %s with the current %s signing key.%s", key.Path, vendor.name, keyNote(install)), install)
+		}
+	}
+
+	key := n.chooseKeyring(vendor)
+	return n.switchKeyringRemedy(entry, key.Path, n.installKeyActions(vendor, key))
 }
 
 func (n nodeSources) installKeyActions(vendor vendor, key keyFile) sequence {
@@ -141,8 +165,13 @@ func (n nodeSources) useVendorKeyRemedy(entry repoEntry) checks.Remedy {
 		return foreignKeyAdvice
 	}
 
+	keyringPath, install := n.provideKey(entry.vendor())
+	return n.switchKeyringRemedy(entry, keyringPath, install)
+}
+
+// switchKeyringRemedy returns the remedy that installs the vendor's key in a keyring, and makes an apt entry name it.
+func (n nodeSources) switchKeyringRemedy(entry repoEntry, keyringPath string, install sequence) checks.Remedy {
 	vendor := entry.vendor()
-	keyringPath, install := n.provideKey(vendor)
 
 	actions := slices.Concat(install, n.switchKeyringActions(entry, keyringPath))
 	if !actions.Command().IsRefused() {

@@ -3,7 +3,8 @@
 //
 // One probe (observe.go) reads the source files of apt or dnf and removes their secrets (redact.go). It also queries
 // the package manager itself (query.go, config.go), without changing anything. Before an installation or upgrade, a second
-// probe (download.go) has the package manager download the release file of every repository.
+// probe (download.go) has the package manager download the release file of every repository, and verifies its
+// signature (observe_signatures.go).
 //
 // The judge parses the recorded files with the package manager's grammar (apt_list.go, apt_deb822.go, dnf.go), and
 // then lets the package manager's own answer override the result (node.go). So an entry that apt rejects is a failure,
@@ -167,4 +168,7 @@ const (
 	// The verbs of these formats stand for the keyring and the codename.
 	zextrasAptLineFormat = "deb [arch=amd64 signed-by=%s] https://repo.zextras.io/release/ubuntu %s main"
 	pgdgAptLineFormat    = "deb [signed-by=%s] https://apt.postgresql.org/pub/repos/apt %s-pgdg main"
+
+	// The verb of this format stands for RHEL's major version.
+	pgdgRepoPackageFormat = "https://download.postgresql.org/pub/repos/yum/reporpms/EL-%s-x86_64/pgdg-redhat-repo-latest.noarch.rpm"
 )

@@ -158,7 +158,6 @@ func TestKeyFaults(t *testing.T) {
 	tests := map[string]keyFile{
 		"":                              {Path: "/k/a.gpg", Mode: 0o644, Size: 9, Head: []byte(binary)},
 		"the key is not a regular file": {Path: "/k/b.gpg", Mode: fs.ModeDir | 0o755},
-		"apt ignores the key file because its name does not end in .gpg or .asc": {Path: "/k/c.key", Mode: 0o644, Size: 9, Head: armoured},
 		"the key is binary, but apt accepts only ASCII-armored keys in an .asc file": {
 			Path: "/k/d.asc",
 			Mode: 0o644,
@@ -172,7 +171,8 @@ func TestKeyFaults(t *testing.T) {
 		require.Equal(t, want, key.findFault(true).message)
 	}
 
-	require.Empty(t, keyFile{Path: "/k/c.key", Mode: 0o600, Size: 9, Head: armoured}.findFault(false),
+	require.Empty(t, keyFile{Path: "/k/c.key", Mode: 0o644, Size: 9, Head: armoured}.findFault(true))
+	require.Empty(t, keyFile{Path: "/k/c.gpg", Mode: 0o600, Size: 9, Head: armoured}.findFault(false),
 		"dnf reads it as root, whatever its name")
 }
 
