@@ -61,13 +61,12 @@ const unknownDomainTarget = "mail domain"
 
 // judgeDomainRecords judges the MX, SPF and DMARC records of one domain.
 func (v probingNode) judgeDomainRecords(domain string) []checks.Finding {
-	wantDMARC := "v=DMARC1; p=… in a TXT record of _dmarc." + domain
 	mx := withDefaultRemedy(v.judgeMX(domain), v.mxRemedy(domain))
-	spf := withDefaultRemedy(v.judgePolicyRecord(spfRecordKind, domain, "v=spf1 …", domain), v.spfRemedy(domain))
-	dmarc := withDefaultRemedy(v.judgePolicyRecord(dmarcRecordKind, domain, wantDMARC, dmarcRecordNames(domain)...), dmarcRemedy(domain))
+	spf, dmarc := v.withoutInternalResolvers().judgePolicyRecords(domain)
 
-	if spf.Status == checks.Pass && v.isBeforeServerInstallation() {
-		spf = v.judgeSPFCoverage(domain, spf)
+	// Before the installation, there is no service that could have stopped.
+	if v.isBeforeServerInstallation() {
+		mx.Effects = nil
 	}
 	// The fix of an MX record names the host.
 	if !v.setup.domain.IsInferred && v.setup.stated.PublicName == "" && !v.doesNotExist(domain) {
@@ -86,7 +85,19 @@ func (v probingNode) judgeDomainRecords(domain string) []checks.Finding {
 	return findings
 }
 
-// aboutGuessedDomain returns the finding with a remedy that starts by questioning the guess.
+// judgePolicyRecords judges the SPF and DMARC records of one domain.
+func (v probingNode) judgePolicyRecords(domain string) (spf, dmarc checks.Finding) {
+	spf = withDefaultRemedy(v.judgePolicyRecord(spfRecordKind, domain, "v=spf1 …", domain), v.spfRemedy(domain))
+	if spf.Status == checks.Pass && v.isBeforeServerInstallation() {
+		spf = v.judgeSPFCoverage(domain, spf)
+	}
+
+	wantDMARC := "v=DMARC1; p=… in a TXT record of _dmarc." + domain
+	dmarc = v.judgePolicyRecord(dmarcRecordKind, domain, wantDMARC, dmarcRecordNames(domain)...)
+	return spf, withDefaultRemedy(dmarc, dmarcRemedy(domain))
+}
+
+// aboutGuessedDomain returns the finding with a remedy that names the guess: first if nothing confirms it, otherwise last.
 // If the domain has no MX record, it is probably not the mail domain, so its other records are no problems of their own.
 func (v probingNode) aboutGuessedDomain(finding checks.Finding, domain string) checks.Finding {
 	if !isProblem(finding) {
@@ -96,7 +107,15 @@ func (v probingNode) aboutGuessedDomain(finding checks.Finding, domain string) c
 	if finding.Check != mxCheck && v.hasNoRecord("MX", domain) {
 		finding = asConsequenceOf(finding, mxCheck.Ref(domain))
 	}
+	if v.isConfirmedByMX(domain) {
+		return finding.WithRemedy(finding.Remedy.Then(checks.Fixf("The mail domain %s is a guess from the hostname; --domain names another.", domain)))
+	}
 	return finding.WithRemedy(v.confirmGuessRemedy(domain).Then(finding.Remedy))
+}
+
+// isConfirmedByMX reports whether an MX record of domain has the single server's name or address.
+func (v probingNode) isConfirmedByMX(domain string) bool {
+	return v.setup.server != nil && (v.ownExchanger(domain) != "" || slices.ContainsFunc(v.exchangerNames(domain), v.setup.isServer))
 }
 
 // withDefaultRemedy returns the finding, with the remedy if it is a failure or a warning that has none.

@@ -86,7 +86,7 @@ func (v probingNode) judgeWrongReplies(
 
 	if v.setup.isServer(node.Name) && first.isConclusive() && len(v.serverInterfaces()) > 0 {
 		// The interfaces show which addresses are the server's, so the mistake is in DNS.
-		finding = finding.WithRemedy(v.serverRecordRemedy(node.Name))
+		finding = finding.WithRemedy(v.hostnameRecordRemedy())
 		if finding.Status == checks.Warn {
 			return v.withExchangerCause(finding, node.Name)
 		}

@@ -52,7 +52,8 @@ func (v probingNode) judgeDestination(domain string, answer dnsAnswer, basis che
 		return valid
 
 	case slices.ContainsFunc(preferred, mayBeBehindNAT):
-		if v.seesInternalZone(domain) {
+		// In these cases, another note or dns.forward describes what is not known.
+		if v.seesInternalZone(domain) || slices.ContainsFunc(preferred, v.setup.isServer) {
 			return valid
 		}
 		return withNote(valid, fmt.Sprintf("whether %s leads to this server was not checked, because public_address is not set", listed))

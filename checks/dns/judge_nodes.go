@@ -107,15 +107,10 @@ func (v probingNode) inViewOfSingleServer(node platform.Node, finding checks.Fin
 // asNeighbourWarning returns a finding about another node than the probing one. If that node is only a line in
 // /etc/hosts, it may be no part of the platform, so its problem is only a warning.
 func (v probingNode) asNeighbourWarning(finding checks.Finding) checks.Finding {
-	if v.setup.server == nil || !isProblem(finding) {
+	if v.setup.server == nil {
 		return finding
 	}
-
-	if finding.Status == checks.Fail {
-		finding.Status = checks.Warn
-		finding.MayBeConsequence = true
-	}
-	return v.withHowToNameRoles(finding)
+	return soleserver.AsWarning(finding)
 }
 
 // deferToNameQuestion returns the finding about a node's record. If the node's name may be a typo, the remedy asks for

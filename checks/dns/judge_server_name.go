@@ -3,6 +3,7 @@ package dns
 // This file judges the A record of a single server, and its agreement with /etc/hosts.
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -11,27 +12,33 @@ import (
 	"carbonio-check/platform"
 )
 
-// isServerBehindNAT reports whether each reply holds just the single server's public address, and no interface has it.
+// isServerBehindNAT reports whether each reply holds only public addresses of the single server that no interface has.
 func (v probingNode) isServerBehindNAT(replies []resolverReply) bool {
-	address := v.incomingAddress()
-	return len(v.serverInterfaces()) > 0 && !slices.Contains(v.serverInterfaces(), address) &&
-		xslices.All(replies, func(r resolverReply) bool { return slices.Equal(r.Values, []string{address}) })
+	isForwarded := func(address string) bool {
+		return isPublicAddress(address) && v.isServerAddress(address) && !v.serverHas(address)
+	}
+	return len(v.serverInterfaces()) > 0 &&
+		xslices.All(replies, func(r resolverReply) bool { return len(r.Values) > 0 && xslices.All(r.Values, isForwarded) })
 }
 
 // skipBehindNAT returns the result of a check that does not apply to a single server behind NAT.
 func (v probingNode) skipBehindNAT(check *checks.Check, basis checks.Provenance, node platform.Node) checks.Finding {
 	note := fmt.Sprintf("this server seems to be behind NAT; whether %s forwards the mail and web ports to it was not tested",
-		v.incomingAddress())
+		cmp.Or(v.incomingAddress(), v.setup.publicAddress.Value))
 	return withNote(check.Skip(basis, node.Name, behindNATSkipReason, node.Name), note)
 }
 
 // describeForeignAddress returns the problem of an answer that has none of the single server's addresses.
 func (v probingNode) describeForeignAddress(answer dnsAnswer) string {
-	own := v.incomingAddress()
-	if own == "" || !slices.ContainsFunc(answer.Values, isPublicAddress) {
-		return "resolves to " + answer.describe() + ", which is not this server"
+	problem := "resolves to " + answer.describe()
+	switch own := v.incomingAddress(); {
+	case !slices.ContainsFunc(answer.Values, isPublicAddress):
+		return problem + ", which is not this server"
+	case own == "":
+		return problem + ", which is not known to lead to this server"
+	default:
+		return problem + ", but this server's public address is " + own
 	}
-	return "resolves to " + answer.describe() + ", but this server's public address is " + own
 }
 
 // privateServerAddress returns the single server's address in the topology if it is private and on an interface, or "".
@@ -70,12 +77,33 @@ func (v probingNode) serverRecordRemedy(name string) checks.Remedy {
 
 	switch others := xslices.Filter(v.addressesInDNS(name), isPublicAddress); {
 	case len(others) > 1:
-		remedy = remedy.Then(checks.Fixf("If a web proxy such as Cloudflare's is on for this name, turn it off, because it passes no mail."))
+		remedy = remedy.Then(checks.Fixf("If a web proxy such as Cloudflare's is on for this name, turn it off, because it passes no mail. " +
+			"If all of the addresses are forwarded to this server, list them in mail_addresses in the configuration (-c)."))
 	case len(others) == 1 && v.setup.stated.PublicAddress == "" && !v.isServerAddress(others[0]):
 		remedy = remedy.Then(checks.Fixf(`If %s is forwarded to this server, keep the record, and set "public_address: %[1]s" `+
 			"in the configuration (-c).", others[0]))
 	}
 	return remedy.Then(verifyRemedy("A", name))
+}
+
+// hostnameRecordRemedy returns the remedy for the A record of the single server's hostname. Before the installation, it
+// first questions a name that may not be the administrator's to publish.
+func (v probingNode) hostnameRecordRemedy() checks.Remedy {
+	name := v.setup.server.Name
+	remedy := v.serverRecordRemedy(name)
+
+	switch {
+	case v.setup.server.isInstalled || v.topology.Inventory != nil:
+		return remedy
+	case isInPrivateDomain(name):
+		return checks.Fixf("Give this machine a name in your public domain, unless you have an internal DNS server for %s.", parentOf(name)).
+			Then(remedy)
+	case v.setup.isDomainGuessed() && !v.isConfirmedByMX(v.setup.domain.Value):
+		return checks.Fixf("Confirm that %s is your domain, which is only a guess. If it is your provider's, skip the rest and "+
+			"give this machine a name in your domain.", parentOf(name)).
+			Then(remedy)
+	}
+	return remedy
 }
 
 // withServerNameCauses returns a finding about one of the single server's own records, with the faults that explain it.

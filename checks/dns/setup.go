@@ -102,7 +102,7 @@ func findSingleServer(scope checks.Scope) *singleServer {
 	node, isNode := scope.Topology.Node(vantages[0].Node)
 
 	isCertain := scope.IsSingleServer() && len(scope.Topology.Nodes) == 1
-	if !isNode || !isCertain && !soleserver.MayBe(scope, node.Name) {
+	if !isNode || !isCertain && !soleserver.IsScenarioGuessed(scope, node.Name) {
 		return nil
 	}
 	return &singleServer{Node: node, isCertain: isCertain, isInstalled: vantages[0].Phase == checks.Health}

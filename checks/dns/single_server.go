@@ -130,6 +130,23 @@ func (v probingNode) seesInternalZone(domain string) bool {
 	return slices.ContainsFunc(names, v.resolvesOnlyPrivately) && !v.usesPublicResolvers()
 }
 
+// withoutInternalResolvers returns the node's view of the public DNS, if some of its resolvers have a private address
+// for the single server and others a public one. Otherwise it returns v.
+func (v probingNode) withoutInternalResolvers() probingNode {
+	if v.setup.server == nil || !slices.ContainsFunc(v.addressesInDNS(v.setup.server.Name), isPrivateAddress) {
+		return v
+	}
+
+	public := xslices.Filter(v.effectiveResolvers(), func(resolver resolverState) bool {
+		answer, _ := resolver.answerTo(dnsQuestion{"A", v.setup.server.Name}.normalized())
+		return slices.ContainsFunc(answer.Values, isPublicAddress)
+	})
+	if len(public) > 0 {
+		v.Members = public
+	}
+	return v
+}
+
 func internalZoneNote(domain string) string {
 	return fmt.Sprintf("the DNS answers for %s come from an internal zone, and public DNS was not seen", domain)
 }
@@ -174,5 +191,5 @@ func (v probingNode) withHowToNameRoles(finding checks.Finding) checks.Finding {
 	if v.setup.server == nil || v.setup.server.isCertain || !isProblem(finding) {
 		return finding
 	}
-	return finding.WithRemedy(finding.Remedy.Then(checks.Fixf(soleserver.HowToNameRoles)))
+	return soleserver.WithHowToNameRoles(finding)
 }

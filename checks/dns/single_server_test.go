@@ -59,10 +59,12 @@ type serverCase struct {
 	moreHosts    string
 	moreOwn      string
 	resolver     string
-	hasNoStub    bool
-	isInstalled  bool
-	changes      fakedns.Zone
-	settings     checks.Settings
+	// fallback is a second resolver, which has only the public zone.
+	fallback    string
+	hasNoStub   bool
+	isInstalled bool
+	changes     fakedns.Zone
+	settings    checks.Settings
 
 	// problems are the findings that are reported as an entry, such as "fail dns.mx acme.net".
 	problems []string
@@ -85,6 +87,7 @@ func (c serverCase) observe(t *testing.T) (checks.Scope, []checks.Observation) {
 		"mx.filter.org":   {"A 192.0.2.77"},
 		"repo.zextras.io": {"A 198.51.100.1"},
 	})
+	public := maps.Clone(zone)
 	maps.Copy(zone, c.zone)
 	maps.Copy(zone, c.changes)
 	stub := maps.Clone(zone)
@@ -92,6 +95,9 @@ func (c serverCase) observe(t *testing.T) (checks.Scope, []checks.Observation) {
 
 	hosts := "127.0.0.1 localhost\n" + inHosts + " " + hostname + "\n" + c.moreHosts
 	files := map[string]string{"etc/hosts": hosts, "etc/resolv.conf": "nameserver " + resolver + "\n"}
+	if c.fallback != "" {
+		files["etc/resolv.conf"] += "nameserver " + c.fallback + "\n"
+	}
 	if !c.hasNoStub {
 		files["run/systemd/resolve/resolv.conf"] = files["etc/resolv.conf"]
 		files["etc/resolv.conf"] = "nameserver 127.0.0.53\n"
@@ -106,7 +112,7 @@ func (c serverCase) observe(t *testing.T) (checks.Scope, []checks.Observation) {
 	maps.Copy(scope.Settings, c.settings)
 
 	observations := observeScenario(t, scope, scenario{
-		zones: map[string]fakedns.Zone{resolver: zone, "127.0.0.53": stub},
+		zones: map[string]fakedns.Zone{resolver: zone, cmp.Or(c.fallback, "10.0.0.54"): public, "127.0.0.53": stub},
 		files: files,
 		own:   own + "/24 " + c.moreOwn,
 	})
@@ -182,6 +188,17 @@ var serverCases = map[string]serverCase{
 		shows: []string{
 			"mail domain=acme.net from the configuration, inferred=false", "pass dns.reverse [203.0.113.10]",
 			"public name=mail.acme.net from the configuration", "public address=203.0.113.10 from the configuration",
+		},
+	},
+	"an internal resolver beside a public one": {
+		shape: splitDNS, fallback: "10.0.0.54",
+		problems: []string{"warn dns.mx acme.net"},
+		shows:    []string{"resolvers disagree", "pass dns.spf [acme.net]", "pass dns.dmarc [acme.net]"},
+	},
+	"two lines to the Internet": {
+		shape: behindNAT, settings: checks.Settings{"mail_addresses": []string{publicAddress, "192.0.2.10"}},
+		changes: fakedns.Zone{
+			serverName: records("A "+publicAddress, "A 192.0.2.10"), fakedns.ReverseName("192.0.2.10"): records("PTR mail.acme.net."),
 		},
 	},
 	"an internal zone without an MX record": {shape: splitDNS, changes: fakedns.Zone{"acme.net": {}}},
@@ -311,7 +328,7 @@ var serverCases = map[string]serverCase{
 		changes:  fakedns.Zone{serverName: noSuchRecord},
 		problems: []string{"fail dns.mx acme.net"},
 		shows:    []string{"mail.acme.net. IN A 203.0.113.10"},
-		omits:    []string{"IN MX"},
+		omits:    []string{"IN MX", "STOPPED", "Confirm"},
 	},
 	"the A record is missing without systemd-resolved": {
 		hasNoStub: true, changes: fakedns.Zone{serverName: noSuchRecord},
@@ -339,7 +356,7 @@ var serverCases = map[string]serverCase{
 		shape: behindNAT, changes: fakedns.Zone{serverName: records("A 104.21.1.1", "A 172.67.1.1")},
 		problems: []string{"fail dns.forward mail.acme.net"},
 		shows:    []string{"Cloudflare"},
-		omits:    []string{"IN A 10.0.0.11"},
+		omits:    []string{"IN A 10.0.0.11", "note:"},
 	},
 	"the MX has a typo": {
 		changes:  fakedns.Zone{"MX acme.net": records("MX 10 mail.acme.net.acme.net.")},
@@ -356,6 +373,16 @@ var serverCases = map[string]serverCase{
 		problems: []string{"fail dns.mx provider.org"},
 		shows:    []string{"guess", "--domain", "a name in your domain"},
 		omits:    []string{"v=spf1 mx", "mail.provider.org"},
+	},
+	"the provider's hostname without an A record": {
+		hostname: "vm1.provider.org", changes: fakedns.Zone{publicPTR: records("PTR vm1.provider.org."), "provider.org": {}},
+		problems: []string{"fail dns.mx provider.org", "warn dns.forward vm1.provider.org"},
+		shows:    []string{"If it is your provider's"},
+	},
+	"an internal hostname without an internal DNS server": {
+		hostname: "mail.acme.lan", shape: behindNAT,
+		problems: []string{"warn dns.forward mail.acme.lan"},
+		shows:    []string{"unless you have an internal DNS server for acme.lan", "mail.acme.lan. IN A 10.0.0.11"},
 	},
 	"the provider's hostname after the installation": {
 		hostname: "vm1.provider.org", isInstalled: true,
@@ -426,6 +453,11 @@ var serverCases = map[string]serverCase{
 		hasNoStub: true, moreHosts: "10.0.0.5 old.acme.net\n",
 		problems: []string{"warn dns.forward old.acme.net", "warn dns.reverse old.acme.net"},
 		shows:    []string{"scenario: single-server"},
+	},
+	"a node of a stated platform that is not in DNS": {
+		hasNoStub: true, moreHosts: "10.0.0.5 mbox1.acme.net\n", settings: checks.Settings{"scenario": "multi-server"},
+		problems: []string{"fail dns.forward mbox1.acme.net", "warn dns.reverse mbox1.acme.net"},
+		omits:    []string{"scenario: single-server"},
 	},
 }
 
