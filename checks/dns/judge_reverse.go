@@ -2,6 +2,7 @@ package dns
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -135,7 +136,7 @@ func (v probingNode) explainIrrelevantPTR(node platform.Node) string {
 
 	switch {
 	case v.relayHost() != "" && (isPublic || isOnlyServer):
-		return checks.Textf(relaySkipReason, v.relayHost()).String()
+		return fmt.Sprintf(relaySkipReason, v.relayHost())
 	case v.setup.isServer(node.Name) && len(v.sendingAddresses()) == 0 && (isOnlyServer && !isPublic || !node.Address.IsValid()):
 		return "the public address is not known; set public_address in the configuration"
 	case !node.Address.IsValid():
@@ -208,7 +209,11 @@ func (v probingNode) judgeNodeAddress(node platform.Node, platformNames []string
 	case v.setup.isServer(node.Name) && isPublic:
 		return v.judgeServerPTR(node.Name, node.Address.String())
 	case v.setup.isServer(node.Name):
-		return v.withServerNameCauses(v.withHowToNameRoles(v.judgePTRs(expected)))
+		finding := v.withServerNameCauses(v.withHowToNameRoles(v.judgePTRs(expected)))
+		if len(v.sendingAddresses()) == 0 && v.relayHost() == "" {
+			return withNote(finding, "the PTR record of the public address was not checked, because public_address is not set")
+		}
+		return finding
 	case isPublic:
 		expected.allowedNames = platformNames
 		expected.ifMissing = reverseLookupCheck.Fail

@@ -449,6 +449,14 @@ var serverCases = map[string]serverCase{
 		},
 		shows: []string{"scenario: single-server", "public address=203.0.113.10"},
 	},
+	"a neighbour, and the public address is not known": {
+		hostname: "mail.acme.lan", shape: behindNAT, moreHosts: "10.0.0.5 dc.acme.lan\n",
+		changes: fakedns.Zone{
+			"mail.acme.lan": records("A " + privateAddress), fakedns.ReverseName(privateAddress): records("PTR mail.acme.lan."),
+			"dc.acme.lan": records("A 10.0.0.5"), fakedns.ReverseName("10.0.0.5"): records("PTR dc.acme.lan."),
+		},
+		shows: []string{"note: the PTR record of the public address was not checked"},
+	},
 	"a neighbour that is not in DNS": {
 		hasNoStub: true, moreHosts: "10.0.0.5 old.acme.net\n",
 		problems: []string{"warn dns.forward old.acme.net", "warn dns.reverse old.acme.net"},
