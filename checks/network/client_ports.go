@@ -168,11 +168,16 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 		}
 	}
 
+	outsiders := "machines outside the platform"
+	if scope.IsSingleServer() {
+		outsiders = "other machines"
+	}
+
 	closed, uncertain, open := portsByAccess[firewall.Closed], portsByAccess[firewall.Uncertain], portsByAccess[firewall.Open]
 	switch {
 	case len(closed) > 0:
 		return firewallCheck.Warn(result, target,
-			"%s on %s blocks %s for all machines outside the platform", program, target, formatPortRanges(closed)).
+			"%s on %s blocks %s for all %s", program, target, formatPortRanges(closed), outsiders).
 			Got("closed: %s", strings.Join(closedServices, ", ")).
 			Want("the ports are open to clients, or to the load balancer or mail gateway in front of the node").
 			WithRemedy(firewall.OpenToEveryone{Firewall: data.Firewall, Address: node.Address, Ports: closed}.Remedy()).

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judged"
+	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
 )
 
@@ -36,6 +37,9 @@ func (v *probingNode) groupBlockedServices(observations checks.Observations, out
 	}
 
 	group := wayOut.describe(v.Node)
+	if group.Status == checks.Warn && soleserver.MayBe(v.scope, v.Node) {
+		group = soleserver.WithHowToNameRoles(group)
+	}
 	for _, member := range wayOut.blocked {
 		*member = member.InGroup(group)
 	}

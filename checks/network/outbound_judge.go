@@ -33,8 +33,12 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 			findings = append(findings, outboundCheck.Skip(checks.Unobserved(vantage.Node), service.String(),
 				"mail is sent through the relay host %s", mailsetup.Stated(scope).RelayHost))
 			continue
-		case mayNeedSMTP(scope, vantage.Node, service):
-			findings = append(findings, judgeSMTPOfUnknownRoles(vantage.Node, result, wasProbed, service))
+		case !wasProbed && (mayNeed(scope, vantage.Node, service) || mayHaveHadUnknownRoles(scope, vantage, service)):
+			findings = append(findings, outboundCheck.Skip(checks.Unobserved(vantage.Node), service.String(),
+				"it was not tried when the observations were made"))
+			continue
+		case mayNeed(scope, vantage.Node, service):
+			findings = append(findings, judgeServiceOfUnknownRoles(result, service))
 			continue
 		case !wasProbed:
 			findings = append(findings, outboundCheck.Unknown(checks.Unobserved(vantage.Node), service.String(),
@@ -66,25 +70,20 @@ func isEditionOpen(scope checks.Scope, vantage checks.Vantage) bool {
 	return scope.Edition() == checks.EditionUnknown && vantage.Phase == checks.Preinstall
 }
 
-// judgeSMTPOfUnknownRoles judges outgoing port 25 for a node that may or may not become an MTA.
-// The result is never worse than a warning, and a port that could not be tried is skipped.
-func judgeSMTPOfUnknownRoles(node string, result checks.LocalResult[outboundData], wasProbed bool, service Outbound) checks.Finding {
-	if !wasProbed {
-		return outboundCheck.Skip(checks.Unobserved(node), service.String(), "the observations do not include it")
-	}
-
+// judgeServiceOfUnknownRoles judges a service that the node may not need.
+// The result is never worse than a warning, and a service that could not be tried is skipped.
+func judgeServiceOfUnknownRoles(result checks.LocalResult[outboundData], service Outbound) checks.Finding {
 	service.Optional = true
 	finding := judgeServiceOrMirrors(result, service)[0]
 	data, _ := result.Data()
+
 	switch {
 	case data.LookupTimedOut || data.LookupError != "":
-		return outboundCheck.Skip(checks.Unobserved(node), service.String(), "%s does not resolve", service.Host)
+		return outboundCheck.Skip(checks.Unobserved(result.Vantage), service.String(), "%s does not resolve", service.Host)
 	case finding.Status == checks.Unknown:
-		return outboundCheck.Skip(checks.Unobserved(node), service.String(), "%s", finding.Message)
-	case finding.Status == checks.Warn:
-		return finding.WithRemedy(finding.Remedy.Then(checks.Fixf("Only an MTA needs this port. " + soleserver.HowToNameRoles)))
+		return outboundCheck.Skip(checks.Unobserved(result.Vantage), service.String(), "%s", finding.Message)
 	}
-	return finding
+	return soleserver.AsWarning(finding)
 }
 
 // judgeServiceOrMirrors judges an outside service, or the mirrors that the node uses in its place.

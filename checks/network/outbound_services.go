@@ -75,7 +75,7 @@ func requiredOutboundServices(scope checks.Scope, vantage checks.Vantage) []Outb
 
 	var required []Outbound
 	for _, service := range outboundSetting.Value(scope) {
-		applies := (node.Has(service.Components...) || mayNeedSMTP(scope, vantage.Node, service)) &&
+		applies := (node.Has(service.Components...) || mayNeed(scope, vantage.Node, service)) &&
 			(service.OS == "" || service.OS == vantage.OS.Family()) &&
 			(service.Edition == checks.EditionUnknown || edition == checks.EditionUnknown || service.Edition == edition) &&
 			(service.Until.IsZero() || vantage.Release.Before(service.Until))
@@ -87,9 +87,17 @@ func requiredOutboundServices(scope checks.Scope, vantage checks.Vantage) []Outb
 	return required
 }
 
-// mayNeedSMTP reports whether the service is the built-in one on port 25, and the node's unknown roles may need it.
-func mayNeedSMTP(scope checks.Scope, node string, service Outbound) bool {
-	return service.isBuiltInSMTP() && soleserver.MayBe(scope, node) && !scope.Node(node).Has(service.Components...)
+// mayNeed reports whether the node's roles are unknown, and it needs the service only with some of a single server's.
+func mayNeed(scope checks.Scope, node string, service Outbound) bool {
+	return soleserver.MayBe(scope, node) && !scope.Node(node).Has(service.Components...) &&
+		soleserver.Node(node).Has(service.Components...)
+}
+
+// mayHaveHadUnknownRoles reports whether the service depends on roles that the node gets only from the setting scenario.
+// The probes may have run without that setting, or in a release that did not try such a service.
+func mayHaveHadUnknownRoles(scope checks.Scope, vantage checks.Vantage, service Outbound) bool {
+	return !slices.Contains(service.Components, platform.ComponentAny) && vantage.Phase == checks.Preinstall &&
+		scope.Topology.Inventory == nil && checks.Scenario(checks.ScenarioSetting.Value(scope)) == checks.SingleServer
 }
 
 // isReplacedByRelay reports whether the service is the built-in one on port 25, and the settings name a relay host.

@@ -225,3 +225,20 @@ func TestRelayHostReplacesPort25(t *testing.T) {
 	require.Contains(t, checkstest.RenderFindings(findings), "skip network.outbound ["+platform.PublicMailExchanger+
 		":25] from \"mail.example.com\"\n  mail is sent through the relay host smtp.example.net\n")
 }
+
+// The node got its roles only from the settings of the judge, so its probes left out port 25.
+func TestServiceThatUnknownRolesLeftOutIsSkipped(t *testing.T) {
+	scope := checkstest.Scope(checkstest.Node("mail.example.com", "10.0.0.11", platform.ComponentMTA))
+	scope.Vantages[0].Phase = checks.Preinstall
+	observations := checks.NewObservations([]checks.Observation{{
+		Kind:    outboundProbe.Kind,
+		Vantage: "mail.example.com",
+		Target:  checks.Target[json.RawMessage]{Name: zextrasRepositoryAddress},
+		Data:    json.RawMessage(`{"state": "open"}`),
+	}})
+	smtp := " network.outbound [" + checks.OutboundSMTPRef().Target() + "]"
+
+	require.Contains(t, checkstest.RenderFindings(judgeOutboundServices(scope, scope.Self(), observations)), "unknown"+smtp)
+	checks.ScenarioSetting.Set(scope.Settings, "single-server")
+	require.Contains(t, checkstest.RenderFindings(judgeOutboundServices(scope, scope.Self(), observations)), "skip"+smtp)
+}
