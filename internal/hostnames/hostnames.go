@@ -66,10 +66,11 @@ func FindWrongName(scope checks.Scope, machine Machine) (WrongName, bool) {
 }
 
 func newNameRules(scope checks.Scope, addresses []netip.Addr) nameRules {
-	publicAddress, _ := netip.ParseAddr(mailsetup.PublicAddress.Value(scope))
+	stated := mailsetup.Stated(scope)
+	publicAddress, _ := netip.ParseAddr(stated.PublicAddress)
 	return nameRules{
-		mailDomain:    normalize(mailsetup.Domain.Value(scope)),
-		publicName:    normalize(mailsetup.PublicName.Value(scope)),
+		mailDomain:    stated.Domain,
+		publicName:    stated.PublicName,
 		publicAddress: publicAddress,
 		addresses:     addresses,
 	}
