@@ -194,10 +194,12 @@ func (v probingNode) hostsFileAddresses(node platform.Node) ([]string, bool) {
 }
 
 // looksTranslated reports whether the node seems to be behind NAT: its IPv4 addresses are all private, and each reply
-// has one public address. For a single server, that must be its public address.
+// has one public address. If a single server's public address is stated, it must be that one.
 func (v probingNode) looksTranslated(node platform.Node, replies []resolverReply) bool {
-	if v.setup.isServer(node.Name) && canBePublicName(node.Name) {
-		return v.isServerBehindNAT(replies)
+	if v.setup.isServer(node.Name) {
+		if isBehindNAT := v.isServerBehindNAT(replies); isBehindNAT || isIPv4Address(v.setup.stated.PublicAddress) {
+			return isBehindNAT
+		}
 	}
 
 	actual := v.interfaceAddressesOf(node)

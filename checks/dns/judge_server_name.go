@@ -3,9 +3,9 @@ package dns
 // This file judges the A record of a single server, and its agreement with /etc/hosts.
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/xslices"
@@ -24,7 +24,7 @@ func (v probingNode) isServerBehindNAT(replies []resolverReply) bool {
 // skipBehindNAT returns the result of a check that does not apply to a single server behind NAT.
 func (v probingNode) skipBehindNAT(check *checks.Check, basis checks.Provenance, node platform.Node) checks.Finding {
 	note := fmt.Sprintf("this server seems to be behind NAT; whether %s forwards the mail and web ports to it was not tested",
-		cmp.Or(v.incomingAddress(), v.setup.publicAddress.Value))
+		strings.Join(xslices.Filter(v.addressesInDNS(node.Name), isPublicAddress), " or "))
 	return withNote(check.Skip(basis, node.Name, behindNATSkipReason, node.Name), note)
 }
 

@@ -40,7 +40,6 @@ type shape struct {
 }
 
 var (
-	direct    = shape{own: publicAddress}
 	behindNAT = shape{own: privateAddress}
 	// splitDNS has an internal zone with only the records that the installer needs.
 	splitDNS = shape{own: privateAddress, zone: fakedns.Zone{
@@ -194,6 +193,10 @@ var serverCases = map[string]serverCase{
 		shape: splitDNS, fallback: "10.0.0.54",
 		problems: []string{"warn dns.mx acme.net"},
 		shows:    []string{"resolvers disagree", "pass dns.spf [acme.net]", "pass dns.dmarc [acme.net]"},
+	},
+	"a new public address has not reached all resolvers after the installation": {
+		shape: behindNAT, isInstalled: true, fallback: "10.0.0.54", changes: fakedns.Zone{serverName: records("A 203.0.113.11")},
+		problems: []string{"warn dns.mx acme.net"},
 	},
 	"two lines to the Internet": {
 		shape: behindNAT, settings: checks.Settings{"mail_addresses": []string{publicAddress, "192.0.2.10"}},
