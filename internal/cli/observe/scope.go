@@ -240,7 +240,7 @@ func (b scopeBuilder) loadTopology(
 
 	var topology platform.Topology
 	if inventory == nil {
-		topology = platform.TopologyWithoutInventory(nodeName, installed, hostsLines)
+		topology = topologyFromHostsFile(b.host, nodeName, installed, hostsLines)
 	} else {
 		topology = inventory.Topology()
 		if inventoryName, found := findNodeName(topology, nodeName); found {
