@@ -76,8 +76,6 @@ func newNameRules(scope checks.Scope, addresses []netip.Addr) nameRules {
 	}
 }
 
-func normalize(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
-
 // mailServerLabelPattern matches a short name that somebody has chosen for a mail server.
 var mailServerLabelPattern = lazyregexp.New(`^(mail|mx|smtp|carbonio)[a-z0-9]*$`)
 
@@ -86,12 +84,12 @@ func (r nameRules) chooseReplacement(machine Machine, wrong WrongName) string {
 	domain := r.mailDomain
 	label := "mail"
 	if wrong.Defect == BareDomain {
-		domain = cmp.Or(domain, normalize(wrong.Name))
-	} else if short := normalize(platform.ShortHostname(machine.Hostname)); mailServerLabelPattern.MatchString(short) {
+		domain = cmp.Or(domain, mailsetup.NormalizeName(wrong.Name))
+	} else if short := mailsetup.NormalizeName(platform.ShortHostname(machine.Hostname)); mailServerLabelPattern.MatchString(short) {
 		label = short
 	}
 
-	for _, candidate := range []string{r.publicName, normalize(machine.StaticHostname), label + "." + domain} {
+	for _, candidate := range []string{r.publicName, mailsetup.NormalizeName(machine.StaticHostname), label + "." + domain} {
 		if r.findDefect(candidate) == noDefect {
 			return candidate
 		}

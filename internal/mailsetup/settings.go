@@ -66,14 +66,14 @@ var RelayHost = &checks.Setting[string]{
 	Check:  validateOptionalHost,
 }
 
-// normalizeName returns a DNS name in lower case and without a trailing dot.
-func normalizeName(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
+// NormalizeName returns a DNS name in lower case and without a trailing dot.
+func NormalizeName(name string) string { return strings.ToLower(strings.TrimSuffix(name, ".")) }
 
 // validateOptionalName returns an error unless name is empty or fully qualified. The error does not repeat the value,
 // which may be a URL with a password.
 func validateOptionalName(name string) error {
 	switch {
-	case name == "" || platform.IsValidFQDN(normalizeName(name)):
+	case name == "" || platform.IsValidFQDN(NormalizeName(name)):
 		return nil
 	case strings.Contains(name, "@"):
 		return errors.New("expected only the name after the @, such as example.com")

@@ -24,11 +24,11 @@ func Stated(scope checks.Scope) Statement {
 	_, isDomainFromFlag := scope.Settings["--"+Domain.Flag]
 
 	stated := Statement{
-		Domain:           normalizeName(Domain.Value(scope)),
+		Domain:           NormalizeName(Domain.Value(scope)),
 		IsDomainFromFlag: isDomainFromFlag,
-		PublicName:       normalizeName(PublicName.Value(scope)),
-		Gateway:          normalizeName(Gateway.Value(scope)),
-		RelayHost:        normalizeName(RelayHost.Value(scope)),
+		PublicName:       NormalizeName(PublicName.Value(scope)),
+		Gateway:          NormalizeName(Gateway.Value(scope)),
+		RelayHost:        NormalizeName(RelayHost.Value(scope)),
 	}
 	if address, err := netip.ParseAddr(PublicAddress.Value(scope)); err == nil {
 		stated.PublicAddress = address.Unmap().String()

@@ -35,7 +35,7 @@ func failure(checkID string) checks.Finding { return newFinding(checks.Fail, che
 
 func TestBlameUnfitMachines(t *testing.T) {
 	os, arch := failure("system.os"), failure("system.arch")
-	zimbra := failure("system.leftovers").WithAliases(ZimbraRef(server))
+	zimbra := failure("system.conflicts").WithAliases(ZimbraRef(server))
 	waivedOS := os
 	waivedOS.Waived = &checks.Waived{}
 	elsewhere := failure("system.locale")
@@ -55,7 +55,7 @@ func TestBlameUnfitMachines(t *testing.T) {
 		"another machine has other memory":     {checks.Preinstall, []checks.Finding{arch}, failure("system.memory"), []string{"system.arch"}},
 		"an installed node keeps its problems": {checks.Health, []checks.Finding{os}, failure("system.locale"), nil},
 		"so does an accepted system":           {checks.Preinstall, []checks.Finding{waivedOS}, failure("system.locale"), nil},
-		"a Zimbra server is not reinstalled":   {checks.Preinstall, []checks.Finding{zimbra}, os, []string{"system.leftovers"}},
+		"a Zimbra server is not reinstalled":   {checks.Preinstall, []checks.Finding{zimbra}, os, []string{"system.conflicts"}},
 		"and the system does not hide Zimbra":  {checks.Preinstall, []checks.Finding{os, arch}, zimbra, nil},
 	}
 

@@ -73,7 +73,7 @@ func findUnfitMachines(scope checks.Scope, findings []checks.Finding) map[string
 
 // ZimbraRef returns a reference to the failure that Zimbra is installed on the node.
 func ZimbraRef(node string) checks.FindingRef {
-	return judged.Ref("system.leftovers", checks.ServiceTarget("Zimbra", node))
+	return judged.Ref("system.conflicts", checks.ServiceTarget("Zimbra", node))
 }
 
 func isNamedBy(finding *checks.Finding, ref checks.FindingRef) bool {
