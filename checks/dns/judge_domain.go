@@ -68,6 +68,12 @@ func (v probingNode) judgeDomainRecords(domain string) []checks.Finding {
 	if v.isBeforeServerInstallation() {
 		mx.Effects = nil
 	}
+	// aboutGuessedDomain makes the other two consequences of a missing MX record, so its fix must include theirs.
+	if v.setup.domain.IsInferred && mx.Status == checks.Fail && v.hasNoRecord("MX", domain) {
+		for _, policy := range xslices.Filter([]checks.Finding{spf, dmarc}, isProblem) {
+			mx = mx.WithRemedy(mx.Remedy.Then(policy.Remedy[:min(1, len(policy.Remedy))]))
+		}
+	}
 	// The fix of an MX record names the host.
 	if !v.setup.domain.IsInferred && v.setup.stated.PublicName == "" && !v.doesNotExist(domain) {
 		mx = v.dependingOnHostname(mx)

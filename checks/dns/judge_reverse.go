@@ -18,6 +18,8 @@ type expectedPTR struct {
 	addresses []string
 	// name is the name that a fix puts into the records. It is empty if the platform has no name that is fit for that.
 	name string
+	// hostname is the name of the machine that has the addresses. It explains an empty name.
+	hostname string
 	// allowedNames are the names that pass.
 	allowedNames []string
 	// ifMissing and ifWrong make the findings for an address without a record, and with a record for another name.
@@ -138,7 +140,7 @@ func (v probingNode) explainIrrelevantPTR(node platform.Node) string {
 	case v.relayHost() != "" && (isPublic || isOnlyServer):
 		return fmt.Sprintf(relaySkipReason, v.relayHost())
 	case v.setup.isServer(node.Name) && len(v.sendingAddresses()) == 0 && (isOnlyServer && !isPublic || !node.Address.IsValid()):
-		return "the public address is not known; set public_address in the configuration"
+		return v.explainUnknownPublicAddress()
 	case !node.Address.IsValid():
 		return "the address of " + node.Name + " is unknown"
 	case node.AddressFrom == platform.AddressFromConfiguration:
@@ -153,6 +155,17 @@ func (v probingNode) explainIrrelevantPTR(node platform.Node) string {
 		return node.Name + " has no domain, so it cannot be in DNS"
 	}
 	return ""
+}
+
+// explainUnknownPublicAddress returns why the single server's public address is not known, and what would show it.
+func (v probingNode) explainUnknownPublicAddress() string {
+	switch name := v.setup.mailHostname(); {
+	case name == "" && !strings.Contains(v.setup.server.Name, "."):
+		return shortHostnameReason
+	case v.hasNoRecord("A", name):
+		return "the public address is not known until " + name + " has an A record"
+	}
+	return "the public address is not known; set public_address in the configuration"
 }
 
 // isReplacedByStatedAddress reports whether the setting public_address names another IPv4 address than the node's, and
@@ -200,6 +213,7 @@ func (v probingNode) judgeNodeAddress(node platform.Node, platformNames []string
 		target:       node.Name,
 		addresses:    []string{node.Address.String()},
 		name:         node.Name,
+		hostname:     node.Name,
 		allowedNames: []string{node.Name},
 		ifMissing:    reverseLookupCheck.Warn,
 		ifWrong:      reverseLookupCheck.Warn,
@@ -234,6 +248,7 @@ func (v probingNode) judgeServerPTR(target, address string) checks.Finding {
 		target:       target,
 		addresses:    []string{address},
 		name:         v.setup.mailHostname(),
+		hostname:     v.setup.server.Name,
 		allowedNames: v.allowedPTRNames(),
 		ifMissing:    chooseFailOrWarn(reverseLookupCheck, isOwn || isStated),
 		ifWrong:      chooseFailOrWarn(reverseLookupCheck, isStated && !isOwn && !v.setup.server.isInstalled),
@@ -300,6 +315,9 @@ func (e expectedPTR) judgeWrongReply(basis checks.Provenance, address string, re
 
 	case len(reply.Values) == 0:
 		return e.ifMissing(basis, e.target, "%s (%s) has no PTR record", address, owner).WithRemedy(e.remedy(address))
+
+	case e.name == "" && !strings.Contains(e.hostname, "."):
+		return reverseLookupCheck.Skip(basis, e.target, shortHostnameReason)
 
 	case e.name == "":
 		return reverseLookupCheck.Skip(basis, e.target, "the hostname is no public name; set public_name in the configuration")

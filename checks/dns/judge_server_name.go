@@ -41,10 +41,13 @@ func (v probingNode) describeForeignAddress(answer dnsAnswer) string {
 	}
 }
 
-// privateServerAddress returns the single server's address in the topology if it is private and on an interface, or "".
+// privateServerAddress returns the single server's private address, or "" if it has none or choosing one would be a guess.
 func (v probingNode) privateServerAddress() string {
 	if address := v.setup.server.Address.String(); isPrivateAddress(address) && v.serverHas(address) {
 		return address
+	}
+	if own := v.serverInterfaces(); len(own) == 1 && isPrivateAddress(own[0]) {
+		return own[0]
 	}
 	return ""
 }
@@ -71,8 +74,10 @@ func (v probingNode) serverRecordRemedy(name string) checks.Remedy {
 	case private != "":
 		remedy = checks.Fixf("On the DNS server, give %s a single A record with this server's public address. If this "+
 			"server's resolvers have an internal zone (split DNS), use %s in that zone.", name, private)
-	default:
+	case isInPrivateDomain(name):
 		remedy = checks.Fixf("On the DNS server, give %s a single A record with this server's address.", name)
+	default:
+		remedy = checks.Fixf("On the DNS server, give %s a single A record with this server's public address.", name)
 	}
 
 	switch others := xslices.Filter(v.addressesInDNS(name), isPublicAddress); {

@@ -208,19 +208,20 @@ func (s mailSetup) parentDomains() []string {
 	return parents
 }
 
+// shortHostnameReason names no setting, because the hostname must be corrected anyway.
+const shortHostnameReason = "the hostname has no domain"
+
 // explainMissingDomain returns the reason why no mail domain can be looked up.
 func (s mailSetup) explainMissingDomain() string {
-	const howToName = "; name the mail domain with --domain"
-
 	switch domain := s.domain.Value; {
 	case domain == "" && s.topology.MailDomain() == "":
-		return "the hostname has no domain" + howToName
+		return shortHostnameReason
 	case domain == "":
 		return "the hostname does not show the mail domain; name it with --domain"
 	case !platform.IsValidFQDN(domain):
 		return domain + " is not a valid mail domain"
 	case s.isDomainGuessed():
-		return domain + " is for internal use only" + howToName
+		return domain + " is for internal use only; name the mail domain with --domain"
 	default:
 		return domain + " is for internal use only, so it has no public DNS records"
 	}

@@ -375,7 +375,17 @@ var serverCases = map[string]serverCase{
 		changes:  fakedns.Zone{"vm1.provider.org": records("A " + publicAddress), publicPTR: records("PTR vm1.provider.org."), "provider.org": {}},
 		problems: []string{"fail dns.mx provider.org"},
 		shows:    []string{"guess", "--domain", "a name in your domain"},
-		omits:    []string{"v=spf1 mx", "mail.provider.org"},
+		omits:    []string{"mail.provider.org"},
+	},
+	"a domain without any mail records gets them in one round": {
+		changes:  fakedns.Zone{"acme.net": {}, "_dmarc.acme.net": noSuchRecord},
+		problems: []string{"fail dns.mx acme.net"},
+		shows:    []string{"guess", "acme.net. IN MX 10 mail.acme.net.", `acme.net. IN TXT "v=spf1`, `_dmarc.acme.net. IN TXT`},
+	},
+	"the A record is missing behind NAT, and /etc/hosts lacks the address": {
+		shape: behindNAT, hostsAddress: "127.0.1.1", changes: fakedns.Zone{serverName: noSuchRecord},
+		problems: []string{"fail dns.mx acme.net"},
+		shows:    []string{"with this server's public address", "use 10.0.0.11 in that zone", "until mail.acme.net has an A record"},
 	},
 	"the provider's hostname without an A record": {
 		hostname: "vm1.provider.org", changes: fakedns.Zone{publicPTR: records("PTR vm1.provider.org."), "provider.org": {}},
@@ -432,7 +442,7 @@ var serverCases = map[string]serverCase{
 	},
 	"a short hostname with the provider's PTR": {
 		hostname: "ubuntu-fsn1", changes: fakedns.Zone{publicPTR: records("PTR static-10.provider.org.")},
-		omits: []string{"to ubuntu-fsn1"},
+		omits: []string{"to ubuntu-fsn1", "public_name", "--domain"},
 	},
 	"a short hostname without a PTR": {
 		hostname: "ubuntu-fsn1", changes: fakedns.Zone{publicPTR: noSuchRecord},
