@@ -19,8 +19,7 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 		return sourceFileCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr)
 
 	case file.ReadErr.Code != "":
-		return sourceFileCheck.Fail(n, file.Path,
-			"the file cannot be read, so Carbonio's installer will use the RELEASE channel instead").
+		return sourceFileCheck.Fail(n, file.Path, "the file cannot be read, so %s cannot use its repository", n.managerName()).
 			Got("%s", file.ReadErr).
 			Want("a regular file").
 			WithRemedy(n.unreadableFileRemedy(file.Path))
@@ -32,7 +31,7 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 		return sourceFileCheck.Skip(n, file.Path, "the file is empty, and %s is used instead", n.CarbonioMirror)
 
 	case isEmpty:
-		return sourceFileCheck.Fail(n, file.Path, "the file is empty, so Carbonio's installer will use the RELEASE channel instead").
+		return sourceFileCheck.Fail(n, file.Path, "the file is empty, so %s finds no Carbonio packages", n.managerName()).
 			WithRemedy(n.addCarbonioRemedy())
 	}
 	return sourceFileCheck.Pass(n, file.Path, "the repository file exists and is readable")
@@ -50,7 +49,7 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 	}
 
 	finding := sourceFileCheck.Fail(n, n.standardPath,
-		"no Carbonio repository is configured, so the installer will use the RELEASE channel")
+		"no Carbonio repository is configured, so %s finds no Carbonio packages", n.managerName())
 	if n.node.Phase == checks.Health {
 		finding = sourceFileCheck.Warn(n, n.standardPath,
 			"no Carbonio repository is configured, so the node gets no Carbonio updates")

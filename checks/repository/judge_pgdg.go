@@ -50,9 +50,14 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 	if n.incompleteReason != "" {
 		return pgdgCheck.Unknown(n, pgdgTarget, "no PostgreSQL repository was found, but %s", n.incompleteReason)
 	}
+
+	server := "download.postgresql.org"
+	if n.usesApt {
+		server = "apt.postgresql.org"
+	}
 	return pgdgCheck.Warn(n, pgdgTarget,
 		"PostgreSQL's repository is missing and must be added unless you use Carbonio's Ansible installer").
-		Want("apt.postgresql.org (Ubuntu), download.postgresql.org (RHEL)").
+		Want("%s", server).
 		WithRemedy(n.addPGDGRemedy())
 }
 

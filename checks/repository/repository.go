@@ -56,8 +56,8 @@ func sourcesTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.N
 var sourceFileCheck = &checks.Check{
 	ID:    "repository.file",
 	Title: "The Carbonio repository is configured and readable",
-	Why: "Without this repository, the node gets no Carbonio updates, and the installer uses the RELEASE channel without " +
-		"asking. If other nodes use a different channel or a mirror, the platform ends up with mixed versions. An " +
+	Why: "Without this repository, the node gets no Carbonio packages, and the Ansible installer uses the RELEASE channel " +
+		"without asking. If other nodes use a different channel or a mirror, the platform ends up with mixed versions. An " +
 		"unreadable or empty file has the same effect as a missing one.",
 	Manual: "# On Ubuntu:\ncat /etc/apt/sources.list.d/zextras.list\napt list 'carbonio*'\n" +
 		"# On RHEL:\ncat /etc/yum.repos.d/zextras.repo\ndnf list available 'carbonio*'",
