@@ -77,7 +77,7 @@ func (v probingNode) judgeWrongReplies(
 	switch {
 	case onlyMissing && v.resolvesFromHostsFile("A", node.Name):
 		finding = forwardLookupCheck.Warn(basis, node.Name,
-			"%s is not in DNS, and resolves only because a local resolver reads /etc/hosts", node.Name)
+			"%s is not in DNS, and resolves only on this machine, from /etc/hosts or the hostname", node.Name)
 	case onlyMissing && len(wrong) < replyCount && slices.ContainsFunc(v.conf.Servers, isSystemdResolvedStub):
 		finding = forwardLookupCheck.Warn(basis, node.Name, "%s %s, which systemd-resolved also queries", node.Name, problems)
 	default:

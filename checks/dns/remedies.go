@@ -74,6 +74,9 @@ func (v probingNode) wantedExchanger() string {
 func (v probingNode) withMXRecord(advice checks.Remedy, domain string) checks.Remedy {
 	if exchanger := v.wantedExchanger(); exchanger != "" {
 		advice = advice.Run("# %s. IN MX 10 %s.", domain, exchanger)
+		if v.hasNoRecord("A", exchanger) {
+			advice = advice.Then(checks.Fixf("Publish it only after %s has got its A record.", exchanger))
+		}
 	}
 	return advice.Then(verifyRemedy("MX", domain))
 }

@@ -165,6 +165,11 @@ var serverCases = map[string]serverCase{
 		},
 		omits: []string{"note:"},
 	},
+	"an MX record waits for the A record": {
+		changes:  fakedns.Zone{serverName: noSuchRecord, "acme.net": records(`TXT "v=spf1 mx -all"`)},
+		problems: []string{"warn dns.forward mail.acme.net", "fail dns.mx acme.net"},
+		shows:    []string{"Publish it only after mail.acme.net has got its A record."},
+	},
 	"healthy behind NAT": {
 		shape: behindNAT,
 		shows: []string{
