@@ -2,6 +2,7 @@ package preinstall
 
 import (
 	"cmp"
+	"slices"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judged"
@@ -76,10 +77,10 @@ func (e essential) explainOmission(scope checks.Scope, findings []*checks.Findin
 			continue
 		}
 
-		switch judged.OwnStatus(finding) {
-		case checks.Unknown:
+		switch status := judged.OwnStatus(finding); {
+		case status == checks.Unknown, isAboutWrongName(finding):
 			return reasonOf(finding)
-		case checks.Skip:
+		case status == checks.Skip:
 			skipReason = cmp.Or(skipReason, reasonOf(finding))
 		default:
 			hasRun = true
@@ -95,6 +96,12 @@ func (e essential) explainOmission(scope checks.Scope, findings []*checks.Findin
 		return "it was not tried"
 	}
 	return skipReason
+}
+
+// isAboutWrongName reports whether the finding was judged for a hostname that must be replaced, or for its domain.
+func isAboutWrongName(finding *checks.Finding) bool {
+	wrongName := judged.WrongHostnameRef(finding.Vantage)
+	return finding.Cause != nil && finding.Cause.Check() == wrongName.Check() && slices.Contains(finding.Needs, wrongName)
 }
 
 func reasonOf(finding *checks.Finding) string {

@@ -83,6 +83,9 @@ func TestListOmissions(t *testing.T) {
 		return finding
 	}
 
+	providersMX := folded(failure("dns.mx")).CausedBy(judged.WrongHostnameRef(server))
+	providersMX.Cause = new(judged.Ref("system.hostname", server))
+
 	single := newScope(checks.Preinstall)
 	withInventory := newScope(checks.Preinstall, "mta.example.com")
 	withInventory.Topology.Inventory = &platform.Inventory{}
@@ -92,10 +95,11 @@ func TestListOmissions(t *testing.T) {
 		findings []checks.Finding
 		want     []string
 	}{
-		"a skip":                     {single, []checks.Finding{noMX}, []string{"MX: the domain is internal"}},
-		"not after the installation": {newScope(checks.Health), []checks.Finding{noMX}, nil},
-		"a failure has run":          {single, []checks.Finding{failure("dns.mx")}, nil},
-		"even if it is folded":       {single, []checks.Finding{folded(failure("system.ports"))}, nil},
+		"a skip":                          {single, []checks.Finding{noMX}, []string{"MX: the domain is internal"}},
+		"not after the installation":      {newScope(checks.Health), []checks.Finding{noMX}, nil},
+		"a failure has run":               {single, []checks.Finding{failure("dns.mx")}, nil},
+		"even if it is folded":            {single, []checks.Finding{folded(failure("system.ports"))}, nil},
+		"but not for a provider's domain": {single, []checks.Finding{providersMX}, []string{"MX: blocked by system.hostname"}},
 		"a folded unknown names its cause": {
 			single,
 			[]checks.Finding{folded(newFinding(checks.Unknown, "dns.mx", "example.com", "no answer"))},
