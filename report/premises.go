@@ -53,13 +53,15 @@ func appendNotes(notes []string, findings []checks.Finding) []string {
 // describePremise returns a premise's value with its origin, such as "example.com (from the inventory)".
 func describePremise(p premise.Premise) string {
 	switch {
+	case p.Value == "" && p.Name == premise.PublicAddress:
+		return "unknown (see public_address)"
 	case p.Value == "":
-		return "unknown (set it with " + p.Name.Setting() + ")"
+		return "unknown" // The names follow from the hostname, so a better one is the usual cure.
 	case !p.IsInferred:
 		return p.Value + " (from " + p.Origin + ")"
 	case p.Name == premise.MailDomain:
 		// This is the guess that is most often wrong.
-		return p.Value + " (guessed from " + p.Origin + "; see " + p.Name.Setting() + ")"
+		return p.Value + " (guessed from " + p.Origin + "; see --domain)"
 	}
 	return p.Value + " (inferred from " + p.Origin + ")"
 }

@@ -45,7 +45,7 @@ func TestReportsShowWhatTheVerdictRestsOn(t *testing.T) {
 		for _, once := range []string{
 			"(guessed from the hostname; see --domain)",
 			"mail.example.com (from the inventory)",
-			"unknown (set it with public",
+			"unknown (see public",
 			"the server is behind NAT",
 			"not checked: PTR and port 25 (a relay sends), memory (unreadable); not run as root",
 		} {

@@ -15,19 +15,6 @@ const (
 // Names lists all names, in the order in which reports show them.
 var Names = []Name{MailDomain, PublicName, PublicAddress}
 
-// Setting returns the flag or setting with which an administrator states the fact.
-func (n Name) Setting() string {
-	switch n {
-	case MailDomain:
-		return "--domain"
-	case PublicName:
-		return "public_name"
-	case PublicAddress:
-		return "public_address"
-	}
-	return ""
-}
-
 // A Premise is a fact that a judge took for granted.
 type Premise struct {
 	Name Name `json:"name"`
