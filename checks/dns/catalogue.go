@@ -114,7 +114,7 @@ var hostsFileAgreementCheck = &checks.Check{
 var reverseLookupCheck = &checks.Check{
 	ID:    "dns.reverse",
 	Title: "Every node's address has a PTR record with the node's name",
-	Why: "Many mail servers reject mail from a public address that has no PTR record. The platform's logs and " +
+	Why: "Many mail servers reject mail from an address without a matching PTR record. The platform's logs and " +
 		"services also use PTR records to identify other nodes. On a single server, only the public address counts. Behind " +
 		"NAT, a missing or wrong record is a warning if that address is inferred from DNS, and a failure if it is configured. " +
 		"With a relay host, public addresses are not checked.",

@@ -143,7 +143,7 @@ func (a OpenToEveryone) Remedy() checks.Remedy {
 }
 
 var saveIPTablesRemedy = checks.Fixf("Save the rules, so that they outlast a reboot. If a script of your own loads them, "+
-	"add the rule to that script instead.").
+	"add the rule to that script instead. On Ubuntu, the command needs the package iptables-persistent.").
 	RunHere("%s", shell.PerOS(shell.Commandf("netfilter-persistent save"), shell.Commandf("service iptables save")))
 
 // Command implements [checks.Action].

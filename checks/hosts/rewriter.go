@@ -122,7 +122,7 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 		finding = rewrittenAtBootCheck.Warn(result, hostsPath, "cloud-init overwrites /etc/hosts at every boot")
 	case len(lost) > 0:
 		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
-			"cloud-init overwrites /etc/hosts at every boot, and its template is missing %s", formatList(lost))
+			"cloud-init overwrites /etc/hosts at every boot, and its template lacks the right line for %s", formatList(lost))
 	default:
 		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init writes /etc/hosts from a template that lists all nodes")
 	}

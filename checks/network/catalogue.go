@@ -123,7 +123,7 @@ var gatewayCheck = &checks.Check{
 var outboundCheck = &checks.Check{
 	ID:    "network.outbound",
 	Title: "The node reaches the repositories and external services that it needs",
-	Why: "Without these services, the node cannot install packages, renew its license or send mail to other domains. " +
+	Why: "The node needs outside services for its packages, its license and its mail to other domains. " +
 		"Only Carbonio Advanced needs the license server. Many providers block outgoing port 25, which an MTA needs " +
 		"unless it uses a relay (relay_host). The proxy of apt or dnf counts only for repositories and their keys.",
 	Manual: "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",

@@ -171,6 +171,11 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 		return outboundCheck.Unknown(origin, target, unknownConnectionStateFormat, data.State)
 	}
 
+	message := checks.Textf("%s (%s) %s", target, service.Why, problem)
+	if service.isBuiltInSMTP() && data.looksBlocked() && data.State != peer.Unreachable {
+		message = checks.Textf("outgoing port 25 seems to be blocked, because %s", message)
+	}
+
 	var finding checks.Finding
 	switch {
 	case data.Proxy != "":
@@ -178,9 +183,9 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 			"%s (%s) is not reachable, either directly or through the proxy %s", target, service.Why, data.Proxy)
 		finding.Whole = checks.PackageProxyRef(origin.Vantage)
 	case service.Optional:
-		finding = outboundCheck.Warn(origin, target, "%s (%s) %s", target, service.Why, problem)
+		finding = outboundCheck.Warn(origin, target, "%s", message)
 	default:
-		finding = outboundCheck.Fail(origin, target, "%s (%s) %s", target, service.Why, problem)
+		finding = outboundCheck.Fail(origin, target, "%s", message)
 	}
 	if data.Proxy == "" && data.LookupError != "" {
 		finding = finding.CausedBy(checks.ResolversRef(origin.Vantage))
@@ -195,7 +200,7 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 }
 
 var (
-	blockedSMTPRemedy = checks.Fixf("Open outgoing port 25 in the firewall, and ask your provider to unblock it. If Carbonio " +
+	blockedSMTPRemedy = checks.Fixf("Ask your provider to unblock outgoing port 25, and open it in your own firewall. If Carbonio " +
 		`will send mail through a relay host instead (zimbraMtaRelayHost), set "relay_host: NAME" in the configuration (-c).`)
 
 	packageProxyFile = shell.PerOS(shell.Sentencef("/etc/apt/apt.conf.d/95proxy"), shell.Sentencef("/etc/dnf/dnf.conf"))

@@ -5,6 +5,7 @@ package mailsetup
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"strings"
 	"unicode"
@@ -59,11 +60,11 @@ var Gateway = &checks.Setting[string]{
 // RelayHost is the server through which the platform sends its mail.
 var RelayHost = &checks.Setting[string]{
 	Key: "relay_host",
-	Doc: "The server through which all outgoing mail is sent, without a port. The PTR records of public addresses and " +
+	Doc: "The server through which all outgoing mail is sent. It is not contacted. The PTR records of public addresses and " +
 		"outgoing port 25 are then not checked, and SPF need not allow the platform's own address.",
 	Unit:   "a name",
 	Sample: "smtp.example.net",
-	Check:  validateOptionalHost,
+	Check:  validateOptionalRelay,
 }
 
 // NormalizeName returns a DNS name in lower case and without a trailing dot.
@@ -83,11 +84,20 @@ func validateOptionalName(name string) error {
 	return errors.New("expected a fully qualified name such as example.com")
 }
 
-func validateOptionalHost(host string) error {
-	if _, err := netip.ParseAddr(host); err != nil && validateOptionalName(host) != nil {
-		return errors.New("expected a fully qualified name or an IP address, without brackets or a port")
+func validateOptionalRelay(relay string) error {
+	host := hostOfRelay(relay)
+	if _, err := netip.ParseAddr(host); err != nil && relay != "" && !platform.IsValidFQDN(host) {
+		return errors.New("expected a fully qualified name or an IP address, such as smtp.example.net or [smtp.example.net]:587")
 	}
 	return nil
+}
+
+// hostOfRelay returns the host of a relay, which may be written with a port and in brackets, as for Postfix's relayhost.
+func hostOfRelay(relay string) string {
+	if host, _, err := net.SplitHostPort(relay); err == nil && !strings.Contains(relay, "@") {
+		relay = host
+	}
+	return NormalizeName(strings.TrimSuffix(strings.TrimPrefix(relay, "["), "]"))
 }
 
 func validateOptionalPublicAddress(text string) error {

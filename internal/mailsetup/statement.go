@@ -28,7 +28,7 @@ func Stated(scope checks.Scope) Statement {
 		IsDomainFromFlag: isDomainFromFlag,
 		PublicName:       NormalizeName(PublicName.Value(scope)),
 		Gateway:          NormalizeName(Gateway.Value(scope)),
-		RelayHost:        NormalizeName(RelayHost.Value(scope)),
+		RelayHost:        hostOfRelay(RelayHost.Value(scope)),
 	}
 	if address, err := netip.ParseAddr(PublicAddress.Value(scope)); err == nil {
 		stated.PublicAddress = address.Unmap().String()

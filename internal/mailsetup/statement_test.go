@@ -24,7 +24,10 @@ func TestSettingsAcceptWhatPeopleType(t *testing.T) {
 		{PublicAddress, "10.0.0.11", "router's public address"},
 		{PublicAddress, "203.0.113.10/32", "an IP address"},
 		{RelayHost, "10.0.0.25", ""},
-		{RelayHost, "[smtp.example.net]:587", "without brackets or a port"},
+		{RelayHost, "[smtp.example.net]:587", ""},
+		{RelayHost, "[2001:db8::25]", ""},
+		{RelayHost, "[]:587", "fully qualified"},
+		{RelayHost, "smtp.example.net:secret@relay", "fully qualified"},
 	} {
 		if err := test.setting.Check(test.value); test.wantError == "" {
 			assert.NoError(t, err, test.value)
@@ -36,8 +39,9 @@ func TestSettingsAcceptWhatPeopleType(t *testing.T) {
 
 func TestStatedValuesAreCanonical(t *testing.T) {
 	scope := checks.Scope{Settings: checks.Settings{"mail_domain": "Example.COM.", "public_address": "2001:DB8:0::1"}}
+	RelayHost.Set(scope.Settings, "[SMTP.example.net]:587")
 
-	assert.Equal(t, Statement{Domain: "example.com", PublicAddress: "2001:db8::1"}, Stated(scope))
+	assert.Equal(t, Statement{Domain: "example.com", PublicAddress: "2001:db8::1", RelayHost: "smtp.example.net"}, Stated(scope))
 }
 
 func TestAnEarlierStatementOnlyFillsGaps(t *testing.T) {
