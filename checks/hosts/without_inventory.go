@@ -56,15 +56,12 @@ func (f nodeHostsFile) isSelfNamed(node string) bool {
 // softenForNeighbour returns the finding about the line of another host. If only /etc/hosts suggests that this host is a
 // node, the finding is at most a warning.
 func (f nodeHostsFile) softenForNeighbour(name string, finding checks.Finding) checks.Finding {
-	isProblem := finding.Status == checks.Fail || finding.Status == checks.Warn
 	areNodesGuessed := f.scope.Topology.Assumed != "" && checks.ScenarioSetting.Value(f.scope) == ""
-	if !isProblem || !areNodesGuessed || !soleserver.MayBe(f.scope, f.Vantage) {
+	if !areNodesGuessed || !soleserver.MayBe(f.scope, f.Vantage) {
 		return finding
 	}
 	if _, wasProbed := f.interfaceAddresses[strings.ToLower(name)]; wasProbed || !f.isNodeName(name) {
 		return finding
 	}
-
-	finding.Status = checks.Warn
-	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(checks.Fixf(soleserver.HowToNameRoles)))
+	return soleserver.AsWarning(finding)
 }
