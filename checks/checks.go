@@ -107,8 +107,8 @@ type Check struct {
 	Since string
 	// Local is set if the check examines the node that runs it; see [Module.Local].
 	Local bool
-	// FixFirst is set if the remedies of other checks work only after this check's fault is fixed. The generated
-	// Ansible playbook then starts with this check's remedy, even if other checks are listed earlier.
+	// FixFirst is set if the remedies of other checks work only after this check's fault is fixed. Reports and the
+	// generated Ansible playbook then list this check's problem before those of earlier checks.
 	FixFirst bool
 	// Plan is set if a pass is a plan that the user wants to read, such as an order of restarts.
 	Plan bool
