@@ -90,10 +90,8 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 		Got("System clock synchronized: no").
 		Want("System clock synchronized: yes")
 	if machine.Container != "" {
-		// A container has no failure of clock.sources that leads to the network, which may also keep its host from a time server.
-		if len(node.servers) > 0 && xslices.All(node.servers, timeServerResult.mayBeBlocked) {
-			finding = finding.CausedBy(lookupCauses(node.name)...).CausedBy(node.firewallCauses()...)
-		}
+		// A firewall may keep the host from a time server too. The container's own resolvers and routes cannot.
+		finding = finding.CausedBy(node.firewallCauses()...)
 		return finding.WithRemedy(checks.Fixf("Start a time service on the container's host. This may immediately " +
 			"change the time in all containers on that host."))
 	}
