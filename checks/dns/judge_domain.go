@@ -260,7 +260,7 @@ func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) chec
 // unresolvedExchangerRemedy returns the remedy for a mail exchanger without an address. It advises an A record only for
 // a name of the platform, because any other name is as likely to be a mistake in the MX record.
 func (v probingNode) unresolvedExchangerRemedy(domain, name string) checks.Remedy {
-	if v.setup.isServer(name) || v.setup.server != nil && isSameName(name, v.setup.publicName.Value) {
+	if v.setup.isServer(name) || v.setup.server != nil && strings.EqualFold(name, v.setup.publicName.Value) {
 		return v.serverRecordRemedy(name)
 	}
 	if _, isNode := v.topology.Node(name); isNode {

@@ -75,7 +75,7 @@ func (v probingNode) describeExchangers(names []string) string {
 
 // redirectMailRemedy returns the remedy for MX records that lead to another host, with the usual reasons for that.
 func (v probingNode) redirectMailRemedy(domain, exchanger string) checks.Remedy {
-	if isSameName(exchanger, v.setup.mailHostname()) {
+	if strings.EqualFold(exchanger, v.setup.mailHostname()) {
 		return v.serverRecordRemedy(exchanger)
 	}
 

@@ -2,6 +2,7 @@ package dns
 
 import (
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/userservice"
@@ -22,7 +23,7 @@ func (v probingNode) judgePublicNames() []checks.Finding {
 	}
 
 	switch {
-	case stated != "" && (problem != "" || isSameName(webmail, stated)):
+	case stated != "" && (problem != "" || strings.EqualFold(webmail, stated)):
 		return findings
 	case unevaluated != "":
 		return append(findings, webmailNameCheck.Unknown(unobserved, "webmailHostname", "%s", unevaluated))

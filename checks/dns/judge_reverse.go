@@ -50,7 +50,7 @@ func (v probingNode) judgePublicPTRs() []checks.Finding {
 	for _, name := range v.exchangerNames(domain) {
 		_, isNode := v.topology.Node(name)
 		addresses := v.publicAddresses(name)
-		if isNode || !isInDomain(name, domain) || isSameName(name, domain) || len(addresses) == 0 {
+		if isNode || !isInDomain(name, domain) || strings.EqualFold(name, domain) || len(addresses) == 0 {
 			continue
 		}
 

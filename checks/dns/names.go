@@ -23,8 +23,6 @@ func parentOf(name string) string {
 	return parent
 }
 
-func isSameName(a, b string) bool { return strings.EqualFold(a, b) }
-
 // isInDomain reports whether name is domain or a name below it. No name is in the empty domain.
 func isInDomain(name, domain string) bool {
 	return domain != "" && strings.HasSuffix("."+strings.ToLower(name), "."+strings.ToLower(domain))

@@ -8,6 +8,7 @@ package dns
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judged"
@@ -124,7 +125,7 @@ func (v probingNode) resolvesOnlyPrivately(name string) bool {
 // address for a mail exchanger in that domain, or for a single server whose name is directly below it.
 func (v probingNode) seesInternalZone(domain string) bool {
 	names := xslices.Filter(v.exchangerNames(domain), func(name string) bool { return isInDomain(name, domain) })
-	if server := v.setup.server; server != nil && isSameName(parentOf(server.Name), domain) {
+	if server := v.setup.server; server != nil && strings.EqualFold(parentOf(server.Name), domain) {
 		names = append(names, server.Name)
 	}
 	return slices.ContainsFunc(names, v.resolvesOnlyPrivately) && !v.usesPublicResolvers()
