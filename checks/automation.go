@@ -13,6 +13,13 @@ type Action interface {
 	Command() shell.Command
 }
 
+// A FileAction is an action that writes files. The runner decides by their paths whether it may be offered.
+type FileAction interface {
+	Action
+	// Writes returns the paths of the files that the action creates or changes.
+	Writes() []string
+}
+
 // An AutomatableAction is an action that the generated playbook can carry out too.
 type AutomatableAction interface {
 	Action
@@ -81,6 +88,9 @@ type Precondition struct {
 	Path string
 	// Pattern is a regular expression of Python, in which ^ and $ match at each line.
 	Pattern string
+	// OfChecksum applies the pattern to the SHA-256, in hexadecimal, of the file's entries instead of its text. The
+	// entries are its lines without comments and white space, sorted and joined.
+	OfChecksum bool
 	// MustNotMatch reverses the test. Otherwise the pattern must match.
 	MustNotMatch bool
 	// Expected says in words what must hold: "the host name is localhost or mta1.example.com".

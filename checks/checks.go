@@ -19,6 +19,9 @@ type Module struct {
 	// root causes are attributed. For example, the module "upgrade" probes packages and disks itself, and concludes
 	// from the findings of other modules whether the clusters can restart.
 	Conclude func(Scope, []Finding, []Cluster) []Finding
+	// CombineRemedies may replace the remedies of the module's findings, once waivers and root causes are known. It is
+	// optional, and serves a module whose checks all change one file. It receives the findings of all modules.
+	CombineRemedies func(Scope, Observations, []Finding)
 
 	// Local is set if each node checks only itself. A report then blames the node that made a finding, even if the
 	// finding is about another node. For example, a wrong line for svc2 in the /etc/hosts of svc1 is a fault of svc1.

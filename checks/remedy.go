@@ -44,6 +44,16 @@ type Step struct {
 	// sentence and commands are the sources of Summary or Advice, and of Run. They hold the forms for both operating
 	// systems.
 	sentence, commands shell.Command
+	// writtenPaths has one path a line. It is no slice, because steps are comparable.
+	writtenPaths string
+}
+
+// Writes returns the paths of the files that the step's commands write, if they come from a [FileAction].
+func (s Step) Writes() []string {
+	if s.writtenPaths == "" {
+		return nil
+	}
+	return strings.Split(s.writtenPaths, "\n")
 }
 
 // everyAffectedNodeLabel is shown in place of a node name in a remedy step if several nodes report the same fault about
@@ -73,12 +83,10 @@ func (r Remedy) RunOn(node string, format shell.Format, args ...any) Remedy {
 }
 
 // Do returns r followed by an action that a person carries out on the node that made the finding.
-func (r Remedy) Do(action Action) Remedy { return r.withCommands(Step{Here: true}, action.Command()) }
+func (r Remedy) Do(action Action) Remedy { return r.withAction(Step{Here: true}, action) }
 
 // DoOn returns r followed by an action that a person carries out on the named node.
-func (r Remedy) DoOn(node string, action Action) Remedy {
-	return r.withCommands(Step{Node: node}, action.Command())
-}
+func (r Remedy) DoOn(node string, action Action) Remedy { return r.withAction(Step{Node: node}, action) }
 
 // Automate is like [Remedy.Do], but also proposes the action for the generated playbook.
 // The action must fix the fault on its own node, stop nothing and need no decision.
@@ -87,7 +95,14 @@ func (r Remedy) Automate(action AutomatableAction) Remedy {
 	if len(automation.Tasks) == 0 {
 		return r.Do(action)
 	}
-	return r.withCommands(Step{Here: true, Repeatable: true, Automation: &automation}, action.Command())
+	return r.withAction(Step{Here: true, Repeatable: true, Automation: &automation}, action)
+}
+
+func (r Remedy) withAction(step Step, action Action) Remedy {
+	if writer, writesFiles := action.(FileAction); writesFiles {
+		step.writtenPaths = strings.Join(writer.Writes(), "\n")
+	}
+	return r.withCommands(step, action.Command())
 }
 
 // withCommands returns r followed by the step with the given commands. A sentence that stands directly before the step
