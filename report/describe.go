@@ -28,7 +28,6 @@ type describer struct {
 	run           RunInfo
 	shortNames    map[string]string // maps full node names to short ones; nil if two short names would be equal
 	observedNodes []string          // the platform's nodes that ran probes, sorted
-	platformNodes []string          // all nodes of the platform
 }
 
 func newDescriber(report Report) describer {
@@ -39,7 +38,6 @@ func newDescriber(report Report) describer {
 		run:           report.Run,
 		shortNames:    shortenNodeNames(report.AllNodeNames()),
 		observedNodes: observed,
-		platformNodes: report.Platform.nodeNames(),
 	}
 }
 

@@ -32,6 +32,7 @@ var htmlFuncs = template.FuncMap{
 	"describePremise":        describePremise,
 	"describeVerdictLimits":  describeVerdictLimits,
 	"describeTopologyOrigin": describeTopologyOrigin,
+	"hasPlaybookTasks":       Report.hasPlaybookTasks,
 	"headerFacts":            headerFacts,
 	"isHTTPS":                func(address string) bool { return strings.HasPrefix(address, "https://") },
 	"join":                   strings.Join,

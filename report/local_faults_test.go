@@ -40,8 +40,7 @@ func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 	got := renderOnScreen(t, fixture, 0)
 	assert.Contains(t, got, "NOT READY: 1 problem")
 	assert.Contains(t, got, "clock.synchronized  "+once)
-	assert.Contains(t, got,
-		`ansible all -i inventory -u root -b -m shell -a "executable=/bin/bash echo 'it' > /etc/x"`)
+	assert.Regexp(t, `# on all 15 nodes\n +echo 'it' > /etc/x\n`, got)
 
 	for i := range fixture.findings {
 		fixture.findings[i].Waived = &checks.Waived{Reason: "containers"}
@@ -56,14 +55,11 @@ func TestRemediesOfSeveralNodes(t *testing.T) {
 	}
 
 	assert.Equal(t, "# on svc1 and svc2\nreboot",
-		fix(func(node string) checks.Remedy { return remedyOn(node, "reboot") }),
-		"a step that is not repeatable is not run through Ansible")
-	assert.Equal(t, "# on svc1 and svc2\necho {{fqdn}}", fix(func(string) checks.Remedy {
-		return remedyHere("echo {{fqdn}}").Repeatable()
-	}))
-	assert.Equal(t, `# on the control node
-ansible svc1.example.com -i inventory -u root -b -m shell -a 'executable=/bin/bash hostname svc1.example.com'
-ansible svc2.example.com -i inventory -u root -b -m shell -a 'executable=/bin/bash hostname svc2.example.com'`,
+		fix(func(node string) checks.Remedy { return remedyOn(node, "reboot") }))
+	assert.Equal(t, "# on svc1 and svc2\nlocale-gen", fix(func(node string) checks.Remedy {
+		return checks.Remedy{{Run: "locale-gen", Here: true, Automation: &checks.Automation{Withheld: node}}}
+	}), "what only the playbook shows makes no difference")
+	assert.Equal(t, "# on svc1.example.com\nhostname svc1.example.com\n# on svc2.example.com\nhostname svc2.example.com",
 		fix(func(node string) checks.Remedy { return remedyHere("hostname " + node).Repeatable() }))
 }
 
@@ -149,19 +145,4 @@ func TestATargetWithinAWordIsNamed(t *testing.T) {
 	s := scenario{run: newRun("svc1")}
 	s.add(newFinding(checks.Fail, "site.command", "port", "no report"))
 	assert.Contains(t, renderOnScreen(t, s, 0), "port: no report")
-}
-
-func TestHostPatternExcludesTheFewOtherNodes(t *testing.T) {
-	var describe describer
-	for i := range 3 * maxNamesInList {
-		describe.platformNodes = append(describe.platformNodes, fmt.Sprint("n", i))
-	}
-
-	assert.Equal(t, "'all,!n0,!n1'", describe.ansibleHostPattern(describe.platformNodes[2:]))
-	assert.Equal(t, "n0,n1", describe.ansibleHostPattern(describe.platformNodes[:2]))
-	assert.NotContains(t, describe.ansibleHostPattern(append([]string{"unlisted"}, describe.platformNodes[2:]...)), "all")
-
-	describe.platformNodes[0] = "n0:22"
-	assert.NotContains(t, describe.ansibleHostPattern(describe.platformNodes[2:]), "all",
-		"a host pattern cannot exclude a name with a colon")
 }

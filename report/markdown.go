@@ -16,6 +16,9 @@ func WriteMarkdown(w io.Writer, report Report) error {
 	for _, section := range report.overview().sections {
 		writer.writeSection(section.title, section.entries)
 	}
+	if report.hasPlaybookTasks() {
+		fmt.Fprintf(writer, "\n%s `%s`\n", playbookHint, playbookOption)
+	}
 	writer.writeWaived(report.Findings)
 
 	_, err := io.WriteString(w, writer.String())

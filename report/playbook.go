@@ -4,6 +4,7 @@ package report
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -26,11 +27,29 @@ func WritePlaybook(w io.Writer, report Report) error {
 		return ErrNoInventory
 	}
 
+	return buildPlaybook(report).play.Write(w, playbookIntroduction(report.Run))
+}
+
+// These are the two parts of the hint that a report gives if its playbook would have tasks.
+const (
+	playbookHint   = "To apply fixes with Ansible:"
+	playbookOption = "-o playbook=fix.yml"
+)
+
+// hasPlaybookTasks reports whether [WritePlaybook] would write at least one task.
+func (r Report) hasPlaybookTasks() bool {
+	hasProposal := func(result Result) bool {
+		return slices.ContainsFunc(result.Steps, func(step checks.Step) bool { return step.Automation != nil || step.State != "" })
+	}
+	return len(r.Run.Inventories) > 0 && slices.ContainsFunc(r.Findings, hasProposal) && buildPlaybook(r).hasTasks
+}
+
+func buildPlaybook(report Report) *playbookBuilder {
 	builder := newPlaybookBuilder(report)
 	for _, entry := range entriesInPlayOrder(report.Findings) {
 		builder.addProblem(entry)
 	}
-	return builder.play.Write(w, playbookIntroduction(report.Run))
+	return builder
 }
 
 func playbookIntroduction(run RunInfo) string {
@@ -52,9 +71,24 @@ func playbookIntroduction(run RunInfo) string {
 	), "\n")
 }
 
+// ansibleOptions returns the options with which Ansible reaches the nodes: the inventories, and the login that
+// "carbonio-check fleet" used. After any other run it logs in as root, like Carbonio's playbooks.
+func (r RunInfo) ansibleOptions() string {
+	inventories := "-i INVENTORY"
+	if shell.IsPlain(r.Inventories...) {
+		inventories = "-i " + strings.Join(r.Inventories, " -i ")
+	}
+
+	if !r.Login.IsKnown {
+		return inventories + " -u root"
+	}
+	return strings.Join(append([]string{inventories}, r.Login.Options...), " ")
+}
+
 // A playbookBuilder turns the problems of a report into a play.
 type playbookBuilder struct {
 	play      playbook.Play
+	hasTasks  bool
 	describer describer
 	vantages  map[string]checks.Vantage
 	// exclusionReasons maps each node of the inventory to the reason why it gets no tasks, or to "" if it may get
@@ -85,6 +119,11 @@ func newPlaybookBuilder(report Report) *playbookBuilder {
 		}
 	}
 	return builder
+}
+
+// looksLikeHostPattern reports whether Ansible or a shell would read the node's name as more than one host name.
+func looksLikeHostPattern(node string) bool {
+	return !shell.IsPlain(node) || strings.ContainsAny(node, ",:@") || node == "all"
 }
 
 // entriesInPlayOrder returns the problems in the order in which the playbook fixes them. The problems of checks marked
@@ -123,9 +162,20 @@ func (b *playbookBuilder) addProblem(entry *problemEntry) {
 	b.play.StartProblem(strings.Join(xslices.Map(entry.lines, func(line *entryLine) string {
 		return status + " " + line.check + ": " + b.describer.describeLine(line, maxNamesInList)
 	}), "\n"))
-	for _, remedy := range groupNodesByRemedy(results) {
+	for _, remedy := range groupNodesByRemedy(results, automationKey) {
 		b.addRemedy(results[0], remedy)
 	}
+}
+
+// automationKey returns a text that is equal for equal remedies. It covers more than the commands, because the same command
+// may be safe to repeat or to automate on one node but not on another.
+func automationKey(steps checks.Remedy) string {
+	var key strings.Builder
+	encoder := json.NewEncoder(&key)
+	for _, step := range steps {
+		_ = encoder.Encode([]any{step, step.Here, step.State, step.Automation}) // These types always encode.
+	}
+	return key.String()
 }
 
 // addRemedy adds the tasks and comments for one remedy. A command that a person must run becomes a comment. All later
@@ -177,6 +227,7 @@ func (b *playbookBuilder) addTasks(result Result, steps checks.Remedy, reporting
 			continue
 		}
 
+		b.hasTasks = true
 		b.play.AddFix(playbook.Fix{
 			Node:  b.vantages[node],
 			Check: result.Check,
@@ -201,7 +252,7 @@ func (b *playbookBuilder) requireAddresses(addresses []checks.NodeAddress) {
 
 // addComment adds a comment with steps that a person must carry out on the nodes.
 func (b *playbookBuilder) addComment(heading string, steps checks.Remedy, nodes []string) {
-	rows := remedyRows(b.describer.assignRemedyToNodes(steps, nodes, false))
+	rows := remedyRows(b.describer.assignRemedyToNodes(steps, nodes))
 	lines := xslices.Map(rows, func(row detailRow) string { return "  " + row.text })
 	b.play.AddComment(heading, strings.Join(lines, "\n"))
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
+	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
 )
 
@@ -125,14 +126,33 @@ func TestPlaybookRunsStepsWithAStateCommand(t *testing.T) {
 	assert.Regexp(t, `(?s)ansible.builtin.shell:.*bash -c 'ls /etc/x'.*bash -ec 'touch /etc/x'`, playbook)
 }
 
-func TestAnsibleCommandsRepeatTheLoginOfTheRun(t *testing.T) {
+func TestPlaybookRepeatsTheLoginOfTheRun(t *testing.T) {
 	run := RunInfo{Inventories: []string{"inventory"}}
 	assert.Equal(t, "-i inventory -u root", run.ansibleOptions())
 
 	run.Login = AnsibleLogin{IsKnown: true, Options: []string{"--user=ubuntu", "--become"}}
 	assert.Contains(t, playbookIntroduction(run), "ansible-playbook -i inventory --user=ubuntu --become THIS_FILE")
-	assert.Equal(t, "ansible a -i inventory --user=ubuntu --become -b -m shell -a 'executable=/bin/bash true'",
-		describer{run: run}.ansibleCommand([]string{"a"}, "true"))
+}
+
+func TestReportsPointToThePlaybookIfItHasTasks(t *testing.T) {
+	countHints := func(inventories []string, findings ...checks.Finding) []int {
+		report := New(RunInfo{Inventories: inventories}, []platform.Node{{Name: "a"}, {Name: "b"}},
+			runner.Judgement{Findings: findings, Modules: catalogue().Modules()}, Options{})
+		onScreen := func(w io.Writer, r Report) error { return WriteTerminal(w, r, terminal.Terminal{Width: maxPageWidth}) }
+
+		var counts []int
+		for _, format := range []func(io.Writer, Report) error{onScreen, WriteMarkdown, WriteHTML} {
+			counts = append(counts, strings.Count(render(t, format, report), "-o playbook"))
+		}
+		return counts
+	}
+
+	inventory := []string{"inventory"}
+	task := failureOn("a", "hosts.self", automatableRemedy("x"))
+	assert.Equal(t, []int{1, 1, 1}, countHints(inventory, task, failureOn("b", "system.locale", automatableRemedy("y"))))
+	assert.Equal(t, []int{0, 0, 0}, countHints(nil, task))
+	assert.Equal(t, []int{0, 0, 0}, countHints(inventory, failureOn("a", "hosts.self", remedyHere("x").Repeatable())))
+	assert.Equal(t, []int{0, 0, 0}, countHints(inventory, failureOn("control", "hosts.self", automatableRemedy("x"))))
 }
 
 func TestPlaybookNeedsAnInventory(t *testing.T) {

@@ -115,7 +115,7 @@ func (p *terminalPage) drawReport(report Report) {
 	}
 	p.drawRestartPlan(report)
 	p.drawUnexamined()
-	p.drawFooter(report.Summary)
+	p.drawFooter(report)
 }
 
 // drawHeading draws a blank line, and then the title in bold, followed by the other spans.
@@ -286,8 +286,9 @@ func (p *terminalPage) drawUnexamined() {
 	}
 }
 
-// drawFooter draws what the reader can do about a problem apart from fixing it.
-func (p *terminalPage) drawFooter(summary Summary) {
+// drawFooter draws what the reader can do about a problem apart from pasting its fix.
+func (p *terminalPage) drawFooter(report Report) {
+	summary := report.Summary
 	hasProblems := summary.Fail+summary.Warn+summary.Unknown > 0
 	if !hasProblems && !p.hasOmissions {
 		return
@@ -295,6 +296,9 @@ func (p *terminalPage) drawFooter(summary Summary) {
 
 	drawHint := func(purpose, command string) { p.WriteParagraph(0, 2, dimSpan(purpose), commandSpan(" "+command)) }
 	p.WriteNewline()
+	if report.hasPlaybookTasks() {
+		drawHint(playbookHint, playbookOption)
+	}
 	if hasProblems {
 		drawHint("To learn more about a check:", "carbonio-check explain CHECK")
 		drawHint("To skip a check:", "--skip CHECK")
