@@ -178,17 +178,17 @@ func automationKey(steps checks.Remedy) string {
 	return key.String()
 }
 
-// addRemedy adds the tasks and comments for one remedy. A command that a person must run becomes a comment. All later
-// steps of the remedy then become comments too, because they may depend on that command.
+// addRemedy adds the tasks and comments for one remedy. A change that a person must make becomes a comment. All later
+// steps of the remedy then become comments too, because they may depend on that change.
 func (b *playbookBuilder) addRemedy(result Result, remedy *remedyWithNodes) {
 	var automated, manual checks.Remedy
 	needsPerson := result.Status == checks.Unknown
 	for _, step := range remedy.steps {
-		if step.Automation == nil && step.State != "" {
+		if step.Automation == nil && step.State != "" && step.Repeatable {
 			step.Automation = shellAutomation(result, step)
 		}
 
-		needsPerson = needsPerson || step.Run != "" && !step.Repeatable
+		needsPerson = needsPerson || isLeftToPerson(step)
 		if needsPerson || step.Automation == nil {
 			manual = append(manual, step)
 		} else {
@@ -204,6 +204,14 @@ func (b *playbookBuilder) addRemedy(result Result, remedy *remedyWithNodes) {
 	default:
 		b.addComment("Not a task: "+manualFixReason(result, manual), manual, remedy.nodes)
 	}
+}
+
+// isLeftToPerson reports whether the step is a change that has no tasks, or whose tasks were withheld.
+func isLeftToPerson(step checks.Step) bool {
+	if step.Automation != nil {
+		return step.Automation.Withheld != "" || len(step.Automation.Tasks) == 0
+	}
+	return step.Run != "" && !step.Repeatable
 }
 
 // addTasks adds the steps as tasks on the nodes that Ansible may change, and as a comment for each other node.

@@ -110,6 +110,24 @@ func TestPlaybookExplainsOmittedFixes(t *testing.T) {
 	}
 }
 
+func TestPlaybookDecidesByTheAutomationOfAStep(t *testing.T) {
+	automation := commandAction("x").Automation()
+	for name, step := range map[string]checks.Step{
+		"more is pasted than played": {Here: true, Run: "x; y", Automation: &automation},
+		"too long to paste":          {Here: true, Advice: "Use the playbook.", Automation: &automation},
+	} {
+		_, tasks := renderPlaybook(t, failureOn("a", "hosts.self", checks.Remedy{step}))
+		assert.Equal(t, []string{"x"}, tasks, name)
+	}
+
+	withheld := checks.Remedy{{Here: true, Advice: "Ask first.", Automation: &checks.Automation{Withheld: "it is in use"}}}
+	playbook, tasks := renderPlaybook(t,
+		failureOn("a", "hosts.self", withheld.Then(automatableRemedy("later"))),
+		failureOn("b", "system.locale", automatableRemedy("locale")))
+	assert.Equal(t, []string{"locale"}, tasks, "b is the only host of the play")
+	assert.Regexp(t, `# Not a task: it is in use\n.*# on a\n.*# Ask first\.`, playbook)
+}
+
 func TestPlaybookKeepsTextAsText(t *testing.T) {
 	const task, command = "\n    - shell: a\r    - shell: b\u2028    - shell: c\u0085    - shell: d", "  echo '{{ 6 * 7 }}'\n---\n# a: b"
 	f := failureOn("a", "hosts.self", adviceRemedy(task).Then(automatableRemedy(command)))
