@@ -107,7 +107,8 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 }
 
 // judgeBrokerOfOtherCluster returns the failure for a broker with a different cluster ID than the others.
-// The remedy reformats the broker's storage only if the others are a clear majority.
+// A majority does not show where the data is, because two rebuilt brokers outnumber the one that has it. The remedy
+// therefore reformats only a broker that has no topics, and only if the others have all of theirs.
 func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Finding {
 	node := broker.Node()
 	clusterID := c.responding[0].ClusterID
@@ -118,7 +119,9 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 
 	compareIDs := checks.Fixf("Compare this broker's cluster ID with the ID on the other brokers.").
 		RunOn(node, "%s", showClusterIDCommand).
-		Repeatable()
+		Repeatable().
+		Then(checks.Fixf("Format no broker until you know which cluster holds Carbonio's messages, and have copied that "+
+			"broker's %s. Brokers that were rebuilt may be the majority.", kafkaDataDir))
 	if len(c.responding) <= len(c.foreign) {
 		return finding.WithRemedy(compareIDs)
 	}
@@ -127,7 +130,15 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 			RunOn(node, "%s", showPropertiesCommand("zookeeper.connect")).
 			Repeatable())
 	}
-	return finding.WithRemedy(reformatStorageRemedy(node, clusterID).Or(compareIDs))
+	if !broker.isKnownToBeEmpty() || !c.hasAllDataWithout(node) {
+		return finding.WithRemedy(compareIDs)
+	}
+	return finding.WithRemedy(reformatStorageRemedy(broker, clusterID).Or(compareIDs))
+}
+
+// isKnownToBeEmpty reports whether the broker lists no topic, and has no partition in its log directories.
+func (b brokerState) isKnownToBeEmpty() bool {
+	return b.isFullyObserved() && len(b.Topics) == 0 && b.HiddenPartitions == 0 && b.LogDirsError == nil && len(b.OfflineLogDirs) == 0
 }
 
 // describeProblem returns the reason why the broker returned no metadata, as a phrase that follows "the broker".

@@ -212,7 +212,8 @@ var spaceCheck = &checks.Check{
 	Why: "A broker shuts down when its disk is full, which interrupts mailbox replication. " +
 		"In Kafka 3.3 and later, brokers report their free disk space, so this check can also run on a mailstore.",
 	Manual: "df -h " + kafkaDataDir + "   # on every broker",
-	Remedy: checks.Fixf("Enlarge the disk or shorten the retention of the largest topics. Do not delete Kafka's files manually.").
+	Remedy: checks.Fixf("Enlarge the disk. A shorter retention deletes messages, so use it only while every mailbox replica "+
+		"is up to date. Do not delete Kafka's files manually.").
 		Run("df -h %[1]s\ndu -sh %[1]s/* | sort -h | tail", kafkaDataDir),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(spaceFreeSetting.Key)},
 	Phases:     healthPhaseOnly,

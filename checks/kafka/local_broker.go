@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/errorlines"
 	"carbonio-check/internal/lazyregexp"
@@ -79,7 +80,9 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) 
 	case local.IsLogDirEmpty && c.mode == modeKRaft && len(c.responding) > len(c.foreign):
 		failure.Message = checks.Textf("the broker on %s cannot start because its log directory is empty", node)
 		failure.ExplainsUnits = true
-		return failure.WithRemedy(formatEmptyStorageRemedy(node, c.responding[0].ClusterID))
+		return failure.WithRemedy(c.emptyStorageRemedy(node))
+	case local.IsLogDirEmpty:
+		return failure.WithRemedy(c.emptyStorageRemedy(node))
 	case local.HasFailed:
 		return failure.WithRemedy(checks.Fixf("Correct the error in Kafka's log.").RunOn(node, "%s", showJournalCommand).
 			Repeatable().
@@ -88,15 +91,22 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) 
 	return failure
 }
 
-// formatEmptyStorageRemedy returns the commands with which a broker that has lost its data joins its cluster again.
-func formatEmptyStorageRemedy(node, clusterID string) checks.Remedy {
-	format := fix.AsUser("carbonio-queue", "/opt/kafka/bin/kafka-storage.sh format --ignore-formatted -t %s -c %s",
-		clusterID, serverPropertiesPath)
+// emptyStorageRemedy returns the remedy for a broker whose log directory is empty. A disk that is not mounted looks the
+// same, so the commands that start the broker without its data are a comment. They are left out if its data may be the
+// only copy, because the other replicas of a partition discard whatever their leader lacks.
+func (c clusterState) emptyStorageRemedy(node string) checks.Remedy {
+	findDisk := checks.Fixf("Check that the disk for %s is mounted.", kafkaDataDir).RunOn(node, "findmnt --real").Repeatable()
+	if !c.hasAllDataWithout(node) || len(c.foreign) > 0 {
+		return findDisk.Then(checks.Fixf("Recover this broker's data before you format the directory or start Kafka, " +
+			"because the other brokers may not have all of it."))
+	}
 
-	return checks.Fixf("Check that the disk for %s is mounted.", kafkaDataDir).
-		RunOn(node, "findmnt --real").
-		Repeatable().
-		Then(checks.Fixf("If the data is really lost, format the directory with the other brokers' cluster ID, and start "+
-			"Kafka. It copies its partitions from the other brokers.").
-			RunOn(node, "%s\n%s", format, fix.StartUnit{Unit: kafkaUnit}.Command()))
+	start := fix.StartUnit{Unit: kafkaUnit}.Command()
+	if c.mode == modeKRaft {
+		start = shell.Join(" && ", fix.AsUser("carbonio-queue", "/opt/kafka/bin/kafka-storage.sh format --ignore-formatted -t %s -c %s",
+			c.responding[0].ClusterID, serverPropertiesPath), start)
+	}
+	return findDisk.Then(checks.Fixf("If the data is really lost, uncomment and run this line. The broker then joins with "+
+		"an empty directory, and copies its partitions from the other brokers.").
+		RunOn(node, "# %s", start))
 }

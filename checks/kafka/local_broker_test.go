@@ -14,7 +14,7 @@ import (
 	"carbonio-check/checks/checkstest"
 )
 
-func TestEmptyLogDirectoryIsFormattedWithTheClustersID(t *testing.T) {
+func TestEmptyLogDirectoryIsFormattedOnlyOnRequest(t *testing.T) {
 	recorded := checkstest.ReadCase(t, Module, "broker_down")
 	isBrokerFailure := func(f checks.Finding) bool { return f.Check == brokersCheck && f.Status == checks.Fail }
 
@@ -43,7 +43,8 @@ func TestEmptyLogDirectoryIsFormattedWithTheClustersID(t *testing.T) {
 	}
 
 	empty := judgeWithFile(".lock")
-	assert.Regexp(t, `kafka-storage.sh format --ignore-formatted -t \S+ `, empty.Remedy.String())
+	assert.Regexp(t, `(?m)^# .*kafka-storage.sh format --ignore-formatted -t \S+ `, empty.Remedy.String())
+	assert.NotRegexp(t, `(?m)^[^#\n]*(format|start)`, empty.Remedy.String(), "the disk may only be unmounted")
 	assert.Equal(t, []string{`Exception in thread "main" java.lang.RuntimeException: No readable meta.properties files found.`}, empty.ErrorLines)
 
 	withData := judgeWithFile("events-0/00000000000000000000.log")

@@ -41,32 +41,33 @@ func showNameResolutionRemedy(node string) checks.Remedy {
 
 // advertiseOwnNameRemedy returns the commands that make a broker advertise the name of its node.
 func advertiseOwnNameRemedy(node string) checks.Remedy {
-	return checks.Fixf("Configure the broker to advertise its fully qualified name.").
-		RunOn(node, "sed -i --follow-symlinks '/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#' %s",
-			node, brokerPort, serverPropertiesPath).
-		Then(restartForSettingRemedy(node))
+	return editPropertiesRemedy(checks.Fixf("Configure the broker to advertise its fully qualified name."), node,
+		shell.Commandf("'/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#'", node, brokerPort))
 }
 
 // raiseDefaultReplicationRemedy returns the commands that set one of a broker's default replication factors.
 func raiseDefaultReplicationRemedy(node, key string) checks.Remedy {
 	// Unlike "echo >>", sed starts a new line even if the file lacks its final newline.
-	return checks.Fixf("Set %s to %d.", key, carbonioReplicationFactor).
-		RunOn(node, "sed -i --follow-symlinks -e '$a %[1]s=%[2]d' -e '/^%[1]s *=/d' %[3]s",
-			key, carbonioReplicationFactor, serverPropertiesPath).
-		Then(restartForSettingRemedy(node))
+	return editPropertiesRemedy(checks.Fixf("Set %s to %d.", key, carbonioReplicationFactor), node,
+		shell.Commandf("-e '$a %[1]s=%[2]d' -e '/^%[1]s *=/d'", key, carbonioReplicationFactor))
 }
 
-func restartForSettingRemedy(node string) checks.Remedy {
-	return checks.Fixf("Make sure that all other brokers are running, then restart this broker. Some transactions cannot be committed during the restart.").
-		RunOn(node, "systemctl restart %s", kafkaUnit)
+// editPropertiesRemedy returns the goal, followed by the commands that back up server.properties, edit it with sed and
+// restart the broker.
+func editPropertiesRemedy(goal checks.Remedy, node string, sedScript shell.Command) checks.Remedy {
+	return goal.Then(checks.Fixf("These commands restart the broker, so make sure that all other brokers are running. "+
+		"Some transactions cannot be committed during the restart.").
+		RunOn(node, "cp -p --backup=numbered %[1]s %[1]s.bak &&\nsed -i --follow-symlinks %[2]s %[1]s &&\nsystemctl restart %[3]s",
+			serverPropertiesPath, sedScript, kafkaUnit))
 }
 
 // reformatStorageRemedy returns the commands that move a broker's data aside and format a new log directory.
-// They do nothing the second time, when the directory holds the data of the right cluster.
-func reformatStorageRemedy(node, clusterID string) checks.Remedy {
+// They do nothing unless the directory still holds the data of the broker's wrong cluster.
+func reformatStorageRemedy(broker brokerState, clusterID string) checks.Remedy {
 	const movedDir = kafkaDataDir + ".other"
 
 	commands := shell.Join(" &&\n",
+		shell.Commandf("grep -qxF cluster.id=%s %s/meta.properties", broker.ClusterID, kafkaDataDir),
 		shell.Commandf("test ! -e %s", movedDir),
 		shell.Commandf("systemctl stop %s", kafkaUnit),
 		shell.Commandf("mv %s %s", kafkaDataDir, movedDir),
@@ -75,9 +76,9 @@ func reformatStorageRemedy(node, clusterID string) checks.Remedy {
 		fix.AsUser("carbonio-queue", "/opt/kafka/bin/kafka-storage.sh format -t %s -c %s", clusterID, serverPropertiesPath),
 		fix.StartUnit{Unit: kafkaUnit}.Command(),
 	)
-	return checks.Fixf("Give this broker an empty log directory so that it can join the other brokers' cluster. These commands move its current data to %s. That path "+
-		"must not exist yet.", movedDir).
-		RunOn(node, "%s", commands)
+	return checks.Fixf("This broker has no topics, so give it an empty log directory with which it joins the other brokers' "+
+		"cluster. These commands move its current directory to %s. That path must not exist yet.", movedDir).
+		RunOn(broker.Node(), "%s", commands)
 }
 
 // controllerConnectivityRemedy returns commands that test whether each of the brokers reaches the other controllers.
@@ -119,7 +120,8 @@ func (c clusterState) addReplicasRemedy(unreplicated []partitionState) checks.Re
 
 	var assignments []shell.Command
 	for _, partition := range unreplicated {
-		if len(partition.replicaIDs) == 0 {
+		// The plan replaces the list of replicas, so it would delete any but the first.
+		if len(partition.replicaIDs) != 1 {
 			return nil
 		}
 		i := slices.Index(ids, partition.replicaIDs[0])
@@ -131,9 +133,9 @@ func (c clusterState) addReplicasRemedy(unreplicated []partitionState) checks.Re
 	}
 
 	node := c.responding[0].Node()
-	return checks.Fixf("Create a reassignment plan that adds a second replica to each partition.").
-		RunOn(node, "cat > %s <<'EOF'\n{\"version\":1,\"partitions\":[\n%s\n]}\nEOF", planFile, shell.Join(",\n", assignments...)).
-		Then(checks.Fixf("Run the reassignment plan. Kafka copies the partitions in the background.").
-			RunOn(node, "/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server %s:%d --reassignment-json-file %s --execute",
+	return checks.Fixf("Create and run a reassignment plan that adds a second replica to each partition. Kafka copies the "+
+		"partitions in the background.").
+		RunOn(node, "cat > %s <<'EOF' &&\n{\"version\":1,\"partitions\":[\n%s\n]}\nEOF\n%s", planFile, shell.Join(",\n", assignments...),
+			shell.Commandf("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server %s:%d --reassignment-json-file %s --execute",
 				node, brokerPort, planFile))
 }

@@ -58,6 +58,14 @@ func (p partitionState) outOfSyncNodes() []string {
 	return cluster.Difference(p.replicaNodes, p.liveISR)
 }
 
+// hasAllDataWithout reports whether the cluster has partitions, and each has an in-sync replica on another node.
+func (c clusterState) hasAllDataWithout(node string) bool {
+	isCopiedElsewhere := func(p partitionState) bool {
+		return p.hasLeader && len(cluster.Difference(p.liveISR, []string{node})) > 0
+	}
+	return len(c.partitions) > 0 && c.listsAllTopics() && !c.hasStaleMetadata() && xslices.All(c.partitions, isCopiedElsewhere)
+}
+
 // collectPartitions returns every partition once, sorted by topic and number. If the brokers disagree about a
 // partition, the worst report wins, because a broker that is cut off from the others reports an outdated state.
 func (c clusterState) collectPartitions() []partitionState {

@@ -182,10 +182,12 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 // judgeNodeIDConflict returns the failure for an agent that cannot join because another member has its node ID.
 // A server's ID is also its identity in Raft, so the remedy has commands only for a client agent.
 func (s meshState) judgeNodeIDConflict() checks.Finding {
-	remedy := checks.Fixf("Give the agent a new node ID, because this machine is probably a clone of the member that has the same ID.").
-		RunHere("systemctl stop %s\nmv %s/node-id %[2]s/node-id.cloned\nsystemctl start %[1]s", agentUnit, consulDataDir)
+	remedy := checks.Fixf("Give the agent a new node ID, because this machine is probably a clone of the member that has "+
+		"the same ID. The commands do nothing if node-id.cloned exists already.").
+		RunHere("test ! -e %[1]s/node-id.cloned &&\nmv %[1]s/node-id %[1]s/node-id.cloned &&\n"+restartAgentCommand, consulDataDir)
 	if s.Target.Ask.Server {
-		remedy = checks.Fixf("Find out which of the two machines with this node ID is the clone, and set up service-discover again on the clone.")
+		remedy = checks.Fixf("Find out which of the two machines with this node ID is the clone, and set up service-discover again on the clone.").
+			Then(backUpBeforeSetupAdvice)
 	}
 
 	return agentCheck.Fail(s, s.Vantage, "the Consul agent cannot join the cluster, because it has the same node ID as %s",

@@ -54,12 +54,13 @@ func (s meshState) judgeStaleMember(member gossipMember) checks.Finding {
 		"the Consul member %s is stale, because its node has rejoined under another name", member.Name).
 		Got("%s", formatMemberStatus(member.Status)).
 		Want("%s", formatMemberStatus(memberStatusLeft)).
-		WithRemedy(s.forceLeaveRemedy(member.Name))
+		WithRemedy(s.removeStaleMemberRemedy(member))
 }
 
 // judgeMemberOutsideInventory returns the warning for a member that belongs to no node of the inventory.
 func (s meshState) judgeMemberOutsideInventory(member gossipMember) checks.Finding {
-	remedy := s.forceLeaveRemedy(member.Name)
+	remedy := checks.Fixf("If the node at %s is only switched off, add it to the inventory. If it is gone for good, remove "+
+		"the member with consul force-leave.", member.Addr)
 	if member.Status == memberStatusAlive {
 		remedy = checks.Fixf("Add the node at %s to the inventory. If the node is no longer in use, disable service-discover on it instead.",
 			member.Addr)
@@ -131,7 +132,8 @@ func (s meshState) judgeWrongRole(node platform.Node, member gossipMember) check
 		return finding.WithRemedy(checkLDAPEntryRemedy(node.Name)).CausedBy(ldapServerEntryCheck.Ref(node.Name))
 	}
 	return finding.WithRemedy(checks.Fixf(
-		"Correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on %s as %s.", node.Name, wantRole))
+		"Correct [serviceDiscoverServers] in the inventory, or reinstall service-discover on %s as %s.", node.Name, wantRole).
+		Then(backUpBeforeSetupAdvice))
 }
 
 // judgeAbsentNode returns the finding for a node that is missing from Consul's member list.
@@ -296,12 +298,18 @@ func (s meshState) judgeFlapping() []checks.Finding {
 		"no node repeatedly lost its connection to Consul in the last hour")}
 }
 
-// forceLeaveRemedy returns the command that makes the mesh forget a member.
-func (s meshState) forceLeaveRemedy(memberName string) checks.Remedy {
+// removeStaleMemberRemedy returns the command that makes the mesh forget a node's former name. A server gets only advice,
+// because Consul also removes its Raft peer, whose ID or address the renamed server may still have.
+func (s meshState) removeStaleMemberRemedy(member gossipMember) checks.Remedy {
+	if member.isServer() {
+		return checks.Fixf("Save Consul's data with consul snapshot save. Then, while all servers are healthy, remove the " +
+			"failed member with consul force-leave. Consul also forgets the member by itself after three days.")
+	}
+
 	advice := checks.Fixf("Remove the failed member from Consul.")
 	fallback := checks.Fixf("Find the failed member in the list, and remove it with Consul's force-leave command.")
 
-	return s.runWithAdminToken(advice, "consul force-leave %s", memberName).
+	return s.runWithAdminToken(advice, "consul force-leave %s", member.Name).
 		Or(s.runWithAdminToken(fallback, "consul members").Repeatable())
 }
 

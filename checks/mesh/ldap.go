@@ -22,8 +22,8 @@ type consulDaemonMode struct {
 var consulDaemonModePattern = lazyregexp.New(`(?m)^ExecStart=\S*/service-discoverd (agent|server)\b`)
 
 var removeServerFromLDAPRemedy = checks.Fixf("Remove this node from the Consul servers in LDAP, and start its agent.").
-	RunHere("%s", fix.AsZextras("zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover")).
-	Do(fix.StartUnit{Unit: agentUnit})
+	RunHere("%s &&\n%s",
+		fix.AsZextras("zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover"), fix.StartUnit{Unit: agentUnit}.Command())
 
 // ldapTargets lists what the LDAP probe examines: a single item for the local node. The item records whether the node's
 // systemd unit starts a Consul server or a client agent. The inventory is not trusted for this, because it may omit a

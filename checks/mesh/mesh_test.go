@@ -144,7 +144,7 @@ func TestSetting(t *testing.T) {
 
 // A member or service name comes from the network. If it is not shell-safe, it must not appear in a remedy.
 func TestOddNames(t *testing.T) {
-	require.NotContains(t, meshState{servers: []serverName{"$(reboot)"}}.forceLeaveRemedy("$(reboot)").String(),
+	require.NotContains(t, meshState{servers: []serverName{"$(reboot)"}}.removeStaleMemberRemedy(gossipMember{Name: "$(reboot)"}).String(),
 		"reboot")
 	require.True(t, meshState{}.inspectInstanceRemedy(serviceInstance{"carbonio-$(reboot)", "a"}).IsRefused())
 }

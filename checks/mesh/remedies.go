@@ -32,6 +32,11 @@ var diagnoseElectionAdvice = checks.Fixf(
 	"Find out why no leader is elected. A majority of the Consul servers must be running and able to reach each other " +
 		"on ports 8300 and 8301.")
 
+// backUpBeforeSetupAdvice follows advice to set a server up again. A setup that starts a new mesh replaces the
+// credentials, and the services' passwords and settings exist only in Consul.
+var backUpBeforeSetupAdvice = checks.Fixf("Before that, save Consul's data with consul snapshot save, and keep a copy of %s.",
+	credentialsPath)
+
 // runOnServers returns the advice followed by the same commands for each server, or nil if there is no server.
 func runOnServers(advice checks.Remedy, servers []serverName, commands shell.Format) checks.Remedy {
 	if len(servers) == 0 {

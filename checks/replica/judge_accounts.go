@@ -119,8 +119,9 @@ func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 			RunOn(worst.Destination, "carbonio-check replica.brokers replica.service network.port kafka").
 			Repeatable()
 	case problemPaused:
-		return checks.Fixf("Resume replication as soon as the pause is no longer needed.").
-			RunOn(result.Vantage, "%s", restart)
+		return checks.Fixf("Find out why replication was paused, because a replica may hold the last copy of deleted "+
+			"messages. To resume replication, uncomment and run this command.").
+			RunOn(result.Vantage, "# %s", restart)
 	case problemUnavailable, problemStalled:
 		return checks.Fixf("Restart replication for these accounts.").RunOn(result.Vantage, "%s", restart)
 	case problemEqualPriority:

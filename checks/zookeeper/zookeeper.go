@@ -67,7 +67,8 @@ var transactionLagCheck = &checks.Check{
 	Title:  "All ZooKeeper servers are in sync with the leader",
 	Why:    "A follower that is far behind or ahead of its leader returns wrong data to Kafka and cannot take over.",
 	Manual: "echo srvr | nc svc1.example.com 2181 | grep Zxid   # on every server",
-	Remedy: checks.Fixf("Read the log of the server that is out of sync. If you restart that server, it downloads the leader's data.").
+	Remedy: checks.Fixf("Read the log of the server that is out of sync. Back up its data directory "+
+		"before you restart it, because it then replaces its data with the leader's.").
 		Run("%s", showJournalCommand(zookeeperUnit)),
 	Sources:    []platform.Source{platform.SourceZooKeeperDocs, platform.SourcePolicy.WithDetail("the maximum lag")},
 	Phases:     healthPhaseOnly,
