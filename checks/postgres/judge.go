@@ -26,11 +26,13 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 	isOutageRefuted := func(*checks.Check) bool { return writable }
 
 	instances := findInstances(observations)
+	expectedDatabases := findExpectedDatabases(scope, observations)
 
 	// stateSeenFrom returns the cluster as a node observed it. The state has no members if that node did not probe Patroni.
 	stateSeenFrom := func(vantage string) clusterState {
 		state := states[vantage]
 		state.scope, state.instances = scope, instances
+		state.expectedDatabases = expectedDatabases
 		return state
 	}
 
@@ -56,7 +58,7 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 
 	for result := range systemdUnitsProbe.Results(observations) {
 		if isPatroniCluster(scope) || isLoneDiscoveredMember(scope, result.Vantage, observations) {
-			findings = append(findings, judgeSystemdUnits(result))
+			findings = append(findings, stateSeenFrom(result.Vantage).judgeSystemdUnits(result))
 		}
 	}
 

@@ -36,7 +36,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 		return memberListAgreementCheck.Fail(member, node, "%s holds a different database than the other nodes", node).
 			Got("system identifier %s", status.SystemID).
 			Want("%s", reference.SystemID).
-			WithRemedy(remedy)
+			WithRemedy(remedy.Then(otherDatabaseAdvice))
 	case status.Patroni.Scope != reference.Patroni.Scope:
 		return memberListAgreementCheck.Fail(member, node, "%s belongs to a different Patroni cluster", node).
 			Got("scope %s", status.Patroni.Scope).
@@ -84,9 +84,11 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 
 	// If PostgreSQL runs on its own and may accept writes, Patroni would discard them when it starts.
 	if c.isLeader(member) == cluster.No {
-		finding = finding.WithRemedy(checks.Fixf("Start Patroni, unless it was stopped on purpose, and read its log.").
-			RunOn(node, "%s\n%s", fix.StartUnit{Unit: patroniUnit}.Command(), showJournalCommand).
-			Then(connection.RejectingFirewallAdvice(node, c.Vantage, patroniPort)))
+		start := c.startPatroniRemedy(checks.Fixf("Start Patroni, unless it was stopped on purpose."),
+			node, fix.StartUnit{Unit: patroniUnit}.Command())
+		finding = finding.WithRemedy(start.Then(
+			checks.Fixf("Read Patroni's log.").RunOn(node, "%s", showJournalCommand),
+			connection.RejectingFirewallAdvice(node, c.Vantage, patroniPort)))
 	}
 	return finding.CausedBy(stoppedPatroniUnitRef(node))
 }

@@ -5,12 +5,12 @@ package postgres
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 )
 
 // These are the names under which all modules list PostgreSQL in [checks.Finding.Units], whatever its unit is called.
@@ -60,7 +60,8 @@ func (nodes instancesByNode) addErrorLines(findings []checks.Finding) {
 
 // explainDownServer returns the failure of a PostgreSQL without Patroni, with its reason if the node knows it.
 func (d instancesData) explainDownServer(node string, failure checks.Finding) checks.Finding {
-	hasPort := slices.ContainsFunc(d.Instances, func(i instance) bool { return i.Port == postgresPort })
+	registered := xslices.Filter(d.Instances, func(i instance) bool { return i.Name != "" })
+	hasPort := slices.ContainsFunc(registered, func(i instance) bool { return i.Port == postgresPort })
 
 	switch {
 	case d.FailedUnit != "":
@@ -75,8 +76,8 @@ func (d instancesData) explainDownServer(node string, failure checks.Finding) ch
 		}
 		return failure.WithRemedy(remedy.Then(checks.Fixf("Then restart it.").RunOn(node, "systemctl restart %s", d.FailedUnit)))
 
-	case len(d.Instances) > 0 && !hasPort:
-		failure.Message = checks.Textf("no PostgreSQL on %s is configured for port 5432, but %s", node, describeInstances(d.Instances))
+	case len(registered) > 0 && !hasPort:
+		failure.Message = checks.Textf("no PostgreSQL on %s is configured for port 5432, but %s", node, describeInstances(registered))
 		failure.ExplainsUnits = true
 		return failure.WithRemedy(checks.Fixf("Set the port of the cluster that holds Carbonio's databases to %d with pg_conftool, "+
 			"and restart that cluster. This lists the clusters.", postgresPort).
@@ -93,41 +94,33 @@ func describeInstances(instances []instance) string {
 	}), " and ")
 }
 
-// databaseUsers are the components that do not work without a database of their own.
-var databaseUsers = []platform.Component{
-	platform.ComponentDBConnector, platform.ComponentFiles, platform.ComponentTasks, platform.ComponentChats,
+// describe returns a text such as "a running PostgreSQL 15 cluster (port 5433, /var/lib/postgresql/15/main)".
+func (i instance) describe() string {
+	var details []string
+	if i.Port != 0 {
+		details = append(details, fmt.Sprintf("port %d", i.Port))
+	}
+	if i.Directory != "" {
+		details = append(details, i.Directory)
+	}
+
+	kind := strings.TrimSpace(string(i.State) + " PostgreSQL " + i.Version)
+	return fmt.Sprintf("a %s cluster (%s)", kind, strings.Join(details, ", "))
 }
 
-// judgeMissingDatabases returns the finding for a server that has none of Carbonio's databases. The usual reason is an
-// upgrade that has created a new, empty server, so the remedy must not start the services on new databases.
-func (c clusterState) judgeMissingDatabases(result loginResult, data sqlSessionData) checks.Finding {
-	node := result.Target.Node
-	others := xslices.Filter(c.instances[node].Instances, func(i instance) bool { return i.Port != postgresPort })
-
-	isNeeded := slices.ContainsFunc(c.scope.Topology.Nodes, func(n platform.Node) bool { return n.Has(databaseUsers...) })
-	isEmpty := !slices.ContainsFunc(data.Databases, func(d databaseOwnership) bool { return strings.HasPrefix(d.Name, "carbonio") })
-	newFinding := databaseOwnersCheck.Warn
-	if isNeeded && isEmpty {
-		newFinding = databaseOwnersCheck.Fail
+// otherInstances returns the servers besides the one that answers on PostgreSQL's port with the given major version.
+// The port alone does not identify that one, because a stopped server may be configured for the same port.
+func (d instancesData) otherInstances(major int) []instance {
+	mayAnswer := func(i instance) bool {
+		return i.Version == strconv.Itoa(major) && (i.Port == postgresPort || i.Port == 0)
 	}
 
-	finding := newFinding(result, clusterTarget, "PostgreSQL has no Carbonio database")
-	remedy := checks.Fixf("Look for another PostgreSQL cluster that holds the databases, and for a disk that is not mounted.").
-		RunOn(node, "%s\nfindmnt --real", shell.PerOS(listInstancesCommand, shell.Commandf("ls -ld /var/lib/pgsql/*/data")))
-	if len(others) > 0 {
-		finding = newFinding(result, clusterTarget, "PostgreSQL on port 5432 has no Carbonio database, but %s", describeInstances(others))
-		remedy = checks.Fixf("Check whether the other cluster holds the databases.").RunOn(node, "%s", listInstancesCommand)
-		for _, other := range others {
-			remedy = remedy.RunOn(node, "%s", psql("-p %d -l", other.Port))
-		}
+	answering := slices.IndexFunc(d.Instances, func(i instance) bool { return mayAnswer(i) && i.State == instanceRunning })
+	if answering < 0 {
+		answering = slices.IndexFunc(d.Instances, mayAnswer)
 	}
-
-	finding.MayBeConsequence = true
-	return finding.
-		Got("none").
-		Want("%s", formatNames(carbonioDatabases)).
-		CausedBy(dataDiskRef(node)).
-		WithRemedy(remedy.Repeatable().Then(checks.Fixf("If another cluster holds them, stop the empty one, swap the ports of " +
-			"the two, and restart the one with the data. Run the bootstrap commands, such as carbonio-files-db-bootstrap, " +
-			"only on a new installation, because they create empty databases.")))
+	if answering < 0 {
+		return xslices.Filter(d.Instances, func(i instance) bool { return i.Port != postgresPort || i.State == instanceStopped })
+	}
+	return slices.Delete(slices.Clone(d.Instances), answering, answering+1)
 }

@@ -96,7 +96,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	finding := leaderCheck.Fail(c.provenance, clusterTarget, "no database node is the leader%s", c.missingStatusSuffix())
 	switch {
 	case len(c.membersReportingPause()) > 0:
-		finding = finding.CausedBy(failoverPausedCheck.Ref(clusterTarget)).WithRemedy(failoverPausedCheck.Remedy)
+		finding = finding.CausedBy(failoverPausedCheck.Ref(clusterTarget)).WithRemedy(c.resumeFailoverRemedy())
 	case lockIsHeld && holder.isPostgresDown():
 		finding = leaderCheck.Fail(c.provenance, clusterTarget,
 			"%s holds the leader lock, but its PostgreSQL server is not running (state: %s)", holder.Node(), holder.latestStatus().State).
@@ -120,7 +120,8 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 	if !lockIsHeld || c.isLeader(holder) != cluster.Yes || slices.ContainsFunc(leaders, c.isFromOtherCluster) {
 		showCluster := cluster.RunOnMembers(checks.Fixf("Compare the cluster status that each leader reports."), leaders, listMembersCommand)
 		return finding.WithRemedy(showCluster.Repeatable().Then(checks.Fixf(
-			"Decide which node has the data that you want to keep. On the other nodes, stop Patroni and then PostgreSQL.")))
+			"Decide which node has the data that you want to keep. On the other nodes, stop Patroni and then PostgreSQL, " +
+				"and back up the data directory before Patroni starts there again.")))
 	}
 
 	var remedy checks.Remedy

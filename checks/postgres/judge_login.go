@@ -215,7 +215,8 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 
 	switch {
 	case len(lost) > 0:
-		remedy := checks.Fixf("Find the replica that uses the lost slot, and reinitialize it from the leader.").
+		remedy := checks.Fixf("Find the replica or backup server that uses the slot. If the slot is lost, that server needs a "+
+			"new copy of the leader's data. Keep its old copy until the new one is complete.").
 			RunOn(node, "%s", psql("-c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'"))
 		return replicationSlotsCheck.Fail(result, node,
 			"replication slots on %s have lost, or are about to lose, WAL that a replica still needs: %s", node, formatNames(lost)).
@@ -264,22 +265,26 @@ func describeSlots(slots []replicationSlot) checks.TextLines {
 	})
 }
 
-// judgeDatabaseOwners returns a failure for each Carbonio database with the wrong owner, or else one finding for all of
-// them.
+// judgeDatabaseOwners returns a failure for each Carbonio database with the wrong owner, and one finding for those that
+// are missing. If there are neither, it returns one pass.
 func (c clusterState) judgeDatabaseOwners(basis loginResult, data sqlSessionData) []checks.Finding {
 	databases := xslices.Filter(data.Databases, func(d databaseOwnership) bool {
 		return slices.Contains(carbonioDatabases, d.Name)
 	})
-	if len(databases) == 0 {
-		return []checks.Finding{c.judgeMissingDatabases(basis, data)}
+
+	findings := reportWrongOwners(basis, xslices.Filter(databases, func(d databaseOwnership) bool { return d.Owner != d.Name }))
+	if finding, areMissing := c.judgeMissingDatabases(basis, data); areMissing {
+		findings = append(findings, finding)
 	}
 
-	misowned := xslices.Filter(databases, func(d databaseOwnership) bool { return d.Owner != d.Name })
-	if len(misowned) == 0 {
+	if len(findings) == 0 {
 		return []checks.Finding{databaseOwnersCheck.Pass(basis, clusterTarget,
 			"every Carbonio database is owned by the user of the same name (%s checked)", checks.CountOf(len(databases), "database"))}
 	}
+	return findings
+}
 
+func reportWrongOwners(basis loginResult, misowned []databaseOwnership) []checks.Finding {
 	return xslices.Map(misowned, func(database databaseOwnership) checks.Finding {
 		remedy := checks.Fixf("On the database node that accepts writes, change the database's owner to the user that has the same name as the database.").
 			Run("%s", psql(`-c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'`, database.Name))

@@ -35,7 +35,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	if forked, ok := c.memberWithForkedTimeline(); ok && forked.Node() == node {
 		return replicasCheck.Fail(replica, node,
 			"%s is not an exact copy of %s because both nodes started the same timeline", node, leader.Node()).
-			WithRemedy(recopyForkedReplicaRemedy(replica)).
+			WithRemedy(reconcileForkRemedy(leader, replica)).
 			CausedBy(timelineCheck.Ref(clusterTarget))
 	}
 
@@ -49,7 +49,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 		if holder, lockIsHeld := c.lockHolder(); !hasLeader && lockIsHeld && holder.Node() == node {
 			return finding.WithRemedy(releaseLockRemedy(node)).CausedBy(leaderCheck.Ref(clusterTarget))
 		}
-		return finding.WithRemedy(rejoinReplicaRemedy(replica))
+		return finding.WithRemedy(c.rejoinReplicaRemedy(replica))
 	}
 
 	if !hasLeader || leader.lacksStatus() {
@@ -112,7 +112,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 		return replicasCheck.Fail(replica, node,
 			"%s is on timeline %s, but its leader is on timeline %s", node, strconv.Itoa(timeline), leaderTimeline).
 			Want("timeline %s", leaderTimeline).
-			WithRemedy(rejoinReplicaRemedy(replica))
+			WithRemedy(c.rejoinReplicaRemedy(replica))
 	case connectionState == "" && replica.hasJustStarted():
 		return replicasCheck.Warn(replica, node,
 			"PostgreSQL on %s has just started and is not streaming from %s yet", node, leader.Node()).
@@ -121,7 +121,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 	case connectionState == "":
 		finding := replicasCheck.Fail(replica, node, "%s is not streaming from %s", node, leader.Node()).
 			Want("%s", stateStreaming).
-			WithRemedy(rejoinReplicaRemedy(replica))
+			WithRemedy(c.rejoinReplicaRemedy(replica))
 		if c.isFromOtherCluster(replica) {
 			return finding
 		}
@@ -158,8 +158,9 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 	case replica.latestStatus().WAL.ReplayPaused:
 		return replicasCheck.Warn(replica, node, "%s receives WAL, but WAL replay is paused", node).
 			Want("active WAL replay").
-			WithRemedy(checks.Fixf("Resume WAL replay, unless it was paused on purpose.").
-				RunOn(node, "%s", psql("-c 'SELECT pg_wal_replay_resume()'")))
+			WithRemedy(checks.Fixf("Find out why replay was paused, because the replica may hold the last copy of rows that "+
+				"were deleted on the leader. To resume replay, uncomment and run this command.").
+				RunOn(node, "# %s", psql("-c 'SELECT pg_wal_replay_resume()'")))
 	case lag > failoverLimit && isStuck:
 		return replicasCheck.Fail(replica, node, "%s is %s behind the leader and is not making progress", node, amount.BinarySize(lag)).
 			Want("%s", want).

@@ -11,7 +11,7 @@ import (
 )
 
 // judgeSystemdUnits checks that Patroni starts at boot, and that no other systemd unit starts PostgreSQL.
-func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit]) checks.Finding {
+func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit]) checks.Finding {
 	node := result.Target.Name
 	units, ok := result.Data()
 	if !ok {
@@ -31,6 +31,8 @@ func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit
 	}
 	evidence := strings.Join(lines, "\n")
 
+	enableAndStart := fix.EnableUnit{Unit: patroniUnit, Now: true}.Command()
+
 	var failure checks.Finding
 	var want string
 	var remedy checks.Remedy
@@ -40,11 +42,10 @@ func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit
 		failure = patroniUnitCheck.Fail(result, node,
 			"systemd starts PostgreSQL in addition to Patroni on %s: %s", node, strings.Join(names, ", "))
 		want = "disabled and not running"
-		remedy = disableCompetingUnitsRemedy(node, competingUnits)
+		// A server is stopped only if Patroni is sure to start it again.
+		remedy = disableCompetingUnitsRemedy(node, competingUnits, patroni.Active == "active" || c.nodeRejoinsWithoutLoss(node))
 		if patroni.Active != "active" {
-			remedy = remedy.Then(checks.Fixf("Start Patroni. If this node has accepted writes while another was the "+
-				"leader, back up its database first, because Patroni discards them.").
-				RunOn(node, "%s", fix.StartUnit{Unit: patroniUnit}.Command()))
+			remedy = remedy.Then(c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, fix.StartUnit{Unit: patroniUnit}.Command()))
 		}
 	case patroni.Load == systemd.LoadStateNotFound:
 		failure = patroniUnitCheck.Fail(result, node, "%s is not installed on %s", patroniUnit, node)
@@ -53,19 +54,18 @@ func judgeSystemdUnits(result checks.ProbeResult[checks.NoParams, []systemd.Unit
 	case strings.HasPrefix(patroni.File, "masked"):
 		failure = patroniUnitCheck.Fail(result, node, "%s is masked on %s, so it cannot be started", patroniUnit, node)
 		want = "enabled and running"
-		remedy = checks.Fixf("Unmask and start Patroni, unless the node was removed from the cluster on purpose.").
+		remedy = checks.Fixf("Unmask Patroni, unless the node was removed from the cluster on purpose.").
 			RunOn(node, "systemctl unmask %s", patroniUnit).
-			DoOn(node, fix.EnableUnit{Unit: patroniUnit, Now: true})
+			Then(c.startPatroniRemedy(checks.Fixf("Then start it."), node, enableAndStart))
 	case patroni.Active != "active":
 		failure = patroniUnitCheck.Fail(result, node, "%s is %s on %s", patroniUnit, patroni.Active, node).
 			CausedBy(dataDiskRef(node))
 		want = "active"
-		remedy = checks.Fixf("Start Patroni, and read its log.").
-			DoOn(node, fix.EnableUnit{Unit: patroniUnit, Now: true}).
-			RunOn(node, "%s", showJournalCommand)
+		remedy = c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, enableAndStart).
+			Then(checks.Fixf("Read Patroni's log.").RunOn(node, "%s", showJournalCommand))
 		if patroni.Active == "failed" || patroni.Sub == "auto-restart" {
 			remedy = checks.Fixf("Correct the error in Patroni's log.").RunOn(node, "%s", showJournalCommand).Repeatable().
-				Then(checks.Fixf("Then start it.").DoOn(node, fix.EnableUnit{Unit: patroniUnit, Now: true}))
+				Then(c.startPatroniRemedy(checks.Fixf("Then start it."), node, enableAndStart))
 		}
 	case patroni.File != "enabled":
 		failure = patroniUnitCheck.Fail(result, node,
@@ -89,12 +89,12 @@ func stoppedPatroniUnitRef(node string) checks.FindingRef {
 	return patroniUnitCheck.Ref(checks.ServiceTarget("stopped Patroni", node))
 }
 
-// disableCompetingUnitsRemedy returns the commands that leave PostgreSQL to Patroni. They stop only the units that run
-// a server.
-func disableCompetingUnitsRemedy(node string, units []systemd.Unit) checks.Remedy {
+// disableCompetingUnitsRemedy returns the commands that leave PostgreSQL to Patroni. If mayStop is set, they stop the
+// units that run a server.
+func disableCompetingUnitsRemedy(node string, units []systemd.Unit, mayStop bool) checks.Remedy {
 	var remedy checks.Remedy
 	for _, unit := range units {
-		if unit.Sub == "running" {
+		if mayStop && unit.Sub == "running" {
 			remedy = remedy.Then(checks.Fixf(
 				"Stop and disable %s. The database is unavailable on this node until Patroni has started it again.", unit.Name).
 				DoOn(node, fix.DisableUnit{Unit: unit.Name}))

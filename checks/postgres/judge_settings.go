@@ -54,7 +54,8 @@ func (c clusterState) judgeFailoverPaused() checks.Finding {
 		return failoverPausedCheck.Fail(c.provenance, clusterTarget,
 			"automatic failover is paused, according to %s", formatNodes(reporters)).
 			Got("maintenance mode").
-			Want("automatic failover")
+			Want("automatic failover").
+			WithRemedy(c.resumeFailoverRemedy())
 	}
 
 	if !c.hasMemberWith(clusterMember.hasResponded) {

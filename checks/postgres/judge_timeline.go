@@ -155,7 +155,7 @@ func (c clusterState) reportTimelineFork(leader, forked clusterMember) checks.Fi
 	node := forked.Node()
 	timeline := strconv.Itoa(leader.latestStatus().Timeline)
 
-	remedy := recopyForkedReplicaRemedy(forked)
+	remedy := reconcileForkRemedy(leader, forked)
 	if len(c.Members) > 2 {
 		remedy = remedy.Then(checks.Fixf("Repeat these steps on every replica that followed %s while it was the leader.", node))
 	}

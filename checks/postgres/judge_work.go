@@ -186,7 +186,8 @@ func judgeWraparound(scope checks.Scope, result loginResult, data sqlSessionData
 
 // wraparoundRemedy follows the order in PostgreSQL's documentation. It does not use VACUUM FREEZE, which takes longer.
 var wraparoundRemedy = checks.Fixf(
-	"On the node that accepts writes, run these queries to list old prepared transactions, sessions and replication slots. End the old transactions and sessions, and drop the old slots.").
+	"On the node that accepts writes, list the old prepared transactions, sessions and replication slots, and find out who "+
+		"owns them. End only those that nobody needs. A rollback discards changes, and a replica cannot catch up without its slot.").
 	Run("%s\n%s\n%s",
 		psql("-c 'SELECT gid, database, age(transaction) FROM pg_prepared_xacts'"),
 		psql("-c 'SELECT pid, usename, state, xact_start FROM pg_stat_activity ORDER BY xact_start LIMIT 5'"),

@@ -392,7 +392,7 @@ func TestService(t *testing.T) {
 
 	for name, test := range tests {
 		f := judgeOnlyResult(t, systemdUnitsProbe.Results(singleObservation(t, node, "service", node, test.units)),
-			judgeSystemdUnits)
+			clusterState{}.judgeSystemdUnits)
 		require.Equal(t, test.want, f.Status, name)
 		require.Contains(t, f.Message.String(), test.message, name)
 	}
@@ -402,7 +402,7 @@ func TestService(t *testing.T) {
 	})
 
 	require.Equal(t, checks.Unknown,
-		judgeOnlyResult(t, systemdUnitsProbe.Results(failedObservation), judgeSystemdUnits).Status)
+		judgeOnlyResult(t, systemdUnitsProbe.Results(failedObservation), clusterState{}.judgeSystemdUnits).Status)
 }
 
 // judgeOnlyResult requires exactly one probe result and returns the judge's finding for it.

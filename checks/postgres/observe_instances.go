@@ -5,16 +5,13 @@ package postgres
 import (
 	"context"
 	"io/fs"
-	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/errorlines"
-	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
 
@@ -26,7 +23,6 @@ const (
 
 // instancesData describes the PostgreSQL servers of the local node.
 type instancesData struct {
-	// Instances is empty on RHEL, which has one server for each installed version and no list of them.
 	Instances []instance `json:"instances,omitempty"`
 	// FailedUnit is the unit that has failed to run the server, if there is one.
 	FailedUnit string           `json:"failed_unit,omitempty"`
@@ -35,16 +31,26 @@ type instancesData struct {
 	PortHolder string `json:"port_holder,omitempty"`
 }
 
-// An instance is a server that Ubuntu's postgresql-common manages, and calls a cluster.
+// An instance is a server with its data directory, which PostgreSQL calls a cluster.
 type instance struct {
 	Version string `json:"version"`
-	Name    string `json:"name"`
-	Port    int    `json:"port"`
+	// Name is empty unless Ubuntu's postgresql-common manages the server.
+	Name string `json:"name"`
+	// Port is 0 if it is unknown.
+	Port      int           `json:"port"`
+	Directory string        `json:"directory,omitempty"`
+	State     instanceState `json:"state,omitempty"`
 }
 
-func (i instance) unit() string { return "postgresql@" + i.Version + "-" + i.Name + ".service" }
+// An instanceState is empty if the data directory cannot be read.
+type instanceState string
 
-var portSettingPattern = lazyregexp.New(`(?m)^\s*port\s*=?\s*'?(\d{1,5})\b`)
+const (
+	instanceRunning instanceState = "running"
+	instanceStopped instanceState = "stopped"
+)
+
+func (i instance) unit() string { return "postgresql@" + i.Version + "-" + i.Name + ".service" }
 
 // observeInstances returns the local servers, and the errors of the failed unit or else those of a running Patroni.
 func observeInstances(ctx context.Context, host checks.Host, target parameterlessTarget) (instancesData, error) {
@@ -74,27 +80,6 @@ func observeInstances(ctx context.Context, host checks.Host, target parameterles
 func (d instancesData) isFailedServerUnit(unit systemd.Unit) bool {
 	hasOtherPort := slices.ContainsFunc(d.Instances, func(i instance) bool { return i.unit() == unit.Name && i.Port != postgresPort })
 	return !hasOtherPort && (unit.Active == "failed" || strings.HasPrefix(unit.Sub, "auto-restart"))
-}
-
-// listInstances returns the servers whose configuration can be read.
-func listInstances(host checks.Host) []instance {
-	configs, _ := fs.Glob(host.Files, "etc/postgresql/*/*/postgresql.conf")
-
-	var instances []instance
-	for _, config := range configs[:min(len(configs), maxInstances)] {
-		content, err := host.ReadFile(config)
-		if err != nil {
-			continue
-		}
-
-		dir := path.Dir(config)
-		found := instance{Version: path.Base(path.Dir(dir)), Name: path.Base(dir), Port: postgresPort}
-		for _, setting := range portSettingPattern.FindAllStringSubmatch(content, -1) {
-			found.Port, _ = strconv.Atoi(setting[1])
-		}
-		instances = append(instances, found)
-	}
-	return instances
 }
 
 // listServerLogs returns the log files of PostgreSQL. On RHEL there is one for each day of the week.

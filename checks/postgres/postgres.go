@@ -1,11 +1,12 @@
 // Package postgres checks PostgreSQL. An HA platform has a database cluster: Patroni on every database node, PostgreSQL
 // behind it, and HAProxy in front of it. Any other platform has one server, which systemd starts.
 //
-// There are six probes. observe_patroni.go reads Patroni's REST API on every database node. observe_login.go runs SQL
+// There are seven probes. observe_patroni.go reads Patroni's REST API on every database node. observe_login.go runs SQL
 // queries, with a configured login or as the local user postgres. observe_server.go tests whether the local PostgreSQL
 // accepts connections, and observe_local.go reads the systemd units and the HAProxy statistics of the local node.
 // It then connects through HAProxy as a client (observe_forwarding.go, observe_client.go). observe_instances.go reads
-// the errors of the local server, and finds other servers on the node.
+// the errors of the local server, and finds other servers on the node. observe_bootstraps.go reads from Consul which
+// databases have ever been created.
 // The Patroni and SQL results are combined into one clusterState for each node that ran the probes (state.go), and each
 // state is judged separately. Start reading at judgePostgres in judge.go.
 //
@@ -197,6 +198,15 @@ var instancesProbe = &checks.Probe[checks.NoParams, instancesData]{
 	Certain:  checks.AlwaysConclusive[instancesData],
 }
 
+var bootstrapsProbe = &checks.Probe[checks.NoParams, bootstrapsData]{
+	Kind:     "bootstraps",
+	Optional: true,
+	Root:     "the Consul tokens of the database connectors are read",
+	Targets:  bootstrapsTargets,
+	Observe:  observeBootstraps,
+	Certain:  checks.AlwaysConclusive[bootstrapsData],
+}
+
 var systemdUnitsProbe = &checks.Probe[checks.NoParams, []systemd.Unit]{
 	Kind:    "service",
 	Targets: systemdUnitTargets,
@@ -313,8 +323,9 @@ var failoverPausedCheck = &checks.Check{
 	Why: "While Patroni is paused, no replica takes over if the leader fails. The databases then stay down until an " +
 		"administrator intervenes.",
 	Manual: manualPatronictl + "list   # reports Maintenance mode: on",
-	Remedy: checks.Fixf("On a database node, resume automatic failover unless maintenance is still in progress.").
-		Run("%s", patronictl("resume --wait")),
+	Remedy: checks.Fixf("When the maintenance is over, resume automatic failover with patronictl resume. First back up the data "+
+		"directory of every former leader, because Patroni then discards the commits that the new leader lacks.").
+		Run("%s", listMembersCommand),
 	Sources:    []platform.Source{platform.SourcePatroniDocs.WithDetail("pause")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -469,7 +480,8 @@ var replicationSlotsCheck = &checks.Check{
 	Why: "An unused replication slot retains WAL until the disk is full and PostgreSQL stops. If a slot has lost WAL, its " +
 		"replica can no longer catch up.",
 	Manual: manualPsql + "-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
-	Remedy: checks.Fixf("Find the unused slot. Restore its replica, or drop the slot if it is no longer needed.").
+	Remedy: checks.Fixf("Find out which replica or backup server uses the slot, and start it. Drop the slot only if that "+
+		"server is gone for good, because it cannot catch up afterwards.").
 		Run("%s", psql("-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'")),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
@@ -527,7 +539,7 @@ var databaseOwnersCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceManualTroubleshooting.WithDetail("databases")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     []checks.AnyProbe{loginProbe, instancesProbe},
+	Probes:     []checks.AnyProbe{loginProbe, instancesProbe, bootstrapsProbe},
 	Wants:      loginSetting,
 }
 

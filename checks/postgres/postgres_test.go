@@ -44,17 +44,22 @@ func twoDatabaseScope(self string, inventory bool) checks.Scope {
 // singleObservation returns the observations of a run that made only one probe.
 func singleObservation(t *testing.T, vantage, kind, node string, data any) checks.Observations {
 	t.Helper()
+	return checks.NewObservations([]checks.Observation{newObservation(t, vantage, kind, node, data)})
+}
+
+func newObservation(t *testing.T, vantage, kind, node string, data any) checks.Observation {
+	t.Helper()
 
 	raw, err := json.Marshal(data)
 	require.NoError(t, err)
 
-	return checks.NewObservations([]checks.Observation{{
+	return checks.Observation{
 		Subject: Module.Name,
 		Kind:    kind,
 		Vantage: vantage,
 		Data:    raw,
 		Target:  checks.Target[json.RawMessage]{Name: node, Node: node},
-	}})
+	}
 }
 
 func TestTargets(t *testing.T) {

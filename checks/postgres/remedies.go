@@ -106,16 +106,6 @@ func showJournalAndDiskRemedy(node string) checks.Remedy {
 		Repeatable()
 }
 
-// rejoinReplicaRemedy returns the remedy for a replica that does not follow its leader. The last resort, patronictl
-// reinit, deletes the replica's data and copies the leader's. That copy may fail for the same reason as the replication
-// did. The remedy therefore prints reinit as a comment, so that pasting all commands does not run it.
-func rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
-	return showJournalAndDiskRemedy(replica.Node()).Then(checks.Fixf(
-		"As a last resort, uncomment and run this command to copy the leader's data again. The command deletes the replica's "+
-			"data first. Before you run it, make sure that the disk has enough space and that the leader accepts the replica's login (pg_hba.conf).").
-		RunOn(replica.Node(), "# %s", patronictl("reinit %s %s", replica.clusterName(), replica.patroniName)))
-}
-
 // diagnoseReplayRemedy returns the commands that show why a replica replays WAL slowly.
 func diagnoseReplayRemedy(node string) checks.Remedy {
 	showDelays := checks.Fixf("Check whether a WAL replay delay is configured, and how long a query is allowed to block replay.").
@@ -157,41 +147,21 @@ func stopMemberWritesRemedy(member clusterMember) checks.Remedy {
 			dataDir(major)))
 }
 
-// recopyForkedReplicaRemedy returns the remedy for a replica that began the same timeline as its leader. The remedy
-// copies the leader's data to the replica, and deletes the failover history in Consul. Patroni rewrites the history
-// only if it is missing, so the old history would keep naming the replica as the origin of the timeline.
-//
-// The commands are joined with "&&", so that the replica's data is deleted only after it has been saved.
-func recopyForkedReplicaRemedy(replica clusterMember) checks.Remedy {
-	saveDatabases := fix.AsUser(postgresUser, `pg_dumpall > "$(mktemp ~/postgres-XXXXXX.sql)"`)
-	copyLeader := patronictl("reinit %s %s --wait", replica.clusterName(), replica.patroniName)
-	deleteHistory := shell.Commandf(
-		`CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' %s | tr -d '"') consul kv delete service/%s/history`,
-		patroniConfigPath, replica.clusterName())
-
-	return checks.Fixf(
-		"If %s was already reinitialized after the failover, run only the last command. Otherwise, run all the commands. "+
-			"They dump the node's databases to root's home directory, and then reinitialize the node from the leader. "+
-			"Rows that existed only on this node will remain only in the dump. The last command deletes the incorrect "+
-			"failover history, and the leader creates a new one.", replica.Node()).
-		RunOn(replica.Node(), "%s", shell.Join(" &&\n", saveDatabases, copyLeader, deleteHistory))
-}
-
-// upgradePatroniRemedy returns the commands that upgrade and restart a member's Patroni.
+// upgradePatroniRemedy returns the commands that upgrade a member's Patroni, and restart it on a replica.
 //
 // A leader hands its role to a replica by stopping Patroni. The command patronictl switchover does not work in Carbonio,
 // because all members advertise a loopback address. When the leader tries to check the replica's health before the
 // switchover, it reaches only itself.
 func upgradePatroniRemedy(member clusterMember) checks.Remedy {
 	node := member.Node()
-	upgrade := checks.Fixf("Upgrade Patroni.").RunOn(node, "%s", upgradePackageCommand("patroni", "patroni"))
+	upgrade := upgradePackageCommand("patroni", "patroni")
 
 	if !member.latestStatus().hasLeaderRole() {
-		return upgrade.Then(checks.Fixf("Restart Patroni on this replica.").RunOn(node, "systemctl restart patroni"))
+		return checks.Fixf("Upgrade and restart Patroni on this replica.").RunOn(node, "%s &&\nsystemctl restart patroni", upgrade)
 	}
-	return upgrade.Then(checks.Fixf(
-		"Restart Patroni in a maintenance window, while a replica is in sync. The replica takes over, and all connections are closed.").
-		RunOn(node, "systemctl stop patroni\nsleep 15\nsystemctl start patroni"))
+	return checks.Fixf("Upgrade Patroni.").RunOn(node, "%s", upgrade).
+		Then(checks.Fixf("In a maintenance window, stop Patroni, and start it again after a replica has taken over. " +
+			"Do that only while the replica is in sync, because the commits that it lacks are discarded."))
 }
 
 // upgradePostgresRemedy returns the commands that install the newest minor version of a member's PostgreSQL.
@@ -199,10 +169,10 @@ func upgradePostgresRemedy(member clusterMember) checks.Remedy {
 	node := member.Node()
 	major := strconv.Itoa(member.majorVersionOrSupported())
 
-	return checks.Fixf("Install the newest minor version of PostgreSQL %s.", major).
-		RunOn(node, "%s", upgradePackageCommand("postgresql-"+major, "postgresql"+major+"-server")).
-		Then(checks.Fixf("Restart PostgreSQL in a maintenance window, because a restart closes all database connections to the node.").
-			RunOn(node, "%s", patronictl("restart %s %s", member.clusterName(), member.patroniName)))
+	return checks.Fixf("Install the newest minor version of PostgreSQL %s, and restart PostgreSQL. Do that in a maintenance "+
+		"window, because a restart closes all database connections to the node.", major).
+		RunOn(node, "%s &&\n%s", upgradePackageCommand("postgresql-"+major, "postgresql"+major+"-server"),
+			patronictl("restart %s %s", member.clusterName(), member.patroniName))
 }
 
 // addHAProxyServersRemedy returns the commands that add a "server" line to haproxy.cfg for each missing database node.

@@ -71,6 +71,8 @@ func (m clusterMember) timeSinceDCSContact() (time.Duration, bool) {
 // A clusterState is the database cluster as observed from one node. A firewall may hide different members from
 // different nodes.
 type clusterState struct {
+	// expectedDatabases holds what the connectors' nodes have found out about the services' databases.
+	expectedDatabases []expectedDatabase
 	// instances holds what the database nodes have found out about their own servers.
 	instances instancesByNode
 	cluster.View[clusterMember]

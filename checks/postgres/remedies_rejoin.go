@@ -1,0 +1,100 @@
+package postgres
+
+// This file holds the remedies that make a member follow the leader. Carbonio sets use_pg_rewind, so Patroni discards
+// the commits that a former leader has not replicated as soon as it manages that member again.
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
+)
+
+// otherDatabaseAdvice is for a member whose database has another origin than the leader's.
+var otherDatabaseAdvice = checks.Fixf("Do not reinitialize any node yet, because an empty node may have become the leader. " +
+	"Back up the data of every database node, and find out which one holds Carbonio's databases.")
+
+// rejoinsWithoutLoss reports whether Patroni is known to discard nothing on the member. That holds for a running
+// replica, and for the only leader.
+func (c clusterState) rejoinsWithoutLoss(member clusterMember) bool {
+	if c.isLeader(member) == cluster.Yes {
+		return c.groupByLeadership().ExactlyOne() == cluster.Yes
+	}
+
+	reportsReplica := member.hasStatus() && !member.isPostgresDown() && !member.latestStatus().hasLeaderRole()
+	return reportsReplica || member.hasSQLData() && member.sql.InRecovery || c.replicationState(member) == stateStreaming
+}
+
+func (c clusterState) nodeRejoinsWithoutLoss(node string) bool {
+	return c.hasMemberWith(func(member clusterMember) bool { return member.Node() == node && c.rejoinsWithoutLoss(member) })
+}
+
+// leaderDataDir returns the data directory of the leader's major version, which all members share.
+func (c clusterState) leaderDataDir() shell.Command {
+	leader, _ := c.soleLeader()
+	return dataDir(leader.majorVersionOrSupported())
+}
+
+// startPatroniRemedy returns the summary followed by start, the command that starts Patroni. If the node may be a former
+// leader, the command runs only if the data directory is a replica's.
+func (c clusterState) startPatroniRemedy(summary checks.Remedy, node string, start shell.Command) checks.Remedy {
+	if c.nodeRejoinsWithoutLoss(node) {
+		return summary.RunOn(node, "%s", start)
+	}
+
+	// A replica that started first would take over, although the last leader may have newer commits.
+	leaders := c.groupByLeadership()
+	if len(leaders.Yes) == 0 && len(leaders.Unseen) == 0 && len(leaders.No) > 0 {
+		return checks.Fixf("No node is the leader, so start Patroni first on the node that was the leader last. Back up %s "+
+			"on the other nodes before you start it there, because Patroni discards commits that the leader lacks.", c.leaderDataDir())
+	}
+
+	return summary.RunOn(node, "test -e %s/standby.signal &&\n%s", c.leaderDataDir(), start).
+		Then(checks.Fixf("This starts only a replica. On a former leader, back up %s and then start Patroni yourself, "+
+			"because it discards the commits that the new leader lacks.", c.leaderDataDir()))
+}
+
+// resumeFailoverRemedy returns the command that ends the pause, or the check's advice if a member could lose commits.
+func (c clusterState) resumeFailoverRemedy() checks.Remedy {
+	if !xslices.All(c.Members, c.rejoinsWithoutLoss) {
+		return failoverPausedCheck.Remedy
+	}
+	return checks.Fixf("On a database node, resume automatic failover unless maintenance is still in progress.").
+		Run("%s", patronictl("resume --wait"))
+}
+
+// rejoinReplicaRemedy returns the remedy for a replica that does not follow its leader. The last resort is only advice,
+// because nothing shows that the leader has all of the replica's data.
+func (c clusterState) rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
+	diagnose := showJournalAndDiskRemedy(replica.Node())
+	if c.isFromOtherCluster(replica) {
+		return diagnose.Then(otherDatabaseAdvice)
+	}
+
+	return diagnose.Then(checks.Fixf("As a last resort, copy the leader's data again with patronictl reinit, which deletes "+
+		"the replica's data. Back up %s first, because it may hold commits that the leader lacks. Also make sure that the disk "+
+		"has enough space and that the leader accepts the replica's login (pg_hba.conf).", dataDir(replica.majorVersionOrSupported())))
+}
+
+// reconcileForkRemedy returns the remedy for a replica that began the same timeline as its leader. Each may hold commits
+// that the other lacks, so the remedy dumps both and names no winner.
+//
+// Patroni rewrites the failover history only if it is missing, so the old one would keep naming the replica as the origin
+// of the timeline. Its deletion is a comment, because the history is the only evidence of the fork.
+func reconcileForkRemedy(leader, replica clusterMember) checks.Remedy {
+	dump := fix.AsUser(postgresUser, `pg_dumpall > "$(mktemp ~/postgres-XXXXXX.sql)"`)
+	deleteHistory := shell.Commandf(
+		`CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' %s | tr -d '"') consul kv delete service/%s/history`,
+		patroniConfigPath, replica.clusterName())
+
+	return checks.Fixf("Dump the databases of both nodes to root's home directory, because each may hold rows that the other lacks.").
+		RunOn(leader.Node(), "%s", dump).
+		RunOn(replica.Node(), "%s", dump).
+		Then(
+			checks.Fixf("Compare the dumps, and add the missing rows on the leader. Then copy the leader's data to %s with "+
+				"patronictl reinit, which deletes that node's data.", replica.Node()),
+			checks.Fixf("Once that node has been reinitialized, uncomment and run this command. It deletes the incorrect "+
+				"failover history, and the leader creates a new one.").
+				RunOn(replica.Node(), "# %s", deleteHistory))
+}
