@@ -21,8 +21,8 @@ const (
 
 // verifyProgramIsTrusted returns an error if an untrusted user could change the program or, if it is a script, one of
 // its interpreters. The error matches fs.ErrNotExist only if the program itself is missing.
-func verifyProgramIsTrusted(programPath string, trustedUIDs []string) error {
-	err := verifyWithInterpreters(programPath, trustedUIDs, 0)
+func verifyProgramIsTrusted(programPath string, search pluginSearch) error {
+	err := verifyWithInterpreters(programPath, search, 0)
 	if ownerErr, ok := errors.AsType[*untrustedOwnerError](err); ok {
 		ownerErr.isProgram = true
 	}
@@ -31,20 +31,20 @@ func verifyProgramIsTrusted(programPath string, trustedUIDs []string) error {
 
 // verifyWithInterpreters verifies a program, and then each interpreter that its #! line names.
 // depth is the number of scripts that led to the program.
-func verifyWithInterpreters(programPath string, trustedUIDs []string, depth int) error {
+func verifyWithInterpreters(programPath string, search pluginSearch, depth int) error {
 	if depth > maxInterpreterDepth {
 		return fmt.Errorf("%s has too many levels of interpreters: check its #! line", programPath)
 	}
-	if err := VerifyProtected(programPath, trustedUIDs...); err != nil {
+	if err := VerifyProtected(programPath, search.trustedUIDs...); err != nil {
 		return err
 	}
 
-	interpreters, err := findInterpreters(programPath)
+	interpreters, err := findInterpreters(programPath, search)
 	if err != nil {
 		return err
 	}
 	for _, interpreter := range interpreters {
-		err := verifyWithInterpreters(interpreter, trustedUIDs, depth+1)
+		err := verifyWithInterpreters(interpreter, search, depth+1)
 		if errors.Is(err, fs.ErrNotExist) {
 			return missingInterpreterError(programPath)
 		}
@@ -57,7 +57,7 @@ func verifyWithInterpreters(programPath string, trustedUIDs []string, depth int)
 
 // findInterpreters returns the paths of the programs that a script's #! line starts: the interpreter and, if that is
 // env, the program that env runs. It returns nil for a program that is not a script.
-func findInterpreters(programPath string) ([]string, error) {
+func findInterpreters(programPath string, search pluginSearch) ([]string, error) {
 	words, err := readInterpreterLine(programPath)
 	if err != nil || len(words) == 0 {
 		return nil, err
@@ -77,9 +77,9 @@ func findInterpreters(programPath string) ([]string, error) {
 		return []string{interpreter, "/" + name}, nil
 	}
 
-	found, err := findExecutable(name, pluginSearchPath)
+	found, err := search.findInterpreter(name, programPath)
 	if err != nil {
-		return nil, missingInterpreterError(programPath)
+		return nil, err
 	}
 	return []string{interpreter, found}, nil
 }

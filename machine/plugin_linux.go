@@ -8,17 +8,11 @@ import (
 	"os"
 	"os/exec"
 	"os/user"
-	"path/filepath"
-	"slices"
 	"strconv"
 	"syscall"
 
 	"carbonio-check/checks"
 )
-
-// pluginSearchPath is the PATH of every plugin. It is never inherited, because a script would then call programs from
-// directories that nobody has examined. It ends with the directories in which Ubuntu and RHEL install Nagios plugins.
-var pluginSearchPath = slices.Concat(systemBinDirs, []string{"/usr/lib/nagios/plugins", "/usr/lib64/nagios/plugins"})
 
 // newPluginCommand returns a command that runs a plugin, which is a program that the administrator has configured, as
 // the named user. It implements [checks.Host.Plugin]. The command refuses a program that an untrusted user could have
@@ -29,21 +23,22 @@ func newPluginCommand(username string, trustedUIDs ...string) checks.Command {
 		if err != nil {
 			return "", fmt.Errorf("%s was not run: %w", name, err)
 		}
-		environment, err := pluginEnvironment(account, name)
+		search := newPluginSearch(append([]string{account.Uid}, trustedUIDs...))
+		environment, err := pluginEnvironment(account, name, search.dirs)
 		if err != nil {
 			return "", err
 		}
 
-		programPath, err := findPlugin(name, environment.searchPath)
+		programPath, err := search.findPlugin(name)
 		if err != nil {
 			return "", err
 		}
-		if err := verifyProgramIsTrusted(programPath, append([]string{account.Uid}, trustedUIDs...)); err != nil {
+		if err := verifyProgramIsTrusted(programPath, search); err != nil {
 			return "", fmt.Errorf("%s was not run: %w", name, err)
 		}
 
 		output, err := runProgram(ctx, environment, programPath, name, args)
-		return output, explainPluginError(programPath, account, err)
+		return output, search.explainMissingCommand(explainPluginError(programPath, account, err))
 	}
 }
 
@@ -72,35 +67,18 @@ func currentUser() *user.User {
 }
 
 // pluginEnvironment returns the environment in which a plugin runs as account.
-func pluginEnvironment(account *user.User, pluginName string) (runEnvironment, error) {
+func pluginEnvironment(account *user.User, pluginName string, searchPath []string) (runEnvironment, error) {
 	credential, err := credentialForUser(account, pluginName+" runs")
 	if err != nil {
 		return runEnvironment{}, err
 	}
 
 	return runEnvironment{
-		searchPath:     pluginSearchPath,
+		searchPath:     searchPath,
 		env:            []string{"LC_ALL=C", "HOME=" + account.HomeDir, "USER=" + account.Username, "LOGNAME=" + account.Username},
 		credential:     credential,
 		maxOutputBytes: maxCommandOutputBytes,
 	}, nil
-}
-
-// findPlugin returns the path of the first file with the given name in searchPath. Unlike [findExecutable], it accepts
-// a file that this process may not execute. The plugin may run as another user who has that permission. Also, a script
-// that only lacks chmod +x should not be reported as missing.
-func findPlugin(name string, searchPath []string) (string, error) {
-	if filepath.IsAbs(name) {
-		return name, nil
-	}
-
-	for _, dir := range searchPath {
-		candidate := filepath.Join(dir, name)
-		if info, err := os.Stat(candidate); err == nil && !info.IsDir() {
-			return candidate, nil
-		}
-	}
-	return "", fmt.Errorf("%s: %w", name, fs.ErrNotExist)
 }
 
 // explainPluginError returns a clearer error for a plugin that exists but gave no exit status.

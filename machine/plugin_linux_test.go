@@ -4,6 +4,8 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -73,7 +75,7 @@ func TestPluginSaysWhyItHasNoResult(t *testing.T) {
 
 func TestPluginIsMissing(t *testing.T) {
 	installPlugin(t, "")
-	for _, name := range []string{"check", "/no/such/check"} {
+	for _, name := range []string{"no-such-check", "/no/such/check"} {
 		_, err := newPluginCommand("")(t.Context(), name)
 		assert.ErrorIs(t, err, fs.ErrNotExist, name)
 	}
@@ -108,13 +110,96 @@ func TestPluginOfAnotherUser(t *testing.T) {
 	assert.Error(t, VerifyProtected("bin/check"), "the caller of sudo is not trusted by default")
 }
 
-func TestPluginGetsAFixedPath(t *testing.T) {
-	plugin := installPlugin(t, `echo 'echo $PATH' >> bin/check`)
+func TestPluginPathIsFixedDirectoriesThenProtectedOnes(t *testing.T) {
+	plugin := installPlugin(t, `echo 'echo $PATH' >> bin/check; mkdir -m 1777 sticky; mkdir open/sub; ln -s ../safe open/link`)
+	dir := filepath.Dir(filepath.Dir(plugin))
+	t.Setenv("PATH", strings.ReplaceAll("D/safe/:bin::.:D/open:D/open/sub:D/open/link:D/sticky:D/none:/usr/bin:D/bin:D/safe", "D", dir))
+
 	output, err := newPluginCommand("")(t.Context(), plugin)
 	require.NoError(t, err)
 	assert.Equal(t,
-		"ran\n/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/usr/lib/nagios/plugins:/usr/lib64/nagios/plugins\n",
+		"ran\n/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/usr/lib/nagios/plugins:/usr/lib64/nagios/plugins:"+
+			dir+"/safe:"+dir+"/bin\n",
 		output)
+}
+
+// usesOfPath are the changes after which a plugin depends on PATH. Each comes with the command to run.
+var usesOfPath = map[string]struct{ change, command string }{
+	"bare name":   {"true", "check"},
+	"interpreter": {`ln -s /bin/sh bin/own-sh; sed '1c#!/usr/bin/env own-sh' bin/check > safe/script; chmod +x safe/script`, "safe/script"},
+	"in a script": {`printf '#!/bin/sh\ncheck\n' > safe/script; chmod +x safe/script`, "safe/script"},
+}
+
+// runUseOfPath runs a command of usesOfPath as the user.
+func runUseOfPath(t *testing.T, username, command string) (string, error) {
+	t.Helper()
+	if strings.Contains(command, "/") {
+		var err error
+		command, err = filepath.Abs(command)
+		require.NoError(t, err)
+	}
+	return newPluginCommand(username)(t.Context(), command)
+}
+
+func TestPluginIsFoundInProtectedDirectoryOfPath(t *testing.T) {
+	for name, use := range usesOfPath {
+		installPlugin(t, use.change)
+		output, err := runUseOfPath(t, "", use.command)
+		assert.NoError(t, err, name)
+		assert.Equal(t, "ran\n", output, name)
+	}
+}
+
+func TestPluginNamesSkippedDirectoryOfPath(t *testing.T) {
+	reasons := map[string]string{
+		"chmod g+w bin":  "/bin is writable by group or others",
+		"chmod 1777 bin": "/bin is writable by group or others",
+		"mv bin safe; ln -s ../safe/bin open; ln -s open/bin": "/open is writable by group or others",
+	}
+	if os.Getuid() == 0 {
+		checkstest.SkipUnlessRoot(t)
+		reasons["chown nobody bin"] = "/bin belongs to another user, nobody"
+	}
+
+	for name, use := range usesOfPath {
+		for change, reason := range reasons {
+			dir := filepath.Dir(installPlugin(t, use.change+"; "+change))
+			output, err := runUseOfPath(t, "", use.command)
+
+			assert.Empty(t, output, "%s: %s", name, change)
+			assert.ErrorContains(t, err, dir, "%s: %s", name, change)
+			assert.ErrorContains(t, err, "is skipped because "+filepath.Dir(dir)+reason, "%s: %s", name, change)
+			assert.NotErrorIs(t, err, fs.ErrNotExist, "%s: %s", name, change)
+		}
+	}
+}
+
+// The advice to set "user:" works.
+func TestPluginIsFoundInDirectoryOfItsUser(t *testing.T) {
+	checkstest.SkipUnlessRoot(t)
+	for name, use := range usesOfPath {
+		installPlugin(t, use.change+"; chown -hR nobody bin")
+		output, err := runUseOfPath(t, "nobody", use.command)
+		assert.NoError(t, err, name)
+		assert.Equal(t, "ran\n", output, name)
+	}
+}
+
+func TestPluginInProtectedDirectoryMustBeProtectedToo(t *testing.T) {
+	installPlugin(t, "chmod o+w bin/check")
+	_, err := newPluginCommand("")(t.Context(), "check")
+	assert.ErrorContains(t, err, "/bin/check is writable by group or others")
+
+	installPlugin(t, usesOfPath["interpreter"].change+"; mv bin/own-sh open; ln -s ../open/own-sh bin")
+	_, err = runUseOfPath(t, "", "safe/script")
+	assert.ErrorContains(t, err, "/open is writable by group or others")
+}
+
+func TestPathCannotReplaceProgramOfSystemForPlugin(t *testing.T) {
+	installPlugin(t, "mv bin/check bin/true")
+	output, err := newPluginCommand("")(t.Context(), "true")
+	require.NoError(t, err)
+	assert.Empty(t, output)
 }
 
 func TestPluginWithInterpreterOfAnotherUser(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/searchpath"
 )
 
 const (
@@ -28,7 +29,7 @@ const (
 func VerifyProtected(file string, trustedUIDs ...string) error {
 	return visitPathElements(file, func(name string, info fs.FileInfo) error {
 		if owner := OwnerUID(info); !IsTrustedUser(owner, trustedUIDs...) {
-			return &untrustedOwnerError{path: name, owner: usernameForUID(owner)}
+			return &untrustedOwnerError{cause: &searchpath.ExposedError{Path: name, Owner: usernameForUID(owner)}}
 		}
 		if isWritableByOthers(info.Mode()) {
 			return writableByOthersError(name)
@@ -57,8 +58,7 @@ func OwnerUID(info fs.FileInfo) string {
 // An untrustedOwnerError reports that a file, or a directory or link on its path, belongs to an untrusted user.
 // It does not advise chown, because the owner may need the file.
 type untrustedOwnerError struct {
-	path  string
-	owner string
+	cause *searchpath.ExposedError
 	// isProgram is set if the file is a command configured under "site:", or its interpreter.
 	// The error can then advise running the command as the file's owner.
 	isProgram bool
@@ -66,21 +66,23 @@ type untrustedOwnerError struct {
 
 func (e *untrustedOwnerError) Error() string {
 	advice := adviceToCopyFile()
-	if e.isProgram && os.Getuid() == 0 {
-		advice = "set user: " + e.owner + " for this command, or " + advice
+	if e.isProgram {
+		advice = adviceForProgramOf(e.cause.Owner)
 	}
-	return fmt.Sprintf("%s belongs to another user, %s; %s", e.path, e.owner, advice)
+	return fmt.Sprintf("%s; %s", e.cause, advice)
 }
+
+func (e *untrustedOwnerError) Unwrap() error { return e.cause }
 
 // writableByOthersError returns the error for a file or directory that group or others may write to.
 func writableByOthersError(name string) error {
 	switch {
 	case strings.HasPrefix(name+"/", carbonioDir+"/"):
-		return fmt.Errorf("%s is writable by group or others; %s", name, adviceToCopyFile())
+		return fmt.Errorf("%w; %s", &searchpath.ExposedError{Path: name}, adviceToCopyFile())
 	case !shell.IsPlain(name):
-		return fmt.Errorf("%q is writable by group or others; remove that permission with chmod go-w", name)
+		return fmt.Errorf("%w; remove that permission with chmod go-w", &searchpath.ExposedError{Path: strconv.Quote(name)})
 	}
-	return fmt.Errorf("%s is writable by group or others; run chmod go-w %[1]s", name)
+	return fmt.Errorf("%w; run chmod go-w %s", &searchpath.ExposedError{Path: name}, name)
 }
 
 // adviceToCopyFile returns the advice to use a copy of an untrusted file, for a file whose owner and permissions must
@@ -90,6 +92,14 @@ func adviceToCopyFile() string {
 		return "use a copy that is owned by root, in a directory owned by root"
 	}
 	return "use a copy that you own, in a directory that you own"
+}
+
+// adviceForProgramOf returns the advice for a site command whose program or interpreter belongs to an untrusted user.
+func adviceForProgramOf(owner string) string {
+	if os.Getuid() == 0 {
+		return "set user: " + owner + " for this command, or " + adviceToCopyFile()
+	}
+	return adviceToCopyFile()
 }
 
 // visitPathElements calls visit for each directory and link on the way to file, and for the file itself.
@@ -152,15 +162,12 @@ func usernameForUID(uid string) string {
 // to find the administrator's own Ansible, which is often in a virtual environment. For root, it leaves out each
 // directory to which another user could add a program.
 func InheritedSearchPath() []string {
-	dirs := filepath.SplitList(os.Getenv("PATH"))
 	if os.Getuid() != 0 {
-		return dirs
+		return filepath.SplitList(os.Getenv("PATH"))
 	}
 
-	return slices.DeleteFunc(dirs, func(dir string) bool {
-		// The directory's mode is tested as well, because VerifyProtected accepts a sticky directory such as /tmp, to
-		// which anyone may add a program.
-		info, err := os.Stat(dir)
-		return err != nil || isWritableByOthers(info.Mode().Perm()) || VerifyProtected(dir) != nil
-	})
+	searched, _ := searchpath.Split(func(dir string) error { return VerifyProtected(dir) })
+
+	// The result is never nil, which fleet.Play would take to mean the whole PATH.
+	return append([]string{}, searched...)
 }

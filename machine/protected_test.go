@@ -4,14 +4,16 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/internal/searchpath"
 )
 
 func TestRefusalsLeaveCarbonioFilesAlone(t *testing.T) {
 	for _, err := range []error{
 		writableByOthersError("/opt/zextras"),
 		writableByOthersError("/opt/zextras/conf"),
-		&untrustedOwnerError{path: "/opt/zextras/conf", owner: "zextras"},
-		&untrustedOwnerError{path: "/opt/zextras/bin", owner: "zextras", isProgram: true},
+		&untrustedOwnerError{cause: &searchpath.ExposedError{Path: "/opt/zextras/conf", Owner: "zextras"}},
+		&untrustedOwnerError{cause: &searchpath.ExposedError{Path: "/opt/zextras/bin", Owner: "zextras"}, isProgram: true},
 	} {
 		assert.ErrorContains(t, err, "use a copy")
 		assert.NotRegexp(t, "chown|chmod", err.Error())
