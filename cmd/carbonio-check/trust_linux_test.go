@@ -170,3 +170,18 @@ func requireNothingOutlivesAKill(t *testing.T, arguments string) {
 	_, err = io.ReadAll(pipe)
 	require.NoError(t, err, "a process is still running")
 }
+
+func TestFleetNamesTheAnsibleThatRootWillNotRun(t *testing.T) {
+	checkstest.SkipUnlessRoot(t)
+	dir := enterSharedDir(t)
+	require.Empty(t, runShell(t, `mkdir -p home/bin; echo 'echo ran' > home/bin/ansible-playbook; chmod +x home/bin/*; chown -R nobody home`))
+
+	for _, command := range []string{"fleet", "fleet s3bench --endpoint http://127.0.0.1:1 --bucket b"} {
+		output := runShell(t, `program=$(command -v carbonio-check)
+AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b PATH=$PWD/home/bin $program `+command+` -i inventory`)
+
+		assert.Contains(t, output, "ansible-playbook is in "+dir+"/home/bin, but that directory is skipped because "+
+			dir+"/home belongs to another user, nobody")
+		assert.Contains(t, output, " install -y ansible-core\n")
+	}
+}

@@ -2,6 +2,7 @@ package fleetrun
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -32,7 +33,11 @@ func RunPlay(ctx context.Context, env app.Env, play fleet.Play, workDir string) 
 	}
 
 	play.Overtime = cleanupGracePeriod
-	return play.Run(ctx, workDir, progressWatcher{progress: progress, onCleanup: onCleanup})
+	outcome, err := play.Run(ctx, workDir, progressWatcher{progress: progress, onCleanup: onCleanup})
+	if errors.Is(err, fleet.ErrNoAnsible) {
+		err = explainMissingAnsible()
+	}
+	return outcome, err
 }
 
 // A progressWatcher is a fleet.Watcher that passes the events of a playbook to the progress display.
