@@ -60,6 +60,10 @@ func observeFleetVisit(_ context.Context, _ checks.Host, target checks.Target[Vi
 // oldPythonErrorPattern matches the errors of ansible-core 2.17 and later on a node whose Python is too old.
 var oldPythonErrorPattern = lazyregexp.New(`future feature annotations is not defined|requires (a minimum of )?Python`)
 
+// requireTTYPattern matches the action plugin's error for sudo's option requiretty, and sudo's own, which is what
+// observations of releases up to 0.4.0 hold.
+var requireTTYPattern = lazyregexp.New(`\(requiretty\)|you must have a tty to run sudo`)
+
 func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks.NoParams]) checks.Finding {
 	node := result.Target.Name
 	if _, ok := result.Data(); ok {
@@ -95,12 +99,16 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 			"Ansible cannot find Python on %s, probably because the shell prints text at login", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
 			WithRemedy(remedy)
+	case requireTTYPattern.MatchString(visit.Why):
+		return FleetNodesCheck.Unknown(result, node,
+			"sudo on %s requires a terminal (requiretty), and Ansible's pipelining has none", node).
+			WithRemedy(visit.withoutPipeliningRemedy())
 	case visit.Silent > 0:
 		finding = FleetNodesCheck.Unknown(result, node, "%s did not respond for %s during the task %q", node, visit.Silent,
 			visit.Task)
 	}
 
-	// The remedy enables pipelining to reproduce a failure that is caused by sudo's requiretty option.
+	// The remedy enables pipelining, because the run that failed used it.
 	remedy := visit.ansibleRemedy(checks.Fixf("Find out where Ansible fails."), node,
 		"-e ansible_pipelining=true -m ping -vvv")
 	return finding.CausedBy(checks.PingRef(node), checks.HostsEntryRef(node)).WithRemedy(remedy)
@@ -109,12 +117,33 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 // ansibleRemedy returns the sentence followed by a command that runs an Ansible module on the hosts, with the options
 // that "carbonio-check fleet" used.
 func (v Visit) ansibleRemedy(sentence checks.Remedy, hosts string, moduleArgs shell.Format) checks.Remedy {
-	options := xslices.Map(v.Options, func(option string) shell.Command {
-		return shell.Commandf("--%s", strings.TrimPrefix(option, "--"))
-	})
-	command := shell.Join(" ", shell.Commandf("ansible %s", hosts), shell.Join(" ", options...), shell.Commandf(moduleArgs))
+	command := shell.Join(" ", shell.Commandf("ansible %s", hosts), joinOptions(v.Options), shell.Commandf(moduleArgs))
+	return v.remindOfWithheldOptions(sentence.RunHere("%s", command))
+}
 
-	remedy := sentence.RunHere("%s", command)
+// withoutPipeliningRemedy returns the remedy that repeats the run with the same login, but without pipelining.
+func (v Visit) withoutPipeliningRemedy() checks.Remedy {
+	inventories := xslices.Filter(v.Options, isInventoryOption)
+	command := shell.Join(" ",
+		shell.Commandf("carbonio-check fleet"), joinOptions(inventories),
+		shell.Commandf("--"), joinOptions(v.LoginOptions()), shell.Commandf("-e ansible_ssh_pipelining=false"))
+
+	remedy := checks.Fixf("Repeat the run without pipelining, and keep any other arguments that you gave. "+
+		"Any secrets then pass through a temporary file on the node.").RunHere("%s", command)
+	return v.remindOfWithheldOptions(remedy)
+}
+
+// joinOptions returns recorded options, such as "--user=admin", as a part of a command.
+func joinOptions(options []string) shell.Command {
+	return shell.Join(" ", xslices.Map(options, func(option string) shell.Command {
+		return shell.Commandf("--%s", strings.TrimPrefix(option, "--"))
+	})...)
+}
+
+func isInventoryOption(option string) bool { return strings.HasPrefix(option, "--inventory=") }
+
+// remindOfWithheldOptions adds a step to a remedy whose command lacks the options that were not recorded.
+func (v Visit) remindOfWithheldOptions(remedy checks.Remedy) checks.Remedy {
 	if len(v.Withheld) > 0 {
 		return remedy.Then(checks.Fixf("Add the options that you used for this run (%s) to that command.", v.Withheld))
 	}
@@ -124,7 +153,7 @@ func (v Visit) ansibleRemedy(sentence checks.Remedy, hosts string, moduleArgs sh
 // LoginOptions returns the options of the visit that are safe to paste, apart from those that name the inventory.
 func (v Visit) LoginOptions() []string {
 	return xslices.Filter(v.Options, func(option string) bool {
-		return shell.IsPlain(strings.TrimPrefix(option, "--")) && !strings.HasPrefix(option, "--inventory=")
+		return shell.IsPlain(strings.TrimPrefix(option, "--")) && !isInventoryOption(option)
 	})
 }
 
