@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/redact"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/timerdelay"
 )
@@ -152,7 +153,7 @@ func Observe(
 
 	// Secrets are removed only now, because the first probe may quote a secret that the last probe has registered.
 	for i := range observations {
-		redactObservation(&observations[i], known)
+		redact.Observation(&observations[i], known)
 	}
 	return observations
 }

@@ -166,7 +166,7 @@ func NewPlan(
 	var listings []*targetListingJob
 	var pending sync.WaitGroup
 	for _, module := range suite.Modules() {
-		for _, probe := range requiredProbes(module, selection, scope) {
+		for _, probe := range RequiredProbes(module, selection, scope) {
 			listing := &targetListingJob{subject: module.Name, probe: probe}
 			listings = append(listings, listing)
 			pending.Go(func() { listing.run(ctx, scope, host, timeout, timerDelays) })
@@ -186,8 +186,8 @@ func NewPlan(
 	return plan
 }
 
-// requiredProbes returns the probes of the module's checks that are selected and apply to this node.
-func requiredProbes(module *checks.Module, selection Selection, scope checks.Scope) []checks.AnyProbe {
+// RequiredProbes returns the probes of the module's checks that are selected and apply to the scope's own node.
+func RequiredProbes(module *checks.Module, selection Selection, scope checks.Scope) []checks.AnyProbe {
 	self := newProbingNode(scope, scope.Self())
 
 	var probes []checks.AnyProbe

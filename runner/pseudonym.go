@@ -10,6 +10,8 @@ import (
 
 	"carbonio-check/internal/errorlines"
 	"carbonio-check/internal/lazyregexp"
+
+	"carbonio-check/internal/redact"
 )
 
 // accountNamePattern matches a mail address, or the uid in the DN of an LDAP account.
@@ -44,13 +46,13 @@ func (n Node) Pseudonymised(key []byte) Node {
 	n.Observations = slices.Clone(n.Observations)
 	for i := range n.Observations {
 		observation := &n.Observations[i]
-		rewriteObservationStrings(observation, replaceAccounts)
-		observation.Target.Ask = mapJSONStrings(observation.Target.Ask, replaceAccounts)
+		redact.RewriteObservationStrings(observation, replaceAccounts)
+		observation.Target.Ask = redact.MapJSONStrings(observation.Target.Ask, replaceAccounts)
 	}
 
 	settings := make(map[string]json.RawMessage, len(n.Settings))
 	for name, value := range n.Settings {
-		settings[name] = mapJSONStrings(value, replaceAccounts)
+		settings[name] = redact.MapJSONStrings(value, replaceAccounts)
 	}
 	n.Settings = settings
 	return n

@@ -14,6 +14,8 @@ import (
 	"slices"
 
 	"carbonio-check/platform"
+
+	"carbonio-check/internal/redact"
 )
 
 // The lines of a version 1 file.
@@ -114,7 +116,7 @@ func upgradeFromV1(lines [][]byte) [][]byte {
 
 // decodeLineV1 decodes a line, and redacts the secrets that 0.1.0 did not recognise.
 func decodeLineV1(line []byte, destination any) error {
-	redacted := mapJSONStrings(line, func(_, text string) string { return platform.Redact(text) })
+	redacted := redact.MapJSONStrings(line, func(_, text string) string { return platform.Redact(text) })
 
 	decoder := json.NewDecoder(bytes.NewReader(redacted))
 	decoder.UseNumber() // Some numbers have 64 bits, which a float64 would round.

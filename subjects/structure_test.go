@@ -47,6 +47,7 @@ var allowedImports = map[string][]string{
 	"internal/probeerr":     {"checks"},
 	"internal/mailsetup":    {"checks", "platform"},
 	"internal/proxmox":      {"checks"},
+	"internal/redact":       {"checks"},
 	"internal/redundancy":   {"checks", "platform"},
 	"internal/responsetime": {"checks"},
 	"internal/secrets":      {"checks", "platform"},

@@ -17,6 +17,7 @@ output     the file on the control node that receives the program's output
 clean_up   whether to clean up after a successful step. A failed step always cleans up
 
 The request is not an argument, because it may hold secrets and Ansible can log arguments.
+The program on the control node decides which of these secrets a node gets.
 Tasks set "timeout: 0", because the plugin limits each command itself.
 """
 
@@ -29,8 +30,10 @@ import fcntl
 import gzip
 import json
 import os
+import re
 import shlex
 import signal
+import subprocess
 import time
 import uuid
 
@@ -44,6 +47,10 @@ from ansible.utils.display import Display
 SHORT_COMMAND_SECONDS = 120
 # The time that a node gets after the deadline to send its results, and again to clean up.
 GRACE_SECONDS = 15
+
+# sudo's "sorry, you must have a tty to run sudo". Its translations keep these two words, in either order.
+# The pattern must not match "no tty present and no askpass program specified", which is about a password.
+REQUIRETTY_PATTERN = re.compile(r"^sudo: (?=.*tty)(?=.*sudo)", re.IGNORECASE | re.MULTILINE)
 
 # A Reply is the result of one shell function.
 Reply = collections.namedtuple("Reply", "stdout stderr status")
@@ -127,21 +134,24 @@ class ActionModule(ActionBase):
         self.prepare()
         # At its deadline the program exits and prints the results so far. Status 130 means that it was interrupted.
         seconds = self.seconds_left()
-        call = self.program_call("observe", f"--deadline={seconds}s")
+        call = self.program_call(self.narrow_request(), "observe", f"--deadline={seconds}s")
         self.finish_step(call, seconds + GRACE_SECONDS, good_statuses=(0, 130))
+        self.redact_output()
 
     def listen(self):
         self.prepare()
         # The deadline makes the listener release its ports even if nobody stops it.
-        call = self.program_call("listen", f"--deadline={self.seconds_left() + 3 * GRACE_SECONDS}s", self.directory)
+        deadline = f"--deadline={self.seconds_left() + 3 * GRACE_SECONDS}s"
+        call = self.program_call(self.narrow_request("--listener"), "listen", deadline, self.directory)
         self.finish_step(call, min(self.seconds_to_prepare(), SHORT_COMMAND_SECONDS))
 
     def stop_listening(self):
         self.finish_step(["stop_listener", self.directory], self.seconds_to_finish())
 
     def benchmark(self):
-        # The statuses 1 and 3 are verdicts.
-        self.finish_step(self.program_call("s3bench", "--output=json"), self.total_seconds, good_statuses=(0, 1, 3))
+        # The request holds only the keys of the measured bucket. The statuses 1 and 3 are verdicts.
+        call = self.program_call(self.request, "s3bench", "--output=json")
+        self.finish_step(call, self.total_seconds, good_statuses=(0, 1, 3))
 
     def clean_up(self):
         self.directory_state = "left"
@@ -163,13 +173,31 @@ class ActionModule(ActionBase):
         if result["rc"] != 0:
             raise AnsibleError("could not copy the program to the node: " + describe_output(result))
 
-    def program_call(self, command, *arguments):
-        request = base64.b64encode(json.dumps(self.request).encode()).decode()
+    def program_call(self, request, command, *arguments):
         return [
-            "run_program", request, self.directory,
-            self.program, command, "--brief", "--as", self.task_vars["inventory_hostname"],
-            *arguments, *self._task.args.get("arguments", []),
+            "run_program", encode_request(request), self.directory,
+            self.program, command, "--brief", *self.node_arguments(*arguments),
         ]
+
+    def node_arguments(self, *arguments):
+        return ["--as", self.task_vars["inventory_hostname"], *arguments, *self._task.args.get("arguments", [])]
+
+    def narrow_request(self, *flags):
+        """Returns the request with only the secrets that this step needs on this node."""
+        if not self.request.get("private"):
+            return self.request
+        return json.loads(self.run_on_control_node("narrow", *self.node_arguments(*flags)))
+
+    def redact_output(self):
+        """Removes the secrets from the saved output. The node cannot do that for those that it did not get."""
+        if self.request.get("private") and "output" in self._task.args:
+            self.run_on_control_node("redact", "--", self._task.args["output"])
+
+    def run_on_control_node(self, *arguments):
+        """Runs a subcommand of "carbonio-check brief" with the whole request, and returns its output."""
+        command = [os.path.expanduser(self.variable("carbonio_check_program")), "brief", *map(str, arguments)]
+        result = subprocess.run(command, input=encode_request(self.request), capture_output=True, encoding="utf-8", check=False)
+        return successful_output(Reply(result.stdout, result.stderr, result.returncode))
 
     def clean_up_call(self):
         return ["clean_up", self.request["run"], self.keep]
@@ -224,9 +252,16 @@ class ActionModule(ActionBase):
         """Runs a command on the node with the given standard input."""
         command = f"{self._compute_environment_string()} {command}".lstrip()
         with time_limit(activity, seconds):
-            if self._is_pipelining_enabled("new"):
-                return self._low_level_execute_command(command, in_data=stdin)
-            return self.execute_without_pipelining(command, stdin)
+            if not self._is_pipelining_enabled("new"):
+                return self.execute_without_pipelining(command, stdin)
+            result = self._low_level_execute_command(command, in_data=stdin)
+
+        if result["rc"] != 0 and REQUIRETTY_PATTERN.search(result["stderr"]):
+            raise AnsibleError(
+                "sudo requires a terminal (requiretty), and Ansible's pipelining has none; "
+                "add -e ansible_ssh_pipelining=false to Ansible's options, which follow -- in carbonio-check fleet"
+            )
+        return result
 
     def execute_without_pipelining(self, command, stdin):
         """Passes the input in a temporary file, as Ansible does for a module. This is for su and for sudo's requiretty."""
@@ -276,6 +311,10 @@ def pack_once(program, run):
 
     with open(path, "rb") as packed:
         return packed.read()
+
+
+def encode_request(request):
+    return base64.b64encode(json.dumps(request).encode()).decode()
 
 
 def open_private(path, flags):

@@ -116,7 +116,7 @@ func bucketFromRequestOrFlags(
 		return selectBucket(suite, opts)
 	}
 
-	loaded, err := request.ParseConfig(suite)
+	loaded, err := request.Config.Decode(suite)
 	return request.Bucket, loaded, err
 }
 

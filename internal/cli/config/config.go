@@ -36,6 +36,9 @@ type Config struct {
 	// untrustedOwnerByKey maps the key of a setting to the ID of the user who owns the file that set it. The map holds
 	// only the settings from the files of untrusted users.
 	untrustedOwnerByKey map[string]string
+	// siteDistrustReason describes how other users could have changed the file that set the site commands.
+	// It is empty if they could not.
+	siteDistrustReason string
 }
 
 // Scope returns a checks.Scope that holds only the configuration, from which settings can be read.
@@ -82,6 +85,9 @@ func Parse(suite checks.Suite, files []File) (Config, error) {
 		for i, doc := range documents {
 			merged.overrideWithDocument(doc, i == 0)
 			merged.recordUntrustedOwner(doc, file)
+			if _, isSet := doc.settings[siteSetting.Name()]; isSet {
+				merged.siteDistrustReason = file.Unprotected
+			}
 
 			// If this YAML document sets a key again, drop the warning about the key's earlier value.
 			maps.DeleteFunc(valueNotes, func(key, _ string) bool { return doc.settings[key] != nil })

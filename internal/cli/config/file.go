@@ -15,19 +15,17 @@ const (
 	gzipMagic = "\x1f\x8b"
 )
 
-// A File is a configuration file that has been read but not parsed. The fleet command sends it to the nodes.
+// A File is a configuration file that has been read but not parsed.
 type File struct {
-	Path string `json:"file"`
-	// Content is a byte slice so that JSON encodes it in base64.
-	// In plain text, Ansible would evaluate "{{" as a template.
-	Content []byte `json:"text"`
+	Path    string
+	Content []byte
 	// Unprotected describes how other users could have changed the file on the machine where it was read.
 	// It is empty if they could not.
-	Unprotected string `json:"unprotected,omitempty"`
+	Unprotected string
 
 	// IsFromSudoCaller is set if the user who called sudo on this machine supplied the file.
 	// The commands that the file configures may then be programs which that user owns.
-	IsFromSudoCaller bool `json:"-"`
+	IsFromSudoCaller bool
 	// untrustedOwner is the ID of the file's owner, unless that is root, the current user or the caller of sudo.
 	untrustedOwner string
 }

@@ -3,6 +3,9 @@
 // The control node sends each node a [Request] on standard input, as JSON in base64. The node replies on standard
 // output with its observations, compressed and in base64 ([WriteObservations]). Both directions pass through
 // Ansible, which evaluates any text that looks like a template, so free text never travels unencoded.
+//
+// A node gets only the secrets that its probes need ([Request.Narrow]). It cannot remove the others from its
+// observations, so the control node does that ([Request.RedactReply]).
 package fleetproto
 
 import (
@@ -14,7 +17,6 @@ import (
 	"io"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 
@@ -36,8 +38,11 @@ type Request struct {
 	RunID     string              `json:"run"`
 	Program   ProgramInfo         `json:"program"`
 	Inventory *platform.Inventory `json:"inventory"`
-	Config    []config.File       `json:"config,omitempty"`
+	Config    config.Portable     `json:"config,omitzero"`
 	Secrets   []ResolvedSecret    `json:"secrets,omitempty"`
+	// HasPrivateParts is set if the request holds secrets or site commands from the configuration. The playbook then
+	// sends each node only the result of [Request.Narrow].
+	HasPrivateParts bool `json:"private,omitempty"`
 	// Bucket is the bucket that fleet s3bench measures.
 	Bucket platform.Bucket `json:"bucket,omitzero"`
 	// ControlNodeTestsLogins is set if the control node tests the SSH logins itself, so that no node needs to.
@@ -70,14 +75,18 @@ func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths 
 	// Clear the path, because the files in the inventory's directory exist only on the control node.
 	inventory.Path = ""
 
-	configFiles, err := readConfigFiles(configPaths)
+	loaded, err := config.Load(suite, configPaths...)
 	if err != nil {
 		return nil, err
 	}
-	parsed, err := config.Parse(suite, configFiles)
+	// The certificate's files exist only on the control node.
+	delete(loaded.Settings, "certificate")
+
+	portable, err := loaded.Portable()
 	if err != nil {
 		return nil, err
 	}
+	resolved := ResolveSecrets(loaded, loaded.SecretRefs()...)
 
 	program, err := describeRunningBinary(version)
 	if err != nil {
@@ -85,28 +94,13 @@ func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths 
 	}
 
 	return &Request{
-		RunID:     runner.NewID(),
-		Program:   program,
-		Inventory: inventory,
-		Config:    configFiles,
-		Secrets:   ResolveSecrets(parsed, parsed.SecretRefs()...),
+		RunID:           runner.NewID(),
+		Program:         program,
+		Inventory:       inventory,
+		Config:          portable,
+		Secrets:         resolved,
+		HasPrivateParts: len(resolved) > 0 || len(portable.Commands) > 0,
 	}, nil
-}
-
-// readConfigFiles returns the configuration files with absolute paths, so that a node resolves the paths
-// inside them as the control node does.
-func readConfigFiles(paths []string) ([]config.File, error) {
-	files, err := config.ReadFiles(paths)
-	if err != nil {
-		return nil, err
-	}
-
-	for i, file := range files {
-		if files[i].Path, err = filepath.Abs(file.Path); err != nil {
-			return nil, err
-		}
-	}
-	return files, nil
 }
 
 // describeRunningBinary returns the description of the running binary.
@@ -138,21 +132,6 @@ func ReadRequest(stdin io.Reader) (*Request, error) {
 		return nil, errors.New("--brief needs a request from carbonio-check fleet on standard input")
 	}
 	return request, nil
-}
-
-// ParseConfig returns the control node's configuration for use on a node.
-// It leaves out the certificate setting, whose files exist only on the control node.
-func (r *Request) ParseConfig(suite checks.Suite) (config.Config, error) {
-	// Mark the configuration files as supplied by the user who called sudo on this node. With Ansible's --become, that
-	// is the user as whom Ansible logged in and sent the request.
-	files := slices.Clone(r.Config)
-	for i := range files {
-		files[i].IsFromSudoCaller = true
-	}
-
-	parsed, err := config.Parse(suite, files)
-	delete(parsed.Settings, "certificate")
-	return parsed, err
 }
 
 // MatchesTopology reports whether a node's topology is that of the request's inventory.

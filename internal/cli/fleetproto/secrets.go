@@ -3,9 +3,17 @@ package fleetproto
 import (
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 
+	"carbonio-check/checks"
+	"carbonio-check/checks/site"
 	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/redact"
+	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
+	"carbonio-check/runner"
 )
 
 // A ResolvedSecret is a secret that the control node has read for the nodes, or the error from reading it.
@@ -20,7 +28,7 @@ type ResolvedSecret struct {
 // ResolveSecrets reads each secret from this machine's environment or files, unless the configuration file that names
 // the secret belongs to a user who may not read it.
 func ResolveSecrets(loaded config.Config, refs ...platform.SecretRef) []ResolvedSecret {
-	var secrets []ResolvedSecret
+	var resolved []ResolvedSecret
 	for _, ref := range refs {
 		value, err := loaded.ReadSecret(ref)
 
@@ -28,9 +36,9 @@ func ResolveSecrets(loaded config.Config, refs ...platform.SecretRef) []Resolved
 		if err != nil {
 			secret.Error = err.Error()
 		}
-		secrets = append(secrets, secret)
+		resolved = append(resolved, secret)
 	}
-	return secrets
+	return resolved
 }
 
 // LookupSecret returns the secret that the control node sent for ref. On a node it replaces checks.Host.Secret.
@@ -45,4 +53,58 @@ func (r *Request) LookupSecret(ref platform.SecretRef) (string, error) {
 		return string(secret.Value), nil
 	}
 	return "", fmt.Errorf("the control node did not send %s", ref)
+}
+
+// Narrow returns the request for one node, with only the secrets and site commands that the selected checks need there.
+// The scopes are those that the node may turn out to have, such as one for each phase.
+func (r *Request) Narrow(suite checks.Suite, selection runner.Selection, scopes []checks.Scope) (*Request, error) {
+	var neededRefs []platform.SecretRef
+	neededCommands := map[string][][]byte{}
+
+	for _, scope := range scopes {
+		scope = scope.WithSelectedChecks(selection.Has)
+		for _, module := range suite.Modules() {
+			for _, probe := range runner.RequiredProbes(module, selection, scope) {
+				neededRefs = append(neededRefs, secrets.FindRefsOfProbe(probe, scope)...)
+			}
+		}
+
+		for _, probe := range runner.RequiredProbes(site.Module, selection, scope) {
+			commands, err := probe.Plan(scope, checks.Host{})
+			if err != nil {
+				return nil, err
+			}
+			for _, command := range commands {
+				neededCommands[command.Target.Name] = r.Config.Commands[command.Target.Name]
+			}
+		}
+	}
+
+	narrowed := *r
+	narrowed.Config.Commands = neededCommands
+	narrowed.Secrets = xslices.Filter(r.Secrets, func(secret ResolvedSecret) bool {
+		return slices.Contains(neededRefs, secret.Ref)
+	})
+	return &narrowed, nil
+}
+
+// RedactReply removes all secrets of the request from a node's observations, and reports whether it changed any.
+// A log on the node may quote a secret that the node was not sent.
+func (r *Request) RedactReply(node *runner.Node) bool {
+	var known secrets.Set
+	for _, secret := range r.Secrets {
+		known.Add(string(secret.Value))
+	}
+
+	var names []string
+	for _, observation := range node.Observations {
+		names = append(names, observation.Target.Name, observation.Target.Node, observation.Target.Address)
+	}
+	known.KeepNames(names)
+
+	original := slices.Clone(node.Observations)
+	for i := range node.Observations {
+		redact.Observation(&node.Observations[i], &known)
+	}
+	return !reflect.DeepEqual(original, node.Observations)
 }

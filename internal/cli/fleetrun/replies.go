@@ -1,7 +1,9 @@
 package fleetrun
 
 import (
+	"bytes"
 	"errors"
+	"os"
 	"strings"
 
 	"carbonio-check/checks/control"
@@ -58,4 +60,20 @@ func readNodeReply(reader *runner.Reader, request *fleetproto.Request, host, pat
 		node.UpdateObservations(listeners[0])
 	}
 	return node, nil
+}
+
+// RedactReplyFile removes the request's secrets from the observations that a node has sent, in the file at path.
+// It leaves a damaged file as it is, because a new file would hide the damage from the reader that judges it.
+func RedactReplyFile(request *fleetproto.Request, path string) error {
+	nodes, err := records.ReadFile(&runner.Reader{}, path)
+	isIntact := err == nil && len(nodes) == 1 && nodes[0].Fault == ""
+	if !isIntact || !request.RedactReply(&nodes[0]) {
+		return nil
+	}
+
+	var encoded bytes.Buffer
+	if err := fleetproto.WriteObservations(&encoded, nodes[0]); err != nil {
+		return err
+	}
+	return os.WriteFile(path, encoded.Bytes(), 0o600)
 }

@@ -117,7 +117,7 @@ func LoadConfig(suite checks.Suite, opts Options) (config.Config, error) {
 	var loaded config.Config
 	var err error
 	if opts.FleetRequest != nil {
-		loaded, err = opts.FleetRequest.ParseConfig(suite)
+		loaded, err = opts.FleetRequest.Config.Decode(suite)
 	} else {
 		loaded, err = config.Load(suite, opts.ConfigPaths...)
 	}

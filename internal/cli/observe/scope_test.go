@@ -21,6 +21,12 @@ import (
 func TestScopeOfAFleetNode(t *testing.T) {
 	inventory, err := platform.ParseInventory("inventory", strings.NewReader("[mtaServers]\nmta1.example.com\n"))
 	require.NoError(t, err)
+	env := newTestEnv(t)
+	loaded, err := config.Parse(env.Suite, []config.File{{Path: "/etc/config.yaml", Content: []byte("policy: {mtu: 0}")}})
+	require.NoError(t, err)
+	portable, err := loaded.Portable()
+	require.NoError(t, err)
+
 	opts := Options{
 		Root:         t.TempDir(),
 		Phase:        checks.Preinstall,
@@ -29,12 +35,11 @@ func TestScopeOfAFleetNode(t *testing.T) {
 		ListenFile:   "/run/listening",
 		FleetRequest: &fleetproto.Request{
 			Inventory:              inventory,
-			Config:                 []config.File{{Path: "/etc/config.yaml", Content: []byte("policy: {mtu: 0}")}},
+			Config:                 portable,
 			ControlNodeTestsLogins: true,
 		},
 	}
 
-	env := newTestEnv(t)
 	selection, err := SelectChecks(env.Suite, []string{"inventory"}, nil)
 	require.NoError(t, err)
 	scope, _, err := BuildScope(t.Context(), env, opts, selection)
@@ -42,8 +47,7 @@ func TestScopeOfAFleetNode(t *testing.T) {
 
 	assert.Equal(t, "mta1.example.com", scope.Self().Node)
 	assert.Equal(t, checks.Settings{"--trace": true, "policy.mtu": 576}, scope.Settings)
-	require.Len(t, scope.Notes, 1)
-	assert.Contains(t, scope.Notes[0], "policy.mtu: 0 is out of range")
+	assert.Empty(t, scope.Notes, "the control node reports that policy.mtu is out of range")
 
 	listenFile, _ := network.ListenFile.Value(scope)
 	assert.Equal(t, "/run/listening", listenFile)
