@@ -50,6 +50,7 @@ var allowedImports = map[string][]string{
 	"internal/redact":       {"checks"},
 	"internal/redundancy":   {"checks", "platform"},
 	"internal/responsetime": {"checks"},
+	"internal/safecmd":      {"checks/shell"},
 	"internal/secrets":      {"checks", "platform"},
 	"internal/sizing":       {"checks", "platform"},
 	"internal/soleserver":   {"checks", "platform"},

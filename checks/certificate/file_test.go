@@ -138,7 +138,7 @@ func TestServiceCanReadItsKey(t *testing.T) {
 
 		got := checkstest.RenderFindings(checkstest.ObserveAndJudge(t, Module, scope, host))
 		assert.Equal(t, test.wantFail, strings.Contains(got, "fail certificate.key"), name)
-		assert.Equal(t, test.wantFail, strings.Contains(got, "chown --no-dereference zextras:zextras /"+conf+test.file+"\n"), name)
+		assert.Equal(t, test.wantFail, strings.Contains(got, "chown --no-dereference zextras:zextras /"+conf+test.file+" &&\n"), name)
 	}
 }
 

@@ -191,7 +191,7 @@ func judgeAccessDenial(result certFilesResult, barrier fileAccessDenial) checks.
 
 	// The user zextras can plant a symbolic link here, so root must not follow one.
 	return finding.WithRemedy(checks.Fixf("Make the user zextras the owner of %s.", denied).
-		RunHere("chown --no-dereference zextras:zextras %s\n%s", denied, fix.AsUser("zextras", "chmod u+rX %s", denied)))
+		RunHere("chown --no-dereference zextras:zextras %s &&\n%s", denied, fix.AsUser("zextras", "chmod u+rX %s", denied)))
 }
 
 func judgeChain(result certFilesResult, data certFilesData) checks.Finding {

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform/text"
 )
 
@@ -91,8 +92,8 @@ func judgeSwappedFiles(result certFilesResult) checks.Finding {
 	}
 
 	return finding.WithRemedy(checks.Fixf("Swap the two files.").
-		RunHere("! grep -q CERTIFICATE %s &&\n  mv %[1]s %[2]s.exchanged &&\n  mv %[2]s %[1]s &&\n  mv %[2]s.exchanged %[2]s",
-			certFile, keyFile))
+		RunHere("! grep -q CERTIFICATE %s &&\n  mv --backup=numbered %[1]s %[2]s.exchanged &&\n"+
+			"  mv %[2]s %[1]s &&\n  mv %[2]s.exchanged %[2]s", certFile, keyFile))
 }
 
 func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile) checks.Finding {
@@ -171,7 +172,7 @@ func judgePEMDamage(basis checks.Basis, file observedFile) checks.Finding {
 
 	var repair shell.Command
 	if damage.sedScript != "" {
-		repair = shell.Commandf("sed -i -E --follow-symlinks %s %s", shell.Quote(damage.sedScript), file.name)
+		repair = safecmd.Edit(file.name, "sed -i -E --follow-symlinks %s %s", shell.Quote(damage.sedScript), file.name)
 	}
 
 	if file.Flaw != (text.EncodingProblem{}) {
@@ -232,5 +233,5 @@ func extractPKCS12Remedy(archive observedFile, allFiles []observedFile) checks.R
 	commands = append(commands, convertInPlaceCommand(archive.name, kind, shell.Commandf("openssl pkcs12 "+options)))
 	return checks.Fixf("Extract PEM files from the PKCS #12 archive. The archive is kept as a numbered backup. OpenSSL prompts for the password. "+
 		"For an old archive, OpenSSL 3 also needs the -legacy option.").
-		RunHere("%s", shell.Join(" &&\n", commands...))
+		RunHere("%s", safecmd.Chain(commands...))
 }

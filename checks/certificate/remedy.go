@@ -1,20 +1,23 @@
 package certificate
 
 import (
+	"path"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
 // certbotTimerUnit renews the certificates of Carbonio's certbot. The package leaves it disabled.
 const certbotTimerUnit = "carbonio-certbot.timer"
 
-// reloadProxyRemedy makes nginx load its certificates. The source is proxyctl.sh in carbonio-core-utils.
-var reloadProxyRemedy = checks.Fixf("Reload nginx so that it reads its certificates again.").
-	RunHere("%s", fix.AsZextras("/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload"))
+// reloadProxyCommand makes nginx load its certificates. The source is proxyctl.sh in carbonio-core-utils.
+var reloadProxyCommand = fix.AsZextras("/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload")
+
+var reloadProxyRemedy = checks.Fixf("Reload nginx so that it reads its certificates again.").RunHere("%s", reloadProxyCommand)
 
 // reloadRemedy returns the remedy that makes a service load its deployed certificate.
 func reloadRemedy(service certPurpose, system checks.OS) checks.Remedy {
@@ -49,7 +52,7 @@ func requestCertificateRemedy(names ...string) checks.Remedy {
 }
 
 // convertInPlaceCommand returns a command that replaces a file with the converter's output if the converter succeeds.
-// The file keeps its owner, and the original stays as a numbered backup.
+// The file keeps its owner, a symbolic link stays one, and the original stays as a numbered backup.
 func convertInPlaceCommand(file string, kind cryptoObjectKind, converter shell.Command) shell.Command {
 	return convertFileCommand(file, file, kind, converter)
 }
@@ -73,7 +76,7 @@ func convertFileCommand(source, destination string, kind cryptoObjectKind, conve
 		shell.Commandf("cp -p %s %s", source, temporary),
 		hideKey,
 		shell.Commandf("%s -in %s > %s", converter, source, temporary),
-		shell.Commandf("mv --backup=numbered %s %s", temporary, destination),
+		shell.Commandf(`mv --backup=numbered %s "$(realpath %s)"`, temporary, shell.Commandf("%s", destination)),
 	)
 }
 
@@ -96,13 +99,15 @@ func (c observedCertificate) renewalRemedy(scope checks.Scope) checks.Remedy {
 	case purposeCarbonioCA:
 		return renewCarbonioCARemedy(scope, c.Common)
 	case purposeMailDomain:
-		return checks.Fixf("Upload the renewed certificate in the Admin Panel, then deploy it to the proxy.").
-			RunHere("%s", fix.AsZextras("/opt/zextras/libexec/zmdomaincertmgr deploycrts")).
-			Then(reloadProxyRemedy)
+		return checks.Fixf("Upload the renewed certificate in the Admin Panel, then deploy it to the proxy and reload nginx.").
+			RunHere("%s", safecmd.Chain(
+				fix.AsZextras("%s", safecmd.BackupDirectory(domainCertsDir)),
+				fix.AsZextras("/opt/zextras/libexec/zmdomaincertmgr deploycrts"),
+				reloadProxyCommand,
+			))
 	case purposeCertbot:
-		return checks.Fixf("Renew the certificate with Carbonio's certbot.").
-			RunHere("%s", fix.AsZextras("certbot renew")).
-			Then(reloadProxyRemedy)
+		return checks.Fixf("Renew the certificate with Carbonio's certbot, and reload nginx.").
+			RunHere("%s", safecmd.Chain(fix.AsZextras("certbot renew"), reloadProxyCommand))
 	case purposeMesh:
 		return checks.Fixf("Find out which CA issued the certificate, and renew it with that CA.").
 			RunHere("openssl x509 -noout -issuer -dates -in %s", c.target).
@@ -115,6 +120,7 @@ func (c observedCertificate) renewalRemedy(scope checks.Scope) checks.Remedy {
 	}
 
 	// Without -deploy, zmcertmgr would also overwrite a commercial certificate of the node's other services.
+	// createcrt first copies all keys and certificates to a dated directory (backupSSLDirs in certmgr.pl).
 	return checks.Fixf("Create a new self-signed certificate, and deploy it for this service only.").
 		RunHere("%s", fix.AsZextras("zmcertmgr createcrt -new -days 1825 && zmcertmgr deploycrt self -deploy %s",
 			zmcertmgrServiceNames[c.use])).
@@ -131,16 +137,20 @@ func renewCarbonioCARemedy(scope checks.Scope, commonName string) checks.Remedy 
 		master = node.Name
 	}
 
+	// Unlike createcrt, createca makes no backup.
 	remedy := checks.Fixf("Renew the CA on the LDAP master. The CA's key does not change, so existing certificates stay valid.").
-		RunOn(master, "%s", fix.AsZextras("zmcertmgr createca -new && zmcertmgr deployca"))
+		RunOn(master, "%s", safecmd.Chain(
+			fix.AsZextras("%s", safecmd.BackupDirectory(path.Dir(localCAPath))),
+			fix.AsZextras("zmcertmgr createca -new && zmcertmgr deployca"),
+		))
 	if scope.Scenario() == checks.SingleServer {
 		return remedy.Then(checks.Fixf("Then restart Carbonio."))
 	}
 
 	return remedy.Then(
 		checks.Fixf("Then, on every other node, rename the old CA file and download the new one from LDAP.").
-			Run("%s", shell.Lines(
-				fix.AsZextras("mv --backup=numbered %s %[1]s.old", localCAPath),
+			Run("%s", safecmd.Chain(
+				fix.AsZextras("%s", safecmd.MoveAside(localCAPath)),
 				fix.AsZextras("zmcertmgr createca && zmcertmgr deployca"),
 			)),
 		checks.Fixf("Then restart Carbonio on one node at a time."),

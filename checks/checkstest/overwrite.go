@@ -79,13 +79,19 @@ func remedyInputOutputPairs(findings []checks.Finding) map[inputOutputFilePair]b
 	return clashes
 }
 
-// findOverwrittenInput returns the first file that a script reads and later overwrites, or "". One pattern is allowed:
-// "convert FILE > NEW && mv NEW FILE". There, mv or cp replaces the file only if every command since the read has
-// succeeded.
+// findOverwrittenInput returns the first file that a script reads and later overwrites, or "". Two patterns are allowed.
+// In "convert FILE > NEW && mv NEW FILE", mv or cp replaces the file only if every command since the read has
+// succeeded. In "cp --backup=numbered FILE COPY && convert COPY > FILE", a copy remains.
 func findOverwrittenInput(script string) string {
 	lastReadInChain := map[string]int{}
+	backedUpInChain := map[string]int{}
 	var created []string
 	for _, command := range parseShellCommands(script) {
+		if command.isBackup {
+			backedUpInChain[command.reads[0]] = command.chain
+			continue
+		}
+
 		for _, input := range command.reads {
 			lastReadInChain[input] = command.chain
 		}
@@ -95,7 +101,9 @@ func findOverwrittenInput(script string) string {
 				readsItself := slices.Contains(command.reads, input)
 				isSafeReplacement := command.isCopy && chain == command.chain && !readsItself
 				isOwnTemporary := slices.Contains(created, output) && !readsItself
-				if mayBeSameFile(input, output) && !isSafeReplacement && !isOwnTemporary {
+				backupChain, isBackedUp := backedUpInChain[output]
+				hasBackup := isBackedUp && backupChain == command.chain && !readsItself
+				if mayBeSameFile(input, output) && !isSafeReplacement && !isOwnTemporary && !hasBackup {
 					return output
 				}
 			}

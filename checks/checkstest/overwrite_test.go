@@ -17,6 +17,8 @@ func TestOverwritten(t *testing.T) {
 		"cp a a":                                    "a",
 		"sed s/x/y/ a > b &&\n mv b a":              "",
 		"cp -p a b && sed s/x/y/ a > b && mv b a":   "",
+		"cp --backup=numbered a b && iconv b > a":   "",
+		"cp --backup=numbered a b && iconv a > a":   "a",
 		"mv a a.bad\necho x > a":                    "",
 		"sed -i /x/d a; echo 'a > a' >> a # a > a":  "",
 		"cat /dev/null a >/dev/null 2>&1; ps -o a=": "",

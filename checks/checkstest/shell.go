@@ -13,6 +13,8 @@ type shellCommand struct {
 	name          string
 	reads, writes []string
 	isCopy        bool
+	// isBackup is set for a copy that keeps both its source and any earlier copy.
+	isBackup bool
 	// chain numbers the command chains of a script. Commands that are joined by && or | have the same number.
 	chain int
 }
@@ -103,6 +105,7 @@ func newShellCommand(words []string, chain int) shellCommand {
 	last := len(command.reads) - 1
 	if last > 0 && slices.Contains(fileCopyPrograms, command.name) && !slices.Contains(words, "-d") {
 		command.isCopy = true
+		command.isBackup = command.name == "cp" && slices.Contains(words, "--backup=numbered")
 		command.writes = append(command.writes, command.reads[last])
 		command.reads = command.reads[:last]
 	}

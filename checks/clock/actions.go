@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 )
 
 // startTimeService starts a time service, and enables it at boot. The zero value starts the one that systemd prefers.
@@ -113,7 +114,7 @@ type insertTimeSection struct{ Path string }
 
 // Command implements [checks.Action]. The script keeps the last header in sed's hold space.
 func (a insertTimeSection) Command() shell.Command {
-	return shell.Commandf(
+	return safecmd.Edit(a.Path,
 		`sed -E -i --follow-symlinks '/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{x; /^\s*\[Time\]\s*$/!{s/.*/[Time]/p}; x}' %s`,
 		a.Path)
 }

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -143,7 +144,8 @@ func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
 	remedy := checks.Fixf("If the reference clock was removed permanently and public time servers are allowed, use "+
 		"%s instead.", server)
 	for _, device := range n.machine.Config.MissingDevices {
-		remedy = remedy.RunHere(`sed -E -i --follow-symlinks 's|^\s*refclock\s.*%s\b|# &|I' %s`, device, file)
+		remedy = remedy.RunHere("%s",
+			safecmd.Edit(file, `sed -E -i --follow-symlinks 's|^\s*refclock\s.*%s\b|# &|I' %s`, device, file))
 	}
 	return remedy.Do(fix.AddLine{Path: file, Line: "server " + server + " iburst"}).Then(n.restartServiceRemedy())
 }

@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
@@ -117,12 +118,14 @@ var FleetNodesCheck = &checks.Check{
 // It installs Ansible 9, with ansible-core 2.16. Later versions do not work with Python 3.6, which RHEL 8 nodes have.
 func installAnsibleRemedy(ubuntuPython string) checks.Remedy {
 	createEnvironment := shell.PerOS(
-		shell.Commandf("apt-get install -y %s-venv\n%[1]s -m venv /usr/local/lib/ansible", ubuntuPython),
-		shell.Commandf("dnf install -y python3.12\npython3.12 -m venv /usr/local/lib/ansible"),
+		shell.Commandf("apt-get install -y %s-venv &&\n%[1]s -m venv /usr/local/lib/ansible", ubuntuPython),
+		shell.Commandf("dnf install -y python3.12 &&\npython3.12 -m venv /usr/local/lib/ansible"),
 	)
-	return checks.Fixf("Install the full Ansible 9 package in a separate virtual environment.").RunHere(`%s
-/usr/local/lib/ansible/bin/pip install 'ansible<10' netaddr
-ln -sf /usr/local/lib/ansible/bin/ansible* /usr/local/bin/`, createEnvironment)
+	return checks.Fixf("Install the full Ansible 9 package in a separate virtual environment.").RunHere("%s", safecmd.Chain(
+		createEnvironment,
+		shell.Commandf("/usr/local/lib/ansible/bin/pip install 'ansible<10' netaddr"),
+		shell.Commandf("ln -s --backup=numbered /usr/local/lib/ansible/bin/ansible* /usr/local/bin/"),
+	))
 }
 
 var inventoryCheck = &checks.Check{

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -129,7 +131,7 @@ func (m controllerResult) judgeCollection(
 		return mismatchVerdict(m, name, "the installed collection %s is for Carbonio %s, but the expected release is %s", name, release.Series(), expected.Series()).
 			Got("%s in %s", active.Version, active.Path).
 			Want("%s.x", expected.Series()).
-			WithRemedy(installCollectionRemedy(name, expected))
+			WithRemedy(active.replaceRemedy(expected))
 	}
 
 	if i := slices.IndexFunc(shadowed, func(c collection) bool { return c.Version != active.Version }); i >= 0 {
@@ -159,8 +161,21 @@ func installCollectionRemedy(name string, release platform.Release) checks.Remed
 		return checks.Fixf("Install the newest version of %s.", name).RunHere("ansible-galaxy collection install %s -U", name)
 	}
 	return checks.Fixf("Install %s for Carbonio %s.", name, release.Series()).
-		RunHere("ansible-galaxy collection install '%s:>=%d.%d.0,<%d.%d.0' --force",
-			name, release.Year, release.Month, release.Year, release.Month+1)
+		RunHere("%s", installCollectionCommand(name, release))
+}
+
+func installCollectionCommand(name string, release platform.Release) shell.Command {
+	return shell.Commandf("ansible-galaxy collection install '%s:>=%d.%d.0,<%d.%d.0' --force",
+		name, release.Year, release.Month, release.Year, release.Month+1)
+}
+
+// replaceRemedy returns a remedy that replaces this copy of the collection with the version for a Carbonio release.
+// ansible-galaxy deletes the copy, which may hold someone's changes. The backup goes to the home directory, because the
+// user may be unable to write beside the copy.
+func (c collection) replaceRemedy(release platform.Release) checks.Remedy {
+	backup := shell.Commandf("cp -aT --backup=numbered %s ~/%s", c.Path+"/", c.Name+".before-fix.bak")
+	return checks.Fixf("Keep a copy of the installed collection, and install %s for Carbonio %s.", c.Name, release.Series()).
+		RunHere("%s", safecmd.Chain(backup, installCollectionCommand(c.Name, release)))
 }
 
 // removeRemedy returns a remedy that takes this copy of the collection out of Ansible's search path, unless another

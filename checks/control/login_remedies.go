@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 )
 
 const defaultSSHPort = 22
@@ -67,8 +68,9 @@ func restrictedLoginRemedy(result loginResult, outcome loginOutcome, working wor
 			`-b -m replace -a 'path=/root/.ssh/authorized_keys regexp="^no-port-forwarding.*exit 142. " backup=true'`)
 	}
 
+	const keysPath = "/root/.ssh/authorized_keys"
 	return allowRoot.
-		RunOn(node, `sed -i.bak 's/^no-port-forwarding.*exit 142" //' /root/.ssh/authorized_keys`).
+		RunOn(node, "%s", safecmd.Edit(keysPath, `sed -i --follow-symlinks 's/^no-port-forwarding.*exit 142" //' %s`, keysPath)).
 		Then(useAnotherUserRemedy)
 }
 
@@ -108,11 +110,15 @@ func acceptHostKeyRemedy(params loginParams) checks.Remedy {
 }
 
 func forgetHostKeyRemedy(params loginParams) checks.Remedy {
-	sentence := checks.Fixf("Remove the old host key, but only if the node was reinstalled.")
+	forget := shell.Commandf("ssh-keygen -R %s", params.Host)
 	if params.hasOwnPort() {
-		return sentence.RunHere("ssh-keygen -R '[%s]:%d'", params.Host, params.Port)
+		forget = shell.Commandf("ssh-keygen -R '[%s]:%d'", params.Host, params.Port)
 	}
-	return sentence.RunHere("ssh-keygen -R %s", params.Host)
+
+	// ssh-keygen makes a backup too, but overwrites it with the next node's key removed.
+	backup := shell.Commandf("cp -p --backup=numbered ~/.ssh/known_hosts ~/.ssh/known_hosts.before-fix.bak")
+	return checks.Fixf("Remove the old host key, but only if the node was reinstalled.").
+		RunHere("%s", safecmd.Chain(backup, forget))
 }
 
 // tryEachSSHKeyRemedy returns a remedy that tries the user's SSH keys one at a time, to find a key that a node accepts.

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -143,8 +144,14 @@ func (a OpenToEveryone) Remedy() checks.Remedy {
 }
 
 var saveIPTablesRemedy = checks.Fixf("Save the rules, so that they outlast a reboot. If a script of your own loads them, "+
-	"add the rule to that script instead. On Ubuntu, the command needs the package iptables-persistent.").
-	RunHere("%s", shell.PerOS(shell.Commandf("netfilter-persistent save"), shell.Commandf("service iptables save")))
+	"add the rule to that script instead. On Ubuntu, the file comes from the package iptables-persistent.").
+	RunHere("%s", shell.PerOS(saveIPTablesCommand("/etc/iptables/rules.v4"), saveIPTablesCommand("/etc/sysconfig/iptables")))
+
+// saveIPTablesCommand returns the commands that replace the saved rules with the active ones. The file may hold comments
+// and rules that are not active. Unlike "netfilter-persistent save", they leave the rules for IPv6 alone.
+func saveIPTablesCommand(file string) shell.Command {
+	return safecmd.Edit(file, "iptables-save > %s", file)
+}
 
 // Command implements [checks.Action].
 func (a OpenToEveryone) Command() shell.Command {
@@ -236,7 +243,10 @@ func (a ClosePorts) Command() shell.Command {
 		rules := richRuleSet{zone: zone, side: "destination", action: "reject", addresses: []netip.Addr{a.Address}, ports: a.Ports}
 		commands = shell.Lines(commands, rules.commands())
 	}
-	return commands
+
+	// The ports must stay open if an exception could not be added. "&&" cannot ensure that, because a loop reports only
+	// the result of its last command. The subshell keeps the option from ending the administrator's session.
+	return shell.Commandf("(set -e\n%s\n)", commands)
 }
 
 // overridesChosenSource reports whether a rule opens one of the ports to an interface or a source, such as an office,

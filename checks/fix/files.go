@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform/text"
 )
 
@@ -33,7 +34,7 @@ func (a WriteFile) Command() shell.Command {
 	}
 
 	// The mode is set because a hardened root has a umask of 027 or 077.
-	return shell.Lines(createDirectory, write, shell.Commandf("chmod 644 %s", a.Path))
+	return safecmd.Chain(createDirectory, safecmd.BackupIfPresent(a.Path), write, shell.Commandf("chmod 644 %s", a.Path))
 }
 
 // Automation implements [checks.AutomatableAction].

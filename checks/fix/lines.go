@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 )
 
 // ReplaceLine replaces an entry, and keeps the comment at the end of its line.
@@ -64,7 +65,7 @@ type AddLine struct {
 // Command implements [checks.Action].
 func (a AddLine) Command() shell.Command {
 	// Unlike "echo >>", sed starts a new line even if the file lacks its final newline.
-	return shell.Commandf("grep -qxF %s %s || %s", a.Line, a.Path, sedCommand(a.Path, "$a "+a.Line, a.Line))
+	return shell.Commandf("grep -qxF %s %s || { %s; }", a.Line, a.Path, sedCommand(a.Path, "$a "+a.Line, a.Line))
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -101,13 +102,13 @@ func wordsPattern(entry, separator string) string {
 	return strings.Join(strings.Fields(regexp.QuoteMeta(entry)), separator)
 }
 
-// sedCommand returns the command that runs a script on a file. It is refused unless the observed values that the script
-// was made from are harmless.
+// sedCommand returns the commands that back up a file and run a script on it. They are refused unless the observed
+// values that the script was made from are harmless.
 func sedCommand(path, script string, values ...string) shell.Command {
 	if !shell.IsHarmless(values...) {
 		return shell.Refused
 	}
-	return shell.Commandf("sed -E -i --follow-symlinks %s %s", shell.Quote(script), path)
+	return safecmd.Edit(path, "sed -E -i --follow-symlinks %s %s", shell.Quote(script), path)
 }
 
 // ReplaceTask returns a task that replaces all matches of a regular expression of Python in a file.

@@ -252,7 +252,7 @@ func FuzzJudge(f *testing.F) {
 		f.Add(s)
 	}
 
-	safePattern := regexp.MustCompile(`^[A-Za-z0-9.:_ /'"%\\$+>()^|,#*&;?{}\[\]\n-]*$`)
+	safePattern := regexp.MustCompile(`^[A-Za-z0-9.:_= /'"%\\$+>()^|,#*&;?{}\[\]\n-]*$`)
 
 	f.Fuzz(func(t *testing.T, text string) {
 		targets := map[string]bool{}

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -105,7 +106,9 @@ func (l *linter) renameGroupRemedy(misspelling, name string) checks.Remedy {
 	if l.inventory.YAML || !shell.IsPlain(misspelling) {
 		return remedy
 	}
-	return remedy.Run(`sed -i -E --follow-symlinks 's|^\[%s([]:])|[%s\1|' %s`, misspelling, name, l.inventory.File)
+
+	file := l.inventory.File
+	return remedy.Run("%s", safecmd.Edit(file, `sed -i -E --follow-symlinks 's|^\[%s([]:])|[%s\1|' %s`, misspelling, name, file))
 }
 
 // declareGroupRemedy returns the remedy that adds an empty group to the inventory.

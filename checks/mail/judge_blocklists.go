@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -142,5 +143,5 @@ func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
 	})
 
 	return checks.Fixf("Disable this blocklist on all MTAs until it works again.").
-		RunOn(node, "%s", shell.Lines(commands...))
+		RunOn(node, "%s", safecmd.Chain(commands...))
 }

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -125,7 +126,7 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 			return shell.Commandf("chgrp %s %s && chmod g+r %[2]s", data.MailGroup, file)
 		})
 		remedy = remedy.Then(checks.Fixf("Let the group %s read the tables. They hold a password, so do not open them to everybody.",
-			data.MailGroup).RunHere("%s", shell.Lines(commands...)))
+			data.MailGroup).RunHere("%s", safecmd.Chain(commands...)))
 	}
 
 	return finding.Got("%s", strings.Join(evidence, "\n")).

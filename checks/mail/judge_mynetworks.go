@@ -9,7 +9,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/checks/fix"
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -60,10 +59,9 @@ func judgeTrustedClients(scope checks.Scope, basis checks.Basis, mta string, dat
 
 	finding := openRelayCheck.Skip(basis, mta, "the open relay test for %s must run on a machine outside mynetworks", mta)
 	if len(problems) > 0 {
-		command := fix.AsZextras("carbonio prov ms %s zimbraMtaMyNetworks %s", mta, strings.Join(corrected, " "))
 		finding = openRelayCheck.Warn(basis, mta, "%s", checks.JoinTexts(problems, "; ")).
 			Want("the platform's nodes, and no strangers").
-			WithRemedy(advice.RunOn(mta, "%s", command).Or(advice))
+			WithRemedy(advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected)).Or(advice))
 	}
 	if isMissing && len(problems) == 1 {
 		finding = finding.CausedBy(untrustedNodeRef(mta))

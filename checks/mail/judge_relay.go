@@ -98,8 +98,7 @@ func correctMynetworksRemedy(advice checks.Remedy, scope checks.Scope, mta strin
 		}
 	}
 
-	return advice.RunOn(mta, "%s",
-		fix.AsZextras("carbonio prov ms %s zimbraMtaMyNetworks %s", mta, strings.Join(corrected.Networks, " ")))
+	return advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected.Networks))
 }
 
 // formatMynetworksEntry returns a network as Postfix spells it, with an IPv6 address in brackets.

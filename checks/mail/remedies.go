@@ -10,7 +10,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
@@ -43,7 +45,16 @@ func brokenResolverCauses(mta string) []checks.FindingRef {
 func trustAddressRemedy(mta string, address netip.Addr, networks []string) checks.Remedy {
 	advice := checks.Fixf("Add the node's address to mynetworks. If the address has changed, remove the old one.")
 	corrected := slices.Concat([]string{formatSingleAddress(address)}, networks)
-	return advice.RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaMyNetworks %s", mta, strings.Join(corrected, " "))).Or(advice)
+	return advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected)).Or(advice)
+}
+
+// setMynetworksCommand returns the commands that replace an MTA's list of trusted networks in LDAP. They first append
+// the old list to a file, because the new one derives from Postfix's copy, and LDAP may have had other entries.
+func setMynetworksCommand(mta string, networks []string) shell.Command {
+	return safecmd.Chain(
+		shell.Commandf("%s >> ~/mynetworks.before-fix.bak", fix.AsZextras("carbonio prov gs %s zimbraMtaMyNetworks", mta)),
+		fix.AsZextras("carbonio prov ms %s zimbraMtaMyNetworks %s", mta, strings.Join(networks, " ")),
+	)
 }
 
 // refusalRemedy returns the fix for an error with which Postfix turns clients away. The table may be empty.

@@ -54,6 +54,5 @@ func readStoreState(host checks.Host) storeState {
 
 func closedStoreRemedy(node string) checks.Remedy {
 	return checks.Fixf("Give the message store back to the user zextras. Postfix then retries the deferred mail.").
-		RunOn(node, "chown -R zextras:zextras %s/", storeDir).
-		RunOn(node, "chmod -R u+rwX %s/", storeDir)
+		RunOn(node, "chown -R zextras:zextras %s/ &&\nchmod -R u+rwX %[1]s/", storeDir)
 }

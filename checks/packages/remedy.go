@@ -14,9 +14,11 @@ func RemoveOldKernelsRemedy(os checks.OS) checks.Remedy {
 		return checks.Fixf("Remove the old kernels, unless you need one as a fallback. dnf prompts for confirmation first.").
 			RunHere("dnf remove --oldinstallonly")
 	}
-	return checks.Fixf("Remove the old kernels, unless you need one as a fallback. apt also removes other packages that it " +
-		"considers unused, so review its list before you confirm.").
-		RunHere("apt-get autoremove\ndpkg --configure -a")
+
+	// The pattern selects the kernels among the packages that "apt-get autoremove" would remove (apt-patterns(7)).
+	// The others may be in use, such as a database server that was installed as a dependency.
+	return checks.Fixf("Remove the old kernels, unless you need one as a fallback. Review apt's list before you confirm.").
+		RunHere("apt-get remove '?garbage ?name(^linux-)' &&\ndpkg --configure -a")
 }
 
 // FinishInstallationRemedy is the remedy for the packages that [Manager.Incomplete] returns.

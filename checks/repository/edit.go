@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -71,7 +72,7 @@ func pythonPattern(pattern string) string { return strings.ReplaceAll(pattern, `
 func escapeSedDelimiter(script string) string { return strings.ReplaceAll(script, "%", `\%`) }
 
 func sedCommand(file, script string) shell.Command {
-	return shell.Commandf("sed -E -i --follow-symlinks %s %s", shell.Quote(script), file)
+	return safecmd.Edit(file, "sed -E -i --follow-symlinks %s %s", shell.Quote(script), file)
 }
 
 // textPattern returns a pattern that matches recorded text in its file.
@@ -363,3 +364,15 @@ type setDNFOption struct{ repoID, option, value string }
 func (a setDNFOption) Command() shell.Command {
 	return shell.Commandf("dnf config-manager --save --setopt=%s", a.repoID+"."+a.option+"="+a.value)
 }
+
+// replaceDNFKey makes a repository use Zextras' key. The file is backed up, because it is the only record of the old URL.
+type replaceDNFKey struct{ repoID, path string }
+
+// Command implements [checks.Action].
+func (a replaceDNFKey) Command() shell.Command {
+	setKey := setDNFOption{repoID: a.repoID, option: "gpgkey", value: zextrasDNFKeyURL}
+	return safecmd.Chain(safecmd.Backup(a.path), setKey.Command())
+}
+
+// Writes implements [checks.FileAction].
+func (a replaceDNFKey) Writes() []string { return []string{a.path} }

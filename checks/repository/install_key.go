@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 )
 
 // A vendor is the publisher of an apt repository that Carbonio needs.
@@ -79,13 +80,13 @@ func (a installKey) Command() shell.Command {
 	download := "/var/cache/apt/archives/partial/" + name + ".asc"
 	candidate := "/var/cache/apt/" + name + ".key"
 
-	write := shell.Commandf("install -D -m 644 $key %s", a.path)
+	write := shell.Commandf("install -D -m 644 --backup=numbered $key %s", a.path)
 	if a.exists {
-		write = shell.Commandf("cp $key %s", a.path)
+		write = safecmd.Edit(a.path, "cp $key %s", a.path)
 	}
 
 	// The first "gpg --show-keys" fails for a download without a key, which the comparison would miss if the keyring has it.
-	return allOrNothing(
+	return safecmd.Chain(
 		shell.Commandf("asc=%s key=%s", download, candidate),
 		shell.Commandf("url=%s", a.vendor.keyURL),
 		shell.Commandf(`rm -f $asc && /usr/lib/apt/apt-helper download-file "$url" $asc && %s < $asc > $key`, a.converter()),

@@ -65,7 +65,7 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 // unreadableFileRemedy returns the remedy for a source file that is no regular file, such as a directory.
 func (n nodeSources) unreadableFileRemedy(file string) checks.Remedy {
 	remedy := checks.Fixf("Rename %s if it is not a regular file.", file).
-		RunHere("test -f %s || mv --backup=numbered %[1]s %[2]s", file, file+".bad")
+		RunHere("test -f %s || mv --backup=numbered %[1]s %[2]s", file, file+".disabled")
 
 	if len(n.carbonioEntries) == 0 && n.isSupportedRelease() {
 		remedy = remedy.Then(n.restoreCarbonioRemedy(file))

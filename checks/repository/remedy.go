@@ -6,20 +6,17 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
 )
-
-// allOrNothing returns the commands joined so that each runs only if the previous one has succeeded. A terminal would
-// otherwise go on after a failure.
-func allOrNothing(commands ...shell.Command) shell.Command { return shell.Join(" &&\n", commands...) }
 
 // A sequence is a list of actions of which each depends on the previous one.
 type sequence []checks.AutomatableAction
 
 // Command implements [checks.Action].
 func (s sequence) Command() shell.Command {
-	return allOrNothing(xslices.Map(s, checks.AutomatableAction.Command)...)
+	return safecmd.Chain(xslices.Map(s, checks.AutomatableAction.Command)...)
 }
 
 // Automation implements [checks.AutomatableAction].

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -31,7 +32,7 @@ type addRepository struct {
 // Command implements [checks.Action].
 func (a addRepository) Command() shell.Command {
 	if a.appends {
-		return allOrNothing(
+		return safecmd.Chain(
 			shell.Commandf("! grep -qxF %s %s", a.lines[0], a.path),
 			a.key.Command(),
 			// The entry starts a new line even if the file lacks its final newline.
@@ -39,7 +40,7 @@ func (a addRepository) Command() shell.Command {
 		)
 	}
 
-	return allOrNothing(
+	return safecmd.Chain(
 		shell.Commandf("test ! -s %s", a.path),
 		a.key.Command(),
 		shell.Commandf(`printf '%%s\n' %s \`+"\n  > %s && chmod 644 %[2]s", a.lines, a.path),

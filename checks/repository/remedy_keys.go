@@ -247,7 +247,7 @@ func dnfKeyRemedy(entry repoEntry) checks.Remedy {
 	}
 
 	return checks.Fixf("Configure the repository to use the signing key that is given in Carbonio's documentation.").
-		Do(setDNFOption{repoID: entry.ID, option: "gpgkey", value: zextrasDNFKeyURL}).
+		Do(replaceDNFKey{repoID: entry.ID, path: entry.File}).
 		Then(confirmDNFKeyRemedy)
 }
 

@@ -5,8 +5,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/releasesig"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -77,8 +77,8 @@ func (n nodeDownloads) currentDNFKeyRemedy(download packages.Download, affected 
 	var forget checks.Remedy
 	imported := xslices.Map(affected, func(download packages.Download) string { return download.Signature.ImportedKeys })
 	if imported = xslices.Filter(imported, func(dir string) bool { return path.Base(dir) == "pubring" }); len(imported) > 0 {
-		forget = checks.Fixf("Remove dnf's outdated copy of the key, so that dnf imports the key again.").
-			RunHere("%s", shell.Join("\n", xslices.Map(imported, func(dir string) shell.Command { return shell.Commandf("rm -rf %s", dir) })...))
+		forget = checks.Fixf("Rename dnf's outdated copy of the key, so that dnf imports the key again.").
+			RunHere("%s", safecmd.Chain(xslices.Map(imported, safecmd.MoveAside)...))
 	}
 
 	switch entry, isFound := n.findEntry(download); {

@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/s3bench/store"
 )
 
@@ -142,10 +144,14 @@ func (b bucketResult) disableLifecycleRulesRemedy() checks.Remedy {
 	file := name + "-lifecycle.json"
 
 	// The query drops the fields of the response that the upload does not accept.
-	return checks.Fixf("Download the lifecycle rules.").
-		Run("%s s3api get-bucket-lifecycle-configuration --bucket %s --query '{Rules: Rules}' --output json > %s",
-			b.awsCommand(), name, file).
-		Then(checks.Fixf("In %s, set \"Status\" to \"Disabled\" for each rule that affects mail, then upload the file.", file).
-			Run("%s s3api put-bucket-lifecycle-configuration --bucket %s --lifecycle-configuration file://%s",
+	download := shell.Commandf("%s s3api get-bucket-lifecycle-configuration --bucket %s --query '{Rules: Rules}' --output json > %s",
+		b.awsCommand(), name, file)
+
+	// The upload replaces all rules, so it is a comment that cannot run before a person has seen the file.
+	return checks.Fixf("Download the lifecycle rules, and keep a copy.").
+		Run("%s", safecmd.Chain(download, safecmd.Backup(file))).
+		Then(checks.Fixf("In %s, set \"Status\" to \"Disabled\" for each rule that affects mail. Then upload the file "+
+			"with this command, without the leading #.", file).
+			Run("# %s s3api put-bucket-lifecycle-configuration --bucket %s --lifecycle-configuration file://%s",
 				b.awsCommand(), name, file))
 }

@@ -63,12 +63,12 @@ func (d unitsData) initScriptFaults() (faults []string, remedy checks.Remedy) {
 		return nil, nil // The administrator has replaced the init script with a real unit.
 	}
 
-	const linkCommands = "ln -sf " + initScriptPath + " /etc/rc3.d/S99carbonio\nsystemctl daemon-reload"
+	const linkCommands = "ln -sf " + initScriptPath + " /etc/rc3.d/S99carbonio &&\nsystemctl daemon-reload"
 	switch d.Init {
 	case initScriptMissing:
 		faults = []string{initScriptPath + " is missing"}
 		remedy = checks.Fixf("Restore Carbonio's init script, and enable it so that it runs at boot.").
-			RunHere("install -m 755 /opt/zextras/libexec/carbonio " + initScriptPath + "\n" + linkCommands)
+			RunHere("install -m 755 --backup=numbered /opt/zextras/libexec/carbonio " + initScriptPath + " &&\n" + linkCommands)
 	case initScriptUnlinked:
 		faults = []string{"no link in /etc/rc*.d starts " + initScriptPath}
 		remedy = checks.Fixf("Enable Carbonio's init script so that it runs at boot.").RunHere(linkCommands)

@@ -83,7 +83,7 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 		services := strings.Join(activeServices, ", ")
 		remedy := checks.Fixf("Stop the units and start the services with zmcontrol. This interrupts the services, "+
 			"so do it when usage is low.").
-			RunHere("systemctl stop %s\n%s", activeServices, fix.AsZextras("zmcontrol start"))
+			RunHere("systemctl stop %s &&\n%s", activeServices, fix.AsZextras("zmcontrol start"))
 		return serviceManagerCheck.Fail(n.units, n.Node,
 			"zmcontrol manages the services on %s, but these services were started with systemctl: %s", n.Node, services).
 			Got("%s: %s active", system, services).

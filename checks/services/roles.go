@@ -7,12 +7,14 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/janus"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
 const (
 	postfixConfigPath = "/opt/zextras/common/conf/main.cf"
 	nginxConfigPath   = "/opt/zextras/conf/nginx.conf"
+	nginxIncludesDir  = "/opt/zextras/conf/nginx/includes"
 	janusConfigPath   = janus.ConfigPath
 )
 
@@ -35,7 +37,8 @@ var redundantComponents = []redundantComponent{
 		pluralName:   "MTAs",
 		configPath:   postfixConfigPath,
 		readSettings: readPostfixSettings,
-		rewriteCommands: shell.Lines(
+		rewriteCommands: safecmd.Chain(
+			safecmd.Backup(postfixConfigPath),
 			fix.AsZextras("/opt/zextras/libexec/configrewrite mta"),
 			shell.Commandf("/opt/zextras/common/sbin/postfix reload")),
 	},
@@ -44,7 +47,9 @@ var redundantComponents = []redundantComponent{
 		pluralName:   "proxies",
 		configPath:   nginxConfigPath,
 		readSettings: readNginxSettings,
-		rewriteCommands: shell.Lines(
+		rewriteCommands: safecmd.Chain(
+			safecmd.Backup(nginxConfigPath),
+			fix.AsZextras("%s", safecmd.BackupDirectory(nginxIncludesDir)),
 			fix.AsZextras("/opt/zextras/libexec/configrewrite proxy"),
 			fix.AsZextras("/opt/zextras/common/sbin/nginx -c %s -s reload", nginxConfigPath)),
 	},

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
@@ -138,9 +139,11 @@ var logSignatures = []logSignature{
 		pattern: "refusing to rejoin cluster because server has been offline",
 		meaning: "the Consul server was offline for too long and cannot rejoin the cluster automatically",
 		stops:   meshAgentJournal,
-		remedy: checks.Fixf("If the Consul server is still down, delete server_metadata.json, which records when the server last ran. Then start the server.").
-			RunHere("rm -f /var/lib/service-discover/data/server_metadata.json").
-			Do(fix.StartUnit{Unit: meshAgentUnit}),
+		remedy: checks.Fixf("If the Consul server is still down, rename server_metadata.json, which records when the server last ran. Then start the server.").
+			RunHere("%s", safecmd.Chain(
+				safecmd.MoveAside("/var/lib/service-discover/data/server_metadata.json"),
+				fix.StartUnit{Unit: meshAgentUnit}.Command(),
+			)),
 		source: platform.SourceManualTroubleshooting.WithDetail("mesh, rejoin the cluster"),
 	},
 	{

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -60,7 +61,7 @@ func (a setFstabField) Command() shell.Command {
 
 	// sed sees one line at a time, so the shorter \s cannot match a newline there.
 	script = strings.ReplaceAll(script, `[ \t]`, `\s`)
-	return shell.Commandf("sed -E -i --follow-symlinks %s %s", shell.Quote(script), fstabPath)
+	return safecmd.Edit(fstabPath, "sed -E -i --follow-symlinks %s %s", shell.Quote(script), fstabPath)
 }
 
 // Automation implements [checks.AutomatableAction].

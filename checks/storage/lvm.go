@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/safecmd"
 )
 
 const (
@@ -91,7 +92,7 @@ func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 	}
 
 	device := "/dev/" + group + "/opt"
-	commands := shell.Join(" &&\n",
+	commands := safecmd.Chain(
 		isEmptyCommand(optDir),
 		shell.Commandf("lvcreate --extents 100%%FREE --name opt %s", group),
 		shell.Commandf("mkfs.ext4 %s", device),

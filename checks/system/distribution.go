@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 )
 
 func isUbuntu(os checks.OS) bool { return os.ID == "ubuntu" }
@@ -26,8 +27,8 @@ func majorVersion(os checks.OS) string {
 	return major
 }
 
-// unlessInstalled returns a command that does nothing if it is pasted after Carbonio has been installed. The user and
+// unlessInstalled returns a chain that does nothing if it is pasted after Carbonio has been installed. The user and
 // the directories that it changes then belong to Carbonio. Every node has the program service-discoverd.
-func unlessInstalled(format shell.Format, args ...any) shell.Command {
-	return shell.Commandf("test -e /usr/bin/service-discoverd || %s", shell.Commandf(format, args...))
+func unlessInstalled(commands ...shell.Command) shell.Command {
+	return safecmd.Unless(shell.Commandf("test -e /usr/bin/service-discoverd"), commands...)
 }

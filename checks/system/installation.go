@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -134,8 +135,13 @@ var bootstrappedComponents = []platform.Component{
 func judgeInstallation(result nodeResult[installationData]) checks.Finding {
 	node, data := result.Vantage, result.data
 	needsBootstrap := result.scope.Node(node).Has(bootstrappedComponents...)
+
+	// carbonio-bootstrap rewrites localconfig.xml, which may hold the only copy of the passwords from an earlier attempt.
 	bootstrap := checks.Fixf("Configure the node with carbonio-bootstrap, and then run the pending-setups command.").
-		RunHere("carbonio-bootstrap && pending-setups -a")
+		RunHere("%s", safecmd.Chain(
+			safecmd.BackupIfPresent("/opt/zextras/conf/localconfig.xml"),
+			shell.Commandf("carbonio-bootstrap && pending-setups -a"),
+		))
 	stoppedHalfWay := func(reason string, remedy checks.Remedy) checks.Finding {
 		return installationCheck.Fail(result, node, "the installation on %s is incomplete because %s", node, reason).
 			WithRemedy(remedy)

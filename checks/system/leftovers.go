@@ -96,12 +96,12 @@ func judgeLeftovers(result nodeResult[leftoversData]) checks.Finding {
 	}
 
 	moves := xslices.Map(xslices.Filter(carbonioDataDirs, exists), func(dir string) shell.Command {
-		return unlessInstalled("mv -T --backup=numbered %s %s", dir, dir+".old")
+		return shell.Commandf("mv -T --backup=numbered %s %s", dir, dir+".old")
 	})
 	remedy := checks.Fixf("If you no longer need the old data, unmount any disks in the old directories and rename the "+
 		"directories. The new installation will start with no data. Skip this step if you have installed Carbonio "+
 		"since this check ran.").
-		RunHere("%s", shell.Lines(moves...))
+		RunHere("%s", unlessInstalled(moves...))
 
 	return installLeftoversCheck.Fail(result, result.Vantage,
 		"configuration files remain from an earlier Carbonio installation").

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -96,7 +97,8 @@ func (a setSystemLocale) Command() shell.Command {
 	// The file is named because the default differs between Ubuntu 22.04 and 24.04.
 	// Without --no-checks, update-locale refuses a locale that is not generated yet.
 	ubuntu := shell.Commandf("update-locale --no-checks --locale-file %s LANG=en_US.UTF-8", a.File.Path)
-	return shell.PerOS(ubuntu, shell.Commandf("localectl set-locale LANG=en_US.UTF-8"))
+	setLocale := shell.PerOS(ubuntu, shell.Commandf("localectl set-locale LANG=en_US.UTF-8"))
+	return safecmd.Chain(safecmd.BackupIfPresent(a.File.Path), setLocale)
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -140,7 +142,7 @@ func (a commentOutVariables) names() []string { return slices.Sorted(maps.Keys(a
 // Command implements [checks.Action].
 func (a commentOutVariables) Command() shell.Command {
 	names := xslices.Map(a.names(), func(name string) shell.Command { return shell.Commandf("%s", name) })
-	return shell.Commandf(`sed -E -i --follow-symlinks 's/^\s*(export )?(%s)=/# &/' %s`, shell.Join("|", names...), a.Path)
+	return safecmd.Edit(a.Path, `sed -E -i --follow-symlinks 's/^\s*(export )?(%s)=/# &/' %s`, shell.Join("|", names...), a.Path)
 }
 
 // Automation implements [checks.AutomatableAction].

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
@@ -112,7 +113,7 @@ func requiredRepositories(os checks.OS, enabled []string) []requiredRepository {
 	}
 
 	// Installing the package changes nothing if EPEL is installed but switched off.
-	enableEPEL := shell.Commandf("dnf install -y https://dl.fedoraproject.org/pub/epel/epel-release-latest-%s.noarch.rpm\n"+
+	enableEPEL := shell.Commandf("dnf install -y https://dl.fedoraproject.org/pub/epel/epel-release-latest-%s.noarch.rpm &&\n"+
 		"dnf config-manager --set-enabled epel", version)
 
 	return []requiredRepository{
@@ -175,7 +176,7 @@ func (input judgeInput) judgeRHELRepositories(result nodeResult[[]string]) check
 		Want("BaseOS, AppStream, CodeReady, EPEL").
 		WithRemedy(checks.Fixf("Unless your own mirror provides the same packages, enable %s. If a repository ID is "+
 			"rejected, look up the correct ID in dnf's list of disabled repositories.", missing).
-			RunHere("%s", shell.Lines(commands...)))
+			RunHere("%s", safecmd.Chain(commands...)))
 }
 
 // stopsAtSubscription reports whether the installation playbook will run on the node, and fail to enable Red Hat's

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
@@ -15,14 +16,15 @@ var selinuxCheck = &checks.Check{
 	Title:  "SELinux is permissive or disabled",
 	Why:    "Carbonio has no SELinux policy, so enforcing mode blocks its services from using their sockets and files.",
 	Manual: "getenforce; grep ^SELINUX= /etc/selinux/config",
-	Remedy: checks.Fixf("If your security policy allows it, switch SELinux to permissive mode permanently. In this " +
+	Remedy: checks.Fixf("If your security policy allows it, switch SELinux to permissive mode permanently. In this "+
 		"mode, SELinux does not restrict any program on this node.").
-		RunHere("setenforce 0\n" + setPermissiveCommand),
+		RunHere("%s &&\nsetenforce 0", setPermissiveCommand),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("RHEL 8 and 9")},
 	Probes:  []checks.AnyProbe{selinuxProbe},
 }
 
-const setPermissiveCommand = "sed -i --follow-symlinks 's/^SELINUX=.*/SELINUX=permissive/' /etc/selinux/config"
+var setPermissiveCommand = safecmd.Edit("/etc/selinux/config",
+	"sed -i --follow-symlinks 's/^SELINUX=.*/SELINUX=permissive/' /etc/selinux/config")
 
 var selinuxProbe = checks.NewLocalProbe("selinux", observeSELinux)
 
@@ -90,9 +92,9 @@ func judgeSELinux(result nodeResult[selinuxData]) checks.Finding {
 		return selinuxCheck.Warn(result, result.Vantage, "SELinux will be enforcing after the next reboot").
 			Got("SELINUX=enforcing in /etc/selinux/config").
 			Want("SELINUX=permissive or disabled").
-			WithRemedy(checks.Fixf("If your security policy allows it, configure SELinux to stay in permissive mode " +
+			WithRemedy(checks.Fixf("If your security policy allows it, configure SELinux to stay in permissive mode "+
 				"after a reboot. In this mode, SELinux does not restrict any program on this node.").
-				RunHere(setPermissiveCommand))
+				RunHere("%s", setPermissiveCommand))
 
 	case data.Current == "" && result.Proof().IsComplete():
 		return selinuxCheck.Unknown(result, result.Vantage, "getenforce did not report the SELinux mode")

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
@@ -163,6 +164,7 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 
 	remedy := checks.Fixf("If your security policy allows it, set the umask to 022 until Carbonio is installed, and log "+
 		"in again. With this umask, everyone can read the files that the affected users create.").
-		RunHere(`sed -E -i --follow-symlinks '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s`, data.Bits, data.File)
+		RunHere("%s", safecmd.Edit(data.File,
+			`sed -E -i --follow-symlinks '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s`, data.Bits, data.File))
 	return finding.Got("%s in %s", octal, data.File).Want("022").WithRemedy(remedy)
 }

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
@@ -112,20 +113,30 @@ var (
 		shell.Sentencef("Limit automatic updates to security updates, which never include Carbonio. Do this only if "+
 			"you plan to install all other updates manually."),
 	)).RunHere("%s", shell.PerOS(
-		shell.Commandf(`echo 'Unattended-Upgrade::Package-Blacklist { "carbonio"; "service-discover"; "postgresql"; "patroni"; };' > /etc/apt/apt.conf.d/90carbonio`),
-		shell.Commandf(`sed -i -e '/^[ \t]*upgrade_type/d' -e 's/^\[commands\]/&\nupgrade_type = security/' /`+dnfAutomaticPath),
+		writeSettingCommand("/etc/apt/apt.conf.d/90carbonio",
+			`Unattended-Upgrade::Package-Blacklist { "carbonio"; "service-discover"; "postgresql"; "patroni"; };`),
+		safecmd.Edit("/"+dnfAutomaticPath,
+			`sed -i --follow-symlinks -e '/^[ \t]*upgrade_type/d' -e 's/^\[commands\]/&\nupgrade_type = security/' /`+dnfAutomaticPath),
 	)).Repeatable()
 
 	disableRebootRemedy = checks.Fixf("Turn off automatic reboots, but only if you plan to reboot the node manually "+
 		"after kernel updates.").RunHere("%s", shell.PerOS(
-		shell.Commandf(`echo 'Unattended-Upgrade::Automatic-Reboot "false";' > /etc/apt/apt.conf.d/91carbonio`),
-		shell.Commandf(`sed -i 's/^[ \t]*reboot[ \t]*=.*/reboot = never/' /`+dnfAutomaticPath),
+		writeSettingCommand("/etc/apt/apt.conf.d/91carbonio", `Unattended-Upgrade::Automatic-Reboot "false";`),
+		safecmd.Edit("/"+dnfAutomaticPath,
+			`sed -i --follow-symlinks 's/^[ \t]*reboot[ \t]*=.*/reboot = never/' /`+dnfAutomaticPath),
 	)).Repeatable()
 
-	disableRestartsRemedy = checks.Fixf("Prevent needrestart from restarting Carbonio's services.").RunHere(
-		`echo '$nrconf{override_rc}{qr(^(carbonio|service-discover|patroni|postgresql|kafka|zookeeper))} = 0;' > /etc/needrestart/conf.d/carbonio.conf`,
+	disableRestartsRemedy = checks.Fixf("Prevent needrestart from restarting Carbonio's services.").RunHere("%s",
+		writeSettingCommand("/etc/needrestart/conf.d/carbonio.conf",
+			`$nrconf{override_rc}{qr(^(carbonio|service-discover|patroni|postgresql|kafka|zookeeper))} = 0;`),
 	).Repeatable()
 )
+
+// writeSettingCommand returns the commands that write a file with one constant line. An administrator may have created
+// a file of the same name, so they make a backup first.
+func writeSettingCommand(file string, line shell.Format) shell.Command {
+	return safecmd.Chain(safecmd.BackupIfPresent(file), shell.Commandf("echo %s > %s", shell.Commandf(line).Quoted(), file))
+}
 
 // judgeAutoUpdates returns a warning for each unwanted effect of automatic updates, or one pass.
 func judgeAutoUpdates(result nodeResult[autoUpdateData]) []checks.Finding {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/platform"
 )
 
@@ -18,7 +19,10 @@ var userCheck = &checks.Check{
 	Manual: "grep ^zextras: /etc/passwd",
 	Remedy: checks.Fixf("Rename the user zextras and its group, but only if Carbonio is not installed yet. First move "+
 		"any person, service or cron job that uses this account to another account. The user must not be logged in.").
-		RunHere("%s", unlessInstalled("{ usermod --login zextras-old zextras && groupmod --new-name zextras-old zextras; }")),
+		RunHere("%s", unlessInstalled(
+			shell.Commandf("usermod --login zextras-old zextras"),
+			shell.Commandf("groupmod --new-name zextras-old zextras"),
+		)),
 	Sources: []platform.Source{platform.SourceManualRequirements},
 	Phases:  preinstallPhases,
 	Probes:  []checks.AnyProbe{userProbe},

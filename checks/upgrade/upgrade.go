@@ -312,6 +312,6 @@ var maintenanceWindowCheck = &checks.Check{
 
 // dumpLDAPRemedy dumps LDAP in the way that the Carbonio manual describes.
 var dumpLDAPRemedy = checks.Fixf("Create a dump of the LDAP data and the LDAP configuration.").
-	Run("%s\n%s", fix.AsZextras("/opt/zextras/libexec/zmslapcat /tmp"), fix.AsZextras("/opt/zextras/libexec/zmslapcat -c /tmp")).
+	Run("%s &&\n%s", fix.AsZextras("/opt/zextras/libexec/zmslapcat /tmp"), fix.AsZextras("/opt/zextras/libexec/zmslapcat -c /tmp")).
 	Then(checks.Fixf("Then copy /tmp/ldap.bak, /tmp/ldap-config.bak and /opt/zextras/conf/localconfig.xml to " +
 		"another machine. They contain passwords, so do not let anyone else read them."))

@@ -3,21 +3,24 @@ package video
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 )
 
-// restartJanusRemedy uses try-restart, which leaves a video server stopped if somebody has stopped it.
+// restartJanusCommand uses try-restart, which leaves a video server stopped if somebody has stopped it.
+const restartJanusCommand = "systemctl try-restart carbonio-videoserver"
+
 var restartJanusRemedy = checks.Fixf("Restart the video server outside peak hours, because a restart ends all active calls.").
-	RunHere("systemctl try-restart carbonio-videoserver")
+	RunHere(restartJanusCommand)
 
 // setValueRemedy returns the remedy that sets a key in janus.jcfg and restarts Janus.
 // The argument current is nil if the key is not set.
 func setValueRemedy(key string, current *string, value string) checks.Remedy {
-	return checks.Fixf("Correct %s in %s.", key, janusConfigPath).
-		Do(setConfigValue{key: key, value: value, isSet: current != nil}).
-		Then(restartJanusRemedy)
+	return checks.Fixf("Correct %s in %s, and restart the video server. Do this outside peak hours, because a restart "+
+		"ends all active calls.", key, janusConfigPath).
+		Do(setConfigValue{key: key, value: value, isSet: current != nil})
 }
 
-// setConfigValue is the action that sets a key in janus.jcfg.
+// setConfigValue is the action that sets a key in janus.jcfg, and restarts Janus if that has succeeded.
 //
 // It replaces the key's current line, because the file's parser (libconfig) rejects a key that is set twice.
 // If the key is not set, it replaces the first commented-out line for that key, which is in the right section.
@@ -28,10 +31,14 @@ type setConfigValue struct {
 
 // Command implements [checks.Action].
 func (a setConfigValue) Command() shell.Command {
+	return safecmd.Chain(safecmd.Backup(janusConfigPath), a.editCommand(), shell.Commandf(restartJanusCommand))
+}
+
+func (a setConfigValue) editCommand() shell.Command {
 	if a.isSet {
 		return shell.Commandf(`sed -i --follow-symlinks 's/^\s*%[1]s *[=:].*/\t%[1]s = "%[2]s"/' %[3]s`,
 			a.key, a.value, janusConfigPath)
 	}
-	return shell.Commandf(`grep -q '^\s*%[1]s *[=:]' %[3]s ||
-  sed -i --follow-symlinks '0,/^\s*#[# \t]*%[1]s *=.*/s//\t%[1]s = "%[2]s"/' %[3]s`, a.key, a.value, janusConfigPath)
+	return shell.Commandf(`{ grep -q '^\s*%[1]s *[=:]' %[3]s ||
+  sed -i --follow-symlinks '0,/^\s*#[# \t]*%[1]s *=.*/s//\t%[1]s = "%[2]s"/' %[3]s; }`, a.key, a.value, janusConfigPath)
 }

@@ -8,7 +8,8 @@ import (
 )
 
 // FixCommand returns a shell command that removes every occurrence of the problem from the file.
-// The file keeps its owner and mode. The result is empty if the encoding is unknown.
+// The file keeps its owner and mode, and a symbolic link stays one. The command first makes a backup.
+// The result is empty if the encoding is unknown.
 func (p EncodingProblem) FixCommand(file string) string { return p.buildFixCommand(file, "") }
 
 // FixCommandForKey is like FixCommand, but the command replaces typographic quotation marks and dashes only in the
@@ -23,14 +24,18 @@ var nonWordPattern = lazyregexp.New(`\W+`)
 // buildFixCommand returns a sed command for an odd character, or an iconv command for a wrong encoding.
 func (p EncodingProblem) buildFixCommand(file, sedAddress string) string {
 	original := shellQuoteFileName(file)
+	backup := shellQuoteFileName(file + ".before-fix.bak")
+
+	// This is the command of safecmd.Backup, whose package imports this one.
+	makeBackup := "cp -p --backup=numbered " + original + " " + backup
 	if p.Encoding == "" {
-		return "sed -i --follow-symlinks '" + p.sedScript(sedAddress) + "' " + original
+		return makeBackup + " && sed -i --follow-symlinks '" + p.sedScript(sedAddress) + "' " + original
 	}
 
-	convert := fmt.Sprintf(
-		`cp -p %s %s && iconv -f %s -t UTF-8 %[1]s > %[2]s && sed -i 's/\r$//' %[2]s && mv %[2]s %[1]s`,
-		original, shellQuoteFileName(file+".utf8"), p.Encoding,
-	)
+	// The first iconv is a trial, so that the file is not overwritten with a part of its content.
+	iconv := "iconv -f " + p.Encoding + " -t UTF-8"
+	convert := fmt.Sprintf(`%s %s >/dev/null && %s && %[1]s %[4]s | sed 's/\r$//' > %[2]s`,
+		iconv, original, makeBackup, backup)
 
 	// The conversion is guarded by a test, because iconv would garble a file that has already been converted.
 	switch p.Encoding {

@@ -69,6 +69,49 @@ func TestFixCommandIsIdempotent(t *testing.T) {
 		"the encoding may come from an untrusted observations file")
 }
 
+func TestFixCommandKeepsTheOriginalAndALink(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the commands need GNU tools")
+	}
+
+	for _, test := range problemCases {
+		dir := t.TempDir()
+		link, target := filepath.Join(dir, "link"), filepath.Join(dir, "target")
+		require.NoError(t, os.WriteFile(target, []byte(test.file), 0o600))
+		require.NoError(t, os.Symlink(target, link))
+
+		problem, _ := text.FindEncodingProblem(test.file)
+		require.NoError(t, exec.Command("sh", "-c", strings.Repeat(problem.FixCommand(link)+"\n", 2)).Run())
+
+		fixed, _ := os.ReadFile(target)
+		assert.Equal(t, test.fixed, string(fixed), test.description)
+
+		var backups []string
+		names, _ := filepath.Glob(link + ".before-fix.bak*")
+		for _, name := range names {
+			content, _ := os.ReadFile(name)
+			backups = append(backups, string(content))
+		}
+		assert.Contains(t, backups, test.file, test.description)
+	}
+}
+
+func TestFixCommandLeavesAFileThatItCannotConvert(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the commands need GNU tools")
+	}
+
+	const truncatedUTF16 = "\xff\xfea\x00\n\x00b"
+	file := filepath.Join(t.TempDir(), "hosts")
+	require.NoError(t, os.WriteFile(file, []byte(truncatedUTF16), 0o600))
+
+	problem, _ := text.FindEncodingProblem(truncatedUTF16)
+	require.Error(t, exec.Command("sh", "-c", problem.FixCommand(file)).Run())
+
+	got, _ := os.ReadFile(file)
+	assert.Equal(t, truncatedUTF16, string(got))
+}
+
 func TestFixCommandFindsMovedLine(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("the commands need GNU tools")

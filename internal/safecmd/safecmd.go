@@ -1,0 +1,49 @@
+// Package safecmd builds the parts of a fix that keep a pasted command from losing data: backups, and chains that stop
+// at the first error.
+//
+// The backup of FILE is FILE.before-fix.bak. An earlier backup gets the further ending ".~1~", ".~2~" and so on, so a
+// second paste overwrites nothing.
+package safecmd
+
+import "carbonio-check/checks/shell"
+
+// backupSuffix is more than ".bak", because administrators often have a FILE.bak of their own. It must end in ".bak":
+// apt warns about most other names in its directories, and Ansible would read them in a directory of inventories.
+const backupSuffix = ".before-fix.bak"
+
+// Chain returns the commands, one a line, joined so that each runs only if the one before it has succeeded. A terminal
+// would otherwise go on after a failure.
+//
+// A command with "||" needs braces unless it is the first, because the shell gives "&&" no precedence over "||".
+func Chain(commands ...shell.Command) shell.Command { return shell.Join(" &&\n", commands...) }
+
+// Unless returns a chain of the commands that is skipped if the test succeeds.
+func Unless(test shell.Command, commands ...shell.Command) shell.Command {
+	return shell.Commandf("if ! %s; then\n  %s\nfi", test, shell.Join(" &&\n  ", commands...))
+}
+
+// Edit returns a chain that backs up a file and then changes it. See [shell.Commandf] for the arguments.
+func Edit(file string, format shell.Format, args ...any) shell.Command {
+	return Chain(Backup(file), shell.Commandf(format, args...))
+}
+
+// Backup returns the command that copies a file with its owner and mode. It fails if the file is missing.
+func Backup(file string) shell.Command {
+	return shell.Commandf("cp -p --backup=numbered %s %s", file, file+backupSuffix)
+}
+
+// BackupIfPresent is like [Backup], but succeeds if the file is missing.
+func BackupIfPresent(file string) shell.Command {
+	return shell.Commandf("{ test ! -e %s || %s; }", file, Backup(file))
+}
+
+// BackupDirectory is like [Backup] for all files in a directory. The directory may be a symbolic link.
+func BackupDirectory(dir string) shell.Command {
+	return shell.Commandf("cp -aT --backup=numbered %s %s", dir+"/", dir+backupSuffix)
+}
+
+// MoveAside returns the command that turns a file or a directory into its backup, in place of deleting it. It succeeds
+// if there is nothing to move.
+func MoveAside(name string) shell.Command {
+	return shell.Commandf("{ test ! -e %s || mv -T --backup=numbered %[1]s %[2]s; }", name, name+backupSuffix)
+}
