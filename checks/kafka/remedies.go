@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -57,8 +58,9 @@ func raiseDefaultReplicationRemedy(node, key string) checks.Remedy {
 func editPropertiesRemedy(goal checks.Remedy, node string, sedScript shell.Command) checks.Remedy {
 	return goal.Then(checks.Fixf("These commands restart the broker, so make sure that all other brokers are running. "+
 		"Some transactions cannot be committed during the restart.").
-		RunOn(node, "cp -p --backup=numbered %[1]s %[1]s.bak &&\nsed -i --follow-symlinks %[2]s %[1]s &&\nsystemctl restart %[3]s",
-			serverPropertiesPath, sedScript, kafkaUnit))
+		RunOn(node, "%s", safecmd.Chain(
+			safecmd.Edit(serverPropertiesPath, "sed -i --follow-symlinks %s %s", sedScript, serverPropertiesPath),
+			shell.Commandf("systemctl restart %s", kafkaUnit))))
 }
 
 // reformatStorageRemedy returns the commands that move a broker's data aside and format a new log directory.
@@ -66,7 +68,7 @@ func editPropertiesRemedy(goal checks.Remedy, node string, sedScript shell.Comma
 func reformatStorageRemedy(broker brokerState, clusterID string) checks.Remedy {
 	const movedDir = kafkaDataDir + ".other"
 
-	commands := shell.Join(" &&\n",
+	commands := safecmd.Chain(
 		shell.Commandf("grep -qxF cluster.id=%s %s/meta.properties", broker.ClusterID, kafkaDataDir),
 		shell.Commandf("test ! -e %s", movedDir),
 		shell.Commandf("systemctl stop %s", kafkaUnit),

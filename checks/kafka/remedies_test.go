@@ -18,7 +18,7 @@ func TestPropertiesKeepTheirFirstBackup(t *testing.T) {
 		disk.RunRemedy(t, raiseDefaultReplicationRemedy("svc1.example.com", defaultReplicationConfigKey).String())
 	}
 
-	backup, err := fs.ReadFile(disk.Files(), serverPropertiesPath[1:]+".bak.~1~")
+	backup, err := fs.ReadFile(disk.Files(), serverPropertiesPath[1:]+".before-fix.bak.~1~")
 	require.NoError(t, err)
 	assert.Equal(t, original, string(backup))
 }

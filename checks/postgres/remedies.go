@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 )
 
 // carbonioClusterName is the name (scope) that Carbonio's playbook gives the Patroni cluster.
@@ -185,15 +186,16 @@ func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor hapr
 	}
 	leader, _ := c.soleLeader()
 
-	remedy := checks.Fixf("Add %s to HAProxy's database servers.", missingNodes)
+	commands := []shell.Command{safecmd.Backup(cluster.HAProxyConfigPath)}
 	for _, node := range missingNodes {
 		target := parameterlessTarget{Node: node, Address: c.scope.Node(node).AddressWithPort(patroniPort)}
-		remedy = remedy.RunHere(
-			`grep -q '^\s*server\s\+%[1]s\s' %[2]s ||`+"\n"+
-				`  sed -i --follow-symlinks '/^\s*server\s\+%[3]s\s/a\    server %[1]s %[4]s:5432 maxconn 500 check port 8008' %[2]s`,
-			node, cluster.HAProxyConfigPath, anchor.Name, leader.findListedMember(target).Host)
+		commands = append(commands, safecmd.Unless(
+			shell.Commandf(`grep -q '^\s*server\s\+%s\s' %s`, node, cluster.HAProxyConfigPath),
+			shell.Commandf(`sed -i --follow-symlinks '/^\s*server\s\+%s\s/a\    server %s %s:5432 maxconn 500 check port 8008' %s`,
+				anchor.Name, node, leader.findListedMember(target).Host, cluster.HAProxyConfigPath)))
 	}
+	commands = append(commands, shell.Commandf("haproxy -c -f %s && systemctl reload haproxy", cluster.HAProxyConfigPath))
 
-	return remedy.Then(checks.Fixf("Validate the configuration and reload HAProxy.").
-		RunHere("haproxy -c -f %s && systemctl reload haproxy", cluster.HAProxyConfigPath))
+	return checks.Fixf("Add %s to HAProxy's database servers, validate the configuration, and reload HAProxy.", missingNodes).
+		RunHere("%s", safecmd.Chain(commands...))
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
@@ -208,7 +209,8 @@ func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watche
 
 	fullName := mailstores[i].Name
 	remedy := checks.Fixf("Set the fully qualified name of the mailstore in habeat's configuration.").
-		RunHere(`sed -E -i --follow-symlinks 's/(appserver_vmname: *"?)%s([" ]|$)/\1%s\2/' %s`, watched, fullName, configPath)
+		RunHere("%s", safecmd.Edit(configPath,
+			`sed -E -i --follow-symlinks 's/(appserver_vmname: *"?)%s([" ]|$)/\1%s\2/' %s`, watched, fullName, configPath))
 	return finding.
 		Want("appserver_vmname: %s", fullName).
 		WithRemedy(remedy)
