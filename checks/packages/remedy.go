@@ -15,10 +15,11 @@ func RemoveOldKernelsRemedy(os checks.OS) checks.Remedy {
 			RunHere("dnf remove --oldinstallonly")
 	}
 
-	// The pattern selects the kernels among the packages that "apt-get autoremove" would remove (apt-patterns(7)).
-	// The others may be in use, such as a database server that was installed as a dependency.
+	// Only the kernels are taken from what "apt-get autoremove" would remove. The other packages may be in use, such as a
+	// database server that was installed as a dependency. The pattern ?garbage cannot select them, because it matches
+	// nothing in "apt-get remove" (seen with apt 2.6).
 	return checks.Fixf("Remove the old kernels, unless you need one as a fallback. Review apt's list before you confirm.").
-		RunHere("apt-get remove '?garbage ?name(^linux-)' &&\ndpkg --configure -a")
+		RunHere("apt-get remove $(apt-get -s autoremove | awk '/^Remv linux-/ {print $2}') &&\ndpkg --configure -a")
 }
 
 // FinishInstallationRemedy is the remedy for the packages that [Manager.Incomplete] returns.
