@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
 )
 
@@ -48,11 +49,14 @@ func (d mailDaemon) restartRemedy(system checks.OS) checks.Remedy {
 		return nil
 	}
 
-	advice := checks.Fixf("Restart %s.", d.name)
+	return checks.Fixf("Restart %s.", d.name).RunHere("%s", d.restartCommand(system))
+}
+
+func (d mailDaemon) restartCommand(system checks.OS) shell.Command {
 	if system.UsesZmcontrol() {
-		return advice.RunHere("%s", fix.AsZextras("%s restart", d.script))
+		return fix.AsZextras("%s restart", d.script)
 	}
-	return advice.RunHere("systemctl restart %s", d.unit)
+	return shell.Commandf("systemctl restart %s", d.unit)
 }
 
 // dialFunc opens a connection, like [checks.Network.Dial].

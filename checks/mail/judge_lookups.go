@@ -11,7 +11,6 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/safecmd"
-	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -117,21 +116,21 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 		}
 	}
 
-	var remedy checks.Remedy
+	var commands []shell.Command
 	if len(directories) > 0 {
-		remedy = checks.Fixf("Let Postfix enter the directory of its tables.").RunHere("chmod go+x %s", directories)
+		commands = append(commands, shell.Commandf("chmod go+x %s", directories))
 	}
-	if len(files) > 0 {
-		commands := xslices.Map(files, func(file string) shell.Command {
-			return shell.Commandf("chgrp %s %s && chmod g+r %[2]s", data.MailGroup, file)
-		})
-		remedy = remedy.Then(checks.Fixf("Let the group %s read the tables. They hold a password, so do not open them to everybody.",
-			data.MailGroup).RunHere("%s", safecmd.Chain(commands...)))
+	for _, file := range files {
+		commands = append(commands, shell.Commandf("chgrp %s %s && chmod g+r %[2]s", data.MailGroup, file))
 	}
+	commands = append(commands, postfixDaemon.restartCommand(system))
+
+	remedy := checks.Fixf("Let the group %s read the tables, and restart Postfix. The tables hold a password, so do not "+
+		"open them to everybody.", data.MailGroup).RunHere("%s", safecmd.Chain(commands...))
 
 	return finding.Got("%s", strings.Join(evidence, "\n")).
 		Want("files that the group %s can read", data.MailGroup).
-		WithRemedy(remedy.Then(postfixDaemon.restartRemedy(system)))
+		WithRemedy(remedy)
 }
 
 // judgeMissingRecipient returns the failure for tables that do not return a domain or an account that LDAP has.

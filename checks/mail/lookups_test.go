@@ -164,7 +164,7 @@ func TestLookups(t *testing.T) {
 			func(m *lookupMTA) {
 				m.files[tableDir] = &fstest.MapFile{Mode: fs.ModeDir | 0o750, Sys: &syscall.Stat_t{Uid: zextrasID, Gid: zextrasID}}
 			},
-			checks.Fail, "chmod go+x /opt/zextras/conf\n",
+			checks.Fail, "chmod go+x /opt/zextras/conf &&\n",
 		},
 		"an access control list opens a table": {func(m *lookupMTA) { loseGroup(m); m.hasACL = true }, checks.Pass, findsAll},
 		"Postfix opens a table as root": {
