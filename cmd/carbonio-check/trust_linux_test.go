@@ -182,6 +182,6 @@ AWS_ACCESS_KEY_ID=a AWS_SECRET_ACCESS_KEY=b PATH=$PWD/home/bin $program `+comman
 
 		assert.Contains(t, output, "ansible-playbook is in "+dir+"/home/bin, but that directory is skipped because "+
 			dir+"/home belongs to another user, nobody")
-		assert.Contains(t, output, " install -y ansible-core\n")
+		assert.Contains(t, output, " install -y ")
 	}
 }

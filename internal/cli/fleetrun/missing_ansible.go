@@ -22,7 +22,7 @@ func explainMissingAnsible() error {
 		return fleet.ErrNoAnsible
 	}
 	return fmt.Errorf("%s is in %s, but that directory is skipped because %w. "+
-		"Install an Ansible that only root can change, and run this command again:\n\n  %s",
+		"As root, install an Ansible that no other user can change, and then run carbonio-check again:\n\n%s",
 		ansiblePlaybookProgram, entry.Dir, entry.Reason, installAnsibleCommand())
 }
 
@@ -38,12 +38,16 @@ func personalDirsOfSudoCaller() []searchpath.Skipped {
 	return []searchpath.Skipped{{Dir: dir, Reason: &searchpath.ExposedError{Path: caller.HomeDir, Owner: caller.Username}}}
 }
 
-// installAnsibleCommand returns the command that installs this machine's own package of Ansible.
+// installAnsibleCommand returns the command that installs an Ansible for root. Ubuntu 22.04's own package is older than
+// the collection requires, so apt's systems get the virtual environment that the check control.ansible proposes.
 func installAnsibleCommand() string {
 	// The errors are ignored, because apt's command serves for a system that is unknown.
 	host, _ := machine.FilesOnlyHost("/")
 	if system, _ := machine.ReadOS(host); system.Family() == "rhel" {
-		return "dnf install -y ansible-core"
+		return "  dnf install -y ansible-core"
 	}
-	return "apt-get update && apt-get install -y ansible-core"
+	return `  apt-get update && apt-get install -y python3-venv &&
+  python3 -m venv /usr/local/lib/ansible &&
+  /usr/local/lib/ansible/bin/pip install 'ansible<10' netaddr &&
+  ln -sf /usr/local/lib/ansible/bin/ansible* /usr/local/bin/`
 }
