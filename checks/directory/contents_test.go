@@ -148,6 +148,6 @@ func TestEntryCountNamesTheServerThatIsMissingEntries(t *testing.T) {
 
 		finding := state.judgeEntryCounts()
 		require.Contains(t, finding.Message.String(), message)
-		require.Contains(t, finding.Remedy[:2].String(), "diff <(")
+		require.Contains(t, finding.Remedy.String(), "diff <(")
 	}
 }

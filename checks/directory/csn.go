@@ -154,6 +154,12 @@ func (s *serverState) serverIDs() []string {
 	return ids
 }
 
+// hasValidServerID reports whether the server is known to have exactly one ID, of 1 or higher.
+func (s *serverState) hasValidServerID() bool {
+	ids := s.serverIDs()
+	return len(ids) == 1 && ids[0] != unsetServerID
+}
+
 // hasReadableCSNs reports whether the query for the server's contextCSN succeeded. It may have returned no values.
 func (s *serverState) hasReadableCSNs() bool {
 	return s.Last != nil && !isProbeErrorSet(s.Last.CSNError)

@@ -77,6 +77,8 @@ type serverState struct {
 	// GlueEntries holds the DNs of the server's glue entries. OpenLDAP creates an empty glue entry in place of a parent
 	// entry that it lacks.
 	GlueEntries []string `json:"glue,omitempty"`
+	// Accounts is nil if the accounts were not counted. They are counted only if the servers may hold separate directories.
+	Accounts *accountCount `json:"accounts,omitempty"`
 	// StartTime is the LDAP timestamp of the server's start, or empty if that is unknown.
 	StartTime string `json:"started,omitempty"`
 
@@ -164,7 +166,9 @@ type replicationReading struct {
 	// CSNs holds the values of contextCSN in the root DSE, in the order in which the server returned them.
 	CSNs     []string          `json:"csns,omitempty"`
 	CSNError checks.ProbeError `json:"no_csn,omitzero"`
-	Links    []replicationLink `json:"links,omitempty"`
+	// DirectoryID is the entryUUID of cn=zimbra. It is empty without a login, and in observations of 0.4.0 and earlier.
+	DirectoryID string            `json:"directory_id,omitempty"`
+	Links       []replicationLink `json:"links,omitempty"`
 	// Entries counts the entries in the main database, which has the empty suffix.
 	// The test entries of the option --canary are not counted.
 	Entries *int64 `json:"entries,omitempty"`

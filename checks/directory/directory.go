@@ -9,6 +9,7 @@
 // A master accepts writes, and a replica only copies them. A server fetches changes from a provider according to a
 // replication agreement, over a connection called a link. Every change has a change sequence number (CSN), and a
 // server's contextCSN attribute holds the last CSN that it has from each master. csn.go compares these.
+// separation.go finds the servers that hold another directory altogether.
 package directory
 
 import (
@@ -219,7 +220,7 @@ var passwordsCheck = &checks.Check{
 	Manual: "su - zextras -c 'zmlocalconfig -s zimbra_ldap_password ldap_postfix_password ldap_amavis_password ldap_nginx_password ldap_replication_password'\n" +
 		clientToolsNote +
 		"ldapwhoami -x -ZZ -H ldap://svc1.example.com -D uid=zimbra,cn=admins,cn=zimbra -W",
-	Remedy: setPasswordsRemedy("zimbra_ldap_password"),
+	Remedy: setPasswordsRemedy(lookUpOnMaster, "zimbra_ldap_password"),
 	Sources: []platform.Source{
 		platform.SourceManualTroubleshooting.WithDetail("directory server, update credentials"),
 		platform.SourceBootstrapScript.WithDetail("checkLdapBind"),
@@ -234,8 +235,8 @@ var serverIDCheck = &checks.Check{
 	Why: "If two masters share a server ID, changes are lost permanently although everything looks healthy. The ID " +
 		"identifies the master that made a change, and a master never fetches changes that carry its own ID.",
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com -D cn=config -W -s base -b cn=config olcServerID   # on each master",
-	Remedy: checks.Fixf("Export every master with zmslapcat. Then give each master a unique olcServerID in " +
-		"cn=config, and restart each master whose ID you changed."),
+	Remedy: checks.Fixf("Export every master with zmslapcat. Then follow %s, and give each master a unique olcServerID on the way.",
+		repairProcedure),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_multimaster: IDs 1 and 2"),
 		platform.SourceOpenLDAPDocs.WithDetail("multi-provider"),
@@ -331,9 +332,11 @@ var lagMetric = &checks.Metric{
 var csnCheck = &checks.Check{
 	ID:    "directory.csn",
 	Title: "Every LDAP server has received the latest change from every master",
-	Why: "An LDAP server that is behind routes mail to the old mailstore and rejects new passwords. A delay of a " +
+	Why: "An LDAP server that is behind, or holds other data, misroutes mail and rejects valid passwords. A delay of a " +
 		"second or two is normal, so a server that is behind is queried again before it is reported. This check " +
-		"compares only the latest changes (contextCSN); directory.contents compares the entries.",
+		"compares only the latest changes (contextCSN); directory.contents compares the entries. It also fails for a " +
+		"server that holds a separate directory, such as one that was installed anew. The sign of that is another " +
+		"entryUUID on cn=zimbra, or a master that has none of the other masters' changes.",
 	Manual: clientToolsNote +
 		"for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done\n" +
 		"su - zextras -c /opt/zextras/libexec/zmreplchk",
@@ -362,9 +365,7 @@ var entryCountCheck = &checks.Check{
 		"Entries can be missing although the servers agree on the latest change, for example after a duplicate " +
 		"server ID or an interrupted initial copy. Replication does not repair this.",
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(namingContexts=)' olmMDBEntries   # on each server",
-	Remedy: checks.Fixf(
-		"Run the checks as root on an LDAP server, to get the commands that restore the missing entries.").
-		Run("carbonio-check directory"),
+	Remedy: checks.Fixf("Export every LDAP server with zmslapcat. Then follow %s.", repairProcedure),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceOpenLDAPDocs.WithDetail("slapd-mdb: olmMDBEntries"),
@@ -384,7 +385,7 @@ var contentsCheck = &checks.Check{
 		"(policy.directory_entry_age). The check is skipped if reading takes over 20 seconds or there are over 500,000 entries.",
 	Manual: "ldapsearch -x -ZZ -LLL -o ldif-wrap=no -H ldap://svc1.example.com -D cn=config -W -b '' entryUUID entryCSN | " +
 		"paste - - - - | sort   # on each master, then compare",
-	Remedy: checks.Fixf("Export the entries of every master, merge the exports, and reload the masters."),
+	Remedy: checks.Fixf("Export every LDAP server with zmslapcat. Then follow %s.", repairProcedure),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail(minEntryAgeSetting.Key),
 		platform.SourceRFC4533,

@@ -77,11 +77,9 @@ func mustMarshal(t *testing.T, v any) json.RawMessage {
 // stateWithInventory returns the state of a directory whose inventory has exactly these servers.
 func stateWithInventory(t *testing.T, members ...*serverState) directoryState {
 	t.Helper()
-	for s := range serversProbe.Results(singleObservation(t, serversProbe.Kind,
-		checks.Target[serversParams]{Name: directoryTarget}, directorySnapshot{Members: members}, nil)) {
-		return newDirectoryState(checks.Scope{Topology: platform.Topology{Inventory: &platform.Inventory{}}}, s)
-	}
-	return directoryState{}
+	observations := singleObservation(t, serversProbe.Kind,
+		checks.Target[serversParams]{Name: directoryTarget}, directorySnapshot{Members: members}, nil)
+	return buildDirectoryStates(checks.Scope{Topology: platform.Topology{Inventory: &platform.Inventory{}}}, observations)[0]
 }
 
 func TestTargets(t *testing.T) {

@@ -42,7 +42,7 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 		findings = append(findings, judgeContents(scope, result))
 	}
 	for result := range passwordsProbe.Results(observations) {
-		findings = append(findings, judgePasswords(result))
+		findings = append(findings, judgePasswords(scope, result, states))
 	}
 	for result := range replicationToolsProbe.Results(observations) {
 		findings = append(findings, judgeReplicationTools(scope, result, isServerListComplete)...)
@@ -52,6 +52,7 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 	}
 
 	for _, state := range states {
+		state.attributeToSeparations(findings)
 		findings = state.groupWithheldLogins(findings)
 	}
 	return findings, clusters

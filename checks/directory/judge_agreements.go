@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -51,12 +52,11 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	case server.Replica && len(providers) == 0:
 		return syncAgreementsCheck.Fail(d, node, "%s does not replicate from any master", node).
 			Want("a replication agreement with a master").
-			WithRemedy(checks.Fixf("Make %s a replica of the master in its local configuration.", node).
-				RunOn(node, "%s", fix.AsZextras("/opt/zextras/libexec/zmldapenablereplica")))
+			WithRemedy(d.startReplicationRemedy(server, masters))
 	case server.isMaster() && len(missing) > 0:
 		return syncAgreementsCheck.Fail(d, node, "%s does not replicate from %s", node, formatNodes(missing)).
 			Want("a replication agreement with every other master").
-			WithRemedy(config.addAgreementsRemedy(node, missing))
+			WithRemedy(d.startReplicationRemedy(server, missing))
 	case duplicateRID != "":
 		remedy := checks.Fixf("Give one of the two replication agreements an unused replica ID (rid).").
 			RunOn(node, "%s", changeAgreementCommand("-u", duplicateRID, shell.Commandf("-r %d", config.unusedRIDs(1)[0])))
@@ -132,14 +132,36 @@ func (c replicationConfig) unusedRIDs(count int) []int {
 	return rids
 }
 
-// addAgreementsRemedy returns the commands that give a node an agreement with each of the masters.
-func (c replicationConfig) addAgreementsRemedy(node string, masters []*serverState) checks.Remedy {
-	remedy := checks.Fixf("Add a replication agreement with %s.", cluster.NodeNames(masters))
-	for i, rid := range c.unusedRIDs(len(masters)) {
-		remedy = remedy.RunOn(node, "%s",
-			fix.AsZextras("/opt/zextras/libexec/zmldapenable-mmr -r %d -m ldap://%s:389/", rid, masters[i].Name))
+// startReplicationRemedy returns the commands that make a server replicate from the masters. Replication can delete the
+// entries that only this server has, so they export its entries first. The remedy is only advice if one of the masters
+// may hold another directory.
+func (d directoryState) startReplicationRemedy(server *serverState, masters []*serverState) checks.Remedy {
+	node := server.Name
+	if !xslices.All(masters, func(master *serverState) bool { return d.canReplicateSafely(server, master) }) {
+		return exportEntriesRemedy(append([]*serverState{server}, masters...)).Then(
+			checks.Fixf("If cn=zimbra has the same entryUUID in all exports, set up the replication as Carbonio's manual "+
+				"describes. Otherwise replication would overwrite entries, so follow %s.", repairProcedure))
 	}
-	return remedy
+
+	if server.Replica {
+		// zmldapenablereplica refuses to run as any user but root.
+		return checks.Fixf("Export the entries of %s, and make it a replica of the master in its local configuration.", node).
+			RunOn(node, "%s &&\n/opt/zextras/libexec/zmldapenablereplica", exportEntriesCommand)
+	}
+	return checks.Fixf("Export the entries of %s, and add a replication agreement with %s.", node, cluster.NodeNames(masters)).
+		RunOn(node, "%s &&\n%s", exportEntriesCommand, safecmd.Chain(server.Config.addAgreementCommands(masters, shell.Command{})...))
+}
+
+// addAgreementCommands returns the commands that add an agreement with each of the masters. Only the first gets
+// idOption, because zmldapenable-mmr refuses to set a server ID twice.
+func (c replicationConfig) addAgreementCommands(masters []*serverState, idOption shell.Command) []shell.Command {
+	var commands []shell.Command
+	for i, rid := range c.unusedRIDs(len(masters)) {
+		options := shell.Join(" ", idOption, shell.Commandf("-r %d -m ldap://%s:389/", rid, masters[i].Name))
+		commands = append(commands, fix.AsZextras("/opt/zextras/libexec/zmldapenable-mmr %s", options))
+		idOption = shell.Command{}
+	}
+	return commands
 }
 
 // changeAgreementCommand returns the zmldapmmrtool command that applies an operation, such as "-d", to the agreement

@@ -66,15 +66,11 @@ func reportDifferingEntries(scope checks.Scope, result contentsResult, compariso
 		return checks.Textf("%s: %d missing, %d outdated", master.Name, master.Missing, master.Outdated)
 	}))
 
-	state := directoryState{scope: scope}
-	state.Vantage = result.Vantage
-	servers := newServerStates(listLDAPServers(scope.Topology))
-
-	var remedy checks.Remedy
+	var listDifferences checks.Remedy
 	if masters := newServerStates(result.Target.Ask.Servers); len(masters) > 0 {
-		remedy = listDifferencesRemedy(masters[0], masters[1:])
+		listDifferences = listDifferencesRemedy(masters[0], masters[1:])
 	}
-	remedy = remedy.Then(exportEntriesRemedy(servers), state.mergeEntriesRemedy(servers, servers))
+	remedy := differingEntriesRemedy(newServerStates(listLDAPServers(scope.Topology)), listDifferences)
 
 	finding := contentsCheck.Fail(result, directoryTarget,
 		"the LDAP masters differ in %s, although they agree on their latest changes", count).

@@ -19,11 +19,11 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 	if server.isResponding() != cluster.Yes || !server.hasReadableCSNs() {
 		return d.unknownForServer(csnCheck, server, server.Last.CSNError)
 	}
+	if separation, isSeparate := d.separationOf(node); isSeparate {
+		return d.reportSeparation(separation)
+	}
 	if len(server.Last.CSNs) == 0 {
 		return d.judgeServerWithoutCSNs(server)
-	}
-	if source := d.findUnsharedMaster(server); source != nil {
-		return d.reportUnsharedMaster(server, source)
 	}
 
 	csns := d.latestCSNs(server)
@@ -147,7 +147,20 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	if master := soleMasterWithChanges(xslices.Filter(gaps, csnGap.isStuck)); master != nil {
 		finding = d.markBrokenConnection(finding, server, master)
 	}
+	if isStuck && diverged != nil {
+		return finding.WithRemedy(d.divergenceRemedy(server, diverged))
+	}
 	return finding.WithRemedy(showSyncreplLogRemedy(node))
+}
+
+// divergenceRemedy returns the remedy for two servers that each have changes that the other is missing. They usually
+// exchange those changes once they are connected again.
+func (d directoryState) divergenceRemedy(server, other *serverState) checks.Remedy {
+	both := xslices.Filter(d.Members, func(member *serverState) bool { return member == server || member == other })
+	return exportEntriesRemedy(both).Then(
+		showSyncreplLogRemedy(server.Name),
+		checks.Fixf("If the servers still differ when replication works again, follow %s.", repairProcedure),
+	)
 }
 
 // soleMasterWithChanges returns the master that has the missing changes, or nil unless there is exactly one.
@@ -191,9 +204,6 @@ func (d directoryState) addLagDetails(finding checks.Finding, server *serverStat
 		// A server that has the missing changes cannot pass them on if its access log database is full.
 		for _, source := range gap.sources {
 			finding = finding.CausedBy(outOfSpaceCauses(source.Name)...)
-			if d.findUnsharedMaster(source) != nil {
-				finding = finding.CausedBy(csnCheck.Ref(source.Name))
-			}
 		}
 	}
 	return finding.WithEvidence("lag", "%s", distances)

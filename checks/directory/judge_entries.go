@@ -54,7 +54,7 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 			"some parent entries are missing on %s, and were replaced by placeholders", formatNodes(withGlue)).
 			Want("no placeholders (glue entries)").
 			WithEvidence("placeholders", "%s", strings.Join(withGlue[0].GlueEntries, "\n")).
-			WithRemedy(d.restoreEntriesRemedy(withGlue))
+			WithRemedy(differingEntriesRemedy(d.respondingServers(), nil))
 	}
 
 	// A server's count may be too high by one if it is unknown whether the server stores the root entry (the empty DN).
@@ -71,7 +71,7 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 		return entryCountCheck.Fail(d, directoryTarget,
 			"%s, although the servers agree on their latest changes", d.describeMissingEntries(fullest, incomplete)).
 			Want("the same number of entries").
-			WithRemedy(listDifferencesRemedy(fullest, incomplete).Then(d.restoreEntriesRemedy(incomplete)))
+			WithRemedy(differingEntriesRemedy(d.respondingServers(), listDifferencesRemedy(fullest, incomplete)))
 	case len(inexact) > 0:
 		return entryCountCheck.Unknown(d, directoryTarget,
 			"the entry counts cannot be compared, because the count on %s may include an internal entry",
@@ -127,17 +127,4 @@ func highestEntryCount(servers []*serverState) int64 {
 		return 0
 	}
 	return slices.Max(xslices.Map(servers, (*serverState).approximateEntryCount))
-}
-
-// restoreEntriesRemedy returns the commands that copy the missing LDAP entries to the incomplete servers. If all
-// incomplete servers are replicas, the commands reload only their databases, and the masters keep running. If a master
-// is incomplete, the commands reload the database of every responding server.
-func (d directoryState) restoreEntriesRemedy(incomplete []*serverState) checks.Remedy {
-	servers := d.respondingServers()
-
-	toReload := incomplete
-	if slices.ContainsFunc(incomplete, (*serverState).isMaster) {
-		toReload = servers
-	}
-	return exportEntriesRemedy(servers).Then(d.mergeEntriesRemedy(toReload, servers))
 }

@@ -103,11 +103,11 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 func (d directoryState) markBrokenConnection(failure checks.Finding, consumer, provider *serverState) checks.Finding {
 	hasOwnFault := func(server *serverState) bool {
 		findings := []checks.Finding{d.judgeServerID(server), d.judgeAgreements(server), d.judgeDatabaseSpace(server)}
-		return server.isResponding() != cluster.Yes || server.hasNeverSynced() || d.findUnsharedMaster(server) != nil ||
+		return server.isResponding() != cluster.Yes || server.hasNeverSynced() ||
 			slices.ContainsFunc(findings, func(finding checks.Finding) bool { return finding.Status == checks.Fail })
 	}
 
-	if consumer == provider || hasOwnFault(consumer) || hasOwnFault(provider) {
+	if consumer == provider || len(d.separations) > 0 || hasOwnFault(consumer) || hasOwnFault(provider) {
 		return failure
 	}
 	return connection.MarkBroken(failure, consumer.Name, provider.Name, ldapPort)

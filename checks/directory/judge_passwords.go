@@ -7,10 +7,20 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
+)
+
+type passwordsResult = checks.ProbeResult[passwordParams, passwordData]
+
+// These are the places where an administrator finds the correct passwords.
+const (
+	lookUpOnMaster    = "the master where they were last changed"
+	lookUpOnOtherNode = "a node where this check passes"
 )
 
 // judgePasswords checks that a master accepted all of a node's LDAP passwords.
-func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) checks.Finding {
+func judgePasswords(scope checks.Scope, result passwordsResult, states []directoryState) checks.Finding {
 	node := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
@@ -49,11 +59,50 @@ func judgePasswords(result checks.ProbeResult[passwordParams, passwordData]) che
 	if account.isMinor {
 		verdict = passwordsCheck.Warn
 	}
-	return verdict(result, node,
+	finding := verdict(result, node,
 		"LDAP rejects the %s stored on %s, so %s", strings.Join(data.Refused, ", "), node, account.impact).
 		Got("invalid credentials (error 49) from %s", data.Master).
-		Want("a successful login").
-		WithRemedy(setPasswordsRemedy(data.Refused...))
+		Want("a successful login")
+
+	// A separate directory has passwords of its own, so those of the node may well be the right ones.
+	for _, state := range states {
+		if separation, isSeparate := state.separationOf(data.Master); isSeparate {
+			finding.MayBeConsequence = true
+			return finding.CausedBy(csnCheck.Ref(data.Master)).WithRemedy(state.separationRemedy(separation))
+		}
+	}
+
+	switch isOnlyMaster := slices.Equal(cluster.NodeNames(result.Target.Ask.Masters), []string{node}); {
+	case isOnlyMaster && scope.IsSingleServer():
+		return finding.WithRemedy(resetPasswordsAdvice(data.Refused))
+	case isOnlyMaster:
+		return finding.WithRemedy(setPasswordsRemedy(lookUpOnOtherNode, data.Refused...))
+	}
+	return finding.WithRemedy(setPasswordsRemedy(lookUpOnMaster, data.Refused...))
+}
+
+// zmldappasswdOptions maps the key of each password to the option with which zmldappasswd sets it.
+// Source: ldappasswd.pl in carbonio-core-utils.
+var zmldappasswdOptions = map[string]shell.Command{
+	"zimbra_ldap_password":      {},
+	"ldap_replication_password": shell.Commandf("-l"),
+	"ldap_postfix_password":     shell.Commandf("-p"),
+	"ldap_amavis_password":      shell.Commandf("-a"),
+	"ldap_nginx_password":       shell.Commandf("-n"),
+}
+
+// resetPasswordsAdvice returns the advice for a single server, which has no second copy of its passwords. It has no
+// command to paste, because a node that the run does not know would be locked out.
+func resetPasswordsAdvice(passwordKeys []string) checks.Remedy {
+	var commands []shell.Command
+	for _, key := range passwordKeys {
+		if option, isKnown := zmldappasswdOptions[key]; isKnown {
+			storedPassword := shell.Commandf(`"$(zmlocalconfig -s -m nokey %s)"`, key)
+			commands = append(commands, fix.AsZextras("%s", shell.Join(" ", shell.Commandf("zmldappasswd"), option, storedPassword)))
+		}
+	}
+	return checks.Fixf("If no other node uses this LDAP server, give LDAP the passwords that this server has stored, and "+
+		"then restart Carbonio:\n%s", shell.Lines(commands...))
 }
 
 // mostImportantAccount returns the most important service account whose password is stored under one of the given
@@ -71,12 +120,14 @@ func mostImportantAccount(passwordKeys []string) serviceAccount {
 // setPasswordsRemedy returns the steps that set the passwords in a node's local configuration. The command that prompts
 // for the passwords comes last, and is one loop. If the user pasted more commands after a prompt, the prompt would read
 // them as the password.
-func setPasswordsRemedy(passwordKeys ...string) checks.Remedy {
-	showPasswords := checks.Fixf("Look up the correct passwords on the master where they were last changed:\n%s",
+func setPasswordsRemedy(place string, passwordKeys ...string) checks.Remedy {
+	showPasswords := checks.Fixf("Look up the correct passwords on %s:\n%s", place,
 		fix.AsZextras("zmlocalconfig -s %s", passwordKeys))
-	setPasswords := checks.Fixf("Enter the passwords when prompted, and then restart Carbonio on the node.").
+	setPasswords := checks.Fixf("Enter the passwords when prompted, and then restart Carbonio on the node. The old ones are "+
+		"kept in a copy of localconfig.xml.").
 		RunHere("%s", fix.AsZextras(
-			`for key in %s; do read -rsp "$key: " new && test -n "$new" && zmlocalconfig -f -e "$key=$new"; echo; done`,
-			passwordKeys))
+			`%s &&
+  for key in %s; do read -rsp "$key: " new && test -n "$new" && zmlocalconfig -f -e "$key=$new"; echo; done`,
+			safecmd.Backup("/opt/zextras/conf/localconfig.xml"), passwordKeys))
 	return showPasswords.Then(setPasswords)
 }

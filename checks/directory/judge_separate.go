@@ -1,89 +1,190 @@
 package directory
 
-// A master that was installed anew responds, accepts the platform's passwords and has a contextCSN, but holds a
-// directory of its own. Its CSNs resemble those of a master in a new pair, where each has only the changes of its own
-// setup until the first real write.
-
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/xslices"
 )
 
-// maxSetupDuration is how far apart the changes that two masters make during their setup may be. The limit is this
-// project's policy.
-const maxSetupDuration = time.Hour
+// reportSeparation returns the failure for a server that does not hold the same directory as the others.
+func (d directoryState) reportSeparation(s separation) checks.Finding {
+	node, source := s.server.Name, s.source().Name
 
-// findUnsharedMaster returns another master of whose changes the given master has none, although that cannot be due to
-// their setup or to a copy in progress. It returns nil if there is none.
-func (d directoryState) findUnsharedMaster(server *serverState) *serverState {
-	if !server.isMaster() || !server.hasReadableCSNs() || len(server.Last.CSNs) == 0 || server.isInSyncreplRefresh() {
-		return nil
+	var finding checks.Finding
+	switch {
+	case s.isUnused():
+		finding = csnCheck.Fail(d, node,
+			"%s holds a separate directory without user accounts; the accounts are on %s", node, formatNodes(s.others))
+	case s.hasOtherDirectoryID() && s.server.hasUserAccounts() && s.source().hasUserAccounts():
+		finding = csnCheck.Fail(d, node, "%s and %s hold separate directories, and both have user accounts", node, source)
+	case s.hasOtherDirectoryID():
+		finding = csnCheck.Fail(d, node, "%s and %s hold separate directories", node, source)
+	default:
+		finding = csnCheck.Fail(d, node, "%s has none of the changes of %s, so it cannot replace that master", node, source)
 	}
-	if server.Last.At.Sub(server.First.At) < maxConvergenceWait/2 || d.hasChangesOfOtherMaster(server) {
-		return nil
-	}
 
-	for _, gap := range d.findGaps(server, d.newestCSNsAtFirstRead()) {
-		for _, source := range gap.sources {
-			if gap.lastCSN == "" && source.isMaster() && d.isBeyondSetup(server, source, gap.serverID) {
-				return source
-			}
-		}
-	}
-	return nil
-}
-
-// hasChangesOfOtherMaster reports whether the master has a CSN that it cannot have made itself. Without a login, its
-// server ID is unknown, but no other server can be ahead of it in its own changes.
-func (d directoryState) hasChangesOfOtherMaster(server *serverState) bool {
-	csns := d.latestCSNs(server)
-	newest := d.newestCSNsAtFirstRead()
-	ownIDs := server.serverIDs()
-
-	for id, csn := range csns {
-		if csn < newest[id] || len(ownIDs) > 0 && !slices.Contains(ownIDs, id) {
-			return true
-		}
-	}
-	return len(csns) > 1
-}
-
-// isBeyondSetup reports whether the server should have received the source's changes with the given server ID by now.
-func (d directoryState) isBeyondSetup(server, source *serverState, serverID string) bool {
-	sourceCSNs := d.latestCSNs(source)
-	writtenAfterSetup := csnTime(sourceCSNs[serverID]).Sub(csnTime(slices.Max(server.Last.CSNs))) > maxSetupDuration
-	hasFewerEntries := server.Last.Entries != nil && source.Last.Entries != nil &&
-		server.approximateEntryCount()+1 < source.approximateEntryCount()
-
-	// Two servers with a CSN in common began as copies of one database. Without one, the server is a stranger if it has
-	// never had a server ID and has had time to connect, or if the source has already replicated with some master.
-	sharesCSN := slices.ContainsFunc(server.Last.CSNs, func(csn string) bool { return slices.Contains(source.Last.CSNs, csn) })
-	isOverdue := server.Last.At.Sub(csnTime(sourceCSNs[serverID])) > maxReconnectDelay
-	isStranger := !sharesCSN && (len(d.latestCSNs(server)) == 0 && isOverdue || len(sourceCSNs) > 1)
-
-	return isStranger || writtenAfterSetup || hasFewerEntries
-}
-
-// reportUnsharedMaster returns the failure for a master that has none of the changes of another. The CSNs do not prove
-// which of the two holds the accounts, so the remedy changes neither.
-func (d directoryState) reportUnsharedMaster(server, source *serverState) checks.Finding {
-	node := server.Name
-	countAccounts := fix.AsZextras(`d=$(mktemp -d) && /opt/zextras/libexec/zmslapcat $d && grep -c "^objectClass: zimbraAccount" $d/ldap.bak; rm -r $d`)
-	remedy := checks.Fixf("Count the accounts on both masters, to confirm which one holds your data.").
-		RunOn(source.Name, "%s", countAccounts).
-		RunOn(node, "%s", countAccounts).
-		Repeatable().
-		Then(checks.Fixf("If %s was installed anew, stop slapd there so that no client uses it. Then set it up again as an "+
-			"additional master, with an empty database that it fills from %s. Do not merge the two databases, and leave %[2]s as it is.",
-			node, source.Name))
-
-	return csnCheck.Fail(d, node, "%s has none of the changes of %s, so it cannot replace that master", node, source.Name).
-		Got("%s", checks.Amount(strings.Join(server.Last.CSNs, "\n"))).
-		Want("%s", d.newestCSNsAtFirstRead().format()).
-		WithRemedy(remedy).
+	return finding.
+		Got("%s", checks.TextLines{s.server.describeDirectory(), s.source().describeDirectory()}).
+		Want("copies of one directory").
+		WithRemedy(d.separationRemedy(s)).
 		CausedBy(outOfSpaceCauses(node)...)
+}
+
+// describeDirectory returns what is known about the server's data, such as "svc1: 217 entries, 95 user accounts".
+func (s *serverState) describeDirectory() checks.Text {
+	var facts []checks.Text
+	if s.Last.Entries != nil {
+		facts = append(facts, checks.Textf("%s", formatEntryCount(int(s.approximateEntryCount()))))
+	}
+
+	switch {
+	case s.Accounts == nil:
+	case s.Accounts.IsCut:
+		facts = append(facts, checks.Textf("user accounts: at least %d", s.Accounts.Users))
+	default:
+		facts = append(facts, checks.Textf("user accounts: %d", s.Accounts.Users))
+	}
+
+	switch {
+	case s.directoryID() != "":
+		facts = append(facts, checks.Textf("entryUUID of cn=zimbra: %s", s.directoryID()))
+	case len(s.Last.CSNs) > 0:
+		facts = append(facts, checks.Textf("contextCSN %s", checks.Amount(strings.Join(s.Last.CSNs, " "))))
+	default:
+		facts = append(facts, checks.Textf("no contextCSN"))
+	}
+	return checks.Textf("%s: %s", s.Name, checks.JoinTexts(facts, ", "))
+}
+
+// replicationChecks lists the checks that a separation upsets, and whose own fixes assume a single directory.
+var replicationChecks = []*checks.Check{
+	serverIDCheck, syncAgreementsCheck, csnCheck, entryCountCheck, contentsCheck, replicationLinksCheck,
+	replicationToolsCheck, canaryCheck,
+}
+
+// attributeToSeparations makes a separation the cause of the probing node's other problems with replication. They also
+// get its remedy, because they are shown if directory.csn is skipped or waived.
+func (d directoryState) attributeToSeparations(findings []checks.Finding) {
+	if len(d.separations) == 0 {
+		return
+	}
+
+	for i, finding := range findings {
+		cause, isOnSeparateServer := d.separationOf(finding.Target)
+		if !isOnSeparateServer {
+			cause = d.separations[0]
+		}
+
+		isUpset := slices.Contains(replicationChecks, finding.Check)
+		isProblem := finding.Status == checks.Fail || finding.Status == checks.Warn
+		isCause := isOnSeparateServer && finding.Check == csnCheck
+		if finding.Vantage != d.Vantage || !isUpset || !isProblem || isCause {
+			continue
+		}
+
+		finding.MayBeConsequence = true
+		finding.Remedy = nil
+		findings[i] = finding.CausedBy(csnCheck.Ref(cause.server.Name)).WithRemedy(d.separationRemedy(cause))
+	}
+}
+
+// separationRemedy returns commands that change a server only if its own data is proven to be worthless. They never
+// change the server that has the data.
+func (d directoryState) separationRemedy(s separation) checks.Remedy {
+	server, source := s.server, s.source()
+	joinCommands, canJoin := d.joinCommands(s)
+	checkAgain := checks.Fixf("Run the checks again when the copy is complete, which can take a few minutes.")
+
+	switch {
+	case canJoin && server.isEmpty() && len(joinCommands) > 0:
+		return checks.Fixf("Let %s, which is empty, copy the directory from %s.", server.Name, source.Name).
+			RunOn(server.Name, "%s", safecmd.Chain(joinCommands...)).
+			Then(checkAgain)
+
+	case canJoin && s.isUnused():
+		commands := slices.Concat(d.emptyServerCommands(server), joinCommands)
+		return checks.Fixf("Empty %s, so that it copies the directory from %s. Change nothing on %[2]s. The commands "+
+			"export the unused directory, stop if it is not the one that was checked, and keep its database files.",
+			server.Name, source.Name).
+			RunOn(server.Name, "%s", safecmd.Chain(commands...)).
+			Then(checkAgain)
+
+	case s.isUnused():
+		return exportEntriesRemedy([]*serverState{source, server}).Then(
+			checks.Fixf("Keep the data of %s, and replace that of %s. Follow %s.", source.Name, server.Name, repairProcedure))
+	}
+
+	both := xslices.Filter(d.Members, func(m *serverState) bool { return m.Name == server.Name || m.Name == source.Name })
+	return exportEntriesRemedy(both).Then(chooseServerAdvice)
+}
+
+// emptyServerCommands returns the commands that put a server's databases aside and start it without entries.
+//
+// They stop early unless the export shows the directory and the number of accounts that the probe saw. So they change
+// nothing on another node, after an account was created, or when they are pasted a second time. The access log goes
+// too, because the other masters would replay its changes.
+func (d directoryState) emptyServerCommands(server *serverState) []shell.Command {
+	return []shell.Command{
+		fix.AsZextras(`%s &&
+  grep -Fx "entryUUID: %s" $dir/ldap.bak &&
+  test $(grep -icx "objectClass: zimbraAccount" $dir/ldap.bak) = %d`,
+			exportEntriesScript, server.directoryID(), server.Accounts.All),
+		shell.Commandf("test -f %s", mainDatabaseFile),
+		d.slapdServiceCommand(server, "stop"),
+		safecmd.MoveAside(accessLogDatabaseFile),
+		safecmd.MoveAside(mainDatabaseFile),
+		d.slapdServiceCommand(server, "start"),
+	}
+}
+
+// joinCommands returns the commands with which an empty server copies the other directory, which are none if it already
+// has its agreements. It returns false if that needs a decision or a change on another server.
+func (d directoryState) joinCommands(s separation) ([]shell.Command, bool) {
+	server := s.server
+	providers := xslices.Filter(s.others, (*serverState).isMaster)
+	if server.Config == nil || len(providers) == 0 || !d.knowsAllServers {
+		return nil, false
+	}
+
+	agreementsWith := func(provider *serverState) []syncAgreement {
+		return xslices.Filter(server.Config.Agreements, func(agreement syncAgreement) bool {
+			return provider.matchesHost(ldapURLHost(agreement.Provider))
+		})
+	}
+	missing := xslices.Filter(providers, func(provider *serverState) bool { return len(agreementsWith(provider)) == 0 })
+	if len(server.Config.Agreements) != len(providers)-len(missing) {
+		return nil, false // An agreement leads to some other server, whose entries would be copied too.
+	}
+	if server.Replica {
+		return nil, len(server.Config.Agreements) > 0
+	}
+
+	idOption, hasUsableID := d.serverIDOption(server)
+	isMultiMaster := func(provider *serverState) bool { return provider.hasValidServerID() && provider.Config.MultiMaster }
+	if !hasUsableID || !xslices.All(providers, isMultiMaster) || len(missing) == 0 && !server.hasValidServerID() {
+		return nil, false
+	}
+	return server.Config.addAgreementCommands(missing, idOption), true
+}
+
+// serverIDOption returns the option of zmldapenable-mmr that gives the master an ID, which is empty if it has one.
+// It returns false if the master's ID is invalid, or may be that of another master.
+func (d directoryState) serverIDOption(master *serverState) (shell.Command, bool) {
+	for _, other := range d.masters() {
+		other = d.stateWithReadableConfig(other)
+		hasSameID := master.hasValidServerID() && slices.Contains(other.serverIDs(), master.serverIDs()[0])
+		if other.Name != master.Name && (other.Config == nil || hasSameID) {
+			return shell.Command{}, false
+		}
+	}
+
+	if len(master.Config.ServerIDs) > 0 {
+		return shell.Command{}, master.hasValidServerID()
+	}
+	return shell.Commandf("-s %d", d.unusedServerID(master)), true
 }

@@ -24,14 +24,13 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 		return d.unknownForServer(serverIDCheck, server, server.ConfigError)
 	}
 
-	ids := server.serverIDs()
-	if len(ids) != 1 || ids[0] == unsetServerID {
+	if !server.hasValidServerID() {
 		return serverIDCheck.Fail(d, node, "%s has no valid server ID", node).
 			Got("%s", strings.Join(server.Config.ServerIDs, ", ")).
 			Want("one unique olcServerID of 1 or higher").
-			WithRemedy(d.newServerIDAndMergeRemedy(server))
+			WithRemedy(d.repairServerIDRemedy(server))
 	}
-	id := ids[0]
+	id := server.serverIDs()[0]
 
 	sameID := cluster.Poll(d.otherMasters(server), func(other *serverState) cluster.Tristate {
 		if other.Config == nil {
@@ -64,36 +63,52 @@ func (d directoryState) reportDuplicateServerID(server, other *serverState, id s
 		toRenumber = other
 		finding = finding.CausedBy(serverIDCheck.Ref(other.Name))
 	}
-	return finding.WithRemedy(d.newServerIDAndMergeRemedy(toRenumber))
+	return finding.WithRemedy(d.repairServerIDRemedy(toRenumber))
 }
 
-// newServerIDAndMergeRemedy returns the commands that give a master a new ID and then merge the data of all servers.
-// The merge is needed even if the entry counts agree, because each server may have missed equally many entries. The
-// merge also restarts the servers, whose replication links would otherwise keep using the old ID.
-func (d directoryState) newServerIDAndMergeRemedy(master *serverState) checks.Remedy {
-	servers := d.respondingServers()
-	return exportEntriesRemedy(servers).Then(d.newServerIDRemedy(master), d.mergeEntriesRemedy(servers, servers))
+// repairServerIDRemedy returns the remedy for a master with a missing or duplicate ID. Each server may have missed
+// changes, even if the entry counts agree. The new ID is only advice, because the servers may then resynchronize, which
+// deletes the entries that only one of them has.
+func (d directoryState) repairServerIDRemedy(master *serverState) checks.Remedy {
+	id := d.unusedServerID(master)
+	return exportEntriesRemedy(d.respondingServers()).Then(
+		d.unreadServerIDsAdvice(id),
+		checks.Fixf("Each master may have missed changes. Follow %s, and give %s the server ID %d on the way.",
+			repairProcedure, master.Name, id),
+	)
 }
 
-// newServerIDRemedy returns the command that gives a master a new server ID. No known master or change sequence number
-// uses that ID. Each master picks from its own series of IDs, so two masters never get the same one. The series starts
-// at the master's position in the server list, and advances by the number of servers.
+// newServerIDRemedy returns the commands that export a master's entries and give it a new server ID.
 func (d directoryState) newServerIDRemedy(master *serverState) checks.Remedy {
+	id := d.unusedServerID(master)
+	return d.unreadServerIDsAdvice(id).Then(
+		checks.Fixf("Export the entries of %s, and give it the server ID %d. Enter the LDAP root password when prompted.",
+			master.Name, id).
+			RunOn(master.Name, "%s &&\n%s", exportEntriesCommand,
+				modifyConfigCommand(replaceAttributeLDIF(shell.Commandf("cn=config"), "olcServerID", id))))
+}
+
+// unusedServerID returns an ID for the master that no known master or change sequence number uses. Each master picks
+// from its own series of IDs, so two masters never get the same one. The series starts at the master's position in the
+// server list, and advances by the number of servers.
+func (d directoryState) unusedServerID(master *serverState) int {
 	usedIDs := slices.Collect(maps.Keys(d.newestCSNsAtFirstRead()))
 	for _, server := range d.Members {
 		usedIDs = append(usedIDs, d.stateWithReadableConfig(server).serverIDs()...)
 	}
 
-	id := slices.Index(d.Members, master) + 1
+	id := slices.Index(cluster.NodeNames(d.Members), master.Name) + 1
 	for slices.Contains(usedIDs, fmt.Sprintf("%03x", id)) {
 		id += len(d.Members)
 	}
-	remedy := modifyConfigRemedy(
-		checks.Fixf("Give %s the server ID %d. Enter the LDAP root password when prompted.", master.Name, id),
-		master.Name, replaceAttributeLDIF(shell.Commandf("cn=config"), "olcServerID", id))
+	return id
+}
 
-	if unread := xslices.Filter(d.masters(), func(m *serverState) bool { return m.Config == nil }); len(unread) > 0 {
-		return checks.Fixf("First make sure that %s does not have ID %d.", cluster.NodeNames(unread), id).Then(remedy)
+// unreadServerIDsAdvice returns a caution if the ID of some master is unknown, and nil otherwise.
+func (d directoryState) unreadServerIDsAdvice(id int) checks.Remedy {
+	unread := xslices.Filter(d.masters(), func(m *serverState) bool { return m.Config == nil })
+	if len(unread) == 0 {
+		return nil
 	}
-	return remedy
+	return checks.Fixf("First make sure that %s does not have ID %d.", cluster.NodeNames(unread), id)
 }

@@ -155,6 +155,8 @@ func (d directoryState) isCutOffFromReplication(server *serverState) bool {
 	switch {
 	case len(d.Members) < 2 || known.Config == nil || known.Last == nil:
 		return false
+	case slices.ContainsFunc(d.separations, func(s separation) bool { return s.source().Name == server.Name }):
+		return false // It is the other server that is cut off from this one.
 	case known.hasNeverSynced():
 		return true
 	case d.isOnlyMaster(server):
@@ -203,6 +205,10 @@ func (d directoryState) explainUnusableServer(server *serverState) (checks.Findi
 	isUnusable := d.canServeReads(server) == cluster.No || server.isMaster() && d.canAcceptWrites(server) == cluster.No
 	if !isUnusable {
 		return checks.Finding{}, false
+	}
+
+	if separation, isSeparate := d.separationOf(server.Name); isSeparate {
+		return d.reportSeparation(separation), true
 	}
 
 	// Use the server's data from a probing node that could read the server's configuration.

@@ -90,10 +90,10 @@ func (d directoryState) allowWritesRemedy(server *serverState) checks.Remedy {
 	}
 
 	modifyOffline := fix.AsUser("zextras", "/opt/zextras/common/sbin/slapmodify -n 0 -F /opt/zextras/data/ldap/config")
-	return checks.Fixf("Remove the read-only restriction, unless it was set on purpose. The commands stop slapd briefly, "+
-		"because the restriction also locks cn=config.").
-		RunOn(node, "%s\n%s <<'EOF'\n%s\nEOF\n%s",
-			d.slapdServiceCommand(server, "stop"), modifyOffline, ldif, d.slapdServiceCommand(server, "start"))
+	return checks.Fixf("Remove the read-only restriction, unless it was set on purpose. The commands export cn=config and stop "+
+		"slapd briefly, because the restriction also locks cn=config.").
+		RunOn(node, "%s &&\n%s &&\n%s <<'EOF'\n%s\nEOF", exportConfigCommand, d.slapdServiceCommand(server, "stop"), modifyOffline, ldif).
+		Then(checks.Fixf("Start slapd again, even if the change has failed.").RunOn(node, "%s", d.slapdServiceCommand(server, "start")))
 }
 
 // restrictedEntryDN returns the DN of the entry that holds a write restriction, and whether the restriction applies to

@@ -60,6 +60,7 @@ func observeServers(
 			server.Descriptors = readDescriptorUsage(ctx, host, server.ldapServer)
 		}
 	}
+	pool.countAccountsUnlessOneDirectory(ctx)
 	pool.rereadUntilConverged(ctx)
 
 	// If the user interrupted the run, the data that was read from the LDAP servers cannot be trusted.

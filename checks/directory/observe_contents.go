@@ -415,16 +415,24 @@ func isComparedEntry(entry *ldap.Entry) bool {
 	return entry.DN != "" && !canaryDNPattern.MatchString(entry.DN)
 }
 
-func parseEntryVersion(entry *ldap.Entry) (entryVersion, bool) {
+func parseEntryUUID(entry *ldap.Entry) (entryUUID, bool) {
 	uuid, err := hex.DecodeString(strings.ReplaceAll(entry.GetAttributeValue("entryUUID"), "-", ""))
+	if err != nil || len(uuid) != len(entryUUID{}) {
+		return entryUUID{}, false
+	}
+	return entryUUID(uuid), true
+}
+
+func parseEntryVersion(entry *ldap.Entry) (entryVersion, bool) {
+	uuid, hasUUID := parseEntryUUID(entry)
 	csn := entry.GetAttributeValue("entryCSN")
-	if err != nil || len(uuid) != len(entryUUID{}) || csn == "" {
+	if !hasUUID || csn == "" {
 		return entryVersion{}, false
 	}
 
 	hash := sha256.Sum256([]byte(csn))
 	return entryVersion{
-		uuid:      entryUUID(uuid),
+		uuid:      uuid,
 		changedAt: max(csnTime(csn).UnixMicro(), 1), // An entry that exists is newer than a missing one.
 		csnHash:   [8]byte(hash[:]),
 	}, true

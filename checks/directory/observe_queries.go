@@ -31,6 +31,10 @@ func (s *serverState) readReplicationState() {
 		s.LDAP.setConnectionResult(session.classifyConnectionError(session.connectionErr))
 	}
 
+	if s.User != "" {
+		reading.DirectoryID = session.readDirectoryID()
+	}
+
 	reading.readMonitor(session)
 	if reading.Entries != nil {
 		reading.subtractCanaryEntries(session)

@@ -122,3 +122,26 @@ func TestPasswords(t *testing.T) {
 		})
 	}
 }
+
+func TestRefusedPasswordIsLookedUpWhereItExists(t *testing.T) {
+	master := checkstest.Node(firstMaster, "10.0.0.1", platform.ComponentDirectory)
+	mailstore := checkstest.Node("mbox1.example.com", "10.0.0.3", platform.ComponentMailstore)
+	remedyOn := func(node platform.Node, states []directoryState, nodes ...platform.Node) string {
+		target := checks.Target[passwordParams]{Name: node.Name, Ask: passwordParams{Masters: []ldapServer{{Name: firstMaster}}}}
+		data := passwordData{Master: firstMaster, Refused: []string{"ldap_postfix_password"}}
+		for result := range passwordsProbe.Results(singleObservation(t, passwordsProbe.Kind, target, data, nil)) {
+			return judgePasswords(checkstest.Scope(nodes...), result, states).Remedy.String()
+		}
+		return ""
+	}
+
+	singleServer := remedyOn(master, nil, master)
+	require.NotContains(t, singleServer, "master")
+	require.Contains(t, singleServer, `# su - zextras -c 'zmldappasswd -p "$(zmlocalconfig -s -m nokey ldap_postfix_password)"'`)
+
+	require.Contains(t, remedyOn(master, nil, master, mailstore), lookUpOnOtherNode)
+	require.Contains(t, remedyOn(mailstore, nil, master, mailstore), lookUpOnMaster)
+
+	rebuilt := stateWithInventory(t, rebuiltServer(firstMaster), usedMaster(secondMaster, "2", firstMaster))
+	require.NotContains(t, remedyOn(mailstore, []directoryState{rebuilt}, master, mailstore), "zmlocalconfig")
+}

@@ -38,7 +38,11 @@ func socketClientCommand(program shell.Format) shell.Command {
 
 // modifyConfigRemedy returns the remedy followed by the command that applies LDIF changes to a server's cn=config.
 func modifyConfigRemedy(remedy checks.Remedy, node string, ldif shell.Command) checks.Remedy {
-	return remedy.RunOn(node, "%s <<'EOF'\n%s\nEOF", socketClientCommand("ldapmodify"), ldif)
+	return remedy.RunOn(node, "%s", modifyConfigCommand(ldif))
+}
+
+func modifyConfigCommand(ldif shell.Command) shell.Command {
+	return shell.Commandf("%s <<'EOF'\n%s\nEOF", socketClientCommand("ldapmodify"), ldif)
 }
 
 // replaceAttributeLDIF returns the LDIF that sets an attribute of an entry.
@@ -116,23 +120,22 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 }
 
 const (
-	// ldifMergeDir is the directory on each server in which the remedies export and merge the LDAP entries.
-	ldifMergeDir    = "/opt/zextras/data/ldap/merge"
-	mainDatabaseDir = "/opt/zextras/data/ldap/mdb/db"
+	mainDatabaseFile      = "/opt/zextras/data/ldap/mdb/db/data.mdb"
+	accessLogDatabaseFile = "/opt/zextras/data/ldap/accesslog/db/data.mdb"
 )
 
 var (
-	// exportEntriesAgainCommand exports the entries again, to include the changes made since the first export.
-	exportEntriesAgainCommand = fix.AsZextras("/opt/zextras/libexec/zmslapcat %s/now", ldifMergeDir)
+	// newExportDirScript sets $dir to a new directory that only its owner can read. No export overwrites an earlier one.
+	newExportDirScript = shell.Commandf("dir=$(mktemp -d /opt/zextras/data/ldap/export-XXXXXX)")
 
-	// mergeExportsCommand merges several LDIF exports, and prints each LDAP entry once. Of several copies of an entry,
-	// it prints the one that was changed last. It prints a glue entry (OpenLDAP's stand-in for a missing parent) only
-	// if there is no other copy. It keeps the order of the exports, because slapadd requires that parents precede their
-	// children.
-	mergeExportsCommand = shell.Commandf(`perl -00 -ne 's/\n //g; ($dn) = /(.*)/; $csn = /^objectClass: glue$/m ? "" : /^entryCSN: (.*)/m && $1;
-  unless ($entry{$dn}) { push @order, $dn; warn "adding $dn\n" if $ARGV ne "now/ldap.bak" }
-  $entry{$dn} = [$csn, $_] if not $entry{$dn} or $csn gt $entry{$dn}[0];
-  END { print $entry{$_}[1] for @order }'`)
+	// exportEntriesScript must run as zextras. It lists the export, because zmslapcat succeeds if slapcat is missing.
+	exportEntriesScript  = shell.Commandf("%s &&\n  /opt/zextras/libexec/zmslapcat $dir && ls -l $dir/ldap.bak", newExportDirScript)
+	exportEntriesCommand = fix.AsZextras("%s", exportEntriesScript)
+	exportConfigCommand  = fix.AsZextras("%s &&\n  /opt/zextras/libexec/zmslapcat -c $dir && ls -l $dir/ldap-config.bak", newExportDirScript)
+
+	// repairProcedure names the section of the manual that makes all servers copies of one.
+	repairProcedure    = shell.Sentencef(`"LDAP servers hold different data" in docs/troubleshooting.md`)
+	chooseServerAdvice = checks.Fixf("Compare the exports, and decide which server's data to keep. Then follow %s.", repairProcedure)
 )
 
 // listDifferencesRemedy returns the commands that print the DN of each entry that differs between the reference server
@@ -159,50 +162,12 @@ diff <(echo "$a" | paste - - - | sort) <(echo "$b" | paste - - - | sort) | sed -
 // repair steps, because a repair can delete entries. When a server resynchronizes with another server, it deletes every
 // entry that the other server lacks.
 func exportEntriesRemedy(servers []*serverState) checks.Remedy {
-	remedy := checks.Fixf("Before the repair, export the entries on every server, because the next steps can delete entries.")
-	commands := shell.Commandf("install -d -o zextras -g zextras -m 700 %s &&\n%s",
-		ldifMergeDir, fix.AsZextras("/opt/zextras/libexec/zmslapcat %s", ldifMergeDir))
-	return cluster.RunOnMembers(remedy, servers, commands)
+	remedy := checks.Fixf("Export the entries before any repair. This changes nothing in LDAP. The exports contain passwords.")
+	return cluster.RunOnMembers(remedy, servers, exportEntriesCommand)
 }
 
-// mergeEntriesRemedy returns the commands that merge the LDIF exports of several servers, and load the result into each
-// server in toReload.
-//
-// The servers are reloaded one at a time, so that the directory stays available. All exports are merged, because even
-// the server with the most entries may lack some. The merge brings back an entry that was deleted on only one server,
-// so the commands print every added entry for review.
-func (d directoryState) mergeEntriesRemedy(toReload, exported []*serverState) checks.Remedy {
-	var remedy checks.Remedy
-	for _, server := range toReload {
-		commands := []shell.Command{shell.Commandf("cd %s", ldifMergeDir)}
-		for _, other := range exported {
-			if other != server {
-				commands = append(commands, shell.Commandf(`ssh -n %s "%s >&2 && cat %s/{now/,}ldap.bak" > %[1]s.ldif`,
-					other.Name, exportEntriesAgainCommand, ldifMergeDir))
-			}
-		}
-
-		commands = append(commands,
-			d.slapdServiceCommand(server, "stop"),
-			exportEntriesAgainCommand,
-			shell.Commandf("%s now/ldap.bak ldap.bak *.ldif > merged", mergeExportsCommand),
-			shell.Commandf("chown zextras: merged"),
-			shell.Commandf("mv %s %[1]s.before-$(date +%%s)", mainDatabaseDir),
-			shell.Commandf("install -d -o zextras -g zextras -m 700 %s", mainDatabaseDir),
-			fix.AsZextras("/opt/zextras/libexec/zmslapadd %s/merged", ldifMergeDir),
-			d.slapdServiceCommand(server, "start"),
-		)
-		remedy = remedy.Then(checks.Fixf(
-			"Reload %s with the entries from all servers. The commands fetch the other exports, stop slapd, merge "+
-				"the newest version of each entry, move the old database aside, load the result and start slapd. Continue "+
-				"only when this server is running again.", server.Name).
-			RunOn(server.Name, "%s", shell.Join(" &&\n", commands...)))
-	}
-
-	return remedy.Then(
-		checks.Fixf(`Review the lines that start with "adding". These entries were restored. If an entry had been deleted or `+
-			"renamed on purpose, before or during this procedure, delete the restored entry."),
-		checks.Fixf("Once the checks pass, remove %s and %s.before-* on each server, because they contain passwords.",
-			ldifMergeDir, mainDatabaseDir),
-	)
+// differingEntriesRemedy returns the remedy for servers whose entries differ. It names no server as the right one,
+// because an entry that only one of them has may have been lost on the others, or deleted on purpose.
+func differingEntriesRemedy(servers []*serverState, listDifferences checks.Remedy) checks.Remedy {
+	return exportEntriesRemedy(servers).Then(listDifferences, chooseServerAdvice)
 }

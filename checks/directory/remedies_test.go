@@ -35,32 +35,6 @@ func TestDeadProviderIsOneCause(t *testing.T) {
 	}
 }
 
-// The remedy leaves the only master running, and stops the replica with the tool that started it.
-func TestOnlyIncompleteReplicaIsStopped(t *testing.T) {
-	tests := map[checks.OS]string{
-		{ID: "ubuntu", Version: "22.04"}: "'ldap stop'",
-		{ID: "rocky", Version: "8.10"}:   "'ldap stop'",
-		{ID: "ubuntu", Version: "24.04"}: "systemctl stop",
-		{ID: "rhel", Version: "9.4"}:     "systemctl stop",
-	}
-
-	for os, stop := range tests {
-		replica := serverWithEntries("b", 7, new(true))
-		replica.Replica = true
-		v := stateWithInventory(t, serverWithEntries("a", 9, new(true)), replica)
-		v.scope.Vantages = []checks.Vantage{{Node: v.Vantage, OS: os}}
-
-		remedy := v.judgeEntryCounts().Remedy
-		require.Contains(t, remedy.String(), stop)
-
-		for _, step := range remedy {
-			if step.Node == "a" {
-				require.NotContains(t, step.Run, stop)
-			}
-		}
-	}
-}
-
 // The names of the servers and of the test entry come from another node's observations.
 func TestObservedNamesAreNotCommands(t *testing.T) {
 	const name = "b'; touch PLANTED; '"

@@ -1,7 +1,7 @@
 package directory
 
 import (
-	"slices"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -201,7 +201,7 @@ func TestJudgeAgreements(t *testing.T) {
 		"two missing": {
 			config: replicationConfig{MultiMaster: true},
 			want:   "fail a does not replicate from b, c",
-			remedy: "-r 100 -m ldap://b:389/'\nsu - zextras -c '/opt/zextras/libexec/zmldapenable-mmr -r 101 -m ldap://c:389/",
+			remedy: "-r 100 -m ldap://b:389/' &&\nsu - zextras -c '/opt/zextras/libexec/zmldapenable-mmr -r 101 -m ldap://c:389/",
 		},
 		"twice": {
 			config: replicationConfig{Agreements: append(agreementsTo("b"), agreementsTo("c")...), MultiMaster: true},
@@ -225,9 +225,9 @@ func TestJudgeAgreements(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			m := serverWithCSNs("a")
+			m := serverWithCSNs("a", csn1)
 			m.Config = &test.config
-			v := stateWithInventory(t, m, serverWithCSNs("b"), serverWithCSNs("c"),
+			v := stateWithInventory(t, m, serverWithCSNs("b", csn1), serverWithCSNs("c", csn1),
 				&serverState{ldapServer: ldapServer{Name: "r", Replica: true}})
 
 			f := v.judgeAgreements(v.Members[0])
@@ -239,6 +239,7 @@ func TestJudgeAgreements(t *testing.T) {
 
 // A remedy never assigns a server ID that another master has, or receives from another remedy.
 func TestServerIDRemedy(t *testing.T) {
+	newIDAdvice := regexp.MustCompile(`First make sure.*|give \w the server ID \d+`)
 	serverWithID := func(node string, ids ...string) *serverState {
 		m := serverWithCSNs(node)
 		m.Config = &replicationConfig{ServerIDs: ids}
@@ -251,27 +252,27 @@ func TestServerIDRemedy(t *testing.T) {
 	}{
 		"the same": {
 			members: []*serverState{serverWithID("a", "1"), serverWithID("b", "1"), serverWithID("c", "2")},
-			want:    []string{"# on b olcServerID: 5", "# on b olcServerID: 5", ""},
+			want:    []string{"give b the server ID 5", "give b the server ID 5", ""},
 		},
 		"all the same": {
 			members: []*serverState{serverWithID("a", "3"), serverWithID("b", "3"), serverWithID("c", "3")},
-			want:    []string{"# on b olcServerID: 2", "# on b olcServerID: 2", "# on c olcServerID: 6"},
+			want:    []string{"give b the server ID 2", "give b the server ID 2", "give c the server ID 6"},
 		},
 		"none": {
 			members: []*serverState{serverWithID("a"), serverWithID("b"), serverWithID("c", "1")},
-			want:    []string{"# on a olcServerID: 4", "# on b olcServerID: 2", ""},
+			want:    []string{"give a the server ID 4", "give b the server ID 2", ""},
 		},
 		"one hidden": {
 			members: []*serverState{serverWithID("a", "1"), serverWithID("b", "1"), serverWithCSNs("c")},
 			want: []string{
-				"# First make sure that c does not have ID 2. # on b olcServerID: 2",
-				"# First make sure that c does not have ID 2. # on b olcServerID: 2",
+				"First make sure that c does not have ID 2. give b the server ID 2",
+				"First make sure that c does not have ID 2. give b the server ID 2",
 				"",
 			},
 		},
 		"one of others": {
 			members: []*serverState{serverWithID("a", "1"), serverWithID("b", "2", "3"), serverWithID("c", "3")},
-			want:    []string{"", "# on b olcServerID: 5", "# on c olcServerID: 6"},
+			want:    []string{"", "give b the server ID 5", "give c the server ID 6"},
 		},
 	}
 
@@ -280,15 +281,9 @@ func TestServerIDRemedy(t *testing.T) {
 			v := stateWithInventory(t, test.members...)
 			for i, m := range v.Members {
 				var got []string
-				renumbering := slices.DeleteFunc(v.judgeServerID(m).Remedy, func(s checks.Step) bool {
-					return strings.Contains(s.Run+s.Advice, ldifMergeDir)
-				})
-
-				for line := range strings.Lines(renumbering.String()) {
-					if strings.HasPrefix(line, "# on ") || strings.HasPrefix(line, "# First make sure") ||
-						strings.HasPrefix(line, "olcServerID: ") {
-						got = append(got, strings.TrimSpace(line))
-					}
+				for _, step := range v.judgeServerID(m).Remedy {
+					require.NotContains(t, step.Run, "olcServerID", "a new ID can make the servers delete entries")
+					got = append(got, newIDAdvice.FindAllString(step.Advice, 1)...)
 				}
 
 				require.Equal(t, test.want[i], strings.Join(got, " "))

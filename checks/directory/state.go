@@ -27,6 +27,8 @@ type directoryState struct {
 	serversFromAllVantages []*serverState
 	// comparedMasters holds the result of comparing the masters' entries, if any node found a difference.
 	comparedMasters []masterContents
+	// separations lists the servers that do not hold the same directory as the others.
+	separations []separation
 }
 
 // buildDirectoryStates returns one state for each node that probed the LDAP servers.
@@ -41,6 +43,7 @@ func buildDirectoryStates(scope checks.Scope, observations checks.Observations) 
 
 	for i := range states {
 		states[i].serversFromAllVantages = allServers
+		states[i].separations = states[i].findSeparations()
 	}
 	return states
 }

@@ -77,7 +77,7 @@ func TestEntries(t *testing.T) {
 				f.Message)
 
 			if f.Status == checks.Fail {
-				require.Contains(t, f.Remedy.String(), "ssh -n b ", "what only the poorer one holds is kept")
+				require.Contains(t, f.Remedy.String(), "# on b\n"+exportEntriesCommand.String(), "what only the poorer one holds is kept")
 			}
 		})
 	}

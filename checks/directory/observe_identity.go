@@ -1,0 +1,85 @@
+package directory
+
+// This file reads the evidence that tells two directories apart, and shows which of them is in use.
+
+import (
+	"context"
+	"slices"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+)
+
+// An accountCount counts a server's accounts, up to maxSearchResults. It holds nothing about any account.
+type accountCount struct {
+	// All includes the accounts that Carbonio's installer creates, and Users does not.
+	All   int `json:"all"`
+	Users int `json:"users"`
+	// IsCut is set if the server has more accounts than were read.
+	IsCut bool `json:"is_cut,omitempty"`
+}
+
+// readDirectoryID returns the entryUUID of cn=zimbra, or "" if it cannot be read. The installer creates that entry once,
+// and replication, exports and imports all keep its entryUUID.
+func (s *ldapSession) readDirectoryID() string {
+	entries, _ := s.search("cn=zimbra", ldap.ScopeBaseObject, anyEntryFilter, "entryUUID")
+	if len(entries) == 0 {
+		return ""
+	}
+
+	uuid, ok := parseEntryUUID(entries[0])
+	if !ok {
+		return ""
+	}
+	return uuid.String()
+}
+
+// countAccountsUnlessOneDirectory counts the accounts on each server, unless all are known to hold the same directory.
+func (p *sessionPool) countAccountsUnlessOneDirectory(ctx context.Context) {
+	ids := xslices.Map(p.Members, (*serverState).directoryID)
+	if len(slices.Compact(ids)) < 2 {
+		return
+	}
+
+	countCtx, cancel := checks.WithTimeFraction(ctx, 0.3)
+	defer cancel()
+	forEachConcurrently(p.Members, func(_ int, server *serverState) {
+		if server.directoryID() == "" {
+			return
+		}
+		defer recoverIntoProbeError(&server.LDAP.ProbeError)
+
+		server.session.useDeadlineOf(countCtx)
+		server.Accounts = server.session.countAccounts()
+		server.session.useDeadlineOf(ctx)
+	})
+}
+
+// countAccounts returns nil if the search fails.
+//
+// The installer's accounts are not excluded by the filter. If the server's schema lacked one of the attributes, such a
+// filter would match nothing, and a directory that is in use would look unused.
+func (s *ldapSession) countAccounts() *accountCount {
+	result, err := s.conn.Search(newSearchRequest("", ldap.ScopeWholeSubtree, "(objectClass=zimbraAccount)",
+		"uid", "zimbraIsAdminAccount", "zimbraIsSystemAccount", "zimbraIsSystemResource"))
+	isCut := ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded)
+	if err != nil && !isCut {
+		return nil
+	}
+
+	all := len(result.Entries)
+	return &accountCount{All: all, Users: all - len(xslices.Filter(result.Entries, isInstallerAccount)), IsCut: isCut}
+}
+
+// isInstallerAccount reports whether a new installation has such an account: the administrator, or a system account for
+// spam, ham, the virus quarantine or the address list. Sources: setup.pl in carbonio-core-utils, and
+// CreateGalSyncAccount.java in carbonio-mailbox.
+func isInstallerAccount(entry *ldap.Entry) bool {
+	hasFlag := func(name string) bool { return entry.GetAttributeValue(name) == "TRUE" }
+	hasAdminName := slices.Contains([]string{"zextras", "admin"}, entry.GetAttributeValue("uid"))
+
+	return hasFlag("zimbraIsSystemAccount") || hasFlag("zimbraIsSystemResource") ||
+		hasAdminName && hasFlag("zimbraIsAdminAccount")
+}
