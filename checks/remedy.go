@@ -106,15 +106,23 @@ func (r Remedy) withAction(step Step, action Action) Remedy {
 }
 
 // withCommands returns r followed by the step with the given commands. A sentence that stands directly before the step
-// becomes its summary. Empty commands add nothing.
+// becomes its summary. Empty commands add nothing, but their tasks go to that sentence.
 func (r Remedy) withCommands(step Step, commands shell.Command) Remedy {
+	last := len(r) - 1
+	followsSentence := last >= 0 && r[last].Advice != ""
+
 	if commands == (shell.Command{}) {
-		return r
+		if !followsSentence || step.Automation == nil {
+			return r
+		}
+		step.sentence, step.Advice, step.Repeatable = r[last].sentence, r[last].Advice, false
+		return r[:last].Then(Remedy{step})
 	}
+
 	step.commands = commands
 	step.Run = commands.String()
 
-	if last := len(r) - 1; last >= 0 && r[last].Advice != "" {
+	if followsSentence {
 		step.sentence = r[last].sentence
 		step.Summary = r[last].Advice
 		r = r[:last]

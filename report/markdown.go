@@ -9,7 +9,7 @@ import (
 // WriteMarkdown writes the report for a ticket or a merge request.
 // It has the verdict, and then each problem with its evidence, why it matters, and its fix.
 func WriteMarkdown(w io.Writer, report Report) error {
-	writer := &markdownWriter{describer: newDescriber(report)}
+	writer := &markdownWriter{describer: newDescriber(report), shownEdits: shownEdits{}}
 
 	writer.writeHeader(report)
 	writer.writeServices(report)
@@ -29,6 +29,7 @@ func WriteMarkdown(w io.Writer, report Report) error {
 type markdownWriter struct {
 	strings.Builder
 	describer
+	shownEdits shownEdits
 }
 
 func (w *markdownWriter) writeHeader(report Report) {
@@ -103,7 +104,7 @@ func (w *markdownWriter) writeEntry(entry *problemEntry) {
 	if entry.isConsequence() {
 		fmt.Fprintf(w, "\nCause: %s\n", escapeMarkdown(strings.Join(entry.rootCauses, ", ")))
 	} else {
-		w.writeCodeBlock("fix", formatRemedies(w.remediesOfEntry(entry)))
+		w.writeCodeBlock("fix", formatRemedies(w.shownEdits.showOnce(entry.headline().Check, w.remediesOfEntry(entry))))
 	}
 }
 

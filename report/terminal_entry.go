@@ -146,7 +146,9 @@ func (p *terminalPage) entryRows(entry *problemEntry) []detailRow {
 	if blocked := entry.describeBlockedChecks(p.limit(maxPreviewItems)); blocked != "" {
 		rows = append(rows, detailRow{label: "blocks", text: blocked})
 	}
-	return append(rows, p.fixRows(p.remediesOfEntry(entry))...)
+
+	remedies := p.shownEdits.showOnce(entry.headline().Check, p.remediesOfEntry(entry))
+	return append(rows, p.fixRows(remedies)...)
 }
 
 // limitRows returns as many of the rows as an entry may have, and then counts the rest.

@@ -48,11 +48,17 @@ type terminalPage struct {
 	hidesErrorLines bool
 	// hasOmissions is set once a list has been shortened, so that the footer can recommend --verbose.
 	hasOmissions bool
+	shownEdits   shownEdits
 }
 
 func newTerminalPage(report Report, term terminal.Terminal) *terminalPage {
 	term.Width = min(term.Width, maxPageWidth)
-	return &terminalPage{Canvas: terminal.NewCanvas(term), describer: newDescriber(report), isVerbose: term.Verbose}
+	return &terminalPage{
+		Canvas:     terminal.NewCanvas(term),
+		describer:  newDescriber(report),
+		isVerbose:  term.Verbose,
+		shownEdits: shownEdits{},
+	}
 }
 
 // limit returns how many items a list may show: the given number, or any number on a verbose page.

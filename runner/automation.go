@@ -36,7 +36,7 @@ func decideAutomation(scope checks.Scope, findings []checks.Finding) {
 			}
 		}
 
-		findings[index].Remedy = withoutRiskyNameEdits(scope, phases, finding)
+		findings[index].Remedy = withoutRiskyNameEdits(scope, finding)
 		if !isLocalRun(scope) {
 			cautionAboutOtherMachines(scope, nodesInDoubt, findings[index])
 		}

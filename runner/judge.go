@@ -58,6 +58,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	attributeWithdrawnPromises(findings)
 	listCausesOfOutages(findings)
 	findings = append(findings, waiverWarnings...)
+	findings = c.combineRemedies(findings)
 	sortFindings(suite, findings)
 	run.Scope.FitRemedies(findings)
 	decideAutomation(c.run.Scope, findings)
@@ -171,6 +172,27 @@ func (c *findingCollector) runConclude(module *checks.Module, fromJudge []checks
 	}()
 	findingsSoFar := append(slices.Clip(c.findings), fromJudge...)
 	return append(fromJudge, module.Conclude(c.scopeFor(module), findingsSoFar, slices.Clone(c.clusters))...)
+}
+
+// combineRemedies lets each module replace the remedies of its findings, and returns the findings.
+func (c *findingCollector) combineRemedies(findings []checks.Finding) []checks.Finding {
+	for _, module := range c.suite.Modules() {
+		if module.CombineRemedies != nil {
+			findings = append(findings, c.runCombineRemedies(module, findings)...)
+		}
+	}
+	return findings
+}
+
+// runCombineRemedies calls the module's CombineRemedies function. It returns a defect finding if that panics.
+func (c *findingCollector) runCombineRemedies(module *checks.Module, findings []checks.Finding) (defects []checks.Finding) {
+	defer func() {
+		if panicValue := recover(); panicValue != nil {
+			defects = findingsForPanic(module, panicValue)[:1]
+		}
+	}()
+	module.CombineRemedies(c.scopeFor(module), checks.NewObservations(c.observationsBySubject[module.Name]), findings)
+	return nil
 }
 
 // explainConnections modifies the judges' outputs, so that an isolated node or a broken connection is one fault.

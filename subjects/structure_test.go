@@ -43,6 +43,7 @@ var allowedImports = map[string][]string{
 	"internal/localuser":    {"checks"},
 	"internal/meshdef":      {"checks"},
 	"internal/openfiles":    {"checks"},
+	"internal/nameedit":     {"checks"},
 	"internal/preinstall":   {"checks"},
 	"internal/probeerr":     {"checks"},
 	"internal/mailsetup":    {"checks", "platform"},

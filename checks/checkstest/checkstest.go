@@ -95,6 +95,10 @@ func RunJudge(
 	scope.Identities = identity.Resolve(scope.Topology, facts)
 	findings, clusters := module.Judge(scope, checks.NewObservations(observations))
 
+	if module.CombineRemedies != nil {
+		module.CombineRemedies(scope, checks.NewObservations(observations), findings)
+	}
+
 	// Without probing nodes in the scope, a promise keeps the judge's own words.
 	redundancy.Assess(checks.Scope{}, []judged.Output{{Findings: findings, Clusters: clusters}}, reportAll{})
 	return findings, clusters

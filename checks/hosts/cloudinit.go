@@ -183,7 +183,8 @@ func (r bootRewriteConfig) stopCloudInitRemedy() checks.Remedy {
 			Automate(fix.WriteFile{Path: cloudInitDropInPath, Lines: []string{"manage_etc_hosts: false"}})
 
 	case xslices.All(r.Stages, cloudInitStage.canBeReplaced):
-		lines := xslices.Map(r.Stages, cloudInitStage.withoutHostsModule)
+		const warning = "# This hides the list of modules in cloud.cfg, also that of a later cloud-init."
+		lines := append([]string{warning}, xslices.Map(r.Stages, cloudInitStage.withoutHostsModule)...)
 		return checks.Fixf("Stop cloud-init from changing /etc/hosts at every boot, by removing update_etc_hosts from its " +
 			"list of modules.").Automate(fix.WriteFile{Path: cloudInitDropInPath, Lines: lines})
 	}

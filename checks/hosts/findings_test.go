@@ -437,7 +437,7 @@ func TestWhatIsFound(t *testing.T) {
 			}
 
 			if finding.Status != checks.Pass && finding.Remedy[0].Run != "" {
-				require.Regexp(t, `^# [A-Z].*\.\n# on core.example.com\n`, remedy)
+				require.Regexp(t, `^# [A-Z].*\.\n(# .*\n)*# on core.example.com\n`, remedy)
 			}
 		})
 	}

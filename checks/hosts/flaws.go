@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -46,15 +47,20 @@ func findLineEncodingProblem(line platform.HostsLine) (text.EncodingProblem, boo
 	return text.FindEncodingProblemInLine(line.Line, text.RestoreInvalidBytes(entry))
 }
 
-// encodingProblemHidingName returns the encoding problem in /etc/hosts that keeps the system from finding the given
-// host name. It returns the zero value if there is none.
-func (f nodeHostsFile) encodingProblemHidingName(name string) text.EncodingProblem {
-	for _, line := range f.malformedByName[name] {
-		if flaw, found := findLineEncodingProblem(line); found {
-			return flaw
-		}
-	}
-	return f.Flaw
+// needsConversion reports whether the system does not even see where the file's entries begin and end.
+func (f nodeHostsFile) needsConversion() bool {
+	return f.Flaw != (text.EncodingProblem{}) || slices.ContainsFunc(f.lines, hasBareCR)
+}
+
+func hasBareCR(line platform.HostsLine) bool {
+	flaw, _ := findLineEncodingProblem(line)
+	return line.Problem != "" && flaw.Char == '\r'
+}
+
+// repairEncodingRemedy returns the remedy for odd characters in a whole file. The system may read more lines afterwards.
+func repairEncodingRemedy(path string, flaw text.EncodingProblem) checks.Remedy {
+	return checks.Fixf("Convert %s to plain UTF-8 text, and remove the unexpected characters.", path).
+		Automate(nameChange{fix.RepairEncoding{Path: path, Problem: flaw}, path})
 }
 
 // judgeInvisibleCharacter returns the finding for a malformed line that contains an invisible character.
@@ -69,14 +75,34 @@ func (f nodeHostsFile) judgeInvisibleCharacter(line platform.HostsLine) (checks.
 		return f.isNodeName(name) || name == "localhost" && len(f.lookup(name)) == 0
 	})
 
-	remedy := repairEncodingRemedy(hostsPath, flaw)
-	if !hidesNeededName && !slices.Contains(visibleFields(line), "localhost") {
-		remedy = checks.Fixf("If the line is still needed and its address is correct, retype it in an editor. Otherwise " +
-			"comment it out.")
+	c := advise(checks.Fixf("If the line is still needed and its address is correct, retype it in an editor. Otherwise " +
+		"comment it out."))
+	switch {
+	case !hidesNeededName && !slices.Contains(visibleFields(line), "localhost"):
+	case hasBareCR(line):
+		c = advise(repairEncodingRemedy(hostsPath, flaw))
+	default:
+		c = f.retype(line)
 	}
 
 	report := chooseFailOrWarn(syntaxCheck, hidesNeededName)
-	return report(f, lineLocation(line), "%s", flaw.DescribeMisreading(hostsPath, "the system")).
-		Got("%s", formatLines(line)).
-		WithRemedy(remedy), true
+	finding := report(f, lineLocation(line), "%s", flaw.DescribeMisreading(hostsPath, "the system")).Got("%s", formatLines(line))
+	return f.withCorrection(finding, c), true
+}
+
+// retype returns the correction that writes a line as it appears in an editor.
+func (f nodeHostsFile) retype(line platform.HostsLine) correction {
+	c := advise(checks.Fixf("Retype the line in an editor."))
+
+	visible := platform.ParseHosts(strings.Join(visibleFields(line), " "))
+	if len(visible) == 1 && len(visible[0].Names) > 0 && visible[0].Address.IsValid() {
+		entry := hostsEntry{visible[0].Address, visible[0].Names}
+		if i := slices.IndexFunc(entry.names, f.isNodeName); i >= 0 && !entry.address.IsLoopback() {
+			entry = f.entryWithNameFirst(visible[0], entry.names[i])
+		}
+
+		_, repair := f.correctIgnoredLine(line, entry)
+		c.edits = repair.edits
+	}
+	return c
 }

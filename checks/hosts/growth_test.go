@@ -95,7 +95,23 @@ func TestReportKeepsTheCommandsForFortyMissingNodes(t *testing.T) {
 		assert.Equal(t, len(step.Run), len(terminal.SanitizeText(step.Run)))
 		tasks += len(step.Automation.Tasks)
 	}
-	assert.Equal(t, 40, tasks)
+	assert.Equal(t, 39, tasks, "the node's own line belongs to hosts.self")
+}
+
+func TestAFixThatIsTooLongToPasteKeepsItsTasks(t *testing.T) {
+	const nodeCount = 90
+	run := stockRun(nodeCount)
+	run.Scope.Vantages, run.Observations = run.Scope.Vantages[:1], run.Observations[:2]
+	for i := range run.Scope.Topology.Nodes {
+		run.Scope.Topology.Nodes[i].AddressFrom = "DNS"
+	}
+
+	_, summaries := judgeMissingLines(t, run)
+	step := summaries[0].Remedy[0]
+	assert.Empty(t, step.Run)
+	assert.Contains(t, step.Advice, "+ 10.1.0.2 mbox0001.example.com mbox0001")
+	assert.Equal(t, []string{hostsPath}, step.Writes())
+	assert.Len(t, step.Automation.Tasks, nodeCount-1)
 }
 
 func TestPairsOfNodesAreJudgedOnlyIfSelected(t *testing.T) {

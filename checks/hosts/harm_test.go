@@ -98,7 +98,11 @@ func TestNoCommandChangesANameThatMayBeRight(t *testing.T) {
 
 func TestAConfirmedPeerMayBeAddedOnAnInstalledNode(t *testing.T) {
 	steps := situation{hostname: "core.example.com", hosts: coreLine, isInstalled: true}.remedies(t)
-	assert.Contains(t, steps.String(), "echo '10.0.0.2 mbox1.example.com mbox1' >> /etc/hosts")
+	require.Len(t, steps, 1)
+
+	assert.Contains(t, steps[0].Run, "'10.0.0.2 mbox1.example.com mbox1'; } >> /etc/hosts")
+	assert.Empty(t, steps[0].Automation.Withheld)
+	assert.Len(t, steps[0].Automation.Tasks, 1)
 }
 
 func TestTheLookupOrderKeepsWhatIsNotTheFault(t *testing.T) {

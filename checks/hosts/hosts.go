@@ -5,19 +5,22 @@
 // Proxmox, which may rewrite /etc/hosts at boot (rewriter.go, cloudinit.go).
 //
 // The judge first examines each node's file alone, then compares the files of all nodes. Start reading at judge in
-// judge.go. Most findings carry commands that correct the file. remedies.go decides which lines to change, and
-// actions.go builds the commands and the playbook's tasks.
+// judge.go. It gives only advice about the file's lines, and records a correction for each problem (correction.go).
+//
+// Once waivers are known, the corrections of a node become one fix (combine.go). It is planned on a draft of the file
+// (draft.go), which the same checks judge (plan.go). rewrite.go builds its command and the playbook's tasks.
 package hosts
 
 import "carbonio-check/checks"
 
 // Module bundles the probes, the judge and the checks whose IDs start with "hosts.".
 var Module = &checks.Module{
-	Name:     "hosts",
-	Checks:   allChecks,
-	AddFacts: addFacts,
-	Judge:    judge,
-	Local:    true,
+	Name:            "hosts",
+	Checks:          allChecks,
+	AddFacts:        addFacts,
+	Judge:           judge,
+	CombineRemedies: combineRemedies,
+	Local:           true,
 }
 
 const hostsPath = "/etc/hosts"

@@ -252,7 +252,7 @@ func FuzzJudge(f *testing.F) {
 		f.Add(s)
 	}
 
-	safePattern := regexp.MustCompile(`^[A-Za-z0-9.:_= /'"%\\$+>()^|,#*&;?{}\[\]\n-]*$`)
+	safePattern := regexp.MustCompile(`^[A-Za-z0-9.:_= /'"%\\$+>!()^|,#*&;?={}\[\]\n-]*$`)
 
 	f.Fuzz(func(t *testing.T, text string) {
 		targets := map[string]bool{}
@@ -263,7 +263,7 @@ func FuzzJudge(f *testing.F) {
 			targets[key] = true
 			for _, step := range findings.Remedy {
 				require.NotContains(t, step.Run, addressPlaceholder)
-				require.NotContains(t, step.Run, "$(")
+				require.NotContains(t, strings.Replace(step.Run, "case $(cut ", "", 1), "$(")
 				require.Regexp(t, safePattern, step.Run)
 			}
 		}

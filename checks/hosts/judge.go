@@ -28,11 +28,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 	fleet := collectHostsFiles(scope, observations, tally)
 	for result := range bootRewriteProbe.Results(observations) {
-		finding := fleet.judgeRewriteAtBoot(result)
-		if rewriter, _ := result.Data(); finding.Status == checks.Pass {
-			fleet.persistRemedies[result.Vantage] = rewriter.stopRewritingRemedy()
-		}
-		tally.Add(finding)
+		tally.Add(fleet.judgeRewriteAtBoot(result))
 	}
 
 	missing := fleet.findMissingNodes(scope)
@@ -44,15 +40,14 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		for _, finding := range findings {
 			fix.RedirectTasks(finding.Remedy, hostsPath, file.LinkTarget)
 		}
-		findings = appendStepsToRemedies(file.deferToNewName(findings), fleet.persistRemedies[file.Vantage])
-		tally.Add(fleet.mentionLeases(findings)...)
+		tally.Add(file.deferToNewName(findings)...)
 	}
 	for _, name := range slices.Sorted(maps.Keys(missing.addressless)) {
 		tally.Add(missing.addressless[name])
 	}
 
 	if scope.IsSelected(crossNodeAgreementCheck.ID) {
-		tally.Add(fleet.mentionLeases(fleet.judgeAgreement(scope.Topology))...)
+		tally.Add(fleet.judgeAgreement(scope.Topology)...)
 	}
 	return tally.Findings(), nil
 }
@@ -66,9 +61,6 @@ type allHostsFiles struct {
 	interfaceAddresses map[string][]netip.Addr
 	// leasedAddresses maps the lower-case name of a probed node to its addresses from DHCP.
 	leasedAddresses map[string][]netip.Addr
-	// persistRemedies maps a node to the commands that make an edit of its /etc/hosts survive a reboot.
-	// It lacks the nodes for which the check hosts.managed already gives these commands.
-	persistRemedies map[string]checks.Remedy
 }
 
 // A nodeHostsFile is one node's /etc/hosts, with the context that is needed to judge it.
@@ -84,6 +76,8 @@ type nodeHostsFile struct {
 	scope        checks.Scope
 	// interfaceAddresses maps the lower-case name of a probed node to the addresses of its interfaces.
 	interfaceAddresses map[string][]netip.Addr
+	// corrections receives the correction of each problem. It is nil unless a fix is being planned.
+	corrections map[checks.FindingRef]correction
 }
 
 // collectHostsFiles returns the parsed /etc/hosts of every node.
@@ -97,7 +91,6 @@ func collectHostsFiles(scope checks.Scope, observations checks.Observations, tal
 	fleet := allHostsFiles{
 		interfaceAddresses: map[string][]netip.Addr{},
 		leasedAddresses:    map[string][]netip.Addr{},
-		persistRemedies:    map[string]checks.Remedy{},
 	}
 	nodeNames := newNodeNameIndex(scope.Topology)
 	indexByText := map[string]*hostsIndex{} // Most nodes have the same file, which is then parsed only once.
@@ -146,6 +139,11 @@ func (f nodeHostsFile) owningNode() platform.Node {
 	return node
 }
 
+// addressesOf returns the addresses of a node's interfaces, or nil if the node was not probed.
+func (f nodeHostsFile) addressesOf(node platform.Node) []netip.Addr {
+	return f.interfaceAddresses[strings.ToLower(node.Name)]
+}
+
 // isOwningNode reports whether name is the name of the node that the file belongs to, ignoring case.
 func (f nodeHostsFile) isOwningNode(name string) bool { return strings.EqualFold(name, f.Vantage) }
 
@@ -157,17 +155,6 @@ func (f nodeHostsFile) judgeSingleFileChecks() []checks.Finding {
 		f.judgeDuplicates(),
 		f.judgeIPv6(),
 	)
-}
-
-// appendStepsToRemedies adds extraSteps to the end of every remedy in findings that has a task, and returns findings.
-func appendStepsToRemedies(findings []checks.Finding, extraSteps checks.Remedy) []checks.Finding {
-	hasTask := func(step checks.Step) bool { return step.Automation != nil }
-	for i, finding := range findings {
-		if slices.ContainsFunc(finding.Remedy, hasTask) {
-			findings[i] = finding.WithRemedy(finding.Remedy.Then(extraSteps))
-		}
-	}
-	return findings
 }
 
 // withSyntaxCauses returns the finding, linked to the syntax problems that would explain why the given name is not

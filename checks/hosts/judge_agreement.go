@@ -57,8 +57,12 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 			"the nodes have different addresses for %s: %s", node.Name, formatList(addresses)).
 			Got("%s", strings.Join(evidence, "\n"))
 
-		actual := fleet.interfaceAddresses[strings.ToLower(node.Name)]
-		if remedy := fleet.correctAllFilesRemedy(node, actual); len(remedy) > 0 {
+		var remedy checks.Remedy
+		for _, file := range fleet.files {
+			remedy = append(remedy, file.adviseOnDisputedAddress(node)...)
+		}
+		if len(remedy) > 0 {
+			actual := fleet.interfaceAddresses[strings.ToLower(node.Name)]
 			return finding.Want("%s", formatList(xslices.Filter(actual, netip.Addr.IsGlobalUnicast))).WithRemedy(remedy)
 		}
 		showAddresses := checks.Fixf("Find out the node's correct address, and update /etc/hosts on the nodes that "+
@@ -76,4 +80,20 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 	}
 	return crossNodeAgreementCheck.Pass(basis, node.Name,
 		"%s has the address %s on every node that lists it (%d in total)", node.Name, addresses[0], len(vantagesByAddress[addresses[0]]))
+}
+
+// adviseOnDisputedAddress returns the advice for this file, or nil unless it gives the node an address that is known to
+// be wrong.
+func (f nodeHostsFile) adviseOnDisputedAddress(node platform.Node) checks.Remedy {
+	c, _ := f.correctDisputedAddress(node)
+	return forNode(f.unlessRisky(c).advice, f.Vantage)
+}
+
+// forNode returns the steps labelled with a node, even those that are advice and not commands.
+func forNode(steps checks.Remedy, node string) checks.Remedy {
+	return xslices.Map(steps, func(step checks.Step) checks.Step {
+		step.Node = node
+		step.Here = false
+		return step
+	})
 }

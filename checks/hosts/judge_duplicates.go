@@ -17,7 +17,32 @@ func (f nodeHostsFile) judgeDuplicates() []checks.Finding {
 		problems = append(f.judgeAmbiguousNames(), f.judgeSharedAddresses()...)
 		f.hasNoDuplicates = len(problems) == 0
 	}
+	if finding, isRepeated := f.judgeRepeatedOwnLine(); isRepeated {
+		problems = append(problems, finding)
+	}
 	return f.problemsOrPass(duplicatesCheck, problems, "each name has one address, and each node has a different address")
+}
+
+// judgeRepeatedOwnLine returns the finding for a node whose name is on several lines with the same address, or false.
+// "hostname -i" then prints the address once for each line. Carbonio's manual passes that output to
+// "service-discover setup", which takes one address, so this fails only before the installation.
+func (f nodeHostsFile) judgeRepeatedOwnLine() (checks.Finding, bool) {
+	for _, name := range []string{f.Vantage, f.Hostname} {
+		lines := xslices.Filter(f.lookup(name), isIPv4Line)
+		hasSameAddress := func(line platform.HostsLine) bool { return line.Address == lines[0].Address }
+		if len(lines) < 2 || !xslices.All(lines, hasSameAddress) || isLoopbackLine(lines[0]) {
+			continue
+		}
+
+		report := chooseFailOrWarn(duplicatesCheck, !f.isInstalled())
+		finding := report(f, name,
+			"%s is on %d lines in /etc/hosts, so hostname -i prints its address %d times", name, len(lines), len(lines)).
+			Got("%s", formatLines(lines...)).
+			Want("one line for this node").
+			CausedBy(ownHostnameCheck.Ref(f.Vantage))
+		return f.withCorrection(finding, f.mergeLines(lines)), true
+	}
+	return checks.Finding{}, false
 }
 
 // judgeAmbiguousNames returns a finding for each name with several IPv4 addresses. The finding is a failure for a
@@ -42,9 +67,11 @@ func (f nodeHostsFile) judgeAmbiguousNames() []checks.Finding {
 			"%s has %d addresses: %s", truncateText(name), len(addresses), formatList(addresses)).
 			Got("%s", strings.Join(locations, ", ")).
 			Want("only one of these lines").
-			WithRemedy(f.keepOneLineRemedy(name))
-		if !f.isNodeName(name) {
-			finding = finding.WithRemedy(checks.Fixf("In /etc/hosts, remove the name %s from all lines but one.", name))
+			WithRemedy(checks.Fixf("In /etc/hosts, remove the name %s from all lines but one.", name))
+		if f.isNodeName(name) {
+			finding = f.withCorrection(finding, f.keepOneLine(name))
+		} else if f.isOwnShortName(name) && slices.ContainsFunc(addresses, netip.Addr.IsLoopback) {
+			finding = f.withCorrection(finding, f.removeOwnShortNameFromLoopback())
 		}
 		if f.isOwningNode(name) {
 			finding = finding.CausedBy(ownHostnameCheck.Ref(f.Vantage))

@@ -16,8 +16,10 @@ import (
 func (f nodeHostsFile) judgeSyntax() []checks.Finding {
 	if f.Missing {
 		finding := syntaxCheck.Fail(f, hostsPath, "%s does not exist", hostsPath)
-		remedy := checks.Fixf("Create /etc/hosts with a line for localhost.").Automate(f.addEntries(localhostEntry))
-		return []checks.Finding{finding.WithRemedy(remedy.Then(f.addNodesRemedy(f.scope.Topology.Nodes...)))}
+		return []checks.Finding{f.withCorrection(finding, correction{
+			advice: checks.Fixf("Create /etc/hosts with a line for localhost, and one for each node."),
+			edits:  []edit{{entry: localhostEntry, isHarmless: true}},
+		})}
 	}
 	if f.Flaw != (text.EncodingProblem{}) {
 		finding := syntaxCheck.Fail(f, hostsPath, "%s", f.Flaw.DescribeMisreading(hostsPath, "the system"))
@@ -49,19 +51,19 @@ func (f nodeHostsFile) judgeMalformedLine(line platform.HostsLine) checks.Findin
 	}
 
 	want := "the address, followed by the full name and the short name"
-	remedy := manualEditRemedy(line)
+	c := advise(manualEditRemedy(line))
 	switch line.Problem {
 	case platform.HostsProblemReversed:
-		want, remedy = f.reversedLineRemedy(line)
+		want, c = f.correctIgnoredLine(line, f.newEntry(line.Address, line.Names...))
 	case platform.HostsProblemBadName:
 		want = "names that contain only letters, digits, hyphens and dots, and do not end with a dot"
 	}
 
 	serious := line.Problem == platform.HostsProblemReversed || slices.ContainsFunc(line.Names, f.isNodeName)
-	return chooseFailOrWarn(syntaxCheck, serious)(f, lineLocation(line), "%s", syntaxProblemMessages[line.Problem]).
+	finding := chooseFailOrWarn(syntaxCheck, serious)(f, lineLocation(line), "%s", syntaxProblemMessages[line.Problem]).
 		Got("%s", formatLines(line)).
-		Want("%s", truncateText(want)).
-		WithRemedy(remedy)
+		Want("%s", truncateText(want))
+	return f.withCorrection(finding, c)
 }
 
 // playbookLocalhostPattern is the pattern with which Carbonio's installation playbook counts localhost lines.
@@ -85,16 +87,10 @@ func (f nodeHostsFile) judgeLocalhost() checks.Finding {
 		return localhostCheck.Pass(f, "localhost", "localhost resolves only to 127.0.0.1")
 	}
 
-	remedy := f.localhostRemedy(counted)
-	if flaw := f.encodingProblemHidingName("localhost"); missing && flaw != (text.EncodingProblem{}) {
-		remedy = repairEncodingRemedy(hostsPath, flaw)
-	}
-
 	finding := chooseFailOrWarn(localhostCheck, serious)(f, "localhost", "%s", checks.JoinTexts(problems, "; ")).
 		Got("%s", cmp.Or(formatLines(counted...), formatLines(correct...), "no localhost")).
-		Want("127.0.0.1 localhost").
-		WithRemedy(remedy)
-	return f.withSyntaxCauses(finding, "localhost")
+		Want("127.0.0.1 localhost")
+	return f.withSyntaxCauses(f.withCorrection(finding, f.correctLocalhost(counted)), "localhost")
 }
 
 // localhostProblems returns the problems of the localhost lines, and whether any of them is serious.
@@ -152,8 +148,8 @@ func (f nodeHostsFile) judgeIPv6Line(line platform.HostsLine) checks.Finding {
 	report := chooseFailOrWarn(ipv6Check, nodeIndex >= 0 || hasLocalhost)
 	finding := report(f, lineLocation(line), "%s has the IPv6 address %s", truncateText(name), line.Address).
 		Got("%s", formatLines(line)).
-		Want("IPv4 addresses only").
-		WithRemedy(f.dropIPv6Remedy(line, name))
+		Want("IPv4 addresses only")
+	finding = f.withCorrection(finding, f.dropIPv6(line, name))
 
 	if hasLocalhost {
 		finding = finding.CausedBy(localhostCheck.Ref("localhost"))
@@ -165,6 +161,9 @@ func (f nodeHostsFile) judgeIPv6Line(line platform.HostsLine) checks.Finding {
 	}
 	return finding
 }
+
+// stockLocalhostNamePattern matches the names that Ubuntu and RHEL give to ::1, except localhost.
+var stockLocalhostNamePattern = lazyregexp.New(`^(localhost6|localhost6?\.localdomain6?|ip6-localhost|ip6-loopback)$`)
 
 // isDistroDefaultIPv6Line reports whether line is one of the harmless IPv6 lines that the distributions ship.
 // Examples are `ff02::1 ip6-allnodes` and `::1 ip6-localhost ip6-loopback`, which the Carbonio manual calls correct.

@@ -38,7 +38,7 @@ func (f nodeHostsFile) judgeNodes(tally *checks.Tally, missing missingNodes) []c
 
 	for _, node := range f.scope.Topology.Nodes {
 		name := strings.ToLower(node.Name)
-		addresses := f.interfaceAddresses[name]
+		addresses := f.addressesOf(node)
 		if isSingleCorrectLine(f.linesByName[name], name, addresses) && tally.CountPasses(nodeEntriesCheck, f.Proof(), 1) {
 			continue
 		}
@@ -88,22 +88,23 @@ func (f nodeHostsFile) judgeNode(node platform.Node, actual []netip.Addr) checks
 	}
 	if len(lines) == 0 {
 		finding := nodeEntriesCheck.Fail(f, node.Name, "%s is missing from %s", node.Name, hostsPath).
-			Want("%s", truncateText(f.expectedLine(node))).
-			WithRemedy(f.addNodesRemedy(node))
+			Want("%s", truncateText(f.expectedLine(node)))
 		if f.isAddressGuessed(node) {
 			finding = finding.WithEvidence("address", guessedAddressNote)
 		}
+
+		c := f.addNodes(node)
 		if f.scope.Topology.Discovery != nil && !f.isOwningNode(node.Name) {
-			finding = finding.WithRemedy(unresolvedPeerRemedy(node))
+			c = advise(unresolvedPeerRemedy(node))
 		}
-		return f.withSyntaxCauses(finding, node.Name).CausedBy(f.ownHostnameCauseFor(node)...)
+		return f.withSyntaxCauses(f.withCorrection(finding, c), node.Name).CausedBy(f.ownHostnameCauseFor(node)...)
 	}
 
 	ipv4Lines := xslices.Filter(lines, isIPv4Line)
 	if len(ipv4Lines) == 0 {
-		return nodeEntriesCheck.Fail(f, node.Name, "%s has no IPv4 address in %s", node.Name, hostsPath).
-			Got("%s", formatLines(lines[0])).
-			WithRemedy(f.dropIPv6Remedy(lines[0], node.Name)).
+		finding := nodeEntriesCheck.Fail(f, node.Name, "%s has no IPv4 address in %s", node.Name, hostsPath).
+			Got("%s", formatLines(lines[0]))
+		return f.withCorrection(finding, f.dropIPv6(lines[0], node.Name)).
 			CausedBy(f.ownHostnameCauseFor(node)...).
 			CausedBy(ipv6Check.Ref(lineLocation(lines[0])))
 	}
@@ -156,11 +157,11 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 	// The check hosts.self covers this node's line. A discovery may know a node only by its short name.
 	case !f.isOwningNode(node.Name) && strings.Contains(node.Name, ".") && !strings.EqualFold(line.Names[0], node.Name):
 		want := f.entryWithNameFirst(line, node.Name)
-		return nodeEntriesCheck.Warn(f, node.Name,
+		finding := nodeEntriesCheck.Warn(f, node.Name,
 			"%s comes before the full name %s on the line for %s", truncateText(line.Names[0]), node.Name, address).
 			Got("%s", formatLines(line)).
-			Want("%s", truncateText(want.String())).
-			WithRemedy(f.replaceLineRemedy(line, want))
+			Want("%s", truncateText(want.String()))
+		return f.withCorrection(finding, replaceLine(line, want))
 
 	case len(actual) > 0:
 		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps the node to %s, which is one of the "+
@@ -174,10 +175,10 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 
 // failWrongAddress returns the failure for a line that gives node the wrong address.
 func (f nodeHostsFile) failWrongAddress(node platform.Node, line platform.HostsLine, message string) checks.Finding {
-	return nodeEntriesCheck.Fail(f, node.Name, "%s", message).
+	finding := nodeEntriesCheck.Fail(f, node.Name, "%s", message).
 		Got("%s", formatLines(line)).
-		Want("%s", truncateText(f.expectedLine(node))).
-		WithRemedy(f.correctAddressRemedy(node, line)).
+		Want("%s", truncateText(f.expectedLine(node)))
+	return f.withCorrection(finding, f.correctAddress(node, line)).
 		CausedBy(f.ownHostnameCauseFor(node)...).
 		CausedBy(crossNodeAgreementCheck.Ref(node.Name))
 }
@@ -223,7 +224,6 @@ func hasWaiverForSomeNodes(scope checks.Scope) bool {
 
 // judgeMissingNodes returns one summary finding for a file that lacks several nodes, or false if it lacks at most one.
 // Discovered nodes get no summary, because each of them may be retired.
-// The remedy includes the file's own node if that is missing too, so that stock machines all get the same commands.
 func (f nodeHostsFile) judgeMissingNodes(inAnyFile missingNodes) (checks.Finding, bool) {
 	missing := xslices.Filter(inAnyFile.unlisted, f.lacksNode)
 	if len(missing) < 2 || f.scope.Topology.Discovery != nil {
@@ -235,7 +235,7 @@ func (f nodeHostsFile) judgeMissingNodes(inAnyFile missingNodes) (checks.Finding
 		"%s on %s has no entries for %d other nodes", hostsPath, f.Vantage, len(names)).
 		Got("no line for %s", formatList(names)).
 		Want("a line for each node").
-		WithRemedy(f.addNodesRemedy(inAnyFile.unlisted...))
+		WithRemedy(f.unlessRisky(f.addNodes(missing...)).advice)
 	if slices.ContainsFunc(missing, f.isAddressGuessed) {
 		finding = finding.WithEvidence("address", guessedAddressNote)
 	}

@@ -172,7 +172,7 @@ func (o nssLookupOrder) filesFirstRemedy(isDotLocal bool) checks.Remedy {
 			"that word is a typo, add the correct service name to the new line."))
 	}
 	observedNames := xslices.Map(observed, func(service nssService) string { return service.Name })
-	return remedy.Automate(nameChange{AutomatableAction: setLookupOrder(observedNames, wanted, hasComment)})
+	return remedy.Automate(nameChange{setLookupOrder(observedNames, wanted, hasComment), nsswitchPath})
 }
 
 // withFilesFirst returns the services with "files" first, and with "dns" before "myhostname". The others keep their

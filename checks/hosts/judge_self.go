@@ -30,24 +30,23 @@ func (f nodeHostsFile) judgeOwnHostname() checks.Finding {
 		return f.failIdentityConflict()
 
 	case len(loopbackLines) > 0:
-		return ownHostnameCheck.Fail(f, name,
+		finding := ownHostnameCheck.Fail(f, name,
 			"/etc/hosts maps the host name to the loopback address %s, but Carbonio needs the real IP address",
 			loopbackLines[0].Address).
 			Got("%s", formatLines(loopbackLines[0])).
-			Want("%s", want).
-			WithRemedy(f.addOwnHostnameRemedy())
+			Want("%s", want)
+		return f.withCorrection(finding, f.addOwnHostname())
 
 	case len(lines) == 0:
 		finding := ownHostnameCheck.Fail(f, name, "the node's host name is missing from %s", hostsPath).
-			Want("%s", want).
-			WithRemedy(f.addOwnHostnameRemedy())
-		return f.withSyntaxCauses(finding, name)
+			Want("%s", want)
+		return f.withSyntaxCauses(f.withCorrection(finding, f.addOwnHostname()), name)
 
 	case len(ipv4Lines) == 0:
-		return ownHostnameCheck.Fail(f, name, "the node's host name has no IPv4 address in /etc/hosts").
+		finding := ownHostnameCheck.Fail(f, name, "the node's host name has no IPv4 address in /etc/hosts").
 			Got("%s", formatLines(lines[0])).
-			Want("%s", want).
-			WithRemedy(f.dropIPv6Remedy(lines[0], name)).
+			Want("%s", want)
+		return f.withCorrection(finding, f.dropIPv6(lines[0], name)).
 			CausedBy(ipv6Check.Ref(lineLocation(lines[0])))
 	}
 	return f.judgeOwnHostnameLine(ipv4Lines[0], want)
@@ -75,42 +74,45 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 		return f.judgeClonedMachine(line)
 
 	case !isLocalAddress && len(f.Addresses) > 0:
-		return ownHostnameCheck.Fail(f, name,
+		finding := ownHostnameCheck.Fail(f, name,
 			"/etc/hosts maps the host name to %s, but this node's interfaces have only %s", address, formatList(f.Addresses)).
 			Got("%s", formatLines(line)).
-			Want("%s", want).
-			WithRemedy(f.correctAddressRemedy(f.owningNode(), line)).
+			Want("%s", want)
+		return f.withCorrection(finding, f.correctAddress(f.owningNode(), line)).
 			CausedBy(crossNodeAgreementCheck.Ref(name)).
 			CausedBy(f.offlineCauses()...)
 
 	case !strings.EqualFold(line.Names[0], name):
 		entry := f.entryWithNameFirst(line, name)
-		return ownHostnameCheck.Fail(f, name,
+		finding := ownHostnameCheck.Fail(f, name,
 			"%s comes before the node's full name in /etc/hosts, so the system uses it as the full name", truncateText(line.Names[0])).
 			Got("%s", formatLines(line)).
-			Want("%s", truncateText(entry.String())).
-			WithRemedy(f.replaceLineRemedy(line, entry))
+			Want("%s", truncateText(entry.String()))
+		return f.withCorrection(finding, f.replaceNodeLine(line, entry))
 
 	case line.Names[0] != name:
 		entry := f.newEntry(address, append([]string{name}, otherNamesOnLine(line, name)...)...)
-		return ownHostnameCheck.Fail(f, name,
+		finding := ownHostnameCheck.Fail(f, name,
 			"the system reports the full name %s, but Carbonio's installer requires exactly %s",
 			truncateText(line.Names[0]), name).
 			Got("%s", formatLines(line)).
-			Want("%s", truncateText(entry.String())).
-			WithRemedy(f.replaceLineRemedy(line, entry))
+			Want("%s", truncateText(entry.String()))
+		return f.withCorrection(finding, f.replaceNodeLine(line, entry))
 
 	case f.machineError.Code != "" || len(f.Addresses) == 0:
 		reason := cmp.Or(f.machineError.String(), "no interface is up")
 		return ownHostnameCheck.Unknown(f, name, "could not check the line for %s: %s", name, reason).CausedBy(f.offlineCauses()...)
 
 	case f.isRenamedAtBoot():
-		return ownHostnameCheck.Warn(f, name,
+		finding := ownHostnameCheck.Warn(f, name,
 			"after a reboot, this node will be called %s, which does not match its line in %s",
 			f.StaticHostname, hostsPath).
 			Got("/etc/hostname: %s", f.StaticHostname).
-			Want("%s", name).
-			WithRemedy(fix.HostnameRemedy(f.scope, name, f.Hostname))
+			Want("%s", name)
+		return f.withCorrection(finding, correction{
+			advice:         fix.HostnameRemedy(f.scope, name, f.Hostname),
+			renamesMachine: fix.MayRename(f.scope, name),
+		})
 	}
 	return ownHostnameCheck.Pass(f, name, "%s resolves to %s, which is an address of this node", name, address)
 }

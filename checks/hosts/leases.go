@@ -1,6 +1,6 @@
 package hosts
 
-// This file finds the addresses that come from DHCP, and mentions them in the remedies that write them into /etc/hosts.
+// This file finds the addresses that come from DHCP, and mentions them in the fixes that write them into /etc/hosts.
 
 import (
 	"context"
@@ -41,39 +41,23 @@ func readLeasedAddresses(ctx context.Context, host checks.Host) []netip.Addr {
 	return leased
 }
 
-// mentionLeases adds a sentence to each remedy that writes an address from DHCP, and returns findings.
-func (fleet allHostsFiles) mentionLeases(findings []checks.Finding) []checks.Finding {
-	for i, finding := range findings {
-		var advice checks.Remedy
-		switch leased := fleet.leasedAddressesIn(finding.Remedy); len(leased) {
-		case 0:
-			continue
-		case 1:
-			advice = checks.Fixf("The address %s comes from DHCP. Unless it is reserved for its machine, reserve it or "+
-				"make it static, because /etc/hosts does not follow a change.", leased[0])
-		default:
-			advice = checks.Fixf("The addresses %s come from DHCP. Unless they are reserved for their machines, reserve "+
-				"them or make them static, because /etc/hosts does not follow a change.", formatList(leased))
-		}
-		findings[i] = finding.WithRemedy(finding.Remedy.Then(advice))
-	}
-	return findings
-}
-
-// leasedAddressesIn returns the addresses from DHCP that a remedy writes, sorted.
-func (fleet allHostsFiles) leasedAddressesIn(remedy checks.Remedy) []netip.Addr {
+// leaseAdvice returns a sentence about those of the written addresses that come from DHCP, or nil if none does.
+func (fleet allHostsFiles) leaseAdvice(written []checks.NodeAddress) checks.Remedy {
 	var leased []netip.Addr
-	for _, step := range remedy {
-		if step.Automation == nil {
-			continue
-		}
-		for _, written := range step.Automation.Addresses {
-			if slices.Contains(fleet.leasedAddresses[strings.ToLower(written.Node)], written.Address) {
-				leased = append(leased, written.Address)
-			}
+	for _, address := range written {
+		if slices.Contains(fleet.leasedAddresses[strings.ToLower(address.Node)], address.Address) {
+			leased = append(leased, address.Address)
 		}
 	}
-
 	slices.SortFunc(leased, netip.Addr.Compare)
-	return slices.Compact(leased)
+
+	switch leased = slices.Compact(leased); len(leased) {
+	case 0:
+		return nil
+	case 1:
+		return checks.Fixf("The address %s comes from DHCP. Unless it is reserved for its machine, reserve it or "+
+			"make it static, because /etc/hosts does not follow a change.", leased[0])
+	}
+	return checks.Fixf("The addresses %s come from DHCP. Unless they are reserved for their machines, reserve "+
+		"them or make them static, because /etc/hosts does not follow a change.", formatList(leased))
 }

@@ -8,7 +8,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 )
 
 func TestFormatLimits(t *testing.T) {
@@ -33,11 +32,11 @@ func TestFindingsOfOneCheckAreLimited(t *testing.T) {
 	assert.Contains(t, syntaxTargets(maxFindingsPerCheck+1), "/etc/hosts (others)")
 }
 
-func TestLocalhostRemedyIsLimited(t *testing.T) {
-	surplus := func(n int) []platform.HostsLine {
-		return platform.ParseHosts(strings.Repeat("127.0.1.1 localhost\n", n))
+func TestAFixIsLimited(t *testing.T) {
+	remedy := func(surplusLines int) string {
+		return rootCauses(t, localLine+nodeLines+strings.Repeat("127.0.1.1 localhost\n", surplusLines))[0].Remedy.String()
 	}
 
-	assert.Contains(t, nodeHostsFile{}.localhostRemedy(surplus(maxFindingsPerCheck)).String(), "sed")
-	assert.Equal(t, localhostCheck.Remedy, nodeHostsFile{}.localhostRemedy(surplus(maxFindingsPerCheck+1)))
+	assert.Contains(t, remedy(maxChangedLines), "sed")
+	assert.NotContains(t, remedy(maxChangedLines+1), "sed")
 }

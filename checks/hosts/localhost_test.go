@@ -57,7 +57,7 @@ func TestOnlyTheNameLocalhostLeavesTheIPv6Line(t *testing.T) {
 		require.Empty(t, checkstest.RenderFindings(rootCauses(t, after)))
 
 		removal := findings[0].Remedy[len(findings[0].Remedy)-1]
-		require.Contains(t, removal.Summary, "installer allows localhost")
+		require.Contains(t, removal.Summary, "\n+ ::1 "+others+"\n")
 		require.True(t, removal.Automation.OnlyBeforeInstallation)
 	}
 }

@@ -45,25 +45,24 @@ func observeHostsFile(
 
 // stripComments returns a hosts file without its comments, because people note passwords in comments. Line numbers do
 // not change. Carbonio's installation playbook searches the file for the word localhost, even in a trailing comment.
-// Where removing a comment would change the result of that search, "#" or "# localhost" is left in its place.
+// Where removing a comment could change the result of that search, "#" or "# localhost" is left in its place.
 func stripComments(content string) string {
 	lines := strings.Split(content, "\n")
 	for i, line := range lines {
-		stripped, _, hasComment := strings.Cut(line, "#")
+		stripped, comment, hasComment := strings.Cut(line, "#")
 		if !hasComment {
 			continue
 		}
 
 		stripped = strings.TrimRight(stripped, " \t")
-		matchedBefore := playbookLocalhostPattern.MatchString(line)
-		if stripped != "" && matchedBefore != playbookLocalhostPattern.MatchString(stripped) {
-			if matchedBefore {
-				stripped += " # localhost"
-			} else {
-				// Keep a "#" that directly follows a name, because Carbonio's installation playbook does not recognize
-				// "localhost#note" as the word localhost.
-				stripped += "#"
-			}
+		switch {
+		case stripped == "":
+		case playbookLocalhostPattern.MatchString("#" + comment):
+			stripped += " # localhost"
+		case !playbookLocalhostPattern.MatchString(line) && playbookLocalhostPattern.MatchString(stripped):
+			// Keep a "#" that directly follows a name, because Carbonio's installation playbook does not recognize
+			// "localhost#note" as the word localhost.
+			stripped += "#"
 		}
 		lines[i] = stripped
 	}

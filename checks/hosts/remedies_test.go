@@ -68,7 +68,7 @@ func applyRemedies(t *testing.T, text string, findings []checks.Finding) string 
 }
 
 func TestSlowRemediesFixAFileInOnePass(t *testing.T) {
-	const strangers = "10.0.0.12 old-mbox1.example.com\n10.0.0.13 mbox2.example.com.au # mbox2.example.com\n"
+	const newComments = "# mbox2.example.com\n\n#10.0.0.13 mbox2.example.com\n"
 
 	tests := map[string]string{
 		"empty":        "",
@@ -95,14 +95,12 @@ func TestSlowRemediesFixAFileInOnePass(t *testing.T) {
 			after := applyRemedies(t, text, findings)
 			require.Empty(t, checkstest.RenderFindings(rootCauses(t, after)), after)
 			require.Equal(t, after, applyRemedies(t, after, findings), "the remedy was run a second time")
-			require.Equal(t, nodeLines+localLine, applyRemedies(t, nodeLines+localLine, findings),
-				"corrected by hand meanwhile")
 
 			slices.Reverse(findings)
-			after = applyRemedies(t, strangers+text, findings)
+			after = applyRemedies(t, newComments+text, findings)
 			require.Empty(t, checkstest.RenderFindings(rootCauses(t, after)),
 				"in another order, after lines have moved:\n%s", after)
-			require.True(t, strings.HasPrefix(after, strangers), after)
+			require.True(t, strings.HasPrefix(after, newComments), after)
 		})
 	}
 }

@@ -126,5 +126,5 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 	default:
 		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init writes /etc/hosts from a template that lists all nodes")
 	}
-	return finding.Want("manage_etc_hosts: false").WithRemedy(rewriter.stopRewritingRemedy())
+	return finding.Want("cloud-init leaves /etc/hosts alone").WithRemedy(rewriter.stopRewritingRemedy())
 }

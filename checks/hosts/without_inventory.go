@@ -38,6 +38,7 @@ func (f nodeHostsFile) deferToNewName(findings []checks.Finding) []checks.Findin
 			continue
 		}
 
+		f.dropCorrection(finding)
 		finding.MayBeConsequence = true
 		findings[i] = finding.
 			Want("a line with this machine's address and its correct name").
@@ -54,7 +55,7 @@ func (f nodeHostsFile) isSelfNamed(node string) bool {
 }
 
 // softenForNeighbour returns the finding about the line of another host. If only /etc/hosts suggests that this host is a
-// node, the finding is at most a warning.
+// node, the finding is at most a warning, and its line is not edited.
 func (f nodeHostsFile) softenForNeighbour(name string, finding checks.Finding) checks.Finding {
 	areNodesGuessed := f.scope.Topology.Assumed != "" && checks.ScenarioSetting.Value(f.scope) == ""
 	if !areNodesGuessed || !soleserver.MayBe(f.scope, f.Vantage) {
@@ -63,5 +64,7 @@ func (f nodeHostsFile) softenForNeighbour(name string, finding checks.Finding) c
 	if _, wasProbed := f.interfaceAddresses[strings.ToLower(name)]; wasProbed || !f.isNodeName(name) {
 		return finding
 	}
+
+	f.dropCorrection(finding)
 	return soleserver.AsWarning(finding)
 }

@@ -178,7 +178,8 @@ func reportUncomparedHostname(result nodeResult[hostnameData], err checks.ProbeE
 func findHostnameProblem(result nodeResult[hostnameData]) checks.Finding {
 	node, data := result.Vantage, result.data
 	setHostname := withKeptName(result, fix.HostnameRemedy(result.scope, node, data.Kernel))
-	editHosts := etcHostsLineRemedy(result)
+	editHosts := checks.Fixf("In /etc/hosts, put the node's full name first on the line with its address, and on no " +
+		"earlier line. The hosts checks show what to change.")
 
 	lowerName := strings.ToLower(node)
 	needsExactName := result.node.Phase == checks.Preinstall && result.node.Release.Requires(platform.GateExactHostname)
@@ -253,20 +254,4 @@ func judgeHostnameAfterBoot(result nodeResult[hostnameData], setHostname checks.
 		Got("/etc/hostname: %s", *data.Static).
 		Want("%s", node).
 		WithRemedy(setHostname)
-}
-
-// etcHostsLineRemedy returns a remedy that makes the node's line the first one in /etc/hosts.
-// The order matters because "hostname -f" prints the first name on the first line that has the hostname.
-func etcHostsLineRemedy(result nodeResult[hostnameData]) checks.Remedy {
-	node := result.Vantage
-	address := result.scope.Identity(node).Address
-	if !address.IsValid() || !platform.IsValidFQDN(node) {
-		return checks.Fixf("Add a line at the top of /etc/hosts with this node's address, full name and short name. " +
-			"Use the address that the other nodes connect to. The following command lists this " +
-			"node's addresses.").RunHere("ip -br -4 address").Repeatable()
-	}
-
-	// The short name is left out, because it may belong to another machine too.
-	return checks.Fixf("Add the node's address and full name as the first line of /etc/hosts.").
-		RunHere(`[ "$(hostname -f)" = %s ] || sed -i --follow-symlinks '1i %s %[1]s' /etc/hosts`, node, address)
 }

@@ -11,7 +11,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -141,7 +140,7 @@ func TestRecordingAlias(t *testing.T) {
 
 	require.Len(t, tasks, 1)
 	assert.Contains(t, tasks[0].String(), "ansible.builtin.replace")
-	assert.NotContains(t, tasks[0].String(), "ip6-loopback", "only the word localhost is removed")
+	assert.Contains(t, tasks[0].String(), "replace:::1 ip6-localhost ip6-loopback cache-local1 ", "only the word localhost is removed")
 }
 
 // The nodes mail.a.example.com and mail.b.example.com have the same short name.
@@ -156,15 +155,23 @@ func TestRecordingShortNameTwice(t *testing.T) {
 func TestRecordingStock(t *testing.T) {
 	recording := judgeRecording(t, "stock")
 
-	assert.LessOrEqual(t, len(recording.tasks), 12)
+	assert.Len(t, recording.tasks, 14)
 	assert.LessOrEqual(t, len(recording.changesWith("tags:[hosts")), 5)
-	assert.Len(t, recording.changesWith("ansible.builtin.hostname"), 1)
+	assert.Len(t, recording.changesWith("ansible.builtin.hostname"), 2, "system.hostname and hosts.self each work alone")
 	assert.Len(t, recording.changesWith("/etc/cloud/"), 1)
 
 	require.Len(t, recording.hosts, 5)
 	for _, node := range recording.hosts {
-		givesAllNodesTheLine := func(task playbookTask) bool { return task["when"] == nil && task["loop"] != nil }
 		line := " " + node + " " + platform.ShortHostname(node)
-		assert.True(t, slices.ContainsFunc(recording.changesWith(line), givesAllNodesTheLine), node)
+		assert.Len(t, recording.changesWith(line+" not_on:["+node+"]"), 1, "the other nodes get the line of %s", node)
+		assert.Len(t, recording.changesWith(line+"1]"), 1, "%s replaces its loopback line", node)
 	}
+}
+
+// The nodes are stock machines. hosts.localhost, hosts.self and hosts.nodes all change /etc/hosts.
+func TestTheScreenShowsOneHostsFixForEachNode(t *testing.T) {
+	recording := judgeRecording(t, "stock")
+
+	assert.Equal(t, len(recording.hosts), strings.Count(recording.screen, "case $(cut "))
+	assert.Contains(t, recording.screen, "above also corrects this.")
 }

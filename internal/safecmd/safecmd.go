@@ -27,9 +27,12 @@ func Edit(file string, format shell.Format, args ...any) shell.Command {
 	return Chain(Backup(file), shell.Commandf(format, args...))
 }
 
+// BackupPath returns the name of a file's newest backup.
+func BackupPath(file string) string { return file + backupSuffix }
+
 // Backup returns the command that copies a file with its owner and mode. It fails if the file is missing.
 func Backup(file string) shell.Command {
-	return shell.Commandf("cp -p --backup=numbered %s %s", file, file+backupSuffix)
+	return shell.Commandf("cp -p --backup=numbered %s %s", file, BackupPath(file))
 }
 
 // BackupIfPresent is like [Backup], but succeeds if the file is missing.

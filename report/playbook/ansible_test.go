@@ -120,7 +120,7 @@ func newPlayer(t *testing.T, play *Play) func(args ...string) (string, error) {
 	}
 }
 
-func TestSlowTagsSelectTheItemsOfASharedTask(t *testing.T) {
+func TestSlowTagsSelectTheEditsOfOneFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "file")
 	var play Play
 	play.StartProblem("a problem")

@@ -6,13 +6,11 @@
 package playbook
 
 import (
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
 )
 
 // A Play collects the content of a playbook. The zero value is an empty play.
@@ -38,21 +36,15 @@ type item struct {
 }
 
 // A mergedTask is one task of the playbook. It stands for tasks that differ only in their arguments, and that come from
-// the same check or edit the same file.
+// the same check. Two checks that need the same change each have a task for it, so that it is made if either tag is chosen.
 type mergedTask struct {
 	checks.Task
 	check string
+	tags  []string
 	// varies holds the names of the arguments that do not have the same value in all calls.
-	varies      map[string]bool
-	callsByNode map[string][]*call
-	// servesSeveralChecks is set if calls of other checks were merged in, so that each call needs its own tags.
-	servesSeveralChecks bool
-}
-
-// A call is one use of a task's module on a node.
-type call struct {
-	args taskArgs
-	tags []string
+	varies map[string]bool
+	// callsByNode holds the arguments of each use of the task's module on a node.
+	callsByNode map[string][]taskArgs
 }
 
 type taskArgs = map[string]checks.TaskValue
@@ -113,9 +105,7 @@ func (p *Play) addNode(node checks.Vantage) {
 
 // addTask makes the fix's node run the task, no sooner than at position earliest. It returns the task's position.
 func (p *Play) addTask(fix Fix, task checks.Task, earliest int) int {
-	node := fix.Node.Node
-
-	position := p.findTask(earliest, func(other *mergedTask) bool { return other.findCall(node, task) != nil })
+	position := p.findTask(earliest, func(other *mergedTask) bool { return other.hasCall(fix, task) })
 	if position < 0 {
 		position = p.findTask(earliest, func(other *mergedTask) bool { return other.canTake(fix, task) })
 	}
@@ -124,8 +114,9 @@ func (p *Play) addTask(fix Fix, task checks.Task, earliest int) int {
 		p.tasks = append(p.tasks, &mergedTask{
 			Task:        task,
 			check:       fix.Check,
+			tags:        fix.Tags,
 			varies:      map[string]bool{},
-			callsByNode: map[string][]*call{},
+			callsByNode: map[string][]taskArgs{},
 		})
 		p.addItem(item{task: p.tasks[position]})
 	}
@@ -147,18 +138,10 @@ func (p *Play) findTask(earliest int, matches func(*mergedTask) bool) int {
 	return -1
 }
 
-// findCall returns the call with which t already makes the node do what the task does, or nil.
-func (t *mergedTask) findCall(node string, task checks.Task) *call {
-	if !t.isSameKind(task) {
-		return nil
-	}
-
-	for _, call := range t.callsByNode[node] {
-		if isSameArgs(call.args, task.Args) {
-			return call
-		}
-	}
-	return nil
+// hasCall reports whether t already makes the fix's node do what the task does.
+func (t *mergedTask) hasCall(fix Fix, task checks.Task) bool {
+	isSameCall := func(args taskArgs) bool { return isSameArgs(args, task.Args) }
+	return t.isSameKind(fix, task) && slices.ContainsFunc(t.callsByNode[fix.Node.Node], isSameCall)
 }
 
 // canTake reports whether the task can be merged into t.
@@ -166,41 +149,28 @@ func (t *mergedTask) canTake(fix Fix, task checks.Task) bool {
 	// A loop changes the meaning of keywords such as "register".
 	canLoop := len(t.Keywords) == 0
 
-	switch {
-	case !t.isSameKind(task):
-		return false
-	case t.check == fix.Check && t.Name == task.Name && !t.servesSeveralChecks:
-		return canLoop || len(t.callsByNode[fix.Node.Node]) == 0
-	}
-
-	path, hasPath := task.Args["path"].(checks.TaskText)
-	return canLoop && hasPath && t.Args["path"] == path && !t.varies["path"]
+	return t.isSameKind(fix, task) && (canLoop || len(t.callsByNode[fix.Node.Node]) == 0)
 }
 
 // take merges the task into t.
 func (t *mergedTask) take(fix Fix, task checks.Task) {
-	node := fix.Node.Node
-	if existing := t.findCall(node, task); existing != nil {
-		existing.tags = xslices.SortedUnique(slices.Concat(existing.tags, fix.Tags))
+	if t.hasCall(fix, task) {
 		return
 	}
 
-	t.callsByNode[node] = append(t.callsByNode[node], &call{args: task.Args, tags: fix.Tags})
+	t.callsByNode[fix.Node.Node] = append(t.callsByNode[fix.Node.Node], task.Args)
 	for name, value := range task.Args {
 		if !isSameValue(value, t.Args[name]) {
 			t.varies[name] = true
 		}
 	}
-	t.servesSeveralChecks = t.servesSeveralChecks || t.check != fix.Check
-	if t.Name != task.Name {
-		t.Name = fmt.Sprint("Correct ", task.Args["path"])
-	}
 }
 
-// isSameKind reports whether the task differs from t at most in its name and the values of its arguments.
-func (t *mergedTask) isSameKind(task checks.Task) bool {
+// isSameKind reports whether the task comes from t's check, and differs from t at most in the values of its arguments.
+func (t *mergedTask) isSameKind(fix Fix, task checks.Task) bool {
 	anyValues := func(_, _ checks.TaskValue) bool { return true }
-	return t.Module == task.Module && maps.EqualFunc(t.Args, task.Args, anyValues) && isSameArgs(t.Keywords, task.Keywords)
+	return t.check == fix.Check && t.Name == task.Name && t.Module == task.Module &&
+		maps.EqualFunc(t.Args, task.Args, anyValues) && isSameArgs(t.Keywords, task.Keywords)
 }
 
 func isSameArgs(a, b taskArgs) bool { return maps.EqualFunc(a, b, isSameValue) }

@@ -123,21 +123,24 @@ func TestTagsSelectOnlyTheChangesOfTheirCheck(t *testing.T) {
 
 	tasks := writePlay(t, fixOn("a", touchTask("/x")), same, other).Tasks
 
-	require.Len(t, tasks, 2)
-	assert.Equal(t, []any{"hosts.nodes", "hosts.self"}, tasks[0]["tags"])
-	assert.Equal(t, []any{"hosts.syntax"}, tasks[1]["tags"])
+	// One task with two tags would be left out by --skip-tags for either, although the other check needs it.
+	require.Len(t, tasks, 3)
+	assert.Equal(t, []any{"hosts.self"}, tasks[0]["tags"])
+	assert.Equal(t, []any{"hosts.nodes"}, tasks[1]["tags"])
+	assert.Equal(t, []any{"hosts.syntax"}, tasks[2]["tags"])
 }
 
-func TestEditsOfOneFileShareATaskAndKeepTheirTags(t *testing.T) {
-	other := fixOn("a", fix.ReplaceTask("Second", "/x", "b", ""))
-	other.Check, other.Tags = "hosts.nodes", []string{"hosts.nodes"}
+func TestLinesThatMostNodesNeedAreListedOnce(t *testing.T) {
+	add := func(line string) checks.Task { return fix.AddLine{Path: "/x", Line: line}.Automation().Tasks[0] }
 
-	tasks := writePlay(t, fixOn("a", fix.ReplaceTask("First", "/x", "a", "")), other).Tasks
+	tasks := writePlay(t, fixOn("a", add("2"), add("3")), fixOn("b", add("1"), add("3")), fixOn("c", add("1"), add("2"))).Tasks
 
-	require.Equal(t, []any{"Correct /x"}, taskNames(tasks))
+	require.Len(t, tasks, 1)
+	assert.Equal(t, "inventory_hostname not in item.not_on", tasks[0]["when"])
 	assert.Equal(t, []any{
-		yamlMap{"regexp": "a", "tags": []any{"hosts.self"}},
-		yamlMap{"regexp": "b", "tags": []any{"hosts.nodes"}},
+		yamlMap{"line": "1", "not_on": []any{"a"}},
+		yamlMap{"line": "2", "not_on": []any{"b"}},
+		yamlMap{"line": "3", "not_on": []any{"c"}},
 	}, tasks[0]["loop"])
 }
 

@@ -106,11 +106,13 @@ func (p *Play) writePreconditions(out *yamlWriter) {
 - name: Stop if a node has changed since the check
   tags: [always]
   ansible.builtin.assert:
-    that: (text is regex(item.pattern, multiline=true)) == item.must_match
+    that: ((checksum if item.of_checksum is defined else text) is regex(item.pattern, multiline=true)) == item.must_match
     fail_msg: "{{ item.path }} has changed since the check, so check again. Expected: {{ item.expected }}"
     quiet: true
   vars:
     text: "{{ (checked_files.results | selectattr('item', '==', item.path) | first).content | default('') | b64decode }}"
+    entries: "{{ text | regex_findall('.+') | map('regex_replace', '#.*|[^!-~]', '') | sort(case_sensitive=true) }}"
+    checksum: "{{ entries | join | hash('sha256') }}"
   any_errors_fatal: true
   when: inventory_hostname in item.nodes | default([inventory_hostname])
   loop: "{{ expected_state }}"  # See the end of this file.
@@ -133,6 +135,9 @@ func (p *Play) writeExpectedState(out *yamlWriter) {
 			{"expected", checks.TaskText(precondition.Expected)},
 			{"pattern", checks.TaskText(precondition.Pattern)},
 			{"must_match", checks.TaskFlag(!precondition.MustNotMatch)},
+		}
+		if precondition.OfChecksum {
+			fields = append(fields, field{"of_checksum", checks.TaskFlag(true)})
 		}
 		if nodes := xslices.SortedUnique(p.nodesByPrecondition[precondition]); len(nodes) < len(p.nodes) {
 			fields = append(fields, field{"nodes", checks.TaskList(nodes)})

@@ -71,13 +71,17 @@ tasks:`)
 // The others come from a loop, or from the variable per_node.
 func (t *mergedTask) write(out *yamlWriter, nodesInPlay int) {
 	nodes := slices.Sorted(maps.Keys(t.callsByNode))
-	needsLoop := t.servesSeveralChecks ||
-		slices.ContainsFunc(nodes, func(node string) bool { return len(t.callsByNode[node]) > 1 })
+	needsLoop := slices.ContainsFunc(nodes, func(node string) bool { return len(t.callsByNode[node]) > 1 })
 	isSameOnAllNodes := xslices.All(nodes, func(node string) bool {
-		return slices.EqualFunc(t.callsByNode[node], t.callsByNode[nodes[0]], func(a, b *call) bool {
+		return slices.EqualFunc(t.callsByNode[node], t.callsByNode[nodes[0]], func(a, b taskArgs) bool {
 			return reflect.DeepEqual(t.varyingFields(a), t.varyingFields(b))
 		})
 	})
+
+	var sharedLines []sharedLine
+	if needsLoop && !isSameOnAllNodes {
+		sharedLines = t.findSharedLines(nodes)
+	}
 
 	source := "per_node[inventory_hostname]"
 	if needsLoop {
@@ -93,9 +97,19 @@ func (t *mergedTask) write(out *yamlWriter, nodesInPlay int) {
 		}
 		out.field(keywordIndent+indentStep, name, value)
 	}
-	t.writeKeywords(out, nodes, nodesInPlay)
+
+	var conditions []string
+	if len(nodes) < nodesInPlay {
+		conditions = append(conditions, nodeCondition(nodes))
+	}
+	if sharedLines != nil {
+		conditions = append(conditions, "inventory_hostname not in item.not_on")
+	}
+	t.writeKeywords(out, conditions)
 
 	switch {
+	case sharedLines != nil:
+		writeSharedLines(out, sharedLines)
 	case !isSameOnAllNodes:
 		t.writePerNodeVariable(out, nodes, needsLoop)
 	case needsLoop:
@@ -113,37 +127,15 @@ func compareArgNames(a, b string) int {
 }
 
 // varyingFields returns what distinguishes a call from the other calls of the task.
-func (t *mergedTask) varyingFields(c *call) []field {
-	fields := xslices.Map(slices.SortedFunc(maps.Keys(t.varies), compareArgNames), func(name string) field {
-		return field{name, c.args[name]}
+func (t *mergedTask) varyingFields(args taskArgs) []field {
+	return xslices.Map(slices.SortedFunc(maps.Keys(t.varies), compareArgNames), func(name string) field {
+		return field{name, args[name]}
 	})
-	if t.servesSeveralChecks {
-		fields = append(fields, field{"tags", checks.TaskList(c.tags)})
-	}
-	return fields
 }
 
-// itemTagConditions do for each item of a loop what the keyword "tags" does for a task.
-var itemTagConditions = []string{
-	"ansible_run_tags | intersect(item.tags + ['all', 'tagged']) | length > 0",
-	"ansible_skip_tags | intersect(item.tags) | length == 0",
-}
-
-func (t *mergedTask) writeKeywords(out *yamlWriter, nodes []string, nodesInPlay int) {
-	var tags, conditions []string
-	if len(nodes) < nodesInPlay {
-		conditions = append(conditions, nodeCondition(nodes))
-	}
-
-	if t.servesSeveralChecks {
-		tags = []string{"always"}
-		conditions = append(conditions, itemTagConditions...)
-	} else {
-		for _, call := range slices.Concat(slices.Collect(maps.Values(t.callsByNode))...) {
-			tags = append(tags, call.tags...)
-		}
-	}
-	out.field(keywordIndent, "tags", checks.TaskList(xslices.SortedUnique(tags)))
+// writeKeywords writes the task's tags and keywords. Its own conditions follow the given ones.
+func (t *mergedTask) writeKeywords(out *yamlWriter, conditions []string) {
+	out.field(keywordIndent, "tags", checks.TaskList(xslices.SortedUnique(t.tags)))
 
 	for _, name := range slices.Sorted(maps.Keys(t.Keywords)) {
 		if name == "when" {

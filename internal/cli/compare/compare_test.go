@@ -25,7 +25,7 @@ func TestLoadFileExplainsInvalidContent(t *testing.T) {
 	const report, bench = `"schema": "carbonio-check/report/v2"`, `"schema": "carbonio-check/s3bench/v1"`
 
 	for content, want := range map[string]string{
-		"{\n\u00a0 " + report + "}":            "file has a no-break space at line 2, column 1; to fix it, run: sed",
+		"{\n\u00a0 " + report + "}":            "file has a no-break space at line 2, column 1; to fix it, run: cp ",
 		"\xff\xfe\x00\x00{\x00\x00\x00":        "file has UTF-32 encoding",
 		"\x1f\x8b\x08\x00":                     "file: the file is compressed",
 		"{\n" + report + ",\n\"a\": \"“b”\",}": "file:3: not a JSON report",

@@ -1,0 +1,192 @@
+package hosts
+
+// This file turns a node's fix into a command and into tasks. Both work on the node's own file, whose comments no
+// observation has. They find a line by its entry, and first compare a checksum of all entries, so that they stop if the
+// file is neither as observed nor as wanted.
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform/text"
+)
+
+var hostsBackupPath = safecmd.BackupPath(hostsPath)
+
+// maxCommandBytes keeps the command below the 4 KiB at which reports cut a text.
+const maxCommandBytes = 4000
+
+// rewriteHosts is the action that carries out a node's fix.
+type rewriteHosts struct {
+	*nodeFix
+	// checkID selects the changes that become tasks.
+	checkID string
+}
+
+// Writes implements [checks.FileAction].
+func (rewriteHosts) Writes() []string { return []string{hostsPath} }
+
+// Command implements [checks.Action]. It is empty if it would be too long for a report.
+//
+// The file is written in place, which keeps its links, mode, owner and label, and also works if it is a mount point.
+func (a rewriteHosts) Command() shell.Command {
+	var create, rename shell.Command
+	if a.observed.Missing {
+		create = shell.Commandf("(umask 022; touch %s)", hostsPath)
+	}
+	if a.draft.renamesMachine() {
+		rename = fix.SetHostname{Name: a.observed.Vantage}.Command()
+	}
+
+	steps := shell.Join(" &&\n    ", rename, safecmd.Backup(hostsPath), writeCommand(a.draft.diff(a.changes)))
+	observed := checksum(visibleASCII(a.draft.entriesAfter(nil)))
+	wanted := checksum(visibleASCII(a.draft.entriesAfter(a.changes)))
+
+	command := shell.Lines(
+		create,
+		shell.Commandf("case $(cut -d# -f1 %s | tr -cd '[:graph:]' | sha256sum) in", hostsPath),
+		shell.Commandf("  %s*) %s ;;", observed, steps),
+		shell.Commandf("  %s*) ;; # already done", wanted),
+		shell.Commandf("  *) echo '%s has changed, so check again' >&2; false ;;", hostsPath),
+		shell.Commandf("esac"),
+	)
+	if len(command.String()) > maxCommandBytes {
+		return shell.Command{}
+	}
+	return command
+}
+
+// writeCommand returns the command that writes the file from its backup.
+func writeCommand(diffs []lineDiff) shell.Command {
+	const continuation = " \\\n      "
+
+	// Appending never leaves a running service with an empty file, and also works on one, which sed would not.
+	if xslices.All(diffs, lineDiff.isAddition) {
+		entries := xslices.Map(diffs, func(d lineDiff) shell.Command { return shell.Quote(d.after) })
+		return shell.Join(continuation,
+			shell.Commandf(`{ tail -c1 %s | grep -qa . && echo; printf '%%s\n'`, hostsBackupPath),
+			shell.Commandf("%s; } >> %s", shell.Join(continuation, entries...), hostsPath))
+	}
+
+	commands := []shell.Command{shell.Commandf("LC_ALL=C sed -E")}
+	for _, operation := range operationsFor(diffs) {
+		commands = append(commands, shell.Commandf("-e %s", shell.Quote(operation.sedScript())))
+	}
+	return shell.Join(continuation, append(commands, shell.Commandf("%s > %s", hostsBackupPath, hostsPath))...)
+}
+
+// Automation implements [checks.AutomatableAction]. A change that needs a person is left out. If all do, the tasks are
+// withheld.
+func (a rewriteHosts) Automation() checks.Automation {
+	needed := xslices.Filter(a.changes, func(c change) bool { return c.isNeededByCheck(a.checkID) })
+
+	var automation checks.Automation
+	changes := xslices.Filter(needed, a.canBeTask)
+	if len(changes) == 0 {
+		changes = needed
+		automation.Withheld = a.reasonAgainstTask(needed[0])
+	}
+
+	if slices.ContainsFunc(changes, func(c change) bool { return c.renamesMachine }) {
+		rename := a.rename().Automation()
+		automation.Tasks, automation.Preconditions = rename.Tasks, rename.Preconditions
+	}
+	for _, operation := range operationsFor(a.draft.diff(changes)) {
+		automation.Tasks = append(automation.Tasks, operation.task(a.observed.Missing))
+	}
+
+	automation.Preconditions = append(automation.Preconditions, a.entriesPrecondition())
+	automation.Addresses = addressesOf(changes)
+	automation.OnlyBeforeInstallation = a.isBeforeInstallation() && !xslices.All(changes, func(c change) bool { return c.isHarmless })
+	return automation
+}
+
+func (n *nodeFix) rename() fix.SetHostname {
+	return fix.SetHostname{Name: n.observed.Vantage, Current: n.observed.Hostname}
+}
+
+func (n *nodeFix) isBeforeInstallation() bool {
+	return n.observed.scope.Vantage(n.observed.Vantage).Phase == checks.Preinstall
+}
+
+func (n *nodeFix) isConfirmed(written checks.NodeAddress) bool {
+	return isConfirmed(n.observed.scope, written)
+}
+
+func (n *nodeFix) canBeTask(c change) bool { return n.reasonAgainstTask(c) == "" }
+
+// reasonAgainstTask returns why a change may be pasted by a person but not made unattended, or "".
+func (n *nodeFix) reasonAgainstTask(c change) string {
+	if c.renamesMachine && len(n.rename().Automation().Tasks) == 0 {
+		return "the present host name could not be verified"
+	}
+
+	for _, written := range c.addresses {
+		if !n.isConfirmed(written) {
+			return fmt.Sprintf("no independent source confirms that %s is the address of %s", written.Address, written.Node)
+		}
+
+		// The name of a new node cannot be in use yet.
+		phase := n.observed.scope.Vantage(written.Node).Phase
+		if isNew := phase == checks.Preinstall || phase == ""; !isNew && !n.isBeforeInstallation() {
+			return "Carbonio is installed and depends on the node's names, addresses and clock"
+		}
+	}
+	return ""
+}
+
+// entriesPrecondition returns the precondition that the entries are as observed, or as the pasted command or the tasks of
+// any choice of checks leave them.
+func (n *nodeFix) entriesPrecondition() checks.Precondition {
+	tasks := xslices.Filter(n.changes, n.canBeTask)
+
+	states := [][]change{nil}
+	for _, check := range allChecks {
+		ofCheck := xslices.Filter(tasks, func(c change) bool { return c.isNeededByCheck(check.ID) })
+		if len(ofCheck) == 0 {
+			continue
+		}
+		for _, state := range states {
+			states = append(states, slices.Concat(state, ofCheck))
+		}
+	}
+
+	sums := map[string]bool{}
+	for _, state := range append(states, n.changes) {
+		sums[checksum(slices.Sorted(slices.Values(visibleASCII(n.draft.entriesAfter(state)))))] = true
+	}
+	return checks.Precondition{
+		Path:       hostsPath,
+		OfChecksum: true,
+		Pattern:    "^(" + strings.Join(slices.Sorted(maps.Keys(sums)), "|") + ")",
+		Expected:   "the entries are as they were checked, or already corrected",
+	}
+}
+
+func (d lineDiff) isAddition() bool { return d.before == "" }
+
+// describe returns the difference for a person to read.
+func (d lineDiff) describe() []string {
+	before := "- " + visibleEntry(d.before)
+	switch {
+	case d.isAddition():
+		return []string{"+ " + d.after}
+	case d.after == "":
+		return []string{before}
+	case d.movesComment:
+		return []string{before + " # COMMENT", "+ " + d.after, "+ # COMMENT"}
+	}
+	return []string{before, "+ " + d.after}
+}
+
+// visibleEntry returns an entry as it appears in an editor.
+func visibleEntry(entry string) string {
+	return entryText(text.ReplaceOddCharacters(text.RestoreInvalidBytes(entry)))
+}

@@ -1,0 +1,67 @@
+package hosts
+
+// This file keeps a correction from breaking a name that works. Withholding its task would not be enough, because the
+// report would still show the same change as a command.
+
+import (
+	"fmt"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/nameedit"
+	"carbonio-check/internal/xslices"
+)
+
+// unlessRisky returns the correction, or only its advice after a caution if a person must consider something first.
+func (f nodeHostsFile) unlessRisky(c correction) correction {
+	for _, e := range c.edits {
+		if caution := f.cautionFor(e); caution != "" {
+			return advise(checks.Remedy{{Advice: caution}}.Then(c.advice))
+		}
+	}
+	return c
+}
+
+// cautionFor returns a sentence about what a person must consider before an edit, or "" if it may be pasted.
+func (f nodeHostsFile) cautionFor(e edit) string {
+	switch {
+	case e.isHarmless:
+		return ""
+	case f.scope.Identity(f.Vantage).Conflict != "":
+		return nameedit.SettleFirst(f.Vantage)
+	}
+
+	addresses := f.nodeAddresses(e.entry)
+	for _, written := range addresses {
+		identity := f.scope.Identity(written.Node)
+		isReachedToday := f.scope.Node(written.Node).Address.IsGlobalUnicast()
+
+		switch {
+		case identity.Conflict != "" && !e.isAddition():
+			return nameedit.SettleFirst(written.Node)
+		case !identity.IsConfirmed && !f.isOwningNode(written.Node) && isReachedToday:
+			// Behind NAT, a peer's own address may be out of this node's reach.
+			return fmt.Sprintf("Make the following change only if this node reaches %s at %s.", written.Node, written.Address)
+		}
+	}
+
+	// The line of a confirmed node is safe to add beside a running Carbonio.
+	if e.isAddition() && xslices.All(addresses, func(written checks.NodeAddress) bool { return isConfirmed(f.scope, written) }) {
+		return ""
+	}
+	return nameedit.Caution(f.scope, f.Vantage)
+}
+
+func isConfirmed(scope checks.Scope, written checks.NodeAddress) bool {
+	identity := scope.Identity(written.Node)
+	return identity.IsConfirmed && identity.Address == written.Address
+}
+
+// nodeAddresses returns the addresses, other than loopback, that an entry gives to nodes.
+func (f nodeHostsFile) nodeAddresses(entry hostsEntry) []checks.NodeAddress {
+	if entry.address.IsLoopback() {
+		return nil
+	}
+	return xslices.Map(xslices.Filter(entry.names, f.isNodeName), func(name string) checks.NodeAddress {
+		return checks.NodeAddress{Node: f.nodeNames[normalizeName(name)], Address: entry.address}
+	})
+}

@@ -1,0 +1,30 @@
+// Package nameedit decides whether a fix may change how a node resolves names.
+package nameedit
+
+import (
+	"fmt"
+
+	"carbonio-check/checks"
+)
+
+// ResolvesNames reports whether a file is one of those by which a node resolves names.
+func ResolvesNames(path string) bool { return path == "/etc/hosts" || path == "/etc/nsswitch.conf" }
+
+// Caution returns a sentence about what a person must consider before editing such a file on a node, or "" if the edit
+// may be pasted.
+func Caution(scope checks.Scope, node string) string {
+	switch {
+	case scope.Identity(node).Conflict != "":
+		return SettleFirst(node)
+	case scope.Vantage(node).Phase != checks.Preinstall:
+		return "Carbonio is installed and may depend on how names resolve now, so make the following change by hand, " +
+			"at a time when you can restart its services."
+	}
+	return ""
+}
+
+// SettleFirst returns the caution for an edit that concerns a node whose sources contradict each other.
+func SettleFirst(node string) string {
+	return fmt.Sprintf("First find out why the sources disagree about %s, and make the following change only if it "+
+		"still applies.", node)
+}

@@ -1,0 +1,48 @@
+package report
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+)
+
+// shownEdits remembers the edits of files that a page has shown, each with the check under which it stands. Several
+// problems can have the same edit in their remedies, and a page that is read from top to bottom needs it once.
+type shownEdits map[editOnNode]string
+
+type editOnNode struct{ node, text string }
+
+// showOnce returns the remedies of a check's entry, with one sentence in place of the edits that were shown before.
+func (shown shownEdits) showOnce(check string, remedies []checks.Remedy) []checks.Remedy {
+	var kept []checks.Remedy
+	var references checks.Remedy
+	for _, remedy := range remedies {
+		remedy = slices.DeleteFunc(slices.Clone(remedy), func(step checks.Step) bool {
+			if len(step.Writes()) == 0 {
+				return false
+			}
+
+			edit := editOnNode{step.Node, step.Run + step.Advice}
+			earlier, wasShown := shown[edit]
+			if !wasShown {
+				shown[edit] = check
+				return false
+			}
+
+			reference := checks.Step{Advice: "The fix under " + earlier + " above also corrects this."}
+			if !slices.Contains(references, reference) {
+				references = append(references, reference)
+			}
+			return true
+		})
+
+		if len(remedy) > 0 {
+			kept = append(kept, remedy)
+		}
+	}
+
+	if len(references) > 0 {
+		kept = slices.Insert(kept, 0, references)
+	}
+	return kept
+}
