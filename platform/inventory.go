@@ -29,6 +29,13 @@ type Inventory struct {
 	// Doubled lists the keys that occur twice in one YAML mapping.
 	// As in Ansible, only the last occurrence takes effect, so the rest of the Inventory omits the earlier one.
 	Doubled []DuplicateKey `json:"doubled,omitempty"`
+
+	// Evaluated holds the values that Ansible has determined during a fleet run, by host and variable. They take
+	// precedence over the files. It is nil if Ansible was not asked.
+	Evaluated map[string]map[string]string `json:"evaluated,omitempty"`
+
+	// Excluded lists the hosts that Ansible's --limit has left out of a fleet run.
+	Excluded []string `json:"excluded,omitempty"`
 }
 
 // A DuplicateKey is a key that occurs twice in one YAML mapping.
@@ -113,7 +120,7 @@ type VarsFile struct {
 	Host  string         `json:"host,omitempty"`
 	Vars  []InventoryVar `json:"vars,omitempty"`
 
-	// Vaulted is true if the whole file is encrypted with Ansible Vault, so that it may set any variable.
+	// Vaulted is true if the whole file is encrypted with Ansible Vault, so that its variables are not known.
 	Vaulted bool `json:"vaulted,omitempty"`
 }
 

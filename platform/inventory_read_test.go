@@ -108,10 +108,8 @@ $ANSIBLE_VAULT;1.1;AES256
 
 	inv, err := ReadInventory(filepath.Join(dir, "inventory"))
 	require.NoError(t, err)
-	require.Equal(t, OpaqueVaulted, inv.VarByHost("anything")["a.example.com"].Opaque,
-		"a file that is encrypted may set anything")
+	require.Equal(t, filepath.Join(dir, "host_vars/a.example.com"), inv.UnreadVaultFile("a.example.com"))
 
-	inv.Beside = inv.Beside[:1]
 	tests := map[string]OpaqueReason{
 		"filter": OpaqueTemplated,
 		"itself": OpaqueTemplated,
@@ -253,5 +251,51 @@ func TestPythonScalars(t *testing.T) {
 
 	for text, want := range tests {
 		assert.Equal(t, want, unquotedScalarAsPythonText(text), text)
+	}
+}
+
+func TestVariablesBesideAVault(t *testing.T) {
+	dir := extractArchive(t, `-- inventory --
+[proxyServers]
+a.example.com ansible_user="{{ vault_user }}" ansible_ssh_args=-C
+[proxyServers:vars]
+webmailHostname=mail.example.com
+[mtaServers]
+b.example.com
+-- group_vars/proxyServers/vault.yml --
+$ANSIBLE_VAULT;1.1;AES256
+6162
+`)
+	inv, err := ReadInventory(filepath.Join(dir, "inventory"))
+	require.NoError(t, err)
+
+	assert.Equal(t, map[string]string{"a.example.com": "mail.example.com"}, inv.KnownValuesByHost("webmailHostname"))
+	assert.Empty(t, inv.VarByHost("default_domain"))
+	assert.NotEmpty(t, inv.UnreadVaultFile("a.example.com"))
+	assert.Empty(t, inv.UnreadVaultFile("b.example.com"))
+
+	inv.Evaluated = map[string]map[string]string{"a.example.com": {
+		"ansible_user": "admin", "webmailHostname": "other.example.com", "ansible_ssh_args": HiddenValue,
+	}}
+	assert.Empty(t, inv.UnreadVaultFile("a.example.com"))
+	for _, want := range []InventoryVar{
+		{Key: "ansible_user", Value: "admin", Line: 2},
+		{Key: "ansible_ssh_args", Value: "-C", Line: 2},
+		{Key: "webmailHostname", Value: "other.example.com"},
+	} {
+		assert.Equal(t, want, inv.VarByHost(want.Key)["a.example.com"])
+	}
+}
+
+func TestLocalhostIsANodeOnlyIfItIsAlone(t *testing.T) {
+	for hosts, want := range map[string][]string{
+		"localhost\n127.0.0.1\n[mtaServers]\na.example.com ansible_connection=local": {"a.example.com"},
+		"[mtaServers]\nLocalhost.localdomain\na.example.com ansible_host=127.0.0.1":  {"a.example.com"},
+		"[mtaServers]\nlocalhost.example.com\na.example.com":                         {"localhost.example.com", "a.example.com"},
+		"[mtaServers]\nlocalhost": {"localhost"},
+	} {
+		inv, err := ParseInventory("inventory", strings.NewReader(hosts))
+		require.NoError(t, err)
+		assert.Equal(t, want, NodeNames(inv.Topology().Nodes), hosts)
 	}
 }

@@ -27,8 +27,10 @@ const defaultGroupPriority = 1
 //  3. the other files in group_vars
 //  4. the host's own lines in the inventory
 //  5. host_vars
+//  6. [Inventory.Evaluated]
 //
-// Within one level, the last assignment wins.
+// Within one level, the last assignment wins. An encrypted file counts as empty, because most hold only passwords;
+// see [Inventory.UnreadVaultFile].
 func (inv *Inventory) VarByHost(key string) map[string]InventoryVar {
 	return inv.resolveVar(key, maxJinjaReferenceDepth)
 }
@@ -46,7 +48,7 @@ func (inv *Inventory) resolveVar(key string, depthLeft int) map[string]Inventory
 	}
 
 	for _, file := range inv.groupVarsFilesByPrecedence(groupOrder) {
-		if variable, ok := file.findVar(key); ok {
+		if variable, ok := findLastVar(file.Vars, key); ok {
 			inv.assignToMembers(byHost, file.Group, variable)
 		}
 	}
@@ -56,13 +58,47 @@ func (inv *Inventory) resolveVar(key string, depthLeft int) map[string]Inventory
 	}
 
 	for _, file := range inv.Beside {
-		if variable, ok := file.findVar(key); ok && file.Host != "" {
+		if variable, ok := findLastVar(file.Vars, key); ok && file.Host != "" {
 			byHost[file.Host] = variable
 		}
 	}
 
 	inv.expandTemplates(byHost, depthLeft)
+	inv.applyEvaluatedValues(byHost, key)
 	return byHost
+}
+
+// applyEvaluatedValues replaces the variables in byHost by the values that Ansible has determined. A variable loses its
+// file and line if the value cannot come from there.
+func (inv *Inventory) applyEvaluatedValues(byHost map[string]InventoryVar, key string) {
+	for host, values := range inv.Evaluated {
+		value, wasEvaluated := values[key]
+		written, isWritten := byHost[host]
+
+		switch {
+		case !wasEvaluated, isWritten && value == HiddenValue:
+		case isWritten && (written.Opaque != "" || written.Value == value):
+			byHost[host] = InventoryVar{Key: key, Value: value, Line: written.Line, File: written.File}
+		default:
+			byHost[host] = InventoryVar{Key: key, Value: value}
+		}
+	}
+}
+
+// UnreadVaultFile returns an encrypted file that may set further variables for the host. It returns "" if there is
+// none, or if Ansible has evaluated the host's variables.
+func (inv *Inventory) UnreadVaultFile(host string) string {
+	if _, wasEvaluated := inv.Evaluated[host]; wasEvaluated {
+		return ""
+	}
+
+	isHost := func(member InventoryHost) bool { return member.Name == host }
+	for _, file := range inv.Beside {
+		if file.Vaulted && (file.Host == host || file.Group != "" && slices.ContainsFunc(inv.Members(file.Group), isHost)) {
+			return file.File
+		}
+	}
+	return ""
 }
 
 // hostsThatSetVar returns the host entries that set the variable, in the order in which Ansible reads them.
@@ -110,15 +146,6 @@ func (inv *Inventory) GroupVar(component Component, key string) (InventoryVar, b
 		}
 	}
 	return InventoryVar{}, false
-}
-
-// findVar returns the variable that the file sets for key. An encrypted file might set any variable, so for such a file
-// it always returns a variable whose value is marked as unknown.
-func (f VarsFile) findVar(key string) (InventoryVar, bool) {
-	if f.Vaulted {
-		return InventoryVar{Key: key, File: f.File, Opaque: OpaqueVaulted}, true
-	}
-	return findLastVar(f.Vars, key)
 }
 
 // assignToMembers stores the variable in byHost for every member of the group.

@@ -6,10 +6,15 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"carbonio-check/internal/xnetip"
+	"carbonio-check/internal/xslices"
 )
 
 // Topology returns the platform that the inventory describes. The nodes are in file order, and each has the
 // components of the groups that it belongs to. Host names that differ only in case are one node.
+//
+// Beside other hosts, localhost is no node. To Ansible it means the control node, and to each node that node itself.
 func (inv *Inventory) Topology() Topology {
 	topology := Topology{Nodes: []Node{}, Inventory: inv.WithOnlyNeededValues()}
 	ansibleHosts := inv.KnownValuesByHost(ansibleHostVar)
@@ -33,6 +38,10 @@ func (inv *Inventory) Topology() Topology {
 				node.Components = append(node.Components, info.Component)
 			}
 		}
+	}
+
+	if others := xslices.Filter(topology.Nodes, func(n Node) bool { return !xnetip.IsLocalhost(n.Name) }); len(others) > 0 {
+		topology.Nodes = others
 	}
 	return topology
 }

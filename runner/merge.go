@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -45,7 +46,7 @@ func normalizeNodeName(name string) string { return strings.ToLower(strings.Trim
 // A bad run affects only its own node, whose missing observations become unknown. A run is bad if its file is truncated
 // or modified, if it disagrees with that majority, or if its node is not in the inventory.
 func Merge(runs []Node) (MergedRun, error) {
-	runs, duplicateNotes, err := sortAndDeduplicateRuns(runs)
+	runs, duplicateNotes, err := sortAndDeduplicateRuns(withoutLocalhost(runs))
 	if err != nil {
 		return MergedRun{}, err
 	}
@@ -89,7 +90,24 @@ func Merge(runs []Node) (MergedRun, error) {
 		return MergedRun{}, errors.New("none of the observed nodes can be evaluated: " + strings.Join(merged.Notes, "; "))
 	}
 	merged.Scope.Release = merged.releaseOfLeastDamagedRuns()
+	merged.Notes = append(merged.Notes, merged.noteExcludedNodes()...)
 	return merged, nil
+}
+
+// noteExcludedNodes returns a note that names the nodes which Ansible's --limit has left out, or nil if there are none.
+func (m MergedRun) noteExcludedNodes() []string {
+	if m.Scope.Topology.Inventory == nil {
+		return nil
+	}
+
+	unchecked := xslices.Filter(m.Scope.Topology.Inventory.Excluded, func(name string) bool {
+		run, hasRun := m.nodes[name]
+		return !hasRun || run.Asked.RunsAnywhere()
+	})
+	if len(unchecked) == 0 {
+		return nil
+	}
+	return []string{"the result does not cover " + english.ListUpTo(unchecked, maxNodesInNote) + ", which --limit left out"}
 }
 
 // A fileDamage says how far the file of a run can be trusted. A lower value is better.

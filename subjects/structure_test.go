@@ -36,6 +36,7 @@ var allowedImports = map[string][]string{
 	"internal/dial":         {"checks"},
 	"internal/dnfconf":      {"platform/text"},
 	"internal/errorlines":   {"checks"},
+	"internal/fleetlimit":   {"checks"},
 	"internal/hostnames":    {"checks", "platform"},
 	"internal/httpproxy":    {"checks"},
 	"internal/journal":      {"checks"},

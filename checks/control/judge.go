@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xnetip"
 	"carbonio-check/platform"
 )
 
@@ -54,7 +55,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	for result := range fleetVisitProbe.Results(observations) {
-		findings = append(findings, judgeFleetVisit(scope, result))
+		// Up to version 0.4.0, fleet also visited 127.0.0.1.
+		if _, isNode := scope.Topology.Node(result.Target.Name); isNode || !xnetip.IsLocalhost(result.Target.Name) {
+			findings = append(findings, judgeFleetVisit(scope, result))
+		}
 	}
 	return findings, nil
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/connection"
 )
 
 type loginResult = checks.ProbeResult[loginParams, loginOutcome]
@@ -22,7 +23,7 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 
 	switch {
 	case !ok:
-		return sshCheck.UnknownFromProbe(result, node)
+		return sshCheck.UnknownFromProbe(result, node).CausedBy(connection.DownNodeRefs(node)...)
 	case outcome.State == loginSucceeded:
 		return sshCheck.Pass(result, node, "%s can log in to %s without a password", params.User, node)
 	case outcome.State == loginDoneByAnsible:
@@ -32,7 +33,10 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 	case len(params.Unsupported) > 0:
 		return sshCheck.Unknown(result, node,
 			"could not test the login to %s because Ansible uses %s, which carbonio-check does not support", node, unsupported).
-			Got("%s", outcome.Message)
+			Got("%s", outcome.Message).
+			CausedBy(outcome.downNodeRefs(node)...)
+	case params.Vault != "":
+		return judgeLoginBesideVault(result, outcome)
 	}
 
 	switch outcome.State {
@@ -44,10 +48,15 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 			CausedBy(checks.AddressRefs(node)...).
 			WithRemedy(remedy.Repeatable())
 	case loginUnreachable:
+		remedy := inspectSSHServerRemedy(node)
+		if outcome.isSilence() {
+			remedy = silentNodeRemedy(node, params)
+		}
 		return sshCheck.Fail(result, node, "the control node cannot connect to %s over SSH", node).
 			Got("%s", outcome.Message).
 			CausedBy(checks.PortRef(node, port, "tcp"), checks.PingRef(node)).
-			WithRemedy(inspectSSHServerRemedy(node))
+			CausedBy(outcome.downNodeRefs(node)...).
+			WithRemedy(remedy)
 	case loginDisconnected:
 		return sshCheck.Fail(result, node, "the SSH server on %s closes the connection", node).
 			Got("%s", outcome.Message).
@@ -67,6 +76,27 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 	default:
 		return judgeSSHKeyProblem(result, outcome, keyVerdict)
 	}
+}
+
+// judgeLoginBesideVault judges a failed login to a node whose password, user or address may stand in an encrypted file.
+func judgeLoginBesideVault(result loginResult, outcome loginOutcome) checks.Finding {
+	node := result.Target.Name
+	finding := sshCheck.Warn(result, node, "the login to %s fails, unless the encrypted file %s has other settings for it",
+		node, result.Target.Ask.Vault).
+		Got("%s", outcome.Message).
+		CausedBy(outcome.downNodeRefs(node)...).
+		WithRemedy(checks.Fixf("Test the login with carbonio-check fleet, and give it the vault password after --."))
+
+	finding.MayBeConsequence = true
+	return finding
+}
+
+// downNodeRefs returns references to the failures that the node is down, or nil if the outcome shows that it is not.
+func (o loginOutcome) downNodeRefs(node string) []checks.FindingRef {
+	if !o.isSilence() {
+		return nil
+	}
+	return connection.DownNodeRefs(node)
 }
 
 // judgeSSHKeyProblem judges a login that failed because of the node's host key or the user's keys.

@@ -25,6 +25,8 @@ type loginParams struct {
 	SkipHostKeyCheck bool   `json:"trusting,omitempty"`
 	// Unsupported names the Ansible settings that the probe does not reproduce, such as a jump host or a password.
 	Unsupported []string `json:"others,omitempty"`
+	// Vault names an encrypted file that may hold other settings for the login.
+	Vault string `json:"vault,omitempty"`
 	// KnownState is the outcome of Ansible's own login during "carbonio-check fleet". If it is set, ssh is not run.
 	KnownState loginState `json:"known,omitempty"`
 }
@@ -77,6 +79,7 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	var targets []checks.Target[loginParams]
 	for _, node := range scope.Topology.Nodes {
 		params := config.loginParamsFor(node.Name, hostVars)
+		params.Vault = inventory.UnreadVaultFile(node.Name)
 		if visit, visited := visitsByLowerName[strings.ToLower(node.Name)]; visited {
 			params = params.withFleetVisit(visit)
 		} else if isFleetRun {
@@ -148,6 +151,13 @@ type loginOutcome struct {
 	State loginState `json:"state"`
 	// Message is the relevant line of output from ssh or from the node.
 	Message string `json:"words,omitempty"`
+}
+
+// isSilence reports whether nothing came back from the node. A refusal, or a connection without a greeting, shows that
+// the node is running.
+func (o loginOutcome) isSilence() bool {
+	return o.State == loginUnreachable && strings.Contains(o.Message, "ssh: connect to host") &&
+		!strings.Contains(o.Message, "Connection refused")
 }
 
 // A loginState classifies how an SSH login ended.

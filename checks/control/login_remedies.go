@@ -104,6 +104,15 @@ func inspectSSHServerRemedy(node string) checks.Remedy {
 		Repeatable()
 }
 
+// silentNodeRemedy returns the remedy for a node from which nothing comes back. A stopped SSH server would not explain
+// that, because the node's kernel would refuse the connection.
+func silentNodeRemedy(node string, params loginParams) checks.Remedy {
+	return checks.Fixf("Check that %s is running, and that the control node reaches it.", node).
+		RunHere("ping -c3 %s", params.Host).Repeatable().
+		Then(checks.Fixf("If it is running, find the firewall that blocks SSH (port %d) from the control node.",
+			cmp.Or(params.Port, defaultSSHPort)))
+}
+
 func acceptHostKeyRemedy(params loginParams) checks.Remedy {
 	return checks.Fixf("Log in once, and verify the node's fingerprint before you accept it.").
 		RunHere("ssh %s true", params.sshDestination())

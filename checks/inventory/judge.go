@@ -47,6 +47,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		l.judgeSecrets(result)
 	}
 	l.judgeRedundancy()
+	l.attributeToLocalhost()
 
 	return l.findings, nil
 }

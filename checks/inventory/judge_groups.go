@@ -127,11 +127,15 @@ func (l *linter) declareGroupRemedy(name string) checks.Remedy {
 func (l *linter) judgeCustomGroup(group platform.InventoryGroup) {
 	var unassigned []string
 	for _, host := range group.Hosts {
-		if !l.hasComponent[strings.ToLower(host.Name)] {
+		if !l.hasComponent[strings.ToLower(host.Name)] && !l.isLocalhost(host.Name) {
 			unassigned = append(unassigned, host.Name)
 		}
 	}
+	target := sectionHeader(group.Name)
 	if len(unassigned) == 0 {
+		if slices.ContainsFunc(group.Hosts, func(host platform.InventoryHost) bool { return l.isLocalhost(host.Name) }) {
+			l.addFinding(groupsCheck.Skip(l, target, "%s has the control node, which %s reports", target, hostNamesCheck.ID))
+		}
 		return
 	}
 
@@ -140,7 +144,6 @@ func (l *linter) judgeCustomGroup(group platform.InventoryGroup) {
 		hint = fmt.Sprintf(" (did you mean %s?)", sectionHeader(intended))
 	}
 
-	target := sectionHeader(group.Name)
 	l.addFinding(groupsCheck.Warn(l, target,
 		"%s is in %s%s but in no Carbonio group, so Carbonio's installer runs on it without installing a component",
 		unassigned[0], target, hint).

@@ -31,6 +31,11 @@ func (l *linter) judgeHosts() {
 			}
 			judged[host.Name] = true
 
+			if l.isLocalhost(host.Name) {
+				l.addFinding(l.judgeLocalhost(host))
+				continue
+			}
+
 			lower := strings.ToLower(host.Name)
 			if problem, want := l.hostNameProblem(host.Name, firstSpelling[lower]); problem != "" {
 				l.addFinding(hostNamesCheck.Fail(l, host.Name, "%s %s", host.Name, problem).
@@ -67,6 +72,10 @@ func (l *linter) judgeHostListedTwice(
 }
 
 func (l *linter) reportHostListedTwice(host, group string, firstLine, secondLine int) {
+	if l.isLocalhost(host) {
+		return
+	}
+
 	section := sectionHeader(group)
 	l.addFinding(hostNamesCheck.Warn(l, host+" in "+section,
 		"%s is listed twice in %s, so one of the entries may have the wrong hostname", host, section).

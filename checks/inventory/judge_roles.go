@@ -82,7 +82,8 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 }
 
 // findValueOnlyAnsibleCanRead looks for a host whose value of the inventory variable key can be evaluated only by
-// Ansible. If there is such a host, the function returns a finding with the status unknown, and true.
+// Ansible. If there is such a host, the function returns a finding with the status unknown, and true. A value that
+// may stand in an encrypted file gives a skip instead.
 func (l *linter) findValueOnlyAnsibleCanRead(
 	check *checks.Check, hosts []string, key, target string,
 ) (checks.Finding, bool) {
@@ -92,7 +93,7 @@ func (l *linter) findValueOnlyAnsibleCanRead(
 			return check.Unknown(l, target, "%s for %s is %s, which only Ansible can read", key, host, opaque), true
 		}
 	}
-	return checks.Finding{}, false
+	return l.findValueMaybeInVault(check, hosts, key, target)
 }
 
 // formatHostLines returns one INI inventory line for each host, with the host's value of the variable if it has one.

@@ -51,6 +51,8 @@ func (l *linter) judgeVariableValues() {
 		}
 	}
 
+	l.judgeValuesFromAnsible()
+
 	if l.isFreshInstall || l.scope.Upgrade.Requires(platform.GateLowerCaseNames) {
 		l.requireVariable(platform.ComponentVideo, "public_ip_address",
 			"Carbonio's installer needs it to configure the video server",
@@ -63,14 +65,51 @@ func (l *linter) judgeVariableValues() {
 	}
 }
 
+// judgeValuesFromAnsible judges the values that stand in no readable file, because they come from a vault or from
+// --extra-vars. Each is judged once, for the first host that has it.
+func (l *linter) judgeValuesFromAnsible() {
+	for _, key := range platform.PlaybookVars {
+		byHost := l.inventory.VarByHost(key)
+		isJudged := map[string]bool{}
+
+		for _, host := range slices.Sorted(maps.Keys(l.inventory.Evaluated)) {
+			if variable, isSet := byHost[host]; isSet && variable.Line == 0 && !isJudged[variable.Value] {
+				isJudged[variable.Value] = true
+				l.judgeVariable(host+" "+key, variable, false)
+			}
+		}
+	}
+}
+
+// findValueMaybeInVault looks for a host that lacks the variable, unless an encrypted file sets it. If there is one, it
+// returns a skip, and true. An unknown would keep every inventory with a vault from passing.
+func (l *linter) findValueMaybeInVault(check *checks.Check, hosts []string, key, target string) (checks.Finding, bool) {
+	byHost := l.inventory.VarByHost(key)
+	for _, host := range hosts {
+		if _, isSet := byHost[host]; isSet {
+			continue
+		}
+		if vault := l.inventory.UnreadVaultFile(host); vault != "" {
+			return check.Skip(l, target, "%s has no %s unless the encrypted file %s sets it, which only carbonio-check fleet can read",
+				host, key, vault), true
+		}
+	}
+	return checks.Finding{}, false
+}
+
 // requireVariable reports each host in the group that lacks the variable.
 func (l *linter) requireVariable(group platform.Component, key, reason string, sources ...platform.Source) {
 	valueByHost := l.inventory.VarByHost(key)
 	for _, host := range l.hostsIn(group) {
-		if _, ok := valueByHost[host]; !ok {
-			l.addFinding(variableValuesCheck.Fail(l, host+" "+key,
-				"%s has no %s, but %s", host, key, reason).WithSources(sources...))
+		if _, isSet := valueByHost[host]; isSet || l.isLocalhost(host) {
+			continue
 		}
+
+		finding, mayBeInVault := l.findValueMaybeInVault(variableValuesCheck, []string{host}, key, host+" "+key)
+		if !mayBeInVault {
+			finding = variableValuesCheck.Fail(l, host+" "+key, "%s has no %s, but %s", host, key, reason).WithSources(sources...)
+		}
+		l.addFinding(finding)
 	}
 }
 

@@ -337,3 +337,16 @@ func TestMarkImpostors(t *testing.T) {
 		assert.Equal(t, test.want, d.impostorMACs[1] == "ff", name)
 	}
 }
+
+func TestOnlySenderThatFailsIsNamed(t *testing.T) {
+	dropped := linkState{passed: trafficAnyPingAnswered, failed: sshTraffic | gossipTCPTraffic}
+	const advice = "the firewall on n0 blocks outgoing connections to n1"
+
+	d := testDiagnosis(3, linksByPair{{0, 1}: dropped})
+	assert.Contains(t, d.describeBlockedNode(d.nodes[1], d.links.failedEdges()).Remedy.String(), advice)
+	assert.False(t, d.failsFromOtherNodes(d.nodes[0], d.nodes[1], sshTraffic))
+
+	d = testDiagnosis(3, linksByPair{{0, 1}: dropped, {2, 1}: dropped})
+	assert.NotContains(t, d.describeBlockedNode(d.nodes[1], d.links.failedEdges()).Remedy.String(), advice)
+	assert.True(t, d.failsFromOtherNodes(d.nodes[0], d.nodes[1], sshTraffic))
+}

@@ -219,6 +219,9 @@ func (d *networkDiagnosis) describeBlockedNode(node *indexedNode, edges []traffi
 			DoOn(node.Name, firewall.ShowRules{}).Repeatable().
 			Then(remedy)
 	}
+	if senders := sourceNodes(edges); len(senders) == 1 && senders[0] != node.index && d.isSilentlyDropped(edges[0]) {
+		remedy = withSenderFirewall(remedy, d.nodes[senders[0]], node)
+	}
 
 	return d.failBlockedNode(node, edges).Got("%s", d.formatBlockedTraffic(edges)).Want("a response").WithRemedy(remedy)
 }

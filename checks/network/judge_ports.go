@@ -259,10 +259,15 @@ func (p probedPort) openFirewallRemedy() checks.Remedy {
 			cmp.Or(nodeAddress(p.from.self.Node), p.from.Node), p.triedAddress, p.spec.String())
 	}
 
-	return firewall.OpenPorts{
+	remedy := firewall.OpenPorts{
 		Firewall: firewallOf(p.to, p.from.Vantage),
 		Address:  p.to.Address,
 		Sources:  []netip.Addr{p.from.self.Address},
 		Ports:    []firewall.PortRange{portRangeOf(*p.spec)},
 	}.Remedy().OnNode(p.to.Name)
+
+	if p.By.IsValid() || p.from.failsFromOtherNodes(p.from.self, p.to, p.asTrafficSet()) {
+		return remedy
+	}
+	return withSenderFirewall(remedy, p.from.self, p.to)
 }

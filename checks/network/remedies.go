@@ -53,6 +53,43 @@ func senderBlockRemedy(blocker packetBlocker, address string) checks.Remedy {
 		Do(firewall.ShowRules{}).Repeatable()
 }
 
+// withSenderFirewall adds the sender's own firewall to the remedy for traffic that only this sender fails to deliver.
+// A kernel reports no error for a TCP connection that its own rules drop, so the two ends cannot be told apart. The step
+// comes first unless the destination has a firewall too.
+func withSenderFirewall(remedy checks.Remedy, sender, destination *indexedNode) checks.Remedy {
+	step := checks.Fixf("Check whether the firewall on %s blocks outgoing connections to %s.", sender.Name, destination.Name)
+	if program := sender.firewall.Program; program == firewall.UFW || program == firewall.Firewalld {
+		step = checks.Fixf("Check whether %s, which is active on %s, blocks outgoing connections to %s.",
+			program, sender.Name, destination.Name).
+			DoOn(sender.Name, firewall.ShowRules{Program: program})
+	}
+	step = step.DoOn(sender.Name, firewall.ShowRules{}).Repeatable()
+
+	if destination.firewall.HasRules() {
+		return remedy.Then(step)
+	}
+	return step.Then(remedy)
+}
+
+// failsFromOtherNodes reports whether the traffic to a node is known to fail from another node than the sender.
+func (d *networkDiagnosis) failsFromOtherNodes(sender, destination *indexedNode, traffic trafficSet) bool {
+	if destination.index == unknownNodeIndex {
+		return false
+	}
+
+	for from, row := range d.links {
+		if from != sender.index && row[destination.index].failed.overlaps(traffic) {
+			return true
+		}
+	}
+	return false
+}
+
+// isSilentlyDropped reports whether nothing tells where the traffic is lost, although other traffic passes.
+func (d *networkDiagnosis) isSilentlyDropped(edge trafficEdge) bool {
+	return d.blockerOf(edge) == blockerUnknown && !d.links.isDeadBothWays(edge)
+}
+
 // unblockRemedy returns a remedy that lets the given failed traffic through, at each place where it is blocked.
 // If several pairs of nodes are blocked in the same way and a person has to investigate, it shows only the first pair.
 func (d *networkDiagnosis) unblockRemedy(edges []trafficEdge) checks.Remedy {

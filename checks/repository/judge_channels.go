@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/fleetlimit"
 	"carbonio-check/internal/xslices"
 )
 
@@ -160,7 +161,7 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 
 	case len(labels) == 1:
 		finding = mixedChannelsCheck.Pass(basis, allNodesTarget,
-			"all %d nodes use the same channel (%s)", nodesWithChannel, labels[0])
+			"all %d %s use the same channel (%s)", nodesWithChannel, fleetlimit.Qualify(scope, "nodes"), labels[0])
 
 	default:
 		finding = judgeDifferentChannels(basis, nodesByChannel, allChannels)
@@ -168,14 +169,15 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 	return []checks.Finding{finding}
 }
 
-// expectedNodeNames returns the names of the nodes that ran probes, followed by the inventory's other Carbonio nodes.
+// expectedNodeNames returns the names of the nodes that ran probes, followed by the inventory's other Carbonio nodes,
+// unless --limit has left them out.
 // For each node that ran no probes it also returns the finding of the ping check, which may explain why.
 func expectedNodeNames(scope checks.Scope) (names []string, unreachableRefs []checks.FindingRef) {
 	vantages := xslices.Map(scope.Vantages, func(vantage checks.Vantage) string { return vantage.Node })
 
 	names = slices.Clone(vantages)
 	for _, node := range scope.Topology.Nodes {
-		if len(node.Components) > 0 && !slices.Contains(vantages, node.Name) {
+		if len(node.Components) > 0 && !slices.Contains(vantages, node.Name) && !fleetlimit.Excludes(scope, node.Name) {
 			names = append(names, node.Name)
 			unreachableRefs = append(unreachableRefs, checks.PingRef(node.Name))
 		}

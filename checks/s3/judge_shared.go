@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/fleetlimit"
 	"carbonio-check/internal/xslices"
 )
 
@@ -34,14 +35,15 @@ func judgeBucketSharing(scope checks.Scope, observations checks.Observations) []
 		byBucket[result.Target.Name] = append(byBucket[result.Target.Name], sharedBucketResult{result, data})
 	}
 	vantages = xslices.SortedUnique(vantages)
-	expected := xslices.SortedUnique(slices.Concat(mailstoreNames(scope), vantages))
+	chosen := xslices.Filter(mailstoreNames(scope), func(name string) bool { return !fleetlimit.Excludes(scope, name) })
+	expected := xslices.SortedUnique(slices.Concat(chosen, vantages))
 
 	var findings []checks.Finding
 	for _, bucket := range slices.Sorted(maps.Keys(byBucket)) {
 		if len(vantages) == 1 {
 			findings = append(findings, skipSingleMailstore(byBucket[bucket][0]))
 		} else {
-			findings = append(findings, judgeSharedBucket(expected, bucket, byBucket[bucket]))
+			findings = append(findings, judgeSharedBucket(scope, expected, bucket, byBucket[bucket]))
 		}
 	}
 	return findings
@@ -58,7 +60,7 @@ func skipSingleMailstore(mailstore sharedBucketResult) checks.Finding {
 }
 
 // judgeSharedBucket judges whether the expected mailstores all use the same bucket.
-func judgeSharedBucket(expected []string, target string, results []sharedBucketResult) checks.Finding {
+func judgeSharedBucket(scope checks.Scope, expected []string, target string, results []sharedBucketResult) checks.Finding {
 	basis := checks.Combine(results...).PlatformWide()
 
 	groupsByMarker := groupLinkedMailstores(results, sharedBucketResult.exchangedMarkerWith)
@@ -72,16 +74,17 @@ func judgeSharedBucket(expected []string, target string, results []sharedBucketR
 		return a.exchangedMarkerWith(b) || a.seesSameObjectsAs(b) == cluster.Yes
 	})
 	gaps := describeMissingResults(expected, results)
+	mailstores := fleetlimit.Qualify(scope, "mailstores")
 
 	switch {
 	case len(gaps) > 0:
 		return sharedBucketCheck.Unknown(basis, target, "the bucket was not checked from every mailstore: %s", strings.Join(gaps, "; "))
 	case len(groupsByMarker) == 1:
-		return sharedBucketCheck.Pass(basis, target, "all %d mailstores can read each other's objects", len(results))
+		return sharedBucketCheck.Pass(basis, target, "all %d %s can read each other's objects", len(results), mailstores)
 	case len(groupsByContent) == 1:
 		return sharedBucketCheck.Pass(basis, target,
-			"all %d mailstores see the same objects; new writes were not compared because the checks ran at different times",
-			len(results))
+			"all %d %s see the same objects; new writes were not compared because the checks ran at different times",
+			len(results), mailstores)
 	}
 	return sharedBucketCheck.Unknown(basis, target,
 		"cannot tell whether the mailstores share the bucket, because they were checked at different times; check them together with the fleet command")

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/fleetlimit"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -74,20 +75,21 @@ func (r redundantComponent) judgeConfigConsistency(scope checks.Scope, results [
 	}
 	if len(complete) == 1 {
 		return configConsistencyCheck.Skip(basis, target,
-			"there are no other %s to compare %s with", r.pluralName, complete[0].Vantage)
+			"there are no other %s to compare %s with", fleetlimit.Qualify(scope, r.pluralName), complete[0].Vantage)
 	}
 	return configConsistencyCheck.Pass(basis, target,
-		"the %d %s have the same configuration", len(complete), r.pluralName)
+		"the %d %s have the same configuration", len(complete), fleetlimit.Qualify(scope, r.pluralName))
 }
 
 // judgeUnprobedNodes returns an unknown finding and true if the configuration of any of the component's nodes is
-// missing. It ignores nodes that are still joining the platform, because they have no configuration yet.
+// missing. It ignores nodes that are still joining the platform, because they have no configuration yet,
+// and nodes that --limit has left out.
 func (r redundantComponent) judgeUnprobedNodes(scope checks.Scope, results []configurationResult) (checks.Finding, bool) {
 	var names, reasons []string
 	var causes []checks.FindingRef
 	for _, node := range scope.Topology.NodesWith(r.component) {
 		i := slices.IndexFunc(results, func(result configurationResult) bool { return result.Vantage == node.Name })
-		if scope.IsJoining(node.Name) || i >= 0 && results[i].Proof().IsComplete() {
+		if scope.IsJoining(node.Name) || i < 0 && fleetlimit.Excludes(scope, node.Name) || i >= 0 && results[i].Proof().IsComplete() {
 			continue
 		}
 

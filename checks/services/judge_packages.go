@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/fleetlimit"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -165,7 +166,8 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 		return len(p.versions) > 1
 	})
 	if len(mixed) == 0 {
-		return packagesCheck.Pass(basis, allNodesTargetName, "all nodes have the same version of each Carbonio package")
+		return packagesCheck.Pass(basis, allNodesTargetName, "all %s have the same version of each Carbonio package",
+			fleetlimit.Qualify(scope, "nodes"))
 	}
 
 	// Choose one package as the example for the message. Take the package on whose version the most nodes agree,

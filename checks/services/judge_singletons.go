@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/fleetlimit"
 	"carbonio-check/platform"
 )
 
@@ -59,7 +60,11 @@ func judgeSingletons(scope checks.Scope, results []packagesResult) []checks.Find
 				nodes = append(nodes, result.Vantage)
 			}
 		}
-		if len(nodes) > 0 || allNodesProbed {
+		switch {
+		case len(nodes) == 1 && fleetlimit.ExcludesAny(scope):
+			findings = append(findings, singletonCheck.Pass(basis.AcceptPartial(), service.name,
+				"of the checked nodes, only %s has %s", nodes[0], service.name).Got("%s", nodes[0]))
+		case len(nodes) > 0 || allNodesProbed:
 			findings = append(findings, service.judgePlacement(basis, nodes))
 		}
 	}

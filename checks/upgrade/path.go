@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/fleetlimit"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -22,7 +23,12 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 	unchecked := xslices.Filter(platform.NodeNames(scope.Topology.Nodes), func(name string) bool {
 		return !slices.ContainsFunc(scope.Vantages, func(vantage checks.Vantage) bool { return vantage.Node == name })
 	})
-	if len(unchecked) > 0 {
+	switch {
+	case len(unchecked) == 0:
+	case xslices.All(unchecked, func(name string) bool { return fleetlimit.Excludes(scope, name) }):
+		findings = append(findings, upgradePathCheck.Skip(checks.Unobserved(""), allNodesTargetName,
+			"--limit left out %d of %d nodes", len(unchecked), len(scope.Topology.Nodes)))
+	default:
 		findings = append(findings, upgradePathCheck.Unknown(checks.Combine(results...).PlatformWide(), allNodesTargetName,
 			"%d of %d nodes could not be included because no data was collected from them",
 			len(unchecked), len(scope.Topology.Nodes)).

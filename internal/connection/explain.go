@@ -28,6 +28,7 @@ type Run struct {
 // no outage is concluded from it.
 func Explain(run Run) {
 	evidence := collectEvidence(run)
+	run.linkToWitnesses(evidence)
 
 	var groups []checks.Finding
 	for _, vantage := range run.Scope.Vantages {

@@ -41,6 +41,17 @@ func SilentNodeRef(node string) checks.FindingRef {
 	return checks.PingRef(checks.ServiceTarget("silence", node))
 }
 
+// DownNodeRefs returns references to the failures that the other nodes cannot reach the node. They are the causes for a
+// machine outside the platform that cannot reach it either.
+func DownNodeRefs(node string) []checks.FindingRef {
+	return []checks.FindingRef{checks.PingRef(node), judged.Ref(checks.NetworkPortID, node), downNodeRef(node)}
+}
+
+// downNodeRef matches no finding. [Run.linkToWitnesses] adds the references that it stands for.
+func downNodeRef(node string) checks.FindingRef {
+	return checks.PingRef(checks.ServiceTarget("outage", node))
+}
+
 // SlowNodeRef returns a reference to the finding that a service on the node responds, or receives its data, too slowly.
 func SlowNodeRef(node string) checks.FindingRef {
 	return checks.PingRef(checks.ServiceTarget("slowness", node))

@@ -48,3 +48,28 @@ func describeSilentNode(node string, silences []*checks.Finding) checks.Finding 
 		WithAliases(checks.PingRef(node)).
 		AsGroup()
 }
+
+// linkToWitnesses completes the causes of the findings that depend on [DownNodeRefs]. One node's failure does not explain
+// the findings of another machine, unless they name that node as the witness.
+func (r Run) linkToWitnesses(evidence runEvidence) {
+	witnessed := map[checks.FindingRef][]checks.FindingRef{}
+	for _, finding := range r.findings() {
+		node := finding.Target
+		if finding.Check.ID == checks.NetworkPingID && !evidence.isRunning[node] && slices.Contains(finding.Aliases, SilentNodeRef(node)) {
+			silence := checks.PingRef(checks.ServiceTarget("silence of "+node, finding.Vantage))
+			*finding = finding.WithAliases(silence)
+			witnessed[downNodeRef(node)] = append(witnessed[downNodeRef(node)], silence)
+		}
+	}
+	if len(witnessed) == 0 {
+		return
+	}
+
+	for _, finding := range r.findings() {
+		for _, cause := range finding.Needs {
+			if silences := witnessed[cause]; len(silences) > 0 {
+				*finding = finding.CausedBy(silences...)
+			}
+		}
+	}
+}

@@ -51,6 +51,8 @@ GRACE_SECONDS = 15
 # sudo's "sorry, you must have a tty to run sudo". Its translations keep these two words, in either order.
 # The pattern must not match "no tty present and no askpass program specified", which is about a password.
 REQUIRETTY_PATTERN = re.compile(r"^sudo: (?=.*tty)(?=.*sudo)", re.IGNORECASE | re.MULTILINE)
+# The form of a name, an address or a number. It excludes lists, mappings and templates, which may hold anything.
+PLAIN_VALUE = re.compile(r"[^\[{}\n]{0,255}")
 
 # A Reply is the result of one shell function.
 Reply = collections.namedtuple("Reply", "stdout stderr status")
@@ -74,6 +76,9 @@ class ActionModule(ActionBase):
 
         self.task_vars = task_vars
         self.request = self.variable("carbonio_check_given")
+        if task_vars["inventory_hostname"] in self.request.get("not_nodes", []):
+            return dict(result, changed=False, directory_state="removed", stdout_lines=[])
+
         self.keep = "keep" if boolean(self.variable("carbonio_check_keep"), strict=False) else "remove"
         self.total_seconds = int(float(self.variable("carbonio_check_time")))
         self.deadline = float(self.variable("carbonio_check_end", time.time() + self.total_seconds))
@@ -131,6 +136,7 @@ class ActionModule(ActionBase):
             self.copy_program()
 
     def observe(self):
+        self.complete_inventory()
         self.prepare()
         # At its deadline the program exits and prints the results so far. Status 130 means that it was interrupted.
         seconds = self.seconds_left()
@@ -139,6 +145,7 @@ class ActionModule(ActionBase):
         self.redact_output()
 
     def listen(self):
+        self.complete_inventory()
         self.prepare()
         # The deadline makes the listener release its ports even if nobody stops it.
         deadline = f"--deadline={self.seconds_left() + 3 * GRACE_SECONDS}s"
@@ -160,6 +167,21 @@ class ActionModule(ActionBase):
         self.directory_state = "removed"
 
     # The parts of the steps.
+
+    def complete_inventory(self):
+        """Adds what only Ansible knows to the request's inventory. The first node's process finds it for all."""
+        path = os.path.join(self.variable("carbonio_check_folder"), ".inventory")
+        additions = json.loads(create_once(path, lambda: json.dumps(self.inventory_additions()).encode()))
+        self.request = {**self.request, "additions": additions}
+
+    def inventory_additions(self):
+        hosts = [host for host in self.task_vars["groups"]["all"] if host not in self.request.get("not_nodes", [])]
+        chosen = set(self.task_vars["ansible_play_hosts_all"])
+        additions = {"excluded": [host for host in hosts if host not in chosen]}
+
+        if wanted := self.request.get("variables"):
+            additions["evaluated"] = {host: evaluate_variables(self.task_vars["hostvars"][host], wanted) for host in hosts}
+        return additions
 
     def copy_program(self):
         packed = pack_once(os.path.expanduser(self.variable("carbonio_check_program")), self.request["run"])
@@ -295,22 +317,45 @@ def time_limit(activity, seconds):
         signal.signal(signal.SIGALRM, previous_handler)
 
 
-def pack_once(program, run):
-    """Returns the compressed program, which is a third as large. The size matters because all nodes copy it at once.
+def evaluate_variables(host_variables, wanted):
+    """Returns the wanted variables of one host as text. Variables that may hold a secret are not read."""
+    names = set(host_variables)
+    values = {name: wanted["placeholder"] for name in wanted["names_only"] if name in names}
 
-    Each node has a separate Ansible process. The first one that needs the copy compresses it, and the others wait.
-    Ansible removes its local temporary directory when it exits.
+    for name in names.intersection(wanted["values"]):
+        # A variable that cannot be evaluated is left out. The error is dropped, because it may quote a vault.
+        with contextlib.suppress(Exception):
+            value = str(host_variables[name])
+            if PLAIN_VALUE.fullmatch(value):
+                values[name] = value
+    return values
+
+
+def pack_once(program, run):
+    """Returns the compressed program, which is a third as large. The size matters because all nodes copy it at once."""
+
+    def pack():
+        with open(program, "rb") as source:
+            return gzip.compress(source.read(), compresslevel=1)
+
+    # Ansible removes its local temporary directory when it exits.
+    return create_once(os.path.join(constants.DEFAULT_LOCAL_TMP, f"carbonio-check-{run}.gz"), pack)
+
+
+def create_once(path, create_content):
+    """Returns the content of a file that all nodes share.
+
+    Each node has a separate Ansible process. The first one that needs the file creates it, and the others wait.
     """
-    path = os.path.join(constants.DEFAULT_LOCAL_TMP, f"carbonio-check-{run}.gz")
-    with open(path + ".lock", "wb") as lock:
+    with open(os.path.join(constants.DEFAULT_LOCAL_TMP, os.path.basename(path) + ".lock"), "wb") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not os.path.exists(path):
-            with open(program, "rb") as source, open(path + ".new", "wb") as packed:
-                packed.write(gzip.compress(source.read(), compresslevel=1))
+            with open(path + ".new", "wb", opener=open_private) as file:
+                file.write(create_content())
             os.rename(path + ".new", path)
 
-    with open(path, "rb") as packed:
-        return packed.read()
+    with open(path, "rb") as file:
+        return file.read()
 
 
 def encode_request(request):

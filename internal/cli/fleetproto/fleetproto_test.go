@@ -47,7 +47,7 @@ func TestReadRequest(t *testing.T) {
 		return ReadRequest(strings.NewReader(base64.StdEncoding.EncodeToString([]byte(text))))
 	}
 
-	request, err := readEncoded(`{"run": "r1", "inventory": {}}`)
+	request, err := readEncoded(`{"run": "r1", "inventory": "e30="}`)
 	require.NoError(t, err)
 	require.Equal(t, "r1", request.RunID)
 
@@ -71,4 +71,20 @@ func TestDecompressObservationsAcceptsBothForms(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, want, string(got))
 	}
+}
+
+func TestInventoryIsNotATemplateForAnsible(t *testing.T) {
+	inventory, err := platform.ParseInventory("inventory", strings.NewReader(`mta1 ansible_user="{{ vault_user }}"`))
+	require.NoError(t, err)
+	require.True(t, hasValuesOnlyAnsibleCanRead(inventory))
+
+	sent, err := json.Marshal(Request{Inventory: inventory})
+	require.NoError(t, err)
+	require.NotContains(t, string(sent), "{{")
+
+	var received Request
+	completed := `{"additions": {"evaluated": {"mta1": {"ansible_user": "admin"}}}, ` + string(sent[1:])
+	require.NoError(t, json.Unmarshal([]byte(completed), &received))
+	require.Equal(t, inventory.Groups, received.Inventory.Groups)
+	require.Equal(t, "admin", received.Inventory.KnownValuesByHost("ansible_user")["mta1"])
 }

@@ -37,16 +37,55 @@ var unameArchitectures = map[string]string{"amd64": "x86_64", "arm64": "aarch64"
 type Request struct {
 	RunID     string              `json:"run"`
 	Program   ProgramInfo         `json:"program"`
-	Inventory *platform.Inventory `json:"inventory"`
+	Inventory *platform.Inventory `json:"-"` // See [encodedRequest].
 	Config    config.Portable     `json:"config,omitzero"`
 	Secrets   []ResolvedSecret    `json:"secrets,omitempty"`
 	// HasPrivateParts is set if the request holds secrets or site commands from the configuration. The playbook then
 	// sends each node only the result of [Request.Narrow].
 	HasPrivateParts bool `json:"private,omitempty"`
+	// Variables is nil if the inventory's files tell all that the checks need.
+	Variables *WantedVariables `json:"variables,omitempty"`
+	// NotNodes lists the inventory's hosts, such as localhost, on which the playbook must run nothing.
+	NotNodes []string `json:"not_nodes,omitempty"`
 	// Bucket is the bucket that fleet s3bench measures.
 	Bucket platform.Bucket `json:"bucket,omitzero"`
 	// ControlNodeTestsLogins is set if the control node tests the SSH logins itself, so that no node needs to.
 	ControlNodeTestsLogins bool `json:"controlled,omitempty"`
+}
+
+// An encodedRequest is a Request as it passes through Ansible.
+type encodedRequest struct {
+	requestFields
+	// Inventory is JSON in base64. In plain text, Ansible would fill in its templates, also with values from a vault.
+	Inventory []byte `json:"inventory"`
+	// Additions holds the fields of the inventory that the action plugin has found.
+	Additions json.RawMessage `json:"additions,omitempty"`
+}
+
+// requestFields has the fields of a Request without its methods.
+type requestFields Request
+
+// MarshalJSON implements [json.Marshaler].
+func (r Request) MarshalJSON() ([]byte, error) {
+	inventory, err := json.Marshal(r.Inventory)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(encodedRequest{requestFields: requestFields(r), Inventory: inventory})
+}
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (r *Request) UnmarshalJSON(data []byte) error {
+	var encoded encodedRequest
+	if err := json.Unmarshal(data, &encoded); err != nil {
+		return err
+	}
+
+	*r = Request(encoded.requestFields)
+	if err := json.Unmarshal(encoded.Inventory, &r.Inventory); err != nil || encoded.Additions == nil {
+		return err
+	}
+	return json.Unmarshal(encoded.Additions, r.Inventory)
 }
 
 // ProgramInfo identifies the control node's binary. The playbook compares it with the binary on each node.
@@ -93,14 +132,31 @@ func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths 
 		return nil, err
 	}
 
-	return &Request{
+	request := &Request{
 		RunID:           runner.NewID(),
 		Program:         program,
 		Inventory:       inventory,
 		Config:          portable,
 		Secrets:         resolved,
 		HasPrivateParts: len(resolved) > 0 || len(portable.Commands) > 0,
-	}, nil
+		NotNodes:        hostsThatAreNoNodes(inventory),
+	}
+	if hasValuesOnlyAnsibleCanRead(inventory) {
+		request.AskAnsibleForVariables()
+	}
+	return request, nil
+}
+
+func hostsThatAreNoNodes(inventory *platform.Inventory) []string {
+	topology := inventory.Topology()
+
+	var names []string
+	for _, host := range inventory.Members("all") {
+		if _, isNode := topology.Node(host.Name); !isNode {
+			names = append(names, host.Name)
+		}
+	}
+	return names
 }
 
 // describeRunningBinary returns the description of the running binary.

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/inventory"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/observe"
+	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
 
@@ -83,13 +84,18 @@ func (r *controlNodeRun) observeEarly(ctx context.Context) error {
 }
 
 // finish runs the remaining checks, and returns all observations of the control node.
-func (r *controlNodeRun) finish(ctx context.Context, visits map[string]control.Visit) (runner.Node, error) {
+// sent is the inventory that the nodes received, with the additions of the playbook.
+func (r *controlNodeRun) finish(
+	ctx context.Context, sent *platform.Inventory, visits map[string]control.Visit,
+) (runner.Node, error) {
 	defer context.AfterFunc(ctx, r.cancelEarly)()
 	<-r.earlyDone
 	if r.err != nil {
 		return runner.Node{}, r.err
 	}
 
+	r.scope.Topology.Inventory.Evaluated = sent.Evaluated
+	r.scope.Topology.Inventory.Excluded = sent.Excluded
 	control.FleetVisits.Set(&r.scope.Inputs, visits)
 	node, err := r.observe(ctx, r.lateIDs)
 	if err != nil {

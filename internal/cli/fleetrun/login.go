@@ -94,3 +94,11 @@ func extractLoginOptions(inventoryPaths, ansibleArgs []string) (options, withhel
 func isFlagValueSafeToRecord(flagName, value string) bool {
 	return shell.IsPlain(value) && (flagName != "extra-vars" || strings.HasPrefix(value, "@"))
 }
+
+// hasExtraVars reports whether the arguments of ansible-playbook set variables.
+func hasExtraVars(ansibleArgs []string) bool {
+	options, withheld := extractLoginOptions(nil, ansibleArgs)
+	return slices.ContainsFunc(slices.Concat(options, withheld), func(option string) bool {
+		return strings.HasPrefix(option, "--extra-vars")
+	})
+}

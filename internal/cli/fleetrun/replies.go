@@ -33,6 +33,10 @@ func readNodeReplies(request *fleetproto.Request, outcome fleet.Outcome) ([]runn
 	for host, failure := range outcome.Failed {
 		visits[host] = control.Visit{Why: failure.Why, Task: failure.Task, Silent: failure.Silent}
 	}
+
+	for _, host := range request.NotNodes {
+		delete(visits, host)
+	}
 	return nodes, visits
 }
 

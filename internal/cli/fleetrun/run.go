@@ -13,6 +13,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -59,6 +60,9 @@ func Observe(
 		return runner.MergedRun{}, err
 	}
 	request.ControlNodeTestsLogins = true
+	if hasExtraVars(opts.AnsibleArgs) {
+		request.AskAnsibleForVariables()
+	}
 
 	workDir, release, err := AcquireWorkDir()
 	if err != nil {
@@ -77,6 +81,10 @@ func Observe(
 		return runner.MergedRun{}, err
 	}
 
+	if err := request.ReadInventoryAdditions(filepath.Join(workDir, request.RunID)); err != nil {
+		return runner.MergedRun{}, err
+	}
+
 	nodes, visits := readNodeReplies(request, outcome)
 	leftovers := LeftoverNotes(outcome, request.RunID)
 	if ctx.Err() != nil && len(nodes) == 0 {
@@ -87,7 +95,7 @@ func Observe(
 
 	controlCtx, cancel := controlNodeContext(ctx, play.Time-time.Since(started))
 	defer cancel()
-	controlObservations, err := controlNode.finish(controlCtx, visits)
+	controlObservations, err := controlNode.finish(controlCtx, request.Inventory, visits)
 	if err != nil {
 		return runner.MergedRun{}, err
 	}
