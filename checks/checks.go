@@ -13,6 +13,9 @@ type Module struct {
 	// AddFacts adds the module's observations about the names and addresses of nodes to facts. It is optional, and runs
 	// before any judge; see [Scope.Identity].
 	AddFacts func(Scope, Observations, Facts)
+	// GuardProbes run on a node in the given phase even if none of the module's checks is selected, because AddFacts
+	// learns from them whether the fixes of any module may change the node.
+	GuardProbes map[Phase][]AnyProbe
 	// Judge derives findings from the observations of all nodes. It must be a pure function.
 	Judge func(Scope, Observations) ([]Finding, []Cluster)
 	// Conclude derives further findings from the findings of earlier modules and of this module's Judge. It runs before

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// NodeFacts are the statements of all sources about the name and the addresses of one node.
+// NodeFacts are the statements of all sources about one node: its name, its addresses, and who else uses it.
 // No module sees all of them, so each adds its part with [Module.AddFacts].
 type NodeFacts struct {
 	// Hostname is the kernel's host name on the machine that was checked as this node.
@@ -24,6 +24,12 @@ type NodeFacts struct {
 
 	// InHostsFiles counts, for each address, the nodes whose /etc/hosts gives it to this node.
 	InHostsFiles map[netip.Addr]int
+
+	// OtherUse is a clause with the evidence that the machine serves something else than Carbonio, such as "Zimbra is
+	// installed on it". It is empty if there is none.
+	OtherUse string
+	// ManagedFiles maps the path of each file that says that another tool manages it to the name of that tool.
+	ManagedFiles map[string]string
 }
 
 // Facts holds the facts about all nodes, by lower-case name.

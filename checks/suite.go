@@ -29,6 +29,12 @@ func (m *Module) Probes() []AnyProbe {
 			}
 		}
 	}
+
+	for _, probe := range slices.Concat(m.GuardProbes[Preinstall], m.GuardProbes[Health]) {
+		if !slices.Contains(probes, probe) {
+			probes = append(probes, probe)
+		}
+	}
 	return probes
 }
 

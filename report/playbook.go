@@ -106,6 +106,9 @@ func newPlaybookBuilder(report Report) *playbookBuilder {
 	for _, node := range report.Platform.Nodes {
 		builder.vantages[node.Name] = checks.Vantage{Node: node.Name}
 		builder.exclusionReasons[node.Name] = ""
+		if len(node.Components) == 0 {
+			builder.exclusionReasons[node.Name] = "the node is in no Carbonio group"
+		}
 		if looksLikeHostPattern(node.Name) {
 			builder.exclusionReasons[node.Name] = "Ansible would read the node name as a host pattern"
 		}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"io"
+	"net/netip"
 	"strings"
 	"testing"
 
@@ -10,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -19,7 +21,7 @@ import (
 // parser reads them, each in the form `["a"] command`, or `command` for a task of all nodes in the play.
 func renderPlaybook(t *testing.T, findings ...checks.Finding) (playbook string, tasks []string) {
 	t.Helper()
-	nodes := []platform.Node{{Name: "a"}, {Name: "b"}, {Name: "a,b"}}
+	nodes := carbonioNodes("a", "b", "a,b")
 	playbook = render(
 		t,
 		WritePlaybook,
@@ -44,6 +46,12 @@ func renderPlaybook(t *testing.T, findings ...checks.Finding) (playbook string, 
 		}
 	}
 	return playbook, tasks
+}
+
+func carbonioNodes(names ...string) []platform.Node {
+	return xslices.Map(names, func(name string) platform.Node {
+		return platform.Node{Name: name, Components: []platform.Component{platform.ComponentMTA}}
+	})
 }
 
 // A commandAction is an action whose command and task are the same text.
@@ -128,6 +136,16 @@ func TestPlaybookDecidesByTheAutomationOfAStep(t *testing.T) {
 	assert.Regexp(t, `# Not a task: it is in use\n.*# on a\n.*# Ask first\.`, playbook)
 }
 
+func TestPlaybookDoesNotVisitOtherMachines(t *testing.T) {
+	remedy := automatableRemedy("x")
+	remedy[0].Automation.Addresses = []checks.NodeAddress{{Node: "backup", Address: netip.MustParseAddr("10.0.0.9")}}
+
+	run := RunInfo{Inventories: []string{"inventory"}, Vantages: []checks.Vantage{{Node: "backup", Phase: checks.Preinstall}}}
+	judgement := runner.Judgement{Findings: []checks.Finding{failureOn("a", "hosts.nodes", remedy)}, Modules: catalogue().Modules()}
+	nodes := append(carbonioNodes("a"), platform.Node{Name: "backup"})
+	assert.NotContains(t, render(t, WritePlaybook, New(run, nodes, judgement, Options{})), `"backup"`)
+}
+
 func TestPlaybookKeepsTextAsText(t *testing.T) {
 	const task, command = "\n    - shell: a\r    - shell: b\u2028    - shell: c\u0085    - shell: d", "  echo '{{ 6 * 7 }}'\n---\n# a: b"
 	f := failureOn("a", "hosts.self", adviceRemedy(task).Then(automatableRemedy(command)))
@@ -154,7 +172,7 @@ func TestPlaybookRepeatsTheLoginOfTheRun(t *testing.T) {
 
 func TestReportsPointToThePlaybookIfItHasTasks(t *testing.T) {
 	countHints := func(inventories []string, findings ...checks.Finding) []int {
-		report := New(RunInfo{Inventories: inventories}, []platform.Node{{Name: "a"}, {Name: "b"}},
+		report := New(RunInfo{Inventories: inventories}, carbonioNodes("a", "b"),
 			runner.Judgement{Findings: findings, Modules: catalogue().Modules()}, Options{})
 		onScreen := func(w io.Writer, r Report) error { return WriteTerminal(w, r, terminal.Terminal{Width: maxPageWidth}) }
 

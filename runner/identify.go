@@ -5,7 +5,8 @@ import (
 	"carbonio-check/checks/identity"
 )
 
-// identifyNodes returns the identity of each node, from the facts that all modules have observed.
+// identifyNodes returns the identity of each node, from the facts that all modules have observed. It keeps those facts
+// in c.ownership.
 func (c *findingCollector) identifyNodes() map[string]checks.Identity {
 	facts := checks.Facts{}
 	for _, module := range c.suite.Modules() {
@@ -13,7 +14,11 @@ func (c *findingCollector) identifyNodes() map[string]checks.Identity {
 			c.addFacts(module, facts)
 		}
 	}
-	return identity.Resolve(c.run.Scope.Topology, facts)
+
+	identities := identity.Resolve(c.run.Scope.Topology, facts)
+	c.ownership = ownership{c.run.Scope, facts}
+	c.ownership.forgetAddressesOfUsedMachines(identities)
+	return identities
 }
 
 // addFacts calls the module's AddFacts. A panic is reported as a defect.

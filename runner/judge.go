@@ -61,6 +61,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	findings = c.combineRemedies(findings)
 	sortFindings(suite, findings)
 	run.Scope.FitRemedies(findings)
+	c.ownership.withholdForeignChanges(suite, findings)
 	decideAutomation(c.run.Scope, findings)
 
 	services := availability.Conclude(c.run.Scope, findings, run.Asked)
@@ -89,6 +90,7 @@ type findingCollector struct {
 	vantages              []probingNode
 	// isVantage holds the names of the nodes that ran probes, and "", which stands for the whole platform.
 	isVantage map[string]bool
+	ownership ownership
 
 	findings []checks.Finding
 	clusters []checks.Cluster

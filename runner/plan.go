@@ -165,8 +165,14 @@ func NewPlan(
 
 	var listings []*targetListingJob
 	var pending sync.WaitGroup
+	needsGuards := mayOfferChanges(suite, selection, scope)
 	for _, module := range suite.Modules() {
-		for _, probe := range RequiredProbes(module, selection, scope) {
+		probes := RequiredProbes(module, selection, scope)
+		if needsGuards {
+			probes = appendMissing(probes, module.GuardProbes[scope.Self().Phase])
+		}
+
+		for _, probe := range probes {
 			listing := &targetListingJob{subject: module.Name, probe: probe}
 			listings = append(listings, listing)
 			pending.Go(func() { listing.run(ctx, scope, host, timeout, timerDelays) })
@@ -195,13 +201,25 @@ func RequiredProbes(module *checks.Module, selection Selection, scope checks.Sco
 		if !selection.runsProbesOf(check.ID) || self.skipReason(module, check, selection, scope) != "" {
 			continue
 		}
-		for _, probe := range check.Probes {
-			if !slices.Contains(probes, probe) {
-				probes = append(probes, probe)
-			}
+		probes = appendMissing(probes, check.Probes)
+	}
+	return probes
+}
+
+func appendMissing(probes, more []checks.AnyProbe) []checks.AnyProbe {
+	for _, probe := range more {
+		if !slices.Contains(probes, probe) {
+			probes = append(probes, probe)
 		}
 	}
 	return probes
+}
+
+// mayOfferChanges reports whether the selection examines this machine as a node, so that a fix may change it.
+func mayOfferChanges(suite checks.Suite, selection Selection, scope checks.Scope) bool {
+	return slices.ContainsFunc(suite.Modules(), func(module *checks.Module) bool {
+		return !module.RunsAnywhere && len(RequiredProbes(module, selection, scope)) > 0
+	})
 }
 
 // A targetListingJob is the request to one probe to list its targets, and the result.

@@ -42,6 +42,8 @@ var allowedImports = map[string][]string{
 	"internal/journal":      {"checks"},
 	"internal/judged":       {"checks"},
 	"internal/localuser":    {"checks"},
+	"internal/managed":      {"checks"},
+	"internal/servicetask":  {"checks"},
 	"internal/meshdef":      {"checks"},
 	"internal/openfiles":    {"checks"},
 	"internal/nameedit":     {"checks"},

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/servicetask"
 )
 
 // startTimeService starts a time service, and enables it at boot. The zero value starts the one that systemd prefers.
@@ -53,9 +54,18 @@ func (a startTimeService) Automation() checks.Automation {
 				"changed_when": checks.TaskExpression("preview.stdout != 'yes'"),
 			},
 		}
-		tasks = []checks.Task{query, timedatectlTask("Start the time service", "set-ntp", "true")}
+		tasks = []checks.Task{query, timedatectlTask("Start the time service", "set-ntp", "true"), servicetask.VerifyRunning(timeServiceUnits()...)}
 	}
 	return checks.Automation{Tasks: tasks, OnlyBeforeInstallation: true}
+}
+
+// timeServiceUnits returns the units of all supported time services, of which timedatectl starts one.
+func timeServiceUnits() []string {
+	var units []string
+	for _, service := range timeServicesByPrecedence {
+		units = append(units, service.units...)
+	}
+	return units
 }
 
 // setTimeZone sets the system's time zone.
@@ -68,6 +78,9 @@ func (a setTimeZone) Command() shell.Command {
 
 // setHardwareClockToUTC rewrites the hardware clock in UTC. The system clock does not change.
 type setHardwareClockToUTC struct{}
+
+// Writes implements [checks.FileAction].
+func (setHardwareClockToUTC) Writes() []string { return []string{"/etc/adjtime"} }
 
 // Command implements [checks.Action].
 func (setHardwareClockToUTC) Command() shell.Command {
@@ -111,6 +124,9 @@ func timedatectlTask(name, verb, value string) checks.Task {
 
 // insertTimeSection inserts the header [Time] above the time servers that stand outside that section.
 type insertTimeSection struct{ Path string }
+
+// Writes implements [checks.FileAction].
+func (a insertTimeSection) Writes() []string { return []string{a.Path} }
 
 // Command implements [checks.Action]. The script keeps the last header in sed's hold space.
 func (a insertTimeSection) Command() shell.Command {

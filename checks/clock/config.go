@@ -132,7 +132,8 @@ func (c *timeServiceConfig) addRefclock(file, name string) {
 
 // hasSourceOrProblem reports whether the files name a time source or contain something that must be reported.
 func (c *timeServiceConfig) hasSourceOrProblem() bool {
-	return c.File != "" || c.SyntaxError != "" || len(c.IgnoredLines) > 0 || c.FlawedFile != "" || c.ReadErr.Code != ""
+	return c.File != "" || c.SyntaxError != "" || c.SuspectLine != "" || len(c.IgnoredLines) > 0 ||
+		c.FlawedFile != "" || c.ReadErr.Code != ""
 }
 
 // A timeService is a daemon that sets the clock from NTP servers.
@@ -169,8 +170,8 @@ func readActiveConfig(host checks.Host, running []string) timeServiceConfig {
 }
 
 // candidateTimeServices returns the time services that may be in use. It returns the running services if there are any,
-// or else the services that systemd starts at boot, or else all supported services. Preferring running and enabled
-// services keeps the leftover configuration of a removed service from being read.
+// or else the services that systemd starts at boot, or else the installed ones. That keeps the leftover configuration of
+// a removed service from being read. On a system without systemd's units, all supported services are candidates.
 func candidateTimeServices(host checks.Host, running []string) []timeService {
 	// The PTP service phc2sys does not count as a running time service here, because it reads no NTP configuration
 	// file.
@@ -180,29 +181,46 @@ func candidateTimeServices(host checks.Host, running []string) []timeService {
 		})
 	}
 
-	enabled := xslices.Filter(timeServicesByPrecedence, func(service timeService) bool {
-		return slices.ContainsFunc(service.units, func(unit string) bool { return isUnitEnabled(host, unit) })
-	})
-	if len(enabled) > 0 {
+	servicesWithUnit := func(test func(checks.Host, string) bool) []timeService {
+		return xslices.Filter(timeServicesByPrecedence, func(service timeService) bool {
+			return slices.ContainsFunc(service.units, func(unit string) bool { return test(host, unit) })
+		})
+	}
+
+	if enabled := servicesWithUnit(isUnitEnabled); len(enabled) > 0 {
 		return enabled
+	}
+	if installed := servicesWithUnit(isUnitInstalled); len(installed) > 0 || isUnitInstalled(host, "systemd-journald.service") {
+		return installed
 	}
 	return timeServicesByPrecedence
 }
 
-// isUnitEnabled reports whether systemd starts the unit at boot.
-// Such a unit has a link in a .wants directory and is not masked; see systemd.unit(5).
-func isUnitEnabled(host checks.Host, unit string) bool {
-	if target, err := fs.ReadLink(host.Files, "etc/systemd/system/"+unit); err == nil && path.Base(target) == "null" {
-		return false
-	}
+// unitDirs are the directories of systemd's units. Errors in reading them are ignored, because every user may read them.
+var unitDirs = []string{"etc/systemd/system", "usr/lib/systemd/system", "lib/systemd/system"}
 
-	for _, dir := range []string{"etc/systemd/system", "usr/lib/systemd/system", "lib/systemd/system"} {
-		// The error is ignored because systemd's unit directories are readable by every user.
-		if links, _ := host.Glob(dir + "/*.wants/" + unit); len(links) > 0 {
-			return true
-		}
-	}
-	return false
+// isUnitInstalled reports whether the unit has a file, and is not masked.
+func isUnitInstalled(host checks.Host, unit string) bool {
+	return !isUnitMasked(host, unit) && slices.ContainsFunc(unitDirs, func(dir string) bool { return leadsToFile(host, dir+"/"+unit) })
+}
+
+func isUnitMasked(host checks.Host, unit string) bool {
+	target, err := fs.ReadLink(host.Files, "etc/systemd/system/"+unit)
+	return err == nil && path.Base(target) == "null"
+}
+
+func leadsToFile(host checks.Host, name string) bool {
+	_, err := fs.Stat(host.Files, name)
+	return err == nil
+}
+
+// isUnitEnabled reports whether systemd starts the unit at boot. Such a unit has a link in a .wants directory and is not
+// masked; see systemd.unit(5). The link alone is not enough, because it stays behind when a package is removed.
+func isUnitEnabled(host checks.Host, unit string) bool {
+	return !isUnitMasked(host, unit) && slices.ContainsFunc(unitDirs, func(dir string) bool {
+		links, _ := host.Glob(dir + "/*.wants/" + unit)
+		return len(links) > 0 && (leadsToFile(host, links[0]) || isUnitInstalled(host, unit))
+	})
 }
 
 // readNTPDConfig reads the configuration of ntpd and NTPsec, as described in ntp.conf(5), and that of OpenNTPD.

@@ -222,6 +222,38 @@ func TestConfigComesFromRunningService(t *testing.T) {
 	require.Equal(t, "ntpd", readActiveConfig(host, nil).Service, "chrony is masked")
 }
 
+func TestRemovedServiceIsNotRead(t *testing.T) {
+	const units = "usr/lib/systemd/system/"
+	link := func(unit string) *fstest.MapFile {
+		return &fstest.MapFile{Data: []byte("../../../../" + units + unit), Mode: fs.ModeSymlink}
+	}
+	files := fstest.MapFS{
+		"etc/chrony/chrony.conf":     {Data: []byte("sever a.example.com\n")},
+		"etc/systemd/timesyncd.conf": {Data: []byte("[Time]\nNTP=b.example.com\n")},
+	}
+	read := func() timeServiceConfig { return readActiveConfig(checks.Host{Files: files}, nil) }
+	require.Equal(t, "line 1 of /etc/chrony/chrony.conf", read().SuspectLine)
+
+	files["etc/chrony/chrony.conf"].Data = nil
+	files[units+"systemd-journald.service"] = &fstest.MapFile{}
+	files[units+"chrony.service"] = &fstest.MapFile{}
+	files["etc/systemd/system/sysinit.target.wants/systemd-timesyncd.service"] = link("systemd-timesyncd.service")
+	require.Equal(t, "chronyd", read().Service, "chrony is disabled, and the link of timesyncd leads nowhere")
+
+	files["etc/systemd/system/multi-user.target.wants/chrony.service"] = link("chrony.service")
+	require.Equal(t, "chronyd", read().Service, "chrony is enabled")
+
+	delete(files, units+"chrony.service")
+	require.Empty(t, read().Service, "no time service is installed")
+}
+
+func TestStartedServiceIsVerified(t *testing.T) {
+	for _, action := range []startTimeService{{}, {Package: "chrony", Unit: "chrony.service"}} {
+		tasks := action.Automation().Tasks
+		require.Subset(t, tasks[len(tasks)-1].Args["argv"], []string{"is-active", "chrony.service"})
+	}
+}
+
 // If chronyd is installed, its own verdict on the configuration overrides our parser's.
 func TestValidateWithChronyd(t *testing.T) {
 	host := checks.Host{

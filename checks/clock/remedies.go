@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -50,6 +51,11 @@ func (n nodeClock) startServiceAction() startTimeService {
 
 // startServiceRemedy returns a remedy that starts a time service. It is automated only if the clock will hardly move.
 func (n nodeClock) startServiceRemedy() checks.Remedy {
+	if config := n.machine.Config; config.SyntaxError != "" || len(config.MissingDevices) > 0 && !config.NoDevices {
+		return checks.Fixf("Correct the configuration of %s, because it cannot start otherwise. The check clock.sources "+
+			"names the fault and the fix.", config.Service)
+	}
+
 	action := n.startServiceAction()
 	if n.hasConfirmedTime {
 		return checks.Fixf("Start a time service.").Automate(action)
@@ -144,8 +150,8 @@ func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
 	remedy := checks.Fixf("If the reference clock was removed permanently and public time servers are allowed, use "+
 		"%s instead.", server)
 	for _, device := range n.machine.Config.MissingDevices {
-		remedy = remedy.RunHere("%s",
-			safecmd.Edit(file, `sed -E -i --follow-symlinks 's|^\s*refclock\s.*%s\b|# &|I' %s`, device, file))
+		commentOut := safecmd.Edit(file, `sed -E -i --follow-symlinks 's|^\s*refclock\s.*%s\b|# &|I' %s`, device, file)
+		remedy = remedy.Do(managed.Edit(commentOut, file))
 	}
 	return remedy.Do(fix.AddLine{Path: file, Line: "server " + server + " iburst"}).Then(n.restartServiceRemedy())
 }

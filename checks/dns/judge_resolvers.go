@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judged"
+	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform/text"
@@ -86,7 +87,7 @@ func brokenLinkRemedy(target string) checks.Remedy {
 func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Finding {
 	const splitLines = `sed -i --follow-symlinks -E ':a; s/^(nameserver\s+[0-9a-f.:]+)[ \t,]+([0-9a-f]*[.:])/\1\nnameserver \2/IM; ta' %s`
 	remedy := checks.Fixf("Put each address on a separate nameserver line. If the file is generated, make the change with %s.",
-		networkTool).RunHere("%s", safecmd.Edit(resolvConfPath, splitLines, resolvConfPath))
+		networkTool).Do(managed.Edit(safecmd.Edit(resolvConfPath, splitLines, resolvConfPath), resolvConfPath))
 
 	return resolversCheck.Warn(basis, resolvConfPath,
 		"%s has several addresses on one nameserver line, so the system never queries %s",

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
@@ -143,9 +144,16 @@ func (a OpenToEveryone) Remedy() checks.Remedy {
 	return remedy
 }
 
-var saveIPTablesRemedy = checks.Fixf("Save the rules, so that they outlast a reboot. If a script of your own loads them, "+
+// These are the files from which iptables loads its rules at boot.
+const (
+	ubuntuRulesPath = "/etc/iptables/rules.v4"
+	rhelRulesPath   = "/etc/sysconfig/iptables"
+)
+
+var saveIPTablesRemedy = checks.Fixf("Save the rules, so that they outlast a reboot. If a script of your own loads them, " +
 	"add the rule to that script instead. On Ubuntu, the file comes from the package iptables-persistent.").
-	RunHere("%s", shell.PerOS(saveIPTablesCommand("/etc/iptables/rules.v4"), saveIPTablesCommand("/etc/sysconfig/iptables")))
+	Do(managed.Edit(shell.PerOS(saveIPTablesCommand(ubuntuRulesPath), saveIPTablesCommand(rhelRulesPath)),
+		ubuntuRulesPath, rhelRulesPath))
 
 // saveIPTablesCommand returns the commands that replace the saved rules with the active ones. The file may hold comments
 // and rules that are not active. Unlike "netfilter-persistent save", they leave the rules for IPv6 alone.

@@ -21,6 +21,9 @@ type WriteFile struct {
 	CreateDirectory bool
 }
 
+// Writes implements [checks.FileAction].
+func (a WriteFile) Writes() []string { return []string{a.Path} }
+
 // Command implements [checks.Action].
 func (a WriteFile) Command() shell.Command {
 	var createDirectory shell.Command
@@ -83,6 +86,9 @@ type RepairEncoding struct {
 	// Key limits the replacement of quotation marks and dashes to the lines that contain it. It may be empty.
 	Key string
 }
+
+// Writes implements [checks.FileAction].
+func (a RepairEncoding) Writes() []string { return []string{a.Path} }
 
 // Command implements [checks.Action].
 func (a RepairEncoding) Command() shell.Command {

@@ -16,6 +16,9 @@ type SetHostname struct {
 	Current string
 }
 
+// Writes implements [checks.FileAction].
+func (a SetHostname) Writes() []string { return []string{"/etc/hostname"} }
+
 // Command implements [checks.Action].
 func (a SetHostname) Command() shell.Command {
 	return shell.Commandf("hostnamectl set-hostname %s", a.Name)

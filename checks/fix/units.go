@@ -3,6 +3,7 @@ package fix
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/servicetask"
 )
 
 // systemdModule is the name that works with every ansible-core. The name systemd_service exists only since 2.15.
@@ -30,11 +31,13 @@ func (a EnableUnit) Automation() checks.Automation {
 		Module: systemdModule,
 		Args:   map[string]checks.TaskValue{"name": checks.TaskText(a.Unit), "enabled": checks.TaskFlag(true)},
 	}
-	if a.Now {
-		task.Name = "Enable and start the unit"
-		task.Args["state"] = checks.TaskText("started")
+	if !a.Now {
+		return checks.Automation{Tasks: []checks.Task{task}}
 	}
-	return checks.Automation{Tasks: []checks.Task{task}}
+
+	task.Name = "Enable and start the unit"
+	task.Args["state"] = checks.TaskText("started")
+	return checks.Automation{Tasks: []checks.Task{task, servicetask.VerifyRunning(a.Unit)}}
 }
 
 // StartUnit starts a systemd unit, unless it is running.
@@ -49,7 +52,7 @@ func (a StartUnit) Automation() checks.Automation {
 		Name:   "Start the unit",
 		Module: systemdModule,
 		Args:   map[string]checks.TaskValue{"name": checks.TaskText(a.Unit), "state": checks.TaskText("started")},
-	}}}
+	}, servicetask.VerifyRunning(a.Unit)}}
 }
 
 // DisableUnit stops a systemd unit, and keeps it from starting at boot.

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
@@ -58,9 +59,10 @@ func raiseDefaultReplicationRemedy(node, key string) checks.Remedy {
 func editPropertiesRemedy(goal checks.Remedy, node string, sedScript shell.Command) checks.Remedy {
 	return goal.Then(checks.Fixf("These commands restart the broker, so make sure that all other brokers are running. "+
 		"Some transactions cannot be committed during the restart.").
-		RunOn(node, "%s", safecmd.Chain(
+		DoOn(node, managed.Edit(safecmd.Chain(
 			safecmd.Edit(serverPropertiesPath, "sed -i --follow-symlinks %s %s", sedScript, serverPropertiesPath),
-			shell.Commandf("systemctl restart %s", kafkaUnit))))
+			shell.Commandf("systemctl restart %s", kafkaUnit),
+		), serverPropertiesPath)))
 }
 
 // reformatStorageRemedy returns the commands that move a broker's data aside and format a new log directory.

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 )
 
@@ -197,5 +198,5 @@ func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor hapr
 	commands = append(commands, shell.Commandf("haproxy -c -f %s && systemctl reload haproxy", cluster.HAProxyConfigPath))
 
 	return checks.Fixf("Add %s to HAProxy's database servers, validate the configuration, and reload HAProxy.", missingNodes).
-		RunHere("%s", safecmd.Chain(commands...))
+		Do(managed.Edit(safecmd.Chain(commands...), cluster.HAProxyConfigPath))
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
@@ -208,9 +209,10 @@ func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watche
 	}
 
 	fullName := mailstores[i].Name
+	setName := safecmd.Edit(configPath,
+		`sed -E -i --follow-symlinks 's/(appserver_vmname: *"?)%s([" ]|$)/\1%s\2/' %s`, watched, fullName, configPath)
 	remedy := checks.Fixf("Set the fully qualified name of the mailstore in habeat's configuration.").
-		RunHere("%s", safecmd.Edit(configPath,
-			`sed -E -i --follow-symlinks 's/(appserver_vmname: *"?)%s([" ]|$)/\1%s\2/' %s`, watched, fullName, configPath))
+		Do(managed.Edit(setName, configPath))
 	return finding.
 		Want("appserver_vmname: %s", fullName).
 		WithRemedy(remedy)

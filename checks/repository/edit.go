@@ -37,6 +37,9 @@ type substitution struct {
 	resultPattern string
 }
 
+// Writes implements [checks.FileAction].
+func (s substitution) Writes() []string { return []string{s.path} }
+
 // Command implements [checks.Action].
 func (s substitution) Command() shell.Command {
 	if s.pattern == "" {
@@ -303,6 +306,9 @@ func commentOutLine(file, raw string) substitution {
 // apt rejects all of those.
 type commentOutStrayLines struct{ path string }
 
+// Writes implements [checks.FileAction].
+func (a commentOutStrayLines) Writes() []string { return []string{a.path} }
+
 // Command implements [checks.Action].
 func (a commentOutStrayLines) Command() shell.Command {
 	return sedCommand(a.path, `/^\s*(deb(-src)?\s+[^# ]|#|$)/! s/^/# /`)
@@ -310,6 +316,9 @@ func (a commentOutStrayLines) Command() shell.Command {
 
 // commentOutRepetitions turns all occurrences of a line in a .list file but one into comments.
 type commentOutRepetitions struct{ path, raw string }
+
+// Writes implements [checks.FileAction].
+func (a commentOutRepetitions) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
 func (a commentOutRepetitions) Command() shell.Command {
@@ -352,13 +361,19 @@ func (a commentOutCopy) Automation() checks.Automation {
 // A file that was disabled earlier is kept as a numbered backup.
 type disableFile struct{ path string }
 
+// Writes implements [checks.FileAction].
+func (a disableFile) Writes() []string { return []string{a.path} }
+
 // Command implements [checks.Action].
 func (a disableFile) Command() shell.Command {
 	return shell.Commandf("test ! -e %s || mv --backup=numbered %[1]s %[2]s", a.path, a.path+".disabled")
 }
 
 // setDNFOption saves an option in the section of a repository.
-type setDNFOption struct{ repoID, option, value string }
+type setDNFOption struct{ path, repoID, option, value string }
+
+// Writes implements [checks.FileAction].
+func (a setDNFOption) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
 func (a setDNFOption) Command() shell.Command {

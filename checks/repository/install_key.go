@@ -71,6 +71,9 @@ type installKey struct {
 // The first record "fpr" after a key holds its fingerprint, in the tenth field (doc/DETAILS of GnuPG).
 const primaryFingerprintsFilter = `awk -F: '/^(pub|sec)/,/^fpr/ {if (/^fpr/) print $10}'`
 
+// Writes implements [checks.FileAction].
+func (a installKey) Writes() []string { return []string{a.path} }
+
 // Command implements [checks.Action].
 func (a installKey) Command() shell.Command {
 	name := strings.ToLower(a.vendor.name)
@@ -147,6 +150,9 @@ func (a installKey) Automation() checks.Automation {
 // copyKey copies a public keyring to a file that everybody may read, unless that file exists.
 type copyKey struct{ source, path string }
 
+// Writes implements [checks.FileAction].
+func (a copyKey) Writes() []string { return []string{a.path} }
+
 // Command implements [checks.Action].
 func (a copyKey) Command() shell.Command {
 	return shell.Commandf("{ test -e %s || install -m 644 %s %[1]s; }", a.path, a.source)
@@ -169,6 +175,9 @@ func (a copyKey) Automation() checks.Automation {
 
 // makeReadable lets all users read a keyring.
 type makeReadable struct{ path string }
+
+// Writes implements [checks.FileAction].
+func (a makeReadable) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
 func (a makeReadable) Command() shell.Command { return shell.Commandf("chmod 644 %s", a.path) }

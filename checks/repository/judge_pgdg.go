@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/dnfconf"
+	"carbonio-check/internal/managed"
 )
 
 // pgdgTarget is the target of the finding about PostgreSQL's repository.
@@ -134,7 +135,14 @@ func (n nodeSources) enablePGDG16Remedy() checks.Remedy {
 	if n.editsForeignEntry(setDNFOption{repoID: "pgdg16"}) {
 		return foreignEntryAdvice(sentence)
 	}
-	return sentence.RunHere("dnf config-manager --set-enabled pgdg16")
+
+	var files []string
+	for _, entry := range n.entries {
+		if entry.ID == "pgdg16" {
+			files = append(files, entry.File)
+		}
+	}
+	return sentence.Do(managed.Edit(shell.Commandf("dnf config-manager --set-enabled pgdg16"), files...))
 }
 
 var disableModuleRemedy = checks.Fixf("If nothing on this node uses the distribution's PostgreSQL, disable its module. The " +

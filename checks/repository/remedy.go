@@ -19,6 +19,17 @@ func (s sequence) Command() shell.Command {
 	return safecmd.Chain(xslices.Map(s, checks.AutomatableAction.Command)...)
 }
 
+// Writes implements [checks.FileAction].
+func (s sequence) Writes() []string {
+	var paths []string
+	for _, action := range s {
+		if writer, writesFiles := action.(checks.FileAction); writesFiles {
+			paths = append(paths, writer.Writes()...)
+		}
+	}
+	return paths
+}
+
 // Automation implements [checks.AutomatableAction].
 func (s sequence) Automation() checks.Automation {
 	var all checks.Automation

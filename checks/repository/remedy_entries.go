@@ -29,6 +29,9 @@ type addRepository struct {
 	key sequence
 }
 
+// Writes implements [checks.FileAction].
+func (a addRepository) Writes() []string { return append(a.key.Writes(), a.path) }
+
 // Command implements [checks.Action].
 func (a addRepository) Command() shell.Command {
 	if a.appends {
@@ -209,7 +212,7 @@ func (n nodeSources) disableEntry(entry repoEntry) checks.Action {
 
 	switch {
 	case entry.ID != "":
-		return setDNFOption{repoID: entry.ID, option: "enabled", value: "0"}
+		return setDNFOption{path: entry.File, repoID: entry.ID, option: "enabled", value: "0"}
 	case isOneLineList(entry.File):
 		return commentOutLine(entry.File, entry.Raw)
 	case n.hasOnlyEntriesOf(entry.File, isEntry):
@@ -327,7 +330,7 @@ func (n nodeSources) enableEntryRemedy(file parsedFile) checks.Remedy {
 	case i < 0:
 		return withoutAutomation(n.addCarbonioRemedy())
 	case disabled[i].ID != "":
-		return n.propose(sentence, setDNFOption{repoID: disabled[i].ID, option: "enabled", value: "1"})
+		return n.propose(sentence, setDNFOption{path: file.Path, repoID: disabled[i].ID, option: "enabled", value: "1"})
 	case len(disabled) > 1:
 		// The command below would enable all of them.
 		return n.withRefresh(sentence)

@@ -48,6 +48,9 @@ func (a setFstabField) patterns() (before, old, after string) {
 	return before, fields[a.Index], after
 }
 
+// Writes implements [checks.FileAction].
+func (a setFstabField) Writes() []string { return []string{fstabPath} }
+
 // Command implements [checks.Action].
 func (a setFstabField) Command() shell.Command {
 	isOldValuePlain := a.Index == deviceSetting.fstabField || shell.IsPlain(a.Fields[a.Index])
@@ -82,6 +85,9 @@ func (a setFstabField) Automation() checks.Automation {
 
 // addFstabEntry appends an entry to /etc/fstab, unless its mount point has one by now. The file may be empty or missing.
 type addFstabEntry struct{ Point, Line string }
+
+// Writes implements [checks.FileAction].
+func (a addFstabEntry) Writes() []string { return []string{fstabPath} }
 
 // Command implements [checks.Action]. The first newline ends a last line that lacks one.
 func (a addFstabEntry) Command() shell.Command {

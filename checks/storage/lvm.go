@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 )
 
@@ -103,7 +104,7 @@ func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 	return checks.Fixf("Create a volume for /opt from the %s of free space in %s, unless you need that space for other "+
 		"volumes or snapshots. The commands make changes only if /opt is empty.",
 		amount.Size(l.rootFilesystem.SpareBytes), group).
-		RunHere("%s", commands)
+		Do(managed.Edit(commands, fstabPath))
 }
 
 // volumeGroupName returns the volume group in a device-mapper name: "ubuntu-vg" for "ubuntu--vg-ubuntu--lv".

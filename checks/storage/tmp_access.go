@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/managed"
 	"carbonio-check/platform"
 )
 
@@ -21,7 +23,8 @@ var tmpAccessCheck = &checks.Check{
 	Why: "If ordinary users cannot write to /tmp, apt cannot verify repositories, so the installation stops at its first step. " +
 		"Carbonio's services and Ansible also write there. At each boot, systemd-tmpfiles sets the mode of /tmp.",
 	Manual: "stat -L -c %a /tmp\nfindmnt -T /tmp\nsystemd-tmpfiles --cat-config | grep ' /tmp '\ngrep /tmp /etc/fstab",
-	Remedy: checks.Fixf("Restore the default permissions of /tmp.").RunHere("chmod 1777 /tmp").Repeatable(),
+	Remedy: checks.Fixf("Restore the default permissions of /tmp.").
+		Do(managed.Edit(shell.Commandf("chmod 1777 /tmp"), "/tmp")).Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManPages.WithDetail("file-hierarchy(7), tmpfiles.d(5), tmpfs(5)"),
 	},
@@ -161,7 +164,8 @@ func judgeTmpAccess(result checks.LocalResult[tmpAccessData]) checks.Finding {
 	switch {
 	case data.IsMissing:
 		return tmpAccessCheck.Fail(result, tmpDir, "/tmp does not exist").
-			WithRemedy(checks.Fixf("Create /tmp with the default permissions.").RunHere("install -d -m 1777 /tmp").Repeatable())
+			WithRemedy(checks.Fixf("Create /tmp with the default permissions.").
+				Do(managed.Edit(shell.Commandf("install -d -m 1777 /tmp"), "/tmp")).Repeatable())
 
 	case data.IsReadOnly:
 		return tmpAccessCheck.Fail(result, tmpDir, "/tmp is on a read-only file system").

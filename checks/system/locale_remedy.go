@@ -65,8 +65,13 @@ func disableOverridesRemedy(files []localeFile) checks.Remedy {
 	return remedy
 }
 
+const localeGenPath = "/etc/locale.gen"
+
 // generateLocale compiles en_US.UTF-8 on Ubuntu. The program locale-gen also enables it in /etc/locale.gen.
 type generateLocale struct{}
+
+// Writes implements [checks.FileAction].
+func (generateLocale) Writes() []string { return []string{localeGenPath} }
 
 // Command implements [checks.Action].
 func (generateLocale) Command() shell.Command {
@@ -76,7 +81,7 @@ func (generateLocale) Command() shell.Command {
 // Automation implements [checks.AutomatableAction]. ansible.builtin has no module for locales.
 // The first task makes the change to /etc/locale.gen that locale-gen would make, but with a diff and a backup.
 func (generateLocale) Automation() checks.Automation {
-	enable := localeLineTask("/etc/locale.gen", `^[# \t]*en_US\.UTF-8 UTF-8`, "en_US.UTF-8 UTF-8")
+	enable := localeLineTask(localeGenPath, `^[# \t]*en_US\.UTF-8 UTF-8`, "en_US.UTF-8 UTF-8")
 
 	return checks.Automation{Tasks: []checks.Task{enable, {
 		Name:   "Generate the locale",
@@ -91,6 +96,9 @@ func (generateLocale) Automation() checks.Automation {
 
 // setSystemLocale sets LANG to en_US.UTF-8 in one of the system's locale files.
 type setSystemLocale struct{ File localeFile }
+
+// Writes implements [checks.FileAction].
+func (a setSystemLocale) Writes() []string { return []string{a.File.Path, a.File.realPath()} }
 
 // Command implements [checks.Action].
 func (a setSystemLocale) Command() shell.Command {
@@ -138,6 +146,9 @@ type commentOutVariables struct {
 }
 
 func (a commentOutVariables) names() []string { return slices.Sorted(maps.Keys(a.Observed)) }
+
+// Writes implements [checks.FileAction].
+func (a commentOutVariables) Writes() []string { return []string{a.Path} }
 
 // Command implements [checks.Action].
 func (a commentOutVariables) Command() shell.Command {

@@ -42,14 +42,14 @@ type occupiedPort struct {
 // judgeOccupiedPorts returns a failure for each occupied port. While the node's roles are unknown, it checks the ports of
 // a single server, and only warns about those that some roles do not need.
 func judgeOccupiedPorts(result nodeResult[[]listenerData]) []checks.Finding {
-	node, needs := result.scope.Node(result.Vantage), "the node's components need"
+	needs := "the node's components need"
 	hasUnknownRoles := soleserver.MayBe(result.scope, result.Vantage)
 	if hasUnknownRoles {
-		node, needs = soleserver.Node(result.Vantage), "a single server needs"
+		needs = "a single server needs"
 	}
 
 	var findings []checks.Finding
-	for _, port := range findOccupiedPorts(node.ListeningPorts(result.node.Release), result.data) {
+	for _, port := range findOccupiedPorts(requiredPorts(result.scope, result.Vantage), result.data) {
 		holder := port.listeners[0].describeProcess()
 		finding := occupiedPortsCheck.Fail(result, port.label,
 			"port %s (%s, %s) is in use by %s", port.label, port.required.Purpose, componentNameForPort(port.required), holder).
@@ -70,6 +70,15 @@ func judgeOccupiedPorts(result nodeResult[[]listenerData]) []checks.Finding {
 		findings = append(findings, occupiedPortsCheck.Pass(result, result.Vantage, "all ports that %s are free", needs))
 	}
 	return findings
+}
+
+// requiredPorts returns the ports of the node's components, or those of a single server while its roles are unknown.
+func requiredPorts(scope checks.Scope, name string) []platform.Port {
+	node := scope.Node(name)
+	if soleserver.MayBe(scope, name) {
+		node = soleserver.Node(name)
+	}
+	return node.ListeningPorts(scope.Vantage(name).Release)
 }
 
 // componentNameForPort returns the name of the component that needs the port, or "every node".
@@ -103,7 +112,7 @@ func findOccupiedPorts(required []platform.Port, listeners []listenerData) []occ
 			continue
 		}
 
-		label := fmt.Sprintf("%d/%s", listener.Port, listener.Protocol)
+		label := listener.portLabel()
 		if len(occupied) == 0 || occupied[len(occupied)-1].label != label {
 			occupied = append(occupied, occupiedPort{required: required[i], label: label})
 		}
@@ -143,6 +152,9 @@ func (p occupiedPort) conflictingProgramRefs() []checks.FindingRef {
 	}
 	return nil
 }
+
+// portLabel returns the listener's port as findings name it, such as "25/tcp".
+func (l listenerData) portLabel() string { return fmt.Sprintf("%d/%s", l.Port, l.Protocol) }
 
 // describeProcess returns the words for the listening process in a message.
 func (l listenerData) describeProcess() checks.Text {

@@ -129,7 +129,7 @@ func (l listenerData) stopRemedy() checks.Remedy {
 		return checks.Fixf("Find the service that listens on port %d. If you no longer need it, stop and disable it.", l.Port).
 			RunHere("ss -lntup 'sport = :%d'", l.Port).Repeatable()
 
-	case packages.IsCarbonioName(strings.TrimSuffix(l.Unit, ".service")):
+	case l.isCarbonioUnit():
 		return checks.Fixf("The unit %s is part of Carbonio. To check a node where Carbonio is already installed, use "+
 			"--phase health.", l.Unit)
 
@@ -156,6 +156,10 @@ func (l listenerData) stopRemedy() checks.Remedy {
 	return checks.Fixf("If you no longer need %s, stop and disable it. Otherwise, configure it to use a port other than "+
 		"%d, or install Carbonio on another machine.", unit, l.Port).
 		Do(fix.DisableUnit{Unit: unit})
+}
+
+func (l listenerData) isCarbonioUnit() bool {
+	return packages.IsCarbonioName(strings.TrimSuffix(l.Unit, ".service"))
 }
 
 // unrelatedProcesses returns the other processes of the listener's unit, except for those of the same program.

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
@@ -16,15 +18,17 @@ var selinuxCheck = &checks.Check{
 	Title:  "SELinux is permissive or disabled",
 	Why:    "Carbonio has no SELinux policy, so enforcing mode blocks its services from using their sockets and files.",
 	Manual: "getenforce; grep ^SELINUX= /etc/selinux/config",
-	Remedy: checks.Fixf("If your security policy allows it, switch SELinux to permissive mode permanently. In this "+
+	Remedy: checks.Fixf("If your security policy allows it, switch SELinux to permissive mode permanently. In this " +
 		"mode, SELinux does not restrict any program on this node.").
-		RunHere("%s &&\nsetenforce 0", setPermissiveCommand),
+		Do(managed.Edit(shell.Commandf("%s &&\nsetenforce 0", setPermissiveCommand), selinuxConfigPath)),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("RHEL 8 and 9")},
 	Probes:  []checks.AnyProbe{selinuxProbe},
 }
 
-var setPermissiveCommand = safecmd.Edit("/etc/selinux/config",
-	"sed -i --follow-symlinks 's/^SELINUX=.*/SELINUX=permissive/' /etc/selinux/config")
+const selinuxConfigPath = "/etc/selinux/config"
+
+var setPermissiveCommand = safecmd.Edit(selinuxConfigPath,
+	"sed -i --follow-symlinks 's/^SELINUX=.*/SELINUX=permissive/' %s", selinuxConfigPath)
 
 var selinuxProbe = checks.NewLocalProbe("selinux", observeSELinux)
 
@@ -39,7 +43,7 @@ type selinuxData struct {
 }
 
 func observeSELinux(ctx context.Context, host checks.Host) (selinuxData, error) {
-	config, err := host.ReadFile("/etc/selinux/config")
+	config, err := host.ReadFile(selinuxConfigPath)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return selinuxData{}, err
 	}
@@ -92,9 +96,9 @@ func judgeSELinux(result nodeResult[selinuxData]) checks.Finding {
 		return selinuxCheck.Warn(result, result.Vantage, "SELinux will be enforcing after the next reboot").
 			Got("SELINUX=enforcing in /etc/selinux/config").
 			Want("SELINUX=permissive or disabled").
-			WithRemedy(checks.Fixf("If your security policy allows it, configure SELinux to stay in permissive mode "+
+			WithRemedy(checks.Fixf("If your security policy allows it, configure SELinux to stay in permissive mode " +
 				"after a reboot. In this mode, SELinux does not restrict any program on this node.").
-				RunHere("%s", setPermissiveCommand))
+				Do(managed.Edit(setPermissiveCommand, selinuxConfigPath)))
 
 	case data.Current == "" && result.Proof().IsComplete():
 		return selinuxCheck.Unknown(result, result.Vantage, "getenforce did not report the SELinux mode")

@@ -32,9 +32,10 @@ var Module = &checks.Module{
 		checks.SizingProfilesSetting, availableMemorySetting, memoryPressureSetting, ioPressureSetting, oomKillAgeSetting,
 		kernelTableSetting,
 	},
-	AddFacts: addHostnameFacts,
-	Judge:    judge,
-	Local:    true,
+	AddFacts:    addFacts,
+	GuardProbes: guardProbes,
+	Judge:       judge,
+	Local:       true,
 }
 
 // catalogue lists the checks in the order in which a report shows them.
@@ -90,8 +91,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		judgeEachNode(input, selinuxCheck, selinuxProbe, judgeSELinux),
 		judgeEachNode(input, packageManagerCheck, packageManagerProbe, judgePackageManager),
 		judgeEachNodeMultiFinding(input, autoUpdatesCheck, autoUpdatesProbe, judgeAutoUpdates),
-		judgeConflictingSoftware(input),
-		judgeEachNodeMultiFinding(input, occupiedPortsCheck, socketsProbe, judgeOccupiedPorts),
+		markWaysOut(input, judgeConflictingSoftware(input)),
+		markWaysOut(input, judgeEachNodeMultiFinding(input, occupiedPortsCheck, socketsProbe, judgeOccupiedPorts)),
 		judgeEachNode(input, cpuCheck, cpuProbe, judgeCPU),
 		judgeEachNode(input, memoryCheck, memoryProbe, judgeMemory),
 		judgeEachNode(input, availableMemoryCheck, memoryUseProbe, judgeAvailableMemory),

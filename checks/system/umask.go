@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
@@ -162,9 +163,9 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 			"root's umask is %s instead of 022, so Patroni cannot read the configuration that Carbonio's installer creates", octal)
 	}
 
-	remedy := checks.Fixf("If your security policy allows it, set the umask to 022 until Carbonio is installed, and log "+
+	relax := safecmd.Edit(data.File, `sed -E -i --follow-symlinks '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s`, data.Bits, data.File)
+	remedy := checks.Fixf("If your security policy allows it, set the umask to 022 until Carbonio is installed, and log " +
 		"in again. With this umask, everyone can read the files that the affected users create.").
-		RunHere("%s", safecmd.Edit(data.File,
-			`sed -E -i --follow-symlinks '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s`, data.Bits, data.File))
+		Do(managed.Edit(relax, data.File))
 	return finding.Got("%s in %s", octal, data.File).Want("022").WithRemedy(remedy)
 }

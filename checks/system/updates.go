@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
@@ -104,6 +105,13 @@ func requirePackageDatabase(host checks.Host) error {
 	return errors.New("neither dpkg nor rpm is installed")
 }
 
+// These are the files that the remedies create on Ubuntu.
+const (
+	aptExclusionsPath     = "/etc/apt/apt.conf.d/90carbonio"
+	aptRebootPath         = "/etc/apt/apt.conf.d/91carbonio"
+	needrestartDropInPath = "/etc/needrestart/conf.d/carbonio.conf"
+)
+
 // These remedies keep automatic updates on, but exclude Carbonio or turn off the restarts.
 // A new file is enough for apt, which reads its configuration files in order and appends to lists.
 var (
@@ -112,24 +120,25 @@ var (
 			"them manually."),
 		shell.Sentencef("Limit automatic updates to security updates, which never include Carbonio. Do this only if "+
 			"you plan to install all other updates manually."),
-	)).RunHere("%s", shell.PerOS(
-		writeSettingCommand("/etc/apt/apt.conf.d/90carbonio",
+	)).Do(managed.Edit(shell.PerOS(
+		writeSettingCommand(aptExclusionsPath,
 			`Unattended-Upgrade::Package-Blacklist { "carbonio"; "service-discover"; "postgresql"; "patroni"; };`),
 		safecmd.Edit("/"+dnfAutomaticPath,
 			`sed -i --follow-symlinks -e '/^[ \t]*upgrade_type/d' -e 's/^\[commands\]/&\nupgrade_type = security/' /`+dnfAutomaticPath),
-	)).Repeatable()
+	), aptExclusionsPath, "/"+dnfAutomaticPath)).Repeatable()
 
-	disableRebootRemedy = checks.Fixf("Turn off automatic reboots, but only if you plan to reboot the node manually "+
-		"after kernel updates.").RunHere("%s", shell.PerOS(
-		writeSettingCommand("/etc/apt/apt.conf.d/91carbonio", `Unattended-Upgrade::Automatic-Reboot "false";`),
+	disableRebootRemedy = checks.Fixf("Turn off automatic reboots, but only if you plan to reboot the node manually " +
+		"after kernel updates.").Do(managed.Edit(shell.PerOS(
+		writeSettingCommand(aptRebootPath, `Unattended-Upgrade::Automatic-Reboot "false";`),
 		safecmd.Edit("/"+dnfAutomaticPath,
 			`sed -i --follow-symlinks 's/^[ \t]*reboot[ \t]*=.*/reboot = never/' /`+dnfAutomaticPath),
-	)).Repeatable()
+	), aptRebootPath, "/"+dnfAutomaticPath)).Repeatable()
 
-	disableRestartsRemedy = checks.Fixf("Prevent needrestart from restarting Carbonio's services.").RunHere("%s",
-		writeSettingCommand("/etc/needrestart/conf.d/carbonio.conf",
+	disableRestartsRemedy = checks.Fixf("Prevent needrestart from restarting Carbonio's services.").Do(managed.Edit(
+		writeSettingCommand(needrestartDropInPath,
 			`$nrconf{override_rc}{qr(^(carbonio|service-discover|patroni|postgresql|kafka|zookeeper))} = 0;`),
-	).Repeatable()
+		needrestartDropInPath,
+	)).Repeatable()
 )
 
 // writeSettingCommand returns the commands that write a file with one constant line. An administrator may have created

@@ -34,6 +34,9 @@ func (a setConfigValue) Command() shell.Command {
 	return safecmd.Chain(safecmd.Backup(janusConfigPath), a.editCommand(), shell.Commandf(restartJanusCommand))
 }
 
+// Writes implements [checks.FileAction].
+func (setConfigValue) Writes() []string { return []string{janusConfigPath} }
+
 func (a setConfigValue) editCommand() shell.Command {
 	if a.isSet {
 		return shell.Commandf(`sed -i --follow-symlinks 's/^\s*%[1]s *[=:].*/\t%[1]s = "%[2]s"/' %[3]s`,

@@ -76,6 +76,12 @@ func ZimbraRef(node string) checks.FindingRef {
 	return judged.Ref("system.conflicts", checks.ServiceTarget("Zimbra", node))
 }
 
+// WayOutRef returns the alias of the findings whose fix ends the other use of a node's machine, such as by stopping a web
+// server. These are the only changes that are offered for such a machine.
+func WayOutRef(node string) checks.FindingRef {
+	return judged.Ref("system.conflicts", checks.ServiceTarget("other use", node))
+}
+
 func isNamedBy(finding *checks.Finding, ref checks.FindingRef) bool {
 	return judged.RefOf(finding) == ref || slices.Contains(finding.Aliases, ref)
 }
