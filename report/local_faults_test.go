@@ -63,6 +63,17 @@ func TestRemediesOfSeveralNodes(t *testing.T) {
 		fix(func(node string) checks.Remedy { return remedyHere("hostname " + node).Repeatable() }))
 }
 
+func TestARemarkIsNotRepeatedForEachNode(t *testing.T) {
+	r := localFaultScenario(func(node string) checks.Remedy {
+		return remedyHere("hostname " + node).Then(adviceRemedy("Correct DNS."), checks.Remedy{
+			{Node: "mta1", Run: "uname -n", IdentifiesMachine: true},
+		})
+	}).report(Options{})
+
+	assert.Equal(t, "# on svc1.example.com\nhostname svc1.example.com\n# Correct DNS.\n# on mta1\nuname -n\n"+
+		"# on svc2.example.com\nhostname svc2.example.com", formatRemedies(newDescriber(r).distinctRemedies(r.Findings[:2])))
+}
+
 func TestDifferentMessagesAreDifferentCauses(t *testing.T) {
 	s := localFaultScenario(func(string) checks.Remedy { return nil })
 	s.findings[0].Message = checks.Textf("the clock stands still")

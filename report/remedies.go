@@ -65,10 +65,28 @@ func nodeNeutralRemedy(result Result) checks.Remedy {
 
 // distinctRemedies returns each remedy of the results once, addressed to the nodes that need it.
 func (d describer) distinctRemedies(results []Result) []checks.Remedy {
-	return xslices.Map(groupNodesByRemedy(results, textKey), func(remedy *remedyWithNodes) checks.Remedy {
-		return d.assignRemedyToNodes(remedy.steps, remedy.nodes)
-	})
+	var remedies []checks.Remedy
+	isShown := map[string]bool{}
+	for _, group := range groupNodesByRemedy(results, textKey) {
+		remedy := d.assignRemedyToNodes(group.steps, group.nodes)
+
+		// The remedies of several nodes may end with the same remark about a third one.
+		for len(remedy) > 0 && isRemark(remedy[len(remedy)-1]) && isShown[textKey(remedy[len(remedy)-1:])] {
+			remedy = remedy[:len(remedy)-1]
+		}
+		for i := range remedy {
+			isShown[textKey(remedy[i:i+1])] = true
+		}
+
+		if len(remedy) > 0 {
+			remedies = append(remedies, remedy)
+		}
+	}
+	return remedies
 }
+
+// isRemark reports whether the step is advice, or only shows which machine a node is.
+func isRemark(step checks.Step) bool { return step.Run == "" || step.IdentifiesMachine }
 
 // remediesOfEntry returns the remedies that an entry shows. Units with the same error need the same steps, so only those
 // of the headline are spelled out.

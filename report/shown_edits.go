@@ -18,7 +18,8 @@ func (shown shownEdits) showOnce(check string, remedies []checks.Remedy) []check
 	var references checks.Remedy
 	for _, remedy := range remedies {
 		remedy = slices.DeleteFunc(slices.Clone(remedy), func(step checks.Step) bool {
-			if len(step.Writes()) == 0 {
+			isWithheldEdit := step.Run == "" && step.Automation != nil && step.Automation.Withheld != ""
+			if len(step.Writes()) == 0 && !isWithheldEdit {
 				return false
 			}
 

@@ -42,7 +42,7 @@ var allowedImports = map[string][]string{
 	"internal/journal":      {"checks"},
 	"internal/judged":       {"checks"},
 	"internal/localuser":    {"checks"},
-	"internal/managed":      {"checks"},
+	"internal/managed":      {"checks", "platform/text"},
 	"internal/servicetask":  {"checks"},
 	"internal/meshdef":      {"checks"},
 	"internal/openfiles":    {"checks"},

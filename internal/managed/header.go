@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/platform/text"
 )
 
 // UnknownTool stands for a tool that the file does not name, or that is not in the list of known tools.
@@ -72,7 +73,7 @@ func commentsBetweenEntries(content string) []string {
 	const commentMarks = "#;!%/"
 
 	var comments, words []string
-	for line := range strings.Lines(strings.ToLower(strings.TrimPrefix(content, "\ufeff"))) {
+	for line := range strings.Lines(strings.ToLower(text.ReplaceOddCharacters(content))) {
 		line = strings.TrimSpace(line)
 		isComment := strings.HasPrefix(line, "//") || line != "" && line[0] != '/' && strings.Contains(commentMarks, line[:1])
 
