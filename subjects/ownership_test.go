@@ -225,7 +225,10 @@ func TestSlowActionsDeclareTheFilesThatTheyWrite(t *testing.T) {
 	}
 }
 
-func writesFile(task checks.Task) bool { return task.Args["path"] != nil || task.Args["dest"] != nil }
+// writesFile reports whether the task changes the content of a file. The module "file" changes only modes and directories.
+func writesFile(task checks.Task) bool {
+	return task.Module != "ansible.builtin.file" && (task.Args["path"] != nil || task.Args["dest"] != nil)
+}
 
 func TestSlowNoFixChangesAMachineOutsideCarbonioGroups(t *testing.T) {
 	suite := programSuite(t)
