@@ -65,9 +65,8 @@ func TestRemediesOfSeveralNodes(t *testing.T) {
 
 func TestARemarkIsNotRepeatedForEachNode(t *testing.T) {
 	r := localFaultScenario(func(node string) checks.Remedy {
-		return remedyHere("hostname " + node).Then(adviceRemedy("Correct DNS."), checks.Remedy{
-			{Node: "mta1", Run: "uname -n", IdentifiesMachine: true},
-		})
+		identify := checks.Remedy{{Node: "mta1", Run: "uname -n", IdentifiesMachine: true}}
+		return remedyHere("hostname "+node).Then(adviceRemedy("Correct DNS."), identify)
 	}).report(Options{})
 
 	assert.Equal(t, "# on svc1.example.com\nhostname svc1.example.com\n# Correct DNS.\n# on mta1\nuname -n\n"+
