@@ -70,7 +70,6 @@ var harmlessCommands = []reviewedCommand{
 	{`carbonio prov mcf -`, "it removes only the value that it names"},
 	{`.* > "\$\(mktemp `, "the file has just been created"},
 	{`find /var/tmp/ -maxdepth 1 -type f -name \S+ ! -newermt \S+ -delete$`, "a stale lock file of habeat, unless it has been written since"},
-	{`sed -E -i .* /etc/(cloud/cloud.cfg|nsswitch.conf)$`, "it comments out one line, or reorders one that the finding shows"},
 	{`consul force-leave `, "the member is no server, and its node has rejoined under another name"},
 	{`/opt/zextras/common/bin/ldapmodify .* -D cn=config -W$`, "it changes single settings that the finding names"},
 	{`/opt/zextras/common/sbin/postmap `, "it rebuilds an index that Postfix cannot open from its source file"},

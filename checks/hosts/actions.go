@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 )
 
 // A substitution replaces a pattern in each line of a file.
@@ -28,7 +29,7 @@ func (a substitution) Writes() []string { return []string{a.path} }
 // Command implements [checks.Action].
 func (a substitution) Command() shell.Command {
 	script := shell.Quote("s/" + a.pattern + "/" + a.replacement + "/")
-	return shell.Commandf("sed -E -i --follow-symlinks %s %s", script, a.path)
+	return safecmd.Edit(a.path, "sed -E -i --follow-symlinks %s %s", script, a.path)
 }
 
 // Automation implements [checks.AutomatableAction].

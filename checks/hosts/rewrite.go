@@ -31,7 +31,12 @@ type rewriteHosts struct {
 }
 
 // Writes implements [checks.FileAction].
-func (rewriteHosts) Writes() []string { return []string{hostsPath} }
+func (a rewriteHosts) Writes() []string {
+	if a.draft.renamesMachine() {
+		return append([]string{hostsPath}, a.rename().Writes()...)
+	}
+	return []string{hostsPath}
+}
 
 // Command implements [checks.Action]. It is empty if it would be too long for a report.
 //
@@ -42,7 +47,7 @@ func (a rewriteHosts) Command() shell.Command {
 		create = shell.Commandf("(umask 022; touch %s)", hostsPath)
 	}
 	if a.draft.renamesMachine() {
-		rename = fix.SetHostname{Name: a.observed.Vantage}.Command()
+		rename = a.rename().Command()
 	}
 
 	steps := shell.Join(" &&\n    ", rename, safecmd.Backup(hostsPath), writeCommand(a.draft.diff(a.changes)))
