@@ -80,8 +80,9 @@ var nodeEntriesCheck = &checks.Check{
 var duplicatesCheck = &checks.Check{
 	ID:    "hosts.duplicates",
 	Title: "Each name has one address, and each node has a different address",
-	Why: "If a name has two addresses, some connections go to the wrong machine. Most programs use the first address " +
-		"in the file, but some may use the second.",
+	Why: "If a name is on two lines, programs can get a wrong address, or two where they expect one. Most programs use " +
+		"the first address in the file, but some may use the second. Carbonio's manual passes the output of hostname -i " +
+		"to the setup of Consul, which takes one address.",
 	Manual: "awk '!/^[[:space:]]*#/ {for (i = 2; i <= NF; i++) print $i}' /etc/hosts | sort | uniq -d",
 	Remedy: checks.Fixf("Keep one line for each node in /etc/hosts, and comment out the duplicate lines."),
 	Sources: []platform.Source{

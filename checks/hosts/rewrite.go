@@ -183,6 +183,8 @@ func (d lineDiff) describe() []string {
 	switch {
 	case d.isAddition():
 		return []string{"+ " + d.after}
+	case d.isRepetition:
+		return []string{before + " (a repetition)"}
 	case d.after == "":
 		return []string{before}
 	case d.movesComment:
