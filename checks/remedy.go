@@ -86,7 +86,9 @@ func (r Remedy) RunOn(node string, format shell.Format, args ...any) Remedy {
 func (r Remedy) Do(action Action) Remedy { return r.withAction(Step{Here: true}, action) }
 
 // DoOn returns r followed by an action that a person carries out on the named node.
-func (r Remedy) DoOn(node string, action Action) Remedy { return r.withAction(Step{Node: node}, action) }
+func (r Remedy) DoOn(node string, action Action) Remedy {
+	return r.withAction(Step{Node: node}, action)
+}
 
 // Automate is like [Remedy.Do], but also proposes the action for the generated playbook.
 // The action must fix the fault on its own node, stop nothing and need no decision.
