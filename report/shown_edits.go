@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 )
 
 // shownEdits remembers the edits of files that a page has shown, each with the check under which it stands. Several
@@ -15,7 +16,7 @@ type editOnNode struct{ node, text string }
 // showOnce returns the remedies of a check's entry, with one sentence in place of the edits that were shown before.
 func (shown shownEdits) showOnce(check string, remedies []checks.Remedy) []checks.Remedy {
 	var kept []checks.Remedy
-	var references checks.Remedy
+	var earlierChecks []string
 	for _, remedy := range remedies {
 		remedy = slices.DeleteFunc(slices.Clone(remedy), func(step checks.Step) bool {
 			isWithheldEdit := step.Run == "" && step.Automation != nil && step.Automation.Withheld != ""
@@ -30,9 +31,8 @@ func (shown shownEdits) showOnce(check string, remedies []checks.Remedy) []check
 				return false
 			}
 
-			reference := checks.Step{Advice: "The fix under " + earlier + " above also corrects this."}
-			if !slices.Contains(references, reference) {
-				references = append(references, reference)
+			if !slices.Contains(earlierChecks, earlier) {
+				earlierChecks = append(earlierChecks, earlier)
 			}
 			return true
 		})
@@ -42,8 +42,13 @@ func (shown shownEdits) showOnce(check string, remedies []checks.Remedy) []check
 		}
 	}
 
-	if len(references) > 0 {
-		kept = slices.Insert(kept, 0, references)
+	if len(earlierChecks) == 0 {
+		return kept
 	}
-	return kept
+
+	reference := "The fix under " + english.ListUpTo(earlierChecks, maxNamesInList) + " above also corrects this."
+	if len(kept) > 0 {
+		reference = "Besides the fix under " + english.ListUpTo(earlierChecks, maxNamesInList) + " above, do the following."
+	}
+	return slices.Insert(kept, 0, checks.Remedy{{Advice: reference}})
 }

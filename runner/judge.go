@@ -54,6 +54,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	waiverWarnings := c.applyWaivers()
 	waiveSymptoms(c.findings)
 	preinstall.BlameUnfitMachines(c.run.Scope, c.findings)
+	c.findings = preinstall.BlameUngroupedMachines(c.run.Scope, c.findings)
 	findings := attributeRootCauses(c.findings, checks.Waivers.Value(run.Scope))
 	attributeWithdrawnPromises(findings)
 	listCausesOfOutages(findings)

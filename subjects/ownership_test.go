@@ -88,6 +88,7 @@ func (m usedMachine) fixes(t *testing.T) string {
 		systemObservation(t, ownNode, "processes", []string{}),
 		systemObservation(t, ownNode, "sockets", append([]checks.Listener{}, m.listeners...)),
 		systemObservation(t, ownNode, "managed-files", m.managed),
+		{Subject: "inventory", Kind: "folder", Vantage: ownNode, Data: []byte("{}")},
 	}}).Findings {
 		fixes = append(fixes, finding.Remedy.String())
 	}
@@ -247,4 +248,15 @@ func TestSlowNoFixChangesAMachineOutsideCarbonioGroups(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestAnUnpreparedHostInNoGroupIsOneProblemOfTheInventory(t *testing.T) {
+	selected := []string{"inventory.groups"}
+
+	fixes := usedMachine{group: "backup", selected: selected}.fixes(t)
+	require.Contains(t, fixes, "Remove "+ownNode+" from this inventory")
+	require.NotContains(t, fixes, "locale")
+
+	fixes = usedMachine{group: "backup", selected: selected, waived: selected}.fixes(t)
+	require.Contains(t, fixes, "locale", "a waiver for the inventory hides no problem of the machine")
 }

@@ -19,6 +19,8 @@ type startTimeService struct {
 	// Package is installed first, unless it is empty.
 	Package string
 	Unit    string
+	// IsMasked is set if the unit must be unmasked first. Somebody has masked it, so that is no task.
+	IsMasked bool
 }
 
 // Command implements [checks.Action]. It is a single line, so that it can be commented out.
@@ -27,15 +29,22 @@ func (a startTimeService) Command() shell.Command {
 		return shell.Commandf("timedatectl set-ntp true")
 	}
 
-	var install shell.Command
-	if a.Package != "" {
-		install = fix.InstallPackage{Name: a.Package}.Command()
+	var prepare shell.Command
+	switch {
+	case a.Package != "":
+		prepare = fix.InstallPackage{Name: a.Package}.Command()
+	case a.IsMasked:
+		prepare = shell.Commandf("systemctl unmask %s", a.Unit)
 	}
-	return shell.Join(" && ", install, fix.EnableUnit{Unit: a.Unit, Now: true}.Command())
+	return shell.Join(" && ", prepare, fix.EnableUnit{Unit: a.Unit, Now: true}.Command())
 }
 
 // Automation implements [checks.AutomatableAction].
 func (a startTimeService) Automation() checks.Automation {
+	if a.IsMasked {
+		return checks.Automation{}
+	}
+
 	var tasks []checks.Task
 	if a.Package != "" {
 		tasks = fix.InstallPackage{Name: a.Package}.Automation().Tasks

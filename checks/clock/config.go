@@ -60,6 +60,8 @@ func parseServers(names []string) ([]timeServer, error) {
 
 // timeServiceConfig holds the time sources that a time service is configured with, and any problems in its files.
 type timeServiceConfig struct {
+	// MaskedUnit is the service's unit, if it is installed but masked.
+	MaskedUnit string `json:"masked_unit,omitempty"`
 	// Service is the time service that reads this configuration. It is empty if no service is known to be in use.
 	Service string `json:"service,omitempty"`
 	// File is the first file that names a time source. It is empty if no file does.
@@ -159,6 +161,9 @@ func readActiveConfig(host checks.Host, running []string) timeServiceConfig {
 	for _, service := range candidateTimeServices(host, running) {
 		config := service.readConfig(host)
 		config.Service = service.name
+		if i := slices.IndexFunc(service.units, func(unit string) bool { return isUnitInstalledButMasked(host, unit) }); i >= 0 {
+			config.MaskedUnit = service.units[i]
+		}
 		if config.hasSourceOrProblem() {
 			return config
 		}
@@ -170,8 +175,8 @@ func readActiveConfig(host checks.Host, running []string) timeServiceConfig {
 }
 
 // candidateTimeServices returns the time services that may be in use. It returns the running services if there are any,
-// or else the services that systemd starts at boot, or else the installed ones. That keeps the leftover configuration of
-// a removed service from being read. On a system without systemd's units, all supported services are candidates.
+// or else the services that systemd starts at boot, or else the installed ones, masked ones last. That keeps the leftover
+// configuration of a removed service from being read. Without systemd's units, all supported services are candidates.
 func candidateTimeServices(host checks.Host, running []string) []timeService {
 	// The PTP service phc2sys does not count as a running time service here, because it reads no NTP configuration
 	// file.
@@ -190,18 +195,30 @@ func candidateTimeServices(host checks.Host, running []string) []timeService {
 	if enabled := servicesWithUnit(isUnitEnabled); len(enabled) > 0 {
 		return enabled
 	}
-	if installed := servicesWithUnit(isUnitInstalled); len(installed) > 0 || isUnitInstalled(host, "systemd-journald.service") {
+	if installed := servicesWithUnit(isUnitInstalled); len(installed) > 0 {
 		return installed
+	}
+	if isUnitInstalled(host, "systemd-journald.service") {
+		return servicesWithUnit(isUnitInstalledButMasked)
 	}
 	return timeServicesByPrecedence
 }
 
-// unitDirs are the directories of systemd's units. Errors in reading them are ignored, because every user may read them.
-var unitDirs = []string{"etc/systemd/system", "usr/lib/systemd/system", "lib/systemd/system"}
+// These are the directories of systemd's units. Errors in reading them are ignored, because every user may read them.
+var (
+	packagedUnitDirs = []string{"usr/lib/systemd/system", "lib/systemd/system"}
+	unitDirs         = append([]string{"etc/systemd/system"}, packagedUnitDirs...)
+)
 
 // isUnitInstalled reports whether the unit has a file, and is not masked.
 func isUnitInstalled(host checks.Host, unit string) bool {
 	return !isUnitMasked(host, unit) && slices.ContainsFunc(unitDirs, func(dir string) bool { return leadsToFile(host, dir+"/"+unit) })
+}
+
+// isUnitInstalledButMasked reports whether a package has the unit, and it is masked. Debian also masks the units of a
+// removed package, but their files are gone.
+func isUnitInstalledButMasked(host checks.Host, unit string) bool {
+	return isUnitMasked(host, unit) && slices.ContainsFunc(packagedUnitDirs, func(dir string) bool { return leadsToFile(host, dir+"/"+unit) })
 }
 
 func isUnitMasked(host checks.Host, unit string) bool {

@@ -247,6 +247,26 @@ func TestRemovedServiceIsNotRead(t *testing.T) {
 	require.Empty(t, read().Service, "no time service is installed")
 }
 
+func TestMaskedServiceIsNotReplaced(t *testing.T) {
+	const unit = "systemd-timesyncd.service"
+	files := fstest.MapFS{
+		"etc/systemd/timesyncd.conf":                      {Data: []byte("[Time]\nNTP=office.example.com\n")},
+		"etc/systemd/system/" + unit:                      {Data: []byte("/dev/null"), Mode: fs.ModeSymlink},
+		"usr/lib/systemd/system/" + unit:                  {},
+		"usr/lib/systemd/system/systemd-journald.service": {},
+	}
+	node := nodeClock{hasConfirmedTime: true}
+	node.machine.Config = readActiveConfig(checks.Host{Files: files}, nil)
+	require.Equal(t, "/etc/systemd/timesyncd.conf", node.machine.Config.File)
+
+	step := node.startServiceRemedy()[0]
+	require.Equal(t, "systemctl unmask "+unit+" && systemctl enable --now "+unit, step.Run)
+	require.Nil(t, step.Automation)
+
+	delete(files, "usr/lib/systemd/system/"+unit)
+	require.Empty(t, readActiveConfig(checks.Host{Files: files}, nil).MaskedUnit, "Debian masks the unit of a removed package")
+}
+
 func TestStartedServiceIsVerified(t *testing.T) {
 	for _, action := range []startTimeService{{}, {Package: "chrony", Unit: "chrony.service"}} {
 		tasks := action.Automation().Tasks

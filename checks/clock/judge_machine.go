@@ -57,7 +57,12 @@ func judgeTimeService(node nodeClock) checks.Finding {
 	if node.mayLackSynchronization() {
 		verdict = timeServiceCheck.Warn
 	}
-	return verdict(node.basis, node.name, "no time service is running").
+
+	var reason checks.Text
+	if unit := node.machine.Config.MaskedUnit; unit != "" {
+		reason = checks.Textf(", because %s is masked", unit)
+	}
+	return verdict(node.basis, node.name, "no time service is running%s", reason).
 		Got("no chronyd, systemd-timesyncd or ntpd process").
 		Want("NTP service: active").
 		WithRemedy(node.startServiceRemedy())

@@ -41,6 +41,9 @@ func (n nodeClock) stopCarbonioClause() string {
 // CanNTP shows that systemd knows a time service. Otherwise it enables the configured ntpd, or installs chrony.
 func (n nodeClock) startServiceAction() startTimeService {
 	switch {
+	case n.machine.Config.MaskedUnit != "":
+		// Installing chrony would remove this service, and with it the servers that somebody has chosen.
+		return startTimeService{Unit: n.machine.Config.MaskedUnit, IsMasked: true}
 	case n.machine.Timedatectl["CanNTP"] == "yes":
 		return startTimeService{}
 	case n.machine.Config.Service == "ntpd":

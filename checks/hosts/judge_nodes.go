@@ -83,6 +83,9 @@ func isSingleCorrectLine(lines []platform.HostsLine, name string, addresses []ne
 // The argument actual holds the addresses of that node's interfaces, or nil if the node was not probed.
 func (f nodeHostsFile) judgeNode(node platform.Node, actual []netip.Addr) checks.Finding {
 	lines := f.lookup(node.Name)
+	if len(lines) == 0 && f.isOutsideCarbonioGroups(node) {
+		return nodeEntriesCheck.Skip(f, node.Name, "%s needs no line in %s, because it is in no Carbonio group", node.Name, hostsPath)
+	}
 	if len(lines) == 0 && !f.needsLine(node) {
 		return nodeEntriesCheck.Skip(f, node.Name, "%s is not in %s, but DNS or the configuration gives its address as %s", node.Name, hostsPath, node.Address)
 	}
@@ -114,7 +117,13 @@ func (f nodeHostsFile) judgeNode(node platform.Node, actual []netip.Addr) checks
 // needsLine reports whether the file must list a node. A peer that a discovery found needs no line if its address is
 // known anyway, from DNS or from the configuration, because the platform evidently runs that way.
 func (f nodeHostsFile) needsLine(node platform.Node) bool {
-	return f.scope.Topology.Discovery == nil || !node.Address.IsValid() || f.isOwningNode(node.Name)
+	isFoundAnyway := f.scope.Topology.Discovery != nil && node.Address.IsValid() && !f.isOwningNode(node.Name)
+	return !isFoundAnyway && !f.isOutsideCarbonioGroups(node)
+}
+
+// isOutsideCarbonioGroups reports whether the inventory lists another host, but gives it no component.
+func (f nodeHostsFile) isOutsideCarbonioGroups(node platform.Node) bool {
+	return f.scope.Topology.Inventory != nil && len(node.Components) == 0 && !f.isOwningNode(node.Name)
 }
 
 // unresolvedPeerRemedy returns the remedy for a node that Carbonio's configuration names, but that has no address.

@@ -123,3 +123,22 @@ func TestIsSingleCorrectLine(t *testing.T) {
 		require.Equal(t, want, isSingleCorrectLine(platform.ParseHosts(line), "core.example.com", addresses), line)
 	}
 }
+
+func TestAHostInNoCarbonioGroupNeedsNoLine(t *testing.T) {
+	text := "[mtaServers]\ncore.example.com\nmta2.example.com\n[backup]\nbackup.example.com\n"
+	inventory, err := platform.ParseInventory("inventory", strings.NewReader(text))
+	require.NoError(t, err)
+	scope := coreScope()
+	scope.Topology = inventory.Topology()
+
+	statuses := map[string]checks.Status{}
+	findings, _ := checkstest.RunJudge(Module, scope, coreObservations(t, localLine+coreLine))
+	for _, finding := range findings {
+		if finding.Check == nodeEntriesCheck {
+			statuses[finding.Target] = finding.Status
+		}
+	}
+	require.Equal(t, map[string]checks.Status{
+		"core.example.com": checks.Pass, "mta2.example.com": checks.Fail, "backup.example.com": checks.Skip,
+	}, statuses)
+}

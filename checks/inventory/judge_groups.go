@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/preinstall"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -148,6 +149,7 @@ func (l *linter) judgeCustomGroup(group platform.InventoryGroup) {
 		"%s is in %s%s but in no Carbonio group, so Carbonio's installer runs on it without installing a component",
 		unassigned[0], target, hint).
 		Got("%s", strings.Join(unassigned, ", ")).
+		WithAliases(xslices.Map(unassigned, preinstall.UngroupedRef)...).
 		WithRemedy(checks.Fixf("Add the hosts to the groups for their components, or remove them from this inventory.")))
 }
 

@@ -77,8 +77,9 @@ func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.
 		return pass
 	}
 
-	remedy := checks.Fixf("Reset the locale in the shell that you connect from, because SSH forwards the locale to the " +
-		"node. Then use that shell to log in again or to run Carbonio's installer.").
+	remedy := checks.Fixf("If the node's locale has just been changed, log in again, because a session keeps the locale " +
+		"that it began with. Ansible reuses its sessions until they have been idle for a minute. Otherwise SSH has forwarded " +
+		"the locale, so reset it in the shell that you connect from, and log in or run Carbonio's installer from there.").
 		Run(`unset LANGUAGE "${!LC_@}"` + "\nexport LANG=en_US.UTF-8")
 	return localeCheck.Warn(result, result.Vantage, "this SSH session uses a locale other than en_US.UTF-8"+refused).
 		Got("%s=%s", key, result.data.Login[key]).

@@ -1,7 +1,7 @@
 package main
 
-// These tests judge recordings of five real machines with all subjects, and examine the generated playbook.
-// For each recording, version 0.3.0 wrote a playbook that did harm or that nobody could review.
+// These tests judge recordings of real machines, and examine the screen and the generated playbook.
+// For each recording, a release offered fixes that did harm or that nobody could review.
 
 import (
 	"archive/tar"
@@ -174,4 +174,35 @@ func TestTheScreenShowsOneHostsFixForEachNode(t *testing.T) {
 
 	assert.Equal(t, len(recording.hosts), strings.Count(recording.screen, "case $(cut "))
 	assert.Contains(t, recording.screen, "above also corrects this.")
+}
+
+// The inventory also lists backup1, a stock machine, in [backup].
+func TestRecordingOtherServer(t *testing.T) {
+	recording := judgeRecording(t, "other-server")
+
+	assert.Empty(t, recording.hosts)
+	assert.Contains(t, recording.screen, "1 problem, 1 warning")
+	assert.NotContains(t, recording.screen, "hostnamectl")
+}
+
+// The own line of svc1 is in its /etc/hosts twice.
+func TestRecordingTwice(t *testing.T) {
+	recording := judgeRecording(t, "twice")
+
+	assert.Equal(t, []string{"svc1.example.com"}, recording.hosts)
+	assert.Contains(t, recording.screen, "hosts.duplicates svc1.example.com is on 2 lines")
+}
+
+// The machines are stock, and DNS still gives mta1 the address of its predecessor.
+func TestRecordingEmptyCommand(t *testing.T) {
+	recording := judgeRecording(t, "empty-command")
+
+	assert.Equal(t, []string{"mbox1.example.com", "svc1.example.com"}, recording.hosts)
+	assert.Empty(t, recording.changesWith("mta1.example.com"))
+	assert.NotContains(t, recording.screen, "executable=")
+}
+
+// The machines are healthy, and the inventory also lists localhost.
+func TestRecordingLocalhost(t *testing.T) {
+	assert.Contains(t, judgeRecording(t, "localhost").screen, "PASSED")
 }
