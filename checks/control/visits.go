@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/xslices"
 )
@@ -112,7 +113,10 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 	// The remedy enables pipelining, because the run that failed used it.
 	remedy := visit.ansibleRemedy(checks.Fixf("Find out where Ansible fails."), node,
 		"-e ansible_pipelining=true -m ping -vvv")
-	return finding.CausedBy(connection.DownNodeRefs(node)...).CausedBy(checks.HostsEntryRef(node)).WithRemedy(remedy)
+	return finding.
+		CausedBy(connection.DownNodeRefs(node)...).
+		CausedBy(checks.HostsEntryRef(node), judged.SharedMachineRef(node)).
+		WithRemedy(remedy)
 }
 
 // ansibleRemedy returns the sentence followed by a command that runs an Ansible module on the hosts, with the options

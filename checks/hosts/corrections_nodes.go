@@ -149,6 +149,9 @@ func (f nodeHostsFile) correctAddress(node platform.Node, line platform.HostsLin
 		return advise(checks.Fixf("Find out which address %s should have. If %s is correct, restore that address on the node, "+
 			"and check whether a network interface is down. Otherwise, correct the line in /etc/hosts.", node.Name, line.Address).
 			RunOn(node.Name, "ip -br -4 address").Repeatable())
+	case len(otherNamesOnLine(line, node.Name)) > 0 && slices.ContainsFunc(f.lookup(node.Name), isRight):
+		return advise(checks.Fixf("/etc/hosts lists %s twice. Remove that name and its short form from the line for %s, and "+
+			"keep the line for %s. If the other names belong to the same node, move them there.", node.Name, line.Address, identity.Address))
 	case len(otherNamesOnLine(line, node.Name)) > 0:
 		return advise(checks.Fixf("In /etc/hosts, move %s to a line with the address %s. If other names on the old line "+
 			"belong to the same node, move them too.", node.Name, identity.Address))

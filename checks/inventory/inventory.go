@@ -96,7 +96,7 @@ var kafkaBrokerIDsCheck = &checks.Check{
 var hostNamesCheck = &checks.Check{
 	ID:      "inventory.hosts",
 	Title:   "Every hostname is fully qualified, spelled consistently and listed once per group",
-	Why:     "A wrong hostname in the inventory ends up in the certificates and in the Consul and Kafka configuration.",
+	Why:     "Carbonio's installer runs on every host of the inventory, and puts its name into certificates, Consul and Kafka.",
 	Manual:  "ansible all -i carbonio-inventory --list-hosts",
 	Remedy:  checks.Fixf("In the inventory, use the node's fully qualified hostname."),
 	Sources: []platform.Source{platform.SourceManualPreliminaries.WithDetail("naming"), valueValidationSource},

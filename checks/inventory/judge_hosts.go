@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judged"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -106,6 +107,7 @@ func (l *linter) judgeSharedAddresses() {
 			"%s has the same ansible_host as %s, so both would be installed on one machine", node.Name, other).
 			Got("%s", address).
 			Want("a different address for each host").
+			WithAliases(judged.SharedMachineRef(node.Name), judged.SharedMachineRef(other)).
 			WithRemedy(checks.Fixf("In the inventory, correct the ansible_host value that is wrong.")))
 	}
 }

@@ -27,6 +27,8 @@ type addRepository struct {
 	// key installs the key that the entry names. apt fails on an entry without its key, so the entry is added only if
 	// that has succeeded.
 	key sequence
+	// guard is set for apt.
+	guard newEntryGuard
 }
 
 // Writes implements [checks.FileAction].
@@ -37,6 +39,7 @@ func (a addRepository) Command() shell.Command {
 	if a.appends {
 		return safecmd.Chain(
 			shell.Commandf("! grep -qxF %s %s", a.lines[0], a.path),
+			a.guard.command(),
 			a.key.Command(),
 			// The entry starts a new line even if the file lacks its final newline.
 			shell.Commandf(`printf '\n%%s\n' %s >> %s`, a.lines, a.path),
@@ -45,6 +48,7 @@ func (a addRepository) Command() shell.Command {
 
 	return safecmd.Chain(
 		shell.Commandf("test ! -s %s", a.path),
+		a.guard.command(),
 		a.key.Command(),
 		shell.Commandf(`printf '%%s\n' %s \`+"\n  > %s && chmod 644 %[2]s", a.lines, a.path),
 	)
@@ -64,7 +68,7 @@ func (a addRepository) Automation() checks.Automation {
 	}
 	write.Tasks[0].Name = "Add the repository"
 
-	write.Tasks = slices.Concat(a.key.Automation().Tasks, write.Tasks)
+	write.Tasks = slices.Concat(a.guard.tasks(), a.key.Automation().Tasks, write.Tasks)
 	write.OnlyBeforeInstallation = true
 	return write
 }
@@ -90,9 +94,12 @@ func (n nodeSources) addCarbonioRepository() addRepository {
 // keyring and the codename.
 func (n nodeSources) addAptRepository(vendor vendor, file, lineFormat string) addRepository {
 	keyringPath, provideKey := n.provideKey(vendor)
+	line := fmt.Sprintf(lineFormat, keyringPath, n.osRelease)
+
 	return addRepository{
 		path:    file,
-		lines:   []string{fmt.Sprintf(lineFormat, keyringPath, n.osRelease)},
+		lines:   []string{line},
+		guard:   n.guardAgainstNewEntries(file, line),
 		appends: n.hasContent(file),
 		key:     provideKey,
 	}

@@ -155,7 +155,7 @@ func TestRecordingShortNameTwice(t *testing.T) {
 func TestRecordingStock(t *testing.T) {
 	recording := judgeRecording(t, "stock")
 
-	assert.Len(t, recording.tasks, 14)
+	assert.Len(t, recording.tasks, 16)
 	assert.LessOrEqual(t, len(recording.changesWith("tags:[hosts")), 5)
 	assert.Len(t, recording.changesWith("ansible.builtin.hostname"), 2, "system.hostname and hosts.self each work alone")
 	assert.Len(t, recording.changesWith("/etc/cloud/"), 1)

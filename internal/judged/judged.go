@@ -70,3 +70,8 @@ func OwnAddressCauses(scope checks.Scope, node string) []checks.FindingRef {
 func HasTimedOut(finding *checks.Finding) bool {
 	return finding.Status == checks.Unknown && finding.ErrorCode == checks.CodeTimeout
 }
+
+// SharedMachineRef returns the alias of the failure that the inventory leads to a node's machine under two names.
+func SharedMachineRef(node string) checks.FindingRef {
+	return Ref("inventory.hosts", checks.ServiceTarget("shared machine", node))
+}
