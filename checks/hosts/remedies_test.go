@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -159,4 +160,25 @@ func TestNoLineIsWrittenWithoutAFullName(t *testing.T) {
 				finding.Remedy)
 		}
 	}
+}
+
+// The warning that a waiver expires has the check and the target of the waived problem.
+func TestAProblemWhoseWaiverExpiresSoonIsNotFixed(t *testing.T) {
+	var until checks.Date
+	require.NoError(t, until.UnmarshalText([]byte("2027-01-05")))
+
+	run := runner.MergedRun{Scope: coreScope(), Observations: coreObservations(t, "10.0.0.2 mbox1.example.com\n10.0.0.1 core core.example.com\n")}
+	run.Run.Started = time.Date(2027, time.January, 1, 0, 0, 0, 0, time.UTC)
+	run.Scope.Settings = checks.Settings{checks.Waivers.Key: []checks.Waiver{
+		{Check: ownHostnameCheck.ID, Target: "core.example.com", Accept: checks.Fail, Reason: "known", Until: until},
+	}}
+	suite, err := checks.Assemble(Module)
+	require.NoError(t, err)
+
+	var commands string
+	for _, finding := range runner.Judge(suite, run).Findings {
+		commands += strings.Join(xslices.Map(finding.Remedy, func(step checks.Step) string { return step.Run }), "\n")
+	}
+	require.Contains(t, commands, "127.0.0.1 localhost")
+	require.NotContains(t, commands, "core.example.com")
 }
