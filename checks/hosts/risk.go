@@ -33,12 +33,10 @@ func (f nodeHostsFile) cautionFor(e edit) string {
 	addresses := f.nodeAddresses(e.entry)
 	for _, written := range addresses {
 		identity := f.scope.Identity(written.Node)
-		isReachedToday := f.scope.Node(written.Node).Address.IsGlobalUnicast()
-
 		switch {
 		case identity.Conflict != "" && !e.isAddition():
 			return nameedit.SettleFirst(written.Node)
-		case !identity.IsConfirmed && !f.isOwningNode(written.Node) && isReachedToday:
+		case !identity.IsConfirmed && !f.isOwningNode(written.Node) && f.isReachedToday(written.Node):
 			// Behind NAT, a peer's own address may be out of this node's reach.
 			return fmt.Sprintf("Make the following change only if this node reaches %s at %s.", written.Node, written.Address)
 		}
@@ -49,6 +47,11 @@ func (f nodeHostsFile) cautionFor(e edit) string {
 		return ""
 	}
 	return nameedit.Caution(f.scope, f.Vantage)
+}
+
+// isReachedToday reports whether the platform already knows a node by an address that other machines can use.
+func (f nodeHostsFile) isReachedToday(name string) bool {
+	return f.scope.Node(name).Address.IsGlobalUnicast()
 }
 
 func isConfirmed(scope checks.Scope, written checks.NodeAddress) bool {
