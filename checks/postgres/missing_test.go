@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"io"
+	"io/fs"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -102,6 +103,14 @@ func TestBootstrapRecordIsAbsentOnlyIfConsulSaysSo(t *testing.T) {
 			assert.Equal(t, []string{"of-the-connector"}, registered)
 		})
 	}
+}
+
+func TestUnreadableTokenIsNotTakenForAMissingConnector(t *testing.T) {
+	files := checkstest.FakeFiles(map[string]string{"etc/carbonio/files-db/service-discover/token": "of-the-connector\n"})
+	host := checks.Host{Files: checkstest.DenyingFS{MapFS: files}, Network: checkstest.FakeNetwork{}}
+
+	_, err := observeBootstraps(t.Context(), host, parameterlessTarget{})
+	require.ErrorIs(t, err, fs.ErrPermission)
 }
 
 func TestOtherClusterIsNamed(t *testing.T) {
