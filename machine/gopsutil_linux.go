@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
 // maxHangingStatfsCalls limits the calls of statfs that may hang on dead mounts at the same time.
@@ -139,7 +140,27 @@ func (m localMachine) Usage(ctx context.Context, path string) (checks.Usage, err
 
 // Listeners returns the listening TCP sockets and the unconnected UDP sockets.
 // It leaves out the sockets of this process, which belong to other probes.
+//
+// gopsutil reads the descriptors of all processes before the kernel's list of sockets, so a socket that is opened in
+// between seems to have no owner. It may be one of ours, so only a second reading decides about it.
 func (localMachine) Listeners(ctx context.Context) ([]checks.Listener, error) {
+	hasOwner := func(listener checks.Listener) bool { return listener.PID != 0 }
+
+	first, err := readListeners(ctx)
+	if err != nil || xslices.All(first, hasOwner) {
+		return first, err
+	}
+
+	wasOwnerless := map[checks.Listener]bool{}
+	for _, listener := range first {
+		wasOwnerless[listener] = !hasOwner(listener)
+	}
+
+	second, err := readListeners(ctx)
+	return xslices.Filter(second, func(listener checks.Listener) bool { return hasOwner(listener) || wasOwnerless[listener] }), err
+}
+
+func readListeners(ctx context.Context) ([]checks.Listener, error) {
 	sockets, err := psnet.ConnectionsWithoutUidsWithContext(ctx, "inet")
 	if err != nil {
 		return nil, err

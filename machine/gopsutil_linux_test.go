@@ -10,11 +10,15 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
 // holdSocketsVariable is the environment variable that makes TestHoldSockets act as the subprocess of TestListeners.
@@ -72,6 +76,32 @@ func TestListeners(t *testing.T) {
 	for _, l := range got {
 		require.False(t, l.Protocol == "udp" && l.Port == connected && l.PID == cmd.Process.Pid, "a connected socket waits for nobody: %v", l)
 		require.NotEqual(t, os.Getpid(), l.PID, "our own socket: %v", l)
+	}
+}
+
+// With --listen, this process opens Carbonio's ports while it looks for programs that occupy them.
+func TestSocketsThatWeOpenMeanwhileAreNoListeners(t *testing.T) {
+	const socketCount = 500
+	address := netip.MustParseAddr("127.47.0.1")
+
+	var opener sync.WaitGroup
+	defer opener.Wait()
+
+	var areAllOpen atomic.Bool
+
+	opener.Go(func() {
+		for range socketCount {
+			if socket, err := net.ListenUDP("udp4", &net.UDPAddr{IP: address.AsSlice()}); assert.NoError(t, err) {
+				t.Cleanup(func() { socket.Close() })
+			}
+		}
+		areAllOpen.Store(true)
+	})
+
+	for !areAllOpen.Load() {
+		listeners, err := newLocalMachine().Listeners(t.Context())
+		require.NoError(t, err)
+		require.Empty(t, xslices.Filter(listeners, func(l checks.Listener) bool { return l.Address == address }))
 	}
 }
 
