@@ -74,8 +74,14 @@ func pythonPattern(pattern string) string { return strings.ReplaceAll(pattern, `
 
 func escapeSedDelimiter(script string) string { return strings.ReplaceAll(script, "%", `\%`) }
 
+// sedCommand returns the commands that back up a file and run a script on it, unless the script would change nothing.
 func sedCommand(file, script string) shell.Command {
-	return safecmd.Edit(file, "sed -E -i --follow-symlinks %s %s", shell.Quote(script), file)
+	return safecmd.Chain(
+		shell.Commandf("script=%s", shell.Quote(script)),
+		safecmd.Unless(shell.Commandf(`sed -E "$script" %s | cmp -s - %[1]s`, file),
+			safecmd.Backup(file),
+			shell.Commandf(`sed -E -i --follow-symlinks "$script" %s`, file)),
+	)
 }
 
 // textPattern returns a pattern that matches recorded text in its file.

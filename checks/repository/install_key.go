@@ -83,9 +83,9 @@ func (a installKey) Command() shell.Command {
 	download := "/var/cache/apt/archives/partial/" + name + ".asc"
 	candidate := "/var/cache/apt/" + name + ".key"
 
-	write := shell.Commandf("install -D -m 644 --backup=numbered $key %s", a.path)
+	write := shell.Commandf("install -CD -m 644 --backup=numbered $key %s", a.path)
 	if a.exists {
-		write = safecmd.Edit(a.path, "cp $key %s", a.path)
+		write = safecmd.Unless(shell.Commandf("cmp -s $key %s", a.path), safecmd.Backup(a.path), shell.Commandf("cp $key %s", a.path))
 	}
 
 	// The first "gpg --show-keys" fails for a download without a key, which the comparison would miss if the keyring has it.

@@ -43,7 +43,7 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, a space is missing between the closing bracket and the URL" + noList,
 			},
-			fix: "%" + strings.TrimSpace(jammyLine) + `\1%' /etc/apt/sources.list.d/zextras.list`,
+			fix: "%" + strings.TrimSpace(jammyLine) + `\1%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras.list"),
 		},
 		"no space before the bracket": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "deb ", "deb", 1)},
@@ -99,14 +99,14 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: on line 1, the entry starts with https://download.docker.com/linux/ubuntu instead of deb or deb-src" + noList,
 			},
-			fix: `%# \1\2%' /etc/apt/sources.list.d/docker.list`,
+			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/docker.list"),
 		},
 		"garbage in sources.list": {
 			files: map[string]string{
 				"etc/apt/sources.list": "deb http://archive.ubuntu.com/ubuntu jammy main\n<<<<<<< HEAD\n",
 			},
 			want: []string{"fail repository.syntax [/etc/apt/sources.list]: on line 2, the entry starts with"},
-			fix:  "/! s/^/# /' /etc/apt/sources.list",
+			fix:  "/! s/^/# /'" + scriptRunsOn("/etc/apt/sources.list"),
 		},
 		"somebody's stanza without a type": {
 			files: map[string]string{
@@ -124,7 +124,7 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: on line 1, another entry for the same URL and suite has a different value for signed-by" + noList,
 			},
-			fix: `%# \1\2%' /etc/apt/sources.list.d/zextras2.list`,
+			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras2.list"),
 		},
 		"apt-signed-by-conflict, in the order in which apt refuses it": {
 			files: map[string]string{
@@ -133,7 +133,7 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: on line 1, another entry for the same URL and suite has a different value for signed-by" + noList,
 			},
-			fix: `%# \1\2%' /etc/apt/sources.list.d/zextras2.list`,
+			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras2.list"),
 		},
 		"apt-signed-by-conflict, in the order in which apt takes it": {
 			files: map[string]string{
@@ -144,7 +144,7 @@ func TestRealWorldLists(t *testing.T) {
 				"warn repository.key",
 				"warn repository.mixed [db1.example.com]: the same repository is configured more than once",
 			},
-			fix: `%# \1\2%' /etc/apt/sources.list.d/zextras-old.list`,
+			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras-old.list"),
 		},
 		"somebody's two keys for one archive": {
 			files: map[string]string{
@@ -154,7 +154,7 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/b.list]: on line 1, another entry for the same URL and suite",
 			},
-			fix: `%# \1\2%' /etc/apt/sources.list.d/b.list`,
+			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/b.list"),
 		},
 		"disabled by another word": {
 			files: map[string]string{
@@ -236,7 +236,7 @@ func TestRealWorldLists(t *testing.T) {
 			want: []string{
 				"fail repository.pgdg [PostgreSQL's repository]: the entry at /etc/apt/sources.list.d/pgdg.list:1 does not include the component",
 			},
-			fix: "%" + strings.TrimSpace(jammyPGDG) + ` 15\1%' /etc/apt/sources.list.d/pgdg.list`,
+			fix: "%" + strings.TrimSpace(jammyPGDG) + ` 15\1%'` + scriptRunsOn("/etc/apt/sources.list.d/pgdg.list"),
 		},
 		"PGDG that apt does not understand": {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "] ", "]", 1)},
@@ -277,7 +277,7 @@ func TestRealWorldLists(t *testing.T) {
 		"a name with a colon": {
 			files: map[string]string{"etc/apt/sources.list.d/a:b.list": "x"},
 			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: on line 1"},
-			fix:   "/! s/^/# /' /etc/apt/sources.list.d/a:b.list",
+			fix:   "/! s/^/# /'" + scriptRunsOn("/etc/apt/sources.list.d/a:b.list"),
 		},
 	}
 
@@ -315,6 +315,9 @@ func TestRealWorldLists(t *testing.T) {
 		})
 	}
 }
+
+// scriptRunsOn returns the text that follows a sed script in a remedy, if the script is for the given file.
+func scriptRunsOn(file string) string { return " &&\nif ! sed -E \"$script\" " + file + " " }
 
 // applyRemediesUntilClean runs the remedies on the files until no problem is left.
 func applyRemediesUntilClean(t *testing.T, files map[string]string) {
