@@ -21,8 +21,8 @@ func decideVerdict(run MergedRun, findings []checks.Finding) Verdict {
 	for _, finding := range findings {
 		switch {
 		case finding.Status == checks.Pass && finding.Check.Implicit:
-			// A command added this check to the run.
-			// Its pass counts as "something was checked" only if the user requested no other module.
+			// An implicit check runs without being selected, so its pass says nothing about what the user asked for.
+			// It counts only if the user selected nothing but the check's own module.
 			anyChecked = anyChecked || run.Asked.HasOnlyModules(moduleNameOfCheck(finding.Check.ID))
 		case finding.Waived != nil, finding.Status == checks.Pass, finding.Status == checks.Warn:
 			anyChecked = true

@@ -29,7 +29,7 @@ import (
 
 var (
 	updateFlag = flag.Bool("update", false, "rewrite the golden files")
-	recordFlag = flag.String("record", "", "make a case of this observations `FILE` first, under its name")
+	recordFlag = flag.String("record", "", "before the tests run, create a test case from the observations in `FILE`, named after the file")
 )
 
 // RunCases runs a subtest for each recorded case in testdata, and for each of its variants. Besides comparing the

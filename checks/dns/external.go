@@ -57,8 +57,8 @@ func observeExternalNames(
 
 type externalNamesResult = checks.LocalResult[externalNamesData]
 
-// judgeExternalNames takes the node's finding that a resolver responds. If every resolver fails for external names, it
-// returns a qualified finding in its place, and the group that reports the failure.
+// judgeExternalNames returns responds, the finding about whether the node's resolvers respond. If every resolver fails
+// for external names, it qualifies that finding, and adds the group ([checks.Finding.AsGroup]) that reports the failure.
 func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Finding) []checks.Finding {
 	failsAll := func(result externalNamesResult) bool {
 		data, _ := result.Data()
