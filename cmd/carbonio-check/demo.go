@@ -34,10 +34,11 @@ func newDemoCommand(suite checks.Suite) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Show a sample report from a simulated platform",
-		Long: `Check a simulated high-availability platform of 15 nodes. By default, the platform
-is healthy and Carbonio is not installed yet. All of its services run inside this
-process, so the demo contacts no other machine.`,
+		Long: `Check a simulated high-availability platform of 15 nodes, or a single server.
+By default, it is healthy and Carbonio is not installed yet. All of its services
+run inside this process, so the demo contacts no other machine.`,
 		Example: `  carbonio-check demo
+  carbonio-check demo --single --installed --broken
   carbonio-check demo --broken
   carbonio-check demo --installed
   carbonio-check demo --installed --broken
@@ -51,11 +52,12 @@ process, so the demo contacts no other machine.`,
 
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.BoolVar(&opts.platform.Broken, "broken", false, "Simulate several problems")
+	flags.BoolVar(&opts.platform.Single, "single", false, "Simulate a single server instead of 15 nodes")
+	flags.BoolVar(&opts.platform.Broken, "broken", false, "Simulate problems")
 	flags.BoolVar(&opts.platform.Installed, "installed", false, "Simulate an installed platform with running clusters")
 	flags.BoolVar(&opts.platform.Upgrade, "upgrade", false, "Simulate an installed platform before an upgrade")
 	flags.StringVar(&opts.release, "release", "",
-		"Simulate Carbonio `RELEASE`, "+demo.Releases[0].String()+" or later. Default: 25.6")
+		"Simulate Carbonio `RELEASE`, "+demo.Releases[0].String()+" or later. Default for 15 nodes: 25.6")
 	addTimeoutFlag(cmd, &opts.timeout, demoProbeTimeout)
 	help.GroupFlags(flags, "Simulation")
 	addReportFlags(cmd, &opts.report)
