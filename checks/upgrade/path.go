@@ -66,7 +66,7 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 		return upgradePathCheck.Unknown(result, name,
 			"the Carbonio release installed on %s could not be read: %s", name, node.ReleaseFrom)
 
-	case node.HasKnownRelease() && newRelease.Before(node.Release):
+	case node.HasKnownRelease() && isDowngrade(node.Release, newRelease):
 		return upgradePathCheck.Fail(result, name,
 			"%s already runs Carbonio %s and cannot be downgraded to %s", name, node.Release, newRelease).
 			WithRemedy(checks.Fixf("Specify the installed release or a newer one.").
@@ -86,6 +86,12 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 		installed += " " + node.Release.String()
 	}
 	return upgradePathCheck.Pass(result, name, "%s on %s can be upgraded to %s", installed, osName, newRelease)
+}
+
+// isDowngrade reports whether the target is older than the installed release. A target without a patch number stands
+// for its whole series, so 26.9 is no downgrade from 26.9.1.
+func isDowngrade(installed, target platform.Release) bool {
+	return target.Before(installed) && target != installed.Series()
 }
 
 // supportsOS reports whether a Carbonio release has packages for the operating system.
