@@ -72,6 +72,9 @@ func (o Options) Validate() error {
 		return fmt.Errorf("--as %q: expected a node name", o.NodeName)
 	}
 
+	if _, err := platform.ParseRelease(o.UpgradeTo); err != nil && o.UpgradeTo != "" {
+		return fmt.Errorf("--to: %w", err)
+	}
 	if err := ValidateTimeLimits(o.Timeout, o.Deadline); err != nil {
 		return err
 	}

@@ -2,7 +2,11 @@ package records
 
 import (
 	"crypto/rand"
+	"fmt"
 
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
 
@@ -29,5 +33,22 @@ func (m Merger) Merge(nodes []runner.Node) (runner.MergedRun, error) {
 			nodes[i] = node.Pseudonymised(m.pseudonymKey)
 		}
 	}
-	return runner.Merge(nodes)
+
+	merged, err := runner.Merge(nodes)
+	if err == nil && isUpgradedAlready(merged.Scope) {
+		merged.Notes = append(merged.Notes, fmt.Sprintf("Carbonio %s is already installed, and this carbonio-check knows no "+
+			"later release; to check for one, update carbonio-check or use --to RELEASE", merged.Scope.Release))
+	}
+	return merged, err
+}
+
+// isUpgradedAlready reports whether the run checks for an upgrade to the newest known release, although no node has an
+// older one.
+func isUpgradedAlready(scope checks.Scope) bool {
+	if scope.Upgrade != platform.Newest {
+		return false
+	}
+
+	nodes := xslices.Filter(scope.PlatformVantages(), checks.Vantage.HasKnownRelease)
+	return len(nodes) > 0 && xslices.All(nodes, func(node checks.Vantage) bool { return !node.Release.Before(scope.Upgrade) })
 }
