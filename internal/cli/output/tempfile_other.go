@@ -2,10 +2,8 @@
 
 package output
 
-import "os"
+// createTempFile creates a hidden file beside the final path. Only Linux can create a file without a name.
+func (f *outputFile) createTempFile() error { return f.createNamedTempFile() }
 
-// createTempFile creates a hidden file beside path. Only Linux can create a file without a name.
-func createTempFile(path string) (*os.File, string, error) { return createNamedTempFile(path) }
-
-// linkTempFile returns the name of the temporary file, which always has one on this system.
-func linkTempFile(file *os.File, _ string) (string, error) { return file.Name(), nil }
+// linkTempFile does nothing, because the temporary file always has a name on this system.
+func (f *outputFile) linkTempFile() error { return nil }

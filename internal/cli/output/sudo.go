@@ -1,0 +1,48 @@
+package output
+
+import (
+	"os"
+	"strconv"
+	"syscall"
+
+	"carbonio-check/machine"
+)
+
+// unchangedID makes chown(2) keep the owner or the group.
+const unchangedID = -1
+
+// A fileOwner is the user and group that get an output file.
+type fileOwner struct{ uid, gid int }
+
+// findSudoCaller returns the user who has become root through sudo, and whether there is one.
+func findSudoCaller() (fileOwner, bool) {
+	uid, err := strconv.Atoi(machine.SudoCallerUID())
+	if err != nil || uid <= 0 || os.Geteuid() != 0 {
+		return fileOwner{}, false
+	}
+
+	gid, err := strconv.Atoi(os.Getenv("SUDO_GID"))
+	if err != nil {
+		gid = unchangedID
+	}
+	return fileOwner{uid: uid, gid: gid}, true
+}
+
+// openDirOwnedBy returns the open directory at path if the user owns it, and otherwise nil.
+func openDirOwnedBy(path string, uid int) *os.File {
+	dir, err := os.OpenFile(path, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return nil
+	}
+
+	if info, err := dir.Stat(); err != nil || ownerOf(info).uid != uid {
+		dir.Close()
+		return nil
+	}
+	return dir
+}
+
+func ownerOf(info os.FileInfo) fileOwner {
+	stat := info.Sys().(*syscall.Stat_t)
+	return fileOwner{uid: int(stat.Uid), gid: int(stat.Gid)}
+}
