@@ -1,15 +1,12 @@
 package runner
 
 import (
-	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/derived"
 	"carbonio-check/internal/xslices"
-	"carbonio-check/platform"
 )
 
 // A Selection is the set of checks that a run is about. The zero value selects every check.
@@ -25,7 +22,7 @@ type Selection struct {
 const AllChecksKeyword = "all"
 
 // Select parses names such as "all", "dns" or "dns.forward". It also selects the checks whose findings the named checks
-// are derived from. The error for an unknown name suggests the nearest known one.
+// are derived from. The error for an unknown name suggests subjects and checks that may be meant.
 func Select(suite checks.Suite, names []string) (Selection, error) {
 	names, err := resolveModuleAndCheckNames(suite, names)
 	if err != nil || len(names) == 0 || slices.Contains(names, AllChecksKeyword) {
@@ -56,23 +53,11 @@ func resolveModuleAndCheckNames(suite checks.Suite, names []string) ([]string, e
 			current = resolveAlias(name)
 		}
 		if !slices.Contains(known, current) {
-			return nil, unknownNameError(name, known)
+			return nil, unknownNameError(suite, name, known)
 		}
 		resolved = append(resolved, current)
 	}
 	return resolved, nil
-}
-
-func unknownNameError(name string, known []string) error {
-	noun, listCommand := "subject", "help subjects"
-	if strings.Contains(name, ".") {
-		noun, listCommand = "check", "list"
-	}
-
-	if nearest := platform.NearestWord(name, append(known, slices.Sorted(maps.Keys(subjectByAlias))...)); nearest != "" {
-		return fmt.Errorf("unknown %s %q: did you mean %s?", noun, name, nearest)
-	}
-	return fmt.Errorf("unknown %s %q; see carbonio-check %s", noun, name, listCommand)
 }
 
 func listOffPlatformModules(suite checks.Suite) []string {
