@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
@@ -20,10 +21,15 @@ const (
 
 // WriteTerminal writes the list of runs, the flapping problems and the trends. There must be at least one run.
 func WriteTerminal(w io.Writer, runs []Run, term terminal.Terminal) error {
+	return WriteTerminalWithSuite(w, runs, term, checks.Suite{})
+}
+
+// WriteTerminalWithSuite is like [WriteTerminal], but describes the suite's metrics in words.
+func WriteTerminalWithSuite(w io.Writer, runs []Run, term terminal.Terminal, suite checks.Suite) error {
 	canvas := terminal.NewCanvas(term)
 	drawRunList(canvas, runs, term)
 	drawFlappingProblems(canvas, runs[len(runs)-1].Problems)
-	drawTrends(canvas, Trends(runs), term)
+	drawTrends(canvas, Trends(runs), term, suite)
 
 	_, err := w.Write(canvas.Bytes())
 	return err
@@ -71,7 +77,7 @@ func drawFlappingProblems(canvas *terminal.Canvas, problems []Problem) {
 }
 
 // drawTrends draws the trends of each metric. Unless the output is verbose, it draws only those that changed most.
-func drawTrends(canvas *terminal.Canvas, trends []Trend, term terminal.Terminal) {
+func drawTrends(canvas *terminal.Canvas, trends []Trend, term terminal.Terminal, suite checks.Suite) {
 	if len(trends) == 0 {
 		return
 	}
@@ -79,7 +85,7 @@ func drawTrends(canvas *terminal.Canvas, trends []Trend, term terminal.Terminal)
 	canvas.WriteNewline()
 	drawTitle(canvas, "TRENDS")
 	for _, metricTrends := range splitByMetric(trends) {
-		canvas.WriteParagraph(2, 2, terminal.Span{Text: metricTrends[0].Metric})
+		canvas.WriteParagraph(2, 2, terminal.Span{Text: describeMetric(suite, metricTrends[0].Metric)})
 
 		for i, trend := range metricTrends {
 			if i == maxTrendsPerMetric && !term.Verbose {
@@ -90,6 +96,20 @@ func drawTrends(canvas *terminal.Canvas, trends []Trend, term terminal.Terminal)
 			canvas.WriteLine(4, terminal.Span{Text: trend.formatLine(term.ASCII)})
 		}
 	}
+}
+
+// describeMetric returns the subject of a metric and the first sentence of its description. It returns the name of a
+// metric that the suite does not have, such as one that a later release has stored.
+func describeMetric(suite checks.Suite, name string) string {
+	for _, check := range suite.Checks() {
+		for _, metric := range check.Metrics {
+			if metric.Name == name {
+				sentence, _, _ := strings.Cut(metric.Doc, ". ")
+				return suite.Module(check).Name + ": " + strings.TrimSuffix(sentence, ".")
+			}
+		}
+	}
+	return name
 }
 
 // formatLine returns the trend as one line, with its sparkline, its newest value and range, and its target.
