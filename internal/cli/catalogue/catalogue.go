@@ -3,6 +3,7 @@
 package catalogue
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -31,17 +32,6 @@ func RequestedChecks(suite checks.Suite, selection runner.Selection) []*checks.C
 	return xslices.Filter(suite.Checks(), func(check *checks.Check) bool { return selection.IsRequested(check.ID) })
 }
 
-// WriteList writes a line with the ID and title of each check, and the reason if the check does not apply here.
-func WriteList(w io.Writer, listed []*checks.Check, inapplicable map[*checks.Check]string) {
-	for _, check := range listed {
-		remark := ""
-		if reason := inapplicable[check]; reason != "" {
-			remark = " (skipped here: " + terminal.SanitizeLine(reason) + ")"
-		}
-		fmt.Fprintf(w, "%-26s %s%s\n", check.ID, check.Title, remark)
-	}
-}
-
 // WriteExplanations writes the catalogue entries of the checks, separated by blank lines.
 func WriteExplanations(w io.Writer, explained []*checks.Check) {
 	for i, check := range explained {
@@ -56,17 +46,34 @@ func writeExplanation(w io.Writer, check *checks.Check) {
 	dependencies := xslices.Map(check.Needs, func(dependency *checks.Check) string { return dependency.ID })
 	var sourceLines []string
 	for _, source := range check.Sources {
-		sourceLines = append(sourceLines, source.String(), "  "+addressForInstalledProgram(source))
+		sourceLines = append(sourceLines, WrapText(source.String(), explanationWidth), "  "+addressForInstalledProgram(source))
 	}
 
-	fmt.Fprintf(w, "%s  %s\n", check.ID, check.Title)
+	titleIndent := strings.Repeat(" ", len(check.ID)+2)
+	title := WrapText(check.Title, terminal.DefaultWidth-len(titleIndent))
+	fmt.Fprintf(w, "%s  %s\n", check.ID, strings.ReplaceAll(title, "\n", "\n"+titleIndent))
 	writeLabelledText(w, "why", WrapText(check.Why, explanationWidth))
 	writeLabelledText(w, "by hand", check.Manual)
-	writeLabelledText(w, "fix", check.Remedy.String())
-	writeLabelledText(w, "applies", DescribeApplicability(check))
-	writeLabelledText(w, "needs", strings.Join(dependencies, ", "))
+	writeLabelledText(w, "fix", formatRemedy(check.Remedy))
+	writeLabelledText(w, "applies", WrapText(DescribeApplicability(check), explanationWidth))
+	writeLabelledText(w, "needs", WrapText(strings.Join(dependencies, ", "), explanationWidth))
 	writeLabelledText(w, "as root", WrapText(DescribeRootNeeds(check), explanationWidth))
 	writeLabelledText(w, "source", strings.Join(sourceLines, "\n"))
+}
+
+// formatRemedy returns the sentences of a fix as wrapped prose. Commands are indented and never wrapped, so that they
+// can be copied.
+func formatRemedy(remedy checks.Remedy) string {
+	var lines []string
+	for _, step := range remedy {
+		if sentence := cmp.Or(step.Advice, step.Summary); sentence != "" {
+			lines = append(lines, WrapText(sentence, explanationWidth))
+		}
+		if step.Run != "" {
+			lines = append(lines, "  "+strings.ReplaceAll(step.Run, "\n", "\n  "))
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 // addressForInstalledProgram returns where to read a source. The packages hold manual pages instead of the docs.
