@@ -52,7 +52,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	flags.StringVar((*string)(&opts.Phase), "phase", "",
 		"Run the checks for `PHASE`: preinstall, health or upgrade. Default: health if Carbonio is installed, "+
 			"otherwise preinstall")
-	flags.StringVar(&opts.UpgradeTo, "to", "", "With --phase upgrade, check for an upgrade to `RELEASE`")
+	flags.StringVar(&opts.UpgradeTo, "to", "", "With upgrade or --phase upgrade, check for an upgrade to `RELEASE`")
 	addReleaseFlag(cmd, &opts.Release)
 	addConfigFlag(cmd, &opts.ConfigPaths)
 	opts.FlagSettings = checks.Settings{}

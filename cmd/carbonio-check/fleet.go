@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/fleetrun"
 	"carbonio-check/internal/cli/help"
+	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
 )
@@ -37,6 +38,7 @@ are still checked.`,
 			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
 				names, opts.AnsibleArgs = args[:dash], args[dash:]
 			}
+			opts.Probes, names = observe.ExpandUpgrade(opts.Probes, names)
 			return checkFleet(cmd.Context(), newCommandEnv(cmd, suite), opts, reportOpts, names)
 		},
 	}

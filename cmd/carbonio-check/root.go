@@ -35,6 +35,7 @@ you used --fail-on warn, and 130 if the run was interrupted.`
 const rootExamples = `  carbonio-check all
   carbonio-check all -i inventory
   carbonio-check all -o junit=report.xml
+  carbonio-check upgrade
   carbonio-check dns hosts.syntax`
 
 // rootOptions are the flags of the root command, which checks this node.
@@ -65,6 +66,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 				_ = cmd.Help()
 				return app.ExitCannotRun
 			}
+			opts.probes, names = observe.ExpandUpgrade(opts.probes, names)
 			return checkThisNode(cmd.Context(), newCommandEnv(cmd, suite), opts, names)
 		},
 	}
