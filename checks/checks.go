@@ -43,6 +43,9 @@ type Module struct {
 	// SharedFiles is set if a path in a finding's target is a file of the whole platform, such as the inventory.
 	// Otherwise a report blames the node that read the file.
 	SharedFiles bool
+	// UserNamesTargets is set if the administrator chooses the names of the targets, as for buckets. A report then shows
+	// even a name that is a plain word, which it would otherwise take for a label of ours.
+	UserNamesTargets bool
 	// NeedsMailService is set if users read the subject as "mail works". Reports then mark it as affected while the only
 	// mailstore, MTA or proxy is down, even if its own checks pass; see [Finding.AsWaivableOutage].
 	NeedsMailService bool

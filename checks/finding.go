@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"carbonio-check/internal/checklist"
 	"carbonio-check/internal/premise"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/platform"
@@ -77,6 +78,9 @@ type Finding struct {
 	IsSymptom bool
 	// Effects are what the finding shows about the services that people use; see [Finding.Shows].
 	Effects []userservice.Effect
+
+	// Checklist is set on a warning that is a manual step of an upgrade. Reports list such steps together.
+	Checklist checklist.Item
 
 	// Premises are the facts against which the finding was judged. Reports show each once, with its origin.
 	Premises []premise.Premise

@@ -11,7 +11,7 @@ import (
 // A Remedy is the list of steps that fix a finding, in order. It starts with a sentence, and commands may follow:
 //
 //	checks.Fixf("Stop %s, which occupies the port.", unit).Do(fix.DisableUnit{Unit: unit})
-//	checks.Fixf("Find out why Patroni has stopped.").RunOn(node, "journalctl -u patroni -n 50")
+//	checks.Fixf("Find out why Patroni has stopped.").InspectOn(node, "journalctl -u patroni -n 50")
 //
 // Values are quoted or refused by package shell. One refused value refuses the whole remedy, and the check's general
 // remedy applies instead.
@@ -30,6 +30,10 @@ type Step struct {
 	// Repeatable is set if the commands can run unattended any number of times without harm.
 	// Only the judge that wrote them can know that.
 	Repeatable bool `json:"repeatable,omitempty"`
+	// ReadOnly is set if the commands only look at something, and repair nothing.
+	ReadOnly bool `json:"read_only,omitempty"`
+	// IsText is set if Run holds no commands, but lines for a file or a DNS zone. They may be marked as shell comments.
+	IsText bool `json:"is_text,omitempty"`
 	// Here is set if the step is for the node that made the finding. [Remedy.ForVantage] fills in that node's name.
 	Here bool `json:"-"`
 	// IdentifiesMachine is set if the commands only show which machine a node is. They need no caution that it may be
@@ -82,6 +86,40 @@ func (r Remedy) RunOn(node string, format shell.Format, args ...any) Remedy {
 	return r.withCommands(Step{Node: node}, shell.Commandf(format, args...))
 }
 
+// Inspect is like [Remedy.Run], for commands that change nothing.
+func (r Remedy) Inspect(format shell.Format, args ...any) Remedy {
+	return r.InspectOn("", format, args...)
+}
+
+// InspectHere is like [Remedy.RunHere], for commands that change nothing.
+func (r Remedy) InspectHere(format shell.Format, args ...any) Remedy {
+	return r.withCommands(Step{Here: true, ReadOnly: true, Repeatable: true}, shell.Commandf(format, args...))
+}
+
+// InspectOn is like [Remedy.RunOn], for commands that change nothing.
+func (r Remedy) InspectOn(node string, format shell.Format, args ...any) Remedy {
+	return r.withCommands(Step{Node: node, ReadOnly: true, Repeatable: true}, shell.Commandf(format, args...))
+}
+
+// AsReadOnly returns r as if all its commands had been added with [Remedy.Inspect]. It serves commands that come from
+// a helper that also builds repairs.
+func (r Remedy) AsReadOnly() Remedy {
+	steps := r.Repeatable()
+	for i, step := range steps {
+		steps[i].ReadOnly = step.Run != ""
+	}
+	return steps
+}
+
+// AsText returns r with its last step marked as lines for a file or a DNS zone; see [Step.IsText].
+func (r Remedy) AsText() Remedy {
+	steps := slices.Clone(r)
+	if last := len(steps) - 1; last >= 0 {
+		steps[last].IsText = steps[last].Run != ""
+	}
+	return steps
+}
+
 // Do returns r followed by an action that a person carries out on the node that made the finding.
 func (r Remedy) Do(action Action) Remedy { return r.withAction(Step{Here: true}, action) }
 
@@ -103,6 +141,9 @@ func (r Remedy) Automate(action AutomatableAction) Remedy {
 func (r Remedy) withAction(step Step, action Action) Remedy {
 	if writer, writesFiles := action.(FileAction); writesFiles {
 		step.writtenPaths = strings.Join(writer.Writes(), "\n")
+	}
+	if inspection, ok := action.(interface{ IsReadOnly() bool }); ok && inspection.IsReadOnly() {
+		step.ReadOnly, step.Repeatable = true, true
 	}
 	return r.withCommands(step, action.Command())
 }

@@ -2,6 +2,8 @@ package platform
 
 import (
 	"slices"
+
+	"carbonio-check/internal/checklist"
 )
 
 // ReleaseChanges lists the changes of one Carbonio release that a check can detect or that require an
@@ -62,6 +64,9 @@ type UpgradeStep struct {
 	// Run is a command to paste on each node that the upgrade step applies to, and Advice is an instruction in prose.
 	// Exactly one of the two is set.
 	Run, Advice string
+
+	// Checklist says when the step is due, and whether it is dangerous.
+	Checklist checklist.Item
 
 	Source Source
 }

@@ -1,5 +1,7 @@
 package platform
 
+import "carbonio-check/internal/checklist"
+
 // Release26_6 is Carbonio 26.6. It moves the message broker to the mesh servers.
 // Its playbooks validate the values in the inventory with a filter from the collection ansible.utils.
 var Release26_6 = registerRelease(ReleaseChanges{
@@ -8,6 +10,7 @@ var Release26_6 = registerRelease(ReleaseChanges{
 	Steps: []UpgradeStep{
 		{
 			Name:       "quotas",
+			Checklist:  checklist.Item{Stage: checklist.Before, IsDangerous: true},
 			Commercial: true,
 			Says:       "quotas are not migrated, so every account is unlimited until you run the Zextras migration script",
 			Advice:     "Before the upgrade, download the migration script from the Unified Quota Guide in the Partner Portal. Run it right after the upgrade.",
@@ -15,6 +18,7 @@ var Release26_6 = registerRelease(ReleaseChanges{
 		},
 		{
 			Name:       "two-factor authentication",
+			Checklist:  checklist.Item{Stage: checklist.Before},
 			Commercial: true,
 			Says:       "SOAP logins no longer bypass two-factor authentication, so scripts and monitoring cannot log in to accounts that use it",
 			Advice:     "Before the upgrade, switch these scripts to an account without two-factor authentication.",

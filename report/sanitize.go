@@ -124,6 +124,7 @@ func sanitizeSteps(steps checks.Remedy) checks.Remedy {
 		step := &steps[i]
 		if terminal.SanitizeText(step.Run) != step.Run || terminal.SanitizeText(step.State) != step.State {
 			step.Repeatable = false
+			step.ReadOnly = false
 			step.State = ""
 			step.Automation = nil
 		}

@@ -19,6 +19,7 @@ func TestStoredTraitsMatchTheCatalogue(t *testing.T) {
 		assert.Equal(t, module.SharedFiles, stored.SharedFiles, hint, module.Name)
 		assert.Equal(t, module.ChecksPaths, stored.ChecksPaths, hint, module.Name)
 		assert.Equal(t, module.BlamesNoNode, stored.BlamesNoNode, hint, module.Name)
+		assert.Equal(t, module.UserNamesTargets, stored.UserNamesTargets, hint, module.Name)
 
 		for _, check := range module.Checks {
 			assert.Equal(t, check.Local, lookUpStoredCheckTraits(check.ID).Local, hint, check.ID)

@@ -43,7 +43,9 @@ var (
 		"Pass": 2, "Warn": 2, "Fail": 2, "Skip": 2, "Unknown": 2, "CouldNotCheck": 2, "Want": 0,
 	}
 	// textArgumentByRemedyFunction gives the position of the format for each function that creates or extends a remedy.
-	textArgumentByRemedyFunction = map[string]int{"Fixf": 0, "Run": 0, "RunHere": 0, "RunOn": 1, "Commandf": 0}
+	textArgumentByRemedyFunction = map[string]int{
+		"Fixf": 0, "Run": 0, "RunHere": 0, "RunOn": 1, "Inspect": 0, "InspectHere": 0, "InspectOn": 1, "Commandf": 0,
+	}
 
 	formatVerbPattern = regexp.MustCompile(`%[^a-z%]*[a-z]`)
 )

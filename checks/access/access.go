@@ -98,7 +98,7 @@ var webmailCheck = &checks.Check{
 		"behind single sign-on, required client certificates or a rule of nginx, and while the mailbox is starting.",
 	Manual: "curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + loginPath + "\n" +
 		"curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + mailboxPath,
-	Remedy:     checks.Fixf("Look for the reason in nginx's error log.").RunHere("tail -n 20 %s", nginxLogPath),
+	Remedy:     checks.Fixf("Look for the reason in nginx's error log.").InspectHere("tail -n 20 %s", nginxLogPath),
 	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMailboxRepo},
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentProxy},

@@ -102,12 +102,12 @@ func offerRemedy(protocol clientProtocol, step offerStep) checks.Remedy {
 	switch {
 	case protocol == imap:
 		return checks.Fixf("Check the directive starttls of nginx's IMAP server. A restart of the proxy generates it again from LDAP.").
-			RunHere("grep -r starttls /opt/zextras/conf/nginx/includes")
+			InspectHere("grep -r starttls /opt/zextras/conf/nginx/includes")
 	case step == stepTLS:
 		return checks.Fixf("Look in the mail log for the reason why Postfix cannot start TLS or SASL.").
-			RunHere("grep -E 'smtpd.*(warning|fatal):.*(TLS|SASL)' /var/log/carbonio.log | tail -n 5")
+			InspectHere("grep -E 'smtpd.*(warning|fatal):.*(TLS|SASL)' /var/log/carbonio.log | tail -n 5")
 	}
 	return checks.Fixf("Switch TLS and SASL on for Postfix's ports 465 and 587. A restart of the MTA generates these settings again from LDAP.").
-		RunHere("%s", fix.AsZextras("postconf smtpd_tls_security_level smtpd_sasl_auth_enable")).
-		RunHere("%s", fix.AsZextras("postconf -M submission/inet 465/inet"))
+		InspectHere("%s", fix.AsZextras("postconf smtpd_tls_security_level smtpd_sasl_auth_enable")).
+		InspectHere("%s", fix.AsZextras("postconf -M submission/inet 465/inet"))
 }

@@ -147,18 +147,18 @@ func loginPageRemedy(status int) checks.Remedy {
 	case http.StatusForbidden:
 		return checks.Fixf("Make the web client's files readable, and check that the user zextras may enter every directory above them.").
 			RunHere("chmod -R a+rX %s", webRoot).
-			RunHere("namei -l %s/login/index.html", webRoot)
+			InspectHere("namei -l %s/login/index.html", webRoot)
 	case http.StatusNotFound:
 		return checks.Fixf("Check whether the login page is installed, and reinstall the package carbonio-login-ui if not.").
-			RunHere("ls -l %s/login/index.html", webRoot)
+			InspectHere("ls -l %s/login/index.html", webRoot)
 	}
 	return webmailCheck.Remedy
 }
 
 var upstreamRemedy = checks.Fixf("Check that nginx's upstream servers are the mailstores, and that their names resolve to the "+
 	"right addresses. Then restart the proxy, which generates its configuration and resolves the names again.").
-	RunHere("grep -rE 'server +[^ ]+:[0-9]+' /opt/zextras/conf/nginx/includes").
-	RunHere("%s", fix.AsZextras("carbonio prov -l gas mailbox"))
+	InspectHere("grep -rE 'server +[^ ]+:[0-9]+' /opt/zextras/conf/nginx/includes").
+	InspectHere("%s", fix.AsZextras("carbonio prov -l gas mailbox"))
 
 // judgeMailboxFailure returns the finding for a proxy that gets no good response from a mailbox.
 func (j webmailJudge) judgeMailboxFailure() checks.Finding {
@@ -191,7 +191,7 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 		finding = webmailCheck.Fail(j.result, j.node, "a request through nginx to the mailbox returns %s", mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).
 			WithRemedy(checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log on the mailstores.").
-				RunHere("tail -n 20 %s", nginxLogPath)).
+				InspectHere("tail -n 20 %s", nginxLogPath)).
 			Shows(j.through(affect("the mailbox returns %s", mailbox.formatStatus())))
 	}
 

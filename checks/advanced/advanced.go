@@ -49,8 +49,7 @@ var modulesCheck = &checks.Check{
 	Manual: "su - zextras -c 'carbonio core getAllServicesStatus'",
 	Remedy: checks.Fixf("Check the mailbox log to see why Carbonio Advanced has not started. It cannot start without its " +
 		"PostgreSQL databases and Consul.").
-		RunHere("grep -E 'FATAL|PSQLException' /opt/zextras/log/mailbox.log").
-		Repeatable(),
+		InspectHere("grep -E 'FATAL|PSQLException' /opt/zextras/log/mailbox.log"),
 	Sources:    []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("advanced_status.sh")},
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMailstore},

@@ -48,8 +48,7 @@ func observeLicence(ctx context.Context, host checks.Host, _ checks.Target[check
 }
 
 var validationRemedy = checks.Fixf("Make sure that this mailstore can reach the license server, api.zextras.io, on port 443.").
-	RunHere("carbonio-check network.outbound").
-	Repeatable().
+	InspectHere("carbonio-check network.outbound").
 	Then(checks.Fixf("Then renew the subscription in the Admin Panel."))
 
 // judgeLicence returns the finding on the licence as one mailstore reports it. All mailstores share one licence.

@@ -166,11 +166,11 @@ func judgeSeparateFilesystem(result destinationResult) checks.Finding {
 
 	remedy := checks.Fixf("Copy the files in %s to a separate disk, and mount that disk at the same path. This command lists "+
 		"the disks.", data.Path).
-		RunOn(node, "lsblk -f")
+		InspectOn(node, "lsblk -f")
 	return separateFilesystemCheck.Warn(result, node, "the backup on %s is on the same file system as the mail", node).
 		Got("%s and %s on %s", data.Path, data.Mail[shared].Path, data.Backup.Source).
 		Want("a separate file system").
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 // judgeSpace returns a warning if the backup file system is too small for the space that the mail store uses.
@@ -196,12 +196,12 @@ func judgeSpace(result destinationResult) checks.Finding {
 	sizes := checks.Textf("%s for %s of mail", backupSize, mailSize)
 	if neededSize := minBackupToMailSizeRatio * mailSize; backupSize < neededSize {
 		remedy := checks.Fixf("Enlarge the file system that holds %s. This command shows its size and the space that the mail uses.", data.Path).
-			RunOn(node, "df -h %s %s", data.Path, mailDir)
+			InspectOn(node, "df -h %s %s", data.Path, mailDir)
 		return spaceCheck.Warn(result, node, "the backup file system on %s has %s, but %s of mail needs at least %s", node,
 			backupSize, mailSize, neededSize).
 			Got("%s", sizes).
 			Want("at least 80%% of the mail size").
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 	}
 	return spaceCheck.Pass(result, node, "the backup file system on %s is large enough (%s)", node, sizes)
 }
@@ -218,10 +218,10 @@ func judgeLDAPDump(
 	case data.Refusal != "":
 		remedy := checks.Fixf("On each mailstore, set ldap_root_password to the LDAP master's password. This "+
 			"command shows which server is the master.").
-			RunOn(node, "%s", fix.AsZextras("zmlocalconfig ldap_master_url"))
+			InspectOn(node, "%s", fix.AsZextras("zmlocalconfig ldap_master_url"))
 		return ldapDumpCheck.Warn(result, node, "Carbonio cannot create the LDAP dump for the backup on %s", node).
 			Got("%s", data.Refusal).
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 	case !files.NewestDump.IsZero():
 		return judgeBackupAge(scope, ldapDumpCheck, destination.Origin, node,
 			"the last LDAP dump on "+node, files.NewestDump)

@@ -162,7 +162,7 @@ var expiryCheck = &checks.Check{
 	Manual: "su - zextras -c 'zmcertmgr checkcrtexpiration -days 30'\n" +
 		"openssl x509 -noout -enddate -in /opt/zextras/conf/ca/ca.pem",
 	Remedy: checks.Fixf("Find out which CA issued the certificate, and renew it with that CA.").
-		RunHere("%s", fix.AsZextras("zmcertmgr viewdeployedcrt")).Repeatable(),
+		InspectHere("%s", fix.AsZextras("zmcertmgr viewdeployedcrt")),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("zmcertmgr checkcrtexpiration"),
 		platform.SourcePolicy.WithDetail("certificate_warn, certificate_fail"),

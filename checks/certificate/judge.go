@@ -147,7 +147,7 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 	case data.KeyFormat == formatUnparsableKey:
 		return keyCheck.Unknown(result, certFile,
 			"the private key %s is damaged or has a type that carbonio-check cannot read", keyFile).
-			WithRemedy(checks.Fixf("Check the key with OpenSSL.").RunHere("openssl pkey -check -noout -in %s", keyFile).Repeatable())
+			WithRemedy(checks.Fixf("Check the key with OpenSSL.").InspectHere("openssl pkey -check -noout -in %s", keyFile))
 	case data.KeyFormat != formatPEM:
 		return keyCheck.Unknown(result, certFile, "the private key %s cannot be read", keyFile).
 			CausedBy(pemCheck.Ref(keyFile))
@@ -162,9 +162,9 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 	}
 
 	remedy := checks.Fixf("Find the key that was used for the certificate request. If the key is correct, both commands print the same output.").
-		RunHere("openssl x509 -noout -pubkey -in %s\nopenssl pkey -pubout -in %s", certFile, keyFile)
+		InspectHere("openssl x509 -noout -pubkey -in %s\nopenssl pkey -pubout -in %s", certFile, keyFile)
 	return keyCheck.Fail(result, certFile, "the private key %s does not match %s", keyFile, certFile).
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 // judgeAccessDenial returns the finding for a file that the user zextras cannot read.
@@ -227,7 +227,7 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 		return chainCheck.Unknown(result, certFile,
 			"%s has a signature that carbonio-check cannot verify, such as RSA-PSS with an unusual salt length", chainFile).
 			WithRemedy(checks.Fixf("Verify the chain with OpenSSL.").
-				RunHere("openssl verify -CAfile %s %s", chainFile, certFile).Repeatable())
+				InspectHere("openssl verify -CAfile %s %s", chainFile, certFile))
 	case untrusted:
 		return chainCheck.Fail(result, certFile, "clients will not trust %s", certFile).Got("%s", data.Leaf.Untrusted)
 	case data.Disordered:

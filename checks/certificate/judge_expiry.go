@@ -81,7 +81,7 @@ func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCe
 		return finding.WithEvidence("issuer", "%s", cert.Issuer).
 			CausedBy(checks.ClockOffsetRef(finding.Vantage)).
 			WithRemedy(checks.Fixf("Check the system clock. If it is correct, wait until the certificate becomes valid.").
-				RunHere("date -u").Repeatable())
+				InspectHere("date -u"))
 	case daysLeft < min(expiryFailDaysSetting.Value(scope), cert.LifetimeDays/8):
 		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %s, on %s", cert, timeLeft, date)
 	case daysLeft < min(expiryWarnDaysSetting.Value(scope), cert.LifetimeDays/4):

@@ -124,7 +124,7 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 	case file.format == formatWrongPEMType:
 		return pemCheck.Fail(basis, name, "%s contains no %s", name, file.expected).
 			WithRemedy(checks.Fixf("Check the file's contents, and replace it with a file that contains a %s.", file.expected).
-				RunHere("grep BEGIN %s", name).Repeatable())
+				InspectHere("grep BEGIN %s", name))
 	case file.format == formatDER:
 		subcommand := map[cryptoObjectKind]string{kindCertificate: "x509", kindPrivateKey: "pkey"}[file.expected]
 		converter := shell.Commandf("openssl %s -inform der", subcommand)
@@ -137,7 +137,7 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 	case file.format == formatUnknown:
 		return pemCheck.Fail(basis, name, "%s is not in PEM format", name).
 			WithRemedy(checks.Fixf("Find out which format the file has, and convert it to PEM.").
-				RunHere("file %s", name).Repeatable())
+				InspectHere("file %s", name))
 	case file.ParseErr != "":
 		return pemCheck.Unknown(basis, name, "a certificate in %s cannot be read: %s", name, file.ParseErr)
 	}
@@ -146,8 +146,7 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 
 func restoreFileRemedy(name string) checks.Remedy {
 	return checks.Fixf("List the directory, then restore the file or correct its name.").
-		RunHere("ls -l %s", path.Dir(name)).
-		Repeatable()
+		InspectHere("ls -l %s", path.Dir(name))
 }
 
 var recopyFileRemedy = checks.Fixf("Copy the original file again, without using the clipboard.")

@@ -110,8 +110,7 @@ func (c observedCertificate) renewalRemedy(scope checks.Scope) checks.Remedy {
 			RunHere("%s", safecmd.Chain(fix.AsZextras("certbot renew"), reloadProxyCommand))
 	case purposeMesh:
 		return checks.Fixf("Find out which CA issued the certificate, and renew it with that CA.").
-			RunHere("openssl x509 -noout -issuer -dates -in %s", c.target).
-			Repeatable()
+			InspectHere("openssl x509 -noout -issuer -dates -in %s", c.target)
 	}
 
 	if !isCarbonioCA(c.Issuer) {

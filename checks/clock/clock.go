@@ -83,7 +83,7 @@ var synchronizedCheck = &checks.Check{
 	Why: "A drifting clock breaks Active Directory logins, LDAP replication and certificate validation. Outside the " +
 		"HA scenario, this is a warning as long as the clock is correct.",
 	Manual: "timedatectl | grep synchronized",
-	Remedy: checks.Fixf("Find out why the time service does not synchronize the clock.").RunHere("timedatectl").Repeatable(),
+	Remedy: checks.Fixf("Find out why the time service does not synchronize the clock.").InspectHere("timedatectl"),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("timedatectl must show System clock synchronized: yes"),
 	},

@@ -101,7 +101,7 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 			"change the time in all containers on that host."))
 	}
 
-	watch := checks.Fixf("Then wait until the system clock is shown as synchronized.").RunHere("timedatectl").Repeatable()
+	watch := checks.Fixf("Then wait until the system clock is shown as synchronized.").InspectHere("timedatectl")
 	return finding.WithRemedy(node.stepClockRemedy().Then(watch))
 }
 

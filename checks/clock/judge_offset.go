@@ -130,7 +130,7 @@ func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeCloc
 	finding.Message = checks.Textf("the clock and its only time server, %s, are %v apart, and either one may be wrong",
 		server.Node(), roundDuration(server.Best.Offset.Abs()))
 
-	compare := checks.Fixf("Compare the clock with a reliable time source.").RunHere("date -u")
+	compare := checks.Fixf("Compare the clock with a reliable time source.").InspectHere("date -u")
 	if i := slices.IndexFunc(nodes, l.hasAccurateClock); i >= 0 {
 		otherServer := nodes[i].trusted[0].Node()
 		finding = finding.WithEvidence("others", "%s agrees with another server, %s", nodes[i].name, otherServer)
@@ -138,11 +138,11 @@ func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeCloc
 		isPlainHostname := shell.IsPlain(otherServer) && !strings.Contains(otherServer, ":")
 		if slices.Contains(node.machine.Services, "chronyd") && isPlainHostname {
 			compare = checks.Fixf("Compare the clock with %s. This command does not change the clock.", otherServer).
-				RunHere("chronyd -Q 'server %s iburst'", otherServer)
+				InspectHere("chronyd -Q 'server %s iburst'", otherServer)
 		}
 	}
 
-	return finding.WithRemedy(compare.Repeatable().Then(
+	return finding.WithRemedy(compare.Then(
 		checks.Fixf("If the clock is correct, fix the time server, or replace it in %s.", node.timeSourcesFilePath()),
 		checks.Fixf("Only if the clock is wrong, %srun this command without the leading #.", node.stopCarbonioClause()).
 			RunHere("# %s", node.stepClockCommand()),

@@ -212,7 +212,7 @@ func (n nodeClock) judgeEncodingProblem(serverMayRespond bool) checks.Finding {
 func (n nodeClock) judgeUnverifiedConfigLine() checks.Finding {
 	_, file := n.serviceUnitAndFile()
 	remedy := checks.Fixf("Validate the chronyd configuration. The command prints nothing if the file is valid.").
-		RunHere("chronyd -p -f %s >/dev/null", file).Repeatable()
+		InspectHere("chronyd -p -f %s >/dev/null", file)
 
 	return timeSourcesCheck.Unknown(n.basis, n.name,
 		"%s may be invalid, but chronyd could not be run to validate it", n.machine.Config.SuspectLine).

@@ -23,7 +23,7 @@ func (n nodeClock) guardAgainstStep(remedy checks.Remedy, command shell.Command)
 		return remedy
 	}
 
-	return checks.Fixf("Compare the clock with a reliable time source.").RunHere("date -u").Repeatable().
+	return checks.Fixf("Compare the clock with a reliable time source.").InspectHere("date -u").
 		Then(checks.Fixf("The next command may change the time abruptly, which can harm LDAP replication and the databases. "+
 			"If the time is wrong, stop Carbonio on this node first. Then run the command without the leading #.").
 			RunHere("# %s", command))
@@ -187,7 +187,7 @@ func (n nodeClock) unusableServerRemedy(server timeServerResult) checks.Remedy {
 	if server.ResolveErr != "" && platform.IsValidFQDN(server.Node()) {
 		return checks.Fixf("Find out why %s does not resolve, or configure another server in %s.",
 			server.Node(), n.timeSourcesFilePath()).
-			RunHere("getent ahosts %s\ncat /etc/resolv.conf", server.Node()).Repeatable()
+			InspectHere("getent ahosts %s\ncat /etc/resolv.conf", server.Node())
 	}
 	return n.addServerRemedy()
 }

@@ -164,9 +164,9 @@ func (m controllerResult) judgeInventory(results map[string]inventoryResult) che
 
 	options := xslices.Map(result.Target.Ask, func(file string) shell.Command { return shell.Commandf("-i %s", file) })
 	remedy := checks.Fixf("Correct the inventory line that Ansible warns about.").
-		RunHere("ansible-inventory --graph %s", shell.Join(" ", options...))
+		InspectHere("ansible-inventory --graph %s", shell.Join(" ", options...))
 	verdict := verdictForPlaybookBlocker(m.scope, m.Vantage, inventoryCheck)
-	return verdict(result, inventory.File, "%s", difference).WithRemedy(remedy.Repeatable())
+	return verdict(result, inventory.File, "%s", difference).WithRemedy(remedy)
 }
 
 // firstDifference describes the first difference between Ansible's reading of the inventory and the given one, which

@@ -42,11 +42,11 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 	switch outcome.State {
 	case loginNameNotFound:
 		remedy := checks.Fixf("Add %s to DNS or to /etc/hosts on the control node.", params.Host).
-			RunHere("getent ahosts %s", params.Host)
+			InspectHere("getent ahosts %s", params.Host)
 		return sshCheck.Fail(result, node, "%s does not resolve on %s", params.Host, result.Vantage).
 			Got("%s", outcome.Message).
 			CausedBy(checks.AddressRefs(node)...).
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 	case loginUnreachable:
 		remedy := inspectSSHServerRemedy(node)
 		if outcome.isSilence() {

@@ -91,7 +91,7 @@ func refusedKeyRemedy(node string, params loginParams, outcome loginOutcome) che
 		return addKey
 	}
 	return addKey.Then(
-		checks.Fixf("Check that the node's PermitRootLogin option allows key logins.").RunOn(node, "sshd -T | grep permitrootlogin").Repeatable(),
+		checks.Fixf("Check that the node's PermitRootLogin option allows key logins.").InspectOn(node, "sshd -T | grep permitrootlogin"),
 		useAnotherUserRemedy,
 	)
 }
@@ -100,15 +100,14 @@ func refusedKeyRemedy(node string, params loginParams, outcome loginOutcome) che
 func inspectSSHServerRemedy(node string) checks.Remedy {
 	unit := shell.PerOS(shell.Commandf("ssh"), shell.Commandf("sshd"))
 	return checks.Fixf("On the node's console, find out why its SSH server does not accept connections from the control node.").
-		RunOn(node, "systemctl status %s\njournalctl -u %[1]s -n 50", unit).
-		Repeatable()
+		InspectOn(node, "systemctl status %s\njournalctl -u %[1]s -n 50", unit)
 }
 
 // silentNodeRemedy returns the remedy for a node from which nothing comes back. A stopped SSH server would not explain
 // that, because the node's kernel would refuse the connection.
 func silentNodeRemedy(node string, params loginParams) checks.Remedy {
 	return checks.Fixf("Check that %s is running, and that the control node reaches it.", node).
-		RunHere("ping -c3 %s", params.Host).Repeatable().
+		InspectHere("ping -c3 %s", params.Host).
 		Then(checks.Fixf("If it is running, find the firewall that blocks SSH (port %d) from the control node.",
 			cmp.Or(params.Port, defaultSSHPort)))
 }

@@ -49,6 +49,5 @@ func (d directoryState) reportExhaustedDescriptors(server *serverState) checks.F
 
 func findConnectionHolderRemedy(node string) checks.Remedy {
 	return checks.Fixf("Restart the client that holds the most LDAP connections, or raise slapd's limit on open files.").
-		RunOn(node, `ss -Htn state established 'sport = :389' | awk '{sub(/:[0-9]+$/, "", $4); print $4}' | sort | uniq -c`).
-		Repeatable()
+		InspectOn(node, `ss -Htn state established 'sport = :389' | awk '{sub(/:[0-9]+$/, "", $4); print $4}' | sort | uniq -c`)
 }

@@ -201,7 +201,7 @@ var reachableCheck = &checks.Check{
 		"ldapsearch -x -ZZ -H ldap://svc1.example.com:389 -s base -b '' contextCSN\n" +
 		"openssl s_client -starttls ldap -connect svc1.example.com:389 </dev/null | openssl x509 -noout -dates\n" +
 		"openssl s_client -connect svc1.example.com:636 </dev/null",
-	Remedy: checks.Fixf("Check whether slapd is running on that server, and read its log.").Run("pgrep -a slapd\n%s", showLogCommand),
+	Remedy: checks.Fixf("Check whether slapd is running on that server, and read its log.").Inspect("pgrep -a slapd\n%s", showLogCommand),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("network"),
 		platform.SourceCoreUtilsRepo.WithDetail("ldap.sh: 389 and ldapi, and 636 only where ldap_url says so"),
@@ -310,10 +310,10 @@ var futureCSNCheck = &checks.Check{
 	Manual: clientToolsNote +
 		"date -u; ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -s base -b '' contextCSN",
 	Remedy: checks.Fixf("First correct the clock on every master.").
-		Run("timedatectl").
+		Inspect("timedatectl").
 		Then(checks.Fixf(
 			"Then run the checks as root on an LDAP server, to get the commands that give the master a new server ID.").
-			Run("carbonio-check directory")),
+			Inspect("carbonio-check directory")),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceRFC4533,
@@ -340,7 +340,7 @@ var csnCheck = &checks.Check{
 	Manual: clientToolsNote +
 		"for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done\n" +
 		"su - zextras -c /opt/zextras/libexec/zmreplchk",
-	Remedy: checks.Fixf("Read the replication log on the server that is behind.").Run("%s", showSyncreplLogCommand),
+	Remedy: checks.Fixf("Read the replication log on the server that is behind.").Inspect("%s", showSyncreplLogCommand),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus.WithDetail("zmreplchk"),
 		platform.SourceCoreUtilsRepo.WithDetail("replchk.pl"),
@@ -401,7 +401,7 @@ var replicationLinksCheck = &checks.Check{
 	Why: "While a replication connection is down, new passwords and accounts do not reach that server. As long as " +
 		"nothing changes, a broken connection looks the same as an idle one.",
 	Manual:     "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(objectClass=olmSyncReplInstance)'",
-	Remedy:     checks.Fixf("Read the replication log on the server whose connection is down.").Run("%s", showSyncreplLogCommand),
+	Remedy:     checks.Fixf("Read the replication log on the server whose connection is down.").Inspect("%s", showSyncreplLogCommand),
 	Sources:    []platform.Source{platform.SourceOpenLDAPDocs.WithDetail("slapd-monitor: olmSyncReplInstance")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -418,8 +418,7 @@ var replicationToolsCheck = &checks.Check{
 	Manual: "su - zextras -c /opt/zextras/libexec/zmreplchk\n" +
 		"su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'",
 	Remedy: checks.Fixf("Check that the local configuration lists every master, with this node first.").
-		RunHere("%s", fix.AsZextras("zmlocalconfig ldap_master_url ldap_url")).
-		Repeatable(),
+		InspectHere("%s", fix.AsZextras("zmlocalconfig ldap_master_url ldap_url")),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceCoreUtilsRepo.WithDetail("replchk.pl, ldapmmrtool.pl"),
@@ -442,7 +441,7 @@ var canaryCheck = &checks.Check{
 		"EOF\n" +
 		"ldapsearch -x -ZZ -H ldap://svc2.example.com -D cn=config -W -s base -b cn=canary,cn=zimbra\n" +
 		"ldapdelete -x -ZZ -H ldap://svc1.example.com -D cn=config -W cn=canary,cn=zimbra",
-	Remedy: checks.Fixf("Read the replication log on the server where the entry did not arrive.").Run("%s", showSyncreplLogCommand),
+	Remedy: checks.Fixf("Read the replication log on the server where the entry did not arrive.").Inspect("%s", showSyncreplLogCommand),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceManualDirectoryReplica.WithDetail("a test account is replicated"),
@@ -462,7 +461,7 @@ var failureToleranceCheck = &checks.Check{
 	Manual: clientToolsNote +
 		"for h in svc1 svc2; do ldapsearch -x -ZZ -LLL -H ldap://$h.example.com -s base -b '' contextCSN; done",
 	Remedy: checks.Fixf("Run the checks as root on an LDAP server, to find out which server cannot take over and why.").
-		Run("carbonio-check directory"),
+		Inspect("carbonio-check directory"),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceHAPlaybook.WithDetail("haproxy.cfg: the second master is the backup of the first"),

@@ -85,8 +85,7 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpected []syncAgreement) checks.Finding {
 	var providers []string
 	remedy := checks.Fixf("List the replication agreements on %s.", server.Name).
-		RunOn(server.Name, "%s", fix.AsZextras("%s -q", zmldapmmrtoolPath)).
-		Repeatable()
+		InspectOn(server.Name, "%s", fix.AsZextras("%s -q", zmldapmmrtoolPath))
 	for _, agreement := range unexpected {
 		providers = append(providers, agreement.Provider)
 

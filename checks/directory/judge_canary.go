@@ -113,7 +113,7 @@ func judgeCanaryArrivals(
 			finding = finding.CausedBy(checks.DataDiskRef(checks.LDAPData, arrival.Name))
 		}
 		remedy := checks.Fixf("Read the replication log on each server that did not receive the entry.")
-		return finding.WithRemedy(cluster.RunOnMembers(remedy, missed, showSyncreplLogCommand).Repeatable())
+		return finding.WithRemedy(cluster.RunOnMembers(remedy, missed, showSyncreplLogCommand).AsReadOnly())
 
 	case len(arrivals.Unseen) > 0:
 		first := arrivals.Unseen[0]

@@ -83,10 +83,10 @@ func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverSta
 	for _, master := range affected {
 		causes = append(causes, checks.ClockOffsetRef(master.Name))
 		remedy = remedy.Then(
-			checks.Fixf("First correct the clock on %s.", master.Name).RunOn(master.Name, "timedatectl"),
+			checks.Fixf("First correct the clock on %s.", master.Name).InspectOn(master.Name, "timedatectl"),
 			d.newServerIDRemedy(master),
 			checks.Fixf("Run the checks again. If entries are missing, the check directory.entries shows how to restore them.").
-				RunOn(master.Name, "carbonio-check directory"),
+				InspectOn(master.Name, "carbonio-check directory"),
 		)
 	}
 

@@ -76,8 +76,7 @@ func authenticateRemedy(node string, servers []ldapServer) checks.Remedy {
 		switch {
 		case server.Name == node:
 			remedy = checks.Fixf("Make sure that slapd runs as %s and listens on %s, and check again.", slapdUser, socketPath).
-				RunOn(node, "ss -xlp src %s", socketPath).
-				Repeatable()
+				InspectOn(node, "ss -xlp src %s", socketPath)
 		case server.Unconfirmed:
 			unconfirmed = append(unconfirmed, server.Name)
 		default:

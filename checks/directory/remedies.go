@@ -57,7 +57,7 @@ var (
 )
 
 func showSyncreplLogRemedy(node string) checks.Remedy {
-	return checks.Fixf("Read the replication log on %s.", node).RunOn(node, "%s", showSyncreplLogCommand).Repeatable()
+	return checks.Fixf("Read the replication log on %s.", node).InspectOn(node, "%s", showSyncreplLogCommand)
 }
 
 // diagnoseLinkRemedy returns the command that shows a server's replication log, and explains its usual errors.
@@ -108,12 +108,10 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 	}
 
 	showStatus := checks.Fixf("Check the status and the log of slapd on %s.", server.Name).
-		RunOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "status"), showLogCommand).
-		Repeatable()
+		InspectOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "status"), showLogCommand)
 	if !contact.ReachedHost() && server.Address.IsValid() {
 		return checks.Fixf("Test the route to %s, because the problem may be in the network.", server.Name).
-			RunHere("ip route get %s\nping -c 3 %[1]s", server.Address.WithZone("")).
-			Repeatable().
+			InspectHere("ip route get %s\nping -c 3 %[1]s", server.Address.WithZone("")).
 			Then(showStatus)
 	}
 	return showStatus

@@ -71,7 +71,7 @@ var resolversCheck = &checks.Check{
 		"only for external names is a failure if network.outbound needs such a name, so an air-gapped platform passes.",
 	Manual: "cat /etc/resolv.conf\nresolvectl status\ndig mbox1.example.com @10.0.0.53",
 	Remedy: checks.Fixf("Use %s to configure working resolvers. The following command shows the current resolvers.", networkTool).
-		RunHere("%s", showResolvers).Repeatable(),
+		InspectHere("%s", showResolvers),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("each node must resolve all others"),
 		platform.SourceManualMonitoring,

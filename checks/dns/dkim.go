@@ -263,7 +263,7 @@ func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Fin
 	name := checks.TruncateErrorDetail(data.recordName())
 	showRecord := checks.Fixf("On the DNS server, publish the record that this command prints, and remove any other "+
 		"record with that name.").
-		RunHere("%s", fix.AsZextras("carbonio prov -l gd %s DKIMPublicKey", domain)).Repeatable()
+		InspectHere("%s", fix.AsZextras("carbonio prov -l gd %s DKIMPublicKey", domain))
 	if data.FromSetting {
 		showRecord = checks.Fixf("On the DNS server, publish the DKIM public key as the only TXT record of %s.",
 			data.recordName()).Then(verifyRemedy("TXT", data.recordName()))

@@ -85,7 +85,7 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 			Want("an address").
 			WithRemedy(checks.Fixf("Fix DNS forwarding or recursion on %s, or use %s to configure another resolver.",
 				servers, networkTool).
-				RunHere("getent ahosts %s\n%s", packageRepositoryHostname, showResolvers).Repeatable())
+				InspectHere("getent ahosts %s\n%s", packageRepositoryHostname, showResolvers))
 	}
 
 	isMTA := scope.Vantage(v.Vantage).Phase == checks.Health && scope.Node(v.Vantage).Has(platform.ComponentMTA)

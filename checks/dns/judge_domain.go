@@ -158,7 +158,7 @@ func (v probingNode) unanimousAnswer(
 			Want("the same answer from every resolver").
 			WithRemedy(checks.Fixf("If the record has just changed, wait until the old one has expired. Otherwise use %s to "+
 				"configure only resolvers that have the same zone, for example only the internal ones.", networkTool).
-				RunHere("%s", showResolvers).Repeatable())
+				InspectHere("%s", showResolvers))
 	default:
 		return conclusive[0].dnsAnswer, basis, nil
 	}
@@ -175,7 +175,7 @@ func (v probingNode) judgeMX(domain string) checks.Finding {
 		return mxCheck.Fail(basis, domain, "the mail domain %s does not exist in DNS (NXDOMAIN)", domain).
 			Want("an MX record").
 			WithRemedy(checks.Fixf("Check the spelling of %s. If it is right, register or renew the domain, and create its DNS zone.", domain).
-				Run("%s", lookupCommand("SOA", domain)).Repeatable()).
+				Inspect("%s", lookupCommand("SOA", domain))).
 			Shows(userservice.IncomingMail.Broken("%s does not exist in DNS", domain))
 	case len(answer.Values) == 0 && v.seesInternalZone(domain):
 		return mxCheck.Skip(basis, domain, notInInternalZoneReason, domain, "MX")

@@ -218,7 +218,7 @@ func natRemedy(node platform.Node) checks.Remedy {
 // The commands change nothing, because either source may be wrong.
 func compareWithHostsRemedy(node platform.Node) checks.Remedy {
 	return checks.Fixf("Compare the node's address in /etc/hosts and in DNS, and correct the one that is wrong.").
-		RunHere("grep -nw %s /etc/hosts\n%s", node.Name, lookupCommand("A", node.Name)).Repeatable()
+		InspectHere("grep -nw %s /etc/hosts\n%s", node.Name, lookupCommand("A", node.Name))
 }
 
 // aRecordRemedy returns the remedy for a wrong reply about a node.
@@ -226,7 +226,7 @@ func compareWithHostsRemedy(node platform.Node) checks.Remedy {
 func aRecordRemedy(node platform.Node, address string, reply resolverReply) checks.Remedy {
 	if !reply.isConclusive() {
 		return checks.Fixf("Find out why %s gets no answer from the zone's authoritative server.", reply.server).
-			RunHere("%s", lookupCommand("A", node.Name)).Repeatable()
+			InspectHere("%s", lookupCommand("A", node.Name))
 	}
 
 	advice := checks.Fixf("On the DNS server, create a single A record for %s with the address that the other nodes use to reach it.", node.Name)
@@ -325,7 +325,7 @@ func judgeForwardLookupConsistency(topology platform.Topology, vantages []probin
 
 		remedy := checks.Fixf("Set the same A record on all resolvers. Run these commands on each node to see "+
 			"which address it gets and which resolvers it uses.").
-			Run("%s\n%s", lookupCommand("A", node.Name), showResolvers)
+			Inspect("%s\n%s", lookupCommand("A", node.Name), showResolvers)
 		findings = append(findings, forwardLookupCheck.Fail(checks.Combine(bases...), node.Name,
 			"%s resolves to different addresses on different nodes", node.Name).
 			Got("%s", strings.Join(evidence, "\n")).

@@ -262,7 +262,7 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 		}
 
 		if len(records) > 0 {
-			remedy = remedy.Run("%s", shell.Lines(records...))
+			remedy = remedy.Run("%s", shell.Lines(records...)).AsText()
 		}
 		if gap.mayBeSingleServer {
 			remedy = remedy.Then(checks.Fixf(soleserver.HowToNameRoles))

@@ -65,11 +65,11 @@ func (v probingNode) judgePublicName(name string) checks.Finding {
 	case !xslices.All(answer.Values, isPublicAddress):
 		queryPublicDNS := checks.Fixf("Look up the name on a machine outside your network. If it resolves to a public "+
 			"address there, nothing needs to change.").
-			Run("getent ahostsv4 %s", name)
+			Inspect("getent ahostsv4 %s", name)
 		return webmailNameCheck.Warn(basis, name, "on this node, %s resolves to an address that is not public", name).
 			Got("%s", answer.describe()).
 			Want("%s", want).
-			WithRemedy(queryPublicDNS.Repeatable())
+			WithRemedy(queryPublicDNS)
 
 	// A webmail name may lead to a web proxy, but the stated name is also the one for other mail servers.
 	case v.setup.server != nil && name == v.setup.stated.PublicName && !slices.ContainsFunc(answer.Values, v.isServerAddress):

@@ -35,21 +35,21 @@ func judgeResolvConf(result checks.LocalResult[resolvConf], hasNoResolver bool) 
 	case len(conf.BadLines) > 0:
 		remedy := checks.Fixf("Correct the nameserver line. If the file is generated, make the change with %s.",
 			networkTool).
-			RunHere("grep -ni nameserver %s", resolvConfPath)
+			InspectHere("grep -ni nameserver %s", resolvConfPath)
 		return resolversCheck.Warn(result, resolvConfPath,
 			"%s has a nameserver line that the system ignores", resolvConfPath).
 			Got("%s", strings.Join(conf.BadLines, "\n")).
 			Want("\"nameserver\" at the start of the line, followed by a space and one address").
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 
 	case conf.NoUpstream:
 		remedy := checks.Fixf("Use %s to add the network's DNS servers. The following command shows the current DNS settings.", networkTool).
-			RunHere("resolvectl status")
+			InspectHere("resolvectl status")
 		return resolversCheck.Fail(result, resolvConfPath,
 			"systemd-resolved has no DNS server configured, so it resolves only the names in /etc/hosts").
 			Got("%s: %s", upstreamResolvConfPath, resolvedNoServersComment).
 			Want("nameserver ADDRESS").
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 
 	case conf.BrokenLink != "":
 		return chooseFailOrWarn(resolversCheck, hasNoResolver)(result, resolvConfPath,
@@ -80,7 +80,7 @@ func brokenLinkRemedy(target string) checks.Remedy {
 			"link with a file that lists your name servers.").RunHere("systemctl enable --now systemd-resolved")
 	}
 	return checks.Fixf("Start the program that creates the file, or replace the link with a file that lists your name servers.").
-		RunHere("ls -l %s", resolvConfPath).Repeatable()
+		InspectHere("ls -l %s", resolvConfPath)
 }
 
 // warnOfExtraAddressesOnLine returns the warning for servers that follow another address on a nameserver line.
@@ -93,20 +93,20 @@ func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Fin
 		"%s has several addresses on one nameserver line, so the system never queries %s",
 		resolvConfPath, strings.Join(servers, ", ")).
 		Want("one address on each line").
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 // warnOfSurplusServers returns the warning for a resolv.conf with more servers than the C library uses.
 func warnOfSurplusServers(basis checks.Basis, conf resolvConf) checks.Finding {
 	remedy := checks.Fixf("List at most %d name servers. If the file is generated, make the change with %s.", maxNameservers, networkTool).
-		RunHere("grep -n nameserver %s", resolvConfPath)
+		InspectHere("grep -n nameserver %s", resolvConfPath)
 
 	return resolversCheck.Warn(basis, resolvConfPath,
 		"%s lists more than %d name servers, so the system never queries %s",
 		resolvConfPath, maxNameservers, strings.Join(conf.SurplusServers, ", ")).
 		Got("%d name servers", len(conf.Servers)+len(conf.SurplusServers)).
 		Want("at most %d", maxNameservers).
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 // judgeResolvers judges each of the node's resolvers. If a firewall seems to block them all, that is one problem.
@@ -167,7 +167,7 @@ func blockedResolversRemedy(servers []string) checks.Remedy {
 	return checks.Fixf("Allow outgoing DNS (53/udp and 53/tcp) to %s in the firewall of this node, of its network or of the "+
 		"provider. If that firewall blocks all outgoing traffic, also allow 80/tcp, 443/tcp, 123/udp and, for mail, 25/tcp.", servers).
 		Then(checks.Fixf("If no firewall is in the way, repair the resolver, or set another one in the network configuration.").
-			RunHere("%s", showResolvers).Repeatable())
+			InspectHere("%s", showResolvers))
 }
 
 // judgeResolver judges whether one resolver responds, and does so within maxLatency.
@@ -192,11 +192,11 @@ func (v probingNode) judgeResolver(resolver resolverState, maxLatency, typicalLa
 func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Finding {
 	server := resolver.Target.Name
 	remedy := checks.Fixf("Repair the resolver %s, or use %s to configure another resolver.", server, networkTool).
-		RunHere("%s", showResolvers)
+		InspectHere("%s", showResolvers)
 	finding := resolversCheck.Fail(resolver, server, "the resolver %s %s", server, resolver.describeFailure()).
 		Got("%s", checks.JoinTexts(resolver.describeFailureCounts(), ", ")).
 		Want("an answer").
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 
 	if resolver.looksBlocked() && v.areAllResolversBlocked() {
 		finding = finding.WithRemedy(blockedResolversRemedy([]string{server}))
@@ -207,8 +207,8 @@ func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Fin
 
 	// The stub of systemd-resolved only forwards queries, so its upstream servers are the likely cause.
 	if isSystemdResolvedStub(server) {
-		remedy := checks.Fixf("Find out which DNS servers systemd-resolved uses, and repair them.").RunHere("resolvectl status")
-		finding = cluster.CausedByMembers(finding.WithRemedy(remedy.Repeatable()), resolversCheck, v.upstreamResolvers())
+		remedy := checks.Fixf("Find out which DNS servers systemd-resolved uses, and repair them.").InspectHere("resolvectl status")
+		finding = cluster.CausedByMembers(finding.WithRemedy(remedy), resolversCheck, v.upstreamResolvers())
 		finding = v.withNoUpstreamCause(finding)
 	}
 	if v.conf.UsesDefault {
@@ -263,16 +263,16 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 
 	remedy := checks.Fixf("Measure the round-trip time to the resolver. If the resolver is far away, use %s to "+
 		"configure a closer one as the first resolver.", networkTool).
-		RunHere("ping -c 3 %s", server)
+		InspectHere("ping -c 3 %s", server)
 	if isLoopbackAddress(server) {
 		remedy = checks.Fixf("This resolver runs on the node and forwards the queries. Find out which servers it uses, and "+
-			"whether the first one is slow or does not respond.").RunHere("%s", showResolvers)
+			"whether the first one is slow or does not respond.").InspectHere("%s", showResolvers)
 	}
 	return resolversCheck.Warn(resolver, server,
 		"the resolver %s responds in %s, but the limit is %s", server, latency, maxLatency).
 		Got("%s", evidence).
 		Want("at most %s", maxLatency).
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 // resolverIdentityKey returns a key that is equal on all nodes that use the same resolver. A resolver on a loopback

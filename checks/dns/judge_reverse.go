@@ -308,10 +308,10 @@ func (e expectedPTR) judgeWrongReply(basis checks.Provenance, address string, re
 	switch {
 	case !reply.isConclusive():
 		remedy := checks.Fixf("Find out why %s gets no answer from the reverse zone's authoritative server.", reply.server).
-			RunHere("%s", lookupCommand("PTR", address))
+			InspectHere("%s", lookupCommand("PTR", address))
 		return reverseLookupCheck.Warn(basis, e.target,
 			"the PTR record of %s (%s) cannot be looked up: %s", address, owner, reply.describe()).
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 
 	case len(reply.Values) == 0:
 		return e.ifMissing(basis, e.target, "%s (%s) has no PTR record", address, owner).WithRemedy(e.remedy(address))

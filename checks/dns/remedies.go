@@ -33,23 +33,23 @@ func lookupCommand(recordType, name string) shell.Command {
 
 // verifyRemedy returns the step that queries a record on any machine after it has been changed.
 func verifyRemedy(recordType, name string) checks.Remedy {
-	return checks.Fixf("Then verify the record.").Run("%s", lookupCommand(recordType, name)).Repeatable()
+	return checks.Fixf("Then verify the record.").Inspect("%s", lookupCommand(recordType, name))
 }
 
 // verifyHereRemedy is like verifyRemedy for a record that only the node's own resolvers may have.
 func verifyHereRemedy(recordType, name string) checks.Remedy {
-	return checks.Fixf("Then verify the record.").RunHere("%s", lookupCommand(recordType, name)).Repeatable()
+	return checks.Fixf("Then verify the record.").InspectHere("%s", lookupCommand(recordType, name))
 }
 
 func addARecordRemedy(name, address string) checks.Remedy {
 	return checks.Fixf("On the DNS server, add the following A record, and remove any other A records for this name.").
-		Run("# %s. IN A %s", name, address)
+		Run("# %s. IN A %s", name, address).AsText()
 }
 
 // exampleMXRemedy returns the remedy for a missing MX record if the name of the mail exchanger is not known.
 func exampleMXRemedy(domain string) checks.Remedy {
 	return checks.Fixf("On the DNS server, add an MX record like this one. The host that it points to must have an A record.").
-		Run("# %s. IN MX 10 mail.%[1]s.", domain).
+		Run("# %s. IN MX 10 mail.%[1]s.", domain).AsText().
 		Then(verifyRemedy("MX", domain))
 }
 
@@ -73,7 +73,7 @@ func (v probingNode) wantedExchanger() string {
 // withMXRecord returns the advice, followed by the MX record that domain needs if that is known.
 func (v probingNode) withMXRecord(advice checks.Remedy, domain string) checks.Remedy {
 	if exchanger := v.wantedExchanger(); exchanger != "" {
-		advice = advice.Run("# %s. IN MX 10 %s.", domain, exchanger)
+		advice = advice.Run("# %s. IN MX 10 %s.", domain, exchanger).AsText()
 		if v.hasNoRecord("A", exchanger) {
 			advice = advice.Then(checks.Fixf("Publish it only after %s has got its A record.", exchanger))
 		}
@@ -105,7 +105,7 @@ func spfTermFor(address string) string {
 
 func allowInSPFRemedy(domain, address string) checks.Remedy {
 	return checks.Fixf("On the DNS server, insert the following term before the last term of the SPF record.").
-		Run("# %s", spfTermFor(address)).
+		Run("# %s", spfTermFor(address)).AsText().
 		Then(verifyRemedy("TXT", domain))
 }
 
@@ -122,20 +122,20 @@ func (v probingNode) spfRemedy(domain string) checks.Remedy {
 
 	terms := xslices.Map(v.sendingAddresses(), func(address string) shell.Command { return shell.Commandf("%s", spfTermFor(address)) })
 	return checks.Fixf(publish+"Use this record if only this server and the MX hosts send mail.").
-		Run(`# %s. IN TXT "v=spf1 mx %s -all"`, domain, shell.Join(" ", terms...)).
+		Run(`# %s. IN TXT "v=spf1 mx %s -all"`, domain, shell.Join(" ", terms...)).AsText().
 		Then(verifyRemedy("TXT", domain))
 }
 
 func exampleSPFRemedy(domain string) checks.Remedy {
 	return checks.Fixf("On the DNS server, publish one SPF record that lists every server that sends mail for the domain. "+
 		"Use this record if only the MX hosts send mail.").
-		Run(`# %s. IN TXT "v=spf1 mx -all"`, domain).
+		Run(`# %s. IN TXT "v=spf1 mx -all"`, domain).AsText().
 		Then(verifyRemedy("TXT", domain))
 }
 
 func dmarcRemedy(domain string) checks.Remedy {
 	return checks.Fixf("On the DNS server, publish one DMARC record. Start with this one, and change its policy to "+
 		"quarantine when the reports show that all your mail passes SPF or DKIM.").
-		Run(`# _dmarc.%s. IN TXT "v=DMARC1; p=none; rua=mailto:postmaster@%[1]s"`, domain).
+		Run(`# _dmarc.%s. IN TXT "v=DMARC1; p=none; rua=mailto:postmaster@%[1]s"`, domain).AsText().
 		Then(verifyRemedy("TXT", "_dmarc."+domain))
 }

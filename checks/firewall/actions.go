@@ -287,6 +287,9 @@ func (a ClosePorts) repeatsUFWRule() bool {
 // ShowRules lists the rules of a firewall, and changes nothing. Without a program, it lists the kernel's rules.
 type ShowRules struct{ Program Program }
 
+// IsReadOnly reports that the command changes nothing; see [checks.Step.ReadOnly].
+func (ShowRules) IsReadOnly() bool { return true }
+
 // Command implements [checks.Action].
 func (a ShowRules) Command() shell.Command {
 	switch a.Program {

@@ -67,7 +67,7 @@ func HostnameRemedy(scope checks.Scope, node, current string) checks.Remedy {
 	case scope.Vantage(node).Phase != checks.Preinstall:
 		return checks.Fixf("Carbonio works only with the host name that it was installed with. If that name was %s, "+
 			"restore it with hostnamectl. Otherwise correct the inventory.", node).
-			RunHere("%s", AsZextras("zmlocalconfig zimbra_server_hostname")).Repeatable()
+			InspectHere("%s", AsZextras("zmlocalconfig zimbra_server_hostname"))
 	}
 	return checks.Fixf("Decide which host name is correct. If this machine should be named %s, rename it with "+
 		"hostnamectl and check "+
@@ -96,7 +96,7 @@ func IdentityConflictRemedy(scope checks.Scope, node string) checks.Remedy {
 
 	remedy := checks.Fixf("First find out why %s. Look for an interface that is down, a wrong host name, or a mistake in DNS "+
 		"or in the inventory.", conflict).
-		RunOn(node, "uname -n\nip -br -4 address").Repeatable()
+		InspectOn(node, "uname -n\nip -br -4 address")
 	remedy[len(remedy)-1].IdentifiesMachine = true
 	return remedy
 }

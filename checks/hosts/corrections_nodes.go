@@ -128,7 +128,7 @@ func (f nodeHostsFile) findAddressesRemedy(nodes []platform.Node) checks.Remedy 
 
 	return checks.Fixf("Add a line with the address, full name and short name of %s to /etc/hosts. Use the address "+
 		"that the other nodes connect to. The following command lists the node's addresses.", nodes[0].Name).
-		RunOn(nodes[0].Name, "ip -br -4 address").Repeatable()
+		InspectOn(nodes[0].Name, "ip -br -4 address")
 }
 
 // correctAddress returns the correction that puts the right address on a node's line.
@@ -144,11 +144,11 @@ func (f nodeHostsFile) correctAddress(node platform.Node, line platform.HostsLin
 		return f.addOwnHostname()
 	case !identity.Address.IsValid() && !line.Address.IsGlobalUnicast():
 		return advise(checks.Fixf("In /etc/hosts, map %s to the address that the other nodes connect to. The following "+
-			"command lists the node's addresses.", node.Name).RunOn(node.Name, "ip -br -4 address").Repeatable())
+			"command lists the node's addresses.", node.Name).InspectOn(node.Name, "ip -br -4 address"))
 	case !identity.Address.IsValid() || identity.Address == line.Address:
 		return advise(checks.Fixf("Find out which address %s should have. If %s is correct, restore that address on the node, "+
 			"and check whether a network interface is down. Otherwise, correct the line in /etc/hosts.", node.Name, line.Address).
-			RunOn(node.Name, "ip -br -4 address").Repeatable())
+			InspectOn(node.Name, "ip -br -4 address"))
 	case len(otherNamesOnLine(line, node.Name)) > 0 && slices.ContainsFunc(f.lookup(node.Name), isRight):
 		return advise(checks.Fixf("/etc/hosts lists %s twice. Remove that name and its short form from the line for %s, and "+
 			"keep the line for %s. If the other names belong to the same node, move them there.", node.Name, line.Address, identity.Address))

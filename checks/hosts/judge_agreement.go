@@ -67,7 +67,7 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 		}
 		showAddresses := checks.Fixf("Find out the node's correct address, and update /etc/hosts on the nodes that "+
 			"list a different address.").
-			RunOn(node.Name, "ip -br -4 address").Repeatable()
+			InspectOn(node.Name, "ip -br -4 address")
 		return finding.Want("the same address on every node").WithRemedy(showAddresses)
 
 	case len(fleet.unreadableOn) > 0:

@@ -42,7 +42,7 @@ func (l *linter) judgeGroups() {
 		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio group, so it may be the wrong file", file).
 			Want("%s", sectionHeader(strings.Join(xslices.Filter(carbonioGroups, isStandardInstallGroup), "], ["))).
 			WithRemedy(checks.Fixf("Find the inventory that Carbonio's installer uses, and pass it with -i.").
-				Run(`grep -rls '^\[applicationServers\]' /etc/ansible ~`)))
+				Inspect(`grep -rls '^\[applicationServers\]' /etc/ansible ~`)))
 		return
 	}
 
@@ -117,7 +117,7 @@ func (l *linter) declareGroupRemedy(name string) checks.Remedy {
 	file := l.inventory.File
 	if l.inventory.YAML {
 		return checks.Fixf("In %s, add these lines under all.children, followed by the group's hosts if it has any.", file).
-			Run("%s:\n  hosts:", name)
+			Run("%s:\n  hosts:", name).AsText()
 	}
 	return checks.Fixf("Add the group to the inventory. If the group has hosts, list them below its name.").
 		Run(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, file)

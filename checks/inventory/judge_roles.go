@@ -122,7 +122,7 @@ func (l *linter) rewriteGroupRemedy(section string, hosts []string, key string, 
 	}
 
 	return checks.Fixf("In %s, list the hosts of %s as follows, keeping their other variables.",
-		l.inventory.File, section).Run("%s", shell.Lines(lines...))
+		l.inventory.File, section).Run("%s", shell.Lines(lines...)).AsText()
 }
 
 // judgeBrokers judges the IDs of the Kafka brokers, and those of the ZooKeeper servers in releases that use ZooKeeper.

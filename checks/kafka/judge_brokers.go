@@ -38,8 +38,7 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 			Got("%s", id).
 			Want("%s (%s)", wantID, c.expectedIDSource()).
 			WithRemedy(checks.Fixf("Check the broker's ID, which must be %s according to %s.", wantID, c.expectedIDSource()).
-				RunOn(node, "%s", showBrokerIDCommand).
-				Repeatable())
+				InspectOn(node, "%s", showBrokerIDCommand))
 	}
 
 	duplicates := xslices.Filter(c.responding, func(b brokerState) bool { return b.ID == broker.ID && b.Node() != node })
@@ -48,7 +47,7 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 		finding := brokersCheck.Fail(broker, node,
 			"the broker on %s has ID %s, which is also used by %s", node, id, duplicates[0].Node()).
 			Got("%s", id).
-			WithRemedy(cluster.RunOnMembers(remedy, append(duplicates, broker), showBrokerIDCommand).Repeatable())
+			WithRemedy(cluster.RunOnMembers(remedy, append(duplicates, broker), showBrokerIDCommand).AsReadOnly())
 
 		// Several brokers use the same ID. If the inventory assigns the ID to this broker, blame the other brokers that
 		// use it. Do not blame a broker to which the inventory also assigns the ID.
@@ -77,8 +76,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	switch {
 	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:
 		showAddresses := checks.Fixf("Compare the resolved address with the broker's IP addresses.").
-			RunOn(node, "ip -br address\nsystemctl status %s", kafkaUnit).
-			Repeatable()
+			InspectOn(node, "ip -br address\nsystemctl status %s", kafkaUnit)
 		return finding.
 			Got("unreachable at %s, although the other brokers list it as alive", broker.Target.Address).
 			WithRemedy(showNameResolutionRemedy(node).Then(showAddresses))
@@ -92,14 +90,13 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 		// start does not disturb a broker that is already running.
 		finding = finding.WithRemedy(checks.Fixf("Start Kafka, and read its log.").
 			DoOn(node, fix.StartUnit{Unit: kafkaUnit}).
-			RunOn(node, "%s", showJournalCommand).
+			InspectOn(node, "%s", showJournalCommand).
 			Then(connection.RejectingFirewallAdvice(node, c.Vantage, brokerPort)))
 		return c.explainStoppedBroker(finding, node)
 
 	case len(broker.RequiredSecurity) > 0:
 		return finding.WithRemedy(checks.Fixf("Check the broker's \"listeners\" setting. Port 9092 must use the PLAINTEXT protocol.").
-			RunOn(node, "%s", showPropertiesCommand("listeners|listener.security.protocol.map|advertised.listeners")).
-			Repeatable())
+			InspectOn(node, "%s", showPropertiesCommand("listeners|listener.security.protocol.map|advertised.listeners")))
 	}
 
 	return finding.WithRemedy(showStatusRemedy(node).
@@ -118,8 +115,7 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 		Want("cluster %s", clusterID)
 
 	compareIDs := checks.Fixf("Compare this broker's cluster ID with the ID on the other brokers.").
-		RunOn(node, "%s", showClusterIDCommand).
-		Repeatable().
+		InspectOn(node, "%s", showClusterIDCommand).
 		Then(checks.Fixf("Format no broker until you know which cluster holds Carbonio's messages, and have copied that "+
 			"broker's %s. Brokers that were rebuilt may be the majority.", kafkaDataDir))
 	if len(c.responding) <= len(c.foreign) {
@@ -127,8 +123,7 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 	}
 	if c.mode != modeKRaft {
 		return finding.WithRemedy(checks.Fixf("Check that the broker uses the same ZooKeeper ensemble as the others.").
-			RunOn(node, "%s", showPropertiesCommand("zookeeper.connect")).
-			Repeatable())
+			InspectOn(node, "%s", showPropertiesCommand("zookeeper.connect")))
 	}
 	if !broker.isKnownToBeEmpty() || !c.hasAllDataWithout(node) {
 		return finding.WithRemedy(compareIDs)

@@ -38,7 +38,7 @@ func (c clusterState) judgePartitions() checks.Finding {
 		return partitionsCheck.Warn(c, clusterTarget,
 			"an extra replica is out of sync in %s, probably because of a reassignment", checks.CountOf(len(maybeMoving), "partition")).
 			Got("%s", formatTopicCounts(maybeMoving)).
-			WithRemedy(checks.Fixf("On a broker, check whether a reassignment is in progress.").Run("%s", listReassignmentsCommand))
+			WithRemedy(checks.Fixf("On a broker, check whether a reassignment is in progress.").Inspect("%s", listReassignmentsCommand))
 	case !c.listsAllTopics():
 		return c.unknownWithHiddenTopics(partitionsCheck)
 	case c.hasStaleMetadata():
@@ -173,7 +173,7 @@ func addOfflineLogDirs(finding checks.Finding, brokers []brokerState) checks.Fin
 	commands := shell.Commandf("%s\ndf -h %s\n%s", showPropertiesCommand("log.dirs"), kafkaDataDir, showJournalCommand)
 	return finding.
 		WithEvidence("offline log directories", "%s", strings.Join(lines, "; ")).
-		WithRemedy(cluster.RunOnMembers(remedy, brokers, commands).Repeatable())
+		WithRemedy(cluster.RunOnMembers(remedy, brokers, commands).AsReadOnly())
 }
 
 // formatTopicCounts returns the topics of the partitions with the number of partitions in each: "mail (3)".
@@ -210,7 +210,7 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		remedy := c.addReplicasRemedy(unreplicated)
 		if slices.ContainsFunc(unreplicated, func(p partitionState) bool { return p.isMoving }) {
 			remedy = checks.Fixf("Wait for the running reassignment to finish, and check again.").
-				RunOn(c.responding[0].Node(), "%s", listReassignmentsCommand)
+				InspectOn(c.responding[0].Node(), "%s", listReassignmentsCommand)
 		}
 
 		return replicationFactorCheck.Fail(c, clusterTarget,

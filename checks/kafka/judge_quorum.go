@@ -43,7 +43,7 @@ func (c clusterState) judgeController() checks.Finding {
 		return controllerCheck.Fail(c, clusterTarget, "some brokers run with KRaft and some with ZooKeeper").
 			Got("%s", strings.Join(modeLines, "; ")).
 			Want("the same mode on every broker").
-			WithRemedy(cluster.RunOnMembers(remedy, c.responding, showPropertiesCommand("process.roles|zookeeper.connect")).Repeatable())
+			WithRemedy(cluster.RunOnMembers(remedy, c.responding, showPropertiesCommand("process.roles|zookeeper.connect")).AsReadOnly())
 	}
 
 	controllers, reports := collectValuesByBroker(c.responding, c.reportedController)
@@ -52,7 +52,7 @@ func (c clusterState) judgeController() checks.Finding {
 		return finding.
 			Got("%s", strings.Join(reports, "; ")).
 			Want("one controller").
-			WithRemedy(cluster.RunOnMembers(readLogs, c.responding, showJournalCommand).Repeatable())
+			WithRemedy(cluster.RunOnMembers(readLogs, c.responding, showJournalCommand).AsReadOnly())
 	}
 
 	switch {
@@ -123,7 +123,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 		finding := quorumCheck.Fail(c, clusterTarget, "the KRaft voters do not match the brokers in the inventory").
 			Got("%s", strings.Join(c.voterNodes(), ", ")).
 			Want("%s", strings.Join(cluster.NodeNames(c.Members), ", ")).
-			WithRemedy(cluster.RunOnMembers(remedy, c.Members, command).Repeatable())
+			WithRemedy(cluster.RunOnMembers(remedy, c.Members, command).AsReadOnly())
 		// A broker that runs with the wrong ID would explain why the voters differ from the inventory.
 		return cluster.CausedByMembers(finding, brokersCheck, c.Members)
 	}

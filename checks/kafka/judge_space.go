@@ -44,7 +44,7 @@ func (c clusterState) judgeSpace(broker brokerState) checks.Finding {
 	return finding.
 		Got("%s free in %s", free, fullest.Path).
 		Want("%g%% free", minFreePercent).
-		WithRemedy(spaceCheck.Remedy.OnNode(node).Repeatable())
+		WithRemedy(spaceCheck.Remedy.OnNode(node))
 }
 
 func (s logDirSpace) freePercent() float64 {

@@ -176,7 +176,7 @@ func (p partitionState) needsEveryReplica() bool {
 // warnOfTopicsWithoutSpareReplica returns the warning for partitions that need all of their replicas for a write.
 func (c clusterState) warnOfTopicsWithoutSpareReplica(partitions []partitionState) checks.Finding {
 	remedy := checks.Fixf("Lower %s for these topics, or add replicas. Carbonio's installer leaves the setting at 1.", minISRConfigKey).
-		RunOn(c.responding[0].Node(), "%s", describeTopicsCommand)
+		InspectOn(c.responding[0].Node(), "%s", describeTopicsCommand)
 
 	return failureToleranceCheck.Warn(c, clusterTarget,
 		"writes to %s will stop if one broker fails, because %s requires every replica to be in sync",
@@ -193,7 +193,7 @@ func (c clusterState) reportNoSpareBroker(base checks.Cluster, summary checks.Te
 	finding := failureToleranceCheck.Fail(c, clusterTarget, "Kafka %s", describeTolerance(base)).
 		Got("%s", summary).
 		Want("enough redundancy to lose one more broker").
-		WithRemedy(cluster.RunOnMembers(remedy, c.lost, showStatusCommand).Repeatable())
+		WithRemedy(cluster.RunOnMembers(remedy, c.lost, showStatusCommand).AsReadOnly())
 
 	if _, bestCase := cluster.FailureTolerance(base); bestCase < 0 {
 		finding = c.asOutageIfCertain(finding)

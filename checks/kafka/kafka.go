@@ -95,7 +95,7 @@ var brokersCheck = &checks.Check{
 		"replication. A broker that uses another broker's ID cannot join the cluster. " + responsetime.Rule,
 	Manual: "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\n" +
 		"systemctl status carbonio-kafka.service",
-	Remedy:     checks.Fixf("Check Kafka's status and log on that node.").Run("%s", showStatusCommand),
+	Remedy:     checks.Fixf("Check Kafka's status and log on that node.").Inspect("%s", showStatusCommand),
 	Sources:    []platform.Source{platform.SourceManualHAStatus, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -131,7 +131,7 @@ var controllerCheck = &checks.Check{
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status\n" +
 		"grep cluster.id /var/lib/queue/kafka/logs/meta.properties",
 	Remedy: checks.Fixf("Compare the cluster ID on every broker, and read the log of the broker whose ID differs.").
-		Run("%s\n%s", showClusterIDCommand, showJournalCommand),
+		Inspect("%s\n%s", showClusterIDCommand, showJournalCommand),
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("all logs are formatted with one cluster ID")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -145,7 +145,7 @@ var quorumCheck = &checks.Check{
 	Why: "Without a majority of controllers, Kafka cannot create topics or recover from a broker failure. A controller that lags " +
 		"behind the leader cannot take over if the leader fails.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --replication",
-	Remedy: checks.Fixf("Read the log on every broker, and check that each broker can reach port 9093 on the other brokers.").Run("%s", showJournalCommand),
+	Remedy: checks.Fixf("Read the log on every broker, and check that each broker can reach port 9093 on the other brokers.").Inspect("%s", showJournalCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties"),
 		platform.SourcePolicy.WithDetail("the time since the last fetch"),
@@ -163,7 +163,7 @@ var partitionsCheck = &checks.Check{
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --under-replicated-partitions\n" +
 		"/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --unavailable-partitions",
 	Remedy: checks.Fixf("On a broker, list the partitions that are out of sync.").
-		Run("%s --under-replicated-partitions", describeTopicsCommand).
+		Inspect("%s --under-replicated-partitions", describeTopicsCommand).
 		Then(readMissingBrokerLogRemedy),
 	Sources:    []platform.Source{platform.SourceKafkaDocs, platform.SourceHAPlaybook},
 	Phases:     healthPhaseOnly,
@@ -196,7 +196,7 @@ var transactionLogCheck = &checks.Check{
 		"transactions.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --topic __transaction_state",
 	Remedy: checks.Fixf("On a broker, list the replicas of the transaction log.").
-		Run("%s --topic %s", describeTopicsCommand, transactionLogTopic).
+		Inspect("%s --topic %s", describeTopicsCommand, transactionLogTopic).
 		Then(readMissingBrokerLogRemedy),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties: transaction.state.log.min.isr=2"),
@@ -214,7 +214,7 @@ var spaceCheck = &checks.Check{
 	Manual: "df -h " + kafkaDataDir + "   # on every broker",
 	Remedy: checks.Fixf("Enlarge the disk. A shorter retention deletes messages, so use it only while every mailbox replica "+
 		"is up to date. Do not delete Kafka's files manually.").
-		Run("df -h %[1]s\ndu -sh %[1]s/* | sort -h | tail", kafkaDataDir),
+		Inspect("df -h %[1]s\ndu -sh %[1]s/* | sort -h | tail", kafkaDataDir),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(spaceFreeSetting.Key)},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -228,7 +228,7 @@ var failureToleranceCheck = &checks.Check{
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe\n" +
 		"/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status",
 	Remedy: checks.Fixf("On a broker, find the replicas that are out of sync. Do not restart a working broker until those replicas have caught up.").
-		Run("%s --under-replicated-partitions", describeTopicsCommand),
+		Inspect("%s --under-replicated-partitions", describeTopicsCommand),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica, platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,

@@ -84,8 +84,7 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) 
 	case local.IsLogDirEmpty:
 		return failure.WithRemedy(c.emptyStorageRemedy(node))
 	case local.HasFailed:
-		return failure.WithRemedy(checks.Fixf("Correct the error in Kafka's log.").RunOn(node, "%s", showJournalCommand).
-			Repeatable().
+		return failure.WithRemedy(checks.Fixf("Correct the error in Kafka's log.").InspectOn(node, "%s", showJournalCommand).
 			Then(checks.Fixf("Then start it.").RunOn(node, "%s", fix.StartUnit{Unit: kafkaUnit}.Command())))
 	}
 	return failure
@@ -95,7 +94,7 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) 
 // same, so the commands that start the broker without its data are a comment. They are left out if its data may be the
 // only copy, because the other replicas of a partition discard whatever their leader lacks.
 func (c clusterState) emptyStorageRemedy(node string) checks.Remedy {
-	findDisk := checks.Fixf("Check that the disk for %s is mounted.", kafkaDataDir).RunOn(node, "findmnt --real").Repeatable()
+	findDisk := checks.Fixf("Check that the disk for %s is mounted.", kafkaDataDir).InspectOn(node, "findmnt --real")
 	if !c.hasAllDataWithout(node) || len(c.foreign) > 0 {
 		return findDisk.Then(checks.Fixf("Recover this broker's data before you format the directory or start Kafka, " +
 			"because the other brokers may not have all of it."))

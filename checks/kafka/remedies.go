@@ -21,7 +21,7 @@ var (
 	listReassignmentsCommand = shell.Commandf("/opt/kafka/bin/kafka-reassign-partitions.sh --bootstrap-server 127.0.0.1:9092 --list")
 
 	readMissingBrokerLogRemedy = checks.Fixf("Check the status and log of each broker that is missing from the list of in-sync replicas (the Isr column).").
-					Run("%s", showStatusCommand)
+					Inspect("%s", showStatusCommand)
 )
 
 // showPropertiesCommand returns the command that prints some keys of server.properties. They are separated by "|".
@@ -31,14 +31,13 @@ func showPropertiesCommand(keys shell.Format) shell.Command {
 
 // showStatusRemedy returns the commands that show the status and the journal of Kafka on a node.
 func showStatusRemedy(node string) checks.Remedy {
-	return checks.Fixf("Check Kafka's status and log on %s.", node).RunOn(node, "%s", showStatusCommand).Repeatable()
+	return checks.Fixf("Check Kafka's status and log on %s.", node).InspectOn(node, "%s", showStatusCommand)
 }
 
 // showNameResolutionRemedy returns the command that shows how the probing node resolves a broker's name.
 func showNameResolutionRemedy(node string) checks.Remedy {
 	return checks.Fixf("Check that %s resolves to the broker's address.", node).
-		RunHere("getent ahosts %s", node).
-		Repeatable()
+		InspectHere("getent ahosts %s", node)
 }
 
 // advertiseOwnNameRemedy returns the commands that make a broker advertise the name of its node.
@@ -97,9 +96,9 @@ func (c clusterState) controllerConnectivityRemedy(brokers []brokerState) checks
 		}
 
 		remedy = remedy.Then(checks.Fixf("Check that %s can reach the other controllers, and read its log.", broker.Node()).
-			RunOn(broker.Node(), "%s", shell.Lines(append(commands, showJournalCommand)...)))
+			InspectOn(broker.Node(), "%s", shell.Lines(append(commands, showJournalCommand)...)))
 	}
-	return remedy.Repeatable()
+	return remedy
 }
 
 // connectToControllerCommand returns the command that tests a node's controller port. RHEL has no nc by default.

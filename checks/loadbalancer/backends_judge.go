@@ -42,7 +42,7 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 
 	if problems := data.describeMixedCertificates(complete[0].At, name); problems != "" {
 		showCertificate := checks.Fixf("Check the deployed certificate on each of these nodes, and replace it if it is invalid.").
-			Run("%s", fix.AsZextras("zmcertmgr viewdeployedcrt"))
+			Inspect("%s", fix.AsZextras("zmcertmgr viewdeployedcrt"))
 		return backendsCheck.Warn(basis, target, "the nodes behind %s present different certificates: %s", name, problems).
 			Want("a valid certificate on each node").
 			WithRemedy(showCertificate)

@@ -34,7 +34,7 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 	if onlyBackendsAreReachable(results) {
 		basis := checks.Combine(results...)
 		runOutside := checks.Fixf("Run the check on a machine outside the platform, with the same configuration.").
-			Run("carbonio-check loadbalancer -c carbonio-check.yaml --phase health")
+			Inspect("carbonio-check loadbalancer -c carbonio-check.yaml --phase health")
 		return []checks.Finding{
 			forwardedPortsCheck.Unknown(basis, name,
 				"%s does not respond to this node, but its backends do; many firewalls block connections from the internal network to the public address",
@@ -154,7 +154,7 @@ func serviceDownFailure(result serviceResult, service publicService, data servic
 // showListenerRemedy returns the command that shows which process listens on a port of node.
 func showListenerRemedy(node string, port int) checks.Remedy {
 	return checks.Fixf("Find out why %s does not respond on port %d.", node, port).
-		RunOn(node, "ss -ltnp 'sport = :%d'", port).Repeatable()
+		InspectOn(node, "ss -ltnp 'sport = :%d'", port)
 }
 
 // judgeProxyProtocol judges whether the load balancer sends a PROXY header to the backends of a public name. nginx and

@@ -134,11 +134,11 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 	case len(failingAlike) > 0 && (len(working) > 0 || strings.HasPrefix(data.Words, "HTTP 5")):
 		proxy := failingAlike[0]
 		showLog := checks.Fixf("Find out why nginx cannot reach the message dispatcher.").
-			RunOn(proxy, "grep ws-xmpp /opt/zextras/log/nginx.log | tail")
+			InspectOn(proxy, "grep ws-xmpp /opt/zextras/log/nginx.log | tail")
 		finding = webSocketCheck.Fail(result, target,
 			"WebSocket connections to Chats fail both through %s and directly on %s",
 			target, strings.Join(failingAlike, ", ")).
-			WithRemedy(showLog.Repeatable()).
+			WithRemedy(showLog).
 			CausedBy(checks.UnitRef("carbonio-proxy-sidecar", proxy), checks.PingRef(proxy)).
 			CausedBy(messageDispatcherCauses(scope)...)
 

@@ -154,7 +154,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 
 	switch {
 	case h.Step == stepLookup:
-		return checks.Fixf("Make sure that the name %s resolves in DNS. %s", hop.Name, outlook).RunHere("host %s", hop.Name)
+		return checks.Fixf("Make sure that the name %s resolves in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
 	case isLoop(h.reason):
 		return loopRemedy
 	case h.isAtPublicAddress(scope):
@@ -170,13 +170,13 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 			remedy = checks.Fixf("Make sure that the mailstore %s runs, and that no firewall blocks its port. %s", hop.endpoint(), outlook)
 		}
 		if node := findNode(scope, hop).Name; node != "" {
-			return remedy.RunOn(node, "grep -E -A 2 ' (WARN|ERROR|FATAL) ' %s | tail -n 30", mailboxLogPath)
+			return remedy.InspectOn(node, "grep -E -A 2 ' (WARN|ERROR|FATAL) ' %s | tail -n 30", mailboxLogPath)
 		}
 		return remedy
 	case roleFilter:
 		return checks.Fixf("Fix the error that the filter has logged. %s "+
 			"This command shows the log entries of Carbonio's mail filters.", outlook).
-			RunHere("grep -E ' (amavis|clamd|opendkim)\\[' %s | tail -n 30", mailLogPath)
+			InspectHere("grep -E ' (amavis|clamd|opendkim)\\[' %s | tail -n 30", mailLogPath)
 	case roleRelay:
 		advice := checks.Fixf("Compare the relay host's name, port and credentials with the values that its operator gave you. "+
 			"If they match, report the error to the operator. %s", outlook)
@@ -187,7 +187,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		return advice.RunHere("%s", fix.AsZextras(carbonio.PostconfPath+" relayhost smtp_sasl_auth_enable smtp_sasl_password_maps"))
 	case rolePostfix, roleMailstoreRoute:
 		return checks.Fixf("Make sure that defer_transports is empty, and fix the transport or table that Postfix warns about. %s", outlook).
-			RunHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail",
+			InspectHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail",
 				fix.AsZextras(carbonio.PostconfPath+" defer_transports virtual_transport transport_maps content_filter"), mailLogPath)
 	case roleInternal, roleOutside:
 	}

@@ -23,8 +23,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 		return antivirusCheck.Warn(result, mta,
 			"clamd is running but not listening yet; it can take up to a minute to load its signatures").
 			WithRemedy(checks.Fixf("Wait a minute, and read the log if clamd is still not listening.").
-				RunHere(clamdLogCommand).
-				Repeatable())
+				InspectHere(clamdLogCommand))
 	case clamd.Disabled:
 		return antivirusCheck.Skip(result, mta, "the virus scanner is not enabled on this node")
 	case clamd.EnabledErr != checks.ProbeError{}:
@@ -35,7 +34,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 	case clamd.State != peer.Open:
 		finding := antivirusCheck.Fail(result, mta, "the virus scanner %s", clamd.Contact).
 			Want("PONG").
-			WithRemedy(clamdDaemon.restartRemedy(scope.Vantage(mta).OS).RunHere(clamdLogCommand))
+			WithRemedy(clamdDaemon.restartRemedy(scope.Vantage(mta).OS).InspectHere(clamdLogCommand))
 		finding.Units = []string{clamdDaemon.unit}
 		return finding
 	case result.ProbeError() != checks.ProbeError{} || clamd.Version == "":
@@ -52,7 +51,7 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 	// A restart is enough, because freshclam downloads new signatures when it starts.
 	updateRemedy := freshclamDaemon.restartRemedy(scope.Vantage(mta).OS).
 		Then(checks.Fixf("Check the freshclam log to confirm that new signatures have been downloaded.").
-			RunHere("tail /opt/zextras/log/freshclam.log"))
+			InspectHere("tail /opt/zextras/log/freshclam.log"))
 	if clamd.Signatures.IsZero() {
 		return antivirusCheck.Fail(result, mta, "the virus scanner has no daily signatures").
 			Got("%s", clamd.Version).

@@ -78,7 +78,7 @@ func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailF
 	remedy := daemon.restartRemedy(system)
 	if remedy != nil && filter.State == peer.Refused {
 		remedy = remedy.Then(checks.Fixf("If it still refuses connections, make it listen on %s. This shows the open ports.", filter.Address).
-			RunHere("ss -ltnp"))
+			InspectHere("ss -ltnp"))
 	}
 	return finding.WithRemedy(remedy)
 }

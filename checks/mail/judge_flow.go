@@ -63,10 +63,10 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 			WithRemedy(traceMessageRemedy(mta, delivery.ID))
 	case delivery.Folder != inboxFolder:
 		remedy := checks.Fixf("Check the log to see why amavis classified the message as spam.").
-			RunOn(mta, "grep amavis %s | tail", mailLogPath)
+			InspectOn(mta, "grep amavis %s | tail", mailLogPath)
 		return mailFlowCheck.Warn(result, mta,
 			"a test message sent through %s arrived after %s, but in the folder %s", mta, transitTime, delivery.Folder).
-			WithRemedy(remedy.Repeatable()).
+			WithRemedy(remedy).
 			Shows(arrived)
 	}
 	return mailFlowCheck.Pass(result, mta, "a test message sent through %s arrived after %s, and was removed", mta, transitTime).Shows(arrived)
@@ -75,6 +75,5 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 // traceMessageRemedy returns a command that finds the message with the given Message-ID in the MTA's log.
 func traceMessageRemedy(mta, messageID string) checks.Remedy {
 	return checks.Fixf("Find the message in the log. The other lines with its queue ID show where it went.").
-		RunOn(mta, "grep -F -A 10 %s %s", messageID, mailLogPath).
-		Repeatable()
+		InspectOn(mta, "grep -F -A 10 %s %s", messageID, mailLogPath)
 }

@@ -62,8 +62,8 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			Got("query error").
 			Want("a successful query").
 			WithRemedy(checks.Fixf("Find the tables of these parameters, and fix the error that Postfix logs for them.").
-				RunHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.FailedIn)).
-				RunHere("grep -E 'postfix/.*warning:' %s | tail", mailLogPath)).
+				InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.FailedIn)).
+				InspectHere("grep -E 'postfix/.*warning:' %s | tail", mailLogPath)).
 			CausedBy(ldapCauses...).
 			Shows(incomingMail.brokenAt(mta, "Postfix cannot look up recipients")...)
 	case data.HasNoTables:
@@ -88,8 +88,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 // failedQueryRemedy returns the steps that show why the query of a table fails.
 func failedQueryRemedy(table string) checks.Remedy {
 	return checks.Fixf("Run the LDAP query manually to see whether the problem is caused by the password, the certificate or the network.").
-		RunHere("%s", fix.AsZextras("%s -q %s %s", postmapPath, nonexistentDomain, table)).
-		Repeatable().
+		InspectHere("%s", fix.AsZextras("%s -q %s %s", postmapPath, nonexistentDomain, table)).
 		Then(checks.Fixf("If the password or the LDAP URL has changed, restart Postfix so that its lookup tables are regenerated."))
 }
 
@@ -155,7 +154,7 @@ func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, dat
 	}
 
 	remedy := checks.Fixf("Make sure that these parameters name Carbonio's LDAP tables.").
-		RunHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.MissingFrom)).
+		InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.MissingFrom)).
 		Then(checks.Fixf("If they do, restore the right of %s to read domains and accounts, in the access rules (olcAccess) "+
 			"of the LDAP server. If the tables were edited, a restart writes them again.", postfixBindDN)).
 		Then(postfixDaemon.restartRemedy(system))

@@ -87,8 +87,7 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData], traffi
 func judgeBrokenSpool(basis checks.Basis, system checks.OS, mta string, data queueData) checks.Finding {
 	remedy := checks.Fixf("Make the user postfix the owner of the queue directories and their files. "+
 		"These commands show the current owners and the errors.").
-		RunOn(mta, "ls -l %s/\ngrep -E 'postfix/.*(fatal|Permission denied)' %s | tail", spoolDir, mailLogPath).
-		Repeatable().
+		InspectOn(mta, "ls -l %s/\ngrep -E 'postfix/.*(fatal|Permission denied)' %s | tail", spoolDir, mailLogPath).
 		Then(postfixDaemon.restartRemedy(system))
 
 	if data.ListingCrashed {
@@ -153,18 +152,18 @@ var untriedQueues = []struct {
 		name:   maildropQueueName,
 		reason: "Postfix is not picking up mail from local programs",
 		remedy: checks.Fixf("Read the log of the Postfix pickup service.").
-			RunHere("grep -E 'postfix/(pickup|cleanup)' %s | tail", mailLogPath),
+			InspectHere("grep -E 'postfix/(pickup|cleanup)' %s | tail", mailLogPath),
 	},
 	{
 		name:   incomingQueueName,
 		reason: "Postfix is not starting new deliveries",
-		remedy: checks.Fixf("Read the log of the Postfix queue manager.").RunHere("grep postfix/qmgr %s | tail", mailLogPath),
+		remedy: checks.Fixf("Read the log of the Postfix queue manager.").InspectHere("grep postfix/qmgr %s | tail", mailLogPath),
 	},
 	{
 		name:   activeQueueName,
 		reason: "the mail filter or another destination server is slow or not responding",
 		remedy: checks.Fixf("Find the slow server in the mail log. The log shows the destination server and the delay for each delivery.").
-			RunHere("grep -E 'amavis|status=' %s | tail", mailLogPath),
+			InspectHere("grep -E 'amavis|status=' %s | tail", mailLogPath),
 	},
 }
 
@@ -225,11 +224,11 @@ func (q queueJudge) minUntriedMessages() int {
 // was hijacked, so the messages may be spam, or a mix of spam and wanted mail.
 var heldMailRemedy = checks.Fixf("Before you release or delete any messages, find out who put them on hold and why. The messages "+
 	"may be spam. This command lists them with their senders.").
-	RunHere("%s | grep -F '!'", fix.AsZextras(postqueuePath+" -p"))
+	InspectHere("%s | grep -F '!'", fix.AsZextras(postqueuePath+" -p"))
 
 var dominantSenderRemedy = checks.Fixf("Check whether the sender meant to send this mail. If not, lock the account and "+
 	"change its password. This command counts the queued messages of each sender.").
-	RunHere(`%s | grep -o '"sender": "[^"]*"' | sort | uniq -c | sort -rn | head`, fix.AsZextras(postqueuePath+" -j"))
+	InspectHere(`%s | grep -o '"sender": "[^"]*"' | sort | uniq -c | sort -rn | head`, fix.AsZextras(postqueuePath+" -j"))
 
 // findSetAsideMail returns the warnings about held and corrupt messages, and about one sender who fills the queue.
 func (q queueJudge) findSetAsideMail() []mailProblem {
@@ -255,7 +254,7 @@ func (q queueJudge) findSetAsideMail() []mailProblem {
 		if q.Corrupt >= maxCorruptMessages {
 			count = "at least " + count
 		}
-		addWarning(checks.Fixf("Inspect the corrupt files, and move them out of the queue.").RunHere("ls -l %s/corrupt", spoolDir),
+		addWarning(checks.Fixf("Inspect the corrupt files, and move them out of the queue.").InspectHere("ls -l %s/corrupt", spoolDir),
 			checks.Textf("the queue has %s, which Postfix cannot read or deliver", count))
 	}
 	return problems

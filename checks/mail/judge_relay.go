@@ -147,12 +147,12 @@ func judgeOpenRelayAttempt(
 
 	case attempt.Accepted && mynetworks.includesClient(attempt.Source) == cluster.No && len(mynetworks.Networks) > 0:
 		remedy := checks.Fixf("Add reject_unauth_destination to smtpd_relay_restrictions. This command shows the current value.").
-			RunOn(mta, "%s", fix.AsZextras("%s smtpd_relay_restrictions", carbonio.PostconfPath))
+			InspectOn(mta, "%s", fix.AsZextras("%s smtpd_relay_restrictions", carbonio.PostconfPath))
 		return openRelayCheck.Fail(result, mta,
 			"%s is an open relay because it accepts mail for other domains from %s", mta, attempt.Source).
 			Got("mynetworks: %s", strings.Join(mynetworks.Networks, " ")).
 			Want("Relay access denied").
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 	case attempt.Accepted:
 		return openRelayCheck.Skip(result, mta,
 			"%s relays mail for this node, so the open relay test must run on a machine outside mynetworks",

@@ -275,8 +275,7 @@ var acceptanceCheck = &checks.Check{
 	Manual: "# on the MTA, with its own address and an existing account\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<ann@example.com>, RCPT TO:<ann@example.com>, QUIT",
 	Remedy: checks.Fixf("Fix the error that Postfix has logged.").
-		RunHere("grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", mailLogPath).
-		Repeatable(),
+		InspectHere("grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", mailLogPath),
 	Sources:    []platform.Source{platform.SourcePostfixDocs.WithDetail("SMTPD_ACCESS_README.html"), platform.SourcePolicy},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
@@ -294,8 +293,7 @@ var trafficCheck = &checks.Check{
 		"After a restart, earlier failures are at most a warning. The check is skipped if there is no log or no traffic.",
 	Manual: "grep -E 'reject: .* 4\\.3\\.|status=(bounced|deferred)' " + mailLogPath + " | tail",
 	Remedy: checks.Fixf("Review the rejected and bounced messages in the mail log.").
-		RunHere("grep -E 'reject:|status=bounced' %s | tail", mailLogPath).
-		Repeatable(),
+		InspectHere("grep -E 'reject:|status=bounced' %s | tail", mailLogPath),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceCoreUtilsRepo.WithDetail("syslogsetup.pl")},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
@@ -311,8 +309,7 @@ var policyServicesCheck = &checks.Check{
 	Manual: fix.AsZextras("%s -n", carbonio.PostconfPath).String() + " | grep check_policy_service\n" +
 		"nc -zv localhost 10031     # cbpolicyd",
 	Remedy: checks.Fixf("Restart the policy service, or remove it from the Postfix restrictions. This command shows the restrictions.").
-		RunHere("%s | grep check_policy_service", fix.AsZextras("%s -n", carbonio.PostconfPath)).
-		Repeatable(),
+		InspectHere("%s | grep check_policy_service", fix.AsZextras("%s -n", carbonio.PostconfPath)),
 	Sources: []platform.Source{
 		platform.SourcePostfixDocs.WithDetail("SMTPD_POLICY_README.html"),
 		platform.SourceCoreRepo.WithDetail("smtpd_recipient_restrictions.cf"),
@@ -334,8 +331,7 @@ var queueCheck = &checks.Check{
 		"Full or locked mailboxes are not counted as stalled delivery. mail.traffic reports a failing next hop without waiting.",
 	Manual: "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
 	Remedy: checks.Fixf("List the waiting messages, with the reason for each delay.").
-		RunHere("%s | tail -n 50", fix.AsZextras(postqueuePath+" -p")).
-		Repeatable(),
+		InspectHere("%s | tail -n 50", fix.AsZextras(postqueuePath+" -p")),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourcePostfixDocs.WithDetail("postqueue.1.html"),
@@ -376,8 +372,7 @@ var filtersCheck = &checks.Check{
 	Manual: fix.AsZextras("%s -n; %[1]s -P", carbonio.PostconfPath).String() +
 		" | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
 	Remedy: checks.Fixf("Find out which program listens on the filter's port, and read the filter's log.").
-		RunHere("ss -ltnp\ngrep -iE 'amavis|milter' %s | tail", mailLogPath).
-		Repeatable(),
+		InspectHere("ss -ltnp\ngrep -iE 'amavis|milter' %s | tail", mailLogPath),
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("MTA"),
 		platform.SourceMTARepo.WithDetail("postfix_master.cf.in"),
@@ -395,8 +390,7 @@ var unixSocketsCheck = &checks.Check{
 	Manual: "echo PING | nc -U /run/carbonio/clamd.socket     # on an MTA\n" +
 		"su - zextras -c 'mysqladmin ping'     # on a mailstore",
 	Remedy: checks.Fixf("Compare the listening sockets with the socket files.").
-		RunHere("ss -lxp | grep /run/carbonio\nls -l /run/carbonio").
-		Repeatable(),
+		InspectHere("ss -lxp | grep /run/carbonio\nls -l /run/carbonio"),
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("ClamAV, MariaDB"),
 		platform.SourceCoreRepo.WithDetail("clamd.conf.in"),
@@ -413,7 +407,7 @@ var antivirusCheck = &checks.Check{
 	Why: "Without a working scanner and current signatures, mail is delayed or viruses reach the users. " +
 		"A scanner with old signatures looks healthy, but misses new viruses.",
 	Manual: "echo PING | nc 127.0.0.1 3310\necho VERSION | nc 127.0.0.1 3310\ntail /opt/zextras/log/freshclam.log",
-	Remedy: checks.Fixf("Read the virus scanner's log.").RunHere(clamdLogCommand).Repeatable(),
+	Remedy: checks.Fixf("Read the virus scanner's log.").InspectHere(clamdLogCommand),
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("ClamAV"),
 		platform.SourceClamAVDocs,
@@ -436,7 +430,7 @@ var openRelayCheck = &checks.Check{
 	Manual: "# on a machine whose address is not in mynetworks: the reply to RCPT must be \"Relay access denied\"\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<>, RCPT TO:<postmaster@example.net>, QUIT",
 	Remedy: checks.Fixf("On the MTA, check that only the platform's own networks are allowed to relay mail.").
-		Run("%s\n%s",
+		Inspect("%s\n%s",
 			fix.AsZextras("%s mynetworks smtpd_relay_restrictions", carbonio.PostconfPath),
 			fix.AsZextras("carbonio prov gs $(zmhostname) zimbraMtaMyNetworks")),
 	Sources: []platform.Source{
@@ -480,7 +474,7 @@ var mailFlowCheck = &checks.Check{
 		"' | curl --url smtp://mta1.example.com --mail-rcpt carbonio-check@example.com --upload-file -\n" +
 		"curl --url imaps://mail.example.com/INBOX --user carbonio-check@example.com -X 'SEARCH SUBJECT test'",
 	Remedy: checks.Fixf("On the MTA, find the test message in the log to see where it went and what the reply was.").
-		Run("grep 'status=' %s | grep carbonio-check | tail", mailLogPath),
+		Inspect("grep 'status=' %s | grep carbonio-check | tail", mailLogPath),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualMonitoring},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,

@@ -59,7 +59,7 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 	}
 
 	finding := newFinding(basis, mta, "%s", checks.JoinTexts(texts, "; ")).
-		WithRemedy(remedy.OnNode(mta).Repeatable()).
+		WithRemedy(remedy.OnNode(mta)).
 		WithAliases(aliases...).
 		Shows(effects...)
 	finding.IsSymptom = xslices.All(problems, func(problem mailProblem) bool {

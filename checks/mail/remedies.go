@@ -22,18 +22,18 @@ var (
 
 	loopRemedy = checks.Fixf("Correct the route that leads back to this MTA. An account's zimbraMailTransport must be lmtp:, "+
 		"its mailstore and port 7025, and the relay host must be another server. Postfix does not retry bounced mail.").
-		RunHere("%s\ngrep 'loops back to myself' %s | tail",
+		InspectHere("%s\ngrep 'loops back to myself' %s | tail",
 			fix.AsZextras(carbonio.PostconfPath+" relayhost transport_maps virtual_transport"), mailLogPath)
 
 	relayRestrictionsRemedy = checks.Fixf("Make sure that mynetworks has the platform's nodes, and that the restrictions "+
 		"start with permit_mynetworks.").
-		RunHere("%s", fix.AsZextras(carbonio.PostconfPath+" mynetworks smtpd_relay_restrictions smtpd_recipient_restrictions"))
+		InspectHere("%s", fix.AsZextras(carbonio.PostconfPath+" mynetworks smtpd_relay_restrictions smtpd_recipient_restrictions"))
 
 	blockedPort25Remedy = checks.Fixf("Open outgoing port 25 in your firewall and at your provider, " +
 		"or send mail through a relay host (zimbraMtaRelayHost). Postfix then retries automatically.")
 
 	brokenResolverRemedy = checks.Fixf("Fix the DNS servers that this node uses. Postfix then retries automatically.").
-				RunHere("cat /etc/resolv.conf\ngetent hosts %s", platform.PublicMailExchanger)
+				InspectHere("cat /etc/resolv.conf\ngetent hosts %s", platform.PublicMailExchanger)
 )
 
 // brokenResolverCauses returns the findings that would explain why no outside name resolves.
@@ -60,8 +60,7 @@ func setMynetworksCommand(mta string, networks []string) shell.Command {
 // refusalRemedy returns the fix for an error with which Postfix turns clients away. The table may be empty.
 func refusalRemedy(mta, logPath, table string) checks.Remedy {
 	showLog := checks.Fixf("Fix the error that Postfix logs just before each refusal.").
-		RunOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logPath).
-		Repeatable()
+		InspectOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logPath)
 	if _, isIndexed := indexFileOf(table); !isIndexed {
 		return showLog
 	}
@@ -69,7 +68,7 @@ func refusalRemedy(mta, logPath, table string) checks.Remedy {
 	return checks.Fixf("Build the table from its source file, or remove it from the Postfix restrictions.").
 		RunOn(mta, "%s", fix.AsZextras("%s %s", postmapPath, table)).
 		Then(checks.Fixf("If Postfix still refuses mail, fix the error that it logs.").
-			RunOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logPath)).
+			InspectOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logPath)).
 		Or(showLog)
 }
 
@@ -93,5 +92,5 @@ func refusedByProviderRemedy(mta, logPath, reason string) checks.Remedy {
 	case loginRequiredPattern.MatchString(words):
 		advice = checks.Fixf("If this server is your relay host, make Postfix log in to it. Otherwise, report the reply to its operator.")
 	}
-	return advice.RunOn(mta, "grep -E 'status=(bounced|deferred)' %s | tail", logPath).Repeatable()
+	return advice.InspectOn(mta, "grep -E 'status=(bounced|deferred)' %s | tail", logPath)
 }

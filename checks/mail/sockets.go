@@ -177,8 +177,8 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 		finding = finding.CausedBy(checks.UnitRef("carbonio-appserver", node), checks.DataDiskRef(checks.MariaDBData, node))
 		if finding.Status == checks.Fail {
 			readLog := checks.Fixf("Look for the cause in the MariaDB error log.").
-				RunHere("tail -n 50 /opt/zextras/log/mysql_error.log")
-			finding = finding.WithRemedy(readLog.Repeatable().Then(finding.Remedy))
+				InspectHere("tail -n 50 /opt/zextras/log/mysql_error.log")
+			finding = finding.WithRemedy(readLog.Then(finding.Remedy))
 		}
 	}
 	return finding

@@ -110,8 +110,7 @@ func judgeCertificate(scope checks.Scope, result checks.LocalResult[agentCertifi
 	remaining := certificate.Until.Sub(result.At)
 	expiry := certificate.Until.UTC().Format("2006-01-02 15:04 UTC")
 	renew := checks.Fixf("Replace the certificate with a new one from the same CA, and restart service-discover.").
-		RunHere("openssl x509 -noout -issuer -dates -in %s", certificate.File).
-		Repeatable()
+		InspectHere("openssl x509 -noout -issuer -dates -in %s", certificate.File)
 
 	var finding checks.Finding
 	switch {
@@ -122,7 +121,7 @@ func judgeCertificate(scope checks.Scope, result checks.LocalResult[agentCertifi
 	case result.At.Before(certificate.From):
 		finding = certificateCheck.Fail(result, node, "the Consul agent's certificate is not valid before %s",
 			certificate.From.UTC().Format("2006-01-02 15:04 UTC")).
-			WithRemedy(checks.Fixf("Check the clock of this node.").RunHere("timedatectl").Repeatable()).
+			WithRemedy(checks.Fixf("Check the clock of this node.").InspectHere("timedatectl")).
 			CausedBy(checks.ClockOffsetRef(node), checks.CertificateExpiryRef(certificate.File))
 	case remaining < warnPeriod:
 		finding = certificateCheck.Warn(result, node, "the Consul agent's certificate expires soon, on %s", expiry).

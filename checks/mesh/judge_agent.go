@@ -12,9 +12,8 @@ import (
 
 var diagnoseRateLimitRemedy = checks.Fixf(
 	"Find the program that has the most connections to the agent. By default, the agent accepts 200 connections from all programs on the node together.").
-	RunHere("ss -tnp state established 'dport = :8500'\n" +
-		"grep -rE 'http_max_conns_per_client|rpc_rate|request_limits' /etc/zextras/service-discover").
-	Repeatable()
+	InspectHere("ss -tnp state established 'dport = :8500'\n" +
+		"grep -rE 'http_max_conns_per_client|rpc_rate|request_limits' /etc/zextras/service-discover")
 
 // judgeAgent returns the finding on this node's agent. If the agent's report cannot be used to judge the rest of
 // the mesh, unusableReason explains why.
@@ -167,10 +166,9 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 
 	remedy := checks.Fixf("Check the agent's log and address. The agent needs a valid certificate, the gossip key, " +
 		"and access to 8300/tcp, 8301/tcp and 8301/udp on the servers.").
-		RunHere(agentLogCommand + "\n" + showAdvertisedAddressCommand).
-		Repeatable()
+		InspectHere(agentLogCommand + "\n" + showAdvertisedAddressCommand)
 	if !s.summary.someNodeSeesLeader {
-		remedy = remedy.Then(checks.Fixf("Check the Consul servers too, because they may be down.").Run("carbonio-check mesh").Repeatable())
+		remedy = remedy.Then(checks.Fixf("Check the Consul servers too, because they may be down.").Inspect("carbonio-check mesh"))
 	}
 
 	return finding.

@@ -51,13 +51,13 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 		}
 
 		remedy := checks.Fixf("Find out why the two Consul clusters have not joined each other.").
-			RunHere("consul members\n" + inspectAgentCommand)
+			InspectHere("consul members\n" + inspectAgentCommand)
 		return leaderCheck.Fail(s, wholeMeshTargetName,
 			"Consul has split into two clusters, and this node is not in the same one as %s",
 			strings.Join(otherMesh, ", ")).
 			Got("%s", leaders).
 			Want("one leader").
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 	}
 
 	return leaderCheck.Pass(s, wholeMeshTargetName,
@@ -70,18 +70,18 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 	reply, _ := s.findNoLeaderReply()
 	if s.summary.someNodeSeesLeader {
 		remedy := checks.Fixf("Find out why this node cannot reach the leader on ports 8300 and 8301.").
-			RunHere(inspectAgentCommand)
+			InspectHere(inspectAgentCommand)
 		return leaderCheck.Fail(s, wholeMeshTargetName, "this node reports no Consul leader, but other nodes report one").
 			Got("%s", reply).
 			Want("the address of a leader").
-			WithRemedy(remedy.Repeatable()).
+			WithRemedy(remedy).
 			CausedBy(connection.ConsulPathRef(s.Vantage))
 	}
 
 	finding := leaderCheck.Fail(s, wholeMeshTargetName, "Consul has no leader").
 		Got("%s", reply).
 		Want("the address of a leader").
-		WithRemedy(runOnServers(diagnoseElectionAdvice, s.servers, inspectAgentCommand).Repeatable()).
+		WithRemedy(runOnServers(diagnoseElectionAdvice, s.servers, inspectAgentCommand).AsReadOnly()).
 		AsOutage()
 	if working := s.classifyVotersByHealth(); working.AtLeast(s.quorum()) != cluster.Yes {
 		finding = cluster.CausedByMembers(finding, membersCheck, working.No)
@@ -103,11 +103,11 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 		"%s is the Consul leader, but it did not respond to a request", leader)
 	if requestErr.Code == codeLeaderNotInGossip || requestErr.Code == codeNoServer {
 		remedy := checks.Fixf("Find out why the leader does not respond on ports 8300 and 8301.").
-			RunOn(serverName(leader).host(), inspectAgentCommand)
+			InspectOn(serverName(leader).host(), inspectAgentCommand)
 		finding = leaderCheck.Fail(s, wholeMeshTargetName,
 			"%s is the Consul leader, but requests do not reach it", leader).
 			Want("a response from the leader").
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 	}
 	return finding.Got("%s", requestErr).CausedBy(membersCheck.Ref(leader), agentCheck.Ref(leader), connection.ConsulPathRef(s.Vantage))
 }

@@ -103,12 +103,12 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 
 	case failures[member.Name] >= minFlappingFailures:
 		remedy := checks.Fixf("Check whether port 8301/udp is blocked, the node is overloaded, or NAT is in use.").
-			RunOn(name, grepRecentLogCommand+"E 'probe|refute'")
+			InspectOn(name, grepRecentLogCommand+"E 'probe|refute'")
 		return membersCheck.Warn(s, name,
 			"%s lost its connection to Consul %d times in the last hour", name, failures[member.Name]).
 			Got("alive now, but marked as failed %d times", failures[member.Name]).
 			Want("no failures").
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 
 	case s.knowsAllServers() && member.isServer() != node.Has(platform.ComponentMesh):
 		return s.judgeWrongRole(node, member)
@@ -149,7 +149,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 	}
 
 	remedy := checks.Fixf("Check whether the node's Consul agent is set up and running.").
-		RunOn(node, inspectAgentCommand+"\nls "+pendingSetupsDir)
+		InspectOn(node, inspectAgentCommand+"\nls "+pendingSetupsDir)
 
 	// A server in LDAP whose name does not even resolve may be retired, which the check hosts.nodes reports.
 	causes := append(unreachableNodeCauses(node), checks.ServerNameRef(node))
@@ -160,7 +160,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 		Got("not listed").
 		Want("alive").
 		CausedBy(causes...).
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 // judgeDeadMember returns the failure for a node whose Consul member is not alive.
@@ -173,10 +173,10 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 	})
 	if len(dissenters) > 0 {
 		remedy := checks.Fixf("Find out why only some members can reach the node. "+gossipPortsHint).
-			RunOn(node, grepRecentLogCommand+" probe")
+			InspectOn(node, grepRecentLogCommand+" probe")
 		return finding.
 			WithEvidence("alive for", "%s", strings.Join(cluster.NodeNames(dissenters), ", ")).
-			WithRemedy(remedy.Repeatable()).
+			WithRemedy(remedy).
 			Between(node, s.Vantage)
 	}
 
@@ -191,7 +191,7 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 
 	restart := checks.Fixf("Restart the node's Consul agent. "+gossipPortsHint).RunOn(node, restartAgentCommand)
 	checkAddress := checks.Fixf("If it does not rejoin, check that it advertises its own address.").
-		RunOn(node, showAdvertisedAddressCommand)
+		InspectOn(node, showAdvertisedAddressCommand)
 	return finding.WithRemedy(restart.Then(checkAddress))
 }
 
@@ -216,11 +216,11 @@ func unreachableNodeCauses(node string) []checks.FindingRef {
 func withMemberAddressRemedy(finding checks.Finding, member gossipMember) checks.Finding {
 	remedy := checks.Fixf("Make sure that the hostname and the agent's configuration both use the node's real "+
 		"address, and then restart service-discover.").
-		RunOn(finding.Target, "getent ahosts $(hostname -f)\n"+showAdvertisedAddressCommand)
+		InspectOn(finding.Target, "getent ahosts $(hostname -f)\n"+showAdvertisedAddressCommand)
 	return finding.
 		Got("%s %s", member.Name, member.Addr).
 		Want("the node's address").
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 // isUnreachableFromLeader reports whether the leader has marked the member's serfHealth check as failing.
@@ -310,7 +310,7 @@ func (s meshState) removeStaleMemberRemedy(member gossipMember) checks.Remedy {
 	fallback := checks.Fixf("Find the failed member in the list, and remove it with Consul's force-leave command.")
 
 	return s.runWithAdminToken(advice, "consul force-leave %s", member.Name).
-		Or(s.runWithAdminToken(fallback, "consul members").Repeatable())
+		Or(s.runWithAdminToken(fallback, "consul members").AsReadOnly())
 }
 
 func formatMemberStatus(status int) string {

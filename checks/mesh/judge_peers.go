@@ -53,12 +53,12 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 
 	case len(s.nonVoters) > len(s.awaitingVote):
 		advice := checks.Fixf("Find out why autopilot does not make the server a voting member.")
-		remedy := s.runWithAdminToken(advice, "consul operator autopilot get-config\n"+listPeersCommand)
+		remedy := s.runWithAdminToken(advice, "consul operator autopilot get-config\n"+listPeersCommand).AsReadOnly()
 		return raftPeersCheck.Fail(s, wholeMeshTargetName,
 			"the voting members of Consul do not include %s", joinServerNames(s.nonVoters)).
 			Got("%s", peerList).
 			Want("all peers are voting members").
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 
 	case len(s.awaitingVote) > 0:
 		return raftPeersCheck.Warn(s, wholeMeshTargetName,
@@ -105,7 +105,7 @@ func (s meshState) fixPeersRemedy(missing, foreign []serverName) checks.Remedy {
 			advice := checks.Fixf("Find out which server had the address %s.", server)
 			removal := checks.Fixf("If that server has been removed permanently, remove it from the Raft peers:\n"+
 				"consul operator raft remove-peer -address=%s", server)
-			remedy = remedy.Then(s.runWithAdminToken(advice, listPeersCommand).Repeatable(), removal)
+			remedy = remedy.Then(s.runWithAdminToken(advice, listPeersCommand).AsReadOnly(), removal)
 		case !s.hasInventory():
 			remedy = remedy.Then(checkLDAPEntryRemedy(server.Node()))
 		default:

@@ -45,12 +45,12 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 	if stalled.Unreachable {
 		remedy := checks.Fixf("Check that the firewalls allow TCP port 8300 between the Consul servers, and read the "+
 			"log of the unreachable server.").
-			RunOn(server.host(), "ss -ltn 'sport = :8300'\nnft list ruleset\n"+agentLogCommand)
+			InspectOn(server.host(), "ss -ltn 'sport = :8300'\nnft list ruleset\n"+agentLogCommand)
 		finding := replicationCheck.Fail(s.replication, node,
 			"the Consul leader cannot reach the server on %s, so that server receives no changes", node).
 			Got("no response from %s, last known Raft index %d", stalled.Address, stalled.Index).
 			Want("index %d", stalled.LeaderIndex).
-			WithRemedy(remedy.Repeatable()).
+			WithRemedy(remedy).
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node))
 		if leader := s.leaderNode(); leader != "" && s.isAliveServer(server) {
 			return connection.MarkBroken(finding, leader, node, serverRPCPort).Between(node, leader)
@@ -59,13 +59,13 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 	}
 
 	remedy := checks.Fixf("Check the disk space and the log of the Consul server.").
-		RunOn(server.host(), "df -h %s\n"+agentLogCommand, consulDataDir)
+		InspectOn(server.host(), "df -h %s\n"+agentLogCommand, consulDataDir)
 	return replicationCheck.Fail(s.replication, node,
 		"the Consul server on %s has stopped storing changes, and is at Raft index %d while the leader is at %d",
 		node, stalled.Index, stalled.LeaderIndex).
 		Got("index %d, unchanged for %s", stalled.Index, stallDuration).
 		Want("index %d", stalled.LeaderIndex).
-		WithRemedy(remedy.Repeatable()).
+		WithRemedy(remedy).
 		CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node))
 }
 

@@ -144,7 +144,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		CausedBy(membersCheck.Ref(instance.node)).
 		CausedBy(unit).
 		WithAliases(connection.UnhealthyUnitRef(unit)).
-		WithRemedy(s.inspectInstanceRemedy(instance).Repeatable())
+		WithRemedy(s.inspectInstanceRemedy(instance))
 	finding.Units = instance.units()
 
 	if instance.service != "" {
@@ -189,7 +189,7 @@ func endMaintenanceRemedy(node, serviceID string) checks.Remedy {
 		return advice.RunOn(node, "consul maint -disable")
 	}
 	return advice.RunOn(node, "consul maint -disable -service=%s", serviceID).
-		Or(checks.Fixf("List the services that are in maintenance mode.").RunOn(node, "consul maint").Repeatable())
+		Or(checks.Fixf("List the services that are in maintenance mode.").InspectOn(node, "consul maint"))
 }
 
 // isSidecarAlias reports whether this is a sidecar's alias check, which fails whenever the service's check does.
@@ -246,16 +246,16 @@ func (s meshState) inspectInstanceRemedy(instance serviceInstance) checks.Remedy
 	switch {
 	case instance.isDatabase():
 		return checks.Fixf("Find out why neither PostgreSQL nor HAProxy accepts connections on port 5432.").
-			RunOn(node, "systemctl list-units --all 'postgresql*' 'patroni*' 'haproxy*'\nss -ltnp 'sport = :5432'")
+			InspectOn(node, "systemctl list-units --all 'postgresql*' 'patroni*' 'haproxy*'\nss -ltnp 'sport = :5432'")
 	case instance.service != "" && !strings.HasPrefix(instance.service, "carbonio-"):
 		return checks.Fixf("Check the program that registered the service %s on %s.", instance.service, node)
 	case unit == "":
-		return checks.Fixf("Find the unit that runs %s, and read its log.", instance.service).RunOn(node, listUnitsCommand)
+		return checks.Fixf("Find the unit that runs %s, and read its log.", instance.service).InspectOn(node, listUnitsCommand)
 	case system.UsesZmcontrol() && slices.Contains(zmcontrolUnits, unit):
-		return checks.Fixf("Find out which mail service is stopped.").RunOn(node, "%s", fix.AsZextras("zmcontrol status"))
+		return checks.Fixf("Find out which mail service is stopped.").InspectOn(node, "%s", fix.AsZextras("zmcontrol status"))
 	}
 	return checks.Fixf("Find out why %s is not working.", unit).
-		RunOn(node, "systemctl status %s\njournalctl -u %[1]s -n 50", unit)
+		InspectOn(node, "systemctl status %s\njournalctl -u %[1]s -n 50", unit)
 }
 
 // judgeMissingSidecars returns a warning for each service instance that lacks a sidecar proxy although the same service

@@ -164,5 +164,5 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 // inspectFailedServersRemedy returns the commands that show the state of each server that does not work.
 func (s meshState) inspectFailedServersRemedy() checks.Remedy {
 	advice := checks.Fixf("Find out why the Consul server is not working.")
-	return runOnServers(advice, s.classifyVotersByHealth().No, inspectAgentCommand).Repeatable()
+	return runOnServers(advice, s.classifyVotersByHealth().No, inspectAgentCommand).AsReadOnly()
 }

@@ -163,7 +163,7 @@ var leaderCheck = &checks.Check{
 	Why: "Without a Consul leader, services cannot find each other and PostgreSQL cannot elect a leader, so " +
 		"Carbonio stops working. Two different leaders mean that Consul has split into two clusters.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/leader     # \"IP:8300\"; \"\" means no leader",
-	Remedy: diagnoseElectionAdvice.Run(inspectAgentCommand),
+	Remedy: diagnoseElectionAdvice.Inspect(inspectAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceInstallPlaybook.WithDetail("CHANGELOG 25.9.2"),
@@ -180,7 +180,7 @@ var raftPeersCheck = &checks.Check{
 		"the quorum.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/peers\n" +
 		"consul operator raft list-peers     # with CONSUL_HTTP_TOKEN",
-	Remedy: checks.Fixf("Read the log on the server that is missing or is not a voting member.").Run(inspectAgentCommand),
+	Remedy: checks.Fixf("Read the log on the server that is missing or is not a voting member.").Inspect(inspectAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("three for quorum"),
 		platform.SourceInstallPlaybook.WithDetail("consul_checks"),
@@ -195,7 +195,7 @@ var membersCheck = &checks.Check{
 	Why: "Other nodes cannot find the services on a node that is not a live member of Consul. If a node is flapping " +
 		"(repeatedly leaving and rejoining), its services are unavailable each time it leaves.",
 	Manual:  "consul members\njournalctl -u service-discover --since -1h | grep EventMember",
-	Remedy:  checks.Fixf("Read the log on the node that Consul does not list as alive. " + gossipPortsHint).Run(inspectAgentCommand),
+	Remedy:  checks.Fixf("Read the log on the node that Consul does not list as alive. " + gossipPortsHint).Inspect(inspectAgentCommand),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceManualTroubleshooting.WithDetail("mesh")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, memberFailuresProbe},
@@ -209,7 +209,7 @@ var replicationCheck = &checks.Check{
 		"behind. This check needs the administration token, so by default it runs only on the Consul servers.",
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health | " +
 		"jq '.Servers[] | {Name, LastIndex}'",
-	Remedy:  checks.Fixf("Check the disk space and the log of the Consul server that is behind.").Run(inspectAgentCommand),
+	Remedy:  checks.Fixf("Check the disk space and the log of the Consul server that is behind.").Inspect(inspectAgentCommand),
 	Sources: []platform.Source{platform.SourceConsulDocs.WithDetail("operator/autopilot")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, replicationProbe},
@@ -221,7 +221,7 @@ var autopilotCheck = &checks.Check{
 	Why: "An unhealthy Consul server cannot replace a failed one, so the next failure may stop Consul. Autopilot " +
 		"is Consul's built-in monitor, which checks that each server is alive, stable and up to date.",
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
-	Remedy: checks.Fixf("Read the log on the unhealthy server.").Run(inspectAgentCommand),
+	Remedy: checks.Fixf("Read the log on the unhealthy server.").Inspect(inspectAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceConsulDocs.WithDetail("operator/autopilot"),
 		platform.SourceManualScenarioHA,
@@ -236,7 +236,7 @@ var serviceHealthCheck = &checks.Check{
 	Why: "Consul sends no traffic to a service with a critical health check, so the service is unavailable even if " +
 		"it is running.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/health/state/critical",
-	Remedy: checks.Fixf("Look for a stopped systemd unit on the node that runs the service.").Run(listUnitsCommand),
+	Remedy: checks.Fixf("Look for a stopped systemd unit on the node that runs the service.").Inspect(listUnitsCommand),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceCoreRepo.WithDetail("the .hcl files of the services"),

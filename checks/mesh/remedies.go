@@ -69,30 +69,29 @@ func recoverServersRemedy(dead, alive []serverName) checks.Remedy {
 	inspect := checks.Fixf("Find out why the server is running but does not keep up with the leader.")
 
 	return runOnServers(restart, dead, restartAgentCommand).
-		Then(runOnServers(inspect, alive, inspectAgentCommand).Repeatable())
+		Then(runOnServers(inspect, alive, inspectAgentCommand).AsReadOnly())
 }
 
 // listPeersRemedy returns the commands that show the Raft peers and the gossip members.
 func (s meshState) listPeersRemedy() checks.Remedy {
 	advice := checks.Fixf("Compare the Raft peers with the members, to find the server that is missing or extra.")
-	return s.runWithAdminToken(advice, listPeersCommand+"\nconsul members").Repeatable()
+	return s.runWithAdminToken(advice, listPeersCommand+"\nconsul members").AsReadOnly()
 }
 
 // awaitVoteRemedy returns the command that shows whether a server that has just rejoined has got its vote.
 func (s meshState) awaitVoteRemedy() checks.Remedy {
 	advice := checks.Fixf("Wait a minute, and then confirm that every server is a voting member.")
-	return s.runWithAdminToken(advice, listPeersCommand).Repeatable()
+	return s.runWithAdminToken(advice, listPeersCommand).AsReadOnly()
 }
 
 // electionLogRemedy returns the command that shows the recent elections on each server.
 func (s meshState) electionLogRemedy() checks.Remedy {
 	advice := checks.Fixf("Check again in a minute. If the leader keeps changing, look for elections in the logs.")
-	return runOnServers(advice, s.servers, grepRecentLogCommand+" leader").Repeatable()
+	return runOnServers(advice, s.servers, grepRecentLogCommand+" leader").AsReadOnly()
 }
 
 // checkLDAPEntryRemedy returns the command that shows how to correct a node's LDAP entry.
 func checkLDAPEntryRemedy(node string) checks.Remedy {
 	return checks.Fixf("Correct the node's LDAP entry with the command that the following check prints.").
-		RunOn(node, "carbonio-check mesh.ldap").
-		Repeatable()
+		InspectOn(node, "carbonio-check mesh.ldap")
 }

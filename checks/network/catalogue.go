@@ -29,7 +29,7 @@ var pingCheck = &checks.Check{
 	Why: "The services on an unreachable node are unavailable to the rest of the platform. A slow or lossy link makes " +
 		"Consul, LDAP and the databases unstable.",
 	Manual: "ping -c3 mbox2.example.com",
-	Remedy: checks.Fixf("Check the addresses, routes and firewall rules of both nodes.").Run("%s", showNetworkCommands),
+	Remedy: checks.Fixf("Check the addresses, routes and firewall rules of both nodes.").Inspect("%s", showNetworkCommands),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("ping between all pairs"),
 		platform.SourcePolicy.WithDetail("the round-trip time"),
@@ -44,7 +44,7 @@ var tracePathCheck = &checks.Check{
 	Why: "If the path ends at a router, the services on the two nodes cannot connect to each other. The last " +
 		"router that responds shows where to look for the problem.",
 	Manual:  "tracepath -n mbox2.example.com\nmtr -rwnc3 mbox2.example.com",
-	Remedy:  checks.Fixf("Check the routes on this node and on the last router that responded.").RunHere("ip route"),
+	Remedy:  checks.Fixf("Check the routes on this node and on the last router that responded.").InspectHere("ip route"),
 	Sources: []platform.Source{platform.SourceManualScenarioHA.WithDetail("tracepath and mtr between all pairs")},
 	Needs:   []*checks.Check{pingCheck},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe},
@@ -101,7 +101,7 @@ var TranslationCheck = &checks.Check{
 		"behind the router. These services grant access by source address.",
 	Manual: "# on svc1: tcpdump -ni any tcp port 8301\n# on mbox1: nc -zv svc1.example.com 8301",
 	Remedy: checks.Fixf("On the router between the two nodes, exempt the platform's addresses from masquerading. " +
-		"On Linux, these commands show its rules.").Run("iptables -t nat -S POSTROUTING\nnft list ruleset"),
+		"On Linux, these commands show its rules.").Inspect("iptables -t nat -S POSTROUTING\nnft list ruleset"),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Probes:  []checks.AnyProbe{listenerProbe},
 }
@@ -114,7 +114,7 @@ var gatewayCheck = &checks.Check{
 		"route. A node that uses a proxy, a local mirror and a mail relay does not need one.",
 	Manual: "ip route get 192.88.99.1\nip neigh",
 	Remedy: checks.Fixf("In the node's network configuration, add a default route through the gateway of its network.").
-		RunHere("ip -br addr\nip route").Repeatable(),
+		InspectHere("ip -br addr\nip route"),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Probes:  []checks.AnyProbe{defaultRouteProbe},
 	Local:   true,
@@ -145,7 +145,7 @@ var interfaceCheck = &checks.Check{
 		"does not have. Traffic between nodes should use private addresses. A single server needs none.",
 	Manual: "ip -br addr\ngetent ahostsv4 \"$(hostname -f)\"",
 	Remedy: checks.Fixf("In /etc/hosts, map the node's name to the address of its internal interface, and remove the " +
-		"name from all other lines.").RunHere("ip -br addr"),
+		"name from all other lines.").InspectHere("ip -br addr"),
 	Sources: []platform.Source{
 		platform.SourceServiceDiscoverRepo.WithDetail("CheckHostnameAddress"),
 		platform.SourceManualRequirements.WithDetail("network"),

@@ -68,22 +68,22 @@ func (d *networkDiagnosis) describeDuplicateAddress(node *indexedNode, edges []t
 
 	findImpostor := checks.Fixf("Find the other machine that uses %s, and give it a different address.", node.Address)
 	if link := d.interfacesByNode[node.Name].interfaceWith(node.Address); link.Name != "" {
-		findImpostor = findImpostor.RunOn(node.Name, "arping -D -c3 -I %s %s", link.Name, node.Address)
+		findImpostor = findImpostor.InspectOn(node.Name, "arping -D -c3 -I %s %s", link.Name, node.Address)
 	} else if len(misled) > 0 { // On another node, arping finds the interface by itself.
-		findImpostor = findImpostor.RunOn(d.nodes[misled[0]].Name, "arping -b -c3 %s", node.Address)
+		findImpostor = findImpostor.InspectOn(d.nodes[misled[0]].Name, "arping -b -c3 %s", node.Address)
 	}
 
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("address", node.Name),
 		"the address %s of %s is also used by %s", node.Address, node.Name, impostor).
 		Got("packets from %s reach the other machine", checks.Amount(d.formatOtherNodes(misled))).
 		Want("one machine for each address").
-		WithRemedy(findImpostor.Repeatable())
+		WithRemedy(findImpostor)
 }
 
 func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEdge) checks.Finding {
 	check := d.checkForFailedTraffic(edges)
 	showNetwork := func(sentence checks.Remedy) checks.Remedy {
-		return sentence.RunOn(node.Name, "%s", showNetworkCommands).Repeatable()
+		return sentence.InspectOn(node.Name, "%s", showNetworkCommands)
 	}
 
 	// If the unreachable node sent probes of its own, it must be running. Report it as cut off, not as switched off.
@@ -170,11 +170,11 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 	case faultNodeDown, faultAtNode:
 		showMTU := checks.Fixf("Set the MTU of the interface of %s, its switch port and any tunnel to the value that "+
 			"the other nodes use.",
-			node.Name).RunOn(node.Name, "ip link")
+			node.Name).InspectOn(node.Name, "ip link")
 		finding = mtuCheck.Fail(inferredFromAllNodes, checks.ServiceTarget("link", node.Name),
 			"large packets between %s and %s are dropped silently",
 			node.Name, d.formatOtherNodes(nodesAtOtherEnd(fault.node, edges))).
-			WithRemedy(showMTU.Repeatable())
+			WithRemedy(showMTU)
 	default:
 		finding = mtuCheck.Fail(inferredFromAllNodes, "all nodes", "large packets between the nodes are dropped silently").
 			WithRemedy(d.inspectPathRemedy("the nodes", example))
@@ -190,13 +190,13 @@ func (d *networkDiagnosis) describePacketLoss(node *indexedNode, edges []traffic
 	others := nodesAtOtherEnd(node.index, edges)
 	otherAddress := nodeAddress(d.nodes[others[0]].Node)
 	measureLoss := checks.Fixf("Measure the packet loss, and then check the cable and the switch port of %s.", node.Name).
-		RunOn(node.Name, "ip -s link\nping -c50 -i0.2 %s", otherAddress)
+		InspectOn(node.Name, "ip -s link\nping -c50 -i0.2 %s", otherAddress)
 
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("packet loss", node.Name),
 		"some packets to and from %s are lost", node.Name).
 		Got("packet loss on the links to %s", checks.Amount(d.formatOtherNodes(others))).
 		Want("a response to every ping").
-		WithRemedy(measureLoss.Repeatable())
+		WithRemedy(measureLoss)
 }
 
 // describeBlockedNode returns the finding for a node that is partly reachable, but is the source or the destination of
@@ -216,7 +216,7 @@ func (d *networkDiagnosis) describeBlockedNode(node *indexedNode, edges []traffi
 	if mayDropOutgoing {
 		remedy = checks.Fixf("Check whether the firewall on %s drops outgoing packets or their replies. Continue with "+
 			"the next steps only if that firewall is not the cause.", node.Name).
-			DoOn(node.Name, firewall.ShowRules{}).Repeatable().
+			DoOn(node.Name, firewall.ShowRules{}).
 			Then(remedy)
 	}
 	if senders := sourceNodes(edges); len(senders) == 1 && senders[0] != node.index && d.isSilentlyDropped(edges[0]) {

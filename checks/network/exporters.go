@@ -86,5 +86,5 @@ func (p probedPort) judgeRefusedExporter() checks.Finding {
 		"%s (%s) refuses connections, so its metrics are not collected", p.target, p.spec.Purpose).
 		Got("refused").
 		Want("open").
-		WithRemedy(advice.RunOn(p.to.Name, "systemctl list-units --all '*exporter*'").Repeatable())
+		WithRemedy(advice.InspectOn(p.to.Name, "systemctl list-units --all '*exporter*'"))
 }

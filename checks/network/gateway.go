@@ -221,7 +221,7 @@ func (v *probingNode) failGateway(basis checks.Provenance, route defaultRouteDat
 			"%s has no network address and no default route, so it cannot reach the Internet", v.Node).
 			Want("an address, and a default route through a gateway").
 			WithRemedy(checks.Fixf("Connect the node to a network, and configure its address, gateway and name servers.").
-				RunHere("ip -br link\nip -br addr").Repeatable())
+				InspectHere("ip -br link\nip -br addr"))
 	case route.IsMissing:
 		finding = gatewayCheck.Fail(basis, v.Node, "%s has no default route, so it cannot reach the Internet", v.Node).
 			Want("a default route through a gateway")
@@ -231,7 +231,7 @@ func (v *probingNode) failGateway(basis checks.Provenance, route defaultRouteDat
 			route.Gateway, route.Interface, v.Node).
 			Want("an ARP reply from the gateway").
 			WithRemedy(checks.Fixf("Check that the router is running, or correct the gateway's address in the network configuration.").
-				RunHere("ip route\nip neigh show %s", route.Gateway).Repeatable())
+				InspectHere("ip route\nip neigh show %s", route.Gateway))
 	}
 
 	if cause := v.netmaskCauseByNode[v.self.index]; cause != nil {

@@ -168,7 +168,7 @@ func privateAddressRemedy(scope checks.Scope, node string) checks.Remedy {
 	}
 
 	return checks.Fixf("Assign the internal interface an address in 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16, "+
-		"and use it in %s.", placesOfAddress(scope)).RunHere("ip -br addr").Repeatable()
+		"and use it in %s.", placesOfAddress(scope)).InspectHere("ip -br addr")
 }
 
 // placesOfAddress returns the files in which the administrator states a node's address, for use in a remedy.
@@ -184,12 +184,12 @@ func placesOfAddress(scope checks.Scope) shell.Command {
 func hostsLineRemedy(scope checks.Scope, data interfacesData, node platform.Node) checks.Remedy {
 	if !data.hasAddress(node.Address) {
 		return checks.Fixf("Map %s to the address of its internal interface in %s.", node.Name, placesOfAddress(scope)).
-			RunHere("ip -br addr\ngetent ahostsv4 %s", node.Name).Repeatable()
+			InspectHere("ip -br addr\ngetent ahostsv4 %s", node.Name)
 	}
 
 	shortName, _, _ := strings.Cut(node.Name, ".")
 	return checks.Fixf("Add this line to /etc/hosts on %s, and remove the name from all other lines.", node.Name).
-		Run("# %s %s %s", node.Address, node.Name, shortName)
+		Run("# %s %s %s", node.Address, node.Name, shortName).AsText()
 }
 
 // formatAddresses returns the addresses in ascending order, separated by commas.

@@ -73,11 +73,11 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 	switch {
 	case listener.heardFrom(p.transportPort, source):
 		showWayBack := checks.Fixf("Check the route and the firewall rules for the replies to %s.", source).
-			RunOn(p.to.Name, "ip route get %s\nnft list ruleset", source)
+			InspectOn(p.to.Name, "ip route get %s\nnft list ruleset", source)
 		return portCheck.Fail(p.basis, p.target, "packets to %s (%s) arrive, but the replies are lost", p.target, purpose).
 			Got("no response").
 			Want("a response").
-			WithRemedy(showWayBack.Repeatable())
+			WithRemedy(showWayBack)
 
 	case p.State == peer.Refused:
 		return portCheck.Fail(p.basis, p.target,
@@ -108,7 +108,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 		Got("the node was listening, but received no connection").
 		Want("a response from the node itself").
 		WithRemedy(checks.Fixf("Find the other machine that uses the address %s.", p.triedAddress).
-			RunHere("ip route get %s\narping -c3 %[1]s", p.triedAddress).Repeatable())
+			InspectHere("ip route get %s\narping -c3 %[1]s", p.triedAddress))
 }
 
 // judgeAddressTranslation judges whether a router rewrites the source address of connections to the listening node.

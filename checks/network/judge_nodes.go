@@ -64,7 +64,7 @@ func (v *probingNode) judgeIsolation() []checks.Finding {
 		Got("no response from %s", strings.Join(cluster.NodeNames(silent), ", ")).
 		Want("a response from at least one node").
 		WithRemedy(checks.Fixf("Check the addresses, routes and firewall rules of this node.").
-			RunHere("%s", showNetworkCommands).Repeatable())
+			InspectHere("%s", showNetworkCommands))
 	if xslices.All(silent, measuredPeer.hasNoRoute) {
 		finding = finding.CausedBy(checks.DefaultRouteRef(v.Node))
 	}
@@ -373,7 +373,7 @@ func (p measuredPeer) judgeMTU() checks.Finding {
 		// No command raises the MTU, because a network that cannot carry larger packets would drop them silently.
 		remedy = checks.Fixf("If an MTU of %d is intended, set policy.mtu to that value. Otherwise set the MTU to %d "+
 			"on the interface that this command shows.", mtu.Bytes, minBytes).
-			RunHere("ip route get %s", p.Target.Address).Repeatable()
+			InspectHere("ip route get %s", p.Target.Address)
 	}
 	return mtuCheck.Warn(p, p.name, "%s", message).Got("%d bytes", mtu.Bytes).Want("%s", want).WithRemedy(remedy)
 }
@@ -394,7 +394,7 @@ func (p measuredPeer) judgeLargePacketLoss() checks.Finding {
 
 	lowerMTU := checks.Fixf(`Use the same MTU on both nodes and on the switches between them, and allow ICMP `+
 		`"fragmentation needed" in every firewall. As a workaround, set the MTU of this node's interface to %d.`, arrivedBytes).
-		RunHere("ip route get %s\nip link", p.Target.Address).Repeatable()
+		InspectHere("ip route get %s\nip link", p.Target.Address)
 	return report(p, p.name, "packets to %s that are larger than %d bytes are dropped silently", p.name, arrivedBytes).
 		Got("packets of %d bytes arrive, but larger ones are lost without an ICMP error", arrivedBytes).
 		Want("packets of %d bytes arrive", p.Target.Ask.largestSize()).

@@ -163,11 +163,11 @@ func (p probedPort) judgeMissingGreeting() checks.Finding {
 	}
 
 	showListener := checks.Fixf("Find out which program listens on port %d, and whether it has stopped responding.", p.number).
-		RunOn(p.to.Name, "ss -ltnp 'sport = :%d'", p.number)
+		InspectOn(p.to.Name, "ss -ltnp 'sport = :%d'", p.number)
 	return portCheck.Warn(p.basis, p.target, "%s (%s) %s", p.target, p.spec.Purpose, behaviour).
 		Got("%s", cmp.Or(p.Words, "no greeting")).
 		Want("a greeting that begins with %s", expectedGreetings[p.number]).
-		WithRemedy(showListener.Repeatable())
+		WithRemedy(showListener)
 }
 
 // judgeUnreachable judges a port that the packets did not reach, because of a firewall, a route or a dead node.

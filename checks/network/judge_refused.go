@@ -83,15 +83,14 @@ func (p probedPort) isOwnerRunning(units []checks.FindingRef) bool {
 func (p probedPort) closedPortRemedy(units []checks.FindingRef) checks.Remedy {
 	node := p.to.Name
 	remedy := checks.Fixf("Find out whether a service listens on port %d.", p.number).
-		RunOn(node, "systemctl --failed\nss -ltnup 'sport = :%d'", p.number).
-		Repeatable()
+		InspectOn(node, "systemctl --failed\nss -ltnup 'sport = :%d'", p.number)
 
 	if len(units) > 0 && !cmp.Or(p.to.vantage.OS, p.from.OS).UsesZmcontrol() {
 		unit := unitName(units[0])
 		remedy = checks.Fixf("Start %s, unless it was stopped on purpose.", unit).
 			RunOn(node, "systemctl start %s", unit).
 			Then(checks.Fixf("If the port stays closed, read the log, and check on which address the service listens.").
-				RunOn(node, "journalctl -u %s -n 50\nss -ltnup 'sport = :%d'", unit, p.number))
+				InspectOn(node, "journalctl -u %s -n 50\nss -ltnup 'sport = :%d'", unit, p.number))
 	}
 	return remedy.Then(connection.RejectingFirewallAdvice(node, p.from.Node, p.number))
 }
@@ -99,10 +98,9 @@ func (p probedPort) closedPortRemedy(units []checks.FindingRef) checks.Remedy {
 // listenerOrFirewallRemedy returns the remedy for a port whose service is running.
 func (p probedPort) listenerOrFirewallRemedy() checks.Remedy {
 	return checks.Fixf("Check whether the service listens on port %d at %s.", p.number, p.triedAddress).
-		RunOn(p.to.Name, "ss -ltnup 'sport = :%d'", p.number).
+		InspectOn(p.to.Name, "ss -ltnup 'sport = :%d'", p.number).
 		Then(checks.Fixf("If it does, find the firewall rule that rejects the connections. Otherwise check the service's configuration and log.").
-			DoOn(p.to.Name, firewall.ShowRules{})).
-		Repeatable()
+			DoOn(p.to.Name, firewall.ShowRules{}))
 }
 
 func unitName(unit checks.FindingRef) string { return checks.ParseTargetName(unit.Target()).Service }

@@ -56,13 +56,13 @@ func (d *networkDiagnosis) describeWrongAddress(general checks.Finding, node *in
 	interfaces := d.interfacesByNode[node.Name]
 	remedy := checks.Fixf("Correct the address of %s in the inventory, /etc/hosts or DNS, or assign %s to the node.",
 		node.Name, node.Address).
-		RunOn(node.Name, "ip -br addr")
+		InspectOn(node.Name, "ip -br addr")
 
 	finding := general.Check.Fail(inferredFromAllNodes, general.Target,
 		"the other nodes connect to %s at %s, but it does not have that address", node.Name, node.Address).
 		Got("%s", interfaces).
 		Want("an interface with the address %s", node.formatAddressWithSource(node.Address.String())).
-		WithRemedy(remedy.Repeatable()).
+		WithRemedy(remedy).
 		CausedBy(checks.HostsEntryRef(node.Name))
 
 	if slices.Contains(interfaces.Resolved, node.Address) {
@@ -107,14 +107,14 @@ func (d *networkDiagnosis) subnetOf(node *indexedNode) netip.Prefix {
 func (d *networkDiagnosis) describeWrongNetmask(general checks.Finding, node, other *indexedNode) checks.Finding {
 	remedy := checks.Fixf("Find out which netmask is right for this network, and correct the wrong one in %s.",
 		shell.PerOS(shell.Sentencef("netplan"), shell.Sentencef("NetworkManager"))).
-		RunOn(node.Name, "ip -br addr\nip route")
+		InspectOn(node.Name, "ip -br addr\nip route")
 
 	return general.Check.Fail(inferredFromAllNodes, general.Target,
 		"%s (%s) and %s (%s) cannot reach each other because their netmasks differ",
 		node.Name, d.subnetOf(node), other.Name, d.subnetOf(other)).
 		Got("%s", d.interfacesByNode[node.Name]).
 		Want("the same netmask on all nodes of a subnet").
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 // ipv4Addresses returns the addresses at which other machines can reach the node.

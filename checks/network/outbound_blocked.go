@@ -151,7 +151,7 @@ func (w blockedWayOut) remedy() checks.Remedy {
 	remedy = remedy.Then(checks.Fixf("If the network has a proxy instead, add https_proxy=http://HOST:PORT to /etc/environment."))
 	if blocksRepository {
 		remedy = remedy.Then(checks.Fixf("For the packages, also add a line like this to %s.", packageProxyFile).
-			RunHere("%s", packageProxyLine))
+			RunHere("%s", packageProxyLine).AsText())
 	}
 
 	if w.mayBeOtherEdition && slices.ContainsFunc(w.blocked, isAboutLicenseServer) {

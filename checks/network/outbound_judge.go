@@ -216,7 +216,7 @@ func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy
 	case data.LookupError != "":
 		showResolvers := shell.PerOS(shell.Commandf("resolvectl status"), shell.Commandf("nmcli device show"))
 		return checks.Fixf("In the node's network configuration, set name servers that can resolve public names.").
-			RunHere("getent ahosts %s\ncat /etc/resolv.conf\n%s", service.Host, showResolvers).Repeatable()
+			InspectHere("getent ahosts %s\ncat /etc/resolv.conf\n%s", service.Host, showResolvers)
 	case service.isBuiltInSMTP():
 		return blockedSMTPRemedy
 	case slices.Contains(keyServers, service.String()):
@@ -228,11 +228,11 @@ func unreachableServiceRemedy(data outboundData, service Outbound) checks.Remedy
 
 	return checks.Fixf("Allow outgoing connections on %d/tcp to %s in the firewall, or configure a proxy in %s with a line like this.",
 		service.Port, service.Host, packageProxyFile).
-		RunHere("%s", packageProxyLine)
+		RunHere("%s", packageProxyLine).AsText()
 }
 
 func installerProxyRemedy(service Outbound) checks.Remedy {
 	return checks.Fixf("Allow outgoing connections on %d/tcp to %s in the firewall, or configure a proxy in "+
 		"/etc/environment with a line like this.", service.Port, service.Host).
-		RunHere("# https_proxy=http://HOST:PORT")
+		RunHere("# https_proxy=http://HOST:PORT").AsText()
 }

@@ -23,20 +23,20 @@ func allowPingRemedy() checks.Remedy {
 // unreachableNodeRemedy returns commands that show the node's addresses and routes, and the path to it.
 func unreachableNodeRemedy(node, address string) checks.Remedy {
 	return checks.Fixf("Check that %s is running and has the correct address and routes.", node).
-		RunOn(node, "ip -br addr\nip route").Repeatable().
+		InspectOn(node, "ip -br addr\nip route").
 		Then(tracePathRemedy(address))
 }
 
 // tracePathRemedy returns commands that show the path from the probing node to address.
 func tracePathRemedy(address string) checks.Remedy {
 	return checks.Fixf("Find out where the path to %s ends.", address).
-		RunHere("ip route get %s\ntracepath -n %[1]s", address).Repeatable()
+		InspectHere("ip route get %s\ntracepath -n %[1]s", address)
 }
 
 // measureLinkRemedy returns commands that show where packets to address are lost or delayed.
 func measureLinkRemedy(address string) checks.Remedy {
 	return checks.Fixf("Find out where packets to %s are lost or delayed.", address).
-		RunHere("ping -c50 -i0.2 %s\ntracepath -n %[1]s\nip -s link", address).Repeatable()
+		InspectHere("ping -c50 -i0.2 %s\ntracepath -n %[1]s\nip -s link", address)
 }
 
 // senderBlockRemedy returns commands that show the local rule or route that blocks packets to address.
@@ -47,10 +47,10 @@ func senderBlockRemedy(blocker packetBlocker, address string) checks.Remedy {
 		return nil
 	case blocker == blockerSenderRoute:
 		return checks.Fixf("Add the missing route to %s, or delete the route that blocks it.", address).
-			RunHere("ip route show table all match %s\nip rule", address).Repeatable()
+			InspectHere("ip route show table all match %s\nip rule", address)
 	}
 	return checks.Fixf("Find and change the firewall rule that blocks outgoing traffic to %s.", address).
-		Do(firewall.ShowRules{}).Repeatable()
+		Do(firewall.ShowRules{})
 }
 
 // withSenderFirewall adds the sender's own firewall to the remedy for traffic that only this sender fails to deliver.
@@ -63,7 +63,7 @@ func withSenderFirewall(remedy checks.Remedy, sender, destination *indexedNode) 
 			program, sender.Name, destination.Name).
 			DoOn(sender.Name, firewall.ShowRules{Program: program})
 	}
-	step = step.DoOn(sender.Name, firewall.ShowRules{}).Repeatable()
+	step = step.DoOn(sender.Name, firewall.ShowRules{})
 
 	if destination.firewall.HasRules() {
 		return remedy.Then(step)
@@ -139,12 +139,11 @@ func (d *networkDiagnosis) deadLinkRemedy(edge trafficEdge) checks.Remedy {
 	_, blockerIsKnown := d.links.blockingNode(edge)
 	if blockerIsKnown && from.Address.IsValid() {
 		return checks.Fixf("Find the firewall rule that blocks %s, and delete it.", from.Address).
-			DoOn(to.Name, firewall.ShowRules{}).Repeatable()
+			DoOn(to.Name, firewall.ShowRules{})
 	}
 	return checks.Fixf("Check the addresses, routes and firewall rules of both nodes.").
-		RunOn(to.Name, "%s", showNetworkCommands).
-		RunOn(from.Name, "%s", showNetworkCommands).
-		Repeatable()
+		InspectOn(to.Name, "%s", showNetworkCommands).
+		InspectOn(from.Name, "%s", showNetworkCommands)
 }
 
 // openFirewallsRemedy returns the remedy that opens each destination node's firewall for the nodes whose traffic it

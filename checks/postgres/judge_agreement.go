@@ -29,7 +29,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 
 	status := member.Status
 	reference := c.leaderOrMajorityStatus()
-	remedy := memberListAgreementCheck.Remedy.OnNode(node).Repeatable()
+	remedy := memberListAgreementCheck.Remedy.OnNode(node)
 
 	switch {
 	case status.hasOtherSystemID(reference):
@@ -70,8 +70,7 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 		Got("%s", member.Contact).
 		Want("a response on port %s", strconv.Itoa(patroniPort)).
 		WithRemedy(checks.Fixf("Find out why Patroni does not respond.").
-			RunOn(node, "systemctl status patroni\n%s", showJournalCommand).
-			Repeatable()).
+			InspectOn(node, "systemctl status patroni\n%s", showJournalCommand)).
 		CausedBy(checks.PingRef(node))
 	finding = connection.MarkUnresponsive(finding, node, member.Contact, patroniPort, postgresPort).CausedBy(dataDiskRef(node))
 	if member.Contact.State == peer.AcceptsButSilent {
@@ -87,7 +86,7 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 		start := c.startPatroniRemedy(checks.Fixf("Start Patroni, unless it was stopped on purpose."),
 			node, fix.StartUnit{Unit: patroniUnit}.Command())
 		finding = finding.WithRemedy(start.Then(
-			checks.Fixf("Read Patroni's log.").RunOn(node, "%s", showJournalCommand),
+			checks.Fixf("Read Patroni's log.").InspectOn(node, "%s", showJournalCommand),
 			connection.RejectingFirewallAdvice(node, c.Vantage, patroniPort)))
 	}
 	return finding.CausedBy(stoppedPatroniUnitRef(node))
@@ -149,7 +148,7 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 			Got("%s", evidence).
 			Want("only members that are in the inventory").
 			WithRemedy(checks.Fixf("Add the node to postgresServers in the inventory, or stop Patroni on that node.").
-				Run("%s", listMembersCommand))
+				Inspect("%s", listMembersCommand))
 	case len(names) == 0:
 		return c.Unknown(memberListAgreementCheck, "Patroni returned an empty member list")
 	case len(reporters) < len(c.Members):
@@ -214,5 +213,5 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	return failure.
 		Got("%s", evidence).
 		Want("Patroni reached Consul in the last %v, and one cluster member holds the leader lock", c.lockTTL()).
-		WithRemedy(leaderLockCheck.Remedy.OnNode(node).Repeatable())
+		WithRemedy(leaderLockCheck.Remedy.OnNode(node))
 }

@@ -52,7 +52,7 @@ func restoreStandbyRemedy(node string) checks.Remedy {
 	const showStandbys = "SELECT application_name, state, sync_state, replay_lag FROM pg_stat_replication"
 
 	return checks.Fixf("Compare the list of required standbys with the list of connected standbys.").
-		RunOn(node, "%s", psql("-c '"+showSetting+"' -c '"+showStandbys+"'")).
+		InspectOn(node, "%s", psql("-c '"+showSetting+"' -c '"+showStandbys+"'")).
 		Then(checks.Fixf("Repair the standby. If it no longer exists, remove it from the setting and reload PostgreSQL. " +
 			"If Patroni manages the setting, change it in Patroni's configuration."))
 }

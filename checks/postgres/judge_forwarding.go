@@ -125,12 +125,12 @@ func (c clusterState) judgeForwardingWithoutStats(result haproxyResult, target s
 	}
 
 	remedy := checks.Fixf("Compare HAProxy's connections with maxconn in its section global, and read its log.").
-		RunHere("ss -Htn state established 'sport = :5432 or sport = :389' | wc -l\ngrep -n maxconn %s\njournalctl -u haproxy -n 50",
+		InspectHere("ss -Htn state established 'sport = :5432 or sport = :389' | wc -l\ngrep -n maxconn %s\njournalctl -u haproxy -n 50",
 			cluster.HAProxyConfigPath)
 	return haproxyCheck.Fail(result, target, "clients cannot log in to PostgreSQL through HAProxy on %s", result.Target.Name).
 		Got("%s", client.describe()).
 		Want("a request for the password").
-		WithRemedy(remedy.Repeatable()).
+		WithRemedy(remedy).
 		CausedBy(leaderCheck.Ref(clusterTarget))
 }
 
@@ -154,13 +154,13 @@ func (c clusterState) judgeUnansweredClient(
 	}
 
 	remedy := checks.Fixf("Check that this node can reach port %s on %s, and read HAProxy's log.", strconv.Itoa(postgresPort), server).
-		RunHere("carbonio-check network.port\njournalctl -u haproxy -n 50").
+		InspectHere("carbonio-check network.port\njournalctl -u haproxy -n 50").
 		Then(showJournalRemedy(server))
 	return haproxyCheck.Fail(result, target,
 		"HAProxy forwards to %s, but clients could not log in for %s, which is longer than a failover takes", server, client.Waited).
 		Got("%s", client.describe()).
 		Want("a request for the password").
-		WithRemedy(remedy.Repeatable()).
+		WithRemedy(remedy).
 		CausedBy(leaderCheck.Ref(clusterTarget), serverCheck.Ref(server), checks.PortRef(server, postgresPort, "tcp"))
 }
 
@@ -199,7 +199,7 @@ func (c clusterState) withHBARemedy(
 	remedy := checks.Fixf("On %s, add the line \"host %s %s %s md5\" to pg_hba.conf, above any line that refuses these "+
 		"clients. If Patroni's settings have a pg_hba list, add it there instead. These commands show both.",
 		server, roles, roles, source).
-		RunOn(server, "%s\n%s", psql("-c 'SHOW hba_file' -c 'TABLE pg_hba_file_rules'"), patronictl("show-config")).
+		InspectOn(server, "%s\n%s", psql("-c 'SHOW hba_file' -c 'TABLE pg_hba_file_rules'"), patronictl("show-config")).
 		Then(checks.Fixf("Reload PostgreSQL.").RunOn(server, "%s", psql("-c 'SELECT pg_reload_conf()'")))
 
 	return failure.
@@ -218,12 +218,12 @@ func withSaturation(saturated []haproxy.Usage, finding checks.Finding) checks.Fi
 	remedy := checks.Fixf("Raise maxconn in %s, and reload HAProxy. For a database server, stay within PostgreSQL's "+
 		"max_connections. Carbonio's playbook sets 500 for each database server, and 2000 in the section global.",
 		cluster.HAProxyConfigPath).
-		RunHere("grep -n maxconn %s", cluster.HAProxyConfigPath)
+		InspectHere("grep -n maxconn %s", cluster.HAProxyConfigPath)
 
 	return finding.
 		Got("%s", checks.TextLines(xslices.Map(saturated, describeUsage))).
 		Want("free connections, and an empty queue").
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 func describeUsage(u haproxy.Usage) checks.Text {
@@ -290,9 +290,9 @@ func (c clusterState) findFailoverPathProblem(
 
 	remedy := checks.Fixf("Check the server's line in HAProxy's configuration. It needs the node's address and "+
 		"\"check port %s\", and must not be disabled.", strconv.Itoa(patroniPort)).
-		RunHere("grep -n server %s\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath)
+		InspectHere("grep -n server %s\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath)
 	return finding.
 		Got("%s %s", standby.Status, standby.LastCheck()).
 		Want("DOWN L7STS, which is Patroni's answer on a standby").
-		WithRemedy(remedy.Repeatable()), true
+		WithRemedy(remedy), true
 }

@@ -65,7 +65,7 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 	}
 	if process != "" && process != "haproxy" {
 		remedy := checks.Fixf("Find the program that is using the port.").
-			RunHere("ss -lntp 'sport = :%d'", port).
+			InspectHere("ss -lntp 'sport = :%d'", port).
 			Then(checks.Fixf("Stop and disable that program's systemd service, and then restart HAProxy."))
 		return haproxyCheck.Fail(result, target,
 			"port %s on %s is used by %s instead of HAProxy", strconv.Itoa(port), node, process).
@@ -203,14 +203,14 @@ func (c clusterState) judgePostgresRouting(
 
 		remedy := checks.Fixf("Send HAProxy's health check request to Patroni on each database node. Only the leader should return HTTP status 200.")
 		for _, node := range c.nodesWith(platform.ComponentDatabase) {
-			remedy = remedy.RunHere(`curl -s -m 5 -o /dev/null -w '%%{http_code}\n' http://%s:8008/`, node)
+			remedy = remedy.InspectHere(`curl -s -m 5 -o /dev/null -w '%%{http_code}\n' http://%s:8008/`, node)
 		}
 
 		finding := haproxyCheck.Fail(result, target,
 			"HAProxy has marked every database node as down, so it cannot forward connections").
 			Want("the leader marked as up").
 			CausedBy(leaderCheck.Ref(clusterTarget)).
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 		if c.hasMemberWith(clusterMember.hasStatus) {
 			return finding
 		}

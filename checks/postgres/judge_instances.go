@@ -65,12 +65,11 @@ func (d instancesData) explainDownServer(node string, failure checks.Finding) ch
 
 	switch {
 	case d.FailedUnit != "":
-		remedy := checks.Fixf("Correct the error in PostgreSQL's log.").RunOn(node, "%s", showServerLogCommand).Repeatable()
+		remedy := checks.Fixf("Correct the error in PostgreSQL's log.").InspectOn(node, "%s", showServerLogCommand)
 		failure.Message = checks.Textf("PostgreSQL on %s has failed (%s)", node, d.FailedUnit)
 		if d.PortHolder != "" {
 			remedy = checks.Fixf("Stop and disable the program that is using PostgreSQL's port. This shows its process.").
-				RunOn(node, "ss -ltnp 'sport = :%d'", postgresPort).
-				Repeatable()
+				InspectOn(node, "ss -ltnp 'sport = :%d'", postgresPort)
 			failure.Message = checks.Textf("PostgreSQL on %s has failed, and %s is using its port 5432", node, d.PortHolder)
 			failure.ExplainsUnits = true
 		}
@@ -81,8 +80,7 @@ func (d instancesData) explainDownServer(node string, failure checks.Finding) ch
 		failure.ExplainsUnits = true
 		return failure.WithRemedy(checks.Fixf("Set the port of the cluster that holds Carbonio's databases to %d with pg_conftool, "+
 			"and restart that cluster. This lists the clusters.", postgresPort).
-			RunOn(node, "%s", listInstancesCommand).
-			Repeatable())
+			InspectOn(node, "%s", listInstancesCommand))
 	}
 	return failure
 }

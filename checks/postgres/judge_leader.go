@@ -35,7 +35,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 
 	case leader.sql.ReadOnly:
 		remedy := allowWritesRemedy(node).
-			Then(checks.Fixf("Check that Patroni's configuration does not turn the setting on again.").RunOn(node, "%s", patronictl("show-config")))
+			Then(checks.Fixf("Check that Patroni's configuration does not turn the setting on again.").InspectOn(node, "%s", patronictl("show-config")))
 		return leaderCheck.Fail(c.provenance, clusterTarget,
 			"%s is the leader, but it refuses writes because default_transaction_read_only is on", node).
 			Got("read-only").
@@ -119,7 +119,7 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 	holder, lockIsHeld := c.lockHolder()
 	if !lockIsHeld || c.isLeader(holder) != cluster.Yes || slices.ContainsFunc(leaders, c.isFromOtherCluster) {
 		showCluster := cluster.RunOnMembers(checks.Fixf("Compare the cluster status that each leader reports."), leaders, listMembersCommand)
-		return finding.WithRemedy(showCluster.Repeatable().Then(checks.Fixf(
+		return finding.WithRemedy(showCluster.AsReadOnly().Then(checks.Fixf(
 			"Decide which node has the data that you want to keep. On the other nodes, stop Patroni and then PostgreSQL, " +
 				"and back up the data directory before Patroni starts there again.")))
 	}

@@ -21,7 +21,7 @@ func judgeConnectionLimits(server checks.Finding, result loginResult, data sqlSe
 			Got("a connection limit of 0, or ALLOW_CONNECTIONS false").
 			Want("roles and databases that allow connections").
 			WithRemedy(checks.Fixf("List the limits. Unless connections were turned off on purpose, allow them again with ALTER ROLE or ALTER DATABASE.").
-				RunOn(node, "%s", showLimits).Repeatable())
+				InspectOn(node, "%s", showLimits))
 	case server.Status != checks.Pass:
 		return server
 	case limits.hasFailed():
@@ -40,7 +40,7 @@ func judgeConnectionLimits(server checks.Finding, result loginResult, data sqlSe
 		Want("fewer connections than the limit").
 		WithRemedy(connectionsCheck.Remedy.OnNode(node).
 			Then(checks.Fixf("List the limits. Unless the service's connection pool is sized to its limit, raise the limit with ALTER ROLE or ALTER DATABASE.").
-				RunOn(node, "%s", showLimits)).Repeatable())
+				InspectOn(node, "%s", showLimits)))
 }
 
 // formatLimitNames returns a list such as "the role core, the database ha".

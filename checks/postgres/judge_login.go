@@ -144,10 +144,10 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 		// The file may keep out only this login, and rightly so. postgres.haproxy tests Carbonio's own roles.
 		remedy := checks.Fixf("The password was not tested. On %s, admit this user from this node in pg_hba.conf, or run "+
 			"carbonio-check on that node.", node).
-			RunOn(node, "%s", psql("-c 'SHOW hba_file' -c 'TABLE pg_hba_file_rules'"))
+			InspectOn(node, "%s", psql("-c 'SHOW hba_file' -c 'TABLE pg_hba_file_rules'"))
 		return connectionsCheck.Unknown(result, node, "pg_hba.conf on %s does not admit the login from logins.postgres", node).
 			Got("%s", refusal.Message).
-			WithRemedy(remedy.Repeatable()).
+			WithRemedy(remedy).
 			CausedBy(haproxyCheck.Ref(failoverPathTarget(result.Vantage, node)))
 	case refusal.isAuthFailure():
 		return connectionsCheck.Unknown(result, node,
@@ -176,7 +176,7 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionDat
 		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins because it has too many connections", node).
 			Got("%s; the last %d are reserved for privileged users", usage, data.ReservedConnections).
 			Want("free connections").
-			WithRemedy(connectionsCheck.Remedy.OnNode(node).Repeatable())
+			WithRemedy(connectionsCheck.Remedy.OnNode(node))
 	}
 
 	maxPercent := connectionUsageSetting.Value(scope)
@@ -184,7 +184,7 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionDat
 		return connectionsCheck.Warn(result, node, "PostgreSQL on %s is using %s, which is more than %d%%", node, usage, maxPercent).
 			Got("%s", usage).
 			Want("at most %d%%", maxPercent).
-			WithRemedy(connectionsCheck.Remedy.OnNode(node).Repeatable())
+			WithRemedy(connectionsCheck.Remedy.OnNode(node))
 	}
 	return connectionsCheck.Pass(result, node, "PostgreSQL on %s accepts logins and is using %s", node, usage)
 }
@@ -217,18 +217,18 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 	case len(lost) > 0:
 		remedy := checks.Fixf("Find the replica or backup server that uses the slot. If the slot is lost, that server needs a "+
 			"new copy of the leader's data. Keep its old copy until the new one is complete.").
-			RunOn(node, "%s", psql("-c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'"))
+			InspectOn(node, "%s", psql("-c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'"))
 		return replicationSlotsCheck.Fail(result, node,
 			"replication slots on %s have lost, or are about to lose, WAL that a replica still needs: %s", node, formatNames(lost)).
 			Got("%s", evidence).
 			Want("reserved").
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 	case len(abandoned) > 0:
 		return replicationSlotsCheck.Warn(result, node,
 			"an unused replication slot on %s retains more than %s of WAL: %s", node, amount.BinarySize(maxRetainedBytes), formatNames(abandoned)).
 			Got("%s", evidence).
 			Want("at most %s", amount.BinarySize(maxRetainedBytes)).
-			WithRemedy(replicationSlotsCheck.Remedy.OnNode(node).Repeatable())
+			WithRemedy(replicationSlotsCheck.Remedy.OnNode(node))
 	}
 	return replicationSlotsCheck.Pass(result, node,
 		"no unused replication slot on %s retains too much WAL (%s checked)", node, checks.CountOf(len(data.Slots), "slot")).

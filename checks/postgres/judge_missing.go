@@ -113,13 +113,13 @@ func (c clusterState) judgeMissingDatabases(result loginResult, data sqlSessionD
 // findDatabasesRemedy returns the commands that look for missing databases. They change nothing.
 func findDatabasesRemedy(node string, others []instance, haveExisted bool) checks.Remedy {
 	remedy := checks.Fixf("Look for another PostgreSQL cluster that holds the databases, and for a disk that is not mounted.").
-		RunOn(node, "%s\nfindmnt --real", shell.PerOS(listInstancesCommand, shell.Commandf("ls -ld /var/lib/pgsql/*/data")))
+		InspectOn(node, "%s\nfindmnt --real", shell.PerOS(listInstancesCommand, shell.Commandf("ls -ld /var/lib/pgsql/*/data")))
 	if len(others) > 0 {
 		remedy = checks.Fixf("Check whether the other cluster holds the databases.").
-			RunOn(node, "%s", shell.Lines(xslices.Map(others, instance.listDatabasesCommand)...))
+			InspectOn(node, "%s", shell.Lines(xslices.Map(others, instance.listDatabasesCommand)...))
 	}
 
-	remedy = remedy.Repeatable().Then(checks.Fixf("If another cluster holds them, back up both clusters, stop the one on " +
+	remedy = remedy.Then(checks.Fixf("If another cluster holds them, back up both clusters, stop the one on " +
 		"port 5432, and start the other on that port. Delete neither."))
 	if haveExisted {
 		return remedy.Then(checks.Fixf("Otherwise, restore them from a backup. Do not bootstrap them again, because " +

@@ -237,7 +237,7 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 			Got("synchronous_mode_strict").
 			Want("a synchronous standby").
 			AsOutage().
-			WithRemedy(showJournals.Repeatable().Then(advice))
+			WithRemedy(showJournals.AsReadOnly().Then(advice))
 		finding = cluster.CausedByMembers(finding, memberListAgreementCheck, replicas)
 		return []checks.Finding{cluster.CausedByMembers(finding, replicasCheck, replicas)}
 	}
@@ -250,6 +250,6 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 		"no replica is synchronous, although synchronous mode is on").
 		Got("synchronous_mode").
 		Want("a synchronous standby").
-		WithRemedy(checks.Fixf("Check the state and the tags of the replicas on a database node.").Run("%s", listMembersCommand))
+		WithRemedy(checks.Fixf("Check the state and the tags of the replicas on a database node.").Inspect("%s", listMembersCommand))
 	return []checks.Finding{warning}
 }

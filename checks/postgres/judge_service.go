@@ -62,9 +62,9 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 			CausedBy(dataDiskRef(node))
 		want = "active"
 		remedy = c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, enableAndStart).
-			Then(checks.Fixf("Read Patroni's log.").RunOn(node, "%s", showJournalCommand))
+			Then(checks.Fixf("Read Patroni's log.").InspectOn(node, "%s", showJournalCommand))
 		if patroni.Active == "failed" || patroni.Sub == "auto-restart" {
-			remedy = checks.Fixf("Correct the error in Patroni's log.").RunOn(node, "%s", showJournalCommand).Repeatable().
+			remedy = checks.Fixf("Correct the error in Patroni's log.").InspectOn(node, "%s", showJournalCommand).
 				Then(c.startPatroniRemedy(checks.Fixf("Then start it."), node, enableAndStart))
 		}
 	case patroni.File != "enabled":

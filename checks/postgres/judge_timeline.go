@@ -62,12 +62,12 @@ func (c clusterState) judgeTimeline() checks.Finding {
 // compareTimelinesRemedy returns the commands that show the failover history and each member's timeline on disk.
 func (c clusterState) compareTimelinesRemedy() checks.Remedy {
 	remedy := checks.Fixf("Compare the timelines of all database nodes before any data is discarded.").
-		Run("%s", patronictl("history"))
+		Inspect("%s", patronictl("history"))
 	for _, member := range c.Members {
 		major := member.majorVersionOrSupported()
-		remedy = remedy.RunOn(member.Node(), "%s/pg_controldata %s | grep -i timeline", binDir(major), dataDir(major))
+		remedy = remedy.InspectOn(member.Node(), "%s/pg_controldata %s | grep -i timeline", binDir(major), dataDir(major))
 	}
-	return remedy.Repeatable()
+	return remedy
 }
 
 // longestFailoverHistory returns the longest list of failovers that any member reported.

@@ -49,7 +49,7 @@ func (c clusterState) assessFailoverReadiness(member clusterMember, replication 
 			canTakeOver: cluster.No,
 			reason:      checks.Textf("its nofailover or failover_priority tag excludes it"),
 			remedy: checks.Fixf("Check the Patroni tags that prevent %s from becoming the leader.", member.Node()).
-				RunOn(member.Node(), "grep -A5 ^tags: %s", patroniConfigPath).
+				InspectOn(member.Node(), "grep -A5 ^tags: %s", patroniConfigPath).
 				Then(checks.Fixf("Remove the tags nofailover and failover_priority from Patroni's configuration file, and then reload Patroni.")),
 		}
 	case status.WatchdogFailed:

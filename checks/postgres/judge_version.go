@@ -80,13 +80,13 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 	majorDiffers := reference > 0 && majorVersion(reference) != majorVersion(version)
 	if majorDiffers && !isTooOldForRelease(reference, c.scope.Vantage(node).Release) {
 		remedy := checks.Fixf("Install the same major version of PostgreSQL on the replicas as on the leader. This command shows which directories Patroni uses.").
-			RunOn(node, "grep -E 'bin_dir|data_dir' %s", patroniConfigPath)
+			InspectOn(node, "grep -E 'bin_dir|data_dir' %s", patroniConfigPath)
 		return versionCheck.Fail(provenance, node,
 			"%s runs PostgreSQL %s and another node runs %s, but different major versions cannot replicate",
 			node, formatVersion(version), formatVersion(reference)).
 			Got("%s", formatVersion(version)).
 			Want("the same major version on every node").
-			WithRemedy(remedy.Repeatable())
+			WithRemedy(remedy)
 	}
 
 	if warning, isOutdated := c.warnOfOlderPatroni(member); isOutdated && finding.Status == checks.Pass {

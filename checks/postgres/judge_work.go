@@ -108,7 +108,7 @@ func allowWritesRemedy(node string) checks.Remedy {
 	return checks.Fixf("Allow writes again, unless they were turned off on purpose.").
 		RunOn(node, "%s", psql("-c 'ALTER SYSTEM RESET default_transaction_read_only' -c 'SELECT pg_reload_conf()'")).
 		Then(checks.Fixf("If the setting is still on, find out where it is set.").
-			RunOn(node, "%s", psql("-c 'SELECT setting, source, sourcefile FROM pg_settings WHERE name = $$default_transaction_read_only$$'")))
+			InspectOn(node, "%s", psql("-c 'SELECT setting, source, sourcefile FROM pg_settings WHERE name = $$default_transaction_read_only$$'")))
 }
 
 // allowDatabaseWritesRemedy returns the commands that reset the setting on each database, and show where else it is set.
@@ -118,7 +118,7 @@ func allowDatabaseWritesRemedy(node string, databases []string) checks.Remedy {
 		remedy = remedy.RunOn(node, "%s", psql(`-c 'ALTER DATABASE "%s" RESET default_transaction_read_only'`, database))
 	}
 	return remedy.Then(checks.Fixf("Check that no role has the same setting, and then restart the services that use the database.").
-		RunOn(node, "%s", psql(`-c '\drds'`)))
+		InspectOn(node, "%s", psql(`-c '\drds'`)))
 }
 
 // oldestDatabase returns the database whose transaction IDs are oldest. It is empty if the ages are unknown.
@@ -188,7 +188,7 @@ func judgeWraparound(scope checks.Scope, result loginResult, data sqlSessionData
 var wraparoundRemedy = checks.Fixf(
 	"On the node that accepts writes, list the old prepared transactions, sessions and replication slots, and find out who "+
 		"owns them. End only those that nobody needs. A rollback discards changes, and a replica cannot catch up without its slot.").
-	Run("%s\n%s\n%s",
+	Inspect("%s\n%s\n%s",
 		psql("-c 'SELECT gid, database, age(transaction) FROM pg_prepared_xacts'"),
 		psql("-c 'SELECT pid, usename, state, xact_start FROM pg_stat_activity ORDER BY xact_start LIMIT 5'"),
 		psql("-c 'SELECT slot_name, age(xmin), age(catalog_xmin) FROM pg_replication_slots'")).
@@ -239,7 +239,7 @@ func judgeArchive(scope checks.Scope, result loginResult, data sqlSessionData) c
 	return finding.
 		Got("the oldest segment has waited for %v", oldestWait).
 		Want("less than %v", maxWait).
-		WithRemedy(archiveCheck.Remedy.OnNode(node).Then(showServerLogRemedy(node, isPatroniCluster(scope))).Repeatable())
+		WithRemedy(archiveCheck.Remedy.OnNode(node).Then(showServerLogRemedy(node, isPatroniCluster(scope))))
 }
 
 // judgeLocks checks that no session has waited for a lock for a long time.
@@ -270,13 +270,13 @@ func judgeLocks(scope checks.Scope, result loginResult, data sqlSessionData) che
 		node, checks.CountOf(locks.WaitingSessions, "session"), toDuration(locks.LongestWaitSeconds)).
 		Got("%s", locks.describeBlocker()).
 		Want("a wait of less than %v", maxWait).
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 // endPreparedTransactionRemedy prints the rollback as a comment, because it discards the transaction's changes.
 func endPreparedTransactionRemedy(node string) checks.Remedy {
 	return checks.Fixf("List the prepared transactions. They have no session, and they keep their locks even after a restart.").
-		RunOn(node, "%s", psql("-c 'TABLE pg_prepared_xacts'")).
+		InspectOn(node, "%s", psql("-c 'TABLE pg_prepared_xacts'")).
 		Then(checks.Fixf("If no application will finish the transaction, replace DATABASE and GID in this command with the transaction's values, and run it. The command "+
 			"discards the transaction's changes.").
 			RunOn(node, "# %s", psql("-d DATABASE -c 'ROLLBACK PREPARED $$GID$$'")))

@@ -233,8 +233,7 @@ var serverCheck = &checks.Check{
 		"Without a working server, every Consul service whose name ends in -db becomes critical.",
 	Manual: "pg_isready -h 127.0.0.1   # on RHEL, it is in /usr/pgsql-16/bin",
 	Remedy: checks.Fixf("Check the status of the PostgreSQL and Patroni services, and find out which process is listening on the database port.").
-		RunHere("systemctl list-units --all 'postgresql*' 'patroni*'\nss -lntp 'sport = :%d'", postgresPort).
-		Repeatable(),
+		InspectHere("systemctl list-units --all 'postgresql*' 'patroni*'\nss -lntp 'sport = :%d'", postgresPort),
 	Sources: []platform.Source{
 		platform.SourceManualTroubleshooting.WithDetail("databases"),
 		platform.SourceInstallPlaybook.WithDetail("the database connectors use 127.0.0.1:5432"),
@@ -250,7 +249,7 @@ var memberListAgreementCheck = &checks.Check{
 	Why:    "A node that is not a working member of the Patroni cluster cannot take over when the leader fails. " + responsetime.Rule,
 	Manual: "curl -s http://svc1.example.com:8008/cluster   # compare the output of all database nodes",
 	Remedy: checks.Fixf("Compare Patroni's state, log and member list with those on the other database nodes.").
-		Run("systemctl status patroni\n%s\n%s", showJournalCommand, listMembersCommand),
+		Inspect("systemctl status patroni\n%s\n%s", showJournalCommand, listMembersCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"),
 		platform.SourcePatroniDocs,
@@ -267,7 +266,7 @@ var leaderLockCheck = &checks.Check{
 		"Carbonio then loses access to its databases, although PostgreSQL itself is healthy.",
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
 	Remedy: checks.Fixf("Check that the node's Consul agent works and that Patroni's Consul token is still valid.").
-		Run("consul members\njournalctl -u service-discover -n 50\ngrep -A4 ^consul: %s", patroniConfigPath),
+		Inspect("consul members\njournalctl -u service-discover -n 50\ngrep -A4 ^consul: %s", patroniConfigPath),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: consul, ttl 30"),
 		platform.SourcePatroniDocs,
@@ -284,7 +283,7 @@ var leaderCheck = &checks.Check{
 		"also fails if the leader is known to refuse writes or new connections.",
 	Manual: manualPatronictl + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
 	Remedy: checks.Fixf("On each database node, find out why Patroni does not acquire the leader lock.").
-		Run("%s\n%s", listMembersCommand, showJournalCommand),
+		Inspect("%s\n%s", listMembersCommand, showJournalCommand),
 	Sources:    []platform.Source{platform.SourceManualRedundantStatus, platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -305,7 +304,7 @@ var replicasCheck = &checks.Check{
 	Manual: manualPatronictl + "list\n" + manualPsql +
 		"-c 'SELECT application_name, state, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn) FROM pg_stat_replication'   # on the leader",
 	Remedy: checks.Fixf("Read Patroni's log on the replica, and check that its disk has free space.").
-		Run("%s\n%s", showJournalCommand, showWALDiskCommand),
+		Inspect("%s\n%s", showJournalCommand, showWALDiskCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: maximum_lag_on_failover 1048576"),
 		platform.SourcePatroniDocs.WithDetail("patronictl"),
@@ -325,7 +324,7 @@ var failoverPausedCheck = &checks.Check{
 	Manual: manualPatronictl + "list   # reports Maintenance mode: on",
 	Remedy: checks.Fixf("When the maintenance is over, resume automatic failover with patronictl resume. First back up the data "+
 		"directory of every former leader, because Patroni then discards the commits that the new leader lacks.").
-		Run("%s", listMembersCommand),
+		Inspect("%s", listMembersCommand),
 	Sources:    []platform.Source{platform.SourcePatroniDocs.WithDetail("pause")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -341,7 +340,7 @@ var timelineCheck = &checks.Check{
 	Manual: manualPatronictl + "history\ncurl -s http://svc1.example.com:8008/history",
 	Remedy: checks.Fixf("If the change was a planned switchover, no action is needed, and the warning ends after 24 hours. " +
 		"Otherwise, check the log on each database node to see why the leader changed.").
-		Run("journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'"),
+		Inspect("journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'"),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail("failovers within a day"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -373,7 +372,7 @@ var pendingRestartCheck = &checks.Check{
 	Why: "A restart or switchover interrupts all database connections. A changed setting that needs a restart may take " +
 		"effect unexpectedly at the next failover.",
 	Manual: manualPatronictl + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
-	Remedy: checks.Fixf("List the pending and scheduled restarts on a database node.").Run("%s", listMembersCommand),
+	Remedy: checks.Fixf("List the pending and scheduled restarts on a database node.").Inspect("%s", listMembersCommand),
 	Sources: []platform.Source{
 		platform.SourcePatroniDocs.WithDetail("scheduled_switchover, scheduled_restart, pending_restart"),
 	},
@@ -391,7 +390,7 @@ var connectionsCheck = &checks.Check{
 		"and databases are checked too.",
 	Manual: manualPsql + "-c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
 	Remedy: checks.Fixf("Find out which clients hold the connections.").
-		Run("%s", psql("-c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'")),
+		Inspect("%s", psql("-c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'")),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -409,7 +408,7 @@ var writesCheck = &checks.Check{
 	Manual: manualPsql + `-c 'SELECT pg_is_in_recovery()' -c 'SHOW default_transaction_read_only' -c '\drds'` + "\n" +
 		manualPsql + "-c 'SHOW synchronous_standby_names' -c 'SELECT application_name, sync_state FROM pg_stat_replication'",
 	Remedy: checks.Fixf("Find out where default_transaction_read_only is set, and turn it off.").
-		Run("%s", psql(`-c 'SHOW default_transaction_read_only' -c '\drds'`)),
+		Inspect("%s", psql(`-c 'SHOW default_transaction_read_only' -c '\drds'`)),
 	Sources:    []platform.Source{platform.SourceManualTroubleshooting.WithDetail("databases")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -451,7 +450,7 @@ var locksCheck = &checks.Check{
 		"Advisory locks are ignored, and the text of queries is never read.",
 	Manual: manualPsql + "-c '" + blockersQuery + "'",
 	Remedy: checks.Fixf("Find the blocking session. Terminate it unless it is doing necessary work, such as a backup.").
-		Run("%s", psql("-c '"+blockersQuery+"' -c 'TABLE pg_prepared_xacts'")),
+		Inspect("%s", psql("-c '"+blockersQuery+"' -c 'TABLE pg_prepared_xacts'")),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(lockWaitSetting.Key)},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -466,7 +465,7 @@ var archiveCheck = &checks.Check{
 		"Backups that rely on the archive are also incomplete.",
 	Manual: manualPsql + "-c 'TABLE pg_stat_archiver' -c 'SELECT * FROM pg_ls_archive_statusdir()'",
 	Remedy: checks.Fixf("Check the archive command and its destination. Do not delete WAL files manually.").
-		Run("%s", psql("-c 'SHOW archive_command' -c 'TABLE pg_stat_archiver'")),
+		Inspect("%s", psql("-c 'SHOW archive_command' -c 'TABLE pg_stat_archiver'")),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail(archiveWaitSetting.Key)},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
@@ -482,7 +481,7 @@ var replicationSlotsCheck = &checks.Check{
 	Manual: manualPsql + "-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
 	Remedy: checks.Fixf("Find out which replica or backup server uses the slot, and start it. Drop the slot only if that "+
 		"server is gone for good, because it cannot catch up afterwards.").
-		Run("%s", psql("-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'")),
+		Inspect("%s", psql("-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'")),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: use_slots true"),
@@ -521,8 +520,7 @@ var haproxyCheck = &checks.Check{
 	Manual: "ss -lnt 'sport = :5432 or sport = :389 or sport = :7000'\n" +
 		"curl -s 'http://127.0.0.1:7000/;csv' | cut -d, -f1,2,3,5,7,18,37",
 	Remedy: checks.Fixf("Validate HAProxy's configuration, and check its log for failed health checks.").
-		RunHere("haproxy -c -f %s\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath).
-		Repeatable(),
+		InspectHere("haproxy -c -f %s\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath),
 	Sources: []platform.Source{platform.SourceHAPlaybook.WithDetail("haproxy.cfg")},
 	Phases:  healthPhaseOnly,
 	// HAProxy's statistics show which server receives writes, and Patroni reports which one should.
@@ -577,7 +575,7 @@ var failureToleranceCheck = &checks.Check{
 	Why:    "Without a replica that can take over, the next failure or reboot of the leader stops Carbonio.",
 	Manual: manualPatronictl + "list",
 	Remedy: checks.Fixf("On a database node, find out which replica cannot take over, and repair it.").
-		Run("%s", listMembersCommand),
+		Inspect("%s", listMembersCommand),
 	Sources:    []platform.Source{platform.SourceManualHAConfiguration.WithDetail("two database nodes")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,

@@ -74,7 +74,7 @@ func (m clusterMember) majorVersionOrSupported() int {
 }
 
 func showJournalRemedy(node string) checks.Remedy {
-	return checks.Fixf("Check Patroni's log for the cause.").RunOn(node, "%s", showJournalCommand).Repeatable()
+	return checks.Fixf("Check Patroni's log for the cause.").InspectOn(node, "%s", showJournalCommand)
 }
 
 // showServerLogRemedy returns the command that shows the log of Patroni, or else of PostgreSQL itself.
@@ -82,7 +82,7 @@ func showServerLogRemedy(node string, usesPatroni bool) checks.Remedy {
 	if usesPatroni {
 		return showJournalRemedy(node)
 	}
-	return checks.Fixf("Check PostgreSQL's log for the cause.").RunOn(node, "%s", showServerLogCommand).Repeatable()
+	return checks.Fixf("Check PostgreSQL's log for the cause.").InspectOn(node, "%s", showServerLogCommand)
 }
 
 // startServerRemedy returns the commands that start a PostgreSQL without Patroni. They do not disturb a server that
@@ -91,41 +91,38 @@ func startServerRemedy(node string) checks.Remedy {
 	return checks.Fixf("Start PostgreSQL.").
 		RunOn(node, "systemctl start %s", serverUnit).
 		Then(checks.Fixf("If the problem persists, read the log. PostgreSQL must listen on 127.0.0.1, port %d.", postgresPort).
-			RunOn(node, "%s", showServerLogCommand))
+			InspectOn(node, "%s", showServerLogCommand))
 }
 
 // noFreeConnectionRemedy returns the command that lists the clients of a server on which even a superuser cannot log in.
 // The title of each server process names its user, database and client.
 func noFreeConnectionRemedy(node string) checks.Remedy {
 	return checks.Fixf("Find out which clients hold the connections, and restart the service that uses too many connections.").
-		RunOn(node, "ps -u %s -o args", postgresUser).
-		Repeatable()
+		InspectOn(node, "ps -u %s -o args", postgresUser)
 }
 
 func showJournalAndDiskRemedy(node string) checks.Remedy {
 	return checks.Fixf("Check Patroni's log for the cause, and make sure that the disk has free space.").
-		RunOn(node, "%s\n%s", showJournalCommand, showWALDiskCommand).
-		Repeatable()
+		InspectOn(node, "%s\n%s", showJournalCommand, showWALDiskCommand)
 }
 
 // diagnoseReplayRemedy returns the commands that show why a replica replays WAL slowly.
 func diagnoseReplayRemedy(node string) checks.Remedy {
 	showDelays := checks.Fixf("Check whether a WAL replay delay is configured, and how long a query is allowed to block replay.").
-		RunOn(node, "%s", psql("-c 'SHOW recovery_min_apply_delay' -c 'SHOW max_standby_streaming_delay'"))
+		InspectOn(node, "%s", psql("-c 'SHOW recovery_min_apply_delay' -c 'SHOW max_standby_streaming_delay'"))
 	showActivity := checks.Fixf("Find the oldest query, and see what the startup process is waiting for.").
-		RunOn(node, "%s",
+		InspectOn(node, "%s",
 			psql("-c 'SELECT pid, backend_type, wait_event, xact_start, query FROM pg_stat_activity ORDER BY xact_start'"))
 
-	return showJournalRemedy(node).Then(showDelays, showActivity).Repeatable()
+	return showJournalRemedy(node).Then(showDelays, showActivity)
 }
 
 // diagnoseTransferRemedy returns the commands that show why WAL arrives slowly at a replica. The replica writes the WAL
 // to its disk before it confirms it.
 func diagnoseTransferRemedy(replica, leader string) checks.Remedy {
 	return checks.Fixf("Find out whether the network link from %s, or the replica's disk, is too slow for the leader's writes.", leader).
-		RunOn(replica, "ping -c 20 -i 0.2 %s\nip -s link\nvmstat 1 5", leader).
-		Then(showJournalRemedy(replica)).
-		Repeatable()
+		InspectOn(replica, "ping -c 20 -i 0.2 %s\nip -s link\nvmstat 1 5", leader).
+		Then(showJournalRemedy(replica))
 }
 
 // releaseLockRemedy returns the remedy for a member that keeps the leader lock although its PostgreSQL cannot start.

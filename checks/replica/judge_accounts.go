@@ -116,8 +116,7 @@ func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 
 	case problemNoKafka:
 		return checks.Fixf("Find out why %s is not connected to Kafka.", worst.Destination).
-			RunOn(worst.Destination, "carbonio-check replica.brokers replica.service network.port kafka").
-			Repeatable()
+			InspectOn(worst.Destination, "carbonio-check replica.brokers replica.service network.port kafka")
 	case problemPaused:
 		return checks.Fixf("Find out why replication was paused, because a replica may hold the last copy of deleted "+
 			"messages. To resume replication, uncomment and run this command.").
@@ -172,13 +171,11 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 func orphanRemedy(result accountsResult, orphan problemAccount) checks.Remedy {
 	if orphan.Problem == problemAccountGone {
 		return checks.Fixf("Find out whether the account was deleted or moved to another mailstore.").
-			RunOn(result.Vantage, "%s", fix.AsZextras("carbonio prov -l ga %s zimbraMailHost", orphan.Name)).
-			Repeatable()
+			InspectOn(result.Vantage, "%s", fix.AsZextras("carbonio prov -l ga %s zimbraMailHost", orphan.Name))
 	}
 
 	return checks.Fixf("Find out whether %s is still a mailstore.", orphan.Destination).
-		RunOn(result.Vantage, "%s", fix.AsZextras("carbonio prov -l gas mailbox")).
-		Repeatable().
+		InspectOn(result.Vantage, "%s", fix.AsZextras("carbonio prov -l gas mailbox")).
 		Then(checks.Fixf("If the mailstore has been removed permanently, delete its replicas with the "+
 			"removeAccountDestination command of the %s module. This cannot be undone.", result.Target.Ask.Command))
 }

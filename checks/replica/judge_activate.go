@@ -52,7 +52,7 @@ func judgeActivateScriptConfig(scope checks.Scope, basis checks.Basis, config ac
 
 	case config.HasSamplePassword:
 		remedy := checks.Fixf("In %s, set pg_user and pg_password to the credentials stored in Consul.", path).
-			RunHere("consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha")
+			InspectHere("consul kv get -recurse -token-file=/etc/carbonio/advanced/service-discover/token carbonio-ha")
 		return activateScriptCheck.Fail(basis, path,
 			"%s still contains the sample password, so activateReplica cannot find out which accounts have a replica",
 			path).
@@ -63,7 +63,7 @@ func judgeActivateScriptConfig(scope checks.Scope, basis checks.Basis, config ac
 			"the destination in %s is %q, which is not the fully qualified name of a mailstore", path, config.Destination).
 			Got("dst_hostname: %s", config.Destination).
 			WithRemedy(checks.Fixf("In %s, set dst_hostname to the name of a mailstore.", path).
-				RunHere("%s", fix.AsZextras("carbonio prov -l gas mailbox")))
+				InspectHere("%s", fix.AsZextras("carbonio prov -l gas mailbox")))
 
 	case config.WorldReadable:
 		return activateScriptCheck.Warn(basis, path, "all users can read the passwords in %s", path).

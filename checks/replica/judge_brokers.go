@@ -53,9 +53,9 @@ func judgeBrokerConnection(result brokersResult, broker configuredBroker) (check
 		return checks.Finding{}, false
 	}
 
-	remedy := checks.Fixf("Find out where the connection fails.").RunHere("carbonio-check network.port kafka")
+	remedy := checks.Fixf("Find out where the connection fails.").InspectHere("carbonio-check network.port kafka")
 	return brokersCheck.Fail(result, broker.Address, "the Kafka broker %s %s", broker.Address, broker.Contact).
-		WithRemedy(remedy.Repeatable()), true
+		WithRemedy(remedy), true
 }
 
 // judgeBrokerList returns a finding on whether Carbonio's list of brokers matches the platform's Kafka nodes.

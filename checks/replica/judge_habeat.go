@@ -29,7 +29,7 @@ var grantConsulNodeReadRemedy = checks.Fixf("Create a Consul ACL policy that all
 	RunHere(`consul acl policy create -name habeat -rules 'node_prefix "" { policy = "read" }'`).
 	Then(
 		checks.Fixf("Show the AccessorID of the agent's default token, which habeat uses.").
-			RunHere("env -u CONSUL_HTTP_TOKEN consul acl token read -self"),
+			InspectHere("env -u CONSUL_HTTP_TOKEN consul acl token read -self"),
 		checks.Fixf("Add the habeat policy to the token with that ID. Use the -policy-name and -merge-policies "+
 			"options of consul acl token update, so that the token keeps its other policies."),
 		checks.Fixf("If there is no default token, use the anonymous token, whose ID is "+
@@ -114,7 +114,7 @@ func judgeLastHabeatRun(result habeatResult, habeat habeatData) checks.Finding {
 	return habeatCheck.Fail(result, habeatLogPath, "habeat last finished a run %s ago, but it should run every 5 minutes", amount.Age(age)).
 		Want("a run every 5 minutes").
 		CausedBy(habeatCheck.Ref(habeatTimerUnit)).
-		WithRemedy(checks.Fixf("Find out why habeat does not finish its runs.").RunHere("journalctl -u habeat.service -n 50").Repeatable())
+		WithRemedy(checks.Fixf("Find out why habeat does not finish its runs.").InspectHere("journalctl -u habeat.service -n 50"))
 }
 
 // judgeHabeatLock returns a finding and true if a lock file is stale, or might be. The failover tool habeat removes its

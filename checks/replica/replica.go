@@ -194,7 +194,7 @@ var promotableCheck = &checks.Check{
 		"Consul, and the replication service on the destination.",
 	Manual: "carbonio-check replica.promotable --of mbox1.example.com",
 	Remedy: checks.Fixf("Run the checks for the prerequisites, and fix any failures.").
-		RunHere("carbonio-check replica kafka directory postgres mesh s3").Repeatable(),
+		InspectHere("carbonio-check replica kafka directory postgres mesh s3"),
 	Sources:    []platform.Source{platform.SourceManualActiveReplica.WithDetail("promotion"), platform.SourceHabeatRepo},
 	Phases:     healthPhaseList,
 	Components: mailstoreComponentList,

@@ -154,7 +154,7 @@ func (n nodeDownloads) judgeRejectedConfig() checks.Finding {
 	})
 
 	return downloadCheck.Fail(n, n.Vantage, "apt cannot download packages because its configuration has an error").
-		WithRemedy(checks.Fixf("Correct the file that this command reports.").RunHere("apt-get update --print-uris").Repeatable()).
+		WithRemedy(checks.Fixf("Correct the file that this command reports.").InspectHere("apt-get update --print-uris")).
 		CausedBy(causes...)
 }
 
@@ -315,8 +315,7 @@ func (n nodeDownloads) proxyRemedy(download packages.Download) checks.Remedy {
 	places := shell.PerOS(shell.Commandf("/etc/apt/apt.conf /etc/apt/apt.conf.d"), shell.Commandf("/etc/dnf/dnf.conf /etc/yum.repos.d"))
 	return checks.Fixf("Make sure that this node can use the proxy %s. If the proxy setting is wrong, correct or "+
 		"remove it. The following command lists the files that mention a proxy.", download.Proxy).
-		RunHere("grep -rils proxy /etc/environment %s", places).
-		Repeatable()
+		InspectHere("grep -rils proxy /etc/environment %s", places)
 }
 
 // isFaultOfProxy reports whether the download failed before the proxy contacted the server.

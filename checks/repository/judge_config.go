@@ -104,7 +104,7 @@ func (s packageSystem) showConfigErrorsRemedy() checks.Remedy {
 	sentence := checks.Fixf("Correct the errors that %s reports, and repeat the following command until it "+
 		"reports no errors.", s.managerName())
 	if s.usesApt {
-		return sentence.RunHere("apt-get update --print-uris >/dev/null\napt-cache policy >/dev/null")
+		return sentence.InspectHere("apt-get update --print-uris >/dev/null\napt-cache policy >/dev/null")
 	}
-	return sentence.RunHere("dnf repolist >/dev/null")
+	return sentence.InspectHere("dnf repolist >/dev/null")
 }

@@ -143,7 +143,7 @@ func (n nodeSources) keyFileRemedy(key keyFile, entry repoEntry) checks.Remedy {
 	case key.ClosedDir != "" && strings.HasPrefix(entry.vendor().keyringPath, key.ClosedDir+"/"):
 		return checks.Fixf("If %s contains nothing private, change its mode to 0755. Otherwise copy the key to a directory "+
 			"that all users can access, and set signed-by to the copy.", key.ClosedDir).
-			RunHere("ls -lA %s", key.ClosedDir).Repeatable()
+			InspectHere("ls -lA %s", key.ClosedDir)
 
 	case isMisplaced && key.isPublicKeyring() && key.maySign(entry):
 		return n.copyKeyRemedy(key, entry)

@@ -22,7 +22,7 @@ func (n nodeDownloads) rejectionRemedy(download packages.Download, affected []pa
 			"disable the entry in %s.", download.File)
 	case releaseNotYetValid:
 		return checks.Fixf("Correct this node's clock. If the clock is right, the publisher's clock is wrong, so try again later.").
-			RunHere("timedatectl").Repeatable()
+			InspectHere("timedatectl")
 	case releaseExpired, releasesig.ExpiredSignature:
 		return checks.Fixf("If this node's clock is right, the repository or a cache in front of it is outdated. Use a "+
 			"current mirror in %s, or disable the entry.", download.File)
@@ -58,7 +58,7 @@ func (n nodeDownloads) currentKeyRemedy(download packages.Download, affected []p
 
 	case result.KeyringFault == releasesig.KeyringUnreadable:
 		return checks.Fixf("If %s holds only public keys, make it and its directories readable by all users.", result.Keyring).
-			RunHere("namei -l %s", result.Keyring).Repeatable()
+			InspectHere("namei -l %s", result.Keyring)
 
 	case result.Keyring == ubuntuKeyringPath:
 		return n.withRefresh(checks.Fixf("Restore Ubuntu's keys. If apt cannot find their package, copy %s from another "+

@@ -384,7 +384,7 @@ func (p platformState) addRepairRemedy(finding checks.Finding) checks.Finding {
 
 	remedy := checks.Fixf("Before you do any maintenance, fix the problems that keep these members from taking over: %s.", failed)
 	for _, node := range slices.Sorted(maps.Keys(modulesByNode)) {
-		remedy = remedy.RunOn(node, "carbonio-check %s", xslices.SortedUnique(modulesByNode[node]))
+		remedy = remedy.InspectOn(node, "carbonio-check %s", xslices.SortedUnique(modulesByNode[node]))
 	}
 	return finding.WithEvidence("down", "%s", strings.Join(failed, "\n")).WithRemedy(remedy)
 }

@@ -30,7 +30,7 @@ var failureToleranceCheck = &checks.Check{
 		"For example, PostgreSQL needs Consul to elect its leader. This risk can exist even if every cluster is currently working.",
 	Manual: "carbonio-check kafka postgres directory mesh     # then combine the results for each node",
 	Remedy: checks.Fixf("Repair the cluster members that are down or behind before you restart or shut down this node.").
-		Run("carbonio-check kafka postgres directory mesh"),
+		Inspect("carbonio-check kafka postgres directory mesh"),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml.j2: Consul holds the leader lock; server.properties.j2: min.isr 2 of 2 replicas"),
@@ -47,7 +47,7 @@ var restartOrderCheck = &checks.Check{
 	Why: "Restarting the wrong nodes at the same time causes an outage, but restarting all nodes one at a time can take hours. This " +
 		"check lists groups of nodes that can restart together, for example after a kernel update.",
 	Manual:    "carbonio-check resilience     # after each restart, before the next",
-	Remedy:    checks.Fixf("First restore the cluster members that are down.").Run("carbonio-check kafka postgres directory mesh"),
+	Remedy:    checks.Fixf("First restore the cluster members that are down.").Inspect("carbonio-check kafka postgres directory mesh"),
 	Sources:   []platform.Source{platform.SourceManualScenarioHA},
 	Phases:    []checks.Phase{checks.Health},
 	Scenarios: severalServers,

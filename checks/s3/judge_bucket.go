@@ -170,7 +170,7 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 	case first.Code == codeNoSuchBucket:
 		remedy := checks.Fixf("List the existing buckets, then correct the bucket name in the configuration "+
 			"or create the bucket.").
-			Run("%s s3 ls", b.awsCommand()).Repeatable()
+			Inspect("%s s3 ls", b.awsCommand())
 		return bucketCheck.Fail(b, target, "the bucket %s does not exist", config.Bucket).
 			Got("%s", first.Error).
 			WithRemedy(remedy)
@@ -193,7 +193,7 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 	if reason == accountBlockedReason || reason == "" {
 		remedy = checks.Fixf("Enable the account on the object storage, or use the keys of another account. Then test the keys.")
 	}
-	remedy = remedy.RunHere("%s s3 ls s3://%s", b.awsCommand(), config.Bucket)
+	remedy = remedy.InspectHere("%s s3 ls s3://%s", b.awsCommand(), config.Bucket)
 	if first.Code == codeSignatureMismatch {
 		remedy = remedy.Then(checks.Fixf("If the keys are correct, make sure that no proxy changes the Host header."))
 	}

@@ -178,7 +178,7 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 			WithAnswerSample(test.Sample)
 	case !test.OK:
 		remedy := checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel, then run Carbonio's connection test again.").
-			RunHere("%s", fix.AsZextras("carbonio %s %s", test.subcommand(), bucket.UUID))
+			InspectHere("%s", fix.AsZextras("carbonio %s %s", test.subcommand(), bucket.UUID))
 		return carbonioConnectionCheck.Fail(result, target,
 			"Carbonio cannot use its bucket %s (exit status %s)", bucket.Name, strconv.Itoa(test.Exit)).
 			Got("%s", cmp.Or(test.Output, "no output")).

@@ -63,8 +63,7 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 		if reason := bucket.notS3Reason(); reason != "" {
 			remedy := checks.Fixf("In the configuration, set \"endpoint\" to the address and port of the S3 API. Do "+
 				"not use the address of a management console or a web server.").
-				RunHere("curl -sSi %s/", e.Target.Ask.Endpoint).
-				Repeatable()
+				InspectHere("curl -sSi %s/", e.Target.Ask.Endpoint)
 			return endpointCheck.Fail(bucket, target, "the endpoint is not an S3 API: %s", reason).
 				Got("%s", reason).
 				Want("an S3 response").
@@ -100,7 +99,7 @@ func (e endpointResult) judgeUnresolvedName() checks.Finding {
 			"Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.", configured))
 	}
 	return finding.WithRemedy(checks.Fixf("Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup.").
-		RunHere("getent ahosts %s", e.hostname()).Repeatable())
+		InspectHere("getent ahosts %s", e.hostname()))
 }
 
 // findUnusableAddresses returns a failure and true if any IP address of the endpoint has a problem.
@@ -183,8 +182,8 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 			checks.Fixf("Enable TLS on the object storage, or change the endpoint in the configuration to HTTP.")
 	case address.Status >= 500 && !address.Throttled:
 		remedy = checks.Fixf("Read the error response, then check the object storage and any proxy in front of it.").
-			RunHere("curl -sS %s/", e.Target.Ask.Endpoint)
-		return fmt.Sprintf("it responds with HTTP %d", address.Status), remedy.Repeatable()
+			InspectHere("curl -sS %s/", e.Target.Ask.Endpoint)
+		return fmt.Sprintf("it responds with HTTP %d", address.Status), remedy
 
 	case contact == peer.Contact{}, contact.State == peer.Open:
 		return "", nil
@@ -193,7 +192,7 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 	case !contact.ReachedHost():
 		host, port, _ := net.SplitHostPort(address.Address)
 		remedy = checks.Fixf("Allow the connection in the firewalls between this node and the object storage, then test the connection.").
-			RunHere("nc -vz %s %s", host, port).Repeatable()
+			InspectHere("nc -vz %s %s", host, port)
 	}
 	return "it " + contact.String(), remedy
 }
@@ -208,7 +207,7 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 	case peer.Expired:
 		remedy = checks.Fixf("Renew the object storage's certificate.")
 	case peer.NotYetValid:
-		remedy = checks.Fixf("Compare this node's clock with the object storage's clock.").RunHere("date -u").Repeatable()
+		remedy = checks.Fixf("Compare this node's clock with the object storage's clock.").InspectHere("date -u")
 
 	case peer.NameMismatch:
 		problem += ", only for " + cmp.Or(strings.Join(cert.Names, ", "), cert.Subject)

@@ -69,7 +69,7 @@ func (b bucketResult) inspectTieringRemedy() checks.Remedy {
 			return move.Class == "INTELLIGENT_TIERING"
 		}) {
 			return checks.Fixf("List the bucket's archive tiers. If there are none, the storage class INTELLIGENT_TIERING is safe to use.").
-				Run("%s s3api list-bucket-intelligent-tiering-configurations --bucket %s", b.awsCommand(), b.Target.Ask.Bucket)
+				Inspect("%s s3api list-bucket-intelligent-tiering-configurations --bucket %s", b.awsCommand(), b.Target.Ask.Bucket)
 		}
 	}
 	return nil

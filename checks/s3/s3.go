@@ -23,8 +23,9 @@ import (
 
 // Module holds the object storage checks and their judge.
 var Module = &checks.Module{
-	Name:   "s3",
-	Checks: catalogue,
+	Name:             "s3",
+	UserNamesTargets: true,
+	Checks:           catalogue,
 	Settings: []checks.AnySetting{
 		BucketsSetting, BenchmarkSetting, minThroughputSetting, maxTTFBSetting, maxSlowdownUnderLoadSetting,
 		maxWriteTimeSetting,
@@ -195,7 +196,7 @@ var clockSkewCheck = &checks.Check{
 		"The error is easy to mistake for a wrong key.",
 	Manual: "curl -sSI https://s3.example.com:9000/ | grep -i ^date; date -u",
 	Remedy: checks.Fixf("Check this node's clock. If it is correct, fix the object storage's clock.").
-		RunHere("carbonio-check clock").Repeatable(),
+		InspectHere("carbonio-check clock"),
 	Sources:    []platform.Source{platform.SourceAmazonS3Docs.WithDetail("error RequestTimeTooSkewed: 15 minutes")},
 	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},

@@ -52,7 +52,7 @@ var brokerAlarms = []brokerAlarm{
 		valueName:   "free",
 		limitName:   "at least",
 		remedy: checks.Fixf("Free up space on the broker's disk, or correct disk_free_limit if it is too high.").
-			RunHere("df -h /var/lib/carbonio-message-broker\ngrep -r disk_free_limit " + brokerConfigDir),
+			InspectHere("df -h /var/lib/carbonio-message-broker\ngrep -r disk_free_limit " + brokerConfigDir),
 	},
 	{
 		name:        "memory alarm",
@@ -63,14 +63,14 @@ var brokerAlarms = []brokerAlarm{
 		valueName:   "in use",
 		limitName:   "less than",
 		remedy: checks.Fixf("If messages are accumulating for a stopped service, start that service. Otherwise, raise vm_memory_high_watermark if it is too low.").
-			RunHere(listUnitsCommand + "\ngrep -r vm_memory_high_watermark " + brokerConfigDir),
+			InspectHere(listUnitsCommand + "\ngrep -r vm_memory_high_watermark " + brokerConfigDir),
 	},
 	{
 		name:   brokerDescriptorAlarmName,
 		metric: "rabbitmq_alarms_file_descriptor_limit",
 		effect: "accepts no new connections because it has run out of file descriptors",
 		remedy: checks.Fixf("Find the client that opens too many connections, or raise LimitNOFILE for the unit.").
-			RunHere("systemctl show -p LimitNOFILE " + brokerUnit),
+			InspectHere("systemctl show -p LimitNOFILE " + brokerUnit),
 	},
 }
 
@@ -198,7 +198,7 @@ func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], metrics b
 	node := result.Vantage
 	finding := brokerCheck.Fail(result, checks.ServiceTarget(a.name, node),
 		"the message broker has a %s on %s, and %s", a.name, node, a.effect).
-		WithRemedy(a.remedy.Repeatable())
+		WithRemedy(a.remedy)
 	finding.Units, finding.ExplainsUnits = []string{brokerUnit}, true
 
 	value, hasValue := metrics.Values[a.valueMetric]
@@ -211,7 +211,7 @@ func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], metrics b
 	case brokerDiskAlarmName:
 		finding = finding.CausedBy(dataDiskRefs(brokerUnit, node)...)
 	case brokerDescriptorAlarmName:
-		finding = finding.WithRemedy(a.remedy.RunHere("ss -tnp dst %s", metrics.amqpAddress()).Repeatable())
+		finding = finding.WithRemedy(a.remedy.InspectHere("ss -tnp dst %s", metrics.amqpAddress()))
 	}
 	return finding
 }

@@ -56,14 +56,12 @@ func (u fileDescriptorUsage) remedy() checks.Remedy {
 
 var zextrasFileLimitRemedy = checks.Fixf("Raise the open file limit of the zextras user, then restart the service. " +
 	"Carbonio sets the limit to 524288 in the file below.").
-	RunHere("cat /etc/security/limits.d/10-carbonio.conf").
-	Repeatable()
+	InspectHere("cat /etc/security/limits.d/10-carbonio.conf")
 
 func unitFileLimitRemedy(unit string) checks.Remedy {
 	return checks.Fixf("Raise LimitNOFILE in a drop-in file for %s, then restart the service. "+
 		"This command shows the current limit.", unit).
-		RunHere("systemctl show -p LimitNOFILESoft %s", unit).
-		Repeatable()
+		InspectHere("systemctl show -p LimitNOFILESoft %s", unit)
 }
 
 // findLimitingUnit returns the systemd service that sets the limits of a process, or "" if there is none.

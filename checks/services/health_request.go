@@ -120,5 +120,5 @@ func (e healthEndpoint) requestRemedy(sentence shell.Format, healthURL string) c
 		remedy = checks.Fixf(sentence+" Add the headers, body, login and query of the check in %s to the curl command. "+
 			"They are not shown because they may be secret.", e.PrivatePartsFile)
 	}
-	return remedy.RunHere("curl %s -H %s -A %s %s", options, "Accept: "+consulAccept, consulUserAgent, healthURL)
+	return remedy.InspectHere("curl %s -H %s -A %s %s", options, "Accept: "+consulAccept, consulUserAgent, healthURL)
 }

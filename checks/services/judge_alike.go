@@ -165,7 +165,7 @@ func (r redundantComponent) reconfigureRemedy(reference, outlier string, nodesTo
 
 	showServer := func(node string) shell.Command { return fix.AsZextras("carbonio prov -l gs %s", node) }
 	compare := checks.Fixf("Compare the server entries in LDAP, and correct any unintended differences.").
-		RunOn(outlier, "diff <(%s) <(%s)", showServer(reference), showServer(outlier))
+		InspectOn(outlier, "diff <(%s) <(%s)", showServer(reference), showServer(outlier))
 
 	rewrite := checks.Fixf("Then regenerate the configuration from LDAP. This overwrites manual changes.")
 	for _, node := range nodesToFix {

@@ -68,10 +68,9 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 
 	unit := checks.UnitOfMeshService(service)
 	unitRef := checks.UnitRef(unit, node)
-	inspectService := inspectServiceRemedy(scope, result, url).Repeatable()
+	inspectService := inspectServiceRemedy(scope, result, url)
 	inspectDependencies := endpoint.requestRemedy("Check the status of the service and of the units that it depends on.", url).
-		RunHere(listUnitsCommand).
-		Repeatable()
+		InspectHere(listUnitsCommand)
 
 	switch {
 	case (reply.State != peer.Open || isErrorStatus) && nodes.isInTransition(unitRef):
@@ -95,7 +94,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 
 	case reply.Status >= http.StatusInternalServerError && strings.HasSuffix(url, authReadyPath):
 		remedy := endpoint.requestRemedy("Query the Auth module, and look for its errors in the mailbox log.", url).
-			RunHere(grepModuleErrorsCommand)
+			InspectHere(grepModuleErrorsCommand)
 		return healthCheck.Fail(result, target,
 			"logins fail because the Auth module on %s has not started or cannot reach its database",
 			node).
@@ -103,7 +102,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			Want("HTTP 200").
 			CausedBy(unitRef).
 			CausedBy(databaseCauses(scope)...).
-			WithRemedy(remedy.Repeatable()).
+			WithRemedy(remedy).
 			Shows(userservice.Webmail.Broken("the Auth module is not ready").Through(platform.ComponentMailstore, node))
 
 	case reply.Status == http.StatusTooManyRequests:
@@ -165,10 +164,10 @@ func inspectServiceRemedy(scope checks.Scope, result healthResult, url string) c
 	if !endpoint.isRunBy(unit) {
 		_, port, _ := net.SplitHostPort(result.Target.Address)
 		return endpoint.requestRemedy("Request the service's health status, and find the unit that runs the service.", url).
-			RunHere("ss -ltnp 'sport = :%s'\n"+listUnitsCommand, port)
+			InspectHere("ss -ltnp 'sport = :%s'\n"+listUnitsCommand, port)
 	}
 	return endpoint.requestRemedy("Request the service's health status, and read its log.", url).
-		RunHere("%s", showLogCommand(scope.Vantage(result.Vantage).OS, unit))
+		InspectHere("%s", showLogCommand(scope.Vantage(result.Vantage).OS, unit))
 }
 
 // grepModuleErrorsCommand shows why a module of Carbonio Advanced has not started.

@@ -146,13 +146,13 @@ func (j logJudge) judgeExhaustedResource(result logResult, match logSignatureMat
 		name = "Java heap space"
 		remedy = checks.Fixf("Increase the heap size of %s, or find out what is using its memory.", log.unit)
 		if log.unit == mailboxUnit {
-			remedy = remedy.RunHere("%s", fix.AsZextras("zmlocalconfig mailboxd_java_heap_size"))
+			remedy = remedy.InspectHere("%s", fix.AsZextras("zmlocalconfig mailboxd_java_heap_size"))
 		}
-		remedy = remedy.RunHere("free -m")
+		remedy = remedy.InspectHere("free -m")
 	case diskSpaceResource:
 		name = "disk space"
 		remedy = checks.Fixf("Find the file system that has run out of space or inodes, and delete files that you no longer need.").
-			RunHere("df -h\ndf -i")
+			InspectHere("df -h\ndf -i")
 		causes = dataDiskRefs(log.unit, node)
 	case openFilesResource:
 		name = "file descriptors"
@@ -170,7 +170,7 @@ func (j logJudge) judgeExhaustedResource(result logResult, match logSignatureMat
 		Got("%s", checks.Amount(match.LastLine)).
 		WithEvidence("log", "%s", result.Target.Name).
 		CausedBy(causes...).
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 	finding.MayBeConsequence = len(causes) > 0
 	finding.Units = []string{log.unit}
 

@@ -57,12 +57,12 @@ func judgeUnregisteredService(basis checks.Basis, node string, service meshServi
 	}
 
 	showSetupLogs := checks.Fixf("If the service is still missing, look for a failed setup script.").
-		RunHere("ls %s /etc/zextras/pending-setups.d", pendingSetupsLogDir)
+		InspectHere("ls %s /etc/zextras/pending-setups.d", pendingSetupsLogDir)
 	finding := newFinding(basis, checks.ServiceTarget(service.Name, node),
 		"%s on %s is installed but is not registered in Consul, so %s", service.Name, node, consequence).
 		Got("not registered").
 		Want("registered in Consul").
-		WithRemedy(pendingSetupsRemedy.Then(showSetupLogs.Repeatable()))
+		WithRemedy(pendingSetupsRemedy.Then(showSetupLogs))
 	if service.Sidecar {
 		// A sidecar cannot start without the registration.
 		finding.Units = []string{service.Name + "-sidecar"}

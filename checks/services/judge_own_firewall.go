@@ -83,6 +83,6 @@ func failOwnFirewall(node string, blocked []portResult) checks.Finding {
 		"the firewall on %s blocks connections from the node to its own services", node).
 		Got("blocked TCP ports: %s", strings.Join(xslices.Map(ports, strconv.Itoa), ", ")).
 		Want("the firewall accepts all traffic on the loopback interface").
-		WithRemedy(remedy.Repeatable()).
+		WithRemedy(remedy).
 		AsGroup()
 }

@@ -192,7 +192,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 	// A plain upgrade by apt or dnf is no command to paste, because it may bring a new release of Carbonio.
 	remedy := checks.Fixf("Upgrade the outdated nodes in the order given in the release notes. On each node, this "+
 		"command lists the available upgrades.").
-		Run("%s", shell.PerOS(shell.Commandf("apt list --upgradable"), shell.Commandf("dnf check-update")))
+		Inspect("%s", shell.PerOS(shell.Commandf("apt list --upgradable"), shell.Commandf("dnf check-update")))
 	finding := packagesCheck.Warn(basis, allNodesTargetName,
 		"some nodes have a version of %s other than %s: %s", example.name, example.versions[0].version, strings.Join(outliers, "; ")).
 		Got("%s", strings.Join(gotLines, "\n")).

@@ -109,19 +109,16 @@ func listenOnNodeAddressRemedy(unit string) checks.Remedy {
 	case "carbonio-postfix":
 		return checks.Fixf("Set Postfix's inet_interfaces to all, remove any loopback address from the SMTP services in " +
 			"master.cf, and restart carbonio-postfix. These commands show both.").
-			RunHere("/opt/zextras/common/sbin/postconf inet_interfaces\n/opt/zextras/common/sbin/postconf -M | grep ' inet '").
-			Repeatable()
+			InspectHere("/opt/zextras/common/sbin/postconf inet_interfaces\n/opt/zextras/common/sbin/postconf -M | grep ' inet '")
 	case ldapUnit:
 		return checks.Fixf("Make sure that the name in these URLs does not resolve to a loopback address, and restart %s.", unit).
-			RunHere("%s", fix.AsZextras("zmlocalconfig ldap_bind_url ldap_url")).
-			Repeatable()
+			InspectHere("%s", fix.AsZextras("zmlocalconfig ldap_bind_url ldap_url"))
 	}
-	return checks.Fixf("Configure %s to listen on the node's address, and restart it.", unit).RunHere("ss -ltnp").Repeatable()
+	return checks.Fixf("Configure %s to listen on the node's address, and restart it.", unit).InspectHere("ss -ltnp")
 }
 
 // correctLoggedErrorRemedy returns the remedy for a running service that does not serve its ports.
 func correctLoggedErrorRemedy(system checks.OS, unit string) checks.Remedy {
 	return checks.Fixf("Correct the error in the log of %s. If there is none, restart the service.", unit).
-		RunHere("%s", showLogCommand(system, unit)).
-		Repeatable()
+		InspectHere("%s", showLogCommand(system, unit))
 }

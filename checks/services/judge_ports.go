@@ -101,7 +101,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 			CausedBy(causes...).
 			CausedBy(connection.StoppedServiceRef(result.Vantage, protocol.Port))
 		remedy = checks.Fixf("Look for a failed unit, or a program that is listening on a different address.").
-			RunHere("systemctl --failed")
+			InspectHere("systemctl --failed")
 	case peer.WrongProtocol:
 		finding = portsCheck.Fail(result, target, "%s listening on %s does not use the %s protocol",
 			strings.TrimSpace("the program "+program), target, protocol.Name).
@@ -130,8 +130,8 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	}
 	finding.ErrorLines = reply.ErrorLines.Shown()
 
-	remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", protocol.Port)
-	return finding.Want("%s", protocol.Name).WithRemedy(remedy.Repeatable())
+	remedy = remedy.InspectHere("ss -ltnp 'sport = :%d'", protocol.Port)
+	return finding.Want("%s", protocol.Name).WithRemedy(remedy)
 }
 
 // portFailureCauses returns the findings, mostly about systemd units, that would explain why a port does not respond.

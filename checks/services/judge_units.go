@@ -74,13 +74,13 @@ func (n *nodeServices) judgeRecoveredService(service serviceStatus) checks.Findi
 
 	remedy := checks.Fixf("If you have corrected the cause, nothing more is needed, and this warning ends within ten minutes. "+
 		"Otherwise read in the log why the service failed.").
-		RunHere("journalctl -u %s -n 200", service.unit)
+		InspectHere("journalctl -u %s -n 200", service.unit)
 	return unitsCheck.Warn(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
 		"%s on %s has been running again for %s, after systemd restarted it %s",
 		service.unit, n.Node, amount.Age(service.recoveredFor), formatOccurrences(unit.Restarts)).
 		Got("%s", service.reportedState).
 		Want("running without failures").
-		WithRemedy(remedy.Repeatable())
+		WithRemedy(remedy)
 }
 
 // servicesInNodeWideStop returns the stopped services that should be reported together instead of one by one. That

@@ -119,7 +119,7 @@ func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy 
 	}
 
 	for _, port := range ports {
-		remedy = remedy.RunHere("ss -ltnp 'sport = :%d'", port.number)
+		remedy = remedy.InspectHere("ss -ltnp 'sport = :%d'", port.number)
 	}
-	return remedy.Repeatable()
+	return remedy
 }

@@ -53,8 +53,7 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 	if service.problem == problemAdvancedDown {
 		return checks.Fixf("Find out why Carbonio Advanced has not started. It takes a few minutes to start after " +
 			"a mailbox restart.").
-			RunHere(grepModuleErrorsCommand).
-			Repeatable()
+			InspectHere(grepModuleErrorsCommand)
 	}
 	if service.isFromZmcontrol() && unit != meshAgentUnit {
 		remedy := n.occupiedPortsRemedy(service)
@@ -63,12 +62,12 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		}
 		remedy = remedy.Then(zmcontrolStartRemedy)
 		if unit == mailboxUnit {
-			remedy = remedy.RunHere("tail -n 50 " + mailboxLogPath + " " + mariaDBLogPath)
+			remedy = remedy.InspectHere("tail -n 50 " + mailboxLogPath + " " + mariaDBLogPath)
 		}
 		if data.HasRunTemplates {
-			return remedy.RunHere("journalctl -u 'carbonio-run-*' -n 50")
+			return remedy.InspectHere("journalctl -u 'carbonio-run-*' -n 50")
 		}
-		return remedy.RunHere("tail -n 50 " + mailLogPath)
+		return remedy.InspectHere("tail -n 50 " + mailLogPath)
 	}
 
 	start := fix.StartUnit{Unit: unit}
@@ -90,17 +89,17 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		return n.occupiedPortsRemedy(service).Then(restartRemedy(unit))
 
 	case !n.wouldFailAgain(service):
-		showLog := checks.Fixf("Read the log of %s to see why it was stopped.", unit).RunHere("journalctl -u %s -n 50", unit)
-		return showLog.Repeatable().Then(checks.Fixf("Start %s, unless it was stopped on purpose.", unit).Do(start))
+		showLog := checks.Fixf("Read the log of %s to see why it was stopped.", unit).InspectHere("journalctl -u %s -n 50", unit)
+		return showLog.Then(checks.Fixf("Start %s, unless it was stopped on purpose.", unit).Do(start))
 	}
 
-	correct := checks.Fixf("Correct the error in the log of %s.", unit).RunHere("journalctl -u %s -n 50", unit)
+	correct := checks.Fixf("Correct the error in the log of %s.", unit).InspectHere("journalctl -u %s -n 50", unit)
 	for _, file := range errorFilesByUnit[unit] {
 		if file.Program == "" {
-			correct = correct.RunHere("tail -n 50 %s", file.Path)
+			correct = correct.InspectHere("tail -n 50 %s", file.Path)
 		}
 	}
-	return n.occupiedPortsRemedy(service).Then(correct.Repeatable(), restartRemedy(unit))
+	return n.occupiedPortsRemedy(service).Then(correct, restartRemedy(unit))
 }
 
 // restartRemedy returns the step that follows the correction of a failed unit. Unlike a start, a restart also resets

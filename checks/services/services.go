@@ -151,8 +151,7 @@ var unitsCheck = &checks.Check{
 		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition.",
 	Manual: listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
 	Remedy: checks.Fixf("Find the units that are not running, and read their logs with journalctl.").
-		RunHere(listUnitsCommand).
-		Repeatable(),
+		InspectHere(listUnitsCommand),
 	Sources: []platform.Source{
 		platform.SourceManualSystemdTargets,
 		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol status"),
@@ -169,8 +168,7 @@ var serviceManagerCheck = &checks.Check{
 		"RHEL 8, zmcontrol starts the mail services. On newer systems, systemd targets start them.",
 	Manual: "systemctl is-enabled carbonio-directory-server.target carbonio-appserver.target carbonio-proxy.target carbonio-mta.target",
 	Remedy: checks.Fixf("Enable Carbonio's targets on Ubuntu 24.04 and RHEL 9, and disable them on older systems.").
-		RunHere("systemctl list-unit-files 'carbonio*.target'").
-		Repeatable(),
+		InspectHere("systemctl list-unit-files 'carbonio*.target'"),
 	Sources: []platform.Source{
 		platform.SourceManualSystemdTargets,
 		platform.SourceCoreUtilsRepo.WithDetail("Systemd.pm"),
@@ -186,8 +184,7 @@ var startAtBootCheck = &checks.Check{
 	Manual: "systemctl list-dependencies --plain default.target | grep carbonio\n" +
 		"ls /etc/rc?.d/S*carbonio     # on Ubuntu 22.04 and RHEL 8",
 	Remedy: checks.Fixf("Enable the units that must start at boot. This command shows which ones are enabled.").
-		RunHere("systemctl list-unit-files 'carbonio*' 'service-discover*'").
-		Repeatable(),
+		InspectHere("systemctl list-unit-files 'carbonio*' 'service-discover*'"),
 	Sources: []platform.Source{
 		platform.SourceManualSystemdTargets,
 		platform.SourceReleaseNotes.WithDetail("CO-3709, CO-3531"),
@@ -206,7 +203,7 @@ var healthCheck = &checks.Check{
 	Manual: "curl -si http://127.0.0.1:8080/service/health     # mailbox\n" +
 		"curl -si http://127.78.0.2:10000/health/           # files\n" +
 		"curl -si http://127.0.0.1:8742/zx/auth/health/ready     # logins",
-	Remedy: checks.Fixf("Check whether a unit that the service depends on is stopped.").RunHere(listUnitsCommand).Repeatable(),
+	Remedy: checks.Fixf("Check whether a unit that the service depends on is stopped.").InspectHere(listUnitsCommand),
 	Sources: []platform.Source{
 		platform.SourceMailboxRepo.WithDetail("health"),
 		platform.SourceFilesRepo.WithDetail("health"),
@@ -238,7 +235,7 @@ var portsCheck = &checks.Check{
 	Why: "Clients cannot use a service if its port is closed, does not respond, or is used by another program. " +
 		"POP3, IMAP, plain HTTP, memcached and the virus scanner are skipped if they are disabled in LDAP.",
 	Manual: "ss -ltnp\nnc 10.0.0.21 25     # expect 220; postscreen delays new clients by up to 6 seconds",
-	Remedy: checks.Fixf("Find out which program is listening on the port.").RunHere("ss -ltnp").Repeatable(),
+	Remedy: checks.Fixf("Find out which program is listening on the port.").InspectHere("ss -ltnp"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("network"),
 		platform.SourceMTARepo.WithDetail("postfix_master.cf.in"),
@@ -257,7 +254,7 @@ var brokerCheck = &checks.Check{
 		"alarm when it is low on disk space, memory or file descriptors, and its port keeps responding. The check is " +
 		"skipped if the broker serves no metrics on port 15692.",
 	Manual:  "curl -s http://" + brokerMetricsAddress + "/metrics | grep ^rabbitmq_alarms",
-	Remedy:  checks.Fixf("Look for the alarm in the broker's log.").RunHere("journalctl -u " + brokerUnit + " -n 50").Repeatable(),
+	Remedy:  checks.Fixf("Look for the alarm in the broker's log.").InspectHere("journalctl -u " + brokerUnit + " -n 50"),
 	Sources: []platform.Source{platform.SourceMessageBrokerRepo.WithDetail("enabled_plugins")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{brokerProbe},
@@ -347,8 +344,7 @@ var logsCheck = &checks.Check{
 		"up to 2 MiB of a file or 5,000 lines of a journal. Other errors are not reported.",
 	Manual: "journalctl -u service-discover --since -1h\ntail -n 500 /opt/zextras/log/mailbox.log",
 	Remedy: checks.Fixf("Read the log entries around the error.").
-		RunHere("journalctl -u service-discover --since -1h").
-		Repeatable(),
+		InspectHere("journalctl -u service-discover --since -1h"),
 	Sources: []platform.Source{platform.SourceManualTroubleshooting, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{logProbe},

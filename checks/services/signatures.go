@@ -70,12 +70,10 @@ const (
 
 var (
 	findKafkaDataRemedy = checks.Fixf("Before you format anything, check that the disk for Kafka's data directory is mounted.").
-				RunHere("grep ^log.dirs /opt/kafka/config/server.properties\nfindmnt --real").
-				Repeatable()
+				InspectHere("grep ^log.dirs /opt/kafka/config/server.properties\nfindmnt --real")
 	compareClusterIDsRemedy = checks.Fixf(
 		"Compare this broker's cluster ID with the ID on the other brokers. If all brokers report this error, ZooKeeper has lost its data.").
-		RunHere("grep -r --include=meta.properties cluster.id /var/lib/queue").
-		Repeatable()
+		InspectHere("grep -r --include=meta.properties cluster.id /var/lib/queue")
 )
 
 // These faults can show in several logs.
@@ -151,8 +149,7 @@ var logSignatures = []logSignature{
 		pattern: "UDP probes failed, network may be misconfigured",
 		meaning: "a firewall or NAT blocks port 8301/udp between this node and another node",
 		remedy: checks.Fixf("Also open port 8301/udp on the node that is named in the log, and check that there is no NAT between the nodes.").
-			RunHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'").
-			Repeatable(),
+			InspectHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'"),
 		source:      platform.SourceConsulDocs,
 		blockedPort: firewall.PortRange{Protocol: "udp", First: 8301},
 	},
@@ -163,8 +160,7 @@ var logSignatures = []logSignature{
 		meaning:   "the Consul agent cannot start because LDAP is not responding",
 		stops:     meshAgentJournal,
 		remedy: checks.Fixf("Check that each of these LDAP servers responds on port 389.").
-			RunHere("%s", fix.AsZextras("zmlocalconfig ldap_url")).
-			Repeatable(),
+			InspectHere("%s", fix.AsZextras("zmlocalconfig ldap_url")),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
@@ -173,8 +169,7 @@ var logSignatures = []logSignature{
 		meaning: "the Consul agent cannot start because LDAP rejects this node's password",
 		stops:   meshAgentJournal,
 		remedy: checks.Fixf("Compare the checksum of the password on this node with the checksum on the LDAP master.").
-			RunHere("%s | sha256sum", fix.AsZextras("zmlocalconfig -s zimbra_ldap_password")).
-			Repeatable(),
+			InspectHere("%s | sha256sum", fix.AsZextras("zmlocalconfig -s zimbra_ldap_password")),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
@@ -183,8 +178,7 @@ var logSignatures = []logSignature{
 		meaning: "the Consul agent cannot start because LDAP does not list this node as a Consul server",
 		stops:   meshAgentJournal,
 		remedy: checks.Fixf("Run the mesh.ldap check, which shows the command to add the node.").
-			RunHere("carbonio-check mesh.ldap").
-			Repeatable(),
+			InspectHere("carbonio-check mesh.ldap"),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
@@ -193,8 +187,7 @@ var logSignatures = []logSignature{
 		meaning: "the Consul agent cannot start because LDAP incorrectly lists this node as a Consul server",
 		stops:   meshAgentJournal,
 		remedy: checks.Fixf("Run the mesh.ldap check, which shows the command to remove the node.").
-			RunHere("carbonio-check mesh.ldap").
-			Repeatable(),
+			InspectHere("carbonio-check mesh.ldap"),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
@@ -203,8 +196,7 @@ var logSignatures = []logSignature{
 		meaning: "the Consul agent cannot start because it cannot run /usr/bin/consul",
 		stops:   meshAgentJournal,
 		remedy: checks.Fixf("Reinstall the package that provides /usr/bin/consul. This command shows its name.").
-			RunHere("%s /usr/bin/consul", shell.PerOS(shell.Commandf("dpkg -S"), shell.Commandf("rpm -qf"))).
-			Repeatable(),
+			InspectHere("%s /usr/bin/consul", shell.PerOS(shell.Commandf("dpkg -S"), shell.Commandf("rpm -qf"))),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	// The mesh agent logs that it has refused the broker's request.
@@ -224,8 +216,7 @@ var logSignatures = []logSignature{
 		pattern: "Connection to 127.78.0.25:20000 refused",
 		meaning: "the mailbox cannot reach its database because the sidecar, HAProxy or PostgreSQL is not responding",
 		remedy: checks.Fixf("Check the sidecars, HAProxy and PostgreSQL.").
-			RunHere("systemctl list-units --all 'carbonio-*sidecar*' 'haproxy*' 'postgresql*'").
-			Repeatable(),
+			InspectHere("systemctl list-units --all 'carbonio-*sidecar*' 'haproxy*' 'postgresql*'"),
 		source:        platform.SourceManualTroubleshooting.WithDetail("database"),
 		needsDatabase: true,
 	},
@@ -235,8 +226,7 @@ var logSignatures = []logSignature{
 		meaning: "a mailbox module cannot use its database because the database has the wrong owner",
 		remedy: checks.Fixf("On the database server, list the database owners. Each database must belong to the "+
 			"user with the same name.").
-			Run("%s", fix.AsUser("postgres", "psql -l")).
-			Repeatable(),
+			Inspect("%s", fix.AsUser("postgres", "psql -l")),
 		source: platform.SourceManualTroubleshooting.WithDetail("database"),
 	},
 	{
@@ -247,8 +237,7 @@ var logSignatures = []logSignature{
 		makesHangUp: proxyUnit,
 		remedy: checks.Fixf("Check whether a few clients hold most of the connections. If not, raise " +
 			"zimbraReverseProxyWorkerConnections for this server, and restart the proxy. These commands show the clients and the limit.").
-			RunHere("ss -tnp state established | grep nginx\ngrep -r worker_connections /opt/zextras/conf/nginx.conf /opt/zextras/conf/nginx/includes").
-			Repeatable(),
+			InspectHere("ss -tnp state established | grep nginx\ngrep -r worker_connections /opt/zextras/conf/nginx.conf /opt/zextras/conf/nginx/includes"),
 		source: platform.SourceProxyRepo.WithDetail("the templates of nginx"),
 	},
 	{
@@ -266,8 +255,7 @@ var logSignatures = []logSignature{
 		pattern: "Setup script failed, keeping it",
 		meaning: "the last run of pending-setups failed for a service",
 		remedy: checks.Fixf("Read the newest log in this directory, fix the cause, and run pending-setups again.").
-			RunHere("ls -lt " + pendingSetupsLogDir).
-			Repeatable(),
+			InspectHere("ls -lt " + pendingSetupsLogDir),
 		source: platform.SourceManualPendingSetups,
 	},
 	{
@@ -329,8 +317,7 @@ var logSignatures = []logSignature{
 		meaning: "the LDAP server was denied access to a file or port, which often happens after a restore as root",
 		stops:   slapdJournal,
 		remedy: checks.Fixf("List the files that have the wrong owner, and change their owner to zextras:zextras.").
-			RunHere("find /opt/zextras/data/ldap ! -user zextras -ls").
-			Repeatable(),
+			InspectHere("find /opt/zextras/data/ldap ! -user zextras -ls"),
 		source: platform.SourceOpenLDAPDocs,
 	},
 }

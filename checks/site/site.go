@@ -15,11 +15,12 @@ import (
 
 // Module holds the check that runs the administrator's own commands.
 var Module = &checks.Module{
-	Name:     "site",
-	Checks:   []*checks.Check{commandCheck},
-	Settings: []checks.AnySetting{siteCommandsSetting},
-	Judge:    judge,
-	Local:    true,
+	Name:             "site",
+	UserNamesTargets: true,
+	Checks:           []*checks.Check{commandCheck},
+	Settings:         []checks.AnySetting{siteCommandsSetting},
+	Judge:            judge,
+	Local:            true,
 }
 
 var siteCommandsSetting = &checks.Setting[[]Entry]{

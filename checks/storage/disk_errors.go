@@ -177,7 +177,7 @@ func judgeDeadFilesystem(filesystem filesystemResult, filesystems []filesystemRe
 		}
 	}
 
-	remedy := checks.Fixf("Look for a failed disk or file server in the kernel log.").RunHere(kernelErrorsCommand).Repeatable().
+	remedy := checks.Fixf("Look for a failed disk or file server in the kernel log.").InspectHere(kernelErrorsCommand).
 		Then(checks.Fixf("When the disk or file server works again, stop the services that use %s. Then unmount the "+
 			"file system and mount it again. Back up the disk before any repair, because a repair may discard files.", point))
 	return finding.WithRemedy(remedy).WithAliases(dataDiskRefs(stores, filesystem.Vantage)...), true
@@ -199,14 +199,14 @@ func judgeDegradedArray(basis checks.Basis, array degradedArray) checks.Finding 
 	name := array.Name
 	if array.Rebuilding {
 		return diskErrorsCheck.Warn(basis, name, "the RAID array %s is being rebuilt, so its redundancy is reduced", name).
-			WithRemedy(checks.Fixf("Wait until the array is rebuilt.").RunHere("cat /proc/mdstat").Repeatable())
+			WithRemedy(checks.Fixf("Wait until the array is rebuilt.").InspectHere("cat /proc/mdstat"))
 	}
 
 	// Format the number of missing disks as a string. When findings of two runs are compared, numeric arguments of a
 	// message are ignored. With a string, the loss of another disk counts as a change.
 	missing := strconv.Itoa(array.Missing)
 	remedy := checks.Fixf("Find the failed disk, replace it, and add the new disk to the array with mdadm.").
-		RunHere("mdadm --detail /dev/%s", name).Repeatable()
+		InspectHere("mdadm --detail /dev/%s", name)
 	return diskErrorsCheck.Fail(basis, name, "the RAID array %s is missing %s of its %d disks", name, missing, array.Disks).
 		WithRemedy(remedy)
 }
@@ -217,7 +217,7 @@ const kernelErrorsCommand = "dmesg --ctime --level=emerg,alert,crit,err"
 // repairRemedy returns the remedy for a file system with errors. A check of the file system also clears its error count.
 // That check is only advice, because it needs downtime and may discard damaged files.
 func (e ext4Errors) repairRemedy() checks.Remedy {
-	remedy := checks.Fixf("Check the kernel log for signs of a failing disk.").RunHere(kernelErrorsCommand).Repeatable()
+	remedy := checks.Fixf("Check the kernel log for signs of a failing disk.").InspectHere(kernelErrorsCommand)
 	if e.Point == "/" {
 		return remedy.Then(checks.Fixf("Make a backup, then reboot the node. The file system is checked during the boot, " +
 			"which may discard damaged files."))

@@ -66,7 +66,7 @@ func (l mountLayout) judgeMountAfterReboot(volume mountedVolume) checks.Finding 
 	case volume.isBindMount() && boot.BindSource == "":
 		remedy := checks.Fixf("Add the bind mount to /etc/fstab. The following command shows the mount's source "+
 			"directory in brackets.").
-			RunHere("findmnt -o SOURCE %s", point).Repeatable()
+			InspectHere("findmnt -o SOURCE %s", point)
 		return check.Fail(l, point, "the bind mount %s is not in /etc/fstab, so it will be missing after a reboot", point).
 			Got("%s", volume.Mount).
 			Want("DIRECTORY %s none bind 0 0", point).

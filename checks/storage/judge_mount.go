@@ -115,7 +115,7 @@ func (l mountLayout) judgeOptMount() checks.Finding {
 		finding = optMountCheck.Warn(l, optDir,
 			"the automount point /opt is not mounted yet, so its file system could not be checked").
 			WithRemedy(checks.Fixf("List the contents of /opt to trigger the automount, then run the " +
-				"check again.").RunHere("ls /opt").Repeatable())
+				"check again.").InspectHere("ls /opt"))
 
 	case afterBoot.Status == checks.Fail:
 		return afterBoot

@@ -107,7 +107,7 @@ func (l mountLayout) liftRestrictionsRemedy(volume mountedVolume, now, atBoot []
 	point := volume.Mount.Point
 	if slices.Contains(now, "ro") && !slices.Contains(atBoot, "ro") {
 		return checks.Fixf("Check the kernel log for disk errors, which can make a file system read-only.").
-			RunHere(kernelErrorsCommand).Repeatable().
+			InspectHere(kernelErrorsCommand).
 			Then(checks.Fixf("If the kernel log shows errors, repair the file system first, because writing could "+
 				"damage it further. If there are no errors, remount %s with %s.", point, joinPermissiveOptions(now)))
 	}

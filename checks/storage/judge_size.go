@@ -174,5 +174,5 @@ func (l mountLayout) enlargeRemedy(required diskRequirement, mostGrowable filesy
 	}
 
 	return remedy.Or(checks.Fixf("Enlarge the disk to %g GB. If it is already that large, extend its partition and file "+
-		"system.", required.gigabytes()).RunHere("lsblk").Repeatable())
+		"system.", required.gigabytes()).InspectHere("lsblk"))
 }

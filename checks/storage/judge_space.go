@@ -128,7 +128,7 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 
 	usage, _ := result.Data()
 	remedy := usage.growRemedy().Then(
-		checks.Fixf("Find the directories that use the most %s on %s.", resource.name, point).RunHere("%s", resource.listLargest).Repeatable())
+		checks.Fixf("Find the directories that use the most %s on %s.", resource.name, point).InspectHere("%s", resource.listLargest))
 	return finding.
 		Got("%s%s", summary, usage.spareSpaceNote()).
 		Want("%g%% free", resource.minFreePercent).

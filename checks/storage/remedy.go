@@ -74,7 +74,7 @@ func (v mountedVolume) addToFstabRemedy() checks.Remedy {
 	remedy := checks.Fixf("If this disk will stay attached, add %s to /etc/fstab. The node will then wait for the disk at boot.", v.Mount.Point)
 	remedy = changeConfig(remedy, addFstabEntry{Point: v.Mount.Point, Line: v.fstabLine()}, canAutomate)
 
-	return remedy.Then(checks.Fixf("Then check /etc/fstab for errors.").RunHere("findmnt --verify").Repeatable())
+	return remedy.Then(checks.Fixf("Then check /etc/fstab for errors.").InspectHere("findmnt --verify"))
 }
 
 // The values of the parameter canAutomate. A change is made by hand if it needs a decision, such as which disk is right.
@@ -160,13 +160,13 @@ func unmaskRemedy(point, suffix string) checks.Remedy {
 func mountIfEmptyRemedy(point string) checks.Remedy {
 	return checks.Fixf("Move the files in %s to another directory, then mount the file system. The second command "+
 		"mounts it only if the mount point is empty.", point).
-		RunHere("ls -A %s", point).
+		InspectHere("ls -A %s", point).
 		RunHere("%s && mount %s", isEmptyCommand(point), point)
 }
 
 // attachDiskRemedy returns the remedy for a mount whose configured disk does not exist.
 func attachDiskRemedy(point string, boot nextBootMount) checks.Remedy {
-	return checks.Fixf("Attach the disk, or correct the device name in %s.", boot.configFilePath()).RunHere("lsblk -f").Repeatable().
+	return checks.Fixf("Attach the disk, or correct the device name in %s.", boot.configFilePath()).InspectHere("lsblk -f").
 		Then(mountIfEmptyRemedy(point))
 }
 
@@ -178,7 +178,7 @@ func isEmptyCommand(dir string) shell.Command { return shell.Commandf(`test -z "
 func replaceFilesystemRemedy(point string) checks.Remedy {
 	return checks.Fixf("Format the disk for %s with ext4 or XFS, and correct its line in /etc/fstab. Formatting erases "+
 		"the disk, so copy its files first.", point).
-		RunHere("ls -A %s", point).Repeatable()
+		InspectHere("ls -A %s", point)
 }
 
 // quotedUnitName returns the name of a mount point's unit as one word. The name may have escapes such as \x2d.

@@ -137,7 +137,7 @@ var optMountCheck = &checks.Check{
 		"systemctl cat opt.mount opt.automount     # a unit in /etc/systemd/system overrides fstab",
 	Remedy: checks.Fixf("Put /opt on a local disk with ext4 or XFS, and add the disk to /etc/fstab by its UUID. Move " +
 		"the files in /opt to that disk before you mount it.").
-		RunHere("lsblk -f").Repeatable(),
+		InspectHere("lsblk -f"),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("primary storage mounted on /opt"),
 		platform.SourceManualScenarioRedundant.WithDetail("primary storage mounted on /opt"),
@@ -155,7 +155,7 @@ var dataDisksCheck = &checks.Check{
 		"and logs often have separate disks.",
 	Manual: "findmnt -lo TARGET,SOURCE,FSTYPE,OPTIONS --real\nfindmnt --verify\ncat /etc/fstab",
 	Remedy: checks.Fixf("List each disk in /etc/fstab by its UUID, and verify the file.").
-		RunHere("lsblk -f\nfindmnt --verify").Repeatable(),
+		InspectHere("lsblk -f\nfindmnt --verify"),
 	Sources: []platform.Source{
 		platform.SourceManPages.WithDetail("systemd-fstab-generator(8), systemd.mount(5), systemd.unit(5), autofs(5)"),
 	},
@@ -172,7 +172,7 @@ var optMountOptionsCheck = &checks.Check{
 	Manual: "findmnt -n -o OPTIONS -T /opt",
 	Remedy: checks.Fixf("Remove the mount options \"ro\", \"noexec\", \"nosuid\" and \"user\" from the configuration, " +
 		"and remount the file system.").
-		RunHere("findmnt -T /opt").Repeatable(),
+		InspectHere("findmnt -T /opt"),
 	Sources: []platform.Source{
 		platform.SourceCoreRepo.WithDetail("postinst, setcap"),
 		platform.SourceCoreUtilsRepo.WithDetail("postinst, setcap"),
@@ -204,7 +204,7 @@ var diskErrorsCheck = &checks.Check{
 		"hangs, returns an I/O error, or holds a service's data and is mounted read-only. It also reports the errors that " +
 		"ext4 has recorded and degraded software RAID arrays, which often precede a disk failure.",
 	Manual:  "grep . /sys/fs/ext4/*/errors_count\ncat /proc/mdstat\nstat / /opt /opt/zextras/store",
-	Remedy:  checks.Fixf("Look for a failing disk in the kernel log.").RunHere(kernelErrorsCommand).Repeatable(),
+	Remedy:  checks.Fixf("Look for a failing disk in the kernel log.").InspectHere(kernelErrorsCommand),
 	Sources: []platform.Source{platform.SourceExt4Docs, platform.SourceManPages.WithDetail("md(4), e2fsck(8)")},
 	Probes:  []checks.AnyProbe{diskErrorsProbe, filesystemProbe},
 }
@@ -223,7 +223,7 @@ var freeSpaceCheck = &checks.Check{
 		"updates fail and block all later package " +
 		"installations.",
 	Manual: "df -h / /opt /var /var/log /boot /usr /tmp",
-	Remedy: checks.Fixf("Delete files that you no longer need, or enlarge the file system.").RunHere("df -h").Repeatable(),
+	Remedy: checks.Fixf("Delete files that you no longer need, or enlarge the file system.").InspectHere("df -h"),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail("space_free"),
 		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol, zimbra_disk_threshold (100 MB)"),
@@ -237,7 +237,7 @@ var freeInodesCheck = &checks.Check{
 	Title:   "The file systems have free inodes",
 	Why:     "Each message is stored as a file, so no mail can be delivered without free inodes, even if there is free space.",
 	Manual:  "df -i / /opt /var /var/log /boot /usr /tmp",
-	Remedy:  checks.Fixf("Find the directories that contain the most files, or enlarge the file system.").RunHere("df -i").Repeatable(),
+	Remedy:  checks.Fixf("Find the directories that contain the most files, or enlarge the file system.").InspectHere("df -i"),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("inodes_free")},
 	Probes:  []checks.AnyProbe{filesystemProbe},
 }
@@ -252,7 +252,7 @@ var diskSizeCheck = &checks.Check{
 		"in 2025. Ubuntu's installer uses half of the disk, at most 100 GiB, and leaves the rest free in the volume group.",
 	Manual: "df -H / /opt /var     # -H counts in GB, -h in GiB",
 	Remedy: checks.Fixf("Enlarge the disk, or set policy.profiles, policy.users and policy.quota_gb to the values agreed with Zextras.").
-		RunHere("lsblk").Repeatable(),
+		InspectHere("lsblk"),
 	Sources: []platform.Source{
 		platform.SourcePolicy.WithDetail("profiles, users, quota_gb"),
 		platform.SourceManualRequirements.WithDetail("the sizing example"),

@@ -170,7 +170,7 @@ func judgeTmpAccess(result checks.LocalResult[tmpAccessData]) checks.Finding {
 	case data.IsReadOnly:
 		return tmpAccessCheck.Fail(result, tmpDir, "/tmp is on a read-only file system").
 			WithRemedy(checks.Fixf("Check the kernel log for disk errors. If there are none, remount the file system read-write.").
-				RunHere(kernelErrorsCommand + "\nfindmnt -T /tmp").Repeatable().Then(fixBoot))
+				InspectHere(kernelErrorsCommand + "\nfindmnt -T /tmp").Then(fixBoot))
 
 	case !letsOthersCreateFiles(data.Permissions):
 		return tmpAccessCheck.Fail(result, tmpDir,

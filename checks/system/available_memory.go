@@ -21,7 +21,7 @@ var availableMemoryCheck = &checks.Check{
 }
 
 var largestProcessesRemedy = checks.Fixf("Find the programs that use the most memory, or give the node more memory.").
-	RunHere("ps -eo rss,user,comm --sort=-rss | head").Repeatable()
+	InspectHere("ps -eo rss,user,comm --sort=-rss | head")
 
 var availableMemorySetting = newPercentSetting("policy.memory_available", 3,
 	"The minimum percentage of memory that must be available.")

@@ -215,5 +215,5 @@ func (p conflictingProgram) removalRemedy(software nodeSoftware) checks.Remedy {
 
 	processes := strings.Join(xslices.Filter(software.processes, p.ownsProcess), ",")
 	return checks.Fixf("Find the service or container that runs %s. If you no longer need it, stop and disable it.", p.name).
-		RunHere("ps -o unit,pid,args -C %s", processes).Repeatable()
+		InspectHere("ps -o unit,pid,args -C %s", processes)
 }

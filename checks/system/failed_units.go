@@ -19,7 +19,7 @@ var failedUnitsCheck = &checks.Check{
 		"The check covers mounts, logrotate, rsyslog and cron. It ignores the mounts in /dev, /proc, /run and /sys, " +
 		"some of which always fail in a container.",
 	Manual:  "systemctl --failed",
-	Remedy:  checks.Fixf("Find the cause in the unit's log, fix it, and restart the unit.").RunHere("systemctl --failed").Repeatable(),
+	Remedy:  checks.Fixf("Find the cause in the unit's log, fix it, and restart the unit.").InspectHere("systemctl --failed"),
 	Sources: []platform.Source{platform.SourcePolicy},
 	Probes:  []checks.AnyProbe{failedUnitsProbe},
 }
@@ -81,7 +81,7 @@ func judgeFailedUnits(result nodeResult[failedUnitsData]) []checks.Finding {
 			}
 
 			remedy := checks.Fixf("Find the cause in the unit's log, fix it, and restart the unit.").
-				RunHere("journalctl -n 30 -u %s", name).Repeatable()
+				InspectHere("journalctl -n 30 -u %s", name)
 			warnings = append(warnings,
 				failedUnitsCheck.Warn(result, name, "%s has failed, so %s", name, watched.effect).WithRemedy(remedy))
 		}

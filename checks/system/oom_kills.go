@@ -25,8 +25,7 @@ var oomKillsCheck = &checks.Check{
 		"boot are not counted.",
 	Manual: "grep oom_kill /proc/vmstat\njournalctl -k --since -24h | grep 'Killed process'",
 	Remedy: checks.Fixf("Give the node more memory, or reduce the memory use of its largest programs.").
-		RunHere("journalctl -b | grep -E 'Killed process|OOM killer' | tail\nps -eo rss,user,comm --sort=-rss | head").
-		Repeatable(),
+		InspectHere("journalctl -b | grep -E 'Killed process|OOM killer' | tail\nps -eo rss,user,comm --sort=-rss | head"),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("oom_kill_age")},
 	Probes:  []checks.AnyProbe{oomKillsProbe},
 }

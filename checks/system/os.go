@@ -130,7 +130,7 @@ func unsupportedOSRemedy(result nodeResult[osData], want string) checks.Remedy {
 	}
 	return checks.Fixf("Use a server with one of these systems. Reinstalling this machine would erase it. To see what " +
 		"carbonio-check reports on such a server, run the demo.").
-		Run("carbonio-check demo").Repeatable()
+		Inspect("carbonio-check demo")
 }
 
 // judgeOtherRHELRebuild returns the finding on a rebuild of RHEL other than Rocky Linux, such as AlmaLinux.

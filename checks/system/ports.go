@@ -20,7 +20,7 @@ var occupiedPortsCheck = &checks.Check{
 		"conflict but continues the installation.",
 	Manual: "ss -Hlntup",
 	Remedy: checks.Fixf("Find the process that uses the port. If you no longer need it, stop and disable its service.").
-		RunHere("ss -lntup").Repeatable(),
+		InspectHere("ss -lntup"),
 	Sources: []platform.Source{
 		platform.SourceBootstrapScript.WithDetail("checkPortConflicts"),
 		platform.SourceManualRequirements.WithDetail("network"),

@@ -119,15 +119,15 @@ func (l listenerData) stopRemedy() checks.Remedy {
 	case l.Process == "docker-proxy":
 		return checks.Fixf("If you no longer need the container that publishes port %d, stop it. Do not disable Docker "+
 			"itself, because that stops all containers.", l.Port).
-			RunHere("docker ps --filter publish=%d/%s", l.Port, l.Protocol).Repeatable()
+			InspectHere("docker ps --filter publish=%d/%s", l.Port, l.Protocol)
 
 	case l.Unit == "" && l.Process == systemdProcessName:
 		return checks.Fixf("Find the socket unit that listens on port %d. If you no longer need it, stop and disable it.", l.Port).
-			RunHere("systemctl list-sockets").Repeatable()
+			InspectHere("systemctl list-sockets")
 
 	case l.Unit == "":
 		return checks.Fixf("Find the service that listens on port %d. If you no longer need it, stop and disable it.", l.Port).
-			RunHere("ss -lntup 'sport = :%d'", l.Port).Repeatable()
+			InspectHere("ss -lntup 'sport = :%d'", l.Port)
 
 	case l.isCarbonioUnit():
 		return checks.Fixf("The unit %s is part of Carbonio. To check a node where Carbonio is already installed, use "+
@@ -143,12 +143,12 @@ func (l listenerData) stopRemedy() checks.Remedy {
 	case strings.HasSuffix(l.Unit, ".scope"):
 		return checks.Fixf("The process %s runs in a login session or a container, not as a system service. Stop it if you no "+
 			"longer need it.", l.Process).
-			RunHere("systemctl status --no-pager %s", l.Unit).Repeatable()
+			InspectHere("systemctl status --no-pager %s", l.Unit)
 
 	case len(others) > 0:
 		return checks.Fixf("If you no longer need %s, stop it. Otherwise, configure it to use a port other than %d. "+
 			"Do not disable its systemd unit, because that would also stop %s.", l.Process, l.Port, others).
-			RunHere("systemctl status --no-pager %s", l.Unit).Repeatable()
+			InspectHere("systemctl status --no-pager %s", l.Unit)
 	}
 
 	template, _, _ := strings.Cut(l.Unit, "@")

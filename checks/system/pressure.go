@@ -20,7 +20,7 @@ var pressureCheck = &checks.Check{
 		"It warns only if both the 1-minute and the 5-minute average are high. Time spent waiting for a CPU is not counted.",
 	Manual: "grep full /proc/pressure/memory /proc/pressure/io",
 	Remedy: checks.Fixf("Find the programs that cause the load, or give the node more memory or faster disks.").
-		RunHere("vmstat 1 5").Repeatable(),
+		InspectHere("vmstat 1 5"),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("memory_pressure, io_pressure")},
 	Probes:  []checks.AnyProbe{pressureProbe},
 	Metrics: []*checks.Metric{memoryPressureMetric, ioPressureMetric, diskWaitMetric},
@@ -156,7 +156,7 @@ func judgePressureLimits(result nodeResult[pressureData]) checks.Finding {
 	case data.IO.exceeds(ioLimit):
 		return pressureCheck.Warn(result, node, message, "a disk", data.IO.FiveMinutes, ioLimit).
 			WithRemedy(checks.Fixf("Find the programs that are waiting, and check whether the disk is overloaded or failing.").
-				RunHere("vmstat 1 5\nps -eo state,pid,user,comm | grep '^D'").Repeatable())
+				InspectHere("vmstat 1 5\nps -eo state,pid,user,comm | grep '^D'"))
 	}
 	return pressureCheck.Pass(result, node, "there is no sustained memory or disk pressure")
 }

@@ -130,7 +130,7 @@ func upgradeCarbonioRemedy(nodes []checks.Vantage) checks.Remedy {
 
 	remedy := upgradeAdvice
 	for _, node := range nodes {
-		remedy = remedy.RunOn(node.Node, "%s", listUpgrades)
+		remedy = remedy.InspectOn(node.Node, "%s", listUpgrades)
 	}
-	return remedy.Repeatable()
+	return remedy
 }

@@ -22,7 +22,7 @@ var rhelRepositoriesCheck = &checks.Check{
 		"image without a subscription.",
 	Manual: "dnf repolist --enabled",
 	Remedy: checks.Fixf("Enable BaseOS, AppStream, CodeReady and EPEL. This command lists the disabled repositories.").
-		RunHere("dnf repolist --disabled"),
+		InspectHere("dnf repolist --disabled"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements.WithDetail("RHEL 8 and 9"),
 		platform.SourceInstallPlaybook.WithDetail("set-repos"),

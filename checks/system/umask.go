@@ -23,7 +23,7 @@ var umaskCheck = &checks.Check{
 		"These include Patroni's configuration and the repository key.",
 	Manual: "ssh root@svc1.example.com umask     # 0022",
 	Remedy: checks.Fixf("Find where root's umask is set, and change it to 022 until Carbonio is installed.").
-		RunHere("grep -ri umask /etc/login.defs /etc/pam.d /etc/profile.d /etc/*bashrc /root/.bashrc").Repeatable(),
+		InspectHere("grep -ri umask /etc/login.defs /etc/pam.d /etc/profile.d /etc/*bashrc /root/.bashrc"),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_patroni"),
 		platform.SourceInstallPlaybook.WithDetail("set-zextras-repos"),

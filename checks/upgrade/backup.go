@@ -93,7 +93,7 @@ func judgeBackupSpace(result diskSpaceResult) checks.Finding {
 		Want("%s", amount.Size(neededBytes)).
 		WithRemedy(checks.Fixf("Remove old backups from /bck, or mount a larger file system there. These commands " +
 			"show what is using the space.").
-			RunHere("ls -lt /bck\ndu -xh --max-depth=2 / | sort -h | tail").Repeatable())
+			InspectHere("ls -lt /bck\ndu -xh --max-depth=2 / | sort -h | tail"))
 }
 
 // judgeLDAPDump returns one finding on the age of the newest dump on any LDAP master, or nil if no master ran the

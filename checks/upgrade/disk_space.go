@@ -125,7 +125,7 @@ func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.
 			continue
 		}
 
-		remedy := checks.Fixf("Find out what is filling /var/log.").RunHere("du -xah /var/log | sort -h | tail -20")
+		remedy := checks.Fixf("Find out what is filling /var/log.").InspectHere("du -xah /var/log | sort -h | tail -20")
 		if disk.Path == "/boot" {
 			remedy = packages.RemoveOldKernelsRemedy(scope.Vantage(node).OS)
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/checklist"
 	"carbonio-check/platform"
 )
 
@@ -101,11 +102,13 @@ func judgeKnownIssues(scope checks.Scope, result softwareResult, data softwareDa
 
 	for _, prompt := range conffilePrompts {
 		if slices.Contains(data.ModifiedConffiles, prompt.file) {
-			findings = append(findings, manualStepsCheck.Warn(result, path.Base(prompt.file),
+			warning := manualStepsCheck.Warn(result, path.Base(prompt.file),
 				"%s on %s has been modified, so a manual upgrade may prompt you to choose between this file and the new version",
 				prompt.file, node).
 				WithRemedy(prompt.answer).
-				WithSources(knownIssuesManualSection))
+				WithSources(knownIssuesManualSection)
+			warning.Checklist.Stage = checklist.During
+			findings = append(findings, warning)
 		}
 	}
 

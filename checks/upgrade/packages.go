@@ -173,13 +173,12 @@ func mergeConfigsRemedy(newFiles []string) checks.Remedy {
 		return shell.Commandf("diff %s %s", strings.TrimSuffix(newFile, path.Ext(newFile)), newFile)
 	})
 	return checks.Fixf("Compare each file with its new version, and merge the changes that you need. Then delete the new version.").
-		RunHere("%s", shell.Lines(diffs...)).
-		Repeatable()
+		InspectHere("%s", shell.Lines(diffs...))
 }
 
 func rebootRemedy(scope checks.Scope) checks.Remedy {
 	if scope.IsSingleServer() {
 		return checks.Fixf("Reboot the server at a time when mail and webmail can be down for a few minutes.")
 	}
-	return checks.Fixf("Reboot one node at a time. This command shows which services become unavailable when each node restarts.").Run("carbonio-check resilience").Repeatable()
+	return checks.Fixf("Reboot one node at a time. This command shows which services become unavailable when each node restarts.").Inspect("carbonio-check resilience")
 }

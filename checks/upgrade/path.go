@@ -70,7 +70,7 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 		return upgradePathCheck.Fail(result, name,
 			"%s already runs Carbonio %s and cannot be downgraded to %s", name, node.Release, newRelease).
 			WithRemedy(checks.Fixf("Specify the installed release or a newer one.").
-				Run("carbonio-check all --phase upgrade --to %s", node.Release))
+				Inspect("carbonio-check all --phase upgrade --to %s", node.Release))
 
 	case !supportsOS(newRelease, node.OS):
 		ubuntuVersions, rhelVersions := newRelease.SupportedSystems()

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/checklist"
 	"carbonio-check/platform"
 )
 
@@ -34,10 +35,12 @@ func judgeManualSteps(scope checks.Scope, results []softwareResult) []checks.Fin
 	for _, change := range scope.Upgrade.ChangesSince(oldest) {
 		for _, step := range change.Steps {
 			if manualStepApplies(step, scope, results) {
-				findings = append(findings,
-					manualStepsCheck.Warn(checks.Inferred(""), step.Name, "in Carbonio %s, %s", change.Release, step.Says).
-						WithRemedy(manualStepRemedy(step, scope)).
-						WithSources(step.Source))
+				warning := manualStepsCheck.Warn(checks.Inferred(""), step.Name, "in Carbonio %s, %s", change.Release, step.Says).
+					WithRemedy(manualStepRemedy(step, scope)).
+					WithSources(step.Source)
+				warning.Checklist = step.Checklist
+				warning.Checklist.Position = len(findings)
+				findings = append(findings, warning)
 			}
 		}
 	}
@@ -124,13 +127,15 @@ func judgeObsoleteSoftware(scope checks.Scope, result softwareResult) []checks.F
 	}
 
 	if data.UsesZooKeeper && !scope.Upgrade.Before(platform.Release25_9) {
-		findings = append(findings, manualStepsCheck.Warn(result, "Kafka",
+		warning := manualStepsCheck.Warn(result, "Kafka",
 			"Kafka still keeps its metadata in ZooKeeper, but Carbonio 25.9 uses KRaft and the upgrade playbook "+
 				"does not migrate it").
 			WithRemedy(checks.Fixf(
-				"Before the upgrade, ask Zextras how to migrate Kafka. Do not rerun the Kafka installation "+
+				"Before the upgrade, ask Zextras how to migrate Kafka. Do not rerun the Kafka installation " +
 					"playbook, because it formats Kafka's storage.")).
-			WithSources(platform.SourceHAPlaybook.WithDetail("25.9.0 replaces ZooKeeper by KRaft")))
+			WithSources(platform.SourceHAPlaybook.WithDetail("25.9.0 replaces ZooKeeper by KRaft"))
+		warning.Checklist = checklist.Item{Stage: checklist.Before, IsDangerous: true}
+		findings = append(findings, warning)
 	}
 	return findings
 }

@@ -244,7 +244,7 @@ var runningOperationsCheck = &checks.Check{
 	Why:    "The upgrade restarts every mailstore, which interrupts any running backup, restore, mailbox move or volume move.",
 	Manual: "su - zextras -c 'carbonio core getAllOperations'",
 	Remedy: checks.Fixf("Wait until this command lists no operations.").
-		RunHere("%s", fix.AsZextras("carbonio core getAllOperations")).Repeatable(),
+		InspectHere("%s", fix.AsZextras("carbonio core getAllOperations")),
 	Sources:    []platform.Source{platform.SourceManualCoreModule},
 	Phases:     upgradePhaseList,
 	Components: []platform.Component{platform.ComponentMailstore},
@@ -259,7 +259,7 @@ var clustersSettledCheck = &checks.Check{
 		"",
 	Manual: "carbonio-check kafka zookeeper postgres directory mesh resilience",
 	Remedy: checks.Fixf("Postpone the upgrade until these checks report no warnings.").
-		Run("carbonio-check kafka zookeeper postgres directory mesh resilience"),
+		Inspect("carbonio-check kafka zookeeper postgres directory mesh resilience"),
 	Sources: []platform.Source{
 		platform.SourceUpgradePlaybook.WithDetail("the order of its plays"),
 		platform.SourcePolicy,
@@ -304,7 +304,7 @@ var maintenanceWindowCheck = &checks.Check{
 	Why: "Users lose access to a service while its nodes restart during the upgrade. The upgrade playbook restarts " +
 		"some nodes one at a time, but it restarts other nodes all at once, even if they are redundant.",
 	Manual:  "ansible-playbook -i carbonio-inventory zxbot.carbonio_upgrade.carbonio_upgrade --list-hosts",
-	Remedy:  checks.Fixf("Find out which services become unavailable when each node restarts.").Run("carbonio-check resilience"),
+	Remedy:  checks.Fixf("Find out which services become unavailable when each node restarts.").Inspect("carbonio-check resilience"),
 	Sources: []platform.Source{platform.SourceUpgradePlaybook.WithDetail("playbooks/carbonio_upgrade.yml")},
 	Phases:  upgradePhaseList,
 	Plan:    true,

@@ -58,8 +58,7 @@ var janusRespondsCheck = &checks.Check{
 	Why:    "Video calls cannot start if Janus, the video server, does not respond. Consul only checks that its port is open.",
 	Manual: "curl -s http://127.0.0.1:8088/janus/info",
 	Remedy: checks.Fixf("Find out why the video server is not responding.").
-		RunHere("systemctl status carbonio-videoserver\njournalctl -u carbonio-videoserver -n 50").
-		Repeatable(),
+		InspectHere("systemctl status carbonio-videoserver\njournalctl -u carbonio-videoserver -n 50"),
 	Sources:    []platform.Source{platform.SourceVideoServerRepo.WithDetail("janus.transport.http.jcfg")},
 	Phases:     healthPhaseList,
 	Components: videoComponents,

@@ -236,7 +236,7 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 		return transactionLagCheck.Fail(e, ensembleTarget, "%s", checks.JoinTexts(problems, "; ")).
 			Got("%s", zxidList).
 			Want("at most %d transactions behind %s", maxFollowerLag, leader.Node()).
-			WithRemedy(showMembershipRemedy(diverged...).Then(readLogs.Repeatable()))
+			WithRemedy(showMembershipRemedy(diverged...).Then(readLogs.AsReadOnly()))
 	case !e.knowsAllServers():
 		return e.unknownWithoutInventory(transactionLagCheck)
 	case len(zxids) == 1:
@@ -357,6 +357,6 @@ func (e ensembleState) judgeFailureTolerance(summary checks.Cluster) checks.Find
 	finding = finding.
 		Got("%d of %d servers working", len(summary.Able), len(summary.Members)).
 		Want("more than %d", summary.Needs).
-		WithRemedy(cluster.RunOnMembers(remedy, e.working.No, showStatusCommand(zookeeperUnit)).Repeatable())
+		WithRemedy(cluster.RunOnMembers(remedy, e.working.No, showStatusCommand(zookeeperUnit)).AsReadOnly())
 	return cluster.CausedByMembers(finding, serverModeCheck, e.working.No).CausedBy(serverModeCheck.Ref(ensembleTarget))
 }

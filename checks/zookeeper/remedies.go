@@ -26,14 +26,14 @@ func showStatusCommand(unit string) shell.Command {
 // that would start the election again.
 func showElectionRemedy(members ...ensembleMember) checks.Remedy {
 	remedy := checks.Fixf("Check ZooKeeper's log to see why no leader has been elected.")
-	return cluster.RunOnMembers(remedy, members, showJournalCommand(zookeeperUnit)).Repeatable()
+	return cluster.RunOnMembers(remedy, members, showJournalCommand(zookeeperUnit)).AsReadOnly()
 }
 
 // showMembershipRemedy returns the commands that show which ensemble the servers are configured to join.
 func showMembershipRemedy(members ...ensembleMember) checks.Remedy {
 	remedy := checks.Fixf("Check that zoo.cfg has a line for each server, and that myid contains this server's ID.")
 	commands := shell.Commandf("grep ^server /opt/zookeeper/conf/zoo.cfg\ncat /var/lib/queue/zookeeper/myid")
-	return cluster.RunOnMembers(remedy, members, commands).Repeatable()
+	return cluster.RunOnMembers(remedy, members, commands).AsReadOnly()
 }
 
 // unreachableServerRemedy returns the remedy for a server whose client port gave no usable reply. It restarts only a
@@ -48,14 +48,14 @@ func unreachableServerRemedy(member ensembleMember) checks.Remedy {
 		return checks.Fixf("Restart the unresponsive ZooKeeper server, and read its log.").
 			RunOn(node, "systemctl restart %s\n%s", zookeeperUnit, showJournalCommand(zookeeperUnit))
 	}
-	return serverModeCheck.Remedy.OnNode(node).Repeatable()
+	return serverModeCheck.Remedy.OnNode(node)
 }
 
 // startUnitRemedy returns the commands that start a systemd unit on each node, unless it runs, and show its journal.
 func startUnitRemedy(unit string, nodes ...string) checks.Remedy {
 	remedy := checks.Fixf("Start %s, and read its log.", unit)
 	for _, node := range nodes {
-		remedy = remedy.DoOn(node, fix.StartUnit{Unit: unit}).RunOn(node, "%s", showJournalCommand(unit))
+		remedy = remedy.DoOn(node, fix.StartUnit{Unit: unit}).InspectOn(node, "%s", showJournalCommand(unit))
 	}
 	return remedy
 }

@@ -96,15 +96,15 @@ func (r Run) attributeToIsolation(vantage string, reason checks.Text, cause chec
 // that the check network.ping would have made.
 func describeIsolation(check *checks.Check, vantage string, silent []string) checks.Finding {
 	remedy := checks.Fixf("Check the addresses, routes and firewall rules of this node.").
-		RunHere("ip -br addr\nip route\nnft list ruleset").
-		Then(checks.Fixf("Find out whether this node reaches any other node.").RunHere("carbonio-check network"))
+		InspectHere("ip -br addr\nip route\nnft list ruleset").
+		Then(checks.Fixf("Find out whether this node reaches any other node.").InspectHere("carbonio-check network"))
 
 	return check.Fail(checks.Inferred(vantage), checks.ServiceTarget("connections", vantage),
 		"%s cannot reach any of the %d other nodes that it tried, so either this node is cut off or they are all down",
 		vantage, len(silent)).
 		Got("no response from %s", strings.Join(silent, ", ")).
 		Want("a response from at least one node").
-		WithRemedy(remedy.Repeatable()).
+		WithRemedy(remedy).
 		WithAliases(checks.PingRef(vantage)).
 		WithAliases(xslices.Map(silent, checks.PingRef)...).
 		CausedBy(checks.DefaultRouteRef(vantage)).

@@ -123,7 +123,7 @@ func (r Run) pingCheckOr(fallback *checks.Check) *checks.Check {
 func findBlockageRemedy(pair nodePair) checks.Remedy {
 	remedy := checks.Fixf("Find the route or the firewall rule that blocks the traffic between the two nodes.")
 	for i, node := range pair {
-		remedy = remedy.RunOn(node, "tracepath -n %s\nip route\nnft list ruleset", pair[1-i])
+		remedy = remedy.InspectOn(node, "tracepath -n %s\nip route\nnft list ruleset", pair[1-i])
 	}
-	return remedy.Repeatable()
+	return remedy
 }

@@ -37,14 +37,14 @@ func (r Run) explainSilentNodes(evidence runEvidence) []checks.Finding {
 
 func describeSilentNode(node string, silences []*checks.Finding) checks.Finding {
 	remedy := checks.Fixf("Check that %s is running and has the correct address, routes and firewall rules.", node).
-		RunOn(node, "ip -br addr\nip route\nnft list ruleset")
+		InspectOn(node, "ip -br addr\nip route\nnft list ruleset")
 	target := checks.ServiceTarget("services", node)
 
 	return silences[0].Check.Fail(commonVantageOf(silences), target,
 		"%d %s do not respond, so that node is probably down or unreachable", len(subjectsOf(silences)), target).
 		Got("%s", listSymptoms(silences)).
 		Want("a response").
-		WithRemedy(remedy.Repeatable()).
+		WithRemedy(remedy).
 		WithAliases(checks.PingRef(node)).
 		AsGroup()
 }

@@ -75,14 +75,14 @@ func (r Run) consequencesOf(symptoms []*checks.Finding) []*checks.Finding {
 func describeSlowNode(serviceCount int, symptoms, members []*checks.Finding) checks.Finding {
 	node := symptoms[0].Target
 	remedy := checks.Fixf("Find out whether the link to %s is saturated or loses packets.", node).
-		RunHere("ping -c 20 -i 0.2 %s\nip -s link", node).
-		Then(checks.Fixf("Check the node's network interfaces and its load.").RunOn(node, "ip -s link\ntc -s qdisc\nvmstat 1 5"))
+		InspectHere("ping -c 20 -i 0.2 %s\nip -s link", node).
+		Then(checks.Fixf("Check the node's network interfaces and its load.").InspectOn(node, "ip -s link\ntc -s qdisc\nvmstat 1 5"))
 	target := checks.ServiceTarget("services", node)
 
 	group := members[0].Check.Warn(commonVantageOf(members), target,
 		"%d %s are slow, so that node or the network path to it is probably overloaded", serviceCount, target).
 		Got("%s", describeSlowness(symptoms)).
-		WithRemedy(remedy.Repeatable()).
+		WithRemedy(remedy).
 		AsGroup()
 
 	for _, member := range members {

@@ -110,8 +110,8 @@ func (w WrongName) Remedy(keepName checks.Remedy) checks.Remedy {
 	}
 
 	// With the placeholder, the command is a comment. hostnamectl would accept it as a name if it were pasted unchanged.
-	rename := checks.Fixf("Give this machine a name in your mail domain. Run this command with your domain in place " +
-		"of YOUR-DOMAIN.").Then(checks.Fixf("hostnamectl set-hostname " + Placeholder))
+	rename := checks.Fixf("Rename this machine, with your mail domain in place of YOUR-DOMAIN:\n" +
+		"hostnamectl set-hostname " + Placeholder)
 	if w.Replacement != "" {
 		rename = checks.Fixf("Give this machine a name in your mail domain, such as the following one.").
 			Do(fix.SetHostname{Name: w.Replacement})

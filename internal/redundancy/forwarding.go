@@ -187,6 +187,6 @@ func (f *Forwarding) describeFault(result forwardingResult, usable int, counted 
 		reason:  reason,
 		got:     checks.Textf("%s", checks.TextLines(lines)),
 		remedy: checks.Fixf("Find out why, and fix it before you stop any node.").
-			RunOn(client, "carbonio-check postgres.haproxy network.port"),
+			InspectOn(client, "carbonio-check postgres.haproxy network.port"),
 	}
 }

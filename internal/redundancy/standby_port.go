@@ -126,7 +126,7 @@ func (p *StandbyPort) describeClosedPort(closed pathResult) pathFault {
 		"To test it, run carbonio-check network.port on one of them.")
 	if closed.Target.Ask.Needed {
 		remedy = checks.Fixf("Find out why the port is closed, and open it before you stop any node.").
-			RunHere("carbonio-check network.port")
+			InspectHere("carbonio-check network.port")
 	}
 
 	return pathFault{

@@ -46,12 +46,12 @@ func (b ByNode) WarnIfSlow(finding checks.Finding, basis checks.Basis, server st
 	}
 
 	remedy := checks.Fixf("Find out whether the node is short of CPU or memory, waits for its disks, or has a saturated network link.").
-		RunOn(node, "uptime\nvmstat 1 5\ntop -b -n 1 | head -n 15\nip -s link")
+		InspectOn(node, "uptime\nvmstat 1 5\ntop -b -n 1 | head -n 15\nip -s link")
 	return finding.Check.Warn(basis, node, "%s on %s takes %s to respond, while the one on %s takes %s",
 		server, node, typical, peer, b[peer].Fastest()).
 		Got("%s", checks.JoinTexts(xslices.Map(samples, Sample.describe), ", ")).
 		Want("at most %s", MemberLimit).
-		WithRemedy(remedy.Repeatable()).
+		WithRemedy(remedy).
 		WithAliases(connection.SlowNodeRef(node))
 }
 
