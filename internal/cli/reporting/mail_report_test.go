@@ -97,3 +97,12 @@ func TestMailReportSummarizesTheChangesInTheSubject(t *testing.T) {
 		assert.Regexp(t, `\nSubject: carbonio-check on [^ :]+`+want+`\n`, string(mail))
 	}
 }
+
+func TestMailReportHasAMessageID(t *testing.T) {
+	dir := newMailReportDir(t)
+	dir.run(t, "report", curlDelivers)
+
+	mail, err := os.ReadFile(dir.path("mail"))
+	require.NoError(t, err)
+	assert.Regexp(t, `\nMessage-ID: <\d+\.[0-9a-f]{16}@example\.com>\n`, string(mail))
+}
