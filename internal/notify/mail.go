@@ -1,0 +1,216 @@
+package notify
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/mail"
+	"net/netip"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+
+	gomail "github.com/wneessen/go-mail"
+
+	"carbonio-check/internal/limitconn"
+	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/xslices"
+	"carbonio-check/platform"
+)
+
+// Mail is the setting notify.mail.
+type Mail struct {
+	// Server has the form smtp://HOST[:PORT] or smtps://HOST[:PORT].
+	Server   string             `yaml:"server"`
+	From     string             `yaml:"from"`
+	To       []string           `yaml:"to"`
+	User     string             `yaml:"user"`
+	Password platform.SecretRef `yaml:"password"`
+}
+
+// Validate returns an error if a value is missing or invalid. It repeats no value, which may be a misplaced secret.
+func (m Mail) Validate() error {
+	if _, err := parseMailServer(m.Server); err != nil {
+		return err
+	}
+
+	switch {
+	case !isMailAddress(m.From):
+		return errors.New("from: expected one mail address")
+	case len(m.To) == 0 || !xslices.All(m.To, isMailAddress):
+		return errors.New("to: expected a list of mail addresses, such as [ann@example.net, bob@example.net]")
+	case m.User != "":
+		return validateSecretFile("password", m.Password)
+	case m.Password != platform.SecretRef{}:
+		return errors.New("a password needs a user")
+	}
+	return nil
+}
+
+func isMailAddress(text string) bool {
+	_, err := mail.ParseAddress(text)
+	return err == nil
+}
+
+// Channels returns a channel for each recipient, so that a rejected address neither keeps a message from the others
+// nor makes them receive it again.
+func (m Mail) Channels(readSecret SecretReader) []Channel {
+	return xslices.Map(xslices.SortedUnique(m.To), func(recipient string) Channel {
+		return Channel{
+			Name: recipient,
+			ID:   fmt.Sprintf("mail-%.8x", sha256.Sum256([]byte(recipient))),
+			deliver: func(ctx context.Context, message Message) error {
+				return m.send(ctx, readSecret, recipient, message)
+			},
+		}
+	})
+}
+
+func (m Mail) send(ctx context.Context, readSecret SecretReader, recipient string, message Message) error {
+	server, err := parseMailServer(m.Server)
+	if err != nil {
+		return err
+	}
+	email, err := m.compose(recipient, message)
+	if err != nil {
+		return err
+	}
+
+	var password string
+	if m.User != "" {
+		if password, err = readSecret(m.Password); err != nil {
+			return err
+		}
+	}
+
+	if err := server.submit(ctx, m.User, password, email); err != nil {
+		// A server may repeat the login in its reply.
+		var known secrets.Set
+		known.Add(password)
+		return fmt.Errorf("%s: %s", m.Server, known.RedactText(err.Error()))
+	}
+	return nil
+}
+
+func (m Mail) compose(recipient string, message Message) (*gomail.Msg, error) {
+	email := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	if err := cmp.Or(email.From(m.From), email.To(recipient)); err != nil {
+		return nil, err
+	}
+
+	// The sender's domain is used because spam filters distrust a Message-ID with a short hostname.
+	sender := email.GetFrom()[0].Address
+	email.SetMessageIDWithValue(rand.Text() + sender[strings.LastIndex(sender, "@"):])
+	email.SetGenHeader("Auto-Submitted", "auto-generated") // This prevents vacation replies (RFC 3834).
+	email.Subject(message.subject)
+	email.SetBodyString(gomail.TypeTextPlain, strings.TrimSpace(message.summary+"\n\n"+message.details)+"\n")
+	return email, nil
+}
+
+// A mailServer is the parsed form of [Mail.Server].
+type mailServer struct {
+	host, port string
+	// hasImplicitTLS is set if the connection starts with TLS, instead of using STARTTLS.
+	hasImplicitTLS bool
+}
+
+var defaultPortByScheme = map[string]string{"smtp": "25", "smtps": "465"}
+
+func parseMailServer(text string) (mailServer, error) {
+	errInvalid := errors.New("server: expected the form smtp://HOST:587 for STARTTLS, or smtps://HOST:465 for TLS")
+
+	parsed, err := url.Parse(text)
+	if err != nil || parsed.Hostname() == "" {
+		return mailServer{}, errInvalid
+	}
+	defaultPort, isKnownScheme := defaultPortByScheme[parsed.Scheme]
+	if !isKnownScheme || strings.TrimSuffix(text, "/") != parsed.Scheme+"://"+parsed.Host {
+		return mailServer{}, errInvalid
+	}
+
+	port := cmp.Or(parsed.Port(), defaultPort)
+	if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
+		return mailServer{}, errInvalid
+	}
+	return mailServer{host: parsed.Hostname(), port: port, hasImplicitTLS: parsed.Scheme == "smtps"}, nil
+}
+
+// submit hands the email to the server. It logs in unless user is empty.
+func (s mailServer) submit(ctx context.Context, user, password string, email *gomail.Msg) error {
+	// The connection is ours, because the library neither limits replies nor watches the context after dialing.
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(s.host, s.port))
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+
+	client, err := s.newClient(limitconn.New(conn, maxReplyBytes, errors.New("the reply is too long")), user, password)
+	if err != nil {
+		return err
+	}
+	if err := client.DialWithContext(ctx); err != nil {
+		return err
+	}
+	defer client.Close()
+
+	// An error after the server has accepted the message does not undo the delivery.
+	if err := client.Send(email); !email.IsDelivered() {
+		return err
+	}
+	return nil
+}
+
+func (s mailServer) newClient(conn net.Conn, user, password string) (*gomail.Client, error) {
+	tlsConfig := &tls.Config{ServerName: s.host, MinVersion: tls.VersionTLS12}
+	startTLS := gomail.TLSMandatory
+
+	switch {
+	case s.hasImplicitTLS:
+		conn = tls.Client(conn, tlsConfig)
+		startTLS = gomail.NoTLS
+	case user == "":
+		// Without a login the message travels as mail does between MTAs (RFC 7435). A relay with a self-signed or
+		// expired certificate then still gets it.
+		startTLS = gomail.TLSOpportunistic
+		tlsConfig.InsecureSkipVerify = true
+	}
+
+	options := []gomail.Option{
+		gomail.WithDialContextFunc(func(context.Context, string, string) (net.Conn, error) { return conn, nil }),
+		gomail.WithTimeout(sendTimeout),
+		gomail.WithHELO(heloName(conn)),
+		gomail.WithoutSMTPUTF8(), // A relay may bounce such a message if its next hop lacks the extension.
+		gomail.WithTLSPolicy(startTLS),
+		gomail.WithTLSConfig(tlsConfig),
+	}
+	if user != "" {
+		// Servers often offer stronger mechanisms that their password database cannot serve.
+		options = append(options,
+			gomail.WithOpportunisticSMTPAuth(gomail.SMTPAuthPlain, gomail.SMTPAuthLogin),
+			gomail.WithUsername(user),
+			gomail.WithPassword(password),
+		)
+	}
+	return gomail.NewClient(s.host, options...)
+}
+
+// heloName returns this machine's full hostname, or else its address, because many servers reject a short name
+// (RFC 5321, §4.1.4).
+func heloName(conn net.Conn) string {
+	if hostname, _ := os.Hostname(); platform.IsValidFQDN(hostname) {
+		return hostname
+	}
+
+	local, _ := netip.ParseAddrPort(conn.LocalAddr().String())
+	if local.Addr().Is6() {
+		return "[IPv6:" + local.Addr().WithZone("").String() + "]"
+	}
+	return "[" + local.Addr().String() + "]"
+}

@@ -1,0 +1,66 @@
+package notify
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/report"
+	"carbonio-check/subjects"
+)
+
+const foreignText = "<!channel> @all\r\nBcc: ann@example.com"
+
+func newChange(kind report.ChangeKind, status checks.Status, checkID string) report.Change {
+	return report.Change{
+		Kind:   kind,
+		Result: report.Result{Check: checkID, Status: status, Target: foreignText, Message: foreignText},
+	}
+}
+
+func TestSubjectHasTheWorstNewsInOurOwnWords(t *testing.T) {
+	suite, err := subjects.Assemble()
+	require.NoError(t, err)
+
+	fixed := newChange(report.ChangeFixed, checks.Fail, "hosts.syntax")
+	warning := newChange(report.ChangeNew, checks.Warn, "dns.dmarc")
+	disk := newChange(report.ChangeNew, checks.Fail, "storage.space")
+	unit := newChange(report.ChangeNew, checks.Fail, "services.units")
+
+	for want, test := range map[string]struct {
+		reportJSON string
+		changes    []report.Change
+	}{
+		"fixed in hosts.syntax":                  {`{}`, []report.Change{fixed}},
+		"fixed in hosts.syntax; problems remain": {`{"summary": {"fail": 1}}`, []report.Change{fixed}},
+		"new warning in dns.dmarc":               {`{}`, []report.Change{fixed, warning}},
+		"new problem in storage.space": {
+			`{"services": [{"name": "webmail", "state": "broken", "waived": {}}]}`,
+			[]report.Change{fixed, warning, disk},
+		},
+		"webmail BROKEN; new problem in services.units, storage.space": {
+			`{"services": [{"name": "incoming-mail", "state": "degraded"},
+				{"name": "webmail", "state": "broken", "caused_by": {"check": "services.units"}}]}`,
+			[]report.Change{disk, unit},
+		},
+		"no longer checking a check of another release": {
+			`{}`, []report.Change{newChange(report.ChangeUnchecked, checks.Fail, foreignText)},
+		},
+	} {
+		result := report.Report{Run: report.RunInfo{Vantages: []checks.Vantage{{Node: "mail.example.com"}}}}
+		require.NoError(t, json.Unmarshal([]byte(test.reportJSON), &result))
+
+		message := NewChangesMessage(suite, result, test.changes, foreignText)
+		assert.Equal(t, "carbonio-check on mail.example.com: "+want, message.subject)
+		assert.NotRegexp(t, `[@<\r]`, message.summary)
+	}
+}
+
+func TestOnlyAValidNodeNameIsShown(t *testing.T) {
+	assert.Equal(t, "mail", describeNodes([]string{"mail"}))
+	assert.Equal(t, "1 node", describeNodes([]string{foreignText}))
+	assert.Equal(t, "2 nodes", describeNodes([]string{"a.example.com", "b.example.com"}))
+}
