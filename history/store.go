@@ -215,7 +215,12 @@ func (r Run) detectNodeRenames(currentNames []string, machine string) report.Nod
 }
 
 // Save adds the run to the store atomically, and removes the oldest runs if the store exceeds its limits.
-func (s *Store) Save(run Run) error {
+func (s *Store) Save(run Run) error { return s.save(run, maxStoredRuns) }
+
+// Replace adds the run to the store atomically, and then removes all earlier runs.
+func (s *Store) Replace(run Run) error { return s.save(run, 1) }
+
+func (s *Store) save(run Run, maxRuns int) error {
 	paths, err := listRunFiles(s.dir)
 	if err != nil {
 		return err
@@ -230,7 +235,7 @@ func (s *Store) Save(run Run) error {
 	if err := s.writeRunFile(path, run); err != nil {
 		return fmt.Errorf("the state could not be written, so the next run will report the same changes again: %w", err)
 	}
-	return pruneOldRuns(append(paths, path))
+	return pruneOldRuns(append(paths, path), maxRuns)
 }
 
 // writeRunFile writes the run to a temporary file, and renames that to path once it is safely on disk.
@@ -270,9 +275,9 @@ func syncDir(dir string) error {
 	return file.Sync()
 }
 
-// pruneOldRuns removes the oldest of the run files until the rest are within maxStoredRuns and maxStoreBytes.
+// pruneOldRuns removes the oldest of the run files until the rest are within maxRuns and maxStoreBytes.
 // It always keeps the newest file.
-func pruneOldRuns(paths []string) error {
+func pruneOldRuns(paths []string, maxRuns int) error {
 	var totalBytes int64
 	for i, path := range slices.Backward(paths) {
 		info, err := os.Lstat(path)
@@ -282,7 +287,7 @@ func pruneOldRuns(paths []string) error {
 		totalBytes += info.Size()
 
 		runCount := len(paths) - i
-		if runCount > 1 && (runCount > maxStoredRuns || totalBytes > maxStoreBytes) {
+		if runCount > 1 && (runCount > maxRuns || totalBytes > maxStoreBytes) {
 			if err := os.Remove(path); err != nil {
 				return err
 			}
