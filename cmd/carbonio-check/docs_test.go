@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/cli/catalogue"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/subjects"
@@ -131,7 +132,7 @@ func checkPageEntry(c *checks.Check) string {
 
 // The page on the configuration lists every setting, with its default.
 func TestConfigurationPage(t *testing.T) {
-	settings := xslices.Filter(assembleSuite(t).Settings(), func(s checks.AnySetting) bool { return s.About().Key != "" })
+	settings := xslices.Filter(config.AllSettings(assembleSuite(t)), func(s checks.AnySetting) bool { return s.About().Key != "" })
 	compareGeneratedSection(t, "../../docs/configuration.md", "settings", settingsTable(settings)+"\n")
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -39,7 +40,7 @@ const (
 )
 
 // addProbeFlags adds the flags of a command that probes this machine.
-// It also sets cmd.PreRun, which collects the flags that the check modules define into opts.FlagSettings.
+// It also sets cmd.PreRunE, which collects the flags that the check modules define into opts.FlagSettings.
 func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
@@ -55,6 +56,8 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	flags.StringVar(&opts.UpgradeTo, "to", "", "With upgrade or --phase upgrade, check for an upgrade to `RELEASE`")
 	addReleaseFlag(cmd, &opts.Release)
 	addConfigFlag(cmd, &opts.ConfigPaths)
+	flags.Lookup("config").Usage += ", or else " + config.SystemFile + " if it sets use_by_default"
+	noConfig := flags.Bool("no-config", false, "Read no configuration file, not even the default one")
 	opts.FlagSettings = checks.Settings{}
 	addDomainFlag(flags, opts.FlagSettings)
 	flags.StringSliceVar(&opts.Skip, "skip", nil,
@@ -64,7 +67,13 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	help.GroupFlags(flags, selectionFlagGroup)
 
 	readSettingFlags := addSettingFlags(flags, suite)
-	cmd.PreRun = func(*cobra.Command, []string) { maps.Copy(opts.FlagSettings, readSettingFlags()) }
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		if *noConfig && flags.Changed("config") {
+			return errors.New("--no-config cannot be used with --config")
+		}
+		maps.Copy(opts.FlagSettings, readSettingFlags())
+		return nil
+	}
 	help.GroupFlags(flags, optionalCheckFlagGroup)
 
 	addTimeoutFlag(cmd, &opts.Timeout, runner.DefaultTimeout)
@@ -147,6 +156,13 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 	flags.DurationVar(&opts.RemindAfter, "remind", defaultRemindAfter,
 		"With --changes, report an unchanged problem again after `DURATION`")
 	help.GroupFlags(flags, scheduledFlagGroup)
+}
+
+// addNotifyFlag adds --notify to a command that calls reporting.PublishAndNotify.
+func addNotifyFlag(cmd *cobra.Command, opts *reporting.Options) {
+	cmd.Flags().BoolVar(&opts.Notify, "notify", false,
+		"With --changes, also send the changes as the notify section of the configuration specifies")
+	help.GroupFlags(cmd.Flags(), scheduledFlagGroup)
 }
 
 func addOutputFlag(cmd *cobra.Command, outputs *[]string, formatNames []string) {

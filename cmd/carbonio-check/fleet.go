@@ -39,7 +39,8 @@ are still checked.`,
 				names, opts.AnsibleArgs = args[:dash], args[dash:]
 			}
 			opts.Probes, names = observe.ExpandUpgrade(opts.Probes, names)
-			return checkFleet(cmd.Context(), newCommandEnv(cmd, suite), opts, reportOpts, names)
+			env := newConfiguredEnv(cmd, suite, &opts.Probes.ConfigPaths)
+			return checkFleet(cmd.Context(), env, opts, reportOpts, names)
 		},
 	}
 
@@ -55,6 +56,7 @@ are still checked.`,
 		"Leave the program on the nodes to speed up the next run. A run without --keep removes it")
 	help.GroupFlags(flags, fleetFlagGroup)
 	addReportFlags(cmd, &reportOpts)
+	addNotifyFlag(cmd, &reportOpts)
 	addDebugFlag(cmd)
 
 	cmd.AddCommand(newFleetS3benchCommand(suite))
@@ -68,15 +70,13 @@ func checkFleet(
 	if err := cmp.Or(reportOpts.Validate(), opts.Probes.Validate()); err != nil {
 		return err
 	}
-	publisher, err := reporting.NewPublisher(env, reportOpts)
-	if err != nil {
-		return err
-	}
-	defer publisher.Close()
 
-	record, err := fleetrun.Observe(ctx, env, opts, records.NewMerger(reportOpts.Pseudonymise), names)
-	if err != nil {
-		return err
+	run := func(publisher *reporting.Publisher) error {
+		record, err := fleetrun.Observe(ctx, env, opts, records.NewMerger(reportOpts.Pseudonymise), names)
+		if err != nil {
+			return err
+		}
+		return publisher.PublishRecord(record, opts.Probes.ConfigPaths)
 	}
-	return publisher.PublishRecord(record, opts.Probes.ConfigPaths)
+	return reporting.PublishAndNotify(ctx, env, reportOpts, opts.Probes.ConfigPaths, run)
 }

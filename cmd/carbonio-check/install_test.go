@@ -36,7 +36,7 @@ func TestInstall(t *testing.T) {
 		}
 
 		run("install")
-		assert.Contains(t, readFile(t, root, prefix, "lib/systemd/system/carbonio-check.service"), "="+prefix+"/bin/carbonio-check all --changes -c "+config)
+		assert.Contains(t, readFile(t, root, prefix, "lib/systemd/system/carbonio-check.service"), "="+prefix+"/bin/carbonio-check all --changes --notify -c "+config)
 		run("uninstall")
 		left, err := exec.Command("find", root, "-type", "f").Output()
 		require.NoError(t, err)

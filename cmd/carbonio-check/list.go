@@ -30,7 +30,7 @@ not apply to this node, the line ends with the reason.`,
 				return err
 			}
 
-			env := newCommandEnv(cmd, suite)
+			env := newConfiguredEnv(cmd, suite, &opts.ConfigPaths)
 			inapplicable, err := observe.InapplicableChecks(cmd.Context(), env, opts, selection)
 			if err != nil {
 				return err

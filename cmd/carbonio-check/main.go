@@ -22,7 +22,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/buildinfo"
-	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/debuglog"
 	"carbonio-check/machine"
 	"carbonio-check/report"
@@ -36,9 +35,6 @@ var release string
 // newLocalHost returns the checks.Host for this machine. It is a variable so that tests can substitute a simulated
 // node, on which they run the example commands from the manual.
 var newLocalHost = machine.Local
-
-// systemConfigPath is a variable so that tests can substitute a file of their own.
-var systemConfigPath = config.SystemFile
 
 func main() { os.Exit(runCommandLine(os.Args[1:])) }
 
@@ -118,10 +114,6 @@ func newCommandEnv(cmd *cobra.Command, suite checks.Suite) app.Env {
 		Stdout:  cmd.OutOrStdout(),
 		Stderr:  cmd.ErrOrStderr(),
 		NewHost: newLocalHost,
-	}
-
-	if cmd.Flags().Lookup("config") != nil {
-		env.SystemConfigPath = systemConfigPath
 	}
 
 	// GetBool returns false for a command without the flag.

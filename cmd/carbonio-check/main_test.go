@@ -25,6 +25,8 @@ import (
 // TestMain makes the name carbonio-check run this test binary, so that the race detector also covers subprocesses.
 func TestMain(m *testing.M) {
 	os.Setenv("GORACE", "atexit_sleep_ms=0") // By default, the race detector waits a second at exit.
+	// A configuration that is installed on the test machine must not affect the tests.
+	systemConfigPath = "/nonexistent/config.yaml"
 	testscript.Main(m, map[string]func(){"carbonio-check": main})
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/catalogue"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/help"
 )
 
@@ -72,7 +73,7 @@ func manOptionList(c *cobra.Command, known map[string]bool) string {
 
 func TestManSettings(t *testing.T) {
 	var b strings.Builder
-	for _, s := range assembleSuite(t).Settings() {
+	for _, s := range config.AllSettings(assembleSuite(t)) {
 		info := s.About()
 		if info.Key == "" {
 			continue

@@ -26,7 +26,14 @@ together with the data of other nodes.`,
   carbonio-check observe dns network | ssh ctl carbonio-check judge -`,
 		ValidArgsFunction: completeCheckNames(suite),
 		RunE: func(cmd *cobra.Command, names []string) error {
-			return writeObservations(cmd.Context(), newCommandEnv(cmd, suite), opts, isFleetNode, names)
+			if isFleetNode {
+				// The configuration comes from the control node.
+				return writeObservations(cmd.Context(), newCommandEnv(cmd, suite), opts, isFleetNode, names)
+			}
+
+			env := newConfiguredEnv(cmd, suite, &opts.ConfigPaths)
+			env.Warn(env.ConfigNotes...)
+			return writeObservations(cmd.Context(), env, opts, isFleetNode, names)
 		},
 	}
 

@@ -67,7 +67,8 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 				return app.ExitCannotRun
 			}
 			opts.probes, names = observe.ExpandUpgrade(opts.probes, names)
-			return checkThisNode(cmd.Context(), newCommandEnv(cmd, suite), opts, names)
+			env := newConfiguredEnv(cmd, suite, &opts.probes.ConfigPaths)
+			return checkThisNode(cmd.Context(), env, opts, names)
 		},
 	}
 
@@ -78,6 +79,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 		"Retry failed checks until they pass, for at most `DURATION`")
 	help.GroupFlags(root.Flags(), timingFlagGroup)
 	addReportFlags(root, &opts.report)
+	addNotifyFlag(root, &opts.report)
 	addDebugFlag(root)
 	root.Flags().Bool("version", false, "Print the version")
 	root.SetFlagErrorFunc(explainFlagError)
@@ -89,6 +91,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 		newDiffCommand(suite),
 		newHistoryCommand(suite),
 		newWaiversCommand(suite),
+		newNotifyTestCommand(suite),
 		newListCommand(suite),
 		newExplainCommand(suite),
 		newS3benchCommand(suite),
@@ -121,12 +124,14 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 	if err := opts.validate(); err != nil {
 		return err
 	}
-	publisher, err := reporting.NewPublisher(env, opts.report)
-	if err != nil {
-		return err
-	}
-	defer publisher.Close()
 
+	run := func(publisher *reporting.Publisher) error { return observeAndPublish(ctx, env, opts, names, publisher) }
+	return reporting.PublishAndNotify(ctx, env, opts.report, opts.probes.ConfigPaths, run)
+}
+
+func observeAndPublish(
+	ctx context.Context, env app.Env, opts rootOptions, names []string, publisher *reporting.Publisher,
+) error {
 	ctx, cancel := app.WithDeadline(ctx, opts.probes.Deadline)
 	defer cancel()
 	observer, err := observe.NewObserver(ctx, env, opts.probes, names)

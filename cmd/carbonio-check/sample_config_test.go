@@ -77,7 +77,7 @@ func TestConfigurationSampleShowsTheRealDefaults(t *testing.T) {
 
 // listFileSettings returns the settings that a configuration file can hold, which excludes the flags.
 func listFileSettings(suite checks.Suite) []checks.SettingInfo {
-	infos := xslices.Map(suite.Settings(), checks.AnySetting.About)
+	infos := xslices.Map(config.AllSettings(suite), checks.AnySetting.About)
 	return xslices.Filter(infos, func(info checks.SettingInfo) bool { return info.Key != "" })
 }
 

@@ -15,12 +15,12 @@ import (
 func newWaiversCommand(suite checks.Suite) *cobra.Command {
 	var configPaths []string
 	cmd := &cobra.Command{
-		Use:   "waivers -c FILE",
+		Use:   "waivers [-c FILE]",
 		Short: "List the waivers and maintenance windows",
 		Long: `List the waivers and maintenance windows in a configuration file, sorted by end date.
 
 A waiver marks a problem as accepted until a given date. Until then, the problem does not affect
-the overall result. To waive a problem, add an entry like this to a YAML file, and pass the file to each run with -c:
+the overall result. To waive a problem, add an entry like this to the configuration file:
 
   waivers:
     - check: storage.space
@@ -33,7 +33,9 @@ or refers to an unknown check.`,
 		Example: "  carbonio-check waivers -c carbonio-check.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return listWaivers(newCommandEnv(cmd, suite), configPaths)
+			env := newConfiguredEnv(cmd, suite, &configPaths)
+			env.Warn(env.ConfigNotes...)
+			return listWaivers(env, configPaths)
 		},
 	}
 

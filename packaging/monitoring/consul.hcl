@@ -6,7 +6,7 @@ service {
   check {
     id       = "carbonio-check"
     name     = "Carbonio"
-    args     = ["/usr/bin/sudo", "-n", "/usr/bin/carbonio-check", "all", "-o", "nagios"]
+    args     = ["/usr/bin/sudo", "-n", "/usr/bin/carbonio-check", "all", "-o", "nagios", "--no-config"]
     # To use the system's configuration, use this line instead. It needs a separate sudoers entry.
     # args   = ["/usr/bin/sudo", "-n", "/usr/bin/carbonio-check", "all", "-o", "nagios", "-c", "/etc/carbonio-check/config.yaml"]
     interval = "1h"

@@ -33,9 +33,8 @@ type Env struct {
 	Suite checks.Suite
 	// Version is the program's version, as it is recorded in observations and reports.
 	Version string
-	// SystemConfigPath is the configuration file that a terminal report mentions if the run did not use its settings.
-	// It is empty for a command that takes no configuration.
-	SystemConfigPath string
+	// ConfigNotes say why the system's configuration was not used. The report shows them.
+	ConfigNotes []string
 
 	Stdin io.Reader
 	// Stdout receives the command's result and nothing else.

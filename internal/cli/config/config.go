@@ -1,7 +1,7 @@
 // Package config reads the YAML configuration files that are given with --config.
 //
-// The package has no schema of its own. Every key belongs to a checks.Setting that a module declares, and the Go
-// type of that setting decides which values are valid. A file is read in three steps:
+// Every key belongs to a checks.Setting, whose Go type decides which values are valid. The modules declare all but
+// those that steer the program itself (system_file.go, skip.go, notify.go). A file is read in three steps:
 //
 //  1. document.go walks the mappings of each YAML document down to the settings, and rejects unknown keys.
 //  2. normalize.go rewrites unambiguous spellings ("2 days", a single word instead of a list) into the form that
@@ -63,8 +63,24 @@ func Load(suite checks.Suite, paths ...string) (Config, error) {
 
 // Parse returns the configuration that the files define. If several files, or several YAML documents in one file,
 // set the same key, the last one wins.
+//
+// The localSettings are validated and then dropped, so that they cannot reach a probe, another node or an output.
 func Parse(suite checks.Suite, files []File) (Config, error) {
+	merged, err := parseFiles(newSchema(suite), files)
+	for _, setting := range localSettings {
+		delete(merged.Settings, setting.Name())
+	}
+	return merged, err
+}
+
+// parseOnly returns the settings under one top-level key, and ignores all others.
+func parseOnly(key string, suite checks.Suite, files []File) (Config, error) {
 	schema := newSchema(suite)
+	schema.onlyKey = key
+	return parseFiles(schema, files)
+}
+
+func parseFiles(schema schema, files []File) (Config, error) {
 	merged := Config{Settings: checks.Settings{}, untrustedOwnerByKey: map[string]string{}}
 	valueNotes := map[string]string{}
 

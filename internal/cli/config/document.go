@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/notify"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -47,6 +48,7 @@ func (d document) readSection(section string, node *platform.YAMLNode) error {
 
 		var err error
 		switch {
+		case d.schema.ignores(dottedKey):
 		case isGiven[dottedKey]:
 			err = d.duplicateKeyError(section, key)
 		case setting != nil && isNull(value):
@@ -92,25 +94,37 @@ func (d document) readSetting(setting checks.AnySetting, node *platform.YAMLNode
 		return fmt.Errorf("%s:%d: %w", d.path, node.Line, err)
 	}
 
-	if waivers, ok := value.([]checks.Waiver); ok {
-		if err := d.validateWaivedChecks(waivers); err != nil {
-			return err
-		}
+	if err := d.validateCheckIDs(value, node.Line); err != nil {
+		return err
 	}
 
 	d.settings[setting.Name()], err = resolvePaths(filepath.Dir(d.path), value)
 	return err
 }
 
-// validateWaivedChecks returns an error if a waiver names a check that does not exist.
-func (d document) validateWaivedChecks(waivers []checks.Waiver) error {
-	checkIDs := xslices.Map(d.schema.suite.Checks(), func(check *checks.Check) string { return check.ID })
-
-	for _, waiver := range waivers {
-		if !slices.Contains(checkIDs, waiver.Check) {
-			return fmt.Errorf("%s:%d: the waiver refers to an unknown check %q%s",
-				d.path, waiver.Line, waiver.Check, didYouMean(waiver.Check, checkIDs))
+// validateCheckIDs returns an error if the value of a setting, which starts at line, names a check that does not exist.
+func (d document) validateCheckIDs(value any, line int) error {
+	switch entries := value.(type) {
+	case []checks.Waiver:
+		for _, waiver := range entries {
+			if err := d.validateCheckID(waiver.Check); err != nil {
+				return fmt.Errorf("%s:%d: the waiver refers to %w", d.path, waiver.Line, err)
+			}
 		}
+	case []skipEntry:
+		for _, entry := range entries {
+			if err := d.validateCheckID(entry.Check); err != nil {
+				return fmt.Errorf("%s:%d: skip refers to %w", d.path, line, err)
+			}
+		}
+	}
+	return nil
+}
+
+func (d document) validateCheckID(id string) error {
+	checkIDs := xslices.Map(d.schema.suite.Checks(), func(check *checks.Check) string { return check.ID })
+	if !slices.Contains(checkIDs, id) {
+		return fmt.Errorf("an unknown check %q%s", id, didYouMean(id, checkIDs))
 	}
 	return nil
 }
@@ -139,6 +153,12 @@ func resolvePaths(configDir string, value any) (any, error) {
 		return value, err
 	case platform.Login:
 		resolve(&value.Password.File)
+		return value, err
+	case notify.Mail:
+		resolve(&value.Password.File)
+		return value, err
+	case notify.Webhook:
+		resolve(&value.URL.File)
 		return value, err
 	case platform.SecretRef:
 		resolve(&value.File)

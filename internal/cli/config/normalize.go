@@ -98,6 +98,7 @@ func (d document) normalizeFields(spec valueSpec, node *platform.YAMLNode) error
 		return nil
 	}
 
+	isAboutSecret := decodesIntoType[platform.SecretRef](spec) || spec.key == webhookSetting.Key
 	isGiven := map[string]bool{}
 	for pair := range slices.Chunk(node.Content, 2) {
 		key, value := cmp.Or(pair[0].Alias, pair[0]), pair[1]
@@ -106,7 +107,7 @@ func (d document) normalizeFields(spec valueSpec, node *platform.YAMLNode) error
 		switch {
 		case key.ShortTag() == "!!merge", isNull(key):
 			continue
-		case !isKnown && decodesIntoType[platform.SecretRef](spec) && value.Value == "":
+		case !isKnown && isAboutSecret && value.Value == "":
 			// The user may have written the secret itself in braces, as in {hunter2}, which YAML reads as a key. The
 			// error therefore must not quote the key.
 			return d.wrongFormError(spec, node)

@@ -52,7 +52,7 @@ func (c Config) Portable() (Portable, error) {
 // With Ansible's --become, that is the user as whom Ansible logged in and sent them.
 func (p Portable) Decode(suite checks.Suite) (Config, error) {
 	decoded := Config{Settings: checks.Settings{}}
-	for _, setting := range suite.Settings() {
+	for _, setting := range AllSettings(suite) {
 		encoded, isSet := p.Settings[setting.Name()]
 		if !isSet {
 			continue

@@ -2,27 +2,44 @@ package config
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/platform"
 )
 
+// localSettings are the settings that concern only the machine on which the command was started.
+var localSettings = []checks.AnySetting{useByDefaultSetting, mailSetting, webhookSetting}
+
+// AllSettings returns the settings of the modules, and those of the program itself.
+func AllSettings(suite checks.Suite) []checks.AnySetting {
+	return slices.Concat(suite.Settings(), []checks.AnySetting{skipSetting}, localSettings)
+}
+
 // A schema lists the keys that a configuration may contain.
 type schema struct {
 	suite checks.Suite
 	// settingsByKey holds each setting under its dotted key, such as "policy.mtu".
 	settingsByKey map[string]checks.AnySetting
+	// onlyKey is the only top-level key to read. If it is empty, all are read.
+	onlyKey string
 }
 
 func newSchema(suite checks.Suite) schema {
 	settingsByKey := map[string]checks.AnySetting{}
-	for _, setting := range suite.Settings() {
+	for _, setting := range AllSettings(suite) {
 		if key := setting.About().Key; key != "" {
 			settingsByKey[key] = setting
 		}
 	}
 	return schema{suite: suite, settingsByKey: settingsByKey}
+}
+
+// ignores reports whether the dotted key is not to be read.
+func (s schema) ignores(key string) bool {
+	topLevelKey, _, _ := strings.Cut(key, ".")
+	return s.onlyKey != "" && topLevelKey != s.onlyKey
 }
 
 // isSection reports whether the dotted key, such as "policy", has settings below it.
@@ -112,6 +129,8 @@ func (s valueSpec) expectedForm() string {
 	fieldKeys, _ := s.structFieldSpecs()
 
 	switch {
+	case decodesIntoType[platform.SecretRef](s) && strings.HasPrefix(s.key, notifySection+"."):
+		return "{file: PATH}, because the configuration must not contain the secret itself"
 	case decodesIntoType[platform.SecretRef](s):
 		return "{env: NAME} or {file: PATH}, because the configuration must not contain the secret itself"
 	case decodesIntoType[platform.Duration](s):

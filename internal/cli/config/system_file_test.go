@@ -9,16 +9,57 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestHasUnusedSettings(t *testing.T) {
-	dir := t.TempDir()
-	path, link := filepath.Join(dir, "config.yaml"), filepath.Join(dir, "link.yaml")
-	require.NoError(t, os.Symlink(path, link))
+const nobodyUID = 65534
 
-	assert.False(t, HasUnusedSettings(path, nil), "a missing file")
-	assert.False(t, HasUnusedSettings("../../../packaging/config.yaml", nil), "the file as it is shipped")
+func skipUnlessRoot(t *testing.T) {
+	t.Helper()
+	if os.Getuid() != 0 {
+		t.Skip("the test needs files that belong to root")
+	}
+}
 
-	require.NoError(t, os.WriteFile(path, []byte("\ufeff---\r\n# note: none\r\nscenario: ha\r\n"), 0o600))
-	assert.True(t, HasUnusedSettings(path, nil))
-	assert.True(t, HasUnusedSettings(path, []string{"../../../packaging/config.yaml"}))
-	assert.False(t, HasUnusedSettings(path, []string{link}))
+func TestSystemFileWithoutTheKeyDoesNotApply(t *testing.T) {
+	const advice = `add "use_by_default: true"`
+
+	for path, wantNote := range map[string]string{
+		filepath.Join(t.TempDir(), "missing"):                           "^$",
+		"../../../packaging/config.yaml":                                "^$",
+		writeConfig(t, "use_by_default: false\nscenario: ha"):           "^$",
+		writeConfig(t, "use_by_default: false\nscenario: ["):            "^$",
+		writeConfig(t, "\ufeff---\r\n# note: none\r\nscenario: ha\r\n"): advice,
+		writeConfig(t, "#use_by_default: true\nscenario: ["):            advice,
+	} {
+		applies, note := AppliesByDefault(assembleSuite(t), path)
+		assert.False(t, applies, path)
+		assert.Regexp(t, wantNote, note)
+	}
+}
+
+// An invalid file applies too, so that the run reports its mistake.
+func TestSystemFileWithTheKeyApplies(t *testing.T) {
+	skipUnlessRoot(t)
+	for _, content := range []string{
+		"{use_by_default: TRUE}", "polcy: 1\nuse_by_default: true", "use_by_default: true\nscenario: [", "use_by_default: 7",
+	} {
+		applies, note := AppliesByDefault(assembleSuite(t), writeConfig(t, content))
+		assert.True(t, applies, content)
+		assert.Empty(t, note)
+	}
+}
+
+func TestSystemFileThatOthersCanChangeDoesNotApply(t *testing.T) {
+	skipUnlessRoot(t)
+	for wantNote, expose := range map[string]func(string) error{
+		"does not belong to root": func(name string) error { return os.Chown(name, nobodyUID, 0) },
+		"chmod go-w":              func(name string) error { return os.Chmod(name, 0o775) },
+	} {
+		for _, fileOrDir := range []func(string) string{filepath.Clean, filepath.Dir} {
+			path := writeConfig(t, "use_by_default: true")
+			require.NoError(t, expose(fileOrDir(path)))
+
+			applies, note := AppliesByDefault(assembleSuite(t), path)
+			assert.False(t, applies)
+			assert.Contains(t, note, wantNote)
+		}
+	}
 }

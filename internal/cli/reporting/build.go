@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/control"
 	"carbonio-check/checks/upgrade"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/preinstall"
 	"carbonio-check/report"
 	"carbonio-check/runner"
@@ -15,11 +16,26 @@ import (
 // are given in configPaths.
 func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, opts Options) report.Report {
 	record.Scope.EveryPass = opts.EveryPass
+	record.Asked = config.WithoutSkipped(suite, record.Scope, record.Asked)
 	judgement := runner.Judge(suite, record)
 
 	header := buildReportHeader(record, configPaths)
 	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)
+	explainConfiguredSkips(record.Scope, &header, &judgement.Coverage)
 	return report.New(header, record.Scope.Topology.Nodes, judgement, opts.reportOptions())
+}
+
+// explainConfiguredSkips adds the checks that the configuration skips to the notes and the coverage, with their reasons.
+// Unlike those of --skip, the reader of the report may not know about them.
+func explainConfiguredSkips(scope checks.Scope, header *report.RunInfo, coverage *runner.Coverage) {
+	reasons := config.SkipReasons(scope)
+	for _, checkID := range header.Skipped {
+		if reason, isConfigured := reasons[checkID]; isConfigured {
+			header.Notes = append(header.Notes, checkID+" is "+reason)
+			coverage.Asked += len(scope.Vantages)
+			coverage.Skipped[reason] += len(scope.Vantages)
+		}
+	}
 }
 
 // buildReportHeader returns the facts about a run that head its report, such as the start time and the release.

@@ -2,6 +2,7 @@
 //
 // [Build] judges the observations. A [Publisher] writes the report to the outputs. With --changes the Publisher also
 // compares the report with the previous run and stores the run for the next comparison (changes.go).
+// [PublishAndNotify] also sends the changes to people (notify.go).
 package reporting
 
 import (
@@ -50,6 +51,8 @@ type Options struct {
 
 	// ChangesOnly limits the terminal report to the changes since the previous run (--changes).
 	ChangesOnly bool
+	// Notify sends the changes to the channels in the configuration.
+	Notify bool
 	// StateDir is the directory that holds the results of earlier runs.
 	StateDir string
 	// RemindAfter is the time after which ChangesOnly reports an unchanged problem again.
@@ -63,6 +66,8 @@ func (o Options) Validate() error {
 		return fmt.Errorf("--fail-on %q: expected one of %s", o.FailOn, strings.Join(FailOnLevels, ", "))
 	case o.FailOn == FailOnNew && !o.ChangesOnly:
 		return errors.New("--fail-on new requires --changes")
+	case o.Notify && !o.ChangesOnly:
+		return errors.New("--notify requires --changes")
 	case o.Pseudonymise && o.ChangesOnly:
 		return errors.New("--pseudonymise cannot be used with --changes, because pseudonyms differ in each run")
 	case o.RemindAfter < 0:

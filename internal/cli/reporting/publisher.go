@@ -7,7 +7,6 @@ import (
 
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
-	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/report"
 	"carbonio-check/runner"
@@ -24,6 +23,8 @@ type Publisher struct {
 	destinations *output.Destinations[report.Report]
 	// nodes holds the observations behind the report, for the support bundle.
 	nodes []runner.Node
+	// published is the report, or nil if the run has not made one.
+	published *report.Report
 
 	// store holds the earlier runs. It is nil without --changes, or if the state directory is unusable.
 	store      *history.Store
@@ -96,9 +97,8 @@ func (p *Publisher) PublishRecord(record runner.MergedRun, configPaths []string)
 // If the verdict calls for a non-zero exit status, Publish returns that status as an [app.ExitStatus].
 func (p *Publisher) Publish(result report.Report, nodes []runner.Node) error {
 	p.nodes = nodes
-	if config.HasUnusedSettings(p.env.SystemConfigPath, result.Run.Config) {
-		result.Run.UnusedConfig = p.env.SystemConfigPath
-	}
+	result.Run.Notes = slices.Concat(p.env.ConfigNotes, result.Run.Notes)
+	p.published = &result
 
 	if err := p.write(result); err != nil {
 		return err

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/notify"
+)
+
+func newNotifyTestCommand(suite checks.Suite) *cobra.Command {
+	var configPaths []string
+	cmd := &cobra.Command{
+		Use:   "notify-test",
+		Short: "Send a test notification",
+		Long: `Send a test message to each mail recipient and to the webhook in the notify section of
+the configuration. Like the systemd timer, this command reads
+` + config.SystemFile + `, unless you specify another file. It runs no checks.
+
+The exit status is 0 if every message was accepted, and 2 otherwise.`,
+		Example: "  carbonio-check notify-test",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return sendTestNotifications(cmd.Context(), newCommandEnv(cmd, suite), configPaths)
+		},
+	}
+
+	addConfigFlag(cmd, &configPaths)
+	return cmd
+}
+
+func sendTestNotifications(ctx context.Context, env app.Env, configPaths []string) error {
+	if len(configPaths) == 0 {
+		if err := config.VerifyOnlyRootCanChange(systemConfigPath); err != nil {
+			return fmt.Errorf("cannot use the system's configuration: %w", err)
+		}
+		configPaths = []string{systemConfigPath}
+	}
+
+	// A mistake in any section would stop the scheduled run, so it fails the test too.
+	loaded, err := config.Load(env.Suite, configPaths...)
+	if err != nil {
+		return err
+	}
+	env.Warn(loaded.Notes...)
+
+	channels, err := config.LoadChannels(env.Suite, configPaths)
+	if err != nil {
+		return err
+	}
+	if len(channels) == 0 {
+		return fmt.Errorf("neither notify.mail nor notify.webhook is set in %s; see man carbonio-check.yaml",
+			strings.Join(configPaths, ", "))
+	}
+
+	var status error
+	for _, channel := range channels {
+		if err := channel.Send(ctx, notify.NewTestMessage()); err != nil {
+			env.Warn(err.Error())
+			status = app.ExitCannotRun
+			continue
+		}
+		fmt.Fprintln(env.Stdout, "Sent a test notification to", channel.Name)
+	}
+	return status
+}
