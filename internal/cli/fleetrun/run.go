@@ -22,6 +22,7 @@ import (
 	"carbonio-check/checks/control"
 	"carbonio-check/fleet"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
@@ -63,6 +64,12 @@ func Observe(
 	if hasExtraVars(opts.AnsibleArgs) {
 		request.AskAnsibleForVariables()
 	}
+
+	loaded, err := observe.LoadConfig(env.Suite, opts.Probes)
+	if err != nil {
+		return runner.MergedRun{}, err
+	}
+	selection = config.WithoutSkipped(env.Suite, loaded.Scope(), selection)
 
 	workDir, release, err := AcquireWorkDir()
 	if err != nil {
@@ -112,9 +119,8 @@ func Observe(
 	}
 	record.Notes = slices.Concat(record.Notes, playbookNotes, leftovers)
 
-	loaded, err := observe.LoadConfig(env.Suite, opts.Probes)
 	loaded.ApplyTo(&record.Scope)
-	return record, err
+	return record, nil
 }
 
 // selectChecks returns the checks that the given names select, without the skipped checks. It returns an error if the

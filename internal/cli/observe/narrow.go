@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/platform"
 )
@@ -38,7 +39,7 @@ func NarrowRequest(suite checks.Suite, opts Options, names []string) (*fleetprot
 		scope.Vantages = []checks.Vantage{{Node: nodeName, Phase: phase, Release: scope.Release}}
 		scopes = append(scopes, scope)
 	}
-	return opts.FleetRequest.Narrow(suite, selection, scopes)
+	return opts.FleetRequest.Narrow(suite, config.WithoutSkipped(suite, scope, selection), scopes)
 }
 
 // possibleNodePhases returns the phases in which a node may be checked for a value of --phase.

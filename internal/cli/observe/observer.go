@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/machine"
 	"carbonio-check/runner"
 )
@@ -40,6 +41,7 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 		return nil, err
 	}
 
+	selection = config.WithoutSkipped(env.Suite, scope, selection)
 	return &Observer{Selection: selection, env: env, opts: opts, scope: scope, host: host, started: started}, nil
 }
 
@@ -85,5 +87,16 @@ func InapplicableChecks(
 	if err != nil {
 		return nil, err
 	}
-	return runner.PredictSkipReasons(ctx, env.Suite, selection, scope, host, runner.Options{Timeout: opts.Timeout})
+	reasons, err := runner.PredictSkipReasons(ctx, env.Suite, selection, scope, host, runner.Options{Timeout: opts.Timeout})
+	if err != nil {
+		return nil, err
+	}
+
+	configured := config.SkipReasons(scope)
+	for _, check := range env.Suite.Checks() {
+		if reason, isSkipped := configured[check.ID]; isSkipped {
+			reasons[check] = reason
+		}
+	}
+	return reasons, nil
 }
