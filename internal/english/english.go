@@ -34,3 +34,33 @@ func Truncate(items []string, limit int) []string {
 	}
 	return append(slices.Clone(items[:limit]), AndMore(len(items)-limit))
 }
+
+// List returns the items as a sentence lists them: "a, b and c".
+func List(items []string) string {
+	last := len(items) - 1
+	if last < 1 {
+		return strings.Join(items, "")
+	}
+	return strings.Join(items[:last], ", ") + " and " + items[last]
+}
+
+// Named returns the items after their noun, which must have a regular plural: "port 25", "ports 25 and 587".
+func Named(noun string, items []string) string {
+	return noun + ByCount(len(items), " ", "s ") + List(items)
+}
+
+// ByCount returns the form that agrees with the number n, such as "is" or "are".
+func ByCount(n int, singular, plural string) string {
+	if n == 1 {
+		return singular
+	}
+	return plural
+}
+
+// All returns the words for every one of n things: "both", "all 3".
+func All(n int) string {
+	if n == 2 {
+		return "both"
+	}
+	return fmt.Sprintf("all %d", n)
+}

@@ -24,3 +24,11 @@ func TestListsAreCutOnlyAboveTheLimit(t *testing.T) {
 	assert.Equal(t, []string{"a", "and 2 more"}, english.Truncate(items, 1))
 	assert.Equal(t, []string{"a", "b", "c"}, items)
 }
+
+func TestWordsAgreeWithTheNumberOfItems(t *testing.T) {
+	assert.Empty(t, english.List(nil))
+	assert.Equal(t, "port 25", english.Named("port", []string{"25"}))
+	assert.Equal(t, "ports 25, 465 and 587", english.Named("port", []string{"25", "465", "587"}))
+	assert.Equal(t, "both", english.All(2))
+	assert.Equal(t, "all 3", english.All(3))
+}
