@@ -171,8 +171,8 @@ func TestVerdictsNeedData(t *testing.T) {
 		assert.Equal(t, want.fail == checks.Unknown, fail.Defect, "a verdict without data is a defect")
 	}
 
-	assert.Equal(t, "could not check: no response within 5s", portCheck.Pass(results[1], "x", "open").Message.String())
-	assert.Equal(t, "could not check: not for you", portCheck.UnknownFromProbe(results[2], "x").Message.String())
+	assert.Equal(t, "not checked because there was no response within 5s", portCheck.Pass(results[1], "x", "open").Message.String())
+	assert.Equal(t, "not checked because an error occurred (not for you)", portCheck.UnknownFromProbe(results[2], "x").Message.String())
 	assert.Equal(t, checks.Pass,
 		portCheck.Pass(results[1].Proof().AcceptPartial(), "x", "what was seen is enough").Status)
 	assert.Equal(t, checks.Unknown, portCheck.Pass(checks.Provenance{}, "x", "nothing").Status)
@@ -199,7 +199,7 @@ func TestCombine(t *testing.T) {
 	assert.Equal(t, checks.Unknown, finding.Status, "one of the results has no data")
 	assert.True(t, checks.Combine(results[:2]...).IsComplete())
 	assert.False(t, checks.Combine(results...).IsComplete())
-	assert.Equal(t, "could not check: the run was interrupted", finding.Message.String())
+	assert.Equal(t, "not checked because the run was interrupted", finding.Message.String())
 	assert.Empty(t, finding.Vantage, "results from different nodes give a platform-wide finding")
 	assert.Equal(t, checks.Fail, portCheck.Fail(checks.Combine(results...), "x", "one is wrong").Status)
 	assert.Empty(t, portCheck.Pass(checks.Combine(results[:1]...).PlatformWide(), "x", "p").Vantage)
@@ -480,13 +480,13 @@ func TestScope(t *testing.T) {
 
 func TestProbeErrorString(t *testing.T) {
 	tests := map[string]checks.ProbeError{
-		checks.ErrNoAddress.Error():      {Code: checks.CodeNoAddress},
-		"no response within 5s":          {Code: checks.CodeTimeout, Words: "5s"},
-		"no response within the timeout": {Code: checks.CodeTimeout},
-		"the run reached its deadline":   {Code: checks.CodeRunDeadline},
-		"the run was interrupted":        {Code: checks.CodeInterrupted},
-		"this machine was too busy: x":   {Code: checks.CodeOverloaded, Words: "x"},
-		"the probe was skipped because earlier probes of this address got no response": {Code: checks.CodeHostUnresponsive},
+		checks.ErrNoAddress.Error():                     {Code: checks.CodeNoAddress},
+		"no response within 5s":                         {Code: checks.CodeTimeout, Words: "5s"},
+		"no response within the timeout":                {Code: checks.CodeTimeout},
+		"the run reached its deadline":                  {Code: checks.CodeRunDeadline},
+		"the run was interrupted":                       {Code: checks.CodeInterrupted},
+		"this machine was too busy (x)":                 {Code: checks.CodeOverloaded, Words: "x"},
+		"this address did not respond to earlier tests": {Code: checks.CodeHostUnresponsive},
 		"boom":   {Code: checks.CodeOther, Words: "boom"},
 		"denied": {Code: checks.CodePermissionDenied},
 	}

@@ -39,7 +39,7 @@ type Finding struct {
 	Status Status
 	// Message is one sentence that starts in lower case and has no full stop.
 	Message Text
-	// Reason is the message without its prefix "could not check: ". Only [Check.CouldNotCheck] sets it.
+	// Reason is the message without its prefix "not checked because ". Only [Check.CouldNotCheck] sets it.
 	Reason Text
 	// ErrorCode classifies the probe error that an unknown finding gives as its reason; see [Check.Unknown].
 	ErrorCode ErrorCode
@@ -165,10 +165,12 @@ func (c *Check) Skip(basis Basis, target, format string, args ...any) Finding {
 }
 
 // Unknown returns a finding with the status Unknown, for a check that could not be decided.
-// The message gives the reason. If an argument is a [ProbeError], the finding carries its code.
+// The message gives the reason. If an argument is a [ProbeError], the finding carries its code, and the
+// message words it as a clause that can follow "because".
 func (c *Check) Unknown(basis Basis, target, format string, args ...any) Finding {
 	finding := c.newFinding(basis.Proof(), Unknown, target, format, args...)
-	finding.ErrorCode = findErrorCode(args)
+	finding.Message = finding.Message.mapArgs(wordErrorAsClause)
+	finding.ErrorCode = findErrorCode(finding.Message.args)
 	return finding
 }
 
@@ -176,12 +178,8 @@ func (c *Check) Unknown(basis Basis, target, format string, args ...any) Finding
 func findErrorCode(args []any) ErrorCode {
 	for _, arg := range args {
 		switch arg := arg.(type) {
-		case ProbeError:
+		case errorClause:
 			return arg.upgradedCode()
-		case *ProbeError:
-			if arg != nil {
-				return arg.upgradedCode()
-			}
 		case Text:
 			if code := findErrorCode(arg.args); code != "" {
 				return code
@@ -201,10 +199,11 @@ func (c *Check) UnknownFromProbe(basis Basis, target string) Finding {
 	return c.CouldNotCheck(basis, target, "%s", probeErr).WithAnswerSample(probeErr.Sample)
 }
 
-// CouldNotCheck returns an unknown finding whose message is "could not check: " and the given reason.
+// CouldNotCheck returns an unknown finding whose message is "not checked because " and the given reason.
+// The reason must be a clause, or a [ProbeError].
 func (c *Check) CouldNotCheck(basis Basis, target, format string, args ...any) Finding {
-	finding := c.Unknown(basis, target, "could not check: "+format, args...)
-	finding.Reason = Textf(format, args...)
+	finding := c.Unknown(basis, target, "not checked because "+format, args...)
+	finding.Reason = Textf(format, args...).mapArgs(wordErrorAsClause)
 	return finding
 }
 
@@ -217,7 +216,7 @@ func (c *Check) UnknownAddress(basis Basis, target, node string) Finding {
 // missingDataDefect returns a finding that reports a bug in a judge, which gave a verdict although the probe had
 // collected no data.
 func (c *Check) missingDataDefect(provenance Provenance, status Status, target string) Finding {
-	message := DefectMessage("%s reported %s without any probe data", c.ID, status)
+	message := DefectMessage("%s reported %s without any data", c.ID, status)
 	finding := c.newFinding(provenance, Unknown, target, "%s", message)
 	finding.Defect = true
 	return finding

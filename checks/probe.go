@@ -225,7 +225,7 @@ func validateTarget(key targetKey, params json.RawMessage, listed map[targetKey]
 	case len(key.name)+len(key.address) > maxTargetNameBytes:
 		return fmt.Errorf("the name is longer than %d bytes", maxTargetNameBytes)
 	case len(params) > maxProbeParamsBytes:
-		return fmt.Errorf("what is asked takes %d bytes, more than %d", len(params), maxProbeParamsBytes)
+		return fmt.Errorf("the parameters have %d bytes, more than %d", len(params), maxProbeParamsBytes)
 	}
 	return nil
 }

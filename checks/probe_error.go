@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"carbonio-check/internal/errortext"
 )
 
 // A ProbeError is the reason why a probe collected no data, or only part of it. The zero value means no error.
@@ -70,11 +72,29 @@ func (e ProbeError) String() string {
 	case CodeInterrupted:
 		return "the run was interrupted"
 	case CodeOverloaded:
-		return "this machine was too busy: " + cmp.Or(e.Words, "its own timers were late")
+		return errortext.Clause(strings.TrimSuffix("this machine was too busy: "+e.Words, ": "))
 	case CodeHostUnresponsive:
-		return "the probe was skipped because earlier probes of this address got no response"
+		return "this address did not respond to earlier tests"
 	}
 	return cmp.Or(e.Words, string(e.Code))
+}
+
+// An errorClause is a [ProbeError] that prints as a clause, such as "access to /etc/fstab was denied".
+type errorClause struct{ ProbeError }
+
+func (e errorClause) String() string { return errortext.Clause(e.ProbeError.String()) }
+
+// wordErrorAsClause converts an argument of a message to an errorClause if it is a probe error.
+func wordErrorAsClause(arg any) any {
+	switch arg := arg.(type) {
+	case ProbeError:
+		return errorClause{arg}
+	case *ProbeError:
+		if arg != nil {
+			return errorClause{*arg}
+		}
+	}
+	return arg
 }
 
 // ErrNotInEdition is returned by a probe of a feature that the installed edition lacks. The check is then skipped.

@@ -19,7 +19,7 @@ func TestTargetsAreBoundedAndUnique(t *testing.T) {
 	tests := map[string][]Target[string]{
 		"": {a, b},
 		"port a: a defect in carbonio-check, please report it: the target is listed twice": {a, b, a},
-		"port a: what is asked takes 1048578 bytes, more than 1048576":                     {{Name: "a", Ask: long}},
+		"port a: the parameters have 1048578 bytes, more than 1048576":                     {{Name: "a", Ask: long}},
 		"port " + long[:maxErrorDetailBytes] + "…: the name is longer than 4096 bytes":     {{Name: long}},
 	}
 

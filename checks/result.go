@@ -216,7 +216,7 @@ func decodeObservation(observation *Observation, params, data any) (hasData bool
 	}
 
 	if len(observation.Data) == 0 {
-		return false, cmp.Or(probeErr, ProbeError{Code: CodeDefect, Words: "the observation is empty"})
+		return false, cmp.Or(probeErr, ProbeError{Code: CodeDefect, Words: "the collected data is empty"})
 	}
 	if err := json.Unmarshal(observation.Data, data); err != nil {
 		return false, decodingError(err)
@@ -225,5 +225,5 @@ func decodeObservation(observation *Observation, params, data any) (hasData bool
 }
 
 func decodingError(err error) ProbeError {
-	return ProbeError{Code: CodeDefect, Words: fmt.Sprintf("unreadable observation: %v", err)}
+	return ProbeError{Code: CodeDefect, Words: fmt.Sprintf("the collected data is unreadable: %v", err)}
 }

@@ -377,7 +377,7 @@ func (p *fileParser) verifyTrailer(line []byte) {
 	case err != nil:
 		p.markNodeDamaged("the last line is unreadable")
 	case written.Observations != actual.Observations:
-		p.markNodeDamaged("the file was modified (the number of observations is %d, but %d were written)",
+		p.markNodeDamaged("the file was modified (the number of records is %d, but %d were written)",
 			actual.Observations, written.Observations)
 	case written.Digest != actual.Digest:
 		p.markNodeDamaged("the file was modified after it was written")
@@ -395,7 +395,7 @@ func (p *fileParser) rejectDuplicateObservations() {
 		key := newObservationKey(observation)
 		key.target.Node = "" // The name and address alone identify a target.
 		if found[key] {
-			p.markNodeDamaged("the file was modified (the probe %s %s appears twice)",
+			p.markNodeDamaged("the file was modified (the record %s %s appears twice)",
 				observation.Subject, observation.Target.Name)
 			return
 		}
@@ -407,7 +407,7 @@ func (p *fileParser) rejectDuplicateObservations() {
 // Truncation can damage only the last line of a file, so a bad line in the middle means that the file was modified.
 func (p *fileParser) rejectPrecedingBadLine() {
 	if p.state == nodeSectionAfterBadLine {
-		p.markNodeDamaged("a line is not a valid observation")
+		p.markNodeDamaged("a line is not a valid record")
 	}
 	p.state = nodeSectionOpen
 }
@@ -428,7 +428,7 @@ func (p *fileParser) parseObservation(line []byte) {
 	case p.targetCount > maxTargetsPerNode:
 		p.markNodeDamaged("the file exceeds the limit of %d targets", maxTargetsPerNode)
 	case normalizeNodeName(observation.Vantage) != run.Name():
-		p.markNodeDamaged("an observation from %q is mixed with those from %q", observation.Vantage, run.Name())
+		p.markNodeDamaged("a record from %q is mixed with those from %q", observation.Vantage, run.Name())
 	default:
 		observation.Vantage = run.Name()
 		observation.Target.Ask = p.shareParams(observation.Target.Ask)

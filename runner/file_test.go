@@ -134,13 +134,13 @@ func TestDamagedFileAffectsOnlyItsNode(t *testing.T) {
 		"cut before any":        {head, "the file is truncated", 0},
 		"cut within a line":     {head + lines[3] + lines[4][:20] + "\n", "the file is truncated", 1},
 		"cut, and no line end":  {head + lines[3] + lines[4][:20] + "«", "the file is truncated", 1},
-		"a line is missing":     {head + lines[4] + lines[5], "the number of observations is 1, but 2 were written", 0},
+		"a line is missing":     {head + lines[4] + lines[5], "the number of records is 1, but 2 were written", 0},
 		"a value was changed":   {strings.Replace(intact, `{"a":1}`, `{"a":2}`, 1), "modified after it was written", 0},
 		"the header changed":    {strings.Replace(intact, `"preinstall"`, `"health"`, 1), "modified after it was written", 0},
 		"a line is there twice": {head + lines[3] + lines[3] + lines[4] + lines[5], "appears twice", 0},
 		"cut, and a line twice": {head + lines[3] + lines[3], "appears twice", 0},
 		"another node's line":   {head + strings.Replace(lines[3], `"n1"`, `"n2"`, 1) + lines[5], "is mixed with", 0},
-		"garbage":               {head + "\x00\x01\n" + lines[5], "not a valid observation", 0},
+		"garbage":               {head + "\x00\x01\n" + lines[5], "not a valid record", 0},
 		"an unreadable end":     {head + lines[3] + lines[4] + `{"trailer":3}`, "last line is unreadable", 0},
 		"countless nodes": {
 			strings.Replace(intact, `{"a":1}`,
@@ -329,7 +329,7 @@ func TestUnplannedProbeIsUnknown(t *testing.T) {
 	tests := map[string]PlannedTargets{
 		"carbonio-check 0.2 did not run this check": {},
 		"nothing to check":                          {"m.look": {}},
-		"could not check: the observations of n1 are incomplete: the file is truncated (its last line is missing)": {"m.plan": {{Name: "look"}}},
+		"not checked because the data file of n1 is incomplete; the file is truncated (its last line is missing)": {"m.plan": {{Name: "look"}}},
 	}
 
 	for message, planned := range tests {
@@ -497,7 +497,7 @@ func TestNodeWithAnotherSetupIsUnknown(t *testing.T) {
 		}
 
 		assert.Equal(t, map[string]string{
-			"n1 unknown": "could not check: the observations of n1 cannot be used: " + test.want,
+			"n1 unknown": "not checked because the data file of n1 cannot be used (" + test.want + ")",
 			"n2 pass":    "seen",
 			"n3 pass":    "seen",
 		}, statuses, name)
@@ -575,7 +575,7 @@ func TestNodeObservedWithoutTheInventoryIsNotJudged(t *testing.T) {
 
 	assert.Len(t, run.Scope.Vantages, 1)
 	assert.True(t, run.Partial)
-	assert.Equal(t, []string{"n2 was observed without the inventory that the other nodes used, so its observations are ignored"}, run.Notes)
+	assert.Equal(t, []string{"n2 was observed without the inventory that the other nodes used, so its data is ignored"}, run.Notes)
 }
 
 func TestPlatformReleaseIsTheMajorityRelease(t *testing.T) {

@@ -81,9 +81,9 @@ func TestCheckWithoutFindingsNeverPasses(t *testing.T) {
 		{
 			[]checks.Observation{newObservation("", &checks.ProbeError{Code: checks.CodeOther, Words: "eof"})},
 			checks.Unknown,
-			"could not check: eof",
+			"not checked because an error occurred (eof)",
 		},
-		{[]checks.Observation{plan}, checks.Unknown, "could not check: no list"},
+		{[]checks.Observation{plan}, checks.Unknown, "not checked because an error occurred (no list)"},
 	}
 
 	for _, test := range tests {

@@ -71,7 +71,7 @@ func Merge(runs []Node) (MergedRun, error) {
 
 	for _, run := range runs {
 		if reason := reasonToExcludeRun(merged.Scope.Topology, run); reason != "" {
-			merged.Notes = append(merged.Notes, run.Name()+" "+reason+", so its observations are ignored")
+			merged.Notes = append(merged.Notes, run.Name()+" "+reason+", so its data is ignored")
 			merged.Partial = true
 			continue
 		}
@@ -338,9 +338,9 @@ func (m *MergedRun) addRun(run Node) {
 func (m *MergedRun) addMissingObservations(run Node) {
 	condition := "cannot be used"
 	if run.Cut {
-		condition = "are incomplete"
+		condition = "is incomplete"
 	}
-	explanation := "the observations of " + run.Name() + " " + condition + ": " + run.Fault
+	explanation := "the data file of " + run.Name() + " " + condition + ": " + run.Fault
 
 	present := map[observationKey]bool{}
 	for _, observation := range run.Observations {

@@ -277,7 +277,7 @@ func (o *probeRunner) runProbe(runCtx context.Context, probe scheduledProbe) pro
 		attempt.Data = nil
 		attempt.Unseen = &checks.ProbeError{
 			Code:  checks.CodeTooLarge,
-			Words: fmt.Sprintf("what was seen takes %d bytes, more than %d", len(output.JSON), MaxObservationBytes),
+			Words: fmt.Sprintf("the collected data has %d bytes, more than %d", len(output.JSON), MaxObservationBytes),
 		}
 	}
 

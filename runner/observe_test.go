@@ -203,7 +203,7 @@ func TestTargetsThatCannotBeListedAreUnknown(t *testing.T) {
 
 	findings := judgeModule(t, newModule(nil, newCheck("m.a", probe)), testScope, observations...)
 	assert.Equal(t, checks.Unknown, findings[0].Status)
-	assert.Equal(t, "could not check: no list", findings[0].Message.String())
+	assert.Equal(t, "not checked because an error occurred (no list)", findings[0].Message.String())
 }
 
 func TestUnencodableDataIsAProbeError(t *testing.T) {

@@ -72,7 +72,7 @@ func (o *probeRunner) discardIfTimersWereLate(observation *checks.Observation) {
 	observation.Data = nil
 	observation.Unseen = &checks.ProbeError{
 		Code:  checks.CodeOverloaded,
-		Words: fmt.Sprintf("its own timers were %v late", delay.Round(time.Millisecond)),
+		Words: fmt.Sprintf("delayed by %v", delay.Round(time.Millisecond)),
 	}
 }
 

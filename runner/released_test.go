@@ -52,7 +52,7 @@ func TestReadV1(t *testing.T) {
 
 	cut := readFile(t, string(text[:len(text)-20]))
 	assert.Empty(t, cut[0].Fault)
-	assert.Equal(t, "a line is not a valid observation", cut[1].Fault)
+	assert.Equal(t, "a line is not a valid record", cut[1].Fault)
 	assert.False(t, cut[1].Cut, "the file has no plan, so the missing targets are unknown")
 }
 

@@ -50,12 +50,12 @@ func judgeDirectory(result directoryResult, directory outsideDirectory) checks.F
 
 	down := xslices.Filter(directory.Servers, func(server directoryServer) bool { return server.State != peer.Open })
 	if len(down) == 0 {
-		return directoryCheck.Pass(result, directory.Domain, "the outside directory of %s accepts connections", domains)
+		return directoryCheck.Pass(result, directory.Domain, "the external directory of %s accepts connections", domains)
 	}
 	faults := english.ListUpTo(xslices.Map(down, directoryServer.describeFault), maxNamedServers)
 
 	finding := directoryCheck.Fail(result, directory.Domain,
-		"the users of %s cannot log in because their outside directory is unreachable", domains)
+		"the users of %s cannot log in because their external directory is unreachable", domains)
 	for _, service := range []userservice.Service{userservice.Webmail, userservice.MailClients} {
 		effect := service.Degraded("the outside directory of some users is unreachable")
 		switch {
@@ -69,7 +69,8 @@ func judgeDirectory(result directoryResult, directory outsideDirectory) checks.F
 
 	if len(down) < len(directory.Servers) {
 		finding = directoryCheck.Warn(result, directory.Domain,
-			"the outside directory of %s is reachable on only %d of its %d servers", domains, len(directory.Servers)-len(down), len(directory.Servers)).
+			"only %d of the %d external directory servers of %s can be reached",
+			len(directory.Servers)-len(down), len(directory.Servers), domains).
 			Shows(finding.Effects...)
 		finding.MayBeConsequence = true
 	}

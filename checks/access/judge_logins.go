@@ -42,7 +42,7 @@ func warnOfLoginErrors(scope checks.Scope, result loginsResult, protocol clientP
 	node := result.Vantage
 	count := data.ByProtocol[protocol].RecentErrors
 
-	finding := clientsCheck.Warn(result, result.Target.Name, "the last %d IMAP logins failed because nginx reached no mailbox", count).
+	finding := clientsCheck.Warn(result, result.Target.Name, "the last %d IMAP logins failed because nginx could not reach a mailstore", count).
 		WithRemedy(checks.Fixf("Look in nginx's error log for the server that it could not reach.").
 			InspectHere("grep -E 'error|crit' %s | tail -n 5", nginxLogPath)).
 		CausedBy(mailboxCauses(scope, routeLookupPort, mailboxIMAPPort, mailboxIMAPSPort)...)

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 )
@@ -70,9 +71,9 @@ func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
 		return clientsCheck.Skip(result, target, "%s", describeOffers(data.Ports))
 	case len(faulty) == 0:
 		ports := xslices.Map(complete, func(port portOffer) string { return strconv.Itoa(port.Port) })
-		return clientsCheck.Pass(result, target, "%s offers TLS and a login on port %s", target, strings.Join(ports, " and "))
+		return clientsCheck.Pass(result, target, "%s offers TLS and a login on %s", target, english.Named("port", ports))
 	case undecided >= 0:
-		return clientsCheck.CouldNotCheck(result, target, "%s, but that may be on purpose, and the settings could not be read: %s",
+		return clientsCheck.Unknown(result, target, "%s, which may be intended; the settings could not be read because %s",
 			faulty[undecided].describe(), *faulty[undecided].SettingsError).
 			CausedBy(ldapQueryCauses(scope, node)...)
 	}
@@ -83,7 +84,7 @@ func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
 	}
 
 	info := protocols[protocol]
-	finding := clientsCheck.Fail(result, target, "%s fails for mail clients because %s", protocol, describeOffers(faulty)).
+	finding := clientsCheck.Fail(result, target, "mail clients cannot use %s because %s", protocol, describeOffers(faulty)).
 		Got("%s", describeOffers(data.Ports)).
 		Want("TLS and a login on each port").
 		WithRemedy(offerRemedy(protocol, faulty[0].FailedStep)).

@@ -73,7 +73,7 @@ func (j webmailJudge) judge() checks.Finding {
 		return j.skip(checks.Textf("users log in through single sign-on"))
 	}
 
-	return webmailCheck.Pass(j.result, j.node, "nginx on %s serves the login page and reaches a mailbox", j.node).
+	return webmailCheck.Pass(j.result, j.node, "nginx on %s serves the login page and can reach a mailstore", j.node).
 		Shows(j.through(userservice.Webmail.Works(j.result.At, "the login page and the mailbox respond")))
 }
 
@@ -120,8 +120,8 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 		return j.skip(checks.Textf("nginx is not configured for webmail"))
 	case j.data.ConfigError != nil && login.Status < http.StatusInternalServerError:
 		// Another port, the PROXY protocol or a rule could be the reason.
-		return webmailCheck.CouldNotCheck(j.result, j.node,
-			"nginx does not serve the login page to this node, and its configuration could not be read: %s", *j.data.ConfigError).
+		return webmailCheck.Unknown(j.result, j.node,
+			"nginx does not serve the login page to this node, and its configuration could not be read because %s", *j.data.ConfigError).
 			CausedBy(listenerCauses(j.scope, j.node, nginxUnit, port)...)
 
 	case login.Status == 0:
@@ -130,10 +130,10 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 			CausedBy(certificateCauses(nginxCertificatePath)...).
 			Shows(j.through(userservice.Webmail.Broken("the proxy does not answer")))
 	default:
-		finding = webmailCheck.Fail(j.result, j.node, "the login page returns %s", login.formatStatus()).
+		finding = webmailCheck.Fail(j.result, j.node, "the webmail login page returns %s", login.formatStatus()).
 			Got("%s", login.formatStatus()).
 			WithRemedy(loginPageRemedy(login.Status)).
-			Shows(j.through(userservice.Webmail.Broken("the login page returns %s", login.formatStatus())))
+			Shows(j.through(userservice.Webmail.Broken("the webmail login page returns %s", login.formatStatus())))
 	}
 
 	finding.Units = []string{nginxUnit}
@@ -177,18 +177,18 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 	var finding checks.Finding
 	switch {
 	case isGatewayError:
-		finding = webmailCheck.Fail(j.result, j.node, "webmail returns %s because nginx reaches no mailbox", mailbox.formatStatus()).
+		finding = webmailCheck.Fail(j.result, j.node, "webmail returns %s because nginx cannot reach a mailstore", mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).
 			WithRemedy(upstreamRemedy).
 			Shows(j.through(affect("the proxy reaches no mailbox (%s)", mailbox.formatStatus())))
 		finding.Units = []string{nginxUnit}
 	case mailbox.Status == 0:
-		finding = webmailCheck.Fail(j.result, j.node, "a request through nginx to the mailbox gets no response").
+		finding = webmailCheck.Fail(j.result, j.node, "webmail gets no response from the mailstore behind nginx").
 			Got("%s", mailbox.Contact).
 			WithRemedy(upstreamRemedy).
 			Shows(j.through(affect("the mailbox does not answer through the proxy")))
 	default:
-		finding = webmailCheck.Fail(j.result, j.node, "a request through nginx to the mailbox returns %s", mailbox.formatStatus()).
+		finding = webmailCheck.Fail(j.result, j.node, "a webmail request to the mailstore returns %s", mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).
 			WithRemedy(checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log on the mailstores.").
 				InspectHere("tail -n 20 %s", nginxLogPath)).

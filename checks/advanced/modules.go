@@ -254,8 +254,8 @@ func judgeStoppedModule(
 	case !isKnown:
 		return modulesCheck.Skip(result, target, "the %s module is not running, but it may be optional", module.Name)
 	case module.Licensed == nil:
-		return modulesCheck.CouldNotCheck(result, target, "the %s module is stopped, and its license status could "+
-			"not be read (%s)", module.Name, licenceErr).
+		return modulesCheck.Unknown(result, target, "the %s module is stopped, and its license status could "+
+			"not be read because %s", module.Name, licenceErr).
 			WithAnswerSample(licenceErr.Sample)
 	case !*module.Licensed:
 		return modulesCheck.Skip(result, target, "the %s module is not licensed", module.Name)

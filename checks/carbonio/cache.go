@@ -48,7 +48,7 @@ func (c *cachedAnswer) load(ctx context.Context, run func() (string, error)) (st
 	case c.lock <- struct{}{}:
 		defer func() { <-c.lock }()
 	case <-ctx.Done():
-		return "", fmt.Errorf("%s was waiting for another probe to finish the same command: %w", commandName, ctx.Err())
+		return "", fmt.Errorf("%s was waiting for another check to finish the same command: %w", commandName, ctx.Err())
 	}
 
 	if !c.isKnown {

@@ -138,7 +138,7 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 	case data.Barrier != nil && (data.KeyOwner == 1 || data.KeyReadErr.Code == checks.CodePermissionDenied):
 		return judgeAccessDenial(result, *data.Barrier)
 	case data.KeyReadErr != checks.ProbeError{}:
-		return keyCheck.Unknown(result, certFile, "could not read the private key: %s", data.KeyReadErr)
+		return keyCheck.Unknown(result, certFile, "could not read the private key because %s", data.KeyReadErr)
 
 	case data.KeyFormat == formatEncryptedKey:
 		return keyCheck.Fail(result, certFile, "the private key %s has a passphrase", keyFile).

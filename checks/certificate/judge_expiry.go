@@ -114,8 +114,12 @@ func judgeCarbonioCAExpiry(scope checks.Scope, basis checks.Basis, ca observedCe
 		return finding
 	}
 
-	finding.Message = checks.Textf(
-		"%s, so services that use certificates from this CA cannot trust each other", finding.Message)
+	consequence := "so the services that use it cannot trust each other"
+	if !ca.observedAt.Before(ca.From) && !ca.observedAt.After(ca.Until) {
+		consequence = "and the services that use it will then stop trusting each other"
+	}
+	finding.Message = checks.Textf("%s, %s", finding.Message, consequence)
+
 	if ca.observedAt.After(ca.Until) {
 		return finding.AsOutage()
 	}

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform/text"
 )
@@ -139,7 +140,7 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 			WithRemedy(checks.Fixf("Find out which format the file has, and convert it to PEM.").
 				InspectHere("file %s", name))
 	case file.ParseErr != "":
-		return pemCheck.Unknown(basis, name, "a certificate in %s cannot be read: %s", name, file.ParseErr)
+		return pemCheck.Unknown(basis, name, "a certificate in %s cannot be read because %s", name, errortext.Clause(file.ParseErr))
 	}
 	return pemCheck.Pass(basis, name, "%s is in PEM format", name)
 }

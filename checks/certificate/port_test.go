@@ -145,7 +145,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 		verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:25"])
 	assert.Equal(t, "skip node1.example.com:587 does not offer TLS",
 		verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:587"])
-	assert.Contains(t, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:465"], "unknown could not check: ")
+	assert.Contains(t, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:465"], "unknown not checked because ")
 
 	findings = judgeInstalledNode(t, platform.ComponentDirectory,
 		map[string]string{"389": serveTLS(t, dialoguesByPort["389"], renewed), "636": serveTLS(t, nil, old)}, files)
@@ -213,11 +213,11 @@ func TestOddTLS(t *testing.T) {
 		},
 		"a key of 16,384 bits": {
 			serve: serve(config(keyPair{cert: newHugeKeyCertificate(t), key: normal.key}, func(*tls.Config) {})),
-			want:  "unknown could not check",
+			want:  "unknown not checked because",
 		},
 		"no TLS at all": {
 			serve: func(conn net.Conn) { _, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") },
-			want:  "unknown could not check",
+			want:  "unknown not checked because",
 		},
 	}
 
@@ -256,7 +256,7 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 			port:      "25",
 			component: "mtaServers",
 			dialogue:  startTLSDialogue{{"", "421 4.3.2 too many connections\r\n"}},
-			want:      "unknown could not check: 421 \"4.3.2 too many connections\"",
+			want:      "unknown not checked because the server replied \"421 4.3.2 too many connections\"",
 		},
 		"SMTP, not now": {
 			port:      "25",
@@ -266,7 +266,7 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 				dialoguesByPort["25"][1],
 				{"STARTTLS\r\n", "454 not now\r\n"},
 			},
-			want: "unknown could not check: 454 \"not now\"",
+			want: "unknown not checked because the server replied \"454 not now\"",
 		},
 		"IMAP refuses": {
 			port:      "143",
@@ -278,7 +278,7 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 			port:      "110",
 			component: "proxyServers",
 			dialogue:  startTLSDialogue{{"", "SSH-2.0\r\n"}},
-			want:      "unknown could not check: the greeting does not begin with +OK",
+			want:      "unknown not checked because the greeting does not begin with +OK",
 		},
 		"LDAP refuses": {
 			port:      "389",
@@ -292,7 +292,7 @@ func TestServicesThatDoNotStartTLS(t *testing.T) {
 			port:      "389",
 			component: "masterDirectoryServers",
 			dialogue:  startTLSDialogue{{dialoguesByPort["389"][0][0], "HTTP/1.1 400\r\n"}},
-			want:      "unknown could not check: the response to StartTLS is not an LDAP message",
+			want:      "unknown not checked because the response to StartTLS is not an LDAP message",
 		},
 	}
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
 
@@ -23,7 +24,7 @@ func judgeClockState(node nodeClock) []checks.Finding {
 
 	var findings []checks.Finding
 	for _, check := range []*checks.Check{timeServiceCheck, synchronizedCheck, rtcCheck, timezoneCheck} {
-		findings = append(findings, check.CouldNotCheck(node.basis, node.name, "%s", node.machineErr))
+		findings = append(findings, check.CouldNotCheck(node.basis, node.name, "%s", errortext.Clause(node.machineErr)))
 	}
 	return findings
 }
@@ -79,7 +80,7 @@ func judgeSynchronized(node nodeClock) checks.Finding {
 	switch {
 	case machine.Kernel == nil && reported == "":
 		return synchronizedCheck.CouldNotCheck(node.basis, node.name,
-			"%s; %s", machine.ReadErrors["kernel"], machine.ReadErrors["timedatectl"])
+			"%s, and %s", machine.ReadErrors["kernel"], machine.ReadErrors["timedatectl"])
 	case node.isSynchronized():
 		return synchronizedCheck.Pass(node.basis, node.name, "the system clock is synchronized")
 	case judgeTimeService(node).Status == checks.Warn && len(machine.Services) == 0:

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/xslices"
 )
 
@@ -34,10 +35,10 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 	limit := l.warn
 	switch {
 	case minOffset > l.fail:
-		finding = offsetCheck.Fail(basis, node.name, "the clock is %s, but the allowed difference is %s", description, l.fail)
+		finding = offsetCheck.Fail(basis, node.name, "the clock is %s, but the allowed difference is %s", description, amount.Period(l.fail))
 		limit = l.fail
 	case minOffset > l.warn:
-		finding = offsetCheck.Warn(basis, node.name, "the clock is %s, but the allowed difference is %s", description, l.warn)
+		finding = offsetCheck.Warn(basis, node.name, "the clock is %s, but the allowed difference is %s", description, amount.Period(l.warn))
 	case reply.Offset.Abs() > l.warn:
 		return offsetCheck.Unknown(basis, node.name,
 			"%s took %v to respond, which is too slow for an accurate measurement",
@@ -128,7 +129,7 @@ func (l offsetLimits) reliesOnUnconfirmedServer(node nodeClock, nodes []nodeCloc
 func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeClock, nodes []nodeClock) checks.Finding {
 	server := node.trusted[0]
 	finding.Message = checks.Textf("the clock and its only time server, %s, are %v apart, and either one may be wrong",
-		server.Node(), roundDuration(server.Best.Offset.Abs()))
+		server.Node(), amount.Period(roundDuration(server.Best.Offset.Abs())))
 
 	compare := checks.Fixf("Compare the clock with a reliable time source.").InspectHere("date -u")
 	if i := slices.IndexFunc(nodes, l.hasAccurateClock); i >= 0 {
@@ -174,9 +175,9 @@ func formatOffset(offset time.Duration) checks.Amount {
 	case magnitude == 0:
 		return "accurate to 0.1ms"
 	case offset > 0:
-		return checks.Amount(fmt.Sprintf("%v slow", magnitude))
+		return checks.Amount(fmt.Sprintf("%v slow", amount.Period(magnitude)))
 	}
-	return checks.Amount(fmt.Sprintf("%v fast", magnitude))
+	return checks.Amount(fmt.Sprintf("%v fast", amount.Period(magnitude)))
 }
 
 // smallestShownOffset is the resolution of the durations in messages.

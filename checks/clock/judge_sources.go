@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 )
@@ -88,7 +89,7 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 
 	switch {
 	case node.machineErr != "":
-		return timeSourcesCheck.CouldNotCheck(node.basis, node.name, "%s", node.machineErr)
+		return timeSourcesCheck.CouldNotCheck(node.basis, node.name, "%s", errortext.Clause(node.machineErr))
 	case node.usesHostClock():
 		return timeSourcesCheck.Skip(node.basis, node.name,
 			"this container (%s) uses the clock of its host, so the time servers must be configured on the host",
@@ -111,7 +112,7 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 	case len(usable) > 0:
 		basis := checks.Combine(node.basis, checks.Combine(node.servers...).AcceptPartial())
 		return timeSourcesCheck.Pass(basis, node.name,
-			"%d of %s responded: %s", len(usable), checks.CountOf(len(node.servers), "time server"),
+			"%d of %s responded (%s)", len(usable), checks.CountOf(len(node.servers), "time server"),
 			strings.Join(usable, ", "))
 	case unusableCount < len(node.servers), len(node.servers) == 0:
 		return timeSourcesCheck.Unknown(node.basis, node.name,
@@ -123,7 +124,7 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 			WithRemedy(node.addServerRemedy())
 	}
 
-	return timeSourcesCheck.Fail(node.basis, node.name, "no time server in %s is usable: %s",
+	return timeSourcesCheck.Fail(node.basis, node.name, "no time server in %s is usable (%s)",
 		config.File, strings.Join(cluster.NodeNames(node.servers), ", ")).
 		WithRemedy(node.addServerRemedy())
 }
@@ -231,7 +232,7 @@ func (s timeServerResult) unusableReason() checks.Text {
 
 	switch {
 	case s.ResolveErr != "":
-		return checks.Textf("its name does not resolve: %s", s.ResolveErr)
+		return checks.Textf("its name does not resolve%s", errortext.LookupSuffix(s.ResolveErr))
 	case reply == nil:
 		return checks.Textf("it %s", s.Contact)
 	case reply.Stratum == 0:

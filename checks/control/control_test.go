@@ -203,7 +203,7 @@ func TestVisits(t *testing.T) {
 	findings := checkstest.ObserveAndJudge(t, Module, scope, healthyControlNode().host())
 	require.Contains(t, summarizeFindings(findings), "pass control.nodes mbox1.example.com")
 	require.Contains(t, summarizeFindings(findings), "unknown control.nodes mbox2.example.com")
-	require.Contains(t, checkstest.RenderFindings(findings), "could not check: ssh: Connection refused")
+	require.Contains(t, checkstest.RenderFindings(findings), "not checked because the SSH connection failed (Connection refused)")
 }
 
 // After a fleet run, ssh is not tried on nodes with a known outcome, or on nodes that Ansible did not visit.

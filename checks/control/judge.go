@@ -197,7 +197,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 			Want("Ansible is installed, or its virtual environment is activated").
 			WithRemedy(reinstall)
 	case m.VersionErr.Code != "":
-		return ansibleCheck.Unknown(m, m.Vantage, "could not determine the version of %s: %s", m.Program, m.VersionErr)
+		return ansibleCheck.Unknown(m, m.Vantage, "could not determine the version of %s because %s", m.Program, m.VersionErr)
 	case coreVersion == "":
 		return ansibleCheck.Unknown(m, m.Vantage,
 			"could not determine the version of %s because %s does not report it", m.Program, ansible.Interpreter)

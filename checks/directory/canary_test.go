@@ -130,7 +130,7 @@ func TestCanaryNotEverybodyAsked(t *testing.T) {
 	findings := l.runCanary(t, generousTimeout)
 	require.Contains(t, renderFindingsOf(findings, canaryCheck)[0],
 		"unknown "+firstMaster+": could not check whether the test entry written on "+firstMaster+" reached "+secondMaster+
-			": the server refuses connections")
+			" because the server refuses connections")
 	require.Contains(t, renderFindingsOf(findings, canaryCheck)[1], "unknown "+secondMaster+": the test entry could not be written")
 }
 

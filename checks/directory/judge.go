@@ -1,12 +1,14 @@
 package directory
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/amount"
 	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -146,6 +148,14 @@ func (d directoryState) unknownForServer(
 // formatNodes returns the node names of the members, separated by commas.
 func formatNodes[M cluster.Member](members []M) string {
 	return strings.Join(cluster.NodeNames(members), ", ")
+}
+
+// roundLag returns a replication lag in whole seconds, or in whole minutes if it is too long to read as seconds.
+func roundLag(lag time.Duration) fmt.Stringer {
+	if lag >= 10*time.Minute {
+		return amount.Age(lag)
+	}
+	return amount.Period(lag.Round(time.Second))
 }
 
 // roundToTenthOfSecond returns the duration rounded to a tenth of a second.

@@ -50,17 +50,17 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	case server.Replica && len(providers) == 0 && mayHaveUnknownMaster:
 		return unknownServerList(d.scope, syncAgreementsCheck, d, node)
 	case server.Replica && len(providers) == 0:
-		return syncAgreementsCheck.Fail(d, node, "%s does not replicate from any master", node).
+		return syncAgreementsCheck.Fail(d, node, "LDAP on %s does not replicate from any master", node).
 			Want("a replication agreement with a master").
 			WithRemedy(d.startReplicationRemedy(server, masters))
 	case server.isMaster() && len(missing) > 0:
-		return syncAgreementsCheck.Fail(d, node, "%s does not replicate from %s", node, formatNodes(missing)).
+		return syncAgreementsCheck.Fail(d, node, "LDAP on %s does not replicate from %s", node, formatNodes(missing)).
 			Want("a replication agreement with every other master").
 			WithRemedy(d.startReplicationRemedy(server, missing))
 	case duplicateRID != "":
 		remedy := checks.Fixf("Give one of the two replication agreements an unused replica ID (rid).").
 			RunOn(node, "%s", changeAgreementCommand("-u", duplicateRID, shell.Commandf("-r %d", config.unusedRIDs(1)[0])))
-		return syncAgreementsCheck.Fail(d, node, "%s has two replication agreements with the same replica ID (rid %s)", node, duplicateRID).
+		return syncAgreementsCheck.Fail(d, node, "%s has two LDAP replication agreements with the same replica ID (rid %s)", node, duplicateRID).
 			Want("a unique rid for each agreement").
 			WithRemedy(remedy)
 	case server.isMaster() && !config.MultiMaster:
@@ -68,7 +68,7 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 			"Allow %s to accept changes. Enter the LDAP root password when prompted.", node),
 			node, replaceAttributeLDIF(mainDatabaseDN, "olcMirrorMode", "TRUE"))
 		return syncAgreementsCheck.Fail(d, node,
-			"%s does not accept changes, because olcMirrorMode is not set", node).
+			"LDAP on %s does not accept changes, because olcMirrorMode is not set", node).
 			Want("olcMirrorMode: TRUE").
 			WithRemedy(remedy)
 	case mayHaveUnknownMaster:

@@ -54,7 +54,7 @@ func judgeCanaryWrite(result canaryResult, write canaryWrite) checks.Finding {
 			CausedBy(writableCheck.Ref(node), syncAgreementsCheck.Ref(node)).
 			CausedBy(outOfSpaceCauses(node)...)
 	case isProbeErrorSet(write.WriteError):
-		return canaryCheck.Unknown(result, node, "the test entry could not be written on %s: %s", node, write.WriteError)
+		return canaryCheck.Unknown(result, node, "the test entry could not be written on %s because %s", node, write.WriteError)
 	case len(write.Arrivals) == 0:
 		return canaryCheck.Skip(result, node, "there is no other server to replicate to")
 	}
@@ -104,7 +104,7 @@ func judgeCanaryArrivals(
 			WithRemedy(checks.Fixf("Repeat the test when LDAP is less busy.").Run("carbonio-check directory --canary"))
 
 	case len(missed) > 0:
-		finding := canaryCheck.Fail(result, node, "the test entry written on %s did not reach %s within %s",
+		finding := canaryCheck.Fail(result, node, "the LDAP test entry written on %s did not reach %s within %s",
 			node, formatNodes(missed), roundToTenthOfSecond(write.Waited))
 		finding = cluster.CausedByMembers(finding, syncAgreementsCheck, missed)
 		finding = cluster.CausedByMembers(finding, replicationLinksCheck, missed)
@@ -118,7 +118,7 @@ func judgeCanaryArrivals(
 	case len(arrivals.Unseen) > 0:
 		first := arrivals.Unseen[0]
 		finding := canaryCheck.Unknown(result, node,
-			"could not check whether the test entry written on %s reached %s: %s", node, first.Name, first.QueryError)
+			"could not check whether the test entry written on %s reached %s because %s", node, first.Name, first.QueryError)
 		return cluster.CausedByMembers(finding, reachableCheck, arrivals.Unseen)
 	}
 

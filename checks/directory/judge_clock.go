@@ -18,7 +18,8 @@ func (d directoryState) judgeFutureCSNs() checks.Finding {
 	if len(readable) == 0 {
 		first := d.Members[0]
 		unknown := futureCSNCheck.Unknown(d, directoryTarget,
-			"the latest change could not be read from any server: %s", first.reasonForMissingData(first.Last.CSNError))
+			"no LDAP server reported its latest change (for %s, %s)",
+			first.Name, first.reasonForMissingData(first.Last.CSNError))
 		return cluster.CausedByMembers(unknown, reachableCheck, d.Members)
 	}
 	if xslices.All(readable, func(server *serverState) bool { return len(server.Last.CSNs) == 0 }) {
@@ -91,7 +92,7 @@ func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverSta
 	}
 
 	return futureCSNCheck.Fail(d, directoryTarget,
-		"the latest change from server ID %s is dated in the future, so other servers ignore that master's new "+
+		"the latest LDAP change from server ID %s is dated in the future, so other servers ignore that master's new "+
 			"changes until that date",
 		strings.Join(ids, ", ")).
 		Got("%s", evidence).

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -20,7 +21,7 @@ func judgeContents(scope checks.Scope, result contentsResult) checks.Finding {
 	}
 	if master, failed := comparison.findMaster(masterContents.hasLoginError); failed {
 		return contentsCheck.Unknown(result, directoryTarget,
-			"the entries on %s could not be read: %s", master.Name, master.LoginError).
+			"the LDAP entries on %s could not be read because %s", master.Name, master.LoginError).
 			CausedBy(reachableCheck.Ref(master.Name))
 	}
 
@@ -50,8 +51,8 @@ func judgeContents(scope checks.Scope, result contentsResult) checks.Finding {
 			amount.Period(minAge))
 	}
 
-	pass := contentsCheck.Pass(result, directoryTarget, "all %d masters have the same version of %s",
-		len(comparison.Masters), formatEntryCount(comparison.Compared))
+	pass := contentsCheck.Pass(result, directoryTarget, "%s masters have the same version of %s",
+		checks.Amount(english.All(len(comparison.Masters))), formatEntryCount(comparison.Compared))
 	return withRecentEntries(pass, comparison, minAge)
 }
 

@@ -74,7 +74,7 @@ func (d directoryState) judgeServerWithoutCSNs(server *serverState) checks.Findi
 			Want("a contextCSN for each master").
 			WithRemedy(showSyncreplLogRemedy(node))
 	case server.hasNeverSynced():
-		return csnCheck.Fail(d, node, "%s has no contextCSN, so it has never received replicated data", node).
+		return csnCheck.Fail(d, node, "LDAP on %s has never received replicated data (it has no contextCSN)", node).
 			Got("no contextCSN").
 			Want("a contextCSN for each master").
 			WithRemedy(diagnoseLinkRemedy(node)).
@@ -121,19 +121,19 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	switch {
 	case isStuck && diverged != nil:
 		finding = csnCheck.Fail(d, node,
-			"%s and %s have diverged, and each is still missing changes from the other after %s",
+			"the LDAP servers %s and %s have diverged, and each is still missing changes from the other after %s",
 			node, diverged.Name, roundToTenthOfSecond(waited))
 	case isStuck:
 		finding = csnCheck.Fail(d, node,
-			"%s is still missing changes from other servers after %s", node, roundToTenthOfSecond(waited))
+			"LDAP on %s is still missing changes from other servers after %s", node, roundToTenthOfSecond(waited))
 	case lag <= time.Duration(lagWarnSetting.Value(d.scope)):
 		finding = csnCheck.Pass(d, node, "%s is receiving changes, and is about %s behind", node,
 			roundToTenthOfSecond(max(lag, 100*time.Millisecond)))
 	case lag <= time.Duration(lagFailSetting.Value(d.scope)):
-		finding = csnCheck.Warn(d, node, "%s is receiving changes, but is %s behind", node, roundToTenthOfSecond(lag))
+		finding = csnCheck.Warn(d, node, "LDAP on %s is receiving changes, but is %s behind", node, roundLag(lag))
 		finding.MayBeConsequence = true
 	default:
-		finding = csnCheck.Fail(d, node, "%s is receiving changes, but is %s behind", node, roundToTenthOfSecond(lag))
+		finding = csnCheck.Fail(d, node, "LDAP on %s is receiving changes, but is %s behind", node, roundLag(lag))
 	}
 
 	finding = d.addLagDetails(finding, server, gaps).

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -80,9 +81,10 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 		server := uncounted[0]
 		reason := server.reasonForMissingData(server.LoginError, server.Last.MonitorError, server.Last.CSNError)
 		return entryCountCheck.Unknown(d, directoryTarget,
-			"the entries on %s could not be counted: %s", server.Name, reason)
+			"the LDAP entries on %s could not be counted because %s", server.Name, reason)
 	}
-	return entryCountCheck.Pass(d, directoryTarget, "all %d LDAP servers have the same number of entries", len(d.Members))
+	return entryCountCheck.Pass(d, directoryTarget, "%s LDAP servers have the same number of entries",
+		checks.Amount(english.All(len(d.Members))))
 }
 
 // describeMissingEntries returns a clause on which servers are missing entries. It uses the comparison of the masters'
@@ -96,7 +98,7 @@ func (d directoryState) describeMissingEntries(fullest *serverState, incomplete 
 	})
 	if !isExplained {
 		emptiest := slices.MinFunc(incomplete, compareByEntryCount)
-		return checks.Textf("%s has %s and %s has %d", emptiest.Name,
+		return checks.Textf("LDAP on %s has %s and %s has %d", emptiest.Name,
 			formatEntryCount(int(emptiest.approximateEntryCount())), fullest.Name, fullest.approximateEntryCount())
 	}
 

@@ -38,7 +38,7 @@ func (d directoryState) judgeLinksInMonitor(server *serverState) checks.Finding 
 		return unknownServerList(d.scope, replicationLinksCheck, d, server.Name)
 	}
 	if server.Config != nil && len(server.Config.Agreements) == 0 {
-		return replicationLinksCheck.Fail(d, server.Name, "%s has no replication connection", server.Name).
+		return replicationLinksCheck.Fail(d, server.Name, "%s has no LDAP replication connection", server.Name).
 			CausedBy(syncAgreementsCheck.Ref(server.Name))
 	}
 	return d.unknownForServer(replicationLinksCheck, server, newProbeError(
@@ -72,7 +72,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 	var finding checks.Finding
 	switch {
 	case len(broken) > 0:
-		finding = replicationLinksCheck.Fail(d, node, "the replication connection from %s to %s is down", node, strings.Join(broken, ", ")).
+		finding = replicationLinksCheck.Fail(d, node, "the LDAP replication connection from %s to %s is down", node, strings.Join(broken, ", ")).
 			WithRemedy(diagnoseLinkRemedy(node)).
 			CausedBy(causes...).
 			CausedBy(outOfSpaceCauses(node)...)
@@ -81,7 +81,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 		}
 	case len(neverStarted) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
-			"%s does not replicate from %s yet, because nothing has been written since the servers were set up",
+			"LDAP on %s does not replicate from %s yet, because nothing has been written since the servers were set up",
 			node, strings.Join(neverStarted, ", ")).
 			WithRemedy(runCanaryRemedy)
 	case len(refreshing) > 0:

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/safecmd"
 )
 
@@ -60,7 +61,7 @@ func judgePasswords(scope checks.Scope, result passwordsResult, states []directo
 		verdict = passwordsCheck.Warn
 	}
 	finding := verdict(result, node,
-		"LDAP rejects the %s stored on %s, so %s", strings.Join(data.Refused, ", "), node, account.impact).
+		"LDAP rejects the %s stored on %s, so %s", english.List(data.Refused), node, account.impact).
 		Got("invalid credentials (error 49) from %s", data.Master).
 		Want("a successful login")
 

@@ -25,7 +25,7 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 	}
 
 	if !server.hasValidServerID() {
-		return serverIDCheck.Fail(d, node, "%s has no valid server ID", node).
+		return serverIDCheck.Fail(d, node, "%s has no valid LDAP server ID", node).
 			Got("%s", strings.Join(server.Config.ServerIDs, ", ")).
 			Want("one unique olcServerID of 1 or higher").
 			WithRemedy(d.repairServerIDRemedy(server))
@@ -54,7 +54,7 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 // comes first in the inventory keeps the ID.
 func (d directoryState) reportDuplicateServerID(server, other *serverState, id string) checks.Finding {
 	finding := serverIDCheck.Fail(d, server.Name,
-		"%s and %s have the same server ID, so they ignore each other's changes", server.Name, other.Name).
+		"%s and %s have the same LDAP server ID, so they ignore each other's changes", server.Name, other.Name).
 		Got("%s", formatServerID(id)).
 		Want("a unique server ID for each master")
 

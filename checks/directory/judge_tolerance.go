@@ -120,7 +120,7 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 			"only one LDAP master accepts changes, so LDAP will become read-only if it fails")
 	case hasSpareReader == cluster.Unknown || hasEnoughWriters == cluster.Unknown:
 		return failureToleranceCheck.Unknown(d, directoryTarget,
-			"some LDAP servers could not be checked: %s", formatNodes(readers.Unseen))
+			"redundancy is unknown because LDAP on %s could not be checked", formatNodes(readers.Unseen))
 	}
 
 	spare := len(readers.Yes) - 1

@@ -45,7 +45,7 @@ func judgeReplicationTools(scope checks.Scope, result replicationToolsResult, is
 func judgeReplchk(result replicationToolsResult, data replicationToolsData, expected directorySnapshot) checks.Finding {
 	output := data.Replchk
 	if isProbeErrorSet(output.RunError) {
-		return replicationToolsCheck.Unknown(result, replchkTarget, "zmreplchk could not be run: %s", output.RunError)
+		return replicationToolsCheck.Unknown(result, replchkTarget, "zmreplchk could not be run because %s", output.RunError)
 	}
 	if output.FailureMessage != "" {
 		return replicationToolsCheck.Fail(result, replchkTarget, "zmreplchk could not query the servers").
@@ -104,7 +104,7 @@ func judgeReplchkCodes(
 
 	if len(failing) > 0 {
 		finding := replicationToolsCheck.Fail(result, replchkTarget,
-			"zmreplchk reports a problem with %s: %s", ldapURLHost(failing[0].URL), failing[0].statusText()).
+			"zmreplchk reports a problem with %s (%s)", ldapURLHost(failing[0].URL), failing[0].statusText()).
 			Want("Code: 0 Status: In Sync")
 		for _, status := range failing {
 			if server := expected.serverAtURL(status.URL); server != nil {
@@ -168,7 +168,7 @@ func judgeMMRTool(
 
 	switch {
 	case isProbeErrorSet(output.RunError):
-		return replicationToolsCheck.Unknown(result, mmrToolTarget, "zmldapmmrtool could not be run: %s", output.RunError)
+		return replicationToolsCheck.Unknown(result, mmrToolTarget, "zmldapmmrtool could not be run because %s", output.RunError)
 	case output.FailureMessage != "":
 		return replicationToolsCheck.Fail(result, mmrToolTarget, "zmldapmmrtool could not read the configuration").
 			Got("%s", output.FailureMessage)

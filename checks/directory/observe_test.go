@@ -384,7 +384,7 @@ func TestUnprobedServerIsUnknown(t *testing.T) {
 		},
 		"no descriptors": {
 			change: func(l *testPlatform) { l.dialError = &net.OpError{Op: "dial", Err: syscall.EMFILE} },
-			want:   "too busy: dial: too many open files",
+			want:   "too busy (too many open files)",
 		},
 	}
 

@@ -65,7 +65,7 @@ func TestJudgeCSN(t *testing.T) {
 			want: []string{
 				"pass a",
 				"pass b",
-				"fail c: c is still missing changes from other servers after 3s; compared to a: has no changes from server ID 2\n" +
+				"fail c: LDAP on c is still missing changes from other servers after 3s; compared to a: has no changes from server ID 2\n" +
 					"compared to b: has no changes from server ID 2",
 			},
 		},
@@ -78,7 +78,7 @@ func TestJudgeCSN(t *testing.T) {
 			want: []string{
 				"pass a",
 				"pass b",
-				"fail c: c is still missing changes from other servers after 3s; compared to a: -7.205s for server ID 2\n" +
+				"fail c: LDAP on c is still missing changes from other servers after 3s; compared to a: -7.205s for server ID 2\n" +
 					"compared to b: -7.205s for server ID 2",
 			},
 		},
@@ -88,9 +88,9 @@ func TestJudgeCSN(t *testing.T) {
 				serverWithCSNs("b", csn2, "20261122004840.000000Z#000000#001#000000"),
 			},
 			want: []string{
-				"fail a: a and b have diverged, and each is still missing changes from the other " +
+				"fail a: the LDAP servers a and b have diverged, and each is still missing changes from the other " +
 					"after 3s; compared to b: +17.149s for server ID 1, -7.205s for server ID 2",
-				"fail b: b and a have diverged, and each is still missing changes from the other " +
+				"fail b: the LDAP servers b and a have diverged, and each is still missing changes from the other " +
 					"after 3s; compared to a: -17.149s for server ID 1, +7.205s for server ID 2",
 			},
 		},
@@ -115,7 +115,7 @@ func TestJudgeCSN(t *testing.T) {
 		},
 		"not replicated": {
 			members: []*serverState{serverWithCSNs("a", csn1, csn2), serverWithCSNs("b")},
-			want:    []string{"pass a", "fail b: b has no contextCSN, so it has never received replicated data; "},
+			want:    []string{"pass a", "fail b: LDAP on b has never received replicated data (it has no contextCSN); "},
 		},
 		"nonsense": {
 			members: []*serverState{
@@ -185,7 +185,7 @@ func TestJudgeAgreements(t *testing.T) {
 		"all": {config: replicationConfig{Agreements: agreementsTo("b", "c"), MultiMaster: true}, want: "pass"},
 		"one missing": {
 			config: replicationConfig{Agreements: agreementsTo("b"), MultiMaster: true},
-			want:   "fail a does not replicate from c",
+			want:   "fail LDAP on a does not replicate from c",
 			remedy: "-r 101 -m ldap://c:389/",
 		},
 		"with itself": {
@@ -195,17 +195,17 @@ func TestJudgeAgreements(t *testing.T) {
 		},
 		"with a replica": {
 			config: replicationConfig{Agreements: agreementsTo("b", "r"), MultiMaster: true},
-			want:   "fail a does not replicate from c",
+			want:   "fail LDAP on a does not replicate from c",
 			remedy: "-r 102",
 		},
 		"two missing": {
 			config: replicationConfig{MultiMaster: true},
-			want:   "fail a does not replicate from b, c",
+			want:   "fail LDAP on a does not replicate from b, c",
 			remedy: "-r 100 -m ldap://b:389/' &&\nsu - zextras -c '/opt/zextras/libexec/zmldapenable-mmr -r 101 -m ldap://c:389/",
 		},
 		"twice": {
 			config: replicationConfig{Agreements: append(agreementsTo("b"), agreementsTo("c")...), MultiMaster: true},
-			want:   "fail a has two replication agreements with the same replica ID (rid 100)",
+			want:   "fail a has two LDAP replication agreements with the same replica ID (rid 100)",
 			remedy: "zmldapmmrtool -u -o 100 -r 101'",
 		},
 		"a trick": {
@@ -218,7 +218,7 @@ func TestJudgeAgreements(t *testing.T) {
 		},
 		"read only": {
 			config: replicationConfig{Agreements: agreementsTo("b", "c")},
-			want:   "fail a does not accept changes, because olcMirrorMode is not set",
+			want:   "fail LDAP on a does not accept changes, because olcMirrorMode is not set",
 			remedy: "olcMirrorMode: TRUE\n",
 		},
 	}

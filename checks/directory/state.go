@@ -55,7 +55,7 @@ func newDirectoryState(scope checks.Scope, result serversResult) directoryState 
 	snapshot.Members = slices.DeleteFunc(snapshot.Members, func(server *serverState) bool { return server == nil })
 
 	if len(snapshot.Members) == 0 {
-		emptyObservation := checks.ProbeError{Code: checks.CodeDefect, Words: "the observation lists no server"}
+		emptyObservation := checks.ProbeError{Code: checks.CodeDefect, Words: "the collected data lists no server"}
 		snapshot.Members = newServerStates(listLDAPServers(scope.Topology))
 		for _, server := range snapshot.Members {
 			server.LDAP.ProbeError = cmp.Or(result.ProbeError(), emptyObservation)

@@ -34,19 +34,19 @@ func TestEntries(t *testing.T) {
 	}{
 		"the same": {
 			members: []*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 9, &yes)},
-			want:    "pass all 2 LDAP servers",
+			want:    "pass both LDAP servers",
 		},
 		"one without the root": {
 			members: []*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 8, &no)},
-			want:    "pass all 2 LDAP servers",
+			want:    "pass both LDAP servers",
 		},
 		"one is lost": {
 			members: []*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 8, &yes)},
-			want:    "fail b has ",
+			want:    "fail LDAP on b has ",
 		},
 		"behind the root": {
 			members: []*serverState{serverWithEntries("a", 9, &no), serverWithEntries("b", 9, &yes)},
-			want:    "fail b has ",
+			want:    "fail LDAP on b has ",
 		},
 		"nobody knows": {
 			members: []*serverState{serverWithEntries("a", 9, nil), serverWithEntries("b", 8, nil)},
@@ -58,7 +58,7 @@ func TestEntries(t *testing.T) {
 		},
 		"two are lost": {
 			members: []*serverState{serverWithEntries("a", 10, nil), serverWithEntries("b", 8, nil)},
-			want:    "fail b has ",
+			want:    "fail LDAP on b has ",
 		},
 		"a placeholder": {
 			members: []*serverState{
@@ -150,25 +150,25 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(30, "001"), csnAt(50, "002")},
 				[]string{csnAt(40, "001"), csnAt(50, "002")}),
-			want: "warn b is receiving changes, but is 1m3s behind",
+			want: "warn LDAP on b is receiving changes, but is 63 seconds behind",
 		},
 		"by far too much": {
 			ahead: ahead(3600),
 			behind: moving("b", []string{csnAt(30, "001"), csnAt(50, "002")},
 				[]string{csnAt(40, "001"), csnAt(50, "002")}),
-			want: "fail b is receiving changes, but is 59m20s behind",
+			want: "fail LDAP on b is receiving changes, but is 59 minutes behind",
 		},
 		"standing still": {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(98, "001"), csnAt(50, "002")},
 				[]string{csnAt(98, "001"), csnAt(50, "002")}),
-			want: "fail b is still missing changes from other servers after 3s",
+			want: "fail LDAP on b is still missing changes from other servers after 3s",
 		},
 		"with others' changes": {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(90, "001"), csnAt(40, "002")},
 				[]string{csnAt(98, "001"), csnAt(40, "002")}),
-			want: "fail b is still missing changes from other servers after 3s",
+			want: "fail LDAP on b is still missing changes from other servers after 3s",
 		},
 		"what it lacked arrived": {
 			ahead: ahead(103),
@@ -370,7 +370,7 @@ func TestFuture(t *testing.T) {
 
 	finding := state.judgeFutureCSNs()
 	require.Equal(t, checks.Fail, finding.Status)
-	require.Contains(t, finding.Message.String(), "the latest change from server ID 2 is dated in the future")
+	require.Contains(t, finding.Message.String(), "the latest LDAP change from server ID 2 is dated in the future")
 	require.Contains(t, finding.Remedy.String(), "# on b\n")
 	require.NotContains(t, finding.Remedy.String(), "# on a\n")
 	require.Contains(t, finding.Remedy.String(), "olcServerID: 4\n", "an ID without changes")

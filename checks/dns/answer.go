@@ -11,7 +11,7 @@ import (
 )
 
 // A dnsAnswer is a question together with the server's reply, or with the reason why there was no reply.
-// If it holds neither a reply nor a reason, the probe ended before the server had time to reply.
+// If it holds neither a reply nor a reason, the check ended before the server had time to reply.
 type dnsAnswer struct {
 	dnsQuestion
 	// Rcode is the reply's response code, such as "NOERROR" or "NXDOMAIN". It is empty if there was no reply.
@@ -67,7 +67,7 @@ func (a dnsAnswer) describe() string {
 	case a.Rcode != "":
 		return a.Rcode
 	case !a.gotReplyOrFailure():
-		return "the probe ended before a reply arrived"
+		return "the check ended before a reply arrived"
 	}
 
 	failure := "the server " + a.Contact.String()

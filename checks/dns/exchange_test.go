@@ -297,7 +297,7 @@ func TestAskLateQuestion(t *testing.T) {
 	require.Equal(t, noResponseContact, answers[1].Contact)
 	require.Equal(t, "mail.example.com", answers[2].Name)
 	require.False(t, answers[2].gotReplyOrFailure())
-	require.Equal(t, "the probe ended before a reply arrived", answers[2].describe())
+	require.Equal(t, "the check ended before a reply arrived", answers[2].describe())
 }
 
 // If a reply is truncated and the server refuses TCP, the answer reports both facts.
@@ -348,7 +348,7 @@ func TestAskFollowsAndEnds(t *testing.T) {
 	}
 
 	require.Equal(t, []string{
-		"A silent.example.com: the probe ended before a reply arrived",
+		"A silent.example.com: the check ended before a reply arrived",
 		"MX example.com: 10 mail.example.com",
 		"A mail.example.com: 203.0.113.124",
 		"PTR 203.0.113.124: NXDOMAIN",

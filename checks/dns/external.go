@@ -80,7 +80,7 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 	servers := strings.Join(cluster.NodeNames(v.effectiveResolvers()), ", ")
 	first, _ := v.externalNames[0].Data()
 	describe := func(report findingConstructor, target, consequence string) checks.Finding {
-		return report(basis, target, "the resolver of %s (%s) fails for every external name%s", v.Vantage, servers, consequence).
+		return report(basis, target, "%s cannot resolve external names through %s%s", v.Vantage, servers, consequence).
 			Got("%s", evidence).
 			Want("an address").
 			WithRemedy(checks.Fixf("Fix DNS forwarding or recursion on %s, or use %s to configure another resolver.",

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -147,7 +149,7 @@ func (r resolverReply) aRecordProblem(configured string, actual []string) string
 	case r.timedOut():
 		return "does not resolve because the query times out, although other queries succeed"
 	case r.Rcode == "":
-		return "does not resolve: " + r.describe()
+		return "does not resolve because " + r.describe()
 	case !r.isConclusive():
 		return "does not resolve because the resolver returns " + r.Rcode
 	}
@@ -165,7 +167,7 @@ func (r resolverReply) aRecordProblem(configured string, actual []string) string
 	return "resolves to other addresses in addition to its own"
 }
 
-const foreignAddressProblem = "does not resolve to the address that the platform uses"
+const foreignAddressProblem = "resolves to an unexpected address"
 
 // describeARecordProblems returns the problems of a node's A record as one text.
 // It names the affected servers unless all resolvers that replied have the problem.
@@ -177,12 +179,12 @@ func (v probingNode) describeARecordProblems(
 	problems := slices.Sorted(maps.Keys(serversByProblem))
 	for i, problem := range problems {
 		if servers := serversByProblem[problem]; len(servers) < replyCount {
-			problems[i] += " on " + strings.Join(servers, ", ")
+			problems[i] += " according to " + english.List(servers)
 		} else if recordIsMissing && inHostsFile {
 			problems[i] += ", and is listed only in /etc/hosts"
 		}
 	}
-	return strings.Join(problems, "; ")
+	return strings.Join(problems, ", and ")
 }
 
 // hostsFileAddresses returns the node's IPv4 addresses in the probing node's /etc/hosts, and whether it is listed at
@@ -247,8 +249,8 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	case isAddress(node.Name):
 		return hostsFileAgreementCheck.Skip(basis, node.Name, "%s is an address, not a name", node.Name)
 	case !hostsFileRead:
-		reason := cmp.Or(v.hostsFile.ProbeError().String(), "the file was not probed")
-		return hostsFileAgreementCheck.Unknown(basis, node.Name, "could not read /etc/hosts: %s", reason)
+		reason := errortext.Clause(cmp.Or(v.hostsFile.ProbeError().String(), "the file was not collected"))
+		return hostsFileAgreementCheck.Unknown(basis, node.Name, "could not compare /etc/hosts with DNS because %s", reason)
 	case len(listed) == 0:
 		return hostsFileAgreementCheck.Skip(basis, node.Name, "%s has no IPv4 address in /etc/hosts", node.Name)
 	case len(replies) == 0:

@@ -244,7 +244,7 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 				"are using the wrong resolvers.")
 		} else {
 			finding = report(gap.basis, gap.findingTarget(),
-				"the %s records of %d of the %d nodes cannot be looked up: %s",
+				"the %s records of %d of the %d nodes cannot be looked up (%s)",
 				recordType, len(gap.nodeIndexes), len(j.expected), gap.failureReason).
 				Got("%s from %s", gap.failureReason, gap.servers)
 			remedy = checks.Fixf("Configure the resolvers to serve the zone with these records, or to forward queries " +

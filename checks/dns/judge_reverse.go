@@ -310,7 +310,7 @@ func (e expectedPTR) judgeWrongReply(basis checks.Provenance, address string, re
 		remedy := checks.Fixf("Find out why %s gets no answer from the reverse zone's authoritative server.", reply.server).
 			InspectHere("%s", lookupCommand("PTR", address))
 		return reverseLookupCheck.Warn(basis, e.target,
-			"the PTR record of %s (%s) cannot be looked up: %s", address, owner, reply.describe()).
+			"the PTR lookup for %s (%s) fails with the error %q", address, owner, reply.describe()).
 			WithRemedy(remedy)
 
 	case len(reply.Values) == 0:

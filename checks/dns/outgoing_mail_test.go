@@ -173,7 +173,7 @@ func TestDKIM(t *testing.T) {
 			status:   checks.Unknown,
 			message:  "did not return the domain",
 		},
-		"no prov": {provText: "-", status: checks.Unknown, message: "could not check"},
+		"no prov": {provText: "-", status: checks.Unknown, message: "not checked because"},
 	}
 
 	for name, test := range tests {

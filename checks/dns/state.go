@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -258,7 +259,8 @@ func (v probingNode) unansweredFinding(check *checks.Check, target string, q dns
 	finding := check.Unknown(checks.Combine(v.Members...), target, "no resolver answers the query for %s", subject)
 
 	if !v.wasQueried(q) && slices.ContainsFunc(v.Members, func(r resolverState) bool { return r.responds == cluster.Yes }) {
-		finding.Message = checks.Textf("this node did not query %s; give observe the same --domain and configuration", subject)
+		finding.Message = checks.Textf(
+			"this node did not query %s; collect its data again with the same --domain and configuration", subject)
 		// A node queries the addresses that it knows for its peers, which differ from the platform's if its /etc/hosts is wrong.
 		if q.Type == "PTR" && q.Name != v.setup.stated.PublicAddress {
 			finding.Message = checks.Textf("this node did not query %s", subject)
@@ -277,7 +279,7 @@ func (v probingNode) unansweredFinding(check *checks.Check, target string, q dns
 	for _, resolver := range v.Members {
 		finding = finding.CausedBy(resolversCheck.Ref(resolver.Target.Name))
 		if !resolver.probeCompleted() {
-			finding.Message = checks.Textf("%s could not be looked up: %s", subject, resolver.ProbeError())
+			finding.Message = checks.Textf("%s could not be looked up because %s", subject, errortext.Clause(resolver.ProbeError().String()))
 		}
 	}
 	return finding

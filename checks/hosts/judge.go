@@ -203,6 +203,6 @@ func (f nodeHostsFile) problemsOrPass(
 	slices.SortStableFunc(problems, func(a, b checks.Finding) int { return cmp.Compare(a.Status, b.Status) })
 
 	report := chooseFailOrWarn(check, problems[maxFindingsPerCheck].Status == checks.Fail)
-	summary := report(f, hostsPath+" (others)", "the file has more problems (%d not shown)", omitted)
+	summary := report(f, hostsPath+" (others)", "/etc/hosts has more problems (%d not shown)", omitted)
 	return append(slices.Clip(problems[:maxFindingsPerCheck]), summary)
 }

@@ -54,7 +54,7 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 			return fmt.Sprintf("%s on %s", address, formatList(vantagesByAddress[address]))
 		})
 		finding := crossNodeAgreementCheck.Fail(basis, node.Name,
-			"the nodes have different addresses for %s: %s", node.Name, formatList(addresses)).
+			"the nodes have different addresses for %s in /etc/hosts (%s)", node.Name, formatList(addresses)).
 			Got("%s", strings.Join(evidence, "\n"))
 
 		var remedy checks.Remedy

@@ -64,7 +64,7 @@ func (f nodeHostsFile) judgeAmbiguousNames() []checks.Finding {
 
 		report := chooseFailOrWarn(duplicatesCheck, f.isNodeName(name))
 		finding := report(f, truncateText(name),
-			"%s has %d addresses: %s", truncateText(name), len(addresses), formatList(addresses)).
+			"%s has %d addresses in /etc/hosts (%s)", truncateText(name), len(addresses), formatList(addresses)).
 			Got("%s", strings.Join(locations, ", ")).
 			Want("only one of these lines").
 			WithRemedy(checks.Fixf("In /etc/hosts, remove the name %s from all lines but one.", name))
@@ -121,7 +121,7 @@ func (f nodeHostsFile) judgeSharedAddresses() []checks.Finding {
 			// has the wrong address.
 			causes := xslices.Map(nodes, nodeEntriesCheck.Ref)
 			findings = append(findings, duplicatesCheck.Fail(f, address.String(),
-				"the address %s is assigned to %d nodes: %s", address, len(nodes), formatList(nodes)).
+				"/etc/hosts assigns the address %s to %d nodes (%s)", address, len(nodes), formatList(nodes)).
 				WithRemedy(manualEditRemedy(nodeLine)).
 				CausedBy(causes...))
 		} else if firstLine.Line != nodeLine.Line {

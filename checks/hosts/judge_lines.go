@@ -36,10 +36,10 @@ func (f nodeHostsFile) judgeSyntax() []checks.Finding {
 }
 
 var syntaxProblemMessages = map[string]string{
-	platform.HostsProblemReversed:   "the system ignores this line because the name comes before the address",
-	platform.HostsProblemNotAddress: "the system ignores this line because it does not start with an address",
-	platform.HostsProblemNoName:     "the system ignores this line because there is no name after the address",
-	platform.HostsProblemBadName:    "a name on this line is not a valid host name, so it cannot be resolved",
+	platform.HostsProblemReversed:   "the system ignores a line in /etc/hosts because the name comes before the address",
+	platform.HostsProblemNotAddress: "the system ignores a line in /etc/hosts because it does not start with an address",
+	platform.HostsProblemNoName:     "the system ignores a line in /etc/hosts because there is no name after the address",
+	platform.HostsProblemBadName:    "a name in /etc/hosts is not a valid host name, so it cannot be resolved",
 }
 
 // judgeMalformedLine returns a failure if a malformed line of /etc/hosts contains a node's name, or was clearly meant
@@ -123,7 +123,7 @@ func (f nodeHostsFile) localhostProblems(
 		addProblem(true, problem, "")
 	}
 	if len(counted) > 1 {
-		addProblem(playbookWantsOne, checks.Textf("%d lines contain localhost", len(counted)),
+		addProblem(playbookWantsOne, checks.Textf("%d lines in /etc/hosts contain localhost", len(counted)),
 			", but Carbonio's installer allows only one")
 	}
 	return serious, problems
@@ -146,7 +146,7 @@ func (f nodeHostsFile) judgeIPv6Line(line platform.HostsLine) checks.Finding {
 	hasLocalhost := lineHasName(line, "localhost")
 
 	report := chooseFailOrWarn(ipv6Check, nodeIndex >= 0 || hasLocalhost)
-	finding := report(f, lineLocation(line), "%s has the IPv6 address %s", truncateText(name), line.Address).
+	finding := report(f, lineLocation(line), "%s has the IPv6 address %s in /etc/hosts", truncateText(name), line.Address).
 		Got("%s", formatLines(line)).
 		Want("IPv4 addresses only")
 	finding = f.withCorrection(finding, f.dropIPv6(line, name))

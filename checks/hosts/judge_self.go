@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -100,8 +101,9 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 		return f.withCorrection(finding, f.replaceNodeLine(line, entry))
 
 	case f.machineError.Code != "" || len(f.Addresses) == 0:
-		reason := cmp.Or(f.machineError.String(), "no interface is up")
-		return ownHostnameCheck.Unknown(f, name, "could not check the line for %s: %s", name, reason).CausedBy(f.offlineCauses()...)
+		reason := errortext.Clause(cmp.Or(f.machineError.String(), "no interface is up"))
+		return ownHostnameCheck.Unknown(f, name, "could not check the /etc/hosts entry for %s because %s", name, reason).
+			CausedBy(f.offlineCauses()...)
 
 	case f.isRenamedAtBoot():
 		finding := ownHostnameCheck.Warn(f, name,

@@ -144,7 +144,7 @@ func TestAShortNameOfAnotherMachineIsNotWritten(t *testing.T) {
 func TestAShortNameWithTwoAddressesIsReported(t *testing.T) {
 	findings := rootCauses(t, localLine+nodeLines+"10.9.0.2 mbox1.example.net mbox1\n")
 	require.Len(t, findings, 1)
-	require.Equal(t, "mbox1 has 2 addresses: 10.0.0.2, 10.9.0.2", findings[0].Message.String())
+	require.Equal(t, "mbox1 has 2 addresses in /etc/hosts (10.0.0.2, 10.9.0.2)", findings[0].Message.String())
 }
 
 func TestNoLineIsWrittenWithoutAFullName(t *testing.T) {

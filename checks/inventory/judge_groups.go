@@ -91,7 +91,7 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 			target).
 			WithRemedy(l.renameGroupRemedy(misspelling, name)))
 	case required:
-		l.addFinding(groupsCheck.Fail(l, target, "%s is missing, so Carbonio's installer will stop", target).
+		l.addFinding(groupsCheck.Fail(l, target, "the inventory group %s is missing, so Carbonio's installer will stop", target).
 			WithRemedy(l.declareGroupRemedy(name)))
 	case name == string(platform.ComponentZooKeeper) && l.isRedundant() && l.usesKRaft():
 		l.addFinding(groupsCheck.Warn(l, target,

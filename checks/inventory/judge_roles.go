@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -54,7 +55,8 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 	case len(leaders) == 0:
 		problem = fmt.Sprintf("no host in %s has the role %s", target, leaderRole)
 	case len(leaders) > 1:
-		problem = fmt.Sprintf("%d hosts in %s have the role %s, but only one host may have this role: %s", len(leaders), target, leaderRole, strings.Join(leaders, ", "))
+		problem = fmt.Sprintf("%d hosts in %s have the role %s (%s), but only one may have it",
+			len(leaders), target, leaderRole, english.List(leaders))
 	case leaders[0] != hosts[0]:
 		problem = fmt.Sprintf("the %s, %s, is not the first host in %s", leaderRole, leaders[0], target)
 	default:

@@ -1,12 +1,14 @@
 package kafka
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
 
@@ -20,7 +22,7 @@ func (c clusterState) judgeAdvertisedAddress(broker brokerState) checks.Finding 
 	case !broker.hasResponded():
 		return advertisedAddressCheck.UnknownFromProbe(broker, node)
 	case endpoint == nil:
-		return advertisedAddressCheck.Unknown(broker, node, "the broker on %s is missing from its own broker list", node)
+		return advertisedAddressCheck.Unknown(broker, node, "the Kafka broker on %s is missing from its own broker list", node)
 	}
 
 	finding := c.judgeEndpoint(broker, *endpoint)
@@ -29,14 +31,16 @@ func (c clusterState) judgeAdvertisedAddress(broker brokerState) checks.Finding 
 	}
 
 	// If the broker advertises the right name, the fault lies in how the probing node resolves it.
-	remedy := showNameResolutionRemedy(node)
-	if !endpoint.matchesNodeAndPort(node) {
-		remedy = advertiseOwnNameRemedy(node)
+	if endpoint.matchesNodeAndPort(node) {
+		return finding.
+			Got("%s", cmp.Or(strings.Join(broker.ResolvedAddresses, ", "), "no address")).
+			Want("the broker's address").
+			WithRemedy(showNameResolutionRemedy(node))
 	}
 	return finding.
 		Got("%s:%s", endpoint.Host, strconv.Itoa(int(endpoint.Port))).
 		Want("%s:%s", node, strconv.Itoa(brokerPort)).
-		WithRemedy(remedy)
+		WithRemedy(advertiseOwnNameRemedy(node))
 }
 
 // judgeEndpoint returns the verdict on a broker's advertised host and port, without a remedy.
@@ -47,23 +51,24 @@ func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint)
 	switch {
 	case isLocalhost(endpoint.Host):
 		return advertisedAddressCheck.Fail(broker, node,
-			"the broker on %s advertises %s, so clients try to connect to themselves", node, endpoint.Host)
+			"the Kafka broker on %s advertises %s, so clients try to connect to themselves", node, endpoint.Host)
 	case namesNode && !strings.EqualFold(namedNode.Name, node):
 		return advertisedAddressCheck.Fail(broker, node,
-			"the broker on %s advertises %s, which is a different node", node, namedNode.Name)
+			"the Kafka broker on %s advertises %s, which is a different node", node, namedNode.Name)
 	case endpoint.Port != brokerPort:
 		return advertisedAddressCheck.Fail(broker, node,
-			"the broker on %s advertises port %s, but Carbonio uses port 9092", node, strconv.Itoa(int(endpoint.Port)))
+			"the Kafka broker on %s advertises port %s, but Carbonio uses port 9092", node, strconv.Itoa(int(endpoint.Port)))
 	case broker.ResolveError != nil && broker.ResolveError.Code != checks.CodeOther:
 		return advertisedAddressCheck.Unknown(broker, node,
-			"could not check whether %s resolves on this node: %s", endpoint.Host, broker.ResolveError)
+			"could not check whether %s resolves on this node because %s", endpoint.Host, broker.ResolveError)
 	case broker.ResolveError != nil:
 		return advertisedAddressCheck.Fail(broker, node,
-			"the broker on %s advertises %s, which does not resolve on this node: %s", node, endpoint.Host, broker.ResolveError).
+			"the Kafka broker on %s advertises %s, which does not resolve on this node%s",
+			node, endpoint.Host, errortext.LookupSuffix(broker.ResolveError.String())).
 			CausedBy(checks.DNSForwardRef(node), checks.HostsEntryRef(node))
 	case !strings.EqualFold(broker.Vantage, node) && c.resolvesToLoopback(broker):
 		return advertisedAddressCheck.Fail(broker, node,
-			"the broker on %s advertises %s, which this node resolves to a loopback address", node, endpoint.Host).
+			"the Kafka broker on %s advertises %s, which this node resolves to a loopback address", node, endpoint.Host).
 			WithEvidence("resolves to", "%s", strings.Join(broker.ResolvedAddresses, ", ")).
 			CausedBy(checks.DNSForwardRef(node), checks.HostsEntryRef(node))
 	}
@@ -85,7 +90,7 @@ func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint broker
 		switch {
 		case !broker.resolvesElsewhere():
 			return advertisedAddressCheck.Pass(broker, node,
-				"the broker on %s advertises its own name, which this node resolves to %s", node, resolved)
+				"the Kafka broker on %s advertises its own name, which this node resolves to %s", node, resolved)
 		case addressIsGuess:
 			return advertisedAddressCheck.Unknown(broker, node,
 				"this node resolves %s to %s, but the broker was checked only at its ansible_host address, %s",
@@ -102,9 +107,9 @@ func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint broker
 	followersInSync := slices.ContainsFunc(ledPartitions, func(p partitionState) bool { return len(p.reportedISR) > 1 })
 	if broker.resolvesElsewhere() && !followersInSync && (len(ledPartitions) > 0 || !addressIsGuess) {
 		return advertisedAddressCheck.Fail(broker, node,
-			"the broker on %s directs clients to %s, but its address is %s", node, resolved, broker.Target.Address)
+			"the Kafka broker on %s directs clients to %s, but its address is %s", node, resolved, broker.Target.Address)
 	}
-	return advertisedAddressCheck.Warn(broker, node, "the broker on %s advertises %s instead of its fully qualified name", node, endpoint.Host)
+	return advertisedAddressCheck.Warn(broker, node, "the Kafka broker on %s advertises %s instead of its fully qualified name", node, endpoint.Host)
 }
 
 // isLocalhost reports whether host is "localhost", a loopback address or an unspecified address.

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
 
@@ -26,7 +27,7 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	case !broker.hasResponded():
 		return brokersCheck.UnknownFromProbe(broker, node)
 	case broker.ID < 0:
-		return brokersCheck.Unknown(broker, node, "the broker on %s responds but does not report its ID: %s", node, broker.ConfigError)
+		return brokersCheck.Unknown(broker, node, "the Kafka broker on %s responds, but its ID is unknown because %s", node, broker.ConfigError)
 	case c.isInOtherCluster(broker):
 		return c.judgeBrokerOfOtherCluster(broker)
 	}
@@ -34,7 +35,7 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	id := strconv.Itoa(int(broker.ID))
 	wantID := broker.Target.Ask.ID
 	if wantID != "" && id != wantID {
-		return brokersCheck.Fail(broker, node, "the broker on %s has ID %s, but ID %s is expected", node, id, wantID).
+		return brokersCheck.Fail(broker, node, "the Kafka broker on %s has ID %s, but ID %s is expected", node, id, wantID).
 			Got("%s", id).
 			Want("%s (%s)", wantID, c.expectedIDSource()).
 			WithRemedy(checks.Fixf("Check the broker's ID, which must be %s according to %s.", wantID, c.expectedIDSource()).
@@ -45,7 +46,7 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	if len(duplicates) > 0 {
 		remedy := checks.Fixf("Compare the broker IDs, which must be unique.")
 		finding := brokersCheck.Fail(broker, node,
-			"the broker on %s has ID %s, which is also used by %s", node, id, duplicates[0].Node()).
+			"the Kafka broker on %s has ID %s, which is also used by %s", node, id, duplicates[0].Node()).
 			Got("%s", id).
 			WithRemedy(cluster.RunOnMembers(remedy, append(duplicates, broker), showBrokerIDCommand).AsReadOnly())
 
@@ -56,19 +57,19 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	}
 
 	if c.isAlive(broker) == cluster.No {
-		finding := brokersCheck.Fail(broker, node, "the broker on %s responds, but the other brokers do not list it as alive", node).
+		finding := brokersCheck.Fail(broker, node, "the Kafka broker on %s responds, but the other brokers do not list it as alive", node).
 			Got("not listed by the others").
 			Want("listed by every broker").
 			WithRemedy(c.controllerConnectivityRemedy([]brokerState{broker}))
 		return c.markCutOffFromController(finding, node)
 	}
-	return brokersCheck.Pass(broker, node, "the broker on %s responds with ID %s", node, id)
+	return brokersCheck.Pass(broker, node, "the Kafka broker on %s responds with ID %s", node, id)
 }
 
 // judgeDownBroker returns the failure for a broker that returned no metadata.
 func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	node := broker.Node()
-	finding := brokersCheck.Fail(broker, node, "the broker on %s %s", node, broker.describeProblem()).
+	finding := brokersCheck.Fail(broker, node, "the Kafka broker on %s %s", node, broker.describeProblem()).
 		Want("a response on port 9092, without TLS or a login").
 		CausedBy(checks.PingRef(node))
 	finding = connection.MarkUnresponsive(finding, node, broker.Contact, brokerPort, controllerPort).CausedBy(dataDiskRef(node))
@@ -109,7 +110,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Finding {
 	node := broker.Node()
 	clusterID := c.responding[0].ClusterID
-	finding := brokersCheck.Fail(broker, node, "the broker on %s belongs to a different cluster than %s",
+	finding := brokersCheck.Fail(broker, node, "the Kafka broker on %s belongs to a different cluster than %s",
 		node, strings.Join(cluster.NodeNames(c.responding), ", ")).
 		Got("cluster %s", broker.ClusterID).
 		Want("cluster %s", clusterID)
@@ -145,7 +146,7 @@ func (b brokerState) describeProblem() string {
 	case len(b.RequiredSecurity) == 1:
 		return "requires " + b.RequiredSecurity[0] + " on port 9092"
 	}
-	return cmp.Or(b.Contact.String(), "responds but returns no cluster metadata: "+b.Contact.Words)
+	return cmp.Or(b.Contact.String(), "responds but returns no cluster metadata ("+errortext.Detail(b.Contact.Words)+")")
 }
 
 // judgeUnexpectedBrokers returns a warning if the cluster lists brokers that are not in the topology.

@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -9,15 +10,16 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
 // partitionProblemFormats holds, for each kind of partition problem, the format string of the message that states how
 // many partitions have it.
 var partitionProblemFormats = []string{
-	partitionUnderReplicated: "%d with replicas out of sync",
-	partitionUnwritable:      "%d with too few in-sync replicas to accept writes",
-	partitionLeaderless:      "%d without a leader",
+	partitionUnderReplicated: "%s replicas out of sync",
+	partitionUnwritable:      "%s too few in-sync replicas to accept writes",
+	partitionLeaderless:      "%s no leader",
 }
 
 // judgePartitions checks that every partition has a leader and all of its replicas in sync.
@@ -32,7 +34,7 @@ func (c clusterState) judgePartitions() checks.Finding {
 		return addOfflineLogDirs(c.reportUnhealthyPartitions(unhealthy), withOfflineDirs)
 	case len(withOfflineDirs) > 0:
 		finding := partitionsCheck.Fail(c, clusterTarget,
-			"log directories are offline on %s", strings.Join(cluster.NodeNames(withOfflineDirs), ", "))
+			"Kafka log directories are offline on %s", strings.Join(cluster.NodeNames(withOfflineDirs), ", "))
 		return addOfflineLogDirs(finding, withOfflineDirs)
 	case len(maybeMoving) > 0:
 		return partitionsCheck.Warn(c, clusterTarget,
@@ -54,17 +56,25 @@ func (c clusterState) judgePartitions() checks.Finding {
 		"every partition has a leader, and all replicas are in sync (%s checked)", checks.CountOf(len(c.partitions), "partition"))
 }
 
+// partitionsHave returns the start of a clause about n partitions, such as "2 of 18 partitions have".
+func (c clusterState) partitionsHave(n int) checks.Amount {
+	if len(c.partitions) == 1 {
+		return "the only partition has"
+	}
+	return checks.Amount(fmt.Sprintf("%d of %d partitions %s", n, len(c.partitions), english.ByCount(n, "has", "have")))
+}
+
 // reportUnhealthyPartitions returns the failure that counts the partitions in each unhealthy condition, worst first.
 func (c clusterState) reportUnhealthyPartitions(unhealthy []partitionState) checks.Finding {
 	var problems []checks.Text
 	for health := partitionLeaderless; health > partitionHealthy; health-- {
 		affected := xslices.Filter(unhealthy, func(p partitionState) bool { return p.health() == health })
 		if len(affected) > 0 {
-			problems = append(problems, checks.Textf(partitionProblemFormats[health], len(affected)))
+			problems = append(problems, checks.Textf(partitionProblemFormats[health], c.partitionsHave(len(affected))))
 		}
 	}
 	finding := partitionsCheck.Fail(c, clusterTarget,
-		"Kafka has problems in %d of %s: %s", len(unhealthy), checks.CountOf(len(c.partitions), "partition"), checks.JoinTexts(problems, ", ")).
+		"in Kafka, %s", checks.JoinTexts(problems, "; ")).
 		Got("%s", formatTopicCounts(unhealthy)).
 		Want("every replica in sync")
 
@@ -214,7 +224,7 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		}
 
 		return replicationFactorCheck.Fail(c, clusterTarget,
-			"Kafka keeps only one copy of %d of its %s, but two are expected", len(unreplicated), checks.CountOf(len(c.partitions), "partition")).
+			"in Kafka, %s only one copy, but two are expected", c.partitionsHave(len(unreplicated))).
 			Got("%s", formatTopicCounts(unreplicated)).
 			Want("%d copies", carbonioReplicationFactor).
 			WithRemedy(remedy)
@@ -259,7 +269,7 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 	unwritable := xslices.Filter(logPartitions, func(p partitionState) bool { return p.health() >= partitionUnwritable })
 	if len(unwritable) > 0 {
 		finding := transactionLogCheck.Fail(c, clusterTarget,
-			"transactions cannot be committed in %d of %s of the transaction log", len(unwritable), checks.CountOf(len(logPartitions), "partition")).
+			"Kafka transactions cannot be committed in %d of %s of the transaction log", len(unwritable), checks.CountOf(len(logPartitions), "partition")).
 			Got("fewer than %s in sync", checks.CountOf(minISR, "replica")).
 			Want("%d in sync", minISR)
 		finding = c.addOutOfSyncBrokers(finding, unwritable)

@@ -32,7 +32,7 @@ const controllerRole = "controller"
 func (c clusterState) judgeController() checks.Finding {
 	if len(c.foreign) > 0 {
 		ids, idLines := collectValuesByBroker(c.Members, func(b brokerState) string { return b.ClusterID })
-		finding := controllerCheck.Fail(c, clusterTarget, "the brokers belong to %d different clusters", len(ids)).
+		finding := controllerCheck.Fail(c, clusterTarget, "the Kafka brokers belong to %d different clusters", len(ids)).
 			Got("%s", strings.Join(idLines, "; ")).
 			Want("one cluster ID")
 		return cluster.CausedByMembers(finding, brokersCheck, c.foreign)
@@ -40,7 +40,7 @@ func (c clusterState) judgeController() checks.Finding {
 
 	if modes, modeLines := collectValuesByBroker(c.responding, brokerState.electionMode); len(modes) > 1 {
 		remedy := checks.Fixf("Check whether each broker is configured for KRaft or for ZooKeeper.")
-		return controllerCheck.Fail(c, clusterTarget, "some brokers run with KRaft and some with ZooKeeper").
+		return controllerCheck.Fail(c, clusterTarget, "some Kafka brokers run with KRaft and some with ZooKeeper").
 			Got("%s", strings.Join(modeLines, "; ")).
 			Want("the same mode on every broker").
 			WithRemedy(cluster.RunOnMembers(remedy, c.responding, showPropertiesCommand("process.roles|zookeeper.connect")).AsReadOnly())
@@ -60,9 +60,9 @@ func (c clusterState) judgeController() checks.Finding {
 		// With KRaft, differing controllers are only a warning. Each broker reports the newest controller that it
 		// knows, and the brokers were not queried at the same instant.
 		return withReports(controllerCheck.Warn(c, clusterTarget,
-			"the brokers report %d different controllers, so an election is probably in progress", len(controllers)))
+			"the Kafka brokers report %d different controllers, so an election is probably in progress", len(controllers)))
 	case len(controllers) > 1:
-		return withReports(controllerCheck.Fail(c, clusterTarget, "the brokers report %d different controllers", len(controllers)))
+		return withReports(controllerCheck.Fail(c, clusterTarget, "the Kafka brokers report %d different controllers", len(controllers)))
 	case len(controllers) == 0:
 		finding := controllerCheck.Unknown(c, clusterTarget, "no broker reports a controller").
 			CausedBy(quorumCheck.Ref(clusterTarget))
@@ -100,7 +100,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 		return cluster.CausedByMembers(finding, brokersCheck, c.lost)
 	case c.quorum == nil && c.controllerUnreachable && c.knowsAllBrokers():
 		finding := quorumCheck.Fail(c, clusterTarget,
-			"the KRaft quorum is lost, so the brokers cannot reach a controller or change metadata").
+			"Kafka's KRaft quorum is lost, so the brokers cannot reach a controller or change metadata").
 			Got("%s responded, and none can reach a controller", c.formatBrokerCount(len(c.responding))).
 			Want("a majority of controllers").
 			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
@@ -111,7 +111,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 	case c.quorum.Leader < 0 && !c.knowsAllBrokers():
 		return c.unknownWithoutInventory(quorumCheck)
 	case c.quorum.Leader < 0:
-		finding := quorumCheck.Fail(c, clusterTarget, "the KRaft quorum has no leader in epoch %d", c.quorum.Epoch).
+		finding := quorumCheck.Fail(c, clusterTarget, "Kafka's KRaft quorum has no leader in epoch %d", c.quorum.Epoch).
 			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
 			AsOutage()
 		return cluster.CausedByMembers(finding, brokersCheck, xslices.Filter(c.Members, brokerState.isDown))
@@ -150,7 +150,7 @@ func (c clusterState) hasExpectedVoters() bool {
 func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 	if modes, _ := collectValuesByBroker(c.responding, brokerState.electionMode); len(modes) == 0 {
 		return quorumCheck.Unknown(c, clusterTarget,
-			"could not check whether the brokers run with KRaft: %s", c.responding[0].ConfigError)
+			"could not check whether the brokers run with KRaft because %s", c.responding[0].ConfigError)
 	}
 	if c.scope.Release.Before(platform.Release25_9) {
 		return quorumCheck.Skip(c, clusterTarget, "Kafka uses ZooKeeper instead of KRaft, which is normal before Carbonio 25.9")
@@ -180,7 +180,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 	}
 
 	if len(laggingNodes) > 0 {
-		finding := quorumCheck.Fail(c, clusterTarget, "the KRaft quorum has only %d of %d voters in sync with the leader, %s",
+		finding := quorumCheck.Fail(c, clusterTarget, "Kafka's KRaft quorum has only %d of %d voters in sync with the leader, %s",
 			len(quorum.Voters)-len(laggingNodes), len(quorum.Voters), leader).
 			Got("%s", checks.JoinTexts(problems, "; ")).
 			Want("a fetch within %v", maxVoterFetchAge).

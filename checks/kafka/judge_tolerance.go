@@ -212,11 +212,20 @@ func describeTolerance(service checks.Cluster) checks.Text {
 	worstCase, bestCase := cluster.FailureTolerance(service)
 	survivesOneLoss := cluster.Survives(service, 1)
 
+	// If enough brokers are left for a quorum, only the partitions without enough in-sync replicas are affected.
+	quorum := service
+	quorum.Together = nil
+	_, quorumTolerance := cluster.FailureTolerance(quorum)
+
 	switch {
+	case quorumTolerance < 0:
+		return checks.Textf("stopped working because too few brokers are available")
 	case bestCase < 0:
-		return checks.Textf("stopped working, partly or completely")
+		return checks.Textf("can no longer write to some partitions")
+	case quorumTolerance == 0:
+		return checks.Textf("will stop working if one more broker fails")
 	case survivesOneLoss == cluster.No:
-		return checks.Textf("will stop partly or completely if one more broker fails")
+		return checks.Textf("may be unable to write to some partitions if one more broker fails")
 	case survivesOneLoss == cluster.Unknown:
 		return checks.Textf("could not be fully checked and may stop if one more broker fails")
 	case worstCase == 1:

@@ -78,7 +78,7 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) 
 
 	switch {
 	case local.IsLogDirEmpty && c.mode == modeKRaft && len(c.responding) > len(c.foreign):
-		failure.Message = checks.Textf("the broker on %s cannot start because its log directory is empty", node)
+		failure.Message = checks.Textf("the Kafka broker on %s cannot start because its log directory is empty", node)
 		failure.ExplainsUnits = true
 		return failure.WithRemedy(c.emptyStorageRemedy(node))
 	case local.IsLogDirEmpty:

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/english"
 )
 
 // judgeBackends judges whether the load balancer uses all working backends of one service, and no others. The argument
@@ -43,7 +44,7 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 	if problems := data.describeMixedCertificates(complete[0].At, name); problems != "" {
 		showCertificate := checks.Fixf("Check the deployed certificate on each of these nodes, and replace it if it is invalid.").
 			Inspect("%s", fix.AsZextras("zmcertmgr viewdeployedcrt"))
-		return backendsCheck.Warn(basis, target, "the nodes behind %s present different certificates: %s", name, problems).
+		return backendsCheck.Warn(basis, target, "the nodes behind %s present different certificates, and %s", name, problems).
 			Want("a valid certificate on each node").
 			WithRemedy(showCertificate)
 	}
@@ -96,7 +97,7 @@ func judgeAllBackendsReached(basis checks.Provenance, target string, port int, d
 		return finding
 	}
 	return backendsCheck.Pass(basis, target,
-		"the load balancer forwards to all %d nodes behind %s", len(data.Backends), target)
+		"the load balancer forwards to %s nodes behind %s", checks.Amount(english.All(len(data.Backends))), target)
 }
 
 // backendsByState holds the names of a service's backends, each in exactly one list.

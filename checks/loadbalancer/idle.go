@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/amount"
 )
 
 const (
@@ -123,17 +124,17 @@ func judgeIdleTimeout(result idleTimeoutResult) checks.Finding {
 
 	case !public.ClosedByPeer:
 		return idleTimeoutCheck.Pass(result, target,
-			"%s keeps an idle connection open for more than %s", target, public.OpenFor)
+			"%s keeps an idle connection open for more than %s", target, amount.Period(public.OpenFor))
 
 	case direct.State != peer.Open:
 		return idleTimeoutCheck.Unknown(result, target,
 			"%s closes an idle connection after %s, but it is unclear whether the load balancer or the backend closes it",
-			target, public.OpenFor)
+			target, amount.Period(public.OpenFor))
 
 	case !direct.ClosedByPeer, direct.OpenFor > public.OpenFor+idleTimeoutTolerance:
 		return idleTimeoutCheck.Warn(result, target,
 			"the load balancer closes idle connections to %s after %s, but %s keeps direct connections open for longer",
-			target, public.OpenFor, data.Backend).
+			target, amount.Period(public.OpenFor), data.Backend).
 			Got("%s", public.OpenFor).
 			Want("30 minutes")
 	}

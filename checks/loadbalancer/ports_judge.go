@@ -5,10 +5,11 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 )
@@ -85,7 +86,7 @@ func (d serviceData) respondingBackends() []string {
 // describeResponse returns how the service responded, as text that follows the service's name in a message.
 func (d serviceData) describeResponse() string {
 	if d.State == peer.WrongProtocol {
-		return "does not respond as expected: " + cmp.Or(d.Words, "empty reply")
+		return "does not respond as expected (" + errortext.Detail(cmp.Or(d.Words, "empty reply")) + ")"
 	}
 	return d.String()
 }
@@ -103,7 +104,8 @@ func judgePort(name string, result serviceResult) checks.Finding {
 	case !ok:
 		return forwardedPortsCheck.UnknownFromProbe(result, target).CausedBy(checks.PublicNameRef(name))
 	case data.UnsolicitedReply != "":
-		return forwardedPortsCheck.Fail(result, target, "%s (%s) sends a reply although the client sent no command", target, service.purpose).
+		return forwardedPortsCheck.Fail(result, target, "%s (%s) sends an unexpected reply, probably because the load balancer adds a PROXY header",
+			target, service.purpose).
 			Got("%s", data.UnsolicitedReply).
 			CausedBy(proxyProtocolCheck.Ref(name))
 	case data.State == peer.Open:
@@ -182,8 +184,8 @@ func judgeProxyProtocol(name string, results []serviceResult) checks.Finding {
 	switch {
 	case len(withHeader) > 0:
 		return proxyProtocolCheck.Fail(checks.Combine(withHeader...), name,
-			"the load balancer for %s sends an unexpected PROXY header to the backends on port %s",
-			name, strings.Join(portsWithHeader, ", ")).
+			"the load balancer for %s sends an unexpected PROXY header to the backends on %s",
+			name, english.Named("port", portsWithHeader)).
 			Got("%s (reply without a request)", firstReply).
 			Want("no PROXY header")
 	case len(clean) > 0:

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/userservice"
 )
@@ -40,7 +41,8 @@ func judgeAcceptance(
 		return acceptanceCheck.Pass(result, mta, "Postfix accepts mail from this node on %s", endpoint)
 
 	case data.IsKnownAccount && isUnknownRecipient(data.Refusal):
-		finding = acceptanceCheck.Fail(result, mta, "Postfix refuses mail on %s for an account that LDAP has: %s", endpoint, data.Refusal).
+		finding = acceptanceCheck.Fail(result, mta, "Postfix refuses mail on %s for an existing account with the reply %s",
+			endpoint, errortext.Quote(data.Refusal)).
 			Got("%s in reply to %s", data.Refusal, data.Command).
 			Want("250 Ok")
 		stopped = incomingMail
@@ -48,7 +50,7 @@ func judgeAcceptance(
 		return acceptanceCheck.Skip(result, mta,
 			"the test is inconclusive because a Postfix restriction applies to this node: %s", data.Refusal)
 	case data.Refusal != "":
-		finding = acceptanceCheck.Fail(result, mta, "Postfix refuses mail on %s: %s", endpoint, data.Refusal).
+		finding = acceptanceCheck.Fail(result, mta, "Postfix refuses mail on %s with the reply %s", endpoint, errortext.Quote(data.Refusal)).
 			Got("%s in reply to %s", data.Refusal, data.Command).
 			Want("250 Ok").
 			AsOutage()

@@ -28,7 +28,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 		return antivirusCheck.Skip(result, mta, "the virus scanner is not enabled on this node")
 	case clamd.EnabledErr != checks.ProbeError{}:
 		return antivirusCheck.Unknown(result, mta,
-			"port %s is closed, and it is unknown whether the virus scanner is enabled on this node: %s",
+			"port %s is closed, but the virus scanner may be disabled; its setting could not be read because %s",
 			strconv.Itoa(clamdPort), clamd.EnabledErr).
 			CausedBy(checks.UnitRef(clamdDaemon.unit, mta), checks.UnitRef(ldapUnit, mta), nodeUnitsRef(mta))
 	case clamd.State != peer.Open:

@@ -42,7 +42,7 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 	failed := xslices.Filter(data.Lists, func(list blocklist) bool { return list.QueryErr != checks.ProbeError{} })
 	if len(failed) > 0 {
 		return blocklistsCheck.Unknown(result, mta,
-			"could not query %s: %s", joinBlocklistZones(failed), failed[0].QueryErr).
+			"could not query %s because %s", joinBlocklistZones(failed), failed[0].QueryErr).
 			CausedBy(checks.ResolversRef(mta))
 	}
 
@@ -57,7 +57,7 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 	if len(data.Lists) == 0 {
 		return blocklistsCheck.Pass(result, mta, "%s uses no blocklist", mta)
 	}
-	return blocklistsCheck.Pass(result, mta, "a test address that should never be listed is not on %s", joinBlocklistZones(data.Lists))
+	return blocklistsCheck.Pass(result, mta, "a clean test address is not listed by %s, as expected", joinBlocklistZones(data.Lists))
 }
 
 // listsRejectingEveryone returns the blocklists whose reply makes Postfix reject an innocent sender.

@@ -81,7 +81,7 @@ func (q queueJudge) findLoggedCauseOfLength() mailProblem {
 func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Setting[int]) mailProblem {
 	problem := mailProblem{
 		status: status,
-		text: checks.Textf("the queue has %s, more than the limit of %d",
+		text: checks.Textf("the mail queue has %s, more than the limit of %d",
 			q.formatCount(q.deferredCount(), "deferred message"), limit.Value(q.scope)),
 	}
 	if !q.hasDominantSender() {
@@ -89,7 +89,7 @@ func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Settin
 		problem.remedy = deferredMailRemedy
 	}
 	if len(q.Reasons) > 0 {
-		problem.text = checks.Textf("%s, and the most frequent reason for deferral is: %s", problem.text, checks.Amount(q.Reasons[0].Text))
+		problem.text = checks.Textf("%s; the most common error is %s", problem.text, quoteReason(q.Reasons[0].Text))
 	}
 
 	for _, group := range q.progress.Groups {
@@ -322,7 +322,7 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 		return mailProblem{}, false
 	case isStalled, hasManyFailures && !hop.mayBeRestart(hop.reason):
 		problem.status = checks.Fail
-		problem.text = checks.Textf("%s accepts no mail, and %s: %s", hop.name(), q.describeWaiting(waiting), checks.Amount(hop.reason))
+		problem.text = checks.Textf("%s accepts no mail, and %s (%s)", hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
 		problem.causes = hop.causes(q.scope, q.mta)
 		problem.aliases = hop.aliases(q.scope)
 		problem.isNew = !isStalled
@@ -333,14 +333,14 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 		}
 		return problem, true
 	case q.isOverdue(waiting.All) && q.hasMany(waiting.All) && isDeferring:
-		problem.text = checks.Textf("%s has deferred all mail since its last delivery, and %s: %s",
-			hop.name(), q.describeWaiting(waiting), checks.Amount(hop.reason))
+		problem.text = checks.Textf("%s has deferred all mail since its last delivery, and %s (%s)",
+			hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
 		return problem, true
 	case hasManyFailures, q.progress.Log.Path == "" && q.Progress != nil && q.hasMany(waiting.All):
 		// Without the details of the log, the hop may have been restarted or repaired since.
 		problem.causes = hop.causes(q.scope, q.mta)
 		problem.isNew = true
-		problem.text = checks.Textf("%s has deferred mail, and %s: %s", hop.name(), q.describeWaiting(waiting), checks.Amount(hop.reason))
+		problem.text = checks.Textf("%s has deferred mail, and %s (%s)", hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
 		return problem, true
 	}
 	return mailProblem{}, false

@@ -69,7 +69,7 @@ func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailF
 	}
 
 	finding := filtersCheck.Fail(basis, target,
-		"Postfix passes mail through %s at %s, which %s", daemon.name, target, filter.Contact).
+		"%s at %s %s, but Postfix needs it to process mail", daemon.name, target, filter.Contact).
 		Want("a response")
 	if filter.State == peer.WrongProtocol {
 		return finding

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/platform"
 )
@@ -24,7 +26,7 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 		return mailFlowCheck.UnknownFromProbe(result, mta)
 	case delivery.OpenErr != checks.ProbeError{}:
 		return mailFlowCheck.Unknown(result, mta,
-			"no test message was sent because the test mailbox could not be opened: %s", delivery.OpenErr)
+			"the test mailbox could not be opened because %s, so no test message was sent", delivery.OpenErr)
 
 	case delivery.Refusal != "":
 		finding := mailFlowCheck.Fail(result, mta, "%s refused a message for the test mailbox", mta).
@@ -37,7 +39,8 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 	case delivery.ID != "" && delivery.ArrivedAfter > 0 && cleanupFailed:
 		remedy := checks.Fixf(`Delete the message with the subject "%s" from the test mailbox.`, testMessageSubject)
 		return mailFlowCheck.Warn(result, mta,
-			"a test message sent through %s arrived, but could not be removed: %s", mta, delivery.CleanupErr).
+			"a test message sent through %s arrived, but could not be removed because %s",
+			mta, errortext.Clause(delivery.CleanupErr.String())).
 			WithEvidence("message", "%s", messageID).
 			WithRemedy(remedy).
 			Shows(arrived)
@@ -50,11 +53,11 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 
 	case cleanupFailed:
 		return mailFlowCheck.Unknown(result, mta,
-			"could not check whether a test message sent through %s arrived: %s", mta, delivery.CleanupErr).
+			"could not check whether a test message sent through %s arrived because %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID)
 	case delivery.ArrivedAfter == 0:
 		return mailFlowCheck.Fail(result, mta, "a test message sent through %s to %s did not arrive within %s",
-			mta, result.Target.Ask.User, delivery.Waited.Round(time.Second)).
+			mta, result.Target.Ask.User, amount.Period(delivery.Waited.Round(time.Second))).
 			WithEvidence("message", "%s", messageID).
 			Want("delivery within seconds").
 			CausedBy(queueCheck.Ref(mta), trafficCheck.Ref(mta)).

@@ -70,12 +70,12 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 		return ldapLookupsCheck.Skip(result, mta, "Postfix uses no LDAP table")
 	case data.RecipientErr != checks.ProbeError{}:
 		return ldapLookupsCheck.Unknown(result, mta,
-			"Postfix can query LDAP, but no account could be chosen to test its lookups: %s", data.RecipientErr).
+			"Postfix can query LDAP, but no account could be chosen to test its lookups because %s", data.RecipientErr).
 			CausedBy(checks.DirectoryPasswordsRef(mta)).
 			CausedBy(ldapCauses...)
 	case data.LookupErr != checks.ProbeError{}:
 		return ldapLookupsCheck.Unknown(result, mta,
-			"Postfix can query LDAP, but its lookup of a recipient in %s could not be tested: %s", data.Domain, data.LookupErr).
+			"Postfix can query LDAP, but its lookup of a recipient in %s could not be tested because %s", data.Domain, data.LookupErr).
 			CausedBy(ldapCauses...)
 	case slices.Equal(data.FoundIn, []string{domainsParameter, mailboxesParameter, transportParameter}):
 		return ldapLookupsCheck.Pass(result, mta, "Postfix finds the domain %s, a mailbox in it and its mailstore", data.Domain)
@@ -138,7 +138,7 @@ func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, dat
 	switch {
 	case slices.Contains(data.MissingFrom, domainsParameter):
 		finding = ldapLookupsCheck.Fail(basis, mta,
-			"Postfix on %s does not find the domain %s, which LDAP has, so it refuses mail from outside", mta, data.Domain).
+			"Postfix on %s refuses mail from outside because it cannot find the domain %s, although it exists in LDAP", mta, data.Domain).
 			Shows(incomingMail.brokenAt(mta, "Postfix does not find the domain")...).
 			AsOutage()
 	case slices.Contains(data.MissingFrom, transportParameter):

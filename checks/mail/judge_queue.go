@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -97,8 +98,8 @@ func judgeBrokenSpool(basis checks.Basis, system checks.OS, mta string, data que
 			CausedBy(checks.DataDiskRef(checks.MailQueueData, mta))
 	}
 	return queueCheck.Fail(basis, mta,
-		"Postfix cannot write to its queue because these directories have the wrong owner or mode: %s",
-		strings.Join(data.UnwritableDirs, ", ")).
+		"Postfix cannot write to its queue because the owner or mode of the %s %s is wrong",
+		english.ByCount(len(data.UnwritableDirs), "directory", "directories"), english.List(data.UnwritableDirs)).
 		Want("directories in %s that the user postfix can read and write", spoolDir).
 		WithRemedy(remedy)
 }
@@ -110,7 +111,7 @@ func (q queueJudge) report(result checks.LocalResult[queueData], problems []mail
 			return queueCheck.CouldNotCheck(result, q.mta, "%s", q.describeCut(result.ProbeError()))
 		}
 		if q.CorruptErr != (checks.ProbeError{}) {
-			return queueCheck.Unknown(result, q.mta, "could not check for corrupt messages: %s", q.CorruptErr)
+			return queueCheck.Unknown(result, q.mta, "could not check for corrupt messages because %s", q.CorruptErr)
 		}
 		return queueCheck.Pass(result, q.mta, "the queue contains %s", checks.CountOf(q.deferredCount(), "deferred message"))
 	}
@@ -139,7 +140,7 @@ func (q queueData) describeCut(cause checks.ProbeError) checks.Text {
 	for _, tally := range q.Queues {
 		listed += tally.Messages
 	}
-	return checks.Textf("the queue listing was cut short after %s: %s", checks.CountOf(listed, "message"), cause)
+	return checks.Textf("the queue listing was cut short after %s (%s)", checks.CountOf(listed, "message"), cause)
 }
 
 // untriedQueues describes the queues in which mail waits for its first delivery attempt.

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
 
@@ -51,7 +52,7 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 		advice := checks.Fixf("Replace %s in mynetworks with single addresses. If "+
 			"every machine in that network should be allowed to relay mail, you can use the network address instead.", invalid)
 		return openRelayCheck.Fail(result, mta,
-			"%s defers all mail from outside because mynetworks has an entry with host bits set: %s",
+			"%s defers all mail from outside because mynetworks has an entry with host bits set (%s)",
 			mta, strings.Join(invalid, ", ")).
 			Got("%s", mynetworks).
 			Want("network addresses whose host bits are zero").
@@ -163,6 +164,7 @@ func judgeOpenRelayAttempt(
 	case slices.ContainsFunc(mynetworks.Networks, hasHostBits):
 		return openRelayCheck.Skip(result, mta, "%s cannot be tested while its mynetworks setting is invalid", mta)
 	}
-	return openRelayCheck.Unknown(result, mta, "%s refused the relay test for an unrelated reason: %s", mta, attempt.Refusal).
+	return openRelayCheck.Unknown(result, mta, "%s refused the relay test for an unrelated reason (%s)",
+		mta, errortext.Quote(attempt.Refusal)).
 		CausedBy(acceptanceCheck.Ref(mta))
 }

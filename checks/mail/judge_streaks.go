@@ -81,32 +81,35 @@ func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
 	problem := j.describeStreak(streak)
 	problem.status = checks.Warn
 	problem.isNew = !j.failsByCounts(streak)
-	reason := checks.Amount(streak.Reason)
+	reason := quoteReason(streak.Reason)
 
 	restart, wasRestarted := j.findRestart(streak)
 	switch {
 	case wasRestarted && streak.Store.ClosedDir == "":
+		ending := checks.Textf(" (%s)", reason)
 		if j.now.Sub(restart) < j.gracePeriod() {
 			problem.status = checks.Skip
+			// The reason for a skip is a key in JSON reports, so it keeps its form.
+			ending = checks.Textf(": %s", checks.Amount(streak.Reason))
 		}
-		problem.text = checks.Textf("%s, but a restart may have fixed that, and there has been no new attempt: %s", problem.text, reason)
+		problem.text = checks.Textf("%s, but a restart may have fixed that, and there has been no new attempt%s", problem.text, ending)
 		problem.mayBeRepaired = true
 	case streak.Retest.State == peer.Open:
-		problem.text = checks.Textf("%s, but it responds again and Postfix will retry: %s", problem.text, reason)
+		problem.text = checks.Textf("%s, but it responds again and Postfix will retry (%s)", problem.text, reason)
 		problem.mayBeRepaired = true
 	case !j.isOld() && j.current.disproves(streak.Reason, j.Inbound.FailedTable):
-		problem.text = checks.Textf("%s, but a test no longer shows that error: %s", problem.text, reason)
+		problem.text = checks.Textf("%s, but a test no longer shows that error (%s)", problem.text, reason)
 		problem.mayBeRepaired = true
 	case streak.Store.Changed.After(streak.Last):
-		problem.text = checks.Textf("%s, but the owner or mode of %s was set since, and Postfix will retry: %s", problem.text, storeDir, reason)
+		problem.text = checks.Textf("%s, but the owner or mode of %s was set since, and Postfix will retry (%s)", problem.text, storeDir, reason)
 		problem.mayBeRepaired = true
 	case streak.IsReleased && !streak.IsBounce:
-		problem.text = checks.Textf("%s, and no attempt has been made since the mail was released: %s", problem.text, reason)
+		problem.text = checks.Textf("%s, and no attempt has been made since the mail was released (%s)", problem.text, reason)
 		problem.mayBeRepaired = true
 	case j.now.Sub(streak.Last) > longestRetryInterval:
-		problem.text = checks.Textf("%s, and the last one was %s ago: %s", problem.text, amount.Age(j.now.Sub(streak.Last)), reason)
+		problem.text = checks.Textf("%s, and the last one was %s ago (%s)", problem.text, amount.Age(j.now.Sub(streak.Last)), reason)
 	default:
-		problem.text = checks.Textf("%s: %s", problem.text, reason)
+		problem.text = checks.Textf("%s (%s)", problem.text, reason)
 		if j.isLong(streak) && !j.mayWait(streak) && !j.affectsOnlySomeDomains(streak) {
 			problem.status = checks.Fail
 			problem.remedy = problem.remedy.Then(checks.Fixf("After the fix, send a message, so that the log shows a new attempt."))

@@ -101,8 +101,8 @@ func (j trafficJudge) findBouncesInCounts() []mailProblem {
 
 		problems = append(problems, mailProblem{
 			status: checks.Fail,
-			text: checks.Textf("mail to the mailstore %s bounced for %s in the last %s, and none was delivered: %s",
-				mailstore.Name, checks.CountOf(mailstore.BouncedRecipients, "recipient"), period, checks.Amount(mailstore.Reason)),
+			text: checks.Textf("mail to the mailstore %s bounced for %s in the last %s, and none was delivered (%s)",
+				mailstore.Name, checks.CountOf(mailstore.BouncedRecipients, "recipient"), period, quoteReason(mailstore.Reason)),
 			remedy:  hop.remedy(j.scope, j.mta),
 			causes:  hop.causes(j.scope, j.mta),
 			effects: hop.effects(j.scope, j.mta, len(bouncing)),
@@ -112,8 +112,8 @@ func (j trafficJudge) findBouncesInCounts() []mailProblem {
 	if j.hasOnlyBounces(j.Outbound) {
 		problems = append(problems, mailProblem{
 			status: checks.Warn,
-			text: checks.Textf("other mail servers rejected mail for %s in the last %s and accepted none: %s",
-				checks.CountOf(j.Outbound.BouncedRecipients, "recipient"), period, checks.Amount(j.Outbound.Reason)),
+			text: checks.Textf("other mail servers rejected mail for %s in the last %s and accepted none (%s)",
+				checks.CountOf(j.Outbound.BouncedRecipients, "recipient"), period, quoteReason(j.Outbound.Reason)),
 			remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, j.Outbound.Reason),
 			effects: outgoingMail.degraded("other mail servers reject mail"),
 		})
@@ -282,7 +282,7 @@ func (j trafficJudge) describeSilence(service userservice.Service) string {
 	case j.Log.Path == "":
 		return "no recent mail log was read"
 	case j.isOld():
-		return "an older release made the observation"
+		return "an older carbonio-check collected the data"
 	case service == userservice.IncomingMail:
 		return "no mail from outside was delivered in the last " + string(j.Log.formatPeriod(j.now))
 	}

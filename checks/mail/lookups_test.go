@@ -193,11 +193,11 @@ func TestLookups(t *testing.T) {
 			checks.Unknown, "out of memory",
 		},
 
-		"Postfix may read nothing": {func(m *lookupMTA) { clear(m.keysByTable) }, checks.Fail, "does not find the domain example.com"},
+		"Postfix may read nothing": {func(m *lookupMTA) { clear(m.keysByTable) }, checks.Fail, "cannot find the domain example.com"},
 		"no mailbox is found":      {func(m *lookupMTA) { delete(m.keysByTable, "vmm") }, checks.Fail, "does not find a mailbox"},
 		"no transport is found":    {func(m *lookupMTA) { delete(m.keysByTable, "transport") }, checks.Fail, "does not find the mailstore"},
 		"the domain table is not used": {
-			func(m *lookupMTA) { m.parameters["virtual_mailbox_domains"] = "" }, checks.Fail, "does not find the domain",
+			func(m *lookupMTA) { m.parameters["virtual_mailbox_domains"] = "" }, checks.Fail, "cannot find the domain",
 		},
 		"the domains are in a plain file": {
 			func(m *lookupMTA) { m.parameters["virtual_mailbox_domains"] = "/etc/domains" }, checks.Pass, "can query LDAP",
@@ -205,7 +205,7 @@ func TestLookups(t *testing.T) {
 
 		"no system account is enabled": {func(m *lookupMTA) { m.prov["sa"] = "" }, checks.Pass, "finds the domain example.com\n"},
 		"no system account, and Postfix may read nothing": {
-			func(m *lookupMTA) { m.prov["sa"] = ""; clear(m.keysByTable) }, checks.Fail, "does not find the domain",
+			func(m *lookupMTA) { m.prov["sa"] = ""; clear(m.keysByTable) }, checks.Fail, "cannot find the domain",
 		},
 		"no default domain":                 {func(m *lookupMTA) { m.prov["gcf"] = "" }, checks.Pass, findsAll},
 		"neither an account nor any domain": {func(m *lookupMTA) { m.prov["sa"], m.prov["gcf"] = "", "" }, checks.Pass, "can query LDAP"},

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 )
@@ -36,6 +37,17 @@ func findProblem(problems []mailProblem, key string) mailProblem {
 		return problems[i]
 	}
 	return mailProblem{}
+}
+
+// quoteReason returns an error from Postfix's queue or log in quotes. It is an amount, because it differs between runs.
+func quoteReason(reason string) checks.Amount { return checks.Amount(errortext.Quote(reason)) }
+
+// quoteReply is like quoteReason, but leaves out which server replied, for a message that already names it.
+func quoteReply(reason string) checks.Amount {
+	if _, reply, found := strings.Cut(reason, " said: "); found {
+		reason, _, _ = strings.Cut(reply, " (in reply to ")
+	}
+	return quoteReason(reason)
 }
 
 // reportProblems returns a finding that lists the problems, without their causes.

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
 
@@ -42,7 +43,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 		return markAgentStopped(finding, node), "the Consul agent is not running"
 
 	case !ok:
-		return agentCheck.UnknownFromProbe(s, node), "could not check: " + s.ProbeError().String()
+		return agentCheck.UnknownFromProbe(s, node), "not checked because " + errortext.Clause(s.ProbeError().String())
 
 	case isRateLimited:
 		finding = agentCheck.Fail(s, node,
@@ -54,7 +55,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 
 	case !s.looksLikeConsul():
 		finding = agentCheck.Unknown(s, node,
-			"the program on %s does not seem to be a Consul agent: %s", agentAddress, s.Leader.Err)
+			"the program on %s does not seem to be a Consul agent (%s)", agentAddress, s.Leader.Err)
 		return finding, "no Consul agent responded"
 
 	case s.isCutOff() && len(s.Members.Value) <= 1 && s.nodeIDConflict.Member != "":

@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/errortext"
 )
 
 // judgeAutopilot returns a finding on the servers' health as Consul's autopilot reports it.
@@ -48,7 +49,7 @@ func (s meshState) judgeAutopilot() checks.Finding {
 
 	case !health.Healthy || health.FailureTolerance < 1:
 		finding = autopilotCheck.Fail(s, wholeMeshTargetName,
-			"Consul has %s, but no redundancy is left", serverCount).
+			"Consul has %s and no redundancy", serverCount).
 			WithRemedy(s.listPeersRemedy())
 		finding = cluster.CausedByMembers(finding, membersCheck, s.classifyVotersByHealth().No).
 			CausedBy(raftPeersCheck.Ref(wholeMeshTargetName))
@@ -67,7 +68,7 @@ func (s meshState) judgeMissingAutopilotReport() checks.Finding {
 	}
 	if s.Token.Err != (checks.ProbeError{}) {
 		return autopilotCheck.Unknown(s, wholeMeshTargetName,
-			"this check needs the Consul administration token, which was not found: %s", s.Token.Err)
+			"this check needs the Consul administration token, but %s", s.Token.Err)
 	}
 	return s.unknownForFailedRequest(autopilotCheck, s.Autopilot.Err).CausedBy(adminTokenCheck.Ref(s.Vantage))
 }
@@ -104,7 +105,7 @@ func (s meshState) judgeAdminToken() checks.Finding {
 		return adminTokenCheck.Skip(s, s.Vantage,
 			"the token is stored only on the Consul servers, and logins.mesh_token is not set")
 	case s.Token.Err != checks.ProbeError{}:
-		return adminTokenCheck.Unknown(s, s.Vantage, "no token was found, so %s: %s", consequence, s.Token.Err)
+		return adminTokenCheck.Unknown(s, s.Vantage, "no Consul token is available because %s, so %s", s.Token.Err, consequence)
 	case requestErr.Code == codeForbidden:
 		return adminTokenCheck.Fail(s, s.Vantage, "Consul rejects the token from %s, so %s", source, consequence).
 			Got("%s", requestErr).
@@ -113,7 +114,11 @@ func (s meshState) judgeAdminToken() checks.Finding {
 		return adminTokenCheck.Pass(s, s.Vantage, "Consul accepts the token from %s", source)
 	}
 
-	reason := cmp.Or(requestErr.String(), "Consul has no leader")
-	return adminTokenCheck.Unknown(s, s.Vantage, "the token from %s could not be tested: %s", source, reason).
+	reason := errortext.Clause(cmp.Or(requestErr.String(), "Consul has no leader"))
+	if source == "" {
+		return adminTokenCheck.Unknown(s, s.Vantage, "the Consul token could not be tested because %s", reason).
+			CausedBy(leaderCheck.Ref(wholeMeshTargetName))
+	}
+	return adminTokenCheck.Unknown(s, s.Vantage, "the token from %s could not be tested because %s", source, reason).
 		CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 }

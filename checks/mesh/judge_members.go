@@ -280,7 +280,7 @@ func (s meshState) judgeFlapping() []checks.Finding {
 	failures, ok := s.journal.Data()
 	if !ok {
 		return []checks.Finding{membersCheck.Unknown(s, wholeMeshTargetName,
-			"could not check whether nodes repeatedly lose their connection to Consul: %s", s.journal.ProbeError())}
+			"could not check whether nodes repeatedly lose their connection to Consul because %s", s.journal.ProbeError())}
 	}
 
 	for _, count := range failures {

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -35,13 +36,13 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		// These Raft peers have addresses that are not in the inventory, but they may be inventory nodes with a second
 		// address. Only Consul's member list could tell, and it is not available, so the result is unknown.
 		return raftPeersCheck.Unknown(s, wholeMeshTargetName,
-			"could not check which nodes have the addresses %s: %s", joinServerNames(foreign), s.Members.Err).
+			"could not check which nodes have the addresses %s because %s", joinServerNames(foreign), s.Members.Err).
 			CausedBy(agentCheck.Ref(s.Vantage)).
 			Got("%s", peerList)
 
 	case len(missing)+len(foreign) > 0:
 		finding := raftPeersCheck.Fail(s, wholeMeshTargetName,
-			"the Raft peers do not match the Consul servers in %s: %s",
+			"Consul's Raft peers do not match the servers in %s (%s)",
 			s.topologySource(), describePeerMismatch(missing, foreign))
 		if !s.hasInventory() {
 			finding = cluster.CausedByMembers(finding, membersCheck, foreign)
@@ -86,10 +87,16 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 
 // describePeerMismatch returns a list such as "svc3.example.com (missing), mbox1.example.com (unexpected)".
 func describePeerMismatch(missing, foreign []serverName) string {
-	labeled := func(servers []serverName, label string) []string {
-		return xslices.Map(servers, func(server serverName) string { return server.Node() + " (" + label + ")" })
+	var clauses []string
+	add := func(servers []serverName, state string) {
+		if len(servers) > 0 {
+			clauses = append(clauses, english.List(cluster.NodeNames(servers))+english.ByCount(len(servers), " is ", " are ")+state)
+		}
 	}
-	return strings.Join(slices.Concat(labeled(missing, "missing"), labeled(foreign, "unexpected")), ", ")
+
+	add(missing, "missing")
+	add(foreign, "unexpected")
+	return strings.Join(clauses, ", and ")
 }
 
 // fixPeersRemedy returns the remedy for missing servers, and for Raft peers that should not be servers.

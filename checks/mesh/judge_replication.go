@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -28,7 +29,7 @@ func (s meshState) judgeReplication() []checks.Finding {
 			"only one Consul server is running, so nothing is replicated")}
 	}
 	return []checks.Finding{replicationCheck.Pass(result, wholeMeshTargetName,
-		"all %d running Consul servers store the leader's changes", report.Voters)}
+		"%s running Consul servers store the leader's changes", checks.Amount(english.All(report.Voters)))}
 }
 
 // skipReplication returns the finding for a node that did not run the replication probe.

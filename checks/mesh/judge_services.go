@@ -122,7 +122,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	slices.SortStableFunc(failing, func(a, b healthCheck) int { return cmp.Compare(a.CheckID, b.CheckID) })
 	for _, check := range failing {
 		if serviceID, inMaintenance := check.serviceInMaintenance(); inMaintenance {
-			return serviceHealthCheck.Fail(s, instance.String(), "%s is in maintenance mode", instance).
+			return serviceHealthCheck.Fail(s, instance.String(), "%s is in maintenance mode in Consul", instance).
 				Got("%s", cmp.Or(check.Notes, check.Output, "no reason given")).
 				Want("passing").
 				WithRemedy(endMaintenanceRemedy(instance.node, serviceID))
@@ -138,7 +138,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		return strings.TrimSpace(fmt.Sprintf("%s: %s %s", cmp.Or(check.Name, check.CheckID), check.Status, check.Output))
 	})
 	unit := checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)
-	finding := newFinding(s, instance.String(), "a health check for %s has the status %s", instance, status).
+	finding := newFinding(s, instance.String(), "a Consul health check for %s has the status %q", instance, status).
 		Got("%s", strings.Join(lines, "\n")).
 		Want("passing").
 		CausedBy(membersCheck.Ref(instance.node)).

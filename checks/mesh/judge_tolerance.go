@@ -117,7 +117,7 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 			CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 	case !s.Members.succeeded():
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
-			"could not check which servers are alive: %s", s.Members.Err).
+			"could not check which servers are alive because %s", s.Members.Err).
 			CausedBy(agentCheck.Ref(s.Vantage))
 
 	case s.cannotCommit():

@@ -14,7 +14,7 @@ const (
 )
 
 // unknownConnectionStateFormat is the message for a recorded connection state that this version never writes.
-const unknownConnectionStateFormat = "the connection result %q is unknown, so the observations file was edited or " +
+const unknownConnectionStateFormat = "the connection result %q is unknown, so the data file was edited or " +
 	"comes from a newer version"
 
 // describePathEnd returns where and why a traceroute ended before it reached its destination.

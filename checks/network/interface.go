@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
@@ -116,7 +117,7 @@ func judgeInterface(scope checks.Scope, result checks.LocalResult[interfacesData
 	switch {
 	case len(data.Resolved) == 0:
 		finding = interfaceCheck.Fail(result, name,
-			"%s does not resolve on the node itself: %s", name, cmp.Or(data.LookupError, "no address")).
+			"%s does not resolve on the node itself%s", name, errortext.LookupSuffix(data.LookupError)).
 			CausedBy(checks.HostsSelfRef(name), judged.WrongHostnameRef(name))
 	case loopback >= 0:
 		finding = interfaceCheck.Fail(result, name,

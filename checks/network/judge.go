@@ -152,7 +152,7 @@ func (v *probingNode) reportTrafficFinding(finding checks.Finding, node, triedAd
 	to := v.nodeNamed(node)
 	if to.isManagementAddress(triedAddress) && finding.Status != checks.Pass && finding.Status != checks.Skip {
 		v.tally.Add(finding.Check.Unknown(checks.Unobserved(v.Node), finding.Target,
-			"%s was probed only at its ansible_host address, which is not the address that the other nodes use",
+			"%s was tested only at its ansible_host address, which is not the address that the other nodes use",
 			finding.Target).
 			CausedBy(checks.AddressRefs(node)...).
 			CausedBy(checks.HostsAgreementRef(node)))

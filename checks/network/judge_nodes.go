@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
 
@@ -174,7 +175,7 @@ func (p measuredPeer) missingMeasurementFinding(check *checks.Check, reasons ...
 		return check.CouldNotCheck(p, p.name, "%s", reason)
 	}
 	if p.ProbeError() == (checks.ProbeError{}) {
-		return check.Unknown(p, p.name, "no measurement was taken")
+		return check.Unknown(p, p.name, "the connection to %s was not measured", p.name)
 	}
 	return check.UnknownFromProbe(p, p.name)
 }
@@ -235,9 +236,9 @@ func (p measuredPeer) judgeWithoutPing() checks.Finding {
 		return p.missingMeasurementFinding(pingCheck, p.PingError)
 	}
 
-	reason := p.ProbeError().String()
+	reason := errortext.Clause(p.ProbeError().String())
 	if p.PingError != nil {
-		reason = p.PingError.String()
+		reason = errortext.Clause(p.PingError.String())
 	}
 	finding := pingCheck.Fail(signs.basis, p.name,
 		"%s does not respond on %s, and could not be pinged (%s)",
@@ -269,7 +270,7 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 			"this node's kernel refuses to send pings to %s, although %s", p.name, signOfLife).
 			WithRemedy(senderBlockRemedy(blocker, address))
 	case blocker.isOnSender():
-		finding = pingCheck.Fail(p, p.name, "this node's kernel refuses to send packets to %s: %s", p.name, ping.Stop).
+		finding = pingCheck.Fail(p, p.name, "this node's kernel refuses to send packets to %s (%s)", p.name, ping.Stop).
 			WithRemedy(senderBlockRemedy(blocker, address))
 		if p.hasNoRoute() {
 			finding = finding.CausedBy(checks.DefaultRouteRef(p.Vantage))

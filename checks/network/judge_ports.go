@@ -123,7 +123,7 @@ func (p probedPort) judgePort(hasData bool) checks.Finding {
 	case !hasData:
 		return portCheck.UnknownFromProbe(p.basis, p.target).CausedBy(checks.PingRef(p.to.Name))
 	case p.portResult == nil:
-		return portCheck.Unknown(p.basis, p.target, "%s (%s) was not probed", p.target, p.spec.Purpose)
+		return portCheck.Unknown(p.basis, p.target, "%s (%s) was not tested", p.target, p.spec.Purpose)
 	case p.ProbeError != checks.ProbeError{}:
 		return portCheck.CouldNotCheck(p.basis, p.target, "%s", p.ProbeError).CausedBy(checks.PingRef(p.to.Name))
 	}
@@ -197,7 +197,7 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 
 	case p.State == peer.Rejected && p.hasNoRoute():
 		return portCheck.Fail(p.basis, p.target,
-			"%s (%s) is unreachable according to %s: %s", p.target, purpose, p.from.icmpSenderName(p.By), p.Words).
+			"%s (%s) is unreachable (%s reports %q)", p.target, purpose, p.from.icmpSenderName(p.By), p.Words).
 			WithRemedy(findNode)
 
 	case p.State == peer.Rejected:
@@ -208,11 +208,11 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 	// A REJECT rule of firewalld looks like an unreachable host if the kernel does not pass on the ICMP details.
 	case p.State == peer.Unreachable && p.nodeIsAlive:
 		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
-			"the node responds, but connections to %s (%s) are rejected: %s", p.target, purpose, p.Words).
+			"the node responds, but connections to %s (%s) are rejected (%s)", p.target, purpose, p.Words).
 			Got("%s", p.Words))
 
 	case p.State == peer.Unreachable:
-		return portCheck.Fail(p.basis, p.target, "%s (%s) is unreachable: %s", p.target, purpose, p.Words).
+		return portCheck.Fail(p.basis, p.target, "%s (%s) %s", p.target, purpose, p.Contact).
 			WithRemedy(findNode)
 	}
 	return portCheck.Unknown(p.basis, p.target, unknownConnectionStateFormat, p.State)
@@ -244,7 +244,7 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 	}
 
 	return portCheck.Warn(p.basis, p.target,
-		"%s (%s) does not return \"port unreachable\", so a firewall drops the packets", p.target, purpose).
+		"a firewall seems to drop packets to %s (%s)", p.target, purpose).
 		Got("no response").
 		Want("an ICMP \"port unreachable\" reply").
 		WithRemedy(p.openFirewallRemedy())

@@ -123,7 +123,7 @@ func TestUnreadable(t *testing.T) {
 
 	for _, finding := range findings {
 		require.Equal(t, checks.Unknown, finding.Status, finding.Target)
-		require.Contains(t, finding.Message.String(), "could not check: unreadable observation", finding.Check.ID)
+		require.Contains(t, finding.Message.String(), "not checked because the collected data is unreadable", finding.Check.ID)
 	}
 }
 

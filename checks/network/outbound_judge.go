@@ -42,7 +42,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 			continue
 		case !wasProbed:
 			findings = append(findings, outboundCheck.Unknown(checks.Unobserved(vantage.Node), service.String(),
-				"%s (%s) was not probed from this node", service, service.Why))
+				"%s (%s) was not tested from this node", service, service.Why))
 			continue
 		}
 
@@ -80,6 +80,9 @@ func judgeServiceOfUnknownRoles(result checks.LocalResult[outboundData], service
 	switch {
 	case data.LookupTimedOut || data.LookupError != "":
 		return outboundCheck.Skip(checks.Unobserved(result.Vantage), service.String(), "%s does not resolve", service.Host)
+	case finding.ErrorCode != "":
+		// The reason for a skip is a key in JSON reports, so it keeps its form.
+		return outboundCheck.Skip(checks.Unobserved(result.Vantage), service.String(), "could not check: %s", result.ProbeError())
 	case finding.Status == checks.Unknown:
 		return outboundCheck.Skip(checks.Unobserved(result.Vantage), service.String(), "%s", finding.Message)
 	}

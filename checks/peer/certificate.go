@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"carbonio-check/internal/errortext"
 )
 
 const (
@@ -223,7 +225,7 @@ func (c Certificate) DescribeFault(at time.Time, name string) string {
 	case NotYetValid:
 		return "is not valid before " + c.FormatValidFrom(at)
 	case UntrustedCA:
-		return "is not trusted: " + c.Untrusted
+		return "is not trusted (" + errortext.Detail(strings.TrimPrefix(c.Untrusted, "x509: ")) + ")"
 	case NameMismatch:
 		return "is not valid for " + name
 	}

@@ -91,7 +91,7 @@ func TestCertificates(t *testing.T) {
 	wrongName := peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc2.example.com", roots)
 	untrusted := peer.ExamineCertificate([]*x509.Certificate{leaf}, "svc1.example.com", x509.NewCertPool())
 	assert.Equal(t, "is not valid for svc2.example.com", wrongName.DescribeFault(day(150), "svc2.example.com"))
-	assert.Contains(t, untrusted.DescribeFault(day(150), ""), "is not trusted: x509: ")
+	assert.Contains(t, untrusted.DescribeFault(day(150), ""), "is not trusted (certificate signed by unknown authority)")
 	assert.Equal(t, "is missing because the server did not send one",
 		peer.ExamineCertificate(nil, "", roots).DescribeFault(day(150), ""))
 	assert.Equal(t, peer.NameMismatch, wrongName.Fault(day(150)))

@@ -16,10 +16,12 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"strings"
 	"sync"
 	"syscall"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/errortext"
 )
 
 // A Contact is the outcome of an attempt to talk to a peer. The zero value means that no attempt was made.
@@ -66,17 +68,20 @@ func (c Contact) String() string {
 	case NoResponse:
 		return "does not respond"
 	case Rejected:
-		return fmt.Sprintf("is unreachable according to %s: %s", c.By, c.Words)
+		return fmt.Sprintf("is unreachable (%s reports %q)", c.By, c.Words)
 	case Unreachable:
-		return "is unreachable: " + c.Words
+		return "is unreachable (" + strings.Replace(c.Words, "network is unreachable", "no route to its network", 1) + ")"
 	case AcceptsButSilent:
 		return "accepts connections but does not respond"
 	case HungUp:
 		return "accepts connections and closes them without a response"
 	case WrongProtocol:
-		return "responds, but not as a " + c.Words
+		if kind, detail, found := strings.Cut(c.Words, ": "); found {
+			return "responds, but not like a " + kind + " (" + errortext.Detail(detail) + ")"
+		}
+		return "responds, but not like a " + c.Words
 	case ConnectionBroken:
-		return "drops the connection: " + c.Words
+		return "drops the connection (" + errortext.Detail(c.Words) + ")"
 	}
 	return ""
 }

@@ -56,13 +56,13 @@ func TestContacts(t *testing.T) {
 			ctx:      ctx,
 			err:      dialError(syscall.EHOSTUNREACH),
 			want:     peer.Unreachable,
-			wantText: "is unreachable: no route to host",
+			wantText: "is unreachable (no route to host)",
 		},
 		{
 			ctx:      ctx,
 			err:      dialError(syscall.ENETUNREACH),
 			want:     peer.Unreachable,
-			wantText: "is unreachable: network is unreachable",
+			wantText: "is unreachable (no route to its network)",
 		},
 		{ctx: ctx, err: dialError(syscall.ETIMEDOUT), want: peer.NoResponse, wantText: "does not respond"},
 		{ctx: ctx, err: os.ErrDeadlineExceeded, want: peer.NoResponse, wantText: "does not respond"},
@@ -71,7 +71,7 @@ func TestContacts(t *testing.T) {
 			ctx:      ctx,
 			err:      rejected,
 			want:     peer.Rejected,
-			wantText: "is unreachable according to 10.0.0.1: port unreachable",
+			wantText: `is unreachable (10.0.0.1 reports "port unreachable")`,
 		},
 	} {
 		contact, err := peer.ClassifyDialError(test.ctx, test.err)
@@ -94,12 +94,12 @@ func TestContacts(t *testing.T) {
 			want:     peer.AcceptsButSilent,
 			wantText: "accepts connections but does not respond",
 		},
-		{ctx: ctx, err: errors.New("garbage"), want: peer.ConnectionBroken, wantText: "drops the connection: garbage"},
+		{ctx: ctx, err: errors.New("garbage"), want: peer.ConnectionBroken, wantText: "drops the connection (garbage)"},
 		{
 			ctx:      ctx,
 			err:      &net.OpError{Op: "read", Net: "tcp", Source: &net.TCPAddr{Port: 40123}, Err: errors.New("garbage")},
 			want:     peer.ConnectionBroken,
-			wantText: "drops the connection: garbage",
+			wantText: "drops the connection (garbage)",
 		},
 	} {
 		contact, err := peer.ClassifyIOError(test.ctx, test.err)
@@ -122,7 +122,7 @@ func TestContacts(t *testing.T) {
 	require.Error(t, err, "an unrecognised error is not blamed on the peer")
 
 	wrongProtocol := peer.Contact{State: peer.WrongProtocol, Words: "ZooKeeper server"}
-	assert.Equal(t, "responds, but not as a ZooKeeper server", wrongProtocol.String())
+	assert.Equal(t, "responds, but not like a ZooKeeper server", wrongProtocol.String())
 	assert.True(t, wrongProtocol.ReachedHost())
 	assert.False(t, peer.Contact{State: peer.NoResponse}.ReachedHost())
 }

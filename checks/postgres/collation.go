@@ -74,7 +74,7 @@ func judgeCollation(result loginResult, data sqlSessionData) checks.Finding {
 	}
 
 	finding := collationCheck.Warn(result, node,
-		"databases on %s have a collation version mismatch: %s", node, formatNames(databases)).
+		"databases on %s have a collation version mismatch (%s)", node, formatNames(databases)).
 		Got("%s", evidence).
 		Want("the same version")
 	if data.InRecovery {

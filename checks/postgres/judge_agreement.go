@@ -56,7 +56,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 		return finding
 	case member.Cluster == nil:
 		return memberListAgreementCheck.Unknown(member, node,
-			"%s did not return the member list: %s", node, member.ClusterError).
+			"the Patroni member list could not be read from %s because %s", node, member.ClusterError).
 			CausedBy(leaderLockCheck.Ref(node))
 	}
 	return memberListAgreementCheck.Pass(member, node, "%s responds as a member of %s", node, status.Patroni.Scope).
@@ -129,7 +129,7 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 	switch {
 	case len(duplicates) > 0:
 		return memberListAgreementCheck.Fail(c.provenance, clusterTarget,
-			"the cluster lists %s twice", formatNames(duplicates)).
+			"the Patroni cluster lists %s twice", formatNames(duplicates)).
 			Got("%s", evidence).
 			Want("each member listed once")
 	case len(unexpected) > 0 && !knowsAllDatabaseNodes(c.scope):
@@ -138,13 +138,13 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 			Got("%s", evidence)
 	case len(unexpected) > 0 && c.scope.Topology.Inventory == nil:
 		return memberListAgreementCheck.Warn(c.provenance, clusterTarget,
-			"the cluster has a member that is missing from HAProxy's configuration: %s", formatNames(unexpected)).
+			"the Patroni cluster includes %s, but HAProxy's configuration does not", formatNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in haproxy.cfg").
 			WithRemedy(checks.Fixf("Add the node to %s on every database connector, or stop Patroni on that node.", cluster.HAProxyConfigPath))
 	case len(unexpected) > 0:
 		return memberListAgreementCheck.Warn(c.provenance, clusterTarget,
-			"the cluster has a member that is not in the inventory: %s", formatNames(unexpected)).
+			"the Patroni cluster includes %s, but the inventory does not", formatNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in the inventory").
 			WithRemedy(checks.Fixf("Add the node to postgresServers in the inventory, or stop Patroni on that node.").
@@ -203,7 +203,7 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node)).
 			CausedBy(checks.PingRef(node), connection.ConsulPathRef(node))
 	case status.Unlocked, member.Cluster != nil && member.Cluster.lockHolder() == "":
-		failure = leaderLockCheck.Fail(member, node, "no cluster member holds the leader lock, according to %s", node).
+		failure = leaderLockCheck.Fail(member, node, "no Patroni member holds the leader lock, according to %s", node).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	default:
 		return leaderLockCheck.Pass(member, node, "Patroni on %s can reach Consul, and the leader lock is held", node).

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
 )
 
 // maxCommitWait is how long a commit may wait for a standby. It is also enough for Patroni to replace a lost one.
@@ -26,13 +27,13 @@ func (c clusterState) judgeCommits(result loginResult, replication replicationDa
 		return reportFailedQuery(writesCheck, result, node, replication.queryOutcome)
 	case c.isWaitingForMissingStandby(replication):
 		finding = writesCheck.Fail(result, node,
-			"commits on %s hang because synchronous_standby_names requires a standby that is not connected", node).
+			"PostgreSQL commits on %s hang because synchronous_standby_names requires a standby that is not connected", node).
 			AsOutage()
 	case replication.isMissingStandbys():
-		finding = writesCheck.Warn(result, node, "commits on %s are waiting until Patroni replaces a lost synchronous standby", node)
+		finding = writesCheck.Warn(result, node, "PostgreSQL commits on %s are waiting until Patroni replaces a lost synchronous standby", node)
 	case replication.hasSlowCommit():
-		finding = writesCheck.Warn(result, node, "commits on %s have been waiting for a synchronous standby for up to %v",
-			node, toDuration(replication.OldestCommitSeconds))
+		finding = writesCheck.Warn(result, node, "PostgreSQL commits on %s have been waiting for a synchronous standby for up to %v",
+			node, amount.Period(toDuration(replication.OldestCommitSeconds)))
 	default:
 		return writesCheck.Pass(result, node, "neither PostgreSQL on %s nor any Carbonio database is read-only", node)
 	}

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/haproxy"
 	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
@@ -80,7 +81,7 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 		// A probe that was cut short has only the listeners for certain.
 		return haproxyCheck.UnknownFromProbe(result, target)
 	case port == haproxy.StatsPort && data.StatsError != "":
-		return haproxyCheck.Unknown(result, target, "HAProxy's statistics cannot be read: %s", data.StatsError)
+		return haproxyCheck.Unknown(result, target, "HAProxy's statistics cannot be read because %s", errortext.Clause(data.StatsError))
 	case port == haproxy.StatsPort:
 		return haproxyCheck.Pass(result, target, "HAProxy's statistics are available on %s", node)
 	case (!hasStatsListener || data.StatsError != "") && port == postgresPort && data.Forwarding.hasFailed():
@@ -146,7 +147,7 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 	allDown := !slices.ContainsFunc(backends, haproxyBackendNode.receivesTraffic)
 	switch {
 	case port == postgresPort && hasLeader && slices.Contains(missing, leader.Node()):
-		finding = haproxyCheck.Fail(result, target, "the leader %s is missing from HAProxy's configuration", leader.Node()).
+		finding = haproxyCheck.Fail(result, target, "the PostgreSQL leader %s is missing from HAProxy's configuration", leader.Node()).
 			Want("%s", formatNames(expected)).
 			WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
 	case port == ldapPort && finding.Status == checks.Fail && len(missing) > 0 && allDown:

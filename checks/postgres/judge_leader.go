@@ -37,7 +37,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 		remedy := allowWritesRemedy(node).
 			Then(checks.Fixf("Check that Patroni's configuration does not turn the setting on again.").InspectOn(node, "%s", patronictl("show-config")))
 		return leaderCheck.Fail(c.provenance, clusterTarget,
-			"%s is the leader, but it refuses writes because default_transaction_read_only is on", node).
+			"%s is the PostgreSQL leader, but it refuses writes because default_transaction_read_only is on", node).
 			Got("read-only").
 			Want("a leader that accepts writes").
 			WithRemedy(remedy).
@@ -45,7 +45,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 
 	case c.hasExhaustedIDs(leader):
 		return leaderCheck.Fail(c.provenance, clusterTarget,
-			"%s is the leader, but it refuses writes to prevent transaction ID wraparound", node).
+			"%s is the PostgreSQL leader, but it refuses writes to prevent transaction ID wraparound", node).
 			Want("a leader that accepts writes").
 			WithRemedy(wraparoundCheck.Remedy.OnNode(node)).
 			CausedBy(wraparoundCheck.Ref(clusterTarget))
@@ -65,7 +65,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 func (c clusterState) reportFullLeader(leader clusterMember) checks.Finding {
 	node := leader.Node()
 	finding := leaderCheck.Fail(c.provenance, clusterTarget,
-		"%s is the leader, but it refuses new clients because all of its connections are in use", node).
+		"%s is the PostgreSQL leader, but it refuses new clients because all of its connections are in use", node).
 		Want("a leader that accepts connections").
 		WithRemedy(noFreeConnectionRemedy(node)).
 		CausedBy(connectionsCheck.Ref(node), serverCheck.Ref(node))
@@ -112,7 +112,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 // administrator must decide.
 func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 	finding := leaderCheck.Fail(c.provenance, clusterTarget,
-		"several nodes accept writes at the same time, so their databases are diverging: %s", formatNodes(leaders)).
+		"several PostgreSQL nodes accept writes (%s), so their databases are diverging", formatNodes(leaders)).
 		Got("%s", c.describeRoles()).
 		Want("one leader")
 

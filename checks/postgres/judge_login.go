@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -219,13 +220,15 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 			"new copy of the leader's data. Keep its old copy until the new one is complete.").
 			InspectOn(node, "%s", psql("-c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'"))
 		return replicationSlotsCheck.Fail(result, node,
-			"replication slots on %s have lost, or are about to lose, WAL that a replica still needs: %s", node, formatNames(lost)).
+			"PostgreSQL on %s has removed, or is about to remove, WAL that a replica needs (%s %s)",
+			node, english.ByCount(len(lost), "slot", "slots"), formatNames(lost)).
 			Got("%s", evidence).
 			Want("reserved").
 			WithRemedy(remedy)
 	case len(abandoned) > 0:
 		return replicationSlotsCheck.Warn(result, node,
-			"an unused replication slot on %s retains more than %s of WAL: %s", node, amount.BinarySize(maxRetainedBytes), formatNames(abandoned)).
+			"%s retains more than %s of WAL for the unused replication %s %s",
+			node, amount.BinarySize(maxRetainedBytes), english.ByCount(len(abandoned), "slot", "slots"), formatNames(abandoned)).
 			Got("%s", evidence).
 			Want("at most %s", amount.BinarySize(maxRetainedBytes)).
 			WithRemedy(replicationSlotsCheck.Remedy.OnNode(node))

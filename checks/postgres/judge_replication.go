@@ -34,7 +34,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	leader, hasLeader := c.soleLeader()
 	if forked, ok := c.memberWithForkedTimeline(); ok && forked.Node() == node {
 		return replicasCheck.Fail(replica, node,
-			"%s is not an exact copy of %s because both nodes started the same timeline", node, leader.Node()).
+			"PostgreSQL on %s is not an exact copy of %s because both nodes started the same timeline", node, leader.Node()).
 			WithRemedy(reconcileForkRemedy(leader, replica)).
 			CausedBy(timelineCheck.Ref(clusterTarget))
 	}
@@ -110,7 +110,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 	switch {
 	case timeline > 0 && timeline < leader.Status.Timeline:
 		return replicasCheck.Fail(replica, node,
-			"%s is on timeline %s, but its leader is on timeline %s", node, strconv.Itoa(timeline), leaderTimeline).
+			"PostgreSQL on %s is on timeline %s, but its leader is on timeline %s", node, strconv.Itoa(timeline), leaderTimeline).
 			Want("timeline %s", leaderTimeline).
 			WithRemedy(c.rejoinReplicaRemedy(replica))
 	case connectionState == "" && replica.hasJustStarted():
@@ -119,7 +119,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 			Want("%s", stateStreaming).
 			WithRemedy(showJournalRemedy(node))
 	case connectionState == "":
-		finding := replicasCheck.Fail(replica, node, "%s is not streaming from %s", node, leader.Node()).
+		finding := replicasCheck.Fail(replica, node, "PostgreSQL on %s is not streaming from %s", node, leader.Node()).
 			Want("%s", stateStreaming).
 			WithRemedy(c.rejoinReplicaRemedy(replica))
 		if c.isFromOtherCluster(replica) {
@@ -162,12 +162,12 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 				"were deleted on the leader. To resume replay, uncomment and run this command.").
 				RunOn(node, "# %s", psql("-c 'SELECT pg_wal_replay_resume()'")))
 	case lag > failoverLimit && isStuck:
-		return replicasCheck.Fail(replica, node, "%s is %s behind the leader and is not making progress", node, amount.BinarySize(lag)).
+		return replicasCheck.Fail(replica, node, "PostgreSQL on %s is %s behind the leader and is not making progress", node, amount.BinarySize(lag)).
 			Want("%s", want).
 			WithRemedy(lagRemedy)
 	case isBehind && waitsForWAL:
 		return replicasCheck.Warn(replica, node,
-			"%s is %s behind the leader, because it receives WAL more slowly than %s writes it", node, amount.BinarySize(lag), leader.Node()).
+			"PostgreSQL on %s is %s behind the leader, because it receives WAL more slowly than %s writes it", node, amount.BinarySize(lag), leader.Node()).
 			Want("%s", want).
 			WithRemedy(lagRemedy).
 			WithAliases(connection.SlowNodeRef(node))
@@ -177,7 +177,7 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 			Want("WAL replay within %v", time.Duration(replayWaitSetting.Value(c.scope))).
 			WithRemedy(diagnoseReplayRemedy(node))
 	case isBehind:
-		return replicasCheck.Warn(replica, node, "%s is %s behind the leader but is making progress", node, amount.BinarySize(lag)).
+		return replicasCheck.Warn(replica, node, "PostgreSQL on %s is %s behind the leader but is making progress", node, amount.BinarySize(lag)).
 			Want("%s", want).
 			WithRemedy(diagnoseReplayRemedy(node))
 	}
@@ -233,7 +233,7 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 		advice := checks.Fixf("To accept writes without a replica, uncomment and run this command. Writes that are not replicated will be lost if the leader fails.").
 			Run("# %s", patronictl("edit-config -s synchronous_mode_strict=false"))
 		finding := replicasCheck.Fail(c.provenance, clusterTarget,
-			"all writes are blocked because there is no synchronous replica").
+			"all PostgreSQL writes are blocked because there is no synchronous replica").
 			Got("synchronous_mode_strict").
 			Want("a synchronous standby").
 			AsOutage().

@@ -58,7 +58,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 			RunOn(node, "systemctl unmask %s", patroniUnit).
 			Then(c.startPatroniRemedy(checks.Fixf("Then start it."), node, enableAndStart))
 	case patroni.Active != "active":
-		failure = patroniUnitCheck.Fail(result, node, "%s is %s on %s", patroniUnit, patroni.Active, node).
+		failure = patroniUnitCheck.Fail(result, node, "%s is not running on %s (%s)", patroniUnit, node, patroni.Active).
 			CausedBy(dataDiskRef(node))
 		want = "active"
 		remedy = c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, enableAndStart).

@@ -52,7 +52,7 @@ func (c clusterState) judgeConfiguration() checks.Finding {
 func (c clusterState) judgeFailoverPaused() checks.Finding {
 	if reporters := c.membersReportingPause(); len(reporters) > 0 {
 		return failoverPausedCheck.Fail(c.provenance, clusterTarget,
-			"automatic failover is paused, according to %s", formatNodes(reporters)).
+			"automatic PostgreSQL failover is paused, according to %s", formatNodes(reporters)).
 			Got("maintenance mode").
 			Want("automatic failover").
 			WithRemedy(c.resumeFailoverRemedy())
@@ -86,7 +86,7 @@ func (c clusterState) judgePendingRestarts() checks.Finding {
 			"no restart or switchover is pending or scheduled%s", c.missingStatusSuffix())
 	}
 
-	return pendingRestartCheck.Warn(c.provenance, clusterTarget, "%s", checks.JoinTexts(pending, ", ")).
+	return pendingRestartCheck.Warn(c.provenance, clusterTarget, "%s", checks.JoinTexts(pending, "; ")).
 		Got("%s", pending).
 		Want("no pending or scheduled action").
 		WithRemedy(restartRemedy.Then(switchoverRemedy))

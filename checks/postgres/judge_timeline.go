@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -32,7 +33,7 @@ func (c clusterState) judgeTimeline() checks.Finding {
 	hasLeaderStatus := hasLeader && leader.hasStatus()
 	if hasLeaderStatus && leader.Status.Timeline > 0 && leader.Status.Timeline < newest {
 		return timelineCheck.Fail(c.provenance, clusterTarget,
-			"the leader %s is on timeline %s, but the newer timeline %s exists according to %s",
+			"the PostgreSQL leader %s is on timeline %s, but the newer timeline %s exists according to %s",
 			leader.Node(), strconv.Itoa(leader.Status.Timeline), newestText, source).
 			Got("%s", c.describeRoles()).
 			Want("a leader on timeline %s", newestText).
@@ -41,7 +42,7 @@ func (c clusterState) judgeTimeline() checks.Finding {
 
 	if recent := c.describeRecentFailovers(history); len(recent) > 0 {
 		return timelineCheck.Warn(c.provenance, clusterTarget,
-			"the leader has changed in the last 24 hours (switchovers or failovers: %s)", formatFailoverCount(len(recent), history)).
+			"the PostgreSQL leader has changed %s in the last 24 hours", formatFailoverCount(len(recent), history)).
 			Got("%s", recent[max(0, len(recent)-maxItemsInMessage):]).
 			Want("no change of leader, except for a planned switchover")
 	}
@@ -116,10 +117,11 @@ func (c clusterState) describeRecentFailovers(history []failoverEvent) checks.Te
 // that limit was reached and all recorded failovers are recent, the text ends in "or more".
 func formatFailoverCount(recentCount int, history []failoverEvent) checks.Amount {
 	dated := xslices.Filter(history, func(event failoverEvent) bool { return !event.at.IsZero() })
+	times := checks.Amount(english.ByCount(recentCount, "once", strconv.Itoa(recentCount)+" times"))
 	if len(history) >= maxRecordedFailovers && recentCount == len(dated) {
-		return checks.Amount(strconv.Itoa(recentCount) + " or more")
+		return "at least " + times
 	}
-	return checks.Amount(strconv.Itoa(recentCount))
+	return times
 }
 
 // memberWithForkedTimeline looks for a member other than the leader that, according to the failover history, began the

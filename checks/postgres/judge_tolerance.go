@@ -1,6 +1,8 @@
 package postgres
 
 import (
+	"strings"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
@@ -39,7 +41,7 @@ func (c clusterState) assessFailoverReadiness(member clusterMember, replication 
 
 	switch {
 	case len(c.membersReportingPause()) > 0:
-		readiness := notReadyForFailover("automatic failover is paused")
+		readiness := notReadyForFailover("automatic PostgreSQL failover is paused")
 		readiness.remedy = c.judgeFailoverPaused().Remedy.Or(failoverPausedCheck.Remedy)
 		return readiness
 	case c.isMissingFromMemberLists(member), c.isFromOtherCluster(member):
@@ -265,8 +267,8 @@ func (c clusterState) judgeFailureTolerance(
 		return cluster.CausedByMembers(c.addLostDCSCauses(finding), replicasCheck, c.Members)
 	case service.Needs > 1:
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
-			"synchronous_mode_strict is on, so all writes will hang if one of these nodes fails: %s",
-			formatNames(service.Able)).
+			"PostgreSQL writes will hang if %s fails, because synchronous_mode_strict is on",
+			strings.Join(service.Able, " or ")).
 			WithRemedy(checks.Fixf("Add a replica, or turn synchronous_mode_strict off if writes may continue without a second copy.").
 				Run("# %s", patronictl("edit-config -s synchronous_mode_strict=false")))
 	default:

@@ -231,7 +231,7 @@ func judgeArchive(scope checks.Scope, result loginResult, data sqlSessionData) c
 			"WAL archiving on %s has stalled, and the backlog has grown to %s (%s)", node, segments, amount.BinarySize(archive.WaitingBytes))
 	case archive.Failing:
 		return archiveCheck.Pass(result, node,
-			"the last attempt to archive WAL on %s failed, but the backlog is only %v old", node, oldestWait)
+			"the last attempt to archive WAL on %s failed, but the backlog is only %v old", node, amount.Age(oldestWait))
 	default:
 		return archiveCheck.Pass(result, node, "WAL archiving on %s has a backlog of %s, and reports no error", node, segments)
 	}
@@ -257,7 +257,7 @@ func judgeLocks(scope checks.Scope, result loginResult, data sqlSessionData) che
 	case locks.hasFailed():
 		return reportFailedQuery(locksCheck, result, node, locks.queryOutcome)
 	case toDuration(locks.LongestWaitSeconds) < maxWait:
-		return locksCheck.Pass(result, node, "no session on %s has been waiting for a lock for %v or longer", node, maxWait)
+		return locksCheck.Pass(result, node, "no session on %s has been waiting for a lock for %v or longer", node, amount.Period(maxWait))
 	case data.InRecovery && locks.Blocker.PID == 0:
 		return locksCheck.Skip(result, node, "WAL replay on %s is waiting for a query, and postgres.replicas checks the replay delay", node)
 	}
@@ -267,7 +267,7 @@ func judgeLocks(scope checks.Scope, result loginResult, data sqlSessionData) che
 		remedy = endPreparedTransactionRemedy(node)
 	}
 	return locksCheck.Warn(result, node, "locks on %s have been blocking %s for up to %v",
-		node, checks.CountOf(locks.WaitingSessions, "session"), toDuration(locks.LongestWaitSeconds)).
+		node, checks.CountOf(locks.WaitingSessions, "session"), amount.Age(toDuration(locks.LongestWaitSeconds))).
 		Got("%s", locks.describeBlocker()).
 		Want("a wait of less than %v", maxWait).
 		WithRemedy(remedy)

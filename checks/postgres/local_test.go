@@ -278,7 +278,7 @@ func TestHAProxyInterrupted(t *testing.T) {
 		outcomes[f.Target] = string(f.Status) + " " + f.Message.String()
 	}
 
-	const unseen = "unknown could not check: the run was interrupted"
+	const unseen = "unknown not checked because the run was interrupted"
 	require.Equal(t, map[string]string{
 		node + ":5432": "fail HAProxy is not listening on port 5432 on " + node, // The listeners were read before the interrupt.
 		node + ":389":  unseen,
@@ -381,7 +381,7 @@ func TestService(t *testing.T) {
 		"Patroni stopped": {
 			units:   change("ActiveState=active", "ActiveState=failed"),
 			want:    checks.Fail,
-			message: "patroni.service is failed",
+			message: "patroni.service is not running on svc1.example.com (failed)",
 		},
 		"no Patroni": {
 			units:   parseUnits(ubuntuUnitsOutput)[1:],

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
 
@@ -52,7 +53,7 @@ func judgeAccounts(result accountsResult) checks.Finding {
 		}
 	case data.LDAPError != "":
 		return accountReplicasCheck.Unknown(result, mailstore,
-			"could not check which accounts have no replica because the LDAP search failed: %s", data.LDAPError).
+			"could not check which accounts have no replica because the LDAP search failed (%s)", errortext.Clause(data.LDAPError)).
 			WithAnswerSample(data.LDAPSample)
 	case data.Accounts == 0:
 		return accountReplicasCheck.Pass(result, mailstore, "there are no accounts on %s", mailstore)
@@ -142,7 +143,7 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 	if count == 0 {
 		if data.LDAPError != "" {
 			return orphanedReplicasCheck.Unknown(result, mailstore,
-				"could not check which accounts exist because the LDAP search failed: %s", data.LDAPError).
+				"could not check which accounts exist because the LDAP search failed (%s)", errortext.Clause(data.LDAPError)).
 				WithAnswerSample(data.LDAPSample)
 		}
 		return orphanedReplicasCheck.Pass(result, mailstore,
@@ -159,7 +160,7 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 	orphans := xslices.Filter(data.Worst, func(account problemAccount) bool {
 		return account.Problem == problemUnknownDestination || account.Problem == problemAccountGone
 	})
-	finding := newFinding(result, mailstore, "some replicas are orphaned (%s)", summary).Got("%s", formatProblemAccounts(orphans))
+	finding := newFinding(result, mailstore, "some mailbox replicas are orphaned (%s)", summary).Got("%s", formatProblemAccounts(orphans))
 	if len(orphans) == 0 {
 		return finding
 	}

@@ -3,6 +3,7 @@ package replica
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
 
@@ -44,10 +45,10 @@ func judgeActivateScriptConfig(scope checks.Scope, basis checks.Basis, config ac
 
 	switch {
 	case config.Denied:
-		return activateScriptCheck.CouldNotCheck(basis, path, "%s", config.ReadError)
+		return activateScriptCheck.CouldNotCheck(basis, path, "%s", errortext.Clause(config.ReadError))
 	case config.ReadError != "":
 		return activateScriptCheck.Fail(basis, path,
-			"activateReplica cannot read its configuration file %s: %s", path, config.ReadError).
+			"activateReplica cannot read its configuration file %s because %s", path, errortext.Clause(config.ReadError)).
 			WithRemedy(checks.Fixf("Restore the file, or correct its name in the job that runs activateReplica."))
 
 	case config.HasSamplePassword:

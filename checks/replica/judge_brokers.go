@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -47,7 +48,8 @@ func judgeBrokers(scope checks.Scope, result brokersResult) []checks.Finding {
 // judgeBrokerConnection returns a finding and true if the connection to a broker did not succeed.
 func judgeBrokerConnection(result brokersResult, broker configuredBroker) (checks.Finding, bool) {
 	if broker.DialError != "" {
-		return brokersCheck.Unknown(result, broker.Address, "the connection could not be attempted: %s", broker.DialError), true
+		return brokersCheck.Unknown(result, broker.Address,
+			"the connection to the Kafka broker could not be tested because %s", errortext.Clause(broker.DialError)), true
 	}
 	if broker.Contact.State == peer.Open {
 		return checks.Finding{}, false

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
@@ -96,7 +97,7 @@ func startHabeatRemedy(habeat habeatData) checks.Remedy {
 // the watched mailstore is down, because habeat may be busy with a promotion, which has no time limit.
 func judgeLastHabeatRun(result habeatResult, habeat habeatData) checks.Finding {
 	if habeat.LastRun.IsZero() {
-		return habeatCheck.Unknown(result, habeatLogPath, "could not check when habeat last ran: %s", habeat.LogError).
+		return habeatCheck.Unknown(result, habeatLogPath, "could not check when habeat last ran because %s", errortext.Clause(habeat.LogError)).
 			CausedBy(habeatCheck.Ref(habeatTimerUnit))
 	}
 
@@ -168,7 +169,7 @@ func judgeHabeatWatchedMailstore(scope checks.Scope, result habeatResult, habeat
 
 	case habeat.Member.QueryError != "":
 		return habeatCheck.Unknown(result, configPath,
-			"could not check the Consul status that habeat receives for %s: %s", watched, habeat.Member.QueryError).
+			"could not check whether habeat can find %s in Consul because %s", watched, errortext.Clause(habeat.Member.QueryError)).
 			CausedBy(checks.MeshAgentRef(result.Vantage))
 	case habeat.Member.Alive:
 		return habeatCheck.Pass(result, configPath,

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -194,7 +195,7 @@ func (n nodeDownloads) judgeServer(worst packages.Download, all []packages.Downl
 		return downloadCheck.Skip(n, server,
 			"the download was not tested, because other users could see the password from %s in the process list", worst.File)
 	case worst.Fault == packages.FaultLocal:
-		return downloadCheck.CouldNotCheck(n, server, "%s", worst.Error).
+		return downloadCheck.CouldNotCheck(n, server, "%s reported %s", n.managerName(), errortext.Quote(worst.Error)).
 			CausedBy(checks.FreeSpaceRef("/tmp"), checks.FreeSpaceRef("/"))
 	case mayNeedRoot && n.UID != 0:
 		return downloadCheck.Unknown(n, server,

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/fleetlimit"
 	"carbonio-check/internal/xslices"
 )
@@ -39,7 +40,7 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 			Want("the RELEASE channel")
 
 	case slices.Contains(channels, channelRelease):
-		return channelCheck.Pass(n, entry.String(), "RELEASE")
+		return channelCheck.Pass(n, entry.String(), "the node uses the RELEASE channel")
 	}
 	return channelCheck.Skip(n, entry.String(), "the repository URL does not include a channel").Got("%s", urls)
 }
@@ -95,7 +96,7 @@ func (n nodeSources) judgeMixedEntries() checks.Finding {
 	switch {
 	case len(channels) > 1:
 		finding = mixedChannelsVerdict(channels)(n, n.Vantage,
-			"the node installs Carbonio from %d channels: %s", len(channels), listNames(channels))
+			"the node installs Carbonio from %d channels (%s)", len(channels), listNames(channels))
 	case len(suites) > 1:
 		finding = mixedChannelsCheck.Fail(n, n.Vantage, "the node installs Carbonio from %d different suites", len(suites)).
 			CausedBy(wrongSuiteRefs...)
@@ -161,7 +162,8 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 
 	case len(labels) == 1:
 		finding = mixedChannelsCheck.Pass(basis, allNodesTarget,
-			"all %d %s use the same channel (%s)", nodesWithChannel, fleetlimit.Qualify(scope, "nodes"), labels[0])
+			"%s %s use the same channel (%s)",
+			checks.Amount(english.All(nodesWithChannel)), fleetlimit.Qualify(scope, "nodes"), labels[0])
 
 	default:
 		finding = judgeDifferentChannels(basis, nodesByChannel, allChannels)
@@ -198,7 +200,7 @@ func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]stri
 	})
 
 	return mixedChannelsVerdict(channels)(basis, allNodesTarget,
-		"some nodes use a channel other than %s: %s", labels[0], strings.Join(outliers, "; ")).
+		"some nodes do not use Carbonio's %s channel: %s", labels[0], strings.Join(outliers, "; ")).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("the same channel on all nodes")
 }

@@ -30,7 +30,7 @@ func (n nodeSources) judgeManagerConfig() []checks.Finding {
 
 	for _, file := range config.DeniedPaths {
 		findings = append(findings, syntaxCheck.Unknown(n, file,
-			"user %d cannot read this configuration file, so run carbonio-check as root to check it", n.UID))
+			"%s", n.describeDeniedFile(file)))
 	}
 	if len(findings) == 0 {
 		findings = n.judgeManagerQueryProblems(generalTarget, config)
@@ -51,7 +51,7 @@ func (n nodeSources) judgeManagerConfig() []checks.Finding {
 func (n nodeSources) judgeManagerQueryProblems(target string, config managerConfigReport) []checks.Finding {
 	if config.QueryErr.Code != "" {
 		return []checks.Finding{syntaxCheck.Unknown(n, target,
-			"could not run %s to validate its configuration: %s", n.managerName(), config.QueryErr)}
+			"could not run %s to validate its configuration because %s", n.managerName(), config.QueryErr)}
 	}
 
 	warnings := xslices.Filter(config.Warnings, func(warning string) bool { return !n.isAboutFaultyEntry(warning) })

@@ -1,6 +1,7 @@
 package repository
 
 import (
+	"fmt"
 	"strings"
 
 	"carbonio-check/checks"
@@ -13,7 +14,7 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 	switch {
 	case file.ReadErr.Code == checks.CodePermissionDenied:
 		return sourceFileCheck.Unknown(n, file.Path,
-			"user %d cannot read this file, so run carbonio-check as root to check it", n.UID)
+			"%s", n.describeDeniedFile(file.Path))
 
 	case file.ReadErr.Code == checks.CodeOverloaded, file.ReadErr.Code == checks.CodeTooLarge:
 		return sourceFileCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr)
@@ -35,6 +36,14 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 			WithRemedy(n.addCarbonioRemedy())
 	}
 	return sourceFileCheck.Pass(n, file.Path, "the repository file exists and is readable")
+}
+
+// describeDeniedFile returns the message for a file that may not be read. Even root can be denied, as by SELinux.
+func (n nodeSources) describeDeniedFile(path string) string {
+	if n.UID == 0 {
+		return "access to " + path + " was denied"
+	}
+	return fmt.Sprintf("user %d cannot read %s (run carbonio-check as root)", n.UID, path)
 }
 
 // judgeMissingFile returns the finding for a node without a source file for Carbonio.

@@ -137,7 +137,7 @@ func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Findin
 	}
 
 	if key.ReadErr.Code != "" {
-		return signingKeyCheck.Unknown(n, keyPath, "the key file could not be read: %s", key.ReadErr)
+		return signingKeyCheck.Unknown(n, keyPath, "the key file could not be read because %s", key.ReadErr)
 	}
 	if entry.mentionsAnyKeyword("repo.zextras.io") && !key.HasZextrasID {
 		return signingKeyCheck.Warn(n, keyPath, "the key file does not contain Zextras' documented signing key").
@@ -158,7 +158,7 @@ type keyFileFault struct {
 func (k keyFile) findFault(usesApt bool) keyFileFault {
 	switch {
 	case k.Missing:
-		return keyFileFault{message: "the key file does not exist", got: "no such file", want: k.Path}
+		return keyFileFault{message: "the repository's key file does not exist", got: "no such file", want: k.Path}
 
 	case usesApt && k.ClosedDir != "":
 		return keyFileFault{
@@ -182,7 +182,7 @@ func (k keyFile) findFault(usesApt bool) keyFileFault {
 		}
 
 	case k.Size == 0:
-		return keyFileFault{message: "the key file is empty, probably because its download failed", got: "0 bytes", want: "an OpenPGP key"}
+		return keyFileFault{message: "the repository's key file is empty, probably because its download failed", got: "0 bytes", want: "an OpenPGP key"}
 
 	case k.ReadErr.Code != "":
 		return keyFileFault{}

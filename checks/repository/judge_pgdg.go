@@ -41,9 +41,9 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 
 		description := entry.Problem.describe(entry.ProblemWord)
 		if entry.Problem.isLimitOfOurParser() {
-			return pgdgCheck.Unknown(n, pgdgTarget, "could not check the entry at %s: %s", entry, description)
+			return pgdgCheck.Unknown(n, pgdgTarget, "could not check the entry at %s because %s", entry, description)
 		}
-		return pgdgCheck.Fail(n, pgdgTarget, "the entry at %s cannot be used: %s", entry, description).
+		return pgdgCheck.Fail(n, pgdgTarget, "the entry at %s cannot be used because %s", entry, description).
 			Got("%s", truncateQuotedText(entry.Raw)).
 			CausedBy(syntaxCheck.Ref(entry.File))
 	}
@@ -95,7 +95,7 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 			Want("%s main", wantSuite).
 			WithRemedy(n.automate(checks.Fixf("Add the component \"main\" for amd64 to the entry in %s.", first.File), addMain))
 	}
-	return pgdgCheck.Pass(n, pgdgTarget, "%s", first)
+	return pgdgCheck.Pass(n, pgdgTarget, "the PostgreSQL repository is configured at %s", first)
 }
 
 // judgeDNFPGDG returns the finding on whether the repository for PostgreSQL 16 is enabled and RHEL's own module
@@ -127,7 +127,7 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 			Want("state=disabled in %s", postgresModulePath).
 			WithRemedy(disableModuleRemedy)
 	}
-	return pgdgCheck.Pass(n, pgdgTarget, "%s", n.postgresEntries[0])
+	return pgdgCheck.Pass(n, pgdgTarget, "the PostgreSQL repository is configured at %s", n.postgresEntries[0])
 }
 
 func (n nodeSources) enablePGDG16Remedy() checks.Remedy {

@@ -39,7 +39,7 @@ func (n nodeSources) judgeSyntax(file parsedFile) checks.Finding {
 	case len(n.carbonioEntries) > 0:
 		return syntaxCheck.Skip(n, file.Path, "the file has no enabled entry, and %s is used instead", n.carbonioEntries[0].File)
 	}
-	return syntaxCheck.Fail(n, file.Path, "the file contains only comments or disabled entries").
+	return syntaxCheck.Fail(n, file.Path, "the repository file contains only comments or disabled entries").
 		Want("%s", n.sampleCarbonioEntry()).
 		WithRemedy(n.enableEntryRemedy(file))
 }
@@ -112,7 +112,7 @@ func (n nodeSources) judgeNonCarbonioFiles() []checks.Finding {
 		switch file.ReadErr.Code {
 		case checks.CodePermissionDenied:
 			add(syntaxCheck.Unknown(n, file.Path,
-				"user %d cannot read this source list, so run carbonio-check as root to check it", n.UID))
+				"%s", n.describeDeniedFile(file.Path)))
 		case checks.CodeTooLarge:
 			if n.Apt == nil {
 				add(syntaxCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr))
@@ -212,7 +212,8 @@ func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected reject
 		repair := sentence.Automate(action)
 		return finding.Want("%s", repairedLine).WithRemedy(n.withRefresh(repair).Or(disable))
 
-	case n.isCarbonioFile(file):
+		// A correct entry can be rejected for a reason outside it, such as a conflict with another entry.
+	case n.isCarbonioFile(file) && strings.TrimSpace(rejected.Raw) != n.sampleCarbonioEntry():
 		return finding.Want("%s", n.sampleCarbonioEntry()).WithRemedy(disable)
 	}
 	return finding.WithRemedy(disable)

@@ -163,7 +163,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			want: []string{
 				"fail repository.file",
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.sources]: the file contains only comments",
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.sources]: the repository file contains only comments",
 			},
 		},
 		"two URIs in one stanza": {
@@ -174,7 +174,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			want: []string{
 				"warn repository.channel [/etc/apt/sources.list.d/zextras.sources:1]: the node uses the RC channel, which is not suitable for production",
-				"fail repository.mixed [db1.example.com]: the node installs Carbonio from 2 channels: rc, release",
+				"fail repository.mixed [db1.example.com]: the node installs Carbonio from 2 channels (rc, release)",
 			},
 		},
 		"a login, and RC behind it": {
@@ -242,7 +242,7 @@ func TestRealWorldLists(t *testing.T) {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "] ", "]", 1)},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/pgdg.list]: on line 1, a space is missing",
-				"fail repository.pgdg [PostgreSQL's repository]: the entry at /etc/apt/sources.list.d/pgdg.list:1 cannot be used: a space is missing",
+				"fail repository.pgdg [PostgreSQL's repository]: the entry at /etc/apt/sources.list.d/pgdg.list:1 cannot be used because a space is missing",
 			},
 			fix: "%" + strings.TrimSpace(jammyPGDG),
 		},
@@ -483,7 +483,7 @@ func TestDNFOverridesOurParser(t *testing.T) {
 	require.NotContains(t, findingsFor(), "secret")
 
 	repos[0].Enabled = false
-	require.Contains(t, findingsFor(), "the file contains only comments")
+	require.Contains(t, findingsFor(), "the repository file contains only comments")
 
 	repos = nil
 	require.Contains(t, findingsFor(), "is configured to read other files")

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
 
@@ -65,14 +66,14 @@ func (n nodeSources) incompleteEntriesReason(files []sourceFile) string {
 	for _, file := range files {
 		switch file.ReadErr.Code {
 		case checks.CodePermissionDenied:
-			return fmt.Sprintf("user %d cannot read %s (run carbonio-check as root)", n.UID, file.Path)
+			return n.describeDeniedFile(file.Path)
 		case checks.CodeOverloaded, checks.CodeTooLarge:
-			return fmt.Sprintf("%s could not be read: %s", file.Path, file.ReadErr)
+			return fmt.Sprintf("%s could not be read because %s", file.Path, errortext.Clause(file.ReadErr.String()))
 		}
 	}
 
 	if n.ListErr.Code != "" {
-		return fmt.Sprintf("some repository files could not be listed: %s", n.ListErr)
+		return fmt.Sprintf("some repository files could not be listed because %s", errortext.Clause(n.ListErr.String()))
 	}
 	return ""
 }

@@ -30,7 +30,7 @@ func judgeBenchmark(limits s3bench.Limits, result benchmarkResult) []checks.Find
 		case data.Locked:
 			findings = append(findings, check.Skip(result, target, "%s", data.RunErr))
 		case data.RunErr != "":
-			findings = append(findings, check.Unknown(result, target, "the benchmark could not run: %s", data.RunErr).
+			findings = append(findings, check.Unknown(result, target, "the benchmark could not run because %s", wordError(data.RunErr)).
 				CausedBy(clockSkewCheck.Ref(result.Target.Address), endpointCheck.Ref(result.Target.Address)))
 		case data.Result == nil:
 			findings = append(findings, check.UnknownFromProbe(result, target))

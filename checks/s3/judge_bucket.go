@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -54,7 +55,7 @@ func (b bucketResult) judgeWhenNoRequestSent() []checks.Finding {
 		case b.OpenErr == "":
 			return check.UnknownFromProbe(b, target)
 		case check == credentialsCheck:
-			return check.CouldNotCheck(b, target, "%s", b.OpenErr)
+			return check.CouldNotCheck(b, target, "%s", wordError(b.OpenErr))
 		}
 		return check.Skip(b, target, "the bucket was not checked: %s", b.OpenErr)
 	})
@@ -68,8 +69,8 @@ func (b bucketResult) judgeRegionAndCredentials() []checks.Finding {
 	if !slices.ContainsFunc(b.Steps, stepOutcome.provesSignatureAccepted) {
 		causes := []checks.FindingRef{permissionsCheck.Ref(target), bucketCheck.Ref(target)}
 		return []checks.Finding{
-			regionCheck.Unknown(b, target, "no request succeeded: %s", b.Steps[0].Error).CausedBy(causes...),
-			credentialsCheck.Unknown(b, target, "no request succeeded: %s", b.Steps[0].Error).CausedBy(causes...),
+			regionCheck.Unknown(b, target, "no request succeeded; %s", wordError(b.Steps[0].Error)).CausedBy(causes...),
+			credentialsCheck.Unknown(b, target, "no request succeeded; %s", wordError(b.Steps[0].Error)).CausedBy(causes...),
 		}
 	}
 
@@ -136,7 +137,7 @@ func (b bucketResult) judgeFirstRequestRejected() []checks.Finding {
 		if check == cause.Check {
 			findings = append(findings, cause)
 		} else {
-			findings = append(findings, check.CouldNotCheck(b, target, "%s", first.Error).CausedBy(possibleCauses...))
+			findings = append(findings, check.CouldNotCheck(b, target, "%s", wordError(first.Error)).CausedBy(possibleCauses...))
 		}
 	}
 	return findings
@@ -198,7 +199,7 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 		remedy = remedy.Then(checks.Fixf("If the keys are correct, make sure that no proxy changes the Host header."))
 	}
 
-	return credentialsCheck.Fail(b, b.Target.Name, "the keys were rejected because %s",
+	return credentialsCheck.Fail(b, b.Target.Name, "the S3 keys were rejected because %s",
 		cmp.Or(reason, "the object storage denies all requests signed with them")).
 		Got("%s", first.Error).
 		Want("the keys in %s and %s are accepted", config.AccessKey, config.SecretKey).
@@ -210,7 +211,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 	target := b.Target.Name
 
 	if i := slices.IndexFunc(b.Steps, func(step stepOutcome) bool { return step.Full }); i >= 0 {
-		return bucketCheck.Fail(b, target, "the object storage is full: %s", b.Steps[i].Error).
+		return bucketCheck.Fail(b, target, "the object storage is full (%s)", b.Steps[i].formatStatus()).
 			Got("%s", b.Steps[i].Error).
 			WithRemedy(checks.Fixf("Free up space on the object storage, or raise the quota of bucket %s.", b.Target.Ask.Bucket)).
 			Shows(userservice.IncomingMail.MayBeAffectedBy("the object storage is full")).
@@ -224,7 +225,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 		return b.judgeServerErrors(failed)
 	}
 	if !slices.ContainsFunc(b.Steps, stepOutcome.succeeded) {
-		return bucketCheck.CouldNotCheck(b, target, "%s", b.Steps[0].Error).CausedBy(permissionsCheck.Ref(target))
+		return bucketCheck.CouldNotCheck(b, target, "%s", wordError(b.Steps[0].Error)).CausedBy(permissionsCheck.Ref(target))
 	}
 
 	if problems, remedy := b.unexpectedSettings(); len(problems) > 0 {
@@ -234,7 +235,8 @@ func (b bucketResult) judgeBucket() checks.Finding {
 			WithRemedy(remedy)
 	}
 	if unknown := strings.Join(b.unknownBucketProperties(), ", "); unknown != "" {
-		return bucketCheck.Pass(b, target, "the bucket exists, but the access keys do not have permission to read these settings: %s", unknown).
+		return bucketCheck.Pass(b, target, "the bucket exists, but the access keys cannot read its %s settings",
+			english.List(b.unknownBucketProperties())).
 			WithEvidence("not seen", "%s", unknown)
 	}
 	return bucketCheck.Pass(b, target, "the bucket exists, and has no versioning or object lock")
@@ -245,7 +247,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 	messages := xslices.Map(failed, func(step stepOutcome) string { return step.Error })
 
-	return bucketCheck.Fail(b, b.Target.Name, "the object storage returns server errors: %s", failed[0].Error).
+	return bucketCheck.Fail(b, b.Target.Name, "the object storage returns server errors (%s)", failed[0].formatStatus()).
 		Got("%s", strings.Join(messages, "\n")).
 		Want("every request succeeds").
 		WithRemedy(checks.Fixf("Check that the object storage has started and that enough of its disks and servers are online. On SeaweedFS, also check the bucket quota.")).
@@ -277,7 +279,7 @@ func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy ch
 
 	if throttled := xslices.Filter(b.Steps, func(step stepOutcome) bool { return step.Throttled }); len(throttled) > 0 {
 		problems = append(problems,
-			checks.Textf("the object storage throttled %d of %d requests: %s", len(throttled), len(b.Steps), throttled[0].Error))
+			checks.Textf("the object storage throttled %d of %d requests (%s)", len(throttled), len(b.Steps), throttled[0].formatStatus()))
 		remedy = remedy.Then(checks.Fixf("On the object storage, raise the request rate limits for these access keys."))
 	}
 	return problems, remedy

@@ -8,6 +8,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
 
@@ -59,7 +61,7 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 
 	switch {
 	case data.VolumesErr != "":
-		return volumesCheck.Unknown(result, node, "the primary volumes could not be read: %s", data.VolumesErr).
+		return volumesCheck.Unknown(result, node, "the primary volumes could not be read because %s", errortext.Clause(data.VolumesErr)).
 			WithAnswerSample(data.VolumesSample)
 	case len(currentLocal) > 0:
 		var remedy checks.Remedy
@@ -68,13 +70,14 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 				RunOn(node, "%s", fix.AsZextras("carbonio powerstore doUpdateVolume %s %s current_volume true",
 					strings.ToUpper(destination.Store), destination.Name))
 		}
-		return volumesCheck.Fail(result, node, "new mail goes to a volume that is not centralized: %s", strings.Join(currentLocal, ", ")).
+		return volumesCheck.Fail(result, node, "new mail goes to a volume that is not centralized (%s)", strings.Join(currentLocal, ", ")).
 			Got("%s", strings.Join(currentLocal, "\n")).
 			Want("%s", want).
 			WithRemedy(remedy)
 	case len(unknown) > 0:
 		return volumesCheck.Unknown(result, node,
-			"Carbonio does not report whether these volumes are centralized: %s", strings.Join(unknown, ", "))
+			"Carbonio does not report whether the %s %s centralized",
+			english.Named("volume", unknown), english.ByCount(len(unknown), "is", "are"))
 
 	case len(olderLocal) > 0:
 		remedy := checks.Fixf("Move the mail to a centralized volume with Carbonio's doVolumeToVolumeMove operation. " +
@@ -92,7 +95,7 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 func judgeBucketUsages(scope checks.Scope, result carbonioResult, data carbonioData) []checks.Finding {
 	if reason := cmp.Or(data.ListErr, data.UsagesErr); reason != "" {
 		return []checks.Finding{
-			volumesCheck.Unknown(result, "buckets", "the buckets could not be listed: %s", reason).
+			volumesCheck.Unknown(result, "buckets", "the buckets could not be listed because %s", errortext.Clause(reason)).
 				WithAnswerSample(data.ListSample),
 		}
 	}
@@ -105,7 +108,7 @@ func judgeBucketUsages(scope checks.Scope, result carbonioResult, data carbonioD
 	}
 
 	if len(findings) == 0 {
-		return []checks.Finding{volumesCheck.Fail(result, "buckets", "no bucket is used by a volume").
+		return []checks.Finding{volumesCheck.Fail(result, "buckets", "none of Carbonio's volumes uses a bucket").
 			Got("%s without volumes", checks.CountOf(len(data.Buckets), "bucket"))}
 	}
 	return findings
@@ -156,7 +159,7 @@ func judgeCarbonioConnectionTests(result carbonioResult) []checks.Finding {
 		return []checks.Finding{carbonioConnectionCheck.UnknownFromProbe(result, node)}
 	case data.ListErr != "":
 		return []checks.Finding{carbonioConnectionCheck.Unknown(result, node,
-			"the buckets could not be listed: %s", data.ListErr).WithAnswerSample(data.ListSample)}
+			"the buckets could not be listed because %s", errortext.Clause(data.ListErr)).WithAnswerSample(data.ListSample)}
 	case len(data.Buckets) == 0:
 		return []checks.Finding{carbonioConnectionCheck.Skip(result, node, "Carbonio has no bucket")}
 	}
@@ -174,13 +177,14 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 		return carbonioConnectionCheck.Unknown(result, target,
 			"the bucket was not tested, because only the first %d buckets are tested", maxTestedBuckets)
 	case test.RunErr != "":
-		return carbonioConnectionCheck.Unknown(result, target, "the bucket could not be tested: %s", test.RunErr).
+		return carbonioConnectionCheck.Unknown(result, target, "the bucket could not be tested because %s", errortext.Clause(test.RunErr)).
 			WithAnswerSample(test.Sample)
 	case !test.OK:
 		remedy := checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel, then run Carbonio's connection test again.").
 			InspectHere("%s", fix.AsZextras("carbonio %s %s", test.subcommand(), bucket.UUID))
 		return carbonioConnectionCheck.Fail(result, target,
-			"Carbonio cannot use its bucket %s (exit status %s)", bucket.Name, strconv.Itoa(test.Exit)).
+			"Carbonio's connection test for the bucket %s failed", bucket.Name).
+			WithEvidence("exit status", "%s", strconv.Itoa(test.Exit)).
 			Got("%s", cmp.Or(test.Output, "no output")).
 			Want("connection ok").
 			WithRemedy(remedy)

@@ -11,6 +11,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/amount"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -64,7 +67,7 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 			remedy := checks.Fixf("In the configuration, set \"endpoint\" to the address and port of the S3 API. Do "+
 				"not use the address of a management console or a web server.").
 				InspectHere("curl -sSi %s/", e.Target.Ask.Endpoint)
-			return endpointCheck.Fail(bucket, target, "the endpoint is not an S3 API: %s", reason).
+			return endpointCheck.Fail(bucket, target, "the configured object storage endpoint is not an S3 API").
 				Got("%s", reason).
 				Want("an S3 response").
 				WithRemedy(remedy)
@@ -75,7 +78,7 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 	switch {
 	case len(e.Addresses) == 0 || slices.ContainsFunc(e.Addresses, isUntested):
 		return endpointCheck.CouldNotCheck(e, target, "%s",
-			cmp.Or(e.ProbeError().String(), "some addresses of the object storage were not tested"))
+			errortext.Clause(cmp.Or(e.ProbeError().String(), "some addresses of the object storage were not tested")))
 	case usesPlainHTTP(e.Target.Ask):
 		return endpointCheck.Warn(e, target, "the endpoint uses plain HTTP, so mail crosses the network unencrypted").
 			Got("http").
@@ -86,12 +89,12 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 			"the object storage responds over TLS; its certificate is valid until %s", e.earliestExpiryDate())
 	}
 	return endpointCheck.Pass(e, target,
-		"all %d addresses of the object storage respond over TLS; the certificate is valid until %s",
-		len(e.Addresses), e.earliestExpiryDate())
+		"%s addresses of the object storage respond over TLS; the certificate is valid until %s",
+		checks.Amount(english.All(len(e.Addresses))), e.earliestExpiryDate())
 }
 
 func (e endpointResult) judgeUnresolvedName() checks.Finding {
-	finding := endpointCheck.Fail(e, e.Target.Name, "the object storage's hostname does not resolve: %s", e.ResolveErr)
+	finding := endpointCheck.Fail(e, e.Target.Name, "the object storage's hostname does not resolve%s", errortext.LookupSuffix(e.ResolveErr))
 
 	// Detect virtual-hosted addressing, in which requests go to BUCKET.ENDPOINT instead of the configured endpoint.
 	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
@@ -219,7 +222,7 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 	case peer.UntrustedCA:
 		problem += "; it was issued by " + cert.Issuer
 		if e.CAFileErr != "" {
-			problem += "; " + e.CAFileErr
+			problem += ", and " + errortext.Clause(e.CAFileErr)
 		}
 		remedy = checks.Fixf("Set ca_file in the configuration to the certificate of the issuing CA, and add the CA to Carbonio's trust store.")
 	}
@@ -309,7 +312,7 @@ func (e endpointResult) judgeClock() checks.Finding {
 func formatClockSkew(skew time.Duration) checks.Amount {
 	skew = skew.Round(10 * time.Second)
 	if skew < 0 {
-		return checks.Amount(skew.Abs().String() + " behind this node's clock")
+		return checks.Amount(amount.Period(skew.Abs()).String() + " behind this node's clock")
 	}
-	return checks.Amount(skew.String() + " ahead of this node's clock")
+	return checks.Amount(amount.Period(skew).String() + " ahead of this node's clock")
 }

@@ -6,6 +6,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/s3bench/store"
 )
@@ -39,12 +41,12 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 	evidence := strings.Join(slices.Concat(harmful, risky, harmless), "\n")
 	switch {
 	case len(harmful) > 0:
-		return lifecycleCheck.Fail(b, target, "mail will be lost or unreadable: %s", strings.Join(harmful, "; ")).
+		return lifecycleCheck.Fail(b, target, "mail in the bucket will be lost or unreadable because %s", summarizeRules(harmful)).
 			Got("%s", evidence).
 			Want("no rule deletes or archives mail").
 			WithRemedy(b.disableLifecycleRulesRemedy())
 	case len(risky) > 0:
-		return lifecycleCheck.Warn(b, target, "some mail may be lost or unreadable: %s", strings.Join(risky, "; ")).
+		return lifecycleCheck.Warn(b, target, "some mail in the bucket may be lost or unreadable because %s", summarizeRules(risky)).
 			Got("%s", evidence).
 			Want("no rule deletes or archives mail").
 			WithRemedy(b.inspectTieringRemedy().Then(b.disableLifecycleRulesRemedy()))
@@ -52,10 +54,10 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 	case slices.Contains(b.UnreadProperties, propertyLifecycle):
 		return lifecycleCheck.Skip(b, target, "the bucket's lifecycle rules could not be read with these keys")
 	case !slices.ContainsFunc(b.Steps, stepOutcome.succeeded):
-		return lifecycleCheck.CouldNotCheck(b, target, "%s", b.Steps[0].Error).CausedBy(permissionsCheck.Ref(target))
+		return lifecycleCheck.CouldNotCheck(b, target, "%s", wordError(b.Steps[0].Error)).CausedBy(permissionsCheck.Ref(target))
 	case len(harmless) > 0:
 		return lifecycleCheck.Pass(b.Proof().AcceptPartial(), target,
-			"the lifecycle rules do not affect mail: %s", strings.Join(harmless, "; "))
+			"the lifecycle rules do not affect mail").Got("%s", evidence)
 	}
 	return lifecycleCheck.Pass(b.Proof().AcceptPartial(), target, "no lifecycle rule is enabled")
 }
@@ -114,7 +116,7 @@ func assessLifecycleRule(rule store.LifecycleRule) (effect string, harm lifecycl
 	if strings.HasPrefix(rule.Prefix, store.RootPrefix) {
 		harm = lifecycleHarmNone
 	}
-	return strings.Join(actions, ", "), harm
+	return english.List(actions), harm
 }
 
 // describeRuleScope returns a phrase for the objects that a lifecycle rule applies to.
@@ -130,11 +132,19 @@ func describeRuleScope(rule store.LifecycleRule) string {
 	return "all objects"
 }
 
+// summarizeRules returns the description of the first rule, and counts the others. The evidence lists them all.
+func summarizeRules(descriptions []string) string {
+	if others := len(descriptions) - 1; others > 0 {
+		return descriptions[0] + "; " + english.Count(others, "other rule") + " may also affect mail"
+	}
+	return descriptions[0]
+}
+
 func formatRuleName(rule store.LifecycleRule) string {
 	if rule.ID == "" {
 		return "a rule without an ID"
 	}
-	return "rule " + rule.ID
+	return "the lifecycle rule " + errortext.Quote(rule.ID)
 }
 
 // disableLifecycleRulesRemedy returns a remedy that lets the administrator edit the lifecycle rules. It never deletes

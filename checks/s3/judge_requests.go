@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -15,7 +16,7 @@ import (
 type operationsAudit struct {
 	// lines describes the outcome of each step.
 	lines []string
-	// refusals holds the errors of the required steps that the server does not support.
+	// refusals names the required steps that the server does not support.
 	refusals []string
 	// unsupportedOptional names the optional steps that did not work.
 	unsupportedOptional []string
@@ -41,7 +42,7 @@ func (d bucketData) auditOperations() operationsAudit {
 			audit.unsupportedOptional = append(audit.unsupportedOptional, name)
 		case step.isUnsupported():
 			description = step.Error
-			audit.refusals = append(audit.refusals, step.Error)
+			audit.refusals = append(audit.refusals, name)
 		case !ran || !step.succeeded():
 			description = cmp.Or(step.Error, "not tried")
 			if !optional {
@@ -63,20 +64,20 @@ func (b bucketResult) judgeOperations() checks.Finding {
 	switch {
 	case len(audit.refusals) > 0:
 		return operationsCheck.Fail(b, target,
-			"the object storage refuses requests that Carbonio needs: %s", strings.Join(xslices.SortedUnique(audit.refusals), "; ")).
+			"the object storage does not allow %s, which Carbonio needs", describeSteps(audit.refusals)).
 			Got("%s", evidence).
 			Want("every request succeeds").
 			WithRemedy(b.refusedRequestsRemedy())
 	case b.unsafeToWriteReason() != "":
 		return operationsCheck.Skip(b, target, "no test object was written because %s", b.unsafeToWriteReason())
 	case len(audit.untested) > 0:
-		return operationsCheck.Unknown(b, target, "these requests could not be tested: %s", strings.Join(audit.untested, ", ")).
+		return operationsCheck.Unknown(b, target, "%s could not be tested on the bucket", describeSteps(audit.untested)).
 			Got("%s", evidence).
 			CausedBy(permissionsCheck.Ref(target), consistencyCheck.Ref(target))
 	case len(audit.unsupportedOptional) > 0:
 		return operationsCheck.Warn(b, target,
-			"the object storage does not support optional requests that Carbonio's S3 library may send: %s",
-			strings.Join(audit.unsupportedOptional, ", ")).
+			"the object storage does not support %s, which Carbonio's S3 library may use",
+			describeSteps(audit.unsupportedOptional)).
 			Got("%s", evidence).
 			Want("every request succeeds")
 	}
@@ -159,14 +160,14 @@ func (b bucketResult) judgePermissions() checks.Finding {
 	var finding checks.Finding
 	switch {
 	case denied != "":
-		finding = permissionsCheck.Fail(b, target, "the access keys are missing permissions that Carbonio needs: %s", denied).
+		finding = permissionsCheck.Fail(b, target, "the S3 access keys lack the %s", english.Named("permission", audit.deniedActions)).
 			Want("all actions are allowed").
 			WithRemedy(checks.Fixf("Allow %s on %s and %[2]s/*.", denied, arn))
 	case b.unsafeToWriteReason() != "":
 		return withLeftoverObjects(permissionsCheck.Skip(b, target,
 			"no test object was written because %s", b.unsafeToWriteReason()), b.Leftovers)
 	case len(audit.untested) > 0:
-		finding = permissionsCheck.Unknown(b, target, "these requests could not be tested: %s", strings.Join(audit.untested, ", ")).
+		finding = permissionsCheck.Unknown(b, target, "%s could not be tested on the bucket", describeSteps(audit.untested)).
 			CausedBy(operationsCheck.Ref(target), consistencyCheck.Ref(target))
 	case len(b.Leftovers) > 0:
 		remedy := checks.Fixf("Delete the test objects under carbonio-check/ in the bucket.")
@@ -194,12 +195,14 @@ func (b bucketResult) judgeIntegrity() checks.Finding {
 
 	return b.judgeReadBack(integrityCheck,
 		"a 64 KiB object was read back exactly as written, both in full and in byte ranges",
+		"the object storage returns different data than was written",
 		describeMismatch, steps...)
 }
 
 func (b bucketResult) judgeConsistency() checks.Finding {
 	return b.judgeReadBack(consistencyCheck,
 		"writes and deletions are visible immediately",
+		"the object storage does not show changes immediately",
 		stepOutcome.describeStaleRead,
 		stepGet, stepHead, stepListAfterPut, stepHeadAfterDelete, stepListAfterDelete)
 }
@@ -208,7 +211,7 @@ func (b bucketResult) judgeConsistency() checks.Finding {
 // A pass requires that the named steps succeeded.
 // The callback problemOf returns what is wrong with one request's outcome, or "" if the given check has no objection.
 func (b bucketResult) judgeReadBack(
-	check *checks.Check, passMessage string, problemOf func(stepOutcome) string, stepNames ...string,
+	check *checks.Check, passMessage, failMessage string, problemOf func(stepOutcome) string, stepNames ...string,
 ) checks.Finding {
 	var problems, untested []string
 	for _, step := range b.Steps {
@@ -231,9 +234,10 @@ func (b bucketResult) judgeReadBack(
 	case !putRan:
 		return check.Unknown(b, target, "no test object was written")
 	case !put.succeeded():
-		return check.Unknown(b, target, "the test object could not be written: %s", put.Error).CausedBy(operationsCheck.Ref(target))
+		return check.Unknown(b, target, "the test object could not be written because %s", wordError(put.Error)).
+			CausedBy(operationsCheck.Ref(target))
 	case len(problems) > 0:
-		return check.Fail(b, target, "%s", strings.Join(problems, "; ")).
+		return check.Fail(b, target, "%s", failMessage).
 			Got("%s", strings.Join(problems, "\n")).
 			Want("reads match the latest write")
 	case len(untested) > 0:
@@ -241,7 +245,7 @@ func (b bucketResult) judgeReadBack(
 		if check != consistencyCheck {
 			causes = append(causes, consistencyCheck.Ref(target))
 		}
-		return check.Unknown(b, target, "these requests could not be tested: %s", strings.Join(untested, ", ")).
+		return check.Unknown(b, target, "%s could not be tested on the bucket", describeSteps(untested)).
 			CausedBy(causes...)
 	}
 	return check.Pass(b, target, "%s", passMessage)

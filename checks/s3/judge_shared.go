@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/fleetlimit"
 	"carbonio-check/internal/xslices"
 )
@@ -78,13 +79,13 @@ func judgeSharedBucket(scope checks.Scope, expected []string, target string, res
 
 	switch {
 	case len(gaps) > 0:
-		return sharedBucketCheck.Unknown(basis, target, "the bucket was not checked from every mailstore: %s", strings.Join(gaps, "; "))
+		return sharedBucketCheck.Unknown(basis, target, "the bucket was not checked from %s", strings.Join(gaps, ", nor from "))
 	case len(groupsByMarker) == 1:
-		return sharedBucketCheck.Pass(basis, target, "all %d %s can read each other's objects", len(results), mailstores)
+		return sharedBucketCheck.Pass(basis, target, "%s %s can read each other's objects", checks.Amount(english.All(len(results))), mailstores)
 	case len(groupsByContent) == 1:
 		return sharedBucketCheck.Pass(basis, target,
-			"all %d %s see the same objects; new writes were not compared because the checks ran at different times",
-			len(results), mailstores)
+			"%s %s see the same objects; new writes were not compared because the checks ran at different times",
+			checks.Amount(english.All(len(results))), mailstores)
 	}
 	return sharedBucketCheck.Unknown(basis, target,
 		"cannot tell whether the mailstores share the bucket, because they were checked at different times; check them together with the fleet command")
@@ -195,7 +196,7 @@ func describeMissingResults(expected []string, results []sharedBucketResult) []s
 		}
 
 		if reason != "" {
-			lines = append(lines, result.Vantage+" ("+reason+")")
+			lines = append(lines, result.Vantage+" because "+wordError(reason))
 		}
 	}
 
@@ -203,7 +204,7 @@ func describeMissingResults(expected []string, results []sharedBucketResult) []s
 		if !slices.ContainsFunc(results, func(result sharedBucketResult) bool {
 			return strings.EqualFold(result.Vantage, name)
 		}) {
-			lines = append(lines, name+" was not checked")
+			lines = append(lines, name)
 		}
 	}
 	return lines

@@ -152,7 +152,7 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 		return fileDescriptorsCheck.Pass(result, node, "the services on %s have enough free file descriptors", node)
 	}
 	finding := fileDescriptorsCheck.Warn(result, node,
-		"services on %s are running out of file descriptors: %s", node, strings.Join(xslices.SortedUnique(nearLimit), ", ")).
+		"services on %s are running out of file descriptors (%s)", node, strings.Join(xslices.SortedUnique(nearLimit), ", ")).
 		Got("%s", gotLines).
 		Want("less than %d%% of the limit", fileDescriptorWarnPercent).
 		WithRemedy(remedy)

@@ -121,8 +121,8 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 	switch {
 	case len(exposed) == 0 && len(unidentified) > 0:
 		return exposedPortsCheck.Unknown(result, node,
-			"only root can see whether these ports on the public address of %s belong to Carbonio: %s",
-			node, formatPorts(unidentified))
+			"could not identify what listens on %s on the public address of %s (this needs full root privileges)",
+			formatPorts(unidentified), node)
 	case len(internal) == 0:
 		return exposedPortsCheck.Pass(result, node, "Carbonio listens only on client ports on the public address of %s", node).
 			Got("%s", addresses)
@@ -133,8 +133,8 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 	}
 
 	finding := exposedPortsCheck.Warn(result, node,
-		"%s exposes internal ports on its public address %s, unless a firewall blocks them: %s",
-		node, addresses, formatPorts(exposed)).
+		"%s exposes internal ports (%s) on its public address %s, unless a firewall blocks them",
+		node, formatPorts(exposed), addresses).
 		Got("%s", strings.Join(xslices.Map(exposed, exposedPort.describe), "\n")).
 		Want("only client ports")
 	if len(unidentified) > 0 {

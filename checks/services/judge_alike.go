@@ -135,13 +135,8 @@ func (r redundantComponent) judgeSettingDifferences(
 	got := strings.Join(english.Truncate(gotLines, maxSettingsInEvidence), "\n")
 
 	if !hasMajority || len(outliers) == len(results) {
-		verb := "differs"
-		if len(names) > 1 {
-			verb = "differ"
-		}
-		last := len(nodes) - 1
 		return configConsistencyCheck.Warn(basis, r.findingTarget(),
-			"%s %s between %s and %s", settings, verb, strings.Join(nodes[:last], ", "), nodes[last]).
+			"%s have different values for %s", english.List(nodes), settings).
 			Got("%s", got).
 			Want("the same values on all of these nodes").
 			WithRemedy(r.reconfigureRemedy(nodes[0], nodes[1], nodes))
@@ -149,7 +144,7 @@ func (r redundantComponent) judgeSettingDifferences(
 
 	reference := nodes[slices.IndexFunc(nodes, func(node string) bool { return !slices.Contains(outliers, node) })]
 	return configConsistencyCheck.Warn(basis, r.findingTarget(),
-		"the configuration of %s differs from the other %s in these settings: %s", strings.Join(outliers, " and "), r.pluralName, settings).
+		"the configuration of %s differs from the other %s in these settings: %s", english.List(outliers), r.pluralName, settings).
 		Got("%s", got).
 		Want("%s", strings.Join(english.Truncate(wantLines, maxSettingsInEvidence), "\n")).
 		WithRemedy(r.reconfigureRemedy(reference, outliers[0], outliers))

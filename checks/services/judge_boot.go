@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -32,7 +33,7 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 	if usesInitScript {
 		gotLines, initScriptRemedy = data.initScriptFaults()
 		if len(gotLines) > 0 {
-			affected = append(affected, "the mail services")
+			affected = slices.Insert(affected, 0, "the mail services")
 		}
 	}
 	if len(notAtBoot) > 0 {
@@ -42,7 +43,7 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 	switch {
 	case len(affected) > 0:
 		return startAtBootCheck.Fail(n.units, n.Node,
-			"%s will not start after a reboot of %s", strings.Join(affected, ", "), n.Node).
+			"%s will not start after a reboot of %s", summarizeUnits(affected), n.Node).
 			Got("%s", strings.Join(gotLines, "\n")).
 			Want("enabled at boot").
 			WithRemedy(data.startAtBootRemedy(notAtBoot).Then(initScriptRemedy))
@@ -140,4 +141,12 @@ func (d unitsData) isWantedBy(name, parent string) bool {
 	return slices.ContainsFunc(d.Units, func(unit systemd.UnitDetails) bool {
 		return unit.Name == name && slices.Contains(unit.By, parent)
 	})
+}
+
+// summarizeUnits names one or two units, and counts more, which would push the verb out of a line.
+func summarizeUnits(units []string) string {
+	if len(units) <= 2 {
+		return english.List(units)
+	}
+	return units[0] + " and " + english.Count(len(units)-1, "other service")
 }

@@ -114,7 +114,8 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 
 	case isConsulURL && endpoint.Method == "" && mayDependOnRequest(reply.Status):
 		return healthCheck.Unknown(result, target,
-			"%s on %s rejected the request of an older carbonio-check, which differed from Consul's request", service, node).
+			"%s on %s rejected the health request of an older carbonio-check, so collect the data again with this version",
+			service, node).
 			Got("%s", status).
 			WithRemedy(inspectService)
 

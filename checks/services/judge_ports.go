@@ -60,7 +60,7 @@ func skipIfPortDisabled(
 		return portsCheck.Skip(result, finding.Target, "the port is disabled in LDAP (%s)", disabled[port])
 	case !ok && slices.Contains(ldapResult.Target.Ask, port):
 		return portsCheck.Unknown(result, finding.Target,
-			"%s, but the port may be disabled in LDAP, which could not be read: %s", finding.Message, ldapResult.ProbeError()).
+			"%s, but the port may be disabled in LDAP, which could not be read because %s", finding.Message, ldapResult.ProbeError()).
 			CausedBy(finding.Needs...).
 			CausedBy(cluster.SoleLDAPServerRefs(scope)...)
 	}
@@ -79,7 +79,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	contact := reply.Contact
 	protocol := result.Target.Ask
 	if contact.State == peer.Open {
-		return portsCheck.Pass(result, target, "%s is responding (%s)", target, protocol.Name)
+		return portsCheck.Pass(result, target, "%s (%s) responds", target, protocol.Name)
 	}
 
 	causes := portFailureCauses(scope, result.Vantage, protocol)
@@ -108,12 +108,12 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 			Got("%s", contact.Words)
 		remedy = checks.Fixf("Check whether another program is using the port.")
 	case peer.AcceptsButSilent:
-		finding = portsCheck.Fail(result, target, "%s accepts connections but does not respond (%s)", target, protocol.Name).
+		finding = portsCheck.Fail(result, target, "%s (%s) accepts connections but does not respond", target, protocol.Name).
 			Got("no response").
 			CausedBy(causes...).
 			CausedBy(hung.healthRefs(causes)...)
 	default:
-		finding = portsCheck.Fail(result, target, "%s %s (%s)", target, contact, protocol.Name).
+		finding = portsCheck.Fail(result, target, "%s (%s) %s", target, protocol.Name, contact).
 			Got("%s", contact).
 			CausedBy(causes...)
 	}

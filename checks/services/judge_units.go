@@ -182,6 +182,10 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		Got("%s", service.reportedState).
 		Want("running").
 		WithRemedy(n.startRemedy(service))
+	if service.problem == problemRestartLoop {
+		// Between two crashes, systemd reports the unit as running.
+		finding = finding.Got("%s, after repeated failures", service.reportedState).Want("running without failures")
+	}
 	finding.Units = []string{service.unit}
 	finding.ExplainsUnits = len(held) > 0
 	finding.ErrorLines = service.errorLines.Shown()

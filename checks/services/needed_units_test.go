@@ -111,7 +111,7 @@ func TestUnneededUnitsNeedNotStartAtBoot(t *testing.T) {
 	assert.Regexp(t, "^pass ", got)
 
 	_, got = runCheck(t, startAtBootCheck, scope, vendorNode("mail-server", startedByHand))
-	assert.Regexp(t, "^fail carbonio-mta-sidecar.service, carbonio-opendkim.service will not start", got)
+	assert.Regexp(t, "^fail carbonio-mta-sidecar.service and carbonio-opendkim.service will not start", got)
 }
 
 func TestHealthyUnitsStartNoJVM(t *testing.T) {

@@ -86,7 +86,7 @@ func judgeExitStatus(result commandResult, outcome commandData) checks.Finding {
 		return commandCheck.Unknown(result, name, "%s", message)
 	}
 	return commandCheck.Unknown(result, name,
-		"%s instead of 0, 1, 2 or 3: %s", exited, markNumbersAndDates(cmp.Or(outcome.Stderr, summary, "no message")))
+		"%s instead of 0, 1, 2 or 3 (\"%s\")", exited, markNumbersAndDates(cmp.Or(outcome.Stderr, summary, "no message")))
 }
 
 // summaryLine returns the most informative line of a plugin's output. If the plugin printed a usage message or nothing

@@ -61,7 +61,7 @@ func (l mountLayout) judgeMountAfterReboot(volume mountedVolume) checks.Finding 
 
 	case boot.ReadErr != checks.ProbeError{}:
 		return check.Unknown(l, point,
-			"could not check whether %s is mounted at boot: %s", point, boot.ReadErr)
+			"could not check whether %s is mounted at boot because %s", point, boot.ReadErr)
 
 	case volume.isBindMount() && boot.BindSource == "":
 		remedy := checks.Fixf("Add the bind mount to /etc/fstab. The following command shows the mount's source "+

@@ -212,7 +212,7 @@ func (l mountLayout) judgeDataDisks() []checks.Finding {
 	switch {
 	case l.FstabErr != checks.ProbeError{}:
 		findings = append(findings, dataDisksCheck.Unknown(l, l.Vantage,
-			"could not check for missing mounts under /opt or /var: %s", l.FstabErr))
+			"could not check for missing mounts under /opt or /var because %s", l.FstabErr))
 	case len(findings) == 0:
 		findings = append(findings, dataDisksCheck.Pass(l, l.Vantage, "no separate disk is mounted under /opt or /var"))
 	}
@@ -225,7 +225,7 @@ func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 	entry := boot.effectiveEntry()
 	if entry == nil {
 		return dataDisksCheck.Unknown(l, point,
-			"could not check whether a disk should be mounted on %s: %s", point, boot.ReadErr)
+			"could not check whether a disk should be mounted on %s because %s", point, boot.ReadErr)
 	}
 
 	file := boot.configFilePath()

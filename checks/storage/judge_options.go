@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -59,7 +60,8 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 		}
 	}
 
-	finding := optMountOptionsCheck.Fail(l, dir, "%s is mounted with %s, so Carbonio cannot run", dir, strings.Join(restrictedNow, ", ")).
+	finding := optMountOptionsCheck.Fail(l, dir, "%s is mounted with the %s, so Carbonio cannot run",
+		dir, english.Named("option", restrictedNow)).
 		Got("%s", strings.Join(mount.Options, ",")).
 		Want("%s", joinPermissiveOptions(restrictedNow)).
 		WithRemedy(volume.askIfShared(lift))

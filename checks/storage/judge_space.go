@@ -117,7 +117,7 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 	var finding checks.Finding
 	switch {
 	case resource.isExhausted:
-		finding = resource.check.Fail(result, point, "%s is out of %s, with %s free", point, resource.name, resource.free).
+		finding = resource.check.Fail(result, point, "%s has run out of %s (%s free)", point, resource.name, resource.free).
 			WithAliases(dataDiskRefs(resource.starvedStores, result.Vantage)...)
 	case resource.freePercent < resource.minFreePercent:
 		finding = resource.check.Warn(result, point, "%s has only %.1f%% of its %s free, but the minimum is %g%%",

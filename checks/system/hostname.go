@@ -165,7 +165,7 @@ func reportUncomparedHostname(result nodeResult[hostnameData], err checks.ProbeE
 	node, hostname := result.Vantage, result.data.Kernel
 	if err.Code != checks.CodePermissionDenied {
 		return hostnameCheck.Unknown(result, node,
-			"the hostname is %s, but zimbra_server_hostname could not be read: %s", hostname, err)
+			"the hostname is %s, but it could not be compared with zimbra_server_hostname because %s", hostname, err)
 	}
 
 	return hostnameCheck.Pass(result, node,
@@ -212,7 +212,7 @@ func findHostnameProblem(result nodeResult[hostnameData]) checks.Finding {
 
 	case !result.Proof().IsComplete():
 		return hostnameCheck.Unknown(result, node,
-			"the hostname is %s, but hostname -f could not be run: %s", data.Kernel, result.ProbeError())
+			"the hostname is %s, but the fully qualified name is unknown because %s", data.Kernel, result.ProbeError())
 
 	case !strings.EqualFold(strings.TrimSuffix(data.FQDN, "."), node):
 		return hostnameCheck.Fail(result, node, "hostname -f returns %q, but the node's name is %s", data.FQDN, node).

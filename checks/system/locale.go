@@ -144,17 +144,18 @@ func judgeLocale(result nodeResult[localeData]) checks.Finding {
 	}
 
 	for i, file := range systemFiles {
-		when := ""
+		verb, when := "is", ""
 		if i > 0 {
-			when = " after a reboot"
+			verb, when = "will be", " after a reboot"
 		}
 
 		lang := file.Vars["LANG"]
 		if lang == "" {
-			return fail("no system locale is set%s", when).Got("no LANG in %s", file.Path)
+			return fail("no system locale %s set%s", verb, when).Got("no LANG in %s", file.Path)
 		}
 		if !isUSEnglishUTF8(lang) {
-			return fail("the system locale is %s instead of en_US.UTF-8%s", lang, when).Got("LANG=%s in %s", lang, file.Path)
+			return fail("the system locale %s %s instead of en_US.UTF-8%s", verb, lang, when).
+				Got("LANG=%s in %s", lang, file.Path)
 		}
 	}
 

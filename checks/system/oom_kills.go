@@ -151,7 +151,7 @@ func judgeOOMKills(result nodeResult[oomKillsData]) checks.Finding {
 
 	case data.JournalErr != checks.ProbeError{}:
 		return oomKillsCheck.Unknown(result, node,
-			"the kernel has killed a program because memory ran out, but the time is unknown: %s", data.JournalErr)
+			"the kernel has killed a program for lack of memory, but the time is unknown because %s", data.JournalErr)
 
 	case data.JournalCovers != nil && *data.JournalCovers < maxAge:
 		return oomKillsCheck.Pass(result, node,

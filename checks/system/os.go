@@ -111,7 +111,7 @@ func judgeOS(result nodeResult[osData]) checks.Finding {
 	case isRHEL(os) && hasSupportedRHELVersion:
 		finding = judgeOtherRHELRebuild(result, name)
 	default:
-		finding = osCheck.Fail(result, node, "this is %s, but Carbonio %s needs %s", name, release, want).
+		finding = osCheck.Fail(result, node, "the node runs %s, but Carbonio %s needs %s", name, release, want).
 			WithRemedy(unsupportedOSRemedy(result, want))
 	}
 	return finding.Got("%s", name).Want("%s", want)

@@ -52,7 +52,8 @@ func judgeOccupiedPorts(result nodeResult[[]listenerData]) []checks.Finding {
 	for _, port := range findOccupiedPorts(requiredPorts(result.scope, result.Vantage), result.data) {
 		holder := port.listeners[0].describeProcess()
 		finding := occupiedPortsCheck.Fail(result, port.label,
-			"port %s (%s, %s) is in use by %s", port.label, port.required.Purpose, componentNameForPort(port.required), holder).
+			"port %s is in use by %s, but Carbonio needs it for %s", port.label, holder, port.required.Purpose).
+			WithEvidence("for", "%s", componentNameForPort(port.required)).
 			Got("%s", port.formatAddresses()).
 			Want("free").
 			WithRemedy(port.listeners[0].stopRemedy()).
@@ -160,7 +161,7 @@ func (l listenerData) portLabel() string { return fmt.Sprintf("%d/%s", l.Port, l
 func (l listenerData) describeProcess() checks.Text {
 	switch {
 	case l.PID == 0:
-		return checks.Textf("a process that only root can identify")
+		return checks.Textf("an unidentified process")
 	case l.Process == systemdProcessName:
 		return checks.Textf("a systemd socket unit")
 	}

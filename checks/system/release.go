@@ -42,8 +42,8 @@ func judgeCarbonioRelease(result nodeResult[osData]) []checks.Finding {
 			"/opt/zextras/.version does not exist on this node, so Carbonio %s is assumed", node.Release)
 	case !node.HasKnownRelease():
 		finding = carbonioReleaseCheck.Unknown(result, result.Vantage,
-			"the installed release could not be read, so Carbonio %s is assumed: %s",
-			node.Release, node.ReleaseFrom)
+			"the installed release could not be read, so Carbonio %s is assumed", node.Release).
+			WithEvidence("from", "%s", node.ReleaseFrom)
 	default:
 		finding = carbonioReleaseCheck.Pass(result, result.Vantage,
 			"Carbonio %s is installed (%s)", node.Release, node.ReleaseFrom)

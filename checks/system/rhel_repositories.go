@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
@@ -171,7 +172,8 @@ func (input judgeInput) judgeRHELRepositories(result nodeResult[[]string]) check
 	if result.node.Phase == checks.Health && result.scope.Upgrade.IsZero() {
 		report = rhelRepositoriesCheck.Warn
 	}
-	return report(result, result.Vantage, "required repositories are not enabled: %s", strings.Join(missing, ", ")).
+	return report(result, result.Vantage, "the required %s %s not enabled",
+		english.List(missing), english.ByCount(len(missing), "repository is", "repositories are")).
 		Got("%s", strings.Join(result.data, "\n")).
 		Want("BaseOS, AppStream, CodeReady, EPEL").
 		WithRemedy(checks.Fixf("Unless your own mirror provides the same packages, enable %s. If a repository ID is "+

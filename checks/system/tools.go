@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -137,7 +138,7 @@ func judgeACL(result nodeResult[[]toolData], setfacl toolData) []checks.Finding 
 	case setfacl.Path != "":
 		return []checks.Finding{requiredToolsCheck.Pass(result, target, "the package acl is installed")}
 	case setfacl.Err.Code != "":
-		return []checks.Finding{requiredToolsCheck.Unknown(result, target, "could not check whether acl is installed: %s", setfacl.Err)}
+		return []checks.Finding{requiredToolsCheck.Unknown(result, target, "could not check whether acl is installed because %s", setfacl.Err)}
 	}
 
 	return []checks.Finding{requiredToolsCheck.Fail(result, target,
@@ -168,14 +169,14 @@ func judgeTool(result nodeResult[[]toolData], tool toolData) checks.Finding {
 			WithRemedy(checks.Fixf("Install the library that netcat needs.").RunHere("dnf install -y libbsd"))
 
 	case tool.Name == "netcat" && tool.Err.Code != "":
-		return requiredToolsCheck.Unknown(result, tool.Name, "could not check whether %s starts: %s", tool.Path, tool.Err)
+		return requiredToolsCheck.Unknown(result, tool.Name, "could not check whether %s starts because %s", tool.Path, tool.Err)
 
 	case tool.Name == "netcat":
 		return requiredToolsCheck.Pass(result, tool.Name, "the libraries that netcat needs are installed")
 
 	case tool.Path == "" && tool.Err.Code != "":
 		return requiredToolsCheck.Unknown(result, tool.Name,
-			"could not check whether %s is installed: %s", tool.Name, tool.Err)
+			"could not check whether %s is installed because %s", tool.Name, tool.Err)
 
 	case tool.Path == "":
 		return requiredToolsCheck.Fail(result, tool.Name, "%s is not installed", tool.Name).
@@ -193,7 +194,8 @@ func judgePythonVersion(result nodeResult[[]toolData], python toolData) checks.F
 	switch {
 	case python.Version == "":
 		return requiredToolsCheck.Unknown(result, python.Name,
-			"could not read the version of %s: %s", python.Path, cmp.Or(python.Err.String(), "its output contains no version"))
+			"could not read the version of %s because %s",
+			python.Path, errortext.Clause(cmp.Or(python.Err.String(), "its output contains no version")))
 
 	case !usesPlaybooks(result.scope):
 		return pass

@@ -87,9 +87,10 @@ func judgeBackupSpace(result diskSpaceResult) checks.Finding {
 		return backupCheck.Pass(result, backupDir, "the upgrade backup needs %s, and %s is free", backupSize, free)
 	}
 
+	tooLittle := formatSizeBelow(free, amount.Size(neededBytes))
 	return backupCheck.Fail(result, backupDir,
-		"the upgrade backup on %s needs %s, but /bck has only %s free", result.Vantage, amount.Size(neededBytes), free).
-		Got("%s", free).
+		"the upgrade backup on %s needs %s, but /bck has %s free", result.Vantage, amount.Size(neededBytes), tooLittle).
+		Got("%s", tooLittle).
 		Want("%s", amount.Size(neededBytes)).
 		WithRemedy(checks.Fixf("Remove old backups from /bck, or mount a larger file system there. These commands " +
 			"show what is using the space.").

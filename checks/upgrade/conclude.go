@@ -71,10 +71,10 @@ func judgeClustersSettled(transient []checks.Finding) []checks.Finding {
 	var finding checks.Finding
 	switch {
 	case len(inProgress) > 0:
-		finding = clustersSettledCheck.Fail(basis, clustersTarget, "a cluster has unfinished or pending work").
+		finding = clustersSettledCheck.Fail(basis, clustersTarget, "the upgrade must wait until the clusters have finished their pending work").
 			Got("%s", distinctMessages(inProgress))
 	case len(failed) > 0:
-		finding = clustersSettledCheck.Fail(basis, clustersTarget, "a cluster is degraded").
+		finding = clustersSettledCheck.Fail(basis, clustersTarget, "the upgrade must wait because a cluster is degraded").
 			Got("%s", distinctMessages(failed)).
 			CausedBy(findingRefs(failed)...)
 	case len(unknown) > 0:
@@ -123,7 +123,7 @@ func judgeNodeRestart(loss checks.Finding, earlier []checks.Finding) checks.Find
 		return clustersSettledCheck.Unknown(basis, node, "%s", loss.Message).CausedBy(loss.Check.Ref(node))
 	}
 
-	finding := clustersSettledCheck.Fail(basis, node, "%s cannot be restarted now because %s", node, loss.Message).
+	finding := clustersSettledCheck.Fail(basis, node, "%s cannot be restarted now; %s", node, loss.Message).
 		WithRemedy(loss.Remedy)
 	for _, other := range earlier {
 		if other.Status == checks.Fail && other.Target != node {

@@ -33,13 +33,13 @@ func TestConclude(t *testing.T) {
 	healthy := []checks.Finding{
 		toleranceStub.Pass(basis, "platform", "no cluster that was looked at has stopped"),
 		toleranceStub.Pass(basis, "svc1.example.com",
-			"losing svc1.example.com stops only what is not redundant by design: Kafka transactions").
+			"if svc1.example.com fails, only services that are configured without redundancy will stop: Kafka transactions").
 			WithEvidence("by design", "Kafka transactions"),
 		meshPendingStub.Pass(basis, "svc1.example.com", "nothing is pending"),
 		connectionsStub.Warn(basis, "svc1.example.com", "90 of 100 connections are used"),
 	}
 
-	risk := toleranceStub.Warn(basis, "svc2.example.com", "losing svc2.example.com as well stops: mesh")
+	risk := toleranceStub.Warn(basis, "svc2.example.com", "if svc2.example.com also fails, these services will stop: Consul")
 	risk.Remedy = checks.Fixf("Bring back svc1.example.com.")
 
 	tests := map[string][]checks.Finding{
@@ -49,7 +49,7 @@ func TestConclude(t *testing.T) {
 		"broken": append(healthy[:3:3],
 			replicasStub.Fail(basis, "svc2.example.com", "svc2.example.com does not replicate"), risk),
 		"unseen": {
-			toleranceStub.Unknown(basis, "svc1.example.com", "what the loss of svc1.example.com stops is unknown"),
+			toleranceStub.Unknown(basis, "svc1.example.com", "the impact of losing svc1.example.com is unknown"),
 			replicasStub.Unknown(basis, "svc1.example.com", "could not be seen"),
 		},
 		"nothing": nil,

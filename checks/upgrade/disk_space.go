@@ -107,9 +107,10 @@ func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.
 
 	minFree := uint64(freeSpaceSetting.Value(scope) * bytesPerGB)
 	tooFull := func(disk freeDiskSpace, wantFree uint64) checks.Finding {
+		free := formatSizeBelow(amount.Size(disk.Free), amount.Size(wantFree))
 		return diskSpaceCheck.Fail(result, disk.Path, "%s on %s has %s free, but the upgrade needs %s",
-			disk.Path, node, amount.Size(disk.Free), amount.Size(wantFree)).
-			Got("%s", amount.Size(disk.Free)).
+			disk.Path, node, free, amount.Size(wantFree)).
+			Got("%s", free).
 			Want("%s", amount.Size(wantFree))
 	}
 
@@ -138,4 +139,12 @@ func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.
 			"/, /opt/zextras and /var each have at least %s free", amount.Size(minFree))}
 	}
 	return findings
+}
+
+// formatSizeBelow returns a size that is less than the needed one, in words that differ even if both round alike.
+func formatSizeBelow(size, needed amount.Size) checks.Amount {
+	if size.String() == needed.String() {
+		return checks.Amount("just under " + size.String())
+	}
+	return checks.Amount(size.String())
 }

@@ -145,7 +145,7 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 	switch {
 	case data.RebootErr.Code != "":
 		findings = append(findings, packagesCheck.Unknown(result, "reboot",
-			"could not check whether %s needs a reboot: %s", node, data.RebootErr))
+			"could not check whether %s needs a reboot because %s", node, data.RebootErr))
 	case data.RebootPending:
 		findings = append(findings, packagesCheck.Warn(result, "reboot",
 			"%s needs a reboot to finish its last updates, so reboot it before the upgrade", node).

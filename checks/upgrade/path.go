@@ -30,7 +30,7 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 			"--limit left out %d of %d nodes", len(unchecked), len(scope.Topology.Nodes)))
 	default:
 		findings = append(findings, upgradePathCheck.Unknown(checks.Combine(results...).PlatformWide(), allNodesTargetName,
-			"%d of %d nodes could not be included because no data was collected from them",
+			"%d of %d nodes could not be checked because no data was collected from them",
 			len(unchecked), len(scope.Topology.Nodes)).
 			WithEvidence("not seen", "%s", strings.Join(unchecked, "\n")).
 			WithRemedy(checks.Fixf("Run the \"observe\" command on every node to collect its data, then evaluate all the resulting files together.")))
@@ -64,7 +64,8 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 
 	case !node.HasKnownRelease() && !node.LacksVersionFile():
 		return upgradePathCheck.Unknown(result, name,
-			"the Carbonio release installed on %s could not be read: %s", name, node.ReleaseFrom)
+			"the Carbonio release installed on %s could not be read", name).
+			WithEvidence("from", "%s", node.ReleaseFrom)
 
 	case node.HasKnownRelease() && isDowngrade(node.Release, newRelease):
 		return upgradePathCheck.Fail(result, name,

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -259,11 +260,11 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 func describeZxidDivergence(member, leader ensembleMember) (checks.Text, bool) {
 	switch {
 	case member.zxidEpoch() > leader.zxidEpoch():
-		return checks.Textf("%s is ahead of its leader", member.Node()), true
+		return checks.Textf("ZooKeeper on %s is ahead of its leader", member.Node()), true
 	case member.zxidEpoch() < leader.zxidEpoch() && leader.zxidCounter() > maxFollowerLag:
-		return checks.Textf("%s is at least %d transactions behind the leader", member.Node(), leader.zxidCounter()), true
+		return checks.Textf("ZooKeeper on %s is at least %d transactions behind the leader", member.Node(), leader.zxidCounter()), true
 	case member.zxidEpoch() == leader.zxidEpoch() && member.zxidCounter()+maxFollowerLag < leader.zxidCounter():
-		return checks.Textf("%s is %d transactions behind the leader", member.Node(), leader.zxidCounter()-member.zxidCounter()), true
+		return checks.Textf("ZooKeeper on %s is %d transactions behind the leader", member.Node(), leader.zxidCounter()-member.zxidCounter()), true
 	}
 	return checks.Text{}, false
 }
@@ -288,8 +289,8 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 	leader := leaders[0]
 	if leader.BrokersError != "" {
 		return registeredBrokersCheck.Unknown(e, ensembleTarget,
-			"the ZooKeeper AdminServer on %s (port %s) did not return the broker list: %s",
-			leader.Node(), strconv.Itoa(adminServerPort), leader.BrokersError)
+			"the ZooKeeper AdminServer on %s (port %s) did not return the broker list because %s",
+			leader.Node(), strconv.Itoa(adminServerPort), errortext.Clause(leader.BrokersError))
 	}
 	registered := cmp.Or(strings.Join(leader.Brokers, ", "), "none")
 

@@ -23,7 +23,7 @@ import (
 func TestSlowFilesOfFifteenNodes(t *testing.T) {
 	for finding, message := range map[string]string{
 		"services.packages all nodes": "some nodes have a version of carbonio-core other than 25.6.0-1jammy: mta2.example.com (25.3.0-1jammy)",
-		"repository.mixed all nodes":  "some nodes use a channel other than release: proxy2.example.com (rc)",
+		"repository.mixed all nodes":  "some nodes do not use Carbonio's release channel: proxy2.example.com (rc)",
 	} {
 		t.Run(finding, func(t *testing.T) {
 			singles := demo.SingleFaults()

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNoReply means that [DiscoverMTU] got no reply to a probe of any size.
-var ErrNoReply = errors.New("the path MTU probes received no reply because the target silently drops UDP")
+var ErrNoReply = errors.New("the other node does not reply to UDP test packets")
 
 const (
 	// universallySafePacketBytes is a packet size that every healthy path carries.

@@ -208,7 +208,7 @@ func sendDatagram(fd int, datagram []byte, destination unix.Sockaddr) error {
 // It connects a UDP socket, which looks up the route but sends nothing.
 func sourceAddressFor(target netip.Addr) (netip.Addr, error) {
 	if !target.Is4() {
-		return netip.Addr{}, fmt.Errorf("cannot probe the path to %s because only IPv4 is supported", target)
+		return netip.Addr{}, fmt.Errorf("cannot trace the path to %s because only IPv4 is supported", target)
 	}
 
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)

@@ -302,7 +302,7 @@ seen from: svc1.example.com
 </skipped>
     </testcase>
     <testcase classname="carbonio.network" name="network.mtu[svc3.example.com]" time="0.012">
-      <error type="network.mtu" message="could not check: the kernel does not let this user set DF">could not check: the kernel does not let this user set DF
+      <error type="network.mtu" message="not checked because the kernel does not let this user set DF">not checked because the kernel does not let this user set DF
 seen from: svc1.example.com
 </error>
     </testcase>

@@ -188,7 +188,7 @@ source: Carbonio documentation, Requirements (26.6): network (https://docs.zextr
 </system-out>
     </testcase>
     <testcase classname="carbonio.clock" name="clock.service" time="0.012">
-      <error type="clock.service" message="could not check: timedatectl did not answer within 5 s">could not check: timedatectl did not answer within 5 s
+      <error type="clock.service" message="not checked because timedatectl did not answer within 5 s">not checked because timedatectl did not answer within 5 s
 seen from: wsc1.example.com
 </error>
     </testcase>

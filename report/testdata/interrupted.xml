@@ -14,22 +14,22 @@
     <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
     <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
     <testcase classname="carbonio.network" name="network.ping[svc1.example.com]" time="0.012">
-      <error type="network.ping" message="could not check: not looked at: interrupted">could not check: not looked at: interrupted
+      <error type="network.ping" message="not checked because not looked at: interrupted">not checked because not looked at: interrupted
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.network" name="network.ping[svc2.example.com]" time="0.012">
-      <error type="network.ping" message="could not check: not looked at: interrupted">could not check: not looked at: interrupted
+      <error type="network.ping" message="not checked because not looked at: interrupted">not checked because not looked at: interrupted
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.network" name="network.ping[svc3.example.com]" time="0.012">
-      <error type="network.ping" message="could not check: not looked at: interrupted">could not check: not looked at: interrupted
+      <error type="network.ping" message="not checked because not looked at: interrupted">not checked because not looked at: interrupted
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.network" name="network.ping[mbox1.example.com]" time="0.012">
-      <error type="network.ping" message="could not check: not looked at: interrupted">could not check: not looked at: interrupted
+      <error type="network.ping" message="not checked because not looked at: interrupted">not checked because not looked at: interrupted
 seen from: svc1.example.com
 </error>
     </testcase>

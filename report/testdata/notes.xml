@@ -39,7 +39,7 @@
     <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
     <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes" time="0.012">
-      <error type="hosts.nodes" message="could not check: the observations of svc2.example.com are not whole">could not check: the observations of svc2.example.com are not whole
+      <error type="hosts.nodes" message="not checked because the observations of svc2.example.com are not whole">not checked because the observations of svc2.example.com are not whole
 seen from: svc2.example.com
 </error>
     </testcase>

@@ -14,232 +14,232 @@
     <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
     <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
     <testcase classname="carbonio.dns" name="dns.forward[svc1.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[svc2.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[svc3.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[mbox1.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[mbox2.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[mta1.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[mta2.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[proxy1.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[proxy2.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[filesdocs1.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[filesdocs2.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[video1.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[video2.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[wsc1.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[wsc2.example.com]" time="0.012">
-      <error type="dns.forward" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.forward" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[svc1.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[svc2.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[svc3.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[mbox1.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[mbox2.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[mta1.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[mta2.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[proxy1.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[proxy2.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[filesdocs1.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[filesdocs2.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[video1.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[video2.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[wsc1.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.reverse[wsc2.example.com]" time="0.012">
-      <error type="dns.reverse" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.reverse" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[svc1.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[svc2.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[svc3.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[mbox1.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[mbox2.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[mta1.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[mta2.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[proxy1.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[proxy2.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[filesdocs1.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[filesdocs2.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[video1.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[video2.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[wsc1.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.dns" name="dns.hosts-agree[wsc2.example.com]" time="0.012">
-      <error type="dns.hosts-agree" message="could not check: no server in /etc/resolv.conf answers">could not check: no server in /etc/resolv.conf answers
+      <error type="dns.hosts-agree" message="not checked because no server in /etc/resolv.conf answers">not checked because no server in /etc/resolv.conf answers
 seen from: svc1.example.com
 </error>
     </testcase>
     <testcase classname="carbonio.clock" name="clock.synchronized" time="0.012">
-      <error type="clock.synchronized" message="could not check: timedatectl: file does not exist">could not check: timedatectl: file does not exist
+      <error type="clock.synchronized" message="not checked because timedatectl: file does not exist">not checked because timedatectl: file does not exist
 seen from: svc1.example.com
 </error>
     </testcase>

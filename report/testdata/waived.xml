@@ -41,7 +41,7 @@ seen from: svc1.example.com
     </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[svc2.example.com]" time="0.012">
       <skipped type="dns.forward" message="maintenance of svc2.example.com until 2026-07-01T22:00+02:00: security updates">maintenance of svc2.example.com until 2026-07-01T22:00+02:00: security updates
-unknown: could not check: no answer
+unknown: not checked because no answer
 seen from: svc1.example.com
 </skipped>
     </testcase>
