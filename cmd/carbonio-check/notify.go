@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/notify"
+	"carbonio-check/internal/cli/notify"
 )
 
 func newNotifyTestCommand(suite checks.Suite) *cobra.Command {

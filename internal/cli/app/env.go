@@ -7,6 +7,7 @@
 //   - observe builds the scope of a run, probes this machine, and retries failed checks.
 //   - records reads observation files and merges the observations of several nodes.
 //   - reporting judges the observations, compares the result with the previous run, and writes the report.
+//   - notify words and delivers the messages of --notify.
 //   - output opens and writes the destinations of --output.
 //   - fleetrun runs the probes on all nodes, and fleetproto defines the data that it exchanges with them.
 //   - debuglog implements --debug, and help lays out --help.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/notify"
+	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/notify"
+	"carbonio-check/internal/cli/notify"
 )
 
 const notifySection = "notify"

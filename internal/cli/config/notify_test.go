@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"carbonio-check/internal/notify"
+	"carbonio-check/internal/cli/notify"
 )
 
 const validMailKeys = `server: "smtp://127.0.0.1", from: a@example.net, to: b@example.net`

@@ -9,7 +9,7 @@ import (
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/notify"
+	"carbonio-check/internal/cli/notify"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 )
