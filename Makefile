@@ -75,12 +75,15 @@ reproducible: packages ## build the packages again elsewhere, and check that the
 run: build ## check this machine; a bad verdict does not fail make
 	./$(BIN) all || test $$? -ne 2
 
-demo: build ## check a simulated platform of 15 nodes, healthy and broken, in every phase
-	./$(BIN) demo $(DEMO_FLAGS)
-	./$(BIN) demo --broken $(DEMO_FLAGS); test $$? -eq 1
-	./$(BIN) demo --installed $(DEMO_FLAGS)
-	./$(BIN) demo --installed --broken $(DEMO_FLAGS); test $$? -eq 1
-	./$(BIN) demo --upgrade $(DEMO_FLAGS)
+demo: build ## check a simulated single server and a platform of 15 nodes, healthy and broken
+	./$(BIN) demo --single --installed $(DEMO_FLAGS)
+	./$(BIN) demo --single --installed --broken $(DEMO_FLAGS); test $$? -eq 1
+	./$(BIN) demo --single --broken $(DEMO_FLAGS); test $$? -eq 1
+	./$(BIN) demo --brief $(DEMO_FLAGS)
+	./$(BIN) demo --brief --broken $(DEMO_FLAGS); test $$? -eq 1
+	./$(BIN) demo --brief --installed $(DEMO_FLAGS)
+	./$(BIN) demo --brief --installed --broken $(DEMO_FLAGS); test $$? -eq 1
+	./$(BIN) demo --brief --upgrade $(DEMO_FLAGS)
 
 test: ## run the unit, golden, command-line and race tests; needs no root and no network
 	@test -n "$(RACE)" || echo 'make test: no gcc: running without the race detector'

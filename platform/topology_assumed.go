@@ -16,7 +16,7 @@ func (t Topology) DescribeAssumption() string {
 	case assumedFromPackagesOfOneNode:
 		return "no inventory was given (-i), so only this node's components are known, from its packages"
 	case assumedSingleServer:
-		return "no inventory was given, so this node is checked as a single-server installation"
+		return "assumed to be a single server"
 	case assumedNoComponents:
 		return "no inventory was given (-i), so the hosts of this domain in /etc/hosts are assumed to be nodes, with unknown roles"
 	}

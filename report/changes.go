@@ -39,7 +39,7 @@ func WriteDiff(w io.Writer, before, after Report, term terminal.Terminal) (worse
 	return worse, WriteChanges(w, after, before.Run.Started, changes, term)
 }
 
-// WriteChanges writes the changes since an earlier run, or nothing if there are none.
+// WriteChanges writes the changes since an earlier run and the ending of the report, or nothing if there are no changes.
 // The parameter since is the start of that run; a zero time means that there was no earlier run.
 func WriteChanges(w io.Writer, report Report, since time.Time, changes []Change, term terminal.Terminal) error {
 	if len(changes) == 0 {
@@ -50,17 +50,29 @@ func WriteChanges(w io.Writer, report Report, since time.Time, changes []Change,
 	page.hidesErrorLines = true
 	page.WriteParagraph(0, 2, boldSpan(changesHeadline(report, changes)), dimSpan(comparedRunSuffix(since, report.Run)))
 
-	for _, kind := range currentChangeKinds {
-		page.drawCurrentProblems(kind, changes, report.Findings)
+	if !term.Brief {
+		page.drawChanges(report, changes)
 	}
-	page.drawPastProblems(ChangeFlapping, checks.Warn, changes)
-	page.drawWaived(changedResults(changesOfKind(changes, ChangeWaived)))
-	page.drawPastProblems(ChangeUnchecked, checks.Unknown, changes)
-	page.drawPastProblems(ChangeGone, checks.Skip, changes)
-	page.drawPastProblems(ChangeFixed, checks.Pass, changes)
+
+	// A report that was read from a file has no verdict.
+	if report.Verdict != "" {
+		page.WriteNewline()
+		page.drawEnding(report, nil)
+	}
 
 	_, err := w.Write(page.Bytes())
 	return err
+}
+
+func (p *terminalPage) drawChanges(report Report, changes []Change) {
+	for _, kind := range currentChangeKinds {
+		p.drawCurrentProblems(kind, changes, report)
+	}
+	p.drawPastProblems(ChangeFlapping, checks.Warn, changes)
+	p.drawWaived(changedResults(changesOfKind(changes, ChangeWaived)))
+	p.drawPastProblems(ChangeUnchecked, checks.Unknown, changes)
+	p.drawPastProblems(ChangeGone, checks.Skip, changes)
+	p.drawPastProblems(ChangeFixed, checks.Pass, changes)
 }
 
 func changesOfKind(changes []Change, kind ChangeKind) []Change {
@@ -168,8 +180,14 @@ func comparedRunSuffix(since time.Time, run RunInfo) string {
 }
 
 // drawCurrentProblems draws the changes of one kind with their evidence and fixes, in sections such as "NEW: PROBLEMS".
-func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, results []Result) {
-	entries := listChangedEntries(kind, changes, results)
+func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, report Report) {
+	overview := report.overview()
+	entries := listChangedEntries(kind, changes, report.Findings)
+	for _, entry := range entries {
+		entry.number = overview.entryOf(entry.headline()).number
+	}
+	slices.SortStableFunc(entries, func(a, b *problemEntry) int { return a.number - b.number })
+
 	for _, section := range problemSections {
 		p.drawSection(string(kind)+": "+section.title, section.selectEntries(entries))
 	}

@@ -33,7 +33,7 @@ type problemSection struct {
 	status checks.Status
 }
 
-// problemSections lists the sections in the order in which they are shown, the most serious first.
+// problemSections lists the sections in the order in which headlines count them.
 var problemSections = []problemSection{
 	{"Problems", checks.Fail},
 	{"Warnings", checks.Warn},
@@ -49,6 +49,7 @@ func (s problemSection) selectEntries(entries []*problemEntry) []*problemEntry {
 // messages belong to one check, and describe one fault or have the same remedy. Unknown results with the same reason, and
 // outages with the same cause, share a heading across checks.
 type problemEntry struct {
+	number  int           // the place in the order in which to fix the entries, from 1
 	status  checks.Status // the worst status among the entry's results
 	lines   []*entryLine  // the headline
 	related []relatedLine // the other problems of the same incident; see incident.go
@@ -64,7 +65,7 @@ type problemEntry struct {
 // An entryLine is one message of one check, with the targets that it is about and the nodes that reported it.
 type entryLine struct {
 	check    string
-	message  string
+	message  string // the message about the first target
 	pattern  string // the message, with checks.MessagePlaceholder instead of the target's name
 	targets  []string
 	vantages []string
@@ -207,7 +208,6 @@ func differOnlyInTarget(lines []*entryLine) bool {
 func mergeLinesIntoFirst(lines []*entryLine) *entryLine {
 	first := lines[0]
 	for _, line := range lines[1:] {
-		first.message = first.pattern
 		first.targets = append(first.targets, line.targets...)
 		first.results = append(first.results, line.results...)
 		keepSharedEvidence(first.evidence, line.evidence)

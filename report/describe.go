@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"unicode"
@@ -28,6 +29,10 @@ type describer struct {
 	run           RunInfo
 	shortNames    map[string]string // maps full node names to short ones; nil if two short names would be equal
 	observedNodes []string          // the platform's nodes that ran probes, sorted
+	// isVerbose lists what is otherwise counted or left out.
+	isVerbose bool
+	// hidesErrorLines is set for a page that may be sent as a notification.
+	hidesErrorLines bool
 }
 
 func newDescriber(report Report) describer {
@@ -39,6 +44,14 @@ func newDescriber(report Report) describer {
 		shortNames:    shortenNodeNames(report.AllNodeNames()),
 		observedNodes: observed,
 	}
+}
+
+// limit returns how many items a list may show: the given number, or any number on a verbose page.
+func (d describer) limit(maxItems int) int {
+	if d.isVerbose {
+		return math.MaxInt
+	}
+	return maxItems
 }
 
 // shortenNodeNames maps each node name to the part before its first dot.
@@ -63,12 +76,6 @@ func shortenNodeNames(nodes []string) map[string]string {
 
 // ShortName returns the node's name without its domain, unless that would be ambiguous.
 func (d describer) ShortName(node string) string { return cmp.Or(d.shortNames[node], node) }
-
-// describeLine returns the line's message with its targets and the nodes that reported it.
-// Each list has up to maxNames names.
-func (d describer) describeLine(line *entryLine, maxNames int) string {
-	return d.messageWithTargets(line, maxNames) + d.reportingNodesSuffix(line, maxNames)
-}
 
 // describeHeadline returns the first line of the entry's headline, with up to maxNames names in each list.
 func (d describer) describeHeadline(entry *problemEntry, maxNames int) string {
@@ -130,50 +137,6 @@ func (e *problemEntry) otherCausesOf(line *entryLine) []string {
 		isListed[result.ref().String()] = true
 	}
 	return xslices.Filter(xslices.SortedUnique(causes), func(cause string) bool { return !isListed[cause] })
-}
-
-// messageWithTargets returns the line's message.
-// It adds up to maxNames targets, unless the message is clear without them.
-func (d describer) messageWithTargets(line *entryLine, maxNames int) string {
-	if len(line.targets) > 1 {
-		targets := formatTargetList(line.targets, maxNames)
-		if strings.Contains(line.message, checks.MessagePlaceholder) {
-			return line.message + ": " + targets
-		}
-		return targets + ": " + line.message
-	}
-
-	target := line.targets[0]
-	isOnlyVantage := len(d.run.Vantages) == 1 && target == d.run.Vantages[0].Node
-	if isOnlyVantage || mentionsName(line.message, target) {
-		return line.message
-	}
-	return target + ": " + line.message
-}
-
-// reportingNodesSuffix returns a suffix that names the nodes which reported a problem, such as " (on all 15 nodes)". It
-// returns "" if only one node ran probes. It also returns "" if a single node reported the problem and the message
-// already names that node.
-func (d describer) reportingNodesSuffix(line *entryLine, maxNames int) string {
-	vantages := d.formatReportingNodes(line.vantages, maxNames)
-	isInMessage := len(line.vantages) == 1 && mentionsName(d.messageWithTargets(line, maxNames), line.vantages[0])
-
-	var parts []string
-	if vantages != "" && !isInMessage {
-		preposition := "from "
-		if line.isLocalFault() {
-			preposition = "on "
-		}
-		parts = append(parts, preposition+vantages)
-	}
-	if line.similarNodes != nil {
-		parts = append(parts, "similar on "+d.formatReportingNodes(line.similarNodes, maxNames))
-	}
-
-	if parts == nil {
-		return ""
-	}
-	return " (" + strings.Join(parts, "; ") + ")"
 }
 
 // formatReportingNodes returns up to maxNames short names of the given probing nodes, or a phrase such as "all 15
@@ -247,19 +210,16 @@ func listWithAnd(items []string, limit int) string {
 	return strings.Join(items[:last], ", ") + " and " + items[last]
 }
 
-// describeBlockedChecks returns up to maxNames of the other checks that could not run because of the problem, or "" if there
-// are none. The check with the most blocked results comes first.
-func (e *problemEntry) describeBlockedChecks(maxNames int) string {
+// blockedCheckIDs returns the other checks that could not run because of the problem. The check with the most blocked
+// results comes first.
+func (e *problemEntry) blockedCheckIDs() []string {
 	// The members of a group have the group's own check, and the entry already stands for them.
 	others := xslices.Filter(e.blockedChecks, func(blocked blockedCheckCount) bool {
 		return len(e.lines) == 0 || blocked.check != e.lines[0].check
 	})
-	if len(others) == 0 {
-		return ""
-	}
 
 	slices.SortStableFunc(others, func(a, b blockedCheckCount) int { return cmp.Compare(b.count, a.count) })
-	return listWithAnd(xslices.Map(others, func(blocked blockedCheckCount) string { return blocked.check }), maxNames)
+	return xslices.Map(others, func(blocked blockedCheckCount) string { return blocked.check })
 }
 
 // describeRisks returns what the problem means for the clusters that have lost their redundancy through it, such as
@@ -302,4 +262,10 @@ func (d describer) describeWaivedOutages(outages []*problemEntry) []string {
 }
 
 // whyItMatters returns one sentence on the effect of the problem, or "" if there is none.
-func (e *problemEntry) whyItMatters() string { return e.lines[0].results[0].whyItMatters() }
+// The steps of an upgrade would all repeat the same one.
+func (e *problemEntry) whyItMatters() string {
+	if e.isUpgradeStep() {
+		return ""
+	}
+	return e.headline().whyItMatters()
+}

@@ -6,16 +6,15 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
-	"carbonio-check/report/terminal"
+	"carbonio-check/internal/xslices"
 )
 
 // A detailRow is a labelled piece of text below the heading of an entry.
 type detailRow struct {
 	label, text string
-	style       terminal.Style
-	isVerbatim  bool // the text is a command or a value that may be pasted, so it is never wrapped
-	isComment   bool // the text is advice among commands, so each wrapped line starts with "#"
+	isVerbatim  bool // the text is a value that may be copied, so it is never wrapped
 }
 
 // The evidence keys that [checks.Finding.Got], [checks.Finding.Want] and [checks.Finding.WithAnswerSample] set.
@@ -58,4 +57,38 @@ func allEvidenceRows(evidence map[string]string) []detailRow {
 		}
 	}
 	return rows
+}
+
+// withoutRepeatedValues returns the evidence without the found and the expected value, where the message has them.
+// An expected value in plain words, such as "running", only restates the complaint. It stays only beside a short found
+// value, with which it shares a line.
+func withoutRepeatedValues(evidence map[string]string, message string) map[string]string {
+	kept := maps.Clone(evidence)
+	for _, key := range []string{evidenceGot, evidenceWant} {
+		if hasWordsInOrder(message, kept[key]) {
+			delete(kept, key)
+		}
+	}
+
+	const maxPairLength = 58
+	isShortPair := kept[evidenceGot] != "" && len(kept[evidenceGot]+kept[evidenceWant]) <= maxPairLength
+	if !isShortPair && !strings.ContainsAny(kept[evidenceWant], "0123456789=:/._") {
+		delete(kept, evidenceWant)
+	}
+	return kept
+}
+
+// hasWordsInOrder reports whether the words of the value all occur in the text, in the same order.
+func hasWordsInOrder(text, value string) bool {
+	split := func(s string) []string {
+		return xslices.Map(strings.Fields(strings.ToLower(s)), func(word string) string { return strings.Trim(word, `.,;:()"`) })
+	}
+
+	missing := split(value)
+	for _, word := range split(text) {
+		if len(missing) > 0 && word == missing[0] {
+			missing = missing[1:]
+		}
+	}
+	return len(missing) == 0
 }

@@ -116,7 +116,7 @@ func newHTMLPage(report Report, trends []Chart) *htmlPage {
 		page.Sections = append(page.Sections, htmlSection{Title: section.title, Entries: entries})
 	}
 
-	page.numberEntries()
+	page.assignEntryIDs()
 	page.assignProblemsToNodes()
 	return page
 }

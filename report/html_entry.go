@@ -18,14 +18,14 @@ const maxFindingsPerEntry = 500
 type htmlEntry struct {
 	Status checks.Status
 	ID     string // the HTML id: the check's ID, plus a number if an earlier entry has the same check
-	Number int    // the problem's number in the platform drawing; 0 if another problem caused it
+	Number int    // the problem's number, which is the same in all formats
 	IsOpen bool   // the entry is expanded when the page loads
 
 	Heading       string
 	Check         string   // the check's ID; empty if the entry covers several checks
 	VantageSuffix string   // names the nodes that reported the problem
 	Why           string   // one sentence on why the problem matters
-	BlockedChecks string   // describes the checks that the problem blocks
+	BlockedChecks []string // the checks that the problem blocks
 	Risks         []string // what the problem means for the redundancy of clusters
 	Lines         []htmlListItem
 	Evidence      []htmlEvidence // the evidence that all findings of the entry share
@@ -82,12 +82,13 @@ func (p *htmlPage) newHTMLEntry(entry *problemEntry) *htmlEntry {
 
 	prepared := &htmlEntry{
 		Status:        entry.status,
+		Number:        entry.number,
 		IsOpen:        entry.status == checks.Fail || p.Summary.Fail == 0,
-		Heading:       p.messageWithTargets(first, maxPreviewItems),
+		Heading:       strings.TrimSpace(entry.dangerMark() + " " + p.messageWithTargets(first, maxPreviewItems)),
 		Check:         first.check,
 		Evidence:      newHTMLEvidence(sharedEvidence),
 		Why:           entry.whyItMatters(),
-		BlockedChecks: entry.describeBlockedChecks(maxNamesInList),
+		BlockedChecks: entry.blockedCheckIDs(),
 		Risks:         p.describeRisks(entry),
 		Sources:       results[0].Sources,
 		entry:         entry,
@@ -175,7 +176,7 @@ func (p *htmlPage) listItemForResult(result Result, sharedEvidence map[string]st
 	maps.DeleteFunc(evidence, func(name, value string) bool { return sharedEvidence[name] == value })
 
 	item := htmlListItem{
-		Text:     p.messageWithTargets(&entryLine{message: result.Message, targets: []string{result.Target}}, 1),
+		Text:     p.messageWithTargets(&entryLine{message: result.Message, targets: []string{result.Target}, results: []Result{result}}, 1),
 		Evidence: newHTMLEvidence(evidence),
 	}
 	if len(p.Run.Vantages) > 1 {
@@ -202,11 +203,10 @@ func (p *htmlPage) UrgentEntries() []*htmlEntry {
 // RemainingEntries returns the entries that come after the urgent ones.
 func (p *htmlPage) RemainingEntries() []*htmlEntry { return p.allEntries()[len(p.UrgentEntries()):] }
 
-// numberEntries gives each problem on the page a unique HTML id, and numbers the problems that need a fix.
-func (p *htmlPage) numberEntries() {
+// assignEntryIDs gives each problem on the page a unique HTML id.
+func (p *htmlPage) assignEntryIDs() {
 	entries := p.allEntries()
 	entriesPerCheck := map[string]int{}
-	lastNumber := 0
 
 	for _, entry := range entries {
 		check := entry.entry.lines[0].check
@@ -214,11 +214,6 @@ func (p *htmlPage) numberEntries() {
 		entry.ID = check
 		if entriesPerCheck[check] > 1 {
 			entry.ID += fmt.Sprint("-", entriesPerCheck[check])
-		}
-
-		if !entry.entry.isConsequence() {
-			lastNumber++
-			entry.Number = lastNumber
 		}
 	}
 }

@@ -215,7 +215,7 @@ func TestUnitsWithOneErrorHaveOneFix(t *testing.T) {
 	assert.Contains(t, changes.String(), ": 1 new")
 
 	for _, text := range []string{changes.String(), renderFormat(t, formatsWithEntries["tty"], report)} {
-		assert.Equal(t, 1, strings.Count(text, "Find out why"))
+		assert.Equal(t, 1, strings.Count(detailsOf(text), "Find out why"))
 		assert.Contains(t, text, "sidecar15")
 		assert.Contains(t, text, "Do the same for the others")
 	}
@@ -288,7 +288,7 @@ func TestWhereErrorLinesAppear(t *testing.T) {
 		assert.NotContains(t, renderFormat(t, write, hidden), "wombat", name)
 	}
 	assert.Contains(t, renderFormat(t, WriteHTML, report), "[2J&lt;script&gt;")
-	assert.Contains(t, renderFormat(t, WriteMarkdown, report), "\n````\nfirst\n")
+	assert.Contains(t, renderFormat(t, WriteMarkdown, report), "` first `<br>```` ")
 
 	for name, write := range map[string]formatWriter{
 		"prometheus": WritePrometheus, "nagios": WriteNagios, "checkmk": WriteCheckmk,

@@ -228,7 +228,7 @@ func (c *testCaseResults) writeConsequences(text *strings.Builder) {
 		}
 	}
 
-	if checkIDs := blocked.describeBlockedChecks(maxNamesInList); checkIDs != "" {
-		fmt.Fprintf(text, "blocks: %s\n", checkIDs)
+	if checkIDs := blocked.blockedCheckIDs(); len(checkIDs) > 0 {
+		fmt.Fprintf(text, "blocks: %s\n", listWithAnd(checkIDs, maxNamesInList))
 	}
 }

@@ -40,7 +40,7 @@ func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 	got := renderOnScreen(t, fixture, 0)
 	assert.Contains(t, got, "NOT READY: 1 problem")
 	assert.Contains(t, got, "clock.synchronized  "+once)
-	assert.Regexp(t, `# on all 15 nodes\n +echo 'it' > /etc/x\n`, got)
+	assert.Regexp(t, `Run on all 15 nodes:\n +echo 'it' > /etc/x\n`, got)
 
 	for i := range fixture.findings {
 		fixture.findings[i].Waived = &checks.Waived{Reason: "containers"}
@@ -88,7 +88,7 @@ func TestOneTargetIsOneEntryWhateverItsRemedies(t *testing.T) {
 	}
 
 	got := render(t, WriteMarkdown, fixture.report(Options{}))
-	assert.Equal(t, 1, strings.Count(got, "###"))
+	assert.Equal(t, 1, strings.Count(got, "<details>"))
 	assert.Equal(t, 14, strings.Count(got, "ufw allow"))
 }
 
@@ -117,20 +117,6 @@ func TestCauseOfAnOutageComesFirst(t *testing.T) {
 
 	assert.Equal(t, "zookeeper.mode",
 		collapseResults(findings, checks.Fail, Result.isNotWaived)[0].lines[0].check)
-}
-
-func TestAShortTerminalEndsWithTheVerdict(t *testing.T) {
-	whole := renderOnScreen(t, faultsScenario(), 500)
-	assert.Equal(t, 1, strings.Count(whole, "NOT READY"))
-
-	end, found := strings.CutPrefix(renderOnScreen(t, faultsScenario(), 24), whole)
-	require.True(t, found)
-	assert.Regexp(t, `^\nNOT READY.*\n$`, end)
-}
-
-func TestNoPartOfAdviceBecomesACommand(t *testing.T) {
-	s := localFaultScenario(func(string) checks.Remedy { return adviceRemedy(strings.Repeat("reboot ", 40)) })
-	assert.Regexp(t, `fix +# reboot.*\n +# reboot.*\n +# reboot.*\n\n`, renderOnScreen(t, s, 0))
 }
 
 // The terminal wraps long commands, so even a short report may not fit on the screen.

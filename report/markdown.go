@@ -2,17 +2,25 @@ package report
 
 import (
 	"fmt"
+	"html"
 	"io"
+	"strconv"
 	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/xslices"
 )
 
 // WriteMarkdown writes the report for a ticket or a merge request.
-// It has the verdict, and then each problem with its evidence, why it matters, and its fix.
+// It starts with the verdict and with tables of the services and the problems. The details of each problem are folded.
 func WriteMarkdown(w io.Writer, report Report) error {
 	writer := &markdownWriter{describer: newDescriber(report), shownEdits: shownEdits{}}
 
-	writer.writeHeader(report)
+	writer.writeVerdict(report)
 	writer.writeServices(report)
+	writer.writeSummary(report.overview().entries())
+	writer.writeCircumstances(report)
+
 	for _, section := range report.overview().sections {
 		writer.writeSection(section.title, section.entries)
 	}
@@ -32,11 +40,20 @@ type markdownWriter struct {
 	shownEdits shownEdits
 }
 
-func (w *markdownWriter) writeHeader(report Report) {
-	fmt.Fprintf(w, "**%s**%s: %s\n\ncarbonio-check %s",
-		verdictHeadline(report), escapeMarkdown(partialRunSuffix(report)), describeCounts(report),
-		escapeMarkdown(report.Run.Tool))
+func (w *markdownWriter) writeVerdict(report Report) {
+	fmt.Fprintf(w, "**%s**%s: %s\n", verdictHeadline(report), escapeMarkdown(partialRunSuffix(report)), describeCounts(report))
 
+	if limits := describeVerdictLimits(report); limits != "" {
+		w.WriteString("\n" + escapeMarkdown(limits) + "\n")
+	}
+	for _, outage := range w.describeWaivedOutages(report.overview().waivedOutages) {
+		w.WriteString("\n" + escapeMarkdown(outage) + "\n")
+	}
+}
+
+// writeCircumstances writes what was checked, and the facts on which the verdict rests.
+func (w *markdownWriter) writeCircumstances(report Report) {
+	w.WriteString("\ncarbonio-check " + escapeMarkdown(report.Run.Tool))
 	for _, fact := range headerFacts(report) {
 		w.WriteString(" · " + escapeMarkdown(fact))
 	}
@@ -48,24 +65,33 @@ func (w *markdownWriter) writeHeader(report Report) {
 	for _, fact := range report.Run.Premises {
 		w.WriteString("\n" + escapeMarkdown(string(fact.Name)+": "+describePremise(fact)) + "\n")
 	}
-	if limits := describeVerdictLimits(report); limits != "" {
-		w.WriteString("\n" + escapeMarkdown(limits) + "\n")
-	}
 	for _, note := range report.Run.Notes {
 		w.WriteString("\nnote: " + escapeMarkdown(note) + "\n")
-	}
-	for _, outage := range w.describeWaivedOutages(report.overview().waivedOutages) {
-		w.WriteString("\n" + escapeMarkdown(outage) + "\n")
 	}
 }
 
 func (w *markdownWriter) writeServices(report Report) {
 	if len(report.Services) > 0 {
-		w.WriteString("\n")
+		w.WriteString("\n| service | state | evidence |\n|---|---|---|\n")
 	}
 	for _, service := range report.Services {
-		fmt.Fprintf(w, "- **%s** %s\n", service.Title(), escapeMarkdown(service.summary()))
+		state := statusSymbol(service.Status()).Text + " " + service.StateWords()
+		w.writeTableRow(service.Title(), state, report.overview().explainService(service))
 	}
+}
+
+// writeSummary writes a row for each entry, in the order in which to fix them.
+func (w *markdownWriter) writeSummary(entries []*problemEntry) {
+	if len(entries) > 0 {
+		w.WriteString("\n| | status | start here | check |\n|--:|---|---|---|\n")
+	}
+	for _, entry := range entries {
+		w.writeTableRow(strconv.Itoa(entry.number), string(entry.status), w.summarizeEntry(entry), entry.lines[0].check)
+	}
+}
+
+func (w *markdownWriter) writeTableRow(cells ...string) {
+	w.WriteString("| " + strings.Join(xslices.Map(cells, escapeMarkdown), " | ") + " |\n")
 }
 
 func (w *markdownWriter) writeSection(title string, entries []*problemEntry) {
@@ -76,7 +102,10 @@ func (w *markdownWriter) writeSection(title string, entries []*problemEntry) {
 }
 
 func (w *markdownWriter) writeEntry(entry *problemEntry) {
-	fmt.Fprintf(w, "\n### %s\n\n", entry.lines[0].check)
+	// Markdown's escapes do not apply inside the tag, so it holds no text from a server.
+	title := strings.TrimSpace(entry.dangerMark() + " " + entry.lines[0].check)
+	fmt.Fprintf(w, "\n<details><summary>%d. %s</summary>\n\n", entry.number, html.EscapeString(title))
+
 	for i, line := range entry.lines {
 		if i == maxItemsPerEntry {
 			fmt.Fprintf(w, "- and %d more\n", len(entry.lines)-i)
@@ -85,36 +114,35 @@ func (w *markdownWriter) writeEntry(entry *problemEntry) {
 		fmt.Fprintf(w, "- %s\n", escapeMarkdown(w.describeLine(line, maxNamesInList)))
 	}
 
-	for _, row := range allEvidenceRows(entry.sharedEvidence()) {
-		w.writeCodeBlock(row.label, row.text)
+	for _, row := range w.detailRows(entry) {
+		w.writeDetail(row)
 	}
-	if row, ok := entry.errorLinesRow(); ok {
-		w.writeCodeBlock(row.label, row.text)
-	}
-	w.writeRelated(entry)
-
-	if why := entry.whyItMatters(); why != "" {
-		fmt.Fprintf(w, "\nWhy it matters: %s\n", escapeMarkdown(why))
-	}
-
-	for _, risk := range w.describeRisks(entry) {
-		fmt.Fprintf(w, "\nRisk: %s\n", escapeMarkdown(risk))
-	}
-
-	if entry.isConsequence() {
-		fmt.Fprintf(w, "\nCause: %s\n", escapeMarkdown(strings.Join(entry.rootCauses, ", ")))
-	} else {
-		w.writeCodeBlock("fix", formatRemedies(w.shownEdits.showOnce(entry.headline().Check, w.remediesOfEntry(entry))))
-	}
+	w.writeFix(w.shownEdits.showOnce(entry.number, w.remediesOfEntry(entry)))
+	w.WriteString("\n</details>\n")
 }
 
-// writeRelated lists the other problems of the entry's incident.
-func (w *markdownWriter) writeRelated(entry *problemEntry) {
-	for i, row := range w.relatedRows(entry, maxNamesInList) {
-		if i == 0 {
-			w.WriteString("\nIn the same incident:\n\n")
+// writeDetail writes a row as the item of a list. A value is code, so that it can be copied and is never a link.
+func (w *markdownWriter) writeDetail(row detailRow) {
+	text := escapeMarkdown(row.text)
+	if row.isVerbatim {
+		text = strings.Join(xslices.Map(strings.Split(row.text, "\n"), func(line string) string {
+			fence := fenceFor(line, "`")
+			return fence + " " + line + " " + fence
+		}), "<br>")
+	}
+	fmt.Fprintf(w, "- **%s** %s\n", escapeMarkdown(row.label), text)
+}
+
+func (w *markdownWriter) writeFix(remedies []checks.Remedy) {
+	label := "**fix** "
+	for _, block := range w.arrangeFix(remedies) {
+		paragraphs := strings.Split(strings.TrimSpace(block.Prose+" "+block.Label()), "\n")
+		fmt.Fprintf(w, "\n%s%s\n", label, strings.Join(xslices.Map(paragraphs, escapeMarkdown), "<br>"))
+		label = ""
+
+		if code := strings.Join(block.Lines, "\n"); code != "" {
+			fmt.Fprintf(w, "%s\n%s\n%[1]s\n", fenceFor(code, "```"), code)
 		}
-		fmt.Fprintf(w, "- %s: %s\n", row.label, escapeMarkdown(row.text))
 	}
 }
 
@@ -135,25 +163,19 @@ func (w *markdownWriter) writeWaived(results []Result) {
 	}
 }
 
-// writeCodeBlock writes the label, and then the text as a fenced code block.
-// The fence is longer than any run of backticks in the text. An empty text writes nothing.
-func (w *markdownWriter) writeCodeBlock(label, text string) {
-	if text == "" {
-		return
-	}
-
-	fence := "```"
-	for strings.Contains(text, fence) {
+// fenceFor returns a run of backticks that is longer than any in the code, and at least as long as the given one.
+func fenceFor(code, fence string) string {
+	for strings.Contains(code, fence) {
 		fence += "`"
 	}
-	fmt.Fprintf(w, "\n%s:\n\n%s\n%s\n%s\n", label, fence, text, fence)
+	return fence
 }
 
-// escapeMarkdown returns the text with a backslash before each character that could start markup.
+// escapeMarkdown returns the text on one line, with a backslash before each character that could start markup.
 // CommonMark allows a backslash before any punctuation.
 func escapeMarkdown(text string) string { return markdownEscaper.Replace(text) }
 
 var markdownEscaper = strings.NewReplacer(
 	`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "<", `\<`, ">", `\>`, "[", `\[`, "]", `\]`,
-	"|", `\|`, "#", `\#`, "&", `\&`, "~", `\~`, "@", `\@`, "!", `\!`,
+	"|", `\|`, "#", `\#`, "&", `\&`, "~", `\~`, "@", `\@`, "!", `\!`, "\n", " ",
 )

@@ -138,6 +138,6 @@ func TestMarkdownIsText(t *testing.T) {
 
 	output := render(t, WriteMarkdown, s.report(Options{}))
 	require.Contains(t, output, `\<script\> \*bold\* \[link\](http://x) \@all`)
-	require.Contains(t, output, "\n````\n```\n# a heading\n````\n")
+	require.Contains(t, output, " ```` ``` ````<br>` # a heading `\n")
 	require.Contains(t, output, "\n`````\necho ````\n`````\n")
 }

@@ -74,7 +74,7 @@ func digestOf(results []Result) uint64 {
 // [New].
 func (r Report) overview() *overview {
 	if r.cache == nil {
-		return newOverview(r.Findings, r.modules)
+		return newOverview(r)
 	}
 
 	r.cache.mu.Lock()
@@ -82,15 +82,16 @@ func (r Report) overview() *overview {
 
 	if digest := digestOf(r.Findings); r.cache.overview == nil || r.cache.digest != digest {
 		r.cache.digest = digest
-		r.cache.overview = newOverview(r.Findings, r.modules)
+		r.cache.overview = newOverview(r)
 	}
 	return r.cache.overview
 }
 
-func newOverview(results []Result, modules []*checks.Module) *overview {
+func newOverview(report Report) *overview {
+	results := report.Findings
 	entries := listEntries(results, Result.isNotWaived)
 	o := &overview{
-		subjects:      totalsBySubject(results, modules),
+		subjects:      totalsBySubject(results, report.modules),
 		waivedOutages: collapseResults(results, checks.Fail, Result.isWaivedOutage),
 		counts:        entryCounts{outages: len(collapseResults(results, checks.Fail, Result.isOpenOutage))},
 		entriesByKey:  indexEntries(entries),
@@ -103,11 +104,7 @@ func newOverview(results []Result, modules []*checks.Module) *overview {
 			o.entriesByRef[result.ref()] = entry
 		}
 	}
-	for _, section := range problemSections {
-		if selected := section.selectEntries(entries); len(selected) > 0 {
-			o.sections = append(o.sections, overviewSection{section, selected})
-		}
-	}
+	o.arrangeSections(entries, report.Services)
 	return o
 }
 

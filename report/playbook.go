@@ -263,9 +263,8 @@ func (b *playbookBuilder) requireAddresses(addresses []checks.NodeAddress) {
 
 // addComment adds a comment with steps that a person must carry out on the nodes.
 func (b *playbookBuilder) addComment(heading string, steps checks.Remedy, nodes []string) {
-	rows := remedyRows(b.describer.assignRemedyToNodes(steps, nodes))
-	lines := xslices.Map(rows, func(row detailRow) string { return "  " + row.text })
-	b.play.AddComment(heading, strings.Join(lines, "\n"))
+	script := formatRemedies([]checks.Remedy{b.describer.assignRemedyToNodes(steps, nodes)})
+	b.play.AddComment(heading, "  "+strings.ReplaceAll(script, "\n", "\n  "))
 }
 
 // shellAutomation returns the task for a step of a module that was written for 0.3.0, which knew no typed actions.

@@ -71,6 +71,11 @@ func (p *terminalPage) drawPremises() {
 	const nameWidth = len(premise.PublicAddress) + len("  ")
 
 	for _, fact := range p.run.Premises {
+		// A name is unknown only if the hostname has no domain, which is among the problems.
+		if fact.Value == "" && fact.Name != premise.PublicAddress && p.focusesOnProblems {
+			continue
+		}
+
 		name := string(fact.Name) + strings.Repeat(" ", max(nameWidth-len(fact.Name), 1))
 		p.WriteParagraph(2, 4, terminal.Span{Text: name, Style: terminal.StyleDim, Whole: true}, plainSpan(describePremise(fact)))
 	}

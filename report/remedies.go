@@ -1,6 +1,6 @@
 package report
 
-// This file combines the remedies of several results into text that an administrator can paste into a shell.
+// This file combines the remedies of several results, for a reader or for a shell.
 
 import (
 	"fmt"
@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/fixtext"
 	"carbonio-check/internal/xslices"
-	"carbonio-check/report/terminal"
 )
 
 // A remedyWithNodes is a remedy together with all the nodes that need it.
@@ -119,33 +119,33 @@ func (d describer) assignRemedyToNodes(remedy checks.Remedy, nodes []string) che
 	return remedy
 }
 
-// remedyRows returns the lines of the remedies. All of them can be pasted into a shell, because advice and the
-// names of nodes are written as comments.
-func remedyRows(remedies ...checks.Remedy) []detailRow {
-	var rows []detailRow
-	currentNode := ""
-	for _, step := range slices.Concat(remedies...) {
-		for _, line := range step.SummaryLines() {
-			rows = append(rows, detailRow{text: line, isComment: true})
-		}
-		if step.Node != "" && step.Node != currentNode {
-			currentNode = step.Node
-			rows = append(rows, detailRow{text: "# on " + currentNode, isComment: true})
-		}
+// arrangeFix returns the remedies as prose and groups of commands. It names no node if there is only one.
+func (d describer) arrangeFix(remedies []checks.Remedy) []fixtext.Block {
+	steps := slices.Concat(remedies...)
+	isHere := func(step checks.Step) bool { return step.Node == "" || step.Node == d.run.Vantages[0].Node }
+	isOnlyNode := d.run.Nodes <= 1 && len(d.run.Vantages) == 1 && xslices.All(steps, isHere)
 
-		for _, line := range step.Lines() {
-			if step.Run == "" {
-				rows = append(rows, detailRow{text: line, isComment: true})
-			} else {
-				rows = append(rows, detailRow{text: line, style: terminal.StyleCyan, isVerbatim: true})
-			}
+	for i, step := range steps {
+		steps[i].Node = d.ShortName(step.Node)
+		if isOnlyNode {
+			steps[i].Node = ""
 		}
 	}
-	return rows
+	return fixtext.Arrange(steps)
 }
 
-// formatRemedies returns the remedies as one text that can be pasted into a shell.
+// formatRemedies returns the remedies as one text. All of it can be pasted into a shell, because advice and the names of
+// nodes are written as comments.
 func formatRemedies(remedies []checks.Remedy) string {
-	rows := remedyRows(remedies...)
-	return strings.Join(xslices.Map(rows, func(row detailRow) string { return row.text }), "\n")
+	var lines []string
+	currentNode := ""
+	for _, step := range slices.Concat(remedies...) {
+		lines = append(lines, step.SummaryLines()...)
+		if step.Node != "" && step.Node != currentNode {
+			currentNode = step.Node
+			lines = append(lines, "# on "+currentNode)
+		}
+		lines = append(lines, step.Lines()...)
+	}
+	return strings.Join(lines, "\n")
 }

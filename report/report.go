@@ -37,6 +37,8 @@ type Options struct {
 	FailOnWarn bool // warnings cause a non-zero exit code too
 	// HideErrorLines keeps the lines of [checks.Finding.ErrorLines] out of every format.
 	HideErrorLines bool
+	// WritesPlaybook is set if the playbook is among the outputs, so that the terminal need not recommend it.
+	WritesPlaybook bool
 }
 
 // RunInfo describes the run from which a report was made. It comes from the observations and never from the
@@ -58,6 +60,7 @@ type RunInfo struct {
 	Skipped     []string         `json:"skipped,omitempty"`   // the modules and checks excluded with --skip
 	Inventories []string         `json:"-"`                   // all inventory files, for use in Ansible commands
 	// UnusedConfig is the path of the system's configuration file, if it has settings that this run did not use.
+	// The command line gives its reason in Notes instead.
 	UnusedConfig string `json:"-"`
 	// Login is how Ansible logged in to the nodes. Suggested Ansible commands do the same.
 	Login AnsibleLogin `json:"-"`

@@ -365,8 +365,8 @@ func TestBlockedSubject(t *testing.T) {
 		newFinding(checks.Skip, "video.ports", "", "no video server"))
 
 	text := render(t, terminalWriter(terminal.Terminal{Width: terminal.DefaultWidth}), fixture.report(Options{}))
-	require.Contains(t, text, "✗ dns    ◌ network\n  (◌ = affected by another problem)\n")
+	require.Contains(t, text, "✗ dns  ◌ network  (◌ = affected)\n")
 
 	text = render(t, terminalWriter(terminal.Terminal{Width: terminal.DefaultWidth, ASCII: true}), fixture.report(Options{}))
-	require.Contains(t, text, "x dns    o network\n  (o = affected by another problem)\n")
+	require.Contains(t, text, "x dns  o network  (o = affected)\n")
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/checklist"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
@@ -62,6 +63,10 @@ type Result struct {
 	liveModule *checks.Module
 
 	checkTitle string
+	// checklist is set for a manual step of an upgrade.
+	checklist checklist.Item
+	// hasPremises is set if the finding was judged against the mail domain, the public name or the public address.
+	hasPremises bool
 	// node is the node that the finding is about. Read it through the method nodeName.
 	node string
 	// ownMessage is the message that a consequence had originally. It is set only for a check of a cluster's failure
@@ -149,6 +154,8 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 		liveCheck:      finding.Check,
 		liveModule:     module,
 		checkTitle:     finding.Check.Title,
+		checklist:      finding.Checklist,
+		hasPremises:    len(finding.Premises) > 0,
 		group:          finding.Whole,
 		possibleCauses: finding.Needs,
 		units:          xslices.Map(finding.Units, terminal.SanitizeLine),

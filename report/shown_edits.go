@@ -2,21 +2,22 @@ package report
 
 import (
 	"slices"
+	"strconv"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/english"
 )
 
-// shownEdits remembers the edits of files that a page has shown, each with the check under which it stands. Several
+// shownEdits remembers the edits of files that a page has shown, each with the entry under which it stands. Several
 // problems can have the same edit in their remedies, and a page that is read from top to bottom needs it once.
 type shownEdits map[editOnNode]string
 
 type editOnNode struct{ node, text string }
 
-// showOnce returns the remedies of a check's entry, with one sentence in place of the edits that were shown before.
-func (shown shownEdits) showOnce(check string, remedies []checks.Remedy) []checks.Remedy {
+// showOnce returns the remedies of a numbered entry, with one sentence in place of the edits that were shown before.
+func (shown shownEdits) showOnce(number int, remedies []checks.Remedy) []checks.Remedy {
 	var kept []checks.Remedy
-	var earlierChecks []string
+	var earlierNumbers []string
 	for _, remedy := range remedies {
 		remedy = slices.DeleteFunc(slices.Clone(remedy), func(step checks.Step) bool {
 			isWithheldEdit := step.Run == "" && step.Automation != nil && step.Automation.Withheld != ""
@@ -27,12 +28,12 @@ func (shown shownEdits) showOnce(check string, remedies []checks.Remedy) []check
 			edit := editOnNode{step.Node, step.Run + step.Advice}
 			earlier, wasShown := shown[edit]
 			if !wasShown {
-				shown[edit] = check
+				shown[edit] = strconv.Itoa(number)
 				return false
 			}
 
-			if !slices.Contains(earlierChecks, earlier) {
-				earlierChecks = append(earlierChecks, earlier)
+			if !slices.Contains(earlierNumbers, earlier) {
+				earlierNumbers = append(earlierNumbers, earlier)
 			}
 			return true
 		})
@@ -42,13 +43,13 @@ func (shown shownEdits) showOnce(check string, remedies []checks.Remedy) []check
 		}
 	}
 
-	if len(earlierChecks) == 0 {
+	if len(earlierNumbers) == 0 {
 		return kept
 	}
 
-	reference := "The fix under " + english.ListUpTo(earlierChecks, maxNamesInList) + " above also corrects this."
+	reference := "The fix for number " + english.ListUpTo(earlierNumbers, maxNamesInList) + " above also corrects this."
 	if len(kept) > 0 {
-		reference = "Besides the fix under " + english.ListUpTo(earlierChecks, maxNamesInList) + " above, do the following."
+		reference = "Besides the fix for number " + english.ListUpTo(earlierNumbers, maxNamesInList) + " above, do the following."
 	}
 	return slices.Insert(kept, 0, checks.Remedy{{Advice: reference}})
 }

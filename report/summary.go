@@ -29,7 +29,10 @@ func verdictHeadline(report Report) string {
 }
 
 // partialRunSuffix returns a suffix such as " (only dns)" if the verdict does not cover all checks and nodes.
-func partialRunSuffix(report Report) string {
+func partialRunSuffix(report Report) string { return describePartialRun(report, maxNamesInList) }
+
+// describePartialRun is like partialRunSuffix, with up to maxNames names in each list.
+func describePartialRun(report Report, maxNames int) string {
 	observedCount, nodeCount := len(report.platformVantages()), len(report.Platform.Nodes)
 	requested, skipped := report.Run.Asked, report.Run.Skipped
 
@@ -39,12 +42,12 @@ func partialRunSuffix(report Report) string {
 	case report.Verdict == runner.VerdictReady && observedCount > 1 && observedCount < nodeCount:
 		return fmt.Sprintf(" (%d of %s)", observedCount, english.Count(nodeCount, "node"))
 	case len(requested) > 0 && len(skipped) > 0:
-		return " (only " + listWithAnd(requested, maxNamesInList) +
-			", without " + listWithAnd(skipped, maxNamesInList) + ")"
+		return " (only " + listWithAnd(requested, maxNames) +
+			", without " + listWithAnd(skipped, maxNames) + ")"
 	case len(requested) > 0:
-		return " (only " + listWithAnd(requested, maxNamesInList) + ")"
+		return " (only " + listWithAnd(requested, maxNames) + ")"
 	case len(skipped) > 0:
-		return " (without " + listWithAnd(skipped, maxNamesInList) + ")"
+		return " (without " + listWithAnd(skipped, maxNames) + ")"
 	}
 	return ""
 }
@@ -117,7 +120,7 @@ func listMissingSettings(report Report) string {
 }
 
 // headerFacts returns the items of a report's header: the number of nodes, the scenario, the edition, whether
-// Carbonio is installed, and the Carbonio release.
+// Carbonio is installed, the Carbonio release, and the configuration files.
 func headerFacts(report Report) []string {
 	vantages := report.platformVantages()
 	nodeCount := english.Count(len(report.Platform.Nodes), "node")
@@ -138,9 +141,14 @@ func headerFacts(report Report) []string {
 	if release := report.Run.Release; release != "" {
 		facts = append(facts, "Carbonio "+release+releaseSuffix(release, vantages))
 	}
-	if report.Run.Scenario != "" {
-		// A report that an earlier version wrote has neither a scenario nor an edition.
-		facts = append(facts, cmp.Or(report.Run.Edition.Title(), "edition unknown"))
+	if edition := report.Run.Edition.Title(); edition != "" {
+		facts = append(facts, edition)
+	}
+	if release := report.Run.Upgrade; release != "" {
+		facts = append(facts, "upgrade to "+release)
+	}
+	if paths := report.Run.Config; len(paths) > 0 {
+		facts = append(facts, "config "+strings.Join(paths, ", "))
 	}
 	return facts
 }

@@ -1,16 +1,24 @@
 package report
 
-// This file draws one problem for a terminal. Every problem has the same form: what is wrong, the evidence, why it
-// matters, and the fix.
+// This file draws one problem for a terminal. Every problem has the same form: what is wrong, the evidence that the
+// message lacks, why it matters, and the fix.
 
 import (
 	"fmt"
-	"maps"
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/fixtext"
 	"carbonio-check/report/terminal"
+)
+
+const (
+	// entryIndent is the column of an entry's text, to the right of its number.
+	entryIndent = 4
+	// labelWidth fits the usual labels with their gap. A longer one pushes its text to the right.
+	labelWidth = len("found ")
+	// maxShortWarningRows is the height of a warning that stands beside problems.
+	maxShortWarningRows = 2
 )
 
 // drawSection draws the section's title and all of its entries.
@@ -21,42 +29,71 @@ func (p *terminalPage) drawSection(title string, entries []*problemEntry) {
 	p.drawHeading(strings.ToUpper(title))
 
 	for i, entry := range entries {
-		if i > 0 {
-			p.WriteNewline()
+		switch {
+		case entry.isUpgradeStep():
+			p.drawUpgradeStep(entry)
+		case entry.status == checks.Warn && p.focusesOnProblems:
+			p.drawClipped(maxShortWarningRows, entryIndent, p.summarizeEntry(entry),
+				numberSpan(entry), spaced(statusSymbol(entry.status)), boldSpan(" "+entry.lines[0].check+" "))
+		default:
+			if i > 0 && p.isVerbose {
+				p.WriteNewline()
+			}
+			p.drawEntry(entry)
 		}
-		p.drawEntry(entry)
 	}
+}
+
+// numberSpan returns the number by which the ending refers to the entry.
+func numberSpan(entry *problemEntry) terminal.Span {
+	return boldSpan(fmt.Sprintf("%2d.", entry.number))
+}
+
+// drawUpgradeStep draws an item of the upgrade's checklist. All steps matter for the same reason, so none repeats it.
+func (p *terminalPage) drawUpgradeStep(entry *problemEntry) {
+	danger := terminal.Span{Text: " " + entry.dangerMark(), Style: terminal.StyleRed}
+	p.WriteParagraph(0, entryIndent, numberSpan(entry), danger, plainSpan(" "+p.lineText(entry.lines[0])))
+	for _, line := range entry.lines[1:] {
+		p.WriteParagraph(entryIndent, entryIndent, plainSpan(p.lineText(line)))
+	}
+	p.drawFix(entryIndent, "[ ]", p.remediesOfEntry(entry))
 }
 
 // drawEntry draws a problem with its targets, evidence and fix.
 func (p *terminalPage) drawEntry(entry *problemEntry) {
 	if !p.isVerbose && entry.resultCount() > maxNamesInList && entry.hasSingleCheck() {
-		summarized := summarizeLocalFaults(entry.lines)
-		p.hasOmissions = p.hasOmissions || len(summarized) < len(entry.lines)
-		entry = entry.withLines(summarized)
+		entry = entry.withLines(summarizeLocalFaults(entry.lines))
 	}
 
 	first := entry.lines[0]
-	symbol := statusSymbol(entry.status)
+	drawHeadline := func(spans ...terminal.Span) {
+		mark := []terminal.Span{numberSpan(entry), spaced(statusSymbol(entry.status))}
+		p.WriteParagraph(0, entryIndent, append(mark, spans...)...)
+	}
+
 	switch {
 	case len(entry.lines) == 1:
-		p.WriteParagraph(2, 6, symbol, boldSpan(" "+first.check), plainSpan("  "+p.lineText(first)))
+		drawHeadline(boldSpan(" "+first.check), plainSpan("  "+p.lineText(first)))
 
 	case entry.hasSingleCheck():
-		p.WriteParagraph(2, 6, symbol, boldSpan(" "+first.check))
+		drawHeadline(boldSpan(" " + first.check))
 		p.drawEntryLines(entry, p.lineText)
 
 	case entry.isOutage():
-		p.drawOutagesWithOneCause(entry)
+		drawHeadline(plainSpan(" outages with one cause"))
+		p.drawEntryLines(entry, func(line *entryLine) string { return line.check + "  " + p.lineText(line) })
 
 	default: // The entry covers several checks that are unknown for the same reason, so that reason is the heading.
-		p.WriteParagraph(2, 6, symbol, plainSpan(" "+first.message))
-		p.drawEntryLines(entry, func(line *entryLine) string {
-			return line.check + "  " + p.lineText(line.withTargetsOnly(p.limit(maxNamesInList)))
-		})
+		drawHeadline(plainSpan(" " + p.summarizeEntry(entry)))
+		if p.isVerbose {
+			p.drawEntryLines(entry, func(line *entryLine) string {
+				return line.check + "  " + p.lineText(line.withTargetsOnly(len(line.targets)))
+			})
+		}
 	}
 
-	p.drawRows(6, p.entryRows(entry))
+	p.drawRows(entryIndent, p.detailRows(entry))
+	p.drawFix(entryIndent, "fix", p.shownEdits.showOnce(entry.number, p.remediesOfEntry(entry)))
 	if p.isVerbose {
 		p.drawRelatedInFull(entry)
 	}
@@ -64,30 +101,20 @@ func (p *terminalPage) drawEntry(entry *problemEntry) {
 
 // drawRelatedInFull draws the evidence and the fix of each related line, in case the entry's own fix is not enough.
 func (p *terminalPage) drawRelatedInFull(entry *problemEntry) {
+	const indent = entryIndent + 2
+
 	for _, line := range entry.related {
-		rows := allEvidenceRows(line.evidence)
+		var remedies []checks.Remedy
 		if line.relation != relationCause && line.results[0].CausedBy == nil {
-			rows = append(rows, p.fixRows(p.distinctRemedies(line.results))...)
+			remedies = p.distinctRemedies(line.results)
 		}
 
 		// The entry has only the targets of the lines with the same error.
-		if len(rows) > 0 || line.relation == relationSameError {
-			p.WriteParagraph(6, 10, statusSymbol(line.results[0].Status), dimSpan(" "+line.check+"  "+p.lineText(line.entryLine)))
-			p.drawRows(10, rows)
-		}
-	}
-}
-
-// drawOutagesWithOneCause draws the outages of several checks below one mark. Only a verbose page has their evidence.
-func (p *terminalPage) drawOutagesWithOneCause(entry *problemEntry) {
-	shared := entry.sharedEvidence()
-	indent, mark := 2, statusSymbol(checks.Fail)
-
-	for _, line := range entry.lines {
-		p.WriteParagraph(indent, 6, mark, boldSpan(" "+line.check), plainSpan("  "+p.lineText(line)))
-		indent, mark = 3, plainSpan("")
-		if p.isVerbose {
-			p.drawRows(6, allEvidenceRows(evidenceExcept(line.evidence, shared)))
+		if len(line.evidence) > 0 || len(remedies) > 0 || line.relation == relationSameError {
+			p.WriteParagraph(entryIndent, indent,
+				statusSymbol(line.results[0].Status), dimSpan(" "+line.check+"  "+p.lineText(line.entryLine)))
+			p.drawRows(indent, allEvidenceRows(line.evidence))
+			p.drawFix(indent, "fix", remedies)
 		}
 	}
 }
@@ -99,126 +126,100 @@ func (p *terminalPage) lineText(line *entryLine) string {
 // drawEntryLines draws the messages of an entry that has more than one.
 // If there are only a few, each shows its own evidence.
 func (p *terminalPage) drawEntryLines(entry *problemEntry, describe func(*entryLine) string) {
+	const indent = entryIndent + 2
+
 	shared := entry.sharedEvidence()
 	for i, line := range entry.lines {
 		if i == p.limit(maxItemsPerEntry) {
-			p.drawOmittedCount(6, len(entry.lines)-i)
+			p.drawOmittedCount(entryIndent, len(entry.lines)-i)
 			return
 		}
 
-		p.WriteParagraph(6, 8, plainSpan(describe(line)))
-		if p.isVerbose || len(entry.lines) <= maxDetailedItems {
-			p.drawRows(8, foundAndExpectedRows(evidenceExcept(line.evidence, shared)))
+		p.WriteParagraph(entryIndent, indent, plainSpan(describe(line)))
+		own := evidenceExcept(line.evidence, shared)
+		switch {
+		case p.isVerbose:
+			p.drawRows(indent, allEvidenceRows(own))
+		case len(entry.lines) <= maxDetailedItems:
+			p.drawRows(indent, foundAndExpectedRows(withoutRepeatedValues(own, describe(line))))
 		}
 	}
 }
 
-// entryRows returns the rows below the heading of an entry.
-// The fix comes last, so that no other text is pasted along with it.
-func (p *terminalPage) entryRows(entry *problemEntry) []detailRow {
-	evidence := maps.Clone(entry.sharedEvidence())
-	if entry.isConsequence() {
-		delete(evidence, evidenceCauses)
-	}
-
-	var rows []detailRow
-	for _, cause := range entry.rootCauses {
-		rows = append(rows, detailRow{label: "cause", text: cause})
-	}
-
-	if entry.headline().Status != checks.Unknown || p.isVerbose {
-		rows = append(rows, allEvidenceRows(evidence)...)
-	} else {
-		rows = append(rows, foundAndExpectedRows(evidence)...)
-	}
-
-	if row, ok := entry.errorLinesRow(); ok && !p.hidesErrorLines {
-		rows = append(rows, row)
-	}
-	rows = append(rows, p.limitRows(p.relatedRows(entry, p.limit(maxNamesInList)))...)
-
-	if why := entry.whyItMatters(); why != "" {
-		rows = append(rows, detailRow{label: "why", text: why})
-	}
-	for _, risk := range p.describeRisks(entry) {
-		rows = append(rows, detailRow{label: "risk", text: risk})
-	}
-	if blocked := entry.describeBlockedChecks(p.limit(maxPreviewItems)); blocked != "" {
-		rows = append(rows, detailRow{label: "blocks", text: blocked})
-	}
-
-	remedies := p.shownEdits.showOnce(entry.headline().Check, p.remediesOfEntry(entry))
-	return append(rows, p.fixRows(remedies)...)
+// labelSpan returns the label with the spaces that align the text after it.
+func labelSpan(label string) terminal.Span {
+	return terminal.Span{Text: fmt.Sprintf("%-*s ", labelWidth-1, label), Style: terminal.StyleDim, Whole: true}
 }
 
-// limitRows returns as many of the rows as an entry may have, and then counts the rest.
-func (p *terminalPage) limitRows(rows []detailRow) []detailRow {
-	limit := p.limit(maxItemsPerEntry)
-	if len(rows) <= limit {
-		return rows
-	}
-
-	p.hasOmissions = true
-	return append(rows[:limit], detailRow{text: english.AndMore(len(rows) - limit), style: terminal.StyleDim})
-}
-
-// fixRows returns the rows that show a problem's remedies. A remedy is never cut short, because running half of it may
-// do harm.
-func (p *terminalPage) fixRows(remedies []checks.Remedy) []detailRow {
-	if len(remedies) == 0 {
-		return nil
-	}
-
-	shown := min(len(remedies), p.limit(maxItemsPerEntry))
-	rows := remedyRows(remedies[:shown]...)
-	if omitted := len(remedies) - shown; omitted > 0 {
-		p.hasOmissions = true
-		rows = append(rows, detailRow{text: fmt.Sprintf("# and %d more", omitted), style: terminal.StyleDim})
-	}
-
-	rows[0].label = "fix"
-	return rows
-}
-
-// drawRows draws the rows in two aligned columns, for their labels and their texts.
+// drawRows draws the rows in two columns, for their labels and their texts. Short values share a line.
 func (p *terminalPage) drawRows(indent int, rows []detailRow) {
-	const minLabelWidth, maxLabelWidth, gap = len("expected"), 24, 2
-
-	labelWidth := minLabelWidth
-	for _, row := range rows {
-		labelWidth = min(max(labelWidth, p.TextWidth(row.label)), maxLabelWidth)
-	}
-	textColumn := indent + labelWidth + gap
-
-	for _, row := range rows {
-		label := row.label
-		for _, line := range p.splitRow(row, p.Width()-textColumn) {
-			padding := strings.Repeat(" ", max(labelWidth-p.TextWidth(label), 0)+gap)
-			text := terminal.Span{Text: padding + line, Style: row.style}
-
-			if row.isVerbatim || row.isComment {
-				p.WriteLine(indent, dimSpan(label), text)
-			} else {
-				p.WriteParagraph(indent, textColumn, dimSpan(label), text)
-			}
-			label = "" // Only the first line of a row shows the label.
+	for len(rows) > 0 {
+		row := rows[0]
+		rows = rows[1:]
+		if !row.isVerbatim {
+			p.drawLabelled(indent, row.label, plainSpan(row.text))
+			continue
 		}
+
+		label := labelSpan(row.label)
+		spans := []terminal.Span{label, plainSpan(strings.ReplaceAll(row.text, "\n", "\n"+strings.Repeat(" ", indent+len(label.Text))))}
+		for text := label.Text + row.text; len(rows) > 0 && rows[0].isVerbatim; rows = rows[1:] {
+			separator := "; " + rows[0].label + " "
+			if text += separator + rows[0].text; strings.Contains(text, "\n") || indent+p.TextWidth(text) > p.Width() {
+				break
+			}
+			spans = append(spans, dimSpan(separator), plainSpan(rows[0].text))
+		}
+		p.WriteLine(indent, spans...)
 	}
 }
 
-// splitRow returns the lines of a row. It wraps a comment to the given width and starts each line with "#",
-// so that no part of the comment can be pasted as a command.
-func (p *terminalPage) splitRow(row detailRow, width int) []string {
-	if !row.isComment {
-		return strings.Split(row.text, "\n")
+// drawLabelled draws a paragraph to the right of a label, which may be empty.
+func (p *terminalPage) drawLabelled(indent int, label string, spans ...terminal.Span) {
+	if label == "" {
+		p.WriteParagraph(indent+labelWidth, indent+labelWidth, spans...)
+		return
+	}
+	p.WriteParagraph(indent, indent+labelWidth, append([]terminal.Span{labelSpan(label)}, spans...)...)
+}
+
+// drawFix draws a problem's remedies. A remedy is never cut short, because running half of it may do harm.
+func (p *terminalPage) drawFix(indent int, label string, remedies []checks.Remedy) {
+	shown := min(len(remedies), p.limit(maxItemsPerEntry))
+	for _, block := range p.arrangeFix(remedies[:shown]) {
+		p.drawFixBlock(indent, label, block)
+		label = ""
 	}
 
-	lines := []string{"#"}
-	for _, word := range terminal.Words(strings.TrimPrefix(row.text, "#")) {
-		if current := lines[len(lines)-1]; current != "#" && p.TextWidth(current+" "+word) > width {
-			lines = append(lines, "#")
-		}
-		lines[len(lines)-1] += " " + word
+	if omitted := len(remedies) - shown; omitted > 0 {
+		p.drawOmittedCount(indent+labelWidth, omitted)
 	}
-	return lines
+}
+
+// drawFixBlock draws wrapped prose, and below it commands that have their lines to themselves.
+func (p *terminalPage) drawFixBlock(indent int, label string, block fixtext.Block) {
+	paragraphs := strings.Split(block.Prose, "\n")
+	for i, paragraph := range paragraphs {
+		var introduction terminal.Span
+		if i == len(paragraphs)-1 {
+			introduction = boldSpan(block.Label())
+			introduction.Whole = len(introduction.Text) <= p.Width()/3
+		}
+		if paragraph != "" {
+			introduction = spaced(introduction)
+		}
+
+		if label+paragraph+introduction.Text != "" {
+			p.drawLabelled(indent, label, plainSpan(paragraph), introduction)
+		}
+		label = ""
+	}
+
+	commandIndent := 0
+	if block.CanBeIndented() {
+		commandIndent = indent + labelWidth + 2
+	}
+	for _, line := range block.Lines {
+		p.WriteLine(commandIndent, commandSpan(line))
+	}
 }

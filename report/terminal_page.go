@@ -3,37 +3,30 @@ package report
 import (
 	"fmt"
 	"io"
-	"math"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
-	"carbonio-check/runner"
 )
 
-const (
-	// maxPageWidth limits the width of a report in columns, because longer lines are hard to read.
-	maxPageWidth = 120
-	// longReportLines is the length from which a report in a file or a CI log repeats its verdict at the end.
-	longReportLines = 40
-)
+// maxPageWidth limits the width of a report in columns, because longer lines are hard to read.
+const maxPageWidth = 120
 
-// WriteTerminal writes the report for a person at a terminal. It starts with the verdict, lists every problem and
-// warning with its fix, and ends with whether mail and webmail work. A verbose terminal also gets what was skipped, and
-// the full text of long lists.
+// WriteTerminal writes the report for a person at a terminal. It lists every problem with its fix, and ends with whether
+// mail and webmail work, what to fix first, and the verdict. A brief terminal gets only the notes and that ending. A
+// verbose one also gets what was skipped, all evidence, and long lists in full.
 func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
 	page := newTerminalPage(report, term)
-	page.drawReport(report)
-
-	if page.isLongerThanScreen(term) {
-		page.WriteNewline()
-		page.drawVerdictLine(report)
+	if term.Brief {
+		page.drawNotes()
+	} else {
+		page.focusesOnProblems = report.Summary.Fail > 0 && !term.Verbose
+		page.drawDetails(report)
 	}
-	if len(report.Services) > 0 {
-		page.WriteNewline()
-		page.drawServices(report)
-	}
+	page.drawEnding(report, nil)
 
 	_, err := w.Write(page.Bytes())
 	return err
@@ -43,45 +36,39 @@ func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
 type terminalPage struct {
 	*terminal.Canvas
 	describer
-	isVerbose bool
-	// hidesErrorLines is set for a page that may be sent as a notification.
-	hidesErrorLines bool
-	// hasOmissions is set once a list has been shortened, so that the footer can recommend --verbose.
+	term terminal.Terminal
+	// focusesOnProblems shortens the warnings and what has passed.
+	focusesOnProblems bool
+	// hasOmissions is set once a list has been shortened, so that the hints can recommend --verbose.
 	hasOmissions bool
-	shownEdits   shownEdits
+	// firstEntryRow is the row above the entry with the number 1, or 0 if the page does not start with that entry.
+	firstEntryRow int
+	shownEdits    shownEdits
 }
 
 func newTerminalPage(report Report, term terminal.Terminal) *terminalPage {
 	term.Width = min(term.Width, maxPageWidth)
-	return &terminalPage{
+	page := &terminalPage{
 		Canvas:     terminal.NewCanvas(term),
 		describer:  newDescriber(report),
-		isVerbose:  term.Verbose,
+		term:       term,
 		shownEdits: shownEdits{},
 	}
-}
-
-// limit returns how many items a list may show: the given number, or any number on a verbose page.
-func (p *terminalPage) limit(maxItems int) int {
-	if p.isVerbose {
-		return math.MaxInt
-	}
-	return maxItems
-}
-
-// isLongerThanScreen reports whether the first lines of the page will have scrolled out of sight.
-func (p *terminalPage) isLongerThanScreen(term terminal.Terminal) bool {
-	if term.Height == 0 {
-		return p.LineCount() >= longReportLines
-	}
-	return p.RowCount(term.Width) >= term.Height
+	page.isVerbose = term.Verbose
+	return page
 }
 
 func plainSpan(text string) terminal.Span { return terminal.Span{Text: text} }
 func boldSpan(text string) terminal.Span  { return terminal.Span{Text: text, Style: terminal.StyleBold} }
 func dimSpan(text string) terminal.Span   { return terminal.Span{Text: text, Style: terminal.StyleDim} }
 
-// commandSpan returns a span for a command within a sentence. It is never wrapped.
+// spaced returns the span with a space before its text.
+func spaced(span terminal.Span) terminal.Span {
+	span.Text = " " + span.Text
+	return span
+}
+
+// commandSpan returns a span for a command. It is never wrapped.
 func commandSpan(text string) terminal.Span {
 	return terminal.Span{Text: text, Style: terminal.StyleCyan, Whole: true}
 }
@@ -101,16 +88,17 @@ func statusSymbol(status checks.Status) terminal.Span {
 	return terminal.Span{Text: "?", Style: terminal.StyleMagenta}
 }
 
-// drawReport draws the whole report.
-func (p *terminalPage) drawReport(report Report) {
+// drawDetails draws everything that stands above the ending.
+func (p *terminalPage) drawDetails(report Report) {
 	p.drawHeader(report)
-	p.WriteNewline()
-	p.drawVerdictLine(report)
-	p.drawWaivedOutages(report.overview().waivedOutages)
-	p.drawSkipHint(report)
+	if missing := listMissingSettings(report); missing != "" && p.isVerbose {
+		p.WriteParagraph(2, 4, dimSpan("skipped because not configured: "+missing))
+	}
 	p.drawNotes()
 	p.drawSubjects(report.overview())
 
+	const headingRows = 2
+	p.firstEntryRow = p.RowCount(p.Width()) + headingRows
 	for _, section := range report.overview().sections {
 		p.drawSection(section.title, section.entries)
 	}
@@ -121,7 +109,8 @@ func (p *terminalPage) drawReport(report Report) {
 	}
 	p.drawRestartPlan(report)
 	p.drawUnexamined()
-	p.drawFooter(report)
+	p.drawHints(report)
+	p.WriteNewline()
 }
 
 // drawHeading draws a blank line, and then the title in bold, followed by the other spans.
@@ -136,61 +125,23 @@ func (p *terminalPage) drawOmittedCount(indent, count int) {
 	p.WriteLine(indent, dimSpan(english.AndMore(count)))
 }
 
-// drawHeader draws the version of carbonio-check and the facts about the platform, on one line if they fit.
+// drawHeader draws the version of carbonio-check and the facts about the platform.
 func (p *terminalPage) drawHeader(report Report) {
 	title := "carbonio-check " + p.run.Tool
 	if len(p.run.Vantages) == 1 {
 		title += "  " + p.run.Vantages[0].Node
 	}
 
-	var facts []terminal.Span
-	width := p.TextWidth(title)
+	spans := []terminal.Span{boldSpan(title)}
 	for _, fact := range headerFacts(report) {
-		facts = append(facts, terminal.Span{Text: "  " + fact, Whole: true})
-		width += p.TextWidth("  " + fact)
+		spans = append(spans, terminal.Span{Text: "  " + fact, Whole: p.TextWidth(fact) < p.Width()/2})
 	}
+	p.WriteParagraph(0, 2, append(spans, dimSpan("  "+describeTopologyOrigin(p.run)))...)
 
-	if width <= p.Width() {
-		p.WriteParagraph(0, 2, append([]terminal.Span{boldSpan(title)}, facts...)...)
-	} else {
-		p.WriteParagraph(0, 2, boldSpan(title))
-		p.WriteParagraph(0, 2, facts...)
-	}
-	if origin := describeTopologyOrigin(p.run); origin != "" {
-		p.WriteParagraph(2, 2, dimSpan(origin))
-	}
-	p.drawPremises()
-}
-
-// drawVerdictLine draws the verdict, the counts and the duration, and below them what the verdict does not cover.
-func (p *terminalPage) drawVerdictLine(report Report) {
-	style := terminal.StyleMagenta
-	switch report.Verdict {
-	case runner.VerdictReady, runner.VerdictPassed:
-		style = terminal.StyleGreen
-	case runner.VerdictNotReady, runner.VerdictFailed:
-		style = terminal.StyleRed
-	}
-
-	p.WriteParagraph(0, 2,
-		terminal.Span{Text: verdictHeadline(report), Style: style, Whole: true},
-		plainSpan(partialRunSuffix(report)+": "+describeCounts(report)),
-		terminal.Span{Text: "   " + describeDuration(report.Run), Style: terminal.StyleDim, Whole: true},
-	)
-	if limits := describeVerdictLimits(report); limits != "" {
-		p.WriteParagraph(2, 4, terminal.Span{Text: limits, Style: terminal.StyleYellow})
-	}
-}
-
-// drawSkipHint draws a hint on how to make skipped checks run, if nothing was checked or the page is verbose.
-func (p *terminalPage) drawSkipHint(report Report) {
-	if report.Verdict == runner.VerdictNothingChecked {
-		p.WriteParagraph(2, 4, plainSpan("To see which checks apply here, run"), commandSpan(" carbonio-check list"))
-		return
-	}
-
-	if missing := listMissingSettings(report); missing != "" && p.isVerbose {
-		p.WriteParagraph(2, 4, dimSpan("skipped because not configured: "+missing))
+	// During an outage, the premises matter only if a problem rests on them.
+	restsOnPremises := func(result Result) bool { return result.hasPremises && result.IsProblem() }
+	if !p.focusesOnProblems || report.overview().counts.outages == 0 || slices.ContainsFunc(report.Findings, restsOnPremises) {
+		p.drawPremises()
 	}
 }
 
@@ -213,16 +164,14 @@ func (p *terminalPage) drawNote(note string) {
 	p.WriteParagraph(2, 4, terminal.Span{Text: "note:", Style: terminal.StyleYellow}, plainSpan(" "+note))
 }
 
-// drawWaivedOutages says which services are down although the verdict does not count that.
-func (p *terminalPage) drawWaivedOutages(outages []*problemEntry) {
-	for _, outage := range p.describeWaivedOutages(outages) {
-		p.WriteParagraph(2, 4, statusSymbol(checks.Fail), plainSpan(" "+outage))
-	}
-}
-
 // drawSubjects draws a grid of the subjects (such as dns), each with its state.
 // A verbose page also names the subjects that do not apply.
 func (p *terminalPage) drawSubjects(overview *overview) {
+	if p.focusesOnProblems {
+		p.drawTroubledSubjects(overview)
+		return
+	}
+
 	var cells [][]terminal.Span
 	var inapplicable []string
 	for _, subject := range overview.subjects {
@@ -243,6 +192,31 @@ func (p *terminalPage) drawSubjects(overview *overview) {
 	if len(inapplicable) > 0 && p.isVerbose {
 		p.WriteParagraph(2, 4, dimSpan("– not applicable or not configured: "+strings.Join(inapplicable, ", ")))
 	}
+}
+
+// drawTroubledSubjects draws the subjects that have not passed as running text, and counts the others if they are many.
+func (p *terminalPage) drawTroubledSubjects(overview *overview) {
+	passed := xslices.Filter(overview.subjects, func(subject *resultTotals) bool { return subject.State() == statePassed })
+	countsPassed := len(passed) > maxNamesInSummary
+
+	var spans []terminal.Span
+	add := func(state subjectState, text string) {
+		symbol := state.symbol()
+		spans = append(spans, terminal.Span{Text: "  " + symbol.Text + " " + text, Style: symbol.Style, Whole: true})
+	}
+	for _, subject := range overview.subjects {
+		if state := subject.State(); state != stateInapplicable && (state != statePassed || !countsPassed) {
+			add(state, subject.Name)
+		}
+	}
+
+	if countsPassed {
+		add(statePassed, english.Count(len(passed), "other"))
+	}
+	if overview.hasAffectedSubject() {
+		spans = append(spans, terminal.Span{Text: "  (" + affectedSymbol + " = affected)", Style: terminal.StyleDim, Whole: true})
+	}
+	p.WriteParagraph(0, 2, spans...)
 }
 
 // drawWaived draws the waived problems, each under its waiver.
@@ -292,25 +266,22 @@ func (p *terminalPage) drawUnexamined() {
 	}
 }
 
-// drawFooter draws what the reader can do about a problem apart from pasting its fix.
-func (p *terminalPage) drawFooter(report Report) {
-	summary := report.Summary
-	hasProblems := summary.Fail+summary.Warn+summary.Unknown > 0
-	if !hasProblems && !p.hasOmissions {
-		return
+// drawHints draws what the reader can do about a problem apart from running its fix.
+func (p *terminalPage) drawHints(report Report) {
+	if report.hasPlaybookTasks() && !report.options.WritesPlaybook {
+		p.WriteParagraph(0, 2, dimSpan(playbookHint), commandSpan(" "+playbookOption))
 	}
 
-	drawHint := func(purpose, command string) { p.WriteParagraph(0, 2, dimSpan(purpose), commandSpan(" "+command)) }
-	p.WriteNewline()
-	if report.hasPlaybookTasks() {
-		drawHint(playbookHint, playbookOption)
+	hasEntries := len(report.overview().sections) > 0
+	var hints []string
+	if !p.isVerbose && (hasEntries || p.hasOmissions) {
+		hints = append(hints, "--verbose")
 	}
-	if hasProblems {
-		drawHint("To learn more about a check:", "carbonio-check explain CHECK")
-		drawHint("To skip a check:", "--skip CHECK")
-		drawHint("To waive a problem that you accept:", "carbonio-check help waivers")
+	if hasEntries {
+		hints = append(hints, "carbonio-check explain CHECK", "carbonio-check help waivers")
 	}
-	if p.hasOmissions {
-		drawHint("To show shortened lists in full:", "--verbose")
+
+	if len(hints) > 0 {
+		p.WriteParagraph(0, 2, dimSpan("More: "+strings.Join(hints, ", ")))
 	}
 }

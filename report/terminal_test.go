@@ -16,8 +16,8 @@ import (
 	"carbonio-check/runner"
 )
 
-// verbatimRowPattern matches the first line of a row of evidence or of a fix, which is never wrapped.
-var verbatimRowPattern = regexp.MustCompile(`^ {6,8}\S.*\S  +\S`)
+// verbatimRowPattern matches a command or the first line of a row of evidence, which are never wrapped.
+var verbatimRowPattern = regexp.MustCompile(`^ {12,14}\S|^ {4,6}(found|expected|logged|address|path|resolver|answer) `)
 
 // checkTTY returns the terminal report after verifying each line. Only commands, evidence and single words may be wider
 // than the terminal, and without colours there must be no escape sequences.
@@ -35,7 +35,7 @@ func checkTTY(t *testing.T, r Report, term terminal.Terminal) string {
 			t.Fatalf("%q contains an unprintable character", line)
 		}
 
-		continuesRow := isVerbatim && strings.HasPrefix(line, strings.Repeat(" ", 16))
+		continuesRow := isVerbatim && strings.HasPrefix(line, strings.Repeat(" ", entryIndent+labelWidth))
 		isVerbatim = continuesRow || verbatimRowPattern.MatchString(line)
 		if !isVerbatim && ansi.StringWidth(line) > width && len(terminal.Words(line)) > 3 {
 			t.Fatalf("%q is wider than %d", line, width)
@@ -83,7 +83,8 @@ func TestTTYVerdict(t *testing.T) {
 		for i, status := range strings.Fields(statuses) {
 			fixture.add(newFinding(checks.Status(status), fmt.Sprint("a.b", i), "", "said"))
 		}
-		return strings.Split(render(t, terminalWriter(terminal.Terminal{Width: 120}), fixture.report(options)), "\n")[2]
+		page := render(t, terminalWriter(terminal.Terminal{Width: 120}), fixture.report(options))
+		return regexp.MustCompile(`(?m)^[A-Z ]+: .*`).FindString(page)
 	}
 
 	require.Equal(t, "NOT READY: 3 problems, 2 warnings   2.1 s",
@@ -130,7 +131,8 @@ func TestTTYReadyOfSomeNodes(t *testing.T) {
 		"READY (3 of 15 nodes): 3 passed")
 }
 
-// A report lists every problem and warning with its reason and its fix, however long that makes it.
+// A report lists every problem with its reason and its fix, however long that makes it. A verbose one does the same
+// for the warnings beside them.
 func TestTTYListsEveryProblem(t *testing.T) {
 	fixture := scenario{run: newRun("svc1", "svc2"), verdict: runner.VerdictNotReady}
 	for _, status := range []checks.Status{checks.Fail, checks.Warn} {
@@ -145,13 +147,17 @@ func TestTTYListsEveryProblem(t *testing.T) {
 	}
 
 	page := render(t, terminalWriter(terminal.Terminal{Width: 80}), fixture.report(Options{}))
+	verbose := render(t, terminalWriter(terminal.Terminal{Width: 80, Verbose: true}), fixture.report(Options{}))
 
 	for i := range 60 {
 		require.Contains(t, page, fmt.Sprintf("fail-command %d\n", i))
-		require.Contains(t, page, fmt.Sprintf("warn-command %d\n", i))
+		require.Contains(t, page, fmt.Sprintf("! warn%d.check%d  ", i%12, i))
+		require.Contains(t, verbose, fmt.Sprintf("warn-command %d\n", i))
 	}
-	require.Equal(t, 120, strings.Count(page, "found     this\n      expected  that\n      why       Mail stops.\n      fix "))
-	require.Equal(t, 2, strings.Count(page, "\nNOT READY: 60 problems, 60 warnings   2.1 s\n"))
+	const details = "found this; expected that\n    why   Mail stops.\n    fix "
+	require.Equal(t, 60, strings.Count(page, details))
+	require.Equal(t, 120, strings.Count(verbose, details))
+	require.Equal(t, 1, strings.Count(page, "\nNOT READY: 60 problems, 60 warnings   2.1 s\n"))
 	require.True(t, strings.HasSuffix(page, "60 warnings   2.1 s\n"), "the verdict comes last")
 }
 
@@ -190,8 +196,14 @@ func TestTTYNeverWrapsValues(t *testing.T) {
 func renderEntries(t *testing.T, r RunInfo, findings ...checks.Finding) string {
 	t.Helper()
 	page := render(t, terminalWriter(terminal.Terminal{}), scenario{run: r, findings: findings}.report(Options{}))
-	body := strings.SplitN(page, "\n\n", 4)[3]
-	return body[:strings.LastIndex(body, "\nTo learn more")]
+	_, body, _ := strings.Cut(page, "\n\n")
+	return body[:strings.LastIndex(body, "More: ")]
+}
+
+// detailsOf returns the part of a terminal report that stands above its numbered summary.
+func detailsOf(page string) string {
+	details, _, _ := strings.Cut(page, "START HERE")
+	return details
 }
 
 func TestTTYGroupsByRemedy(t *testing.T) {
@@ -206,7 +218,7 @@ func TestTTYGroupsByRemedy(t *testing.T) {
 	got := renderEntries(t, newRun("svc1"), findings...)
 	require.Equal(t, 1, strings.Count(got, "✗ system.ports\n"), got)
 	require.Equal(t, 1, strings.Count(got, "systemctl disable"), got)
-	require.Contains(t, got, "1049/tcp: port 1049 is held by program49\n      and 10 more\n")
+	require.Contains(t, got, "1049/tcp: port 1049 is held by program49\n    and 10 more\n")
 }
 
 func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
@@ -221,9 +233,9 @@ func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
 	}
 
 	got := renderEntries(t, newRun("svc1"), findings...)
-	require.Contains(t, got, "✗ hosts.nodes  … is not in /etc/hosts: mbox0, mbox1,")
-	require.Contains(t, got, "mbox15 and 44 more (.example.com)\n      fix       echo mbox0.example.com\n")
-	require.Contains(t, got, "echo mbox49.example.com\n                # and 10 more\n")
+	require.Contains(t, got, "✗ hosts.nodes  mbox0.example.com is not in /etc/hosts; the same applies to\n    mbox1, mbox2,")
+	require.Contains(t, got, "mbox16 and 43 more (.example.com)\n    fix   Run:\n            echo mbox0.example.com\n")
+	require.Contains(t, got, "echo mbox49.example.com\n          and 10 more\n")
 }
 
 func TestTTYShowsEvidenceOfAFew(t *testing.T) {
@@ -238,14 +250,13 @@ func TestTTYShowsEvidenceOfAFew(t *testing.T) {
 			WithRemedy(remedyAnywhere("edit")))
 
 	require.Equal(t, `PROBLEMS
-  ✗ hosts.syntax
-      /etc/hosts:4: reversed
-        found     a 1
-        expected  1 a
-      /etc/hosts:5: reversed
-        found     b 2
-        expected  2 b
-      fix       edit
+ 1. ✗ hosts.syntax
+    /etc/hosts:4: reversed
+      found a 1; expected 1 a
+    /etc/hosts:5: reversed
+      found b 2; expected 2 b
+    fix   Run:
+            edit
 `, got)
 }
 
@@ -255,7 +266,7 @@ func TestTTYShowsOnlySharedEvidence(t *testing.T) {
 		WithEvidence("resolver", "10.0.0.53")
 	got := renderEntries(t, newRun("svc1", "svc2"), f.Got("NXDOMAIN"), withVantage("svc2", f.Got("SERVFAIL")))
 	require.NotContains(t, got, "NXDOMAIN")
-	require.Contains(t, got, "resolver  10.0.0.53")
+	require.Contains(t, got, "resolver 10.0.0.53")
 	require.Contains(t, got, "(from svc1 and svc2)")
 }
 
@@ -269,8 +280,8 @@ func TestTTYCauses(t *testing.T) {
 		newBlocked("network.mtu", "b", "nothing.there", ""))
 
 	require.Less(t, strings.Index(got, "network.ping"), strings.Index(got, "clock.service"), "the cause comes first")
-	require.Contains(t, got, "blocks    network.port\n")
-	require.Equal(t, 1, strings.Count(got, "blocks  "), got)
+	require.Contains(t, got, "blocks 1 check\n")
+	require.Equal(t, 1, strings.Count(got, "blocks "), got)
 }
 
 // A platform-wide finding can be the root cause of a finding from one node.
@@ -279,7 +290,7 @@ func TestTTYCauseOnPlatform(t *testing.T) {
 		withVantage("", newFinding(checks.Fail, "inventory.groups", "", "no group")),
 		newBlocked("dns.mx", "a", "inventory.groups", ""), newBlocked("dns.spf", "a", "inventory.groups", ""),
 		newBlocked("dns.spf", "b", "inventory.groups", ""))
-	require.Contains(t, got, "blocks    dns.spf and dns.mx\n")
+	require.Contains(t, got, "blocks 2 checks\n")
 }
 
 // Commands are never wrapped, so that they can be pasted. Advice is wrapped like any other text.
@@ -294,10 +305,10 @@ func TestTTYCommandsStayWhole(t *testing.T) {
 				"change the line that stands there, and then, after that, change all of the others",
 			)))
 
-	require.Contains(t, got, "fix       "+command+"\n")
+	require.Contains(t, got, "fix   Run:\n            "+command+"\n")
 	require.Contains(t, got, "# RHEL: patroni.yml; remove nofailover and failover_priority, then:\n")
 	require.Contains(t, got,
-		"fix       # change the line that stands there, and then, after that,\n                # change all of the others\n")
+		"fix   change the line that stands there, and then, after that, change all of\n          the others\n")
 }
 
 func TestTTYInventedNamesAreNotShort(t *testing.T) {

@@ -3,7 +3,7 @@ package report
 // This file presents the four services that people use: incoming mail, outgoing mail, webmail and mail clients.
 
 import (
-	"slices"
+	"fmt"
 	"strings"
 	"time"
 
@@ -115,38 +115,34 @@ func (d describer) describeCauseOfService(report Report, service serviceResult) 
 		return service.CausedBy.String()
 	}
 
-	// A headline for several targets has a placeholder, so one of them stands for all.
-	headline := entry.headline().Message
-	if len(entry.lines[0].targets) == 1 {
-		headline = d.describeHeadline(entry, maxNamesInList)
-	}
-	return headline + " (" + entry.lines[0].check + ")"
+	return d.describeHeadline(entry, maxPreviewItems) + " (" + entry.lines[0].check + ")"
 }
 
-// drawServices draws a line for each service. A cause stands below the last service that has it. If there are several
-// causes, it also stands below an earlier service that the next line would separate from it.
-func (p *terminalPage) drawServices(report Report) {
+// explainService returns the evidence for the service's state, with the number of the entry that explains it.
+func (o *overview) explainService(service serviceResult) string {
+	if service.Waived != nil {
+		return service.Evidence + " (waived)"
+	}
+	if entry := o.entryOfService(service); entry != nil {
+		return fmt.Sprintf("%s (see %d)", service.Evidence, entry.number)
+	}
+	return service.Evidence
+}
+
+// drawServices draws a line of up to maxRows rows for each service.
+func (p *terminalPage) drawServices(report Report, maxRows int) {
 	const (
 		titleWidth    = len("incoming mail  ")
-		stateWidth    = len("not seen  ")
-		evidenceStart = len("  x ") + titleWidth + stateWidth
+		stateWidth    = len("not seen ")
+		evidenceStart = len("  x ") + titleWidth + stateWidth + len(" ")
 	)
-	pad := func(text string, width int) string { return text + strings.Repeat(" ", width-len(text)) }
 
-	lines := p.describeServices(report)
-	causes := xslices.SortedUnique(xslices.Map(lines, func(line serviceLine) string { return line.Cause }))
-	causes = slices.DeleteFunc(causes, func(cause string) bool { return cause == "" })
-
-	for i, line := range lines {
-		symbol := statusSymbol(line.Status())
-		p.WriteParagraph(2, min(evidenceStart, p.Width()/3), symbol,
-			terminal.Span{Text: " " + pad(line.Title(), titleWidth), Whole: true},
-			terminal.Span{Text: pad(line.StateWords(), stateWidth), Style: symbol.Style, Whole: true},
-			plainSpan(line.Evidence))
-
-		isCauseRepeated := slices.ContainsFunc(lines[i+1:], func(later serviceLine) bool { return later.Cause == line.Cause })
-		if line.Cause != "" && (!isCauseRepeated || len(causes) > 1 && lines[i+1].Cause != line.Cause) {
-			p.WriteParagraph(4, 6, dimSpan("cause:"), plainSpan(" "+line.Cause))
-		}
+	overview := report.overview()
+	for _, service := range report.Services {
+		symbol := statusSymbol(service.Status())
+		p.drawClipped(maxRows, min(evidenceStart, p.Width()*2/5), overview.explainService(service),
+			spaced(spaced(symbol)),
+			plainSpan(fmt.Sprintf(" %-*s", titleWidth, service.Title())),
+			terminal.Span{Text: fmt.Sprintf("%-*s", stateWidth, service.StateWords()), Style: symbol.Style})
 	}
 }

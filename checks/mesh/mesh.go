@@ -218,7 +218,7 @@ var replicationCheck = &checks.Check{
 var autopilotCheck = &checks.Check{
 	ID:    "mesh.autopilot",
 	Title: "Consul's autopilot reports that all servers are healthy and that there is redundancy",
-	Why: "An unhealthy Consul server cannot replace a failed one, so the next failure may stop Consul. Autopilot " +
+	Why: "An unhealthy server cannot replace a failed one. Autopilot " +
 		"is Consul's built-in monitor, which checks that each server is alive, stable and up to date.",
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
 	Remedy: checks.Fixf("Read the log on the unhealthy server.").Inspect(inspectAgentCommand),
@@ -231,10 +231,9 @@ var autopilotCheck = &checks.Check{
 }
 
 var serviceHealthCheck = &checks.Check{
-	ID:    "mesh.services",
-	Title: "No Consul health check is critical",
-	Why: "Consul sends no traffic to a service with a critical health check, so the service is unavailable even if " +
-		"it is running.",
+	ID:     "mesh.services",
+	Title:  "No Consul health check is critical",
+	Why:    "Consul sends no traffic to such a service, even if it is running.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/health/state/critical",
 	Remedy: checks.Fixf("Look for a stopped systemd unit on the node that runs the service.").Inspect(listUnitsCommand),
 	Sources: []platform.Source{
@@ -281,8 +280,8 @@ var adminTokenCheck = &checks.Check{
 var ldapServerEntryCheck = &checks.Check{
 	ID:    checks.MeshLDAPID,
 	Title: "The node's LDAP entry matches its role in Consul",
-	Why: "If the node's LDAP entry is wrong, service-discover does not start, so the node loses access to Consul at " +
-		"the next reboot. The entry must list service-discover on a Consul server, and must not list it on any " +
+	Why: "With a wrong LDAP entry, the node loses Consul at its next reboot. " +
+		"The entry must list service-discover on a Consul server, and must not list it on any " +
 		"other node. Setting up a second LDAP master is known to remove service-discover from the entry.",
 	Manual: "su - zextras -c 'carbonio prov -l gs $(zmhostname)' | grep -i service",
 	Remedy: checks.Fixf("List this node as a Consul server in LDAP.").RunHere("%s", fix.AsZextras(

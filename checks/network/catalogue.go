@@ -26,7 +26,7 @@ var (
 var pingCheck = &checks.Check{
 	ID:    checks.NetworkPingID,
 	Title: "All nodes reach each other quickly and without packet loss",
-	Why: "The services on an unreachable node are unavailable to the rest of the platform. A slow or lossy link makes " +
+	Why: "The services on an unreachable node are unavailable. A slow or lossy link makes " +
 		"Consul, LDAP and the databases unstable.",
 	Manual: "ping -c3 mbox2.example.com",
 	Remedy: checks.Fixf("Check the addresses, routes and firewall rules of both nodes.").Inspect("%s", showNetworkCommands),

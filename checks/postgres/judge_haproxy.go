@@ -67,7 +67,7 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 	if process != "" && process != "haproxy" {
 		remedy := checks.Fixf("Find the program that is using the port.").
 			InspectHere("ss -lntp 'sport = :%d'", port).
-			Then(checks.Fixf("Stop and disable that program's systemd service, and then restart HAProxy."))
+			Then(checks.Fixf("Stop and disable that program's service, and then restart HAProxy."))
 		return haproxyCheck.Fail(result, target,
 			"port %s on %s is used by %s instead of HAProxy", strconv.Itoa(port), node, process).
 			Got("%s", process).

@@ -298,7 +298,7 @@ var replayLagMetric = &checks.Metric{
 var replicasCheck = &checks.Check{
 	ID:    checks.PostgresReplicasID,
 	Title: "Every replica streams from the leader and keeps up with it",
-	Why: "A replica that is disconnected or behind cannot take over when the leader fails. Patroni does not promote a " +
+	Why: "A replica that is disconnected or behind cannot replace the leader. Patroni does not promote a " +
 		"replica that is more than 1 MiB behind. A replica must also replay all the WAL that it has received before it " +
 		"takes over.",
 	Manual: manualPatronictl + "list\n" + manualPsql +
@@ -319,7 +319,7 @@ var replicasCheck = &checks.Check{
 var failoverPausedCheck = &checks.Check{
 	ID:    "postgres.paused",
 	Title: "Automatic failover is not paused",
-	Why: "While Patroni is paused, no replica takes over if the leader fails. The databases then stay down until an " +
+	Why: "No replica takes over while Patroni is paused. The databases then stay down until an " +
 		"administrator intervenes.",
 	Manual: manualPatronictl + "list   # reports Maintenance mode: on",
 	Remedy: checks.Fixf("When the maintenance is over, resume automatic failover with patronictl resume. First back up the data "+

@@ -226,8 +226,8 @@ var notificationsCheck = &checks.Check{
 var habeatCheck = &checks.Check{
 	ID:    "replica.habeat",
 	Title: "habeat is set up to promote replicas only when the monitored mailstore fails",
-	Why: "If habeat is misconfigured, it may not fail over when a mailstore is down, or may fail over while the mailstore is " +
-		"running. habeat does nothing if its timer is stopped or an old lock file remains. If habeat cannot find " +
+	Why: "A faulty habeat may miss a dead mailstore, or replace a running one. " +
+		"habeat does nothing if its timer is stopped or an old lock file remains. If habeat cannot find " +
 		"the mailstore in Consul, a single lost ping causes it to promote all of the mailstore's accounts.",
 	Manual: "systemctl status habeat.timer\ntail /var/log/habeat.log\nls -l /var/tmp/appserver*\ncurl -s " +
 		"http://127.0.0.1:8500/v1/agent/members     # without a token, like habeat",

@@ -145,7 +145,7 @@ var pendingSetupsRemedy = checks.Fixf("Run the pending-setups command. It prompt
 var unitsCheck = &checks.Check{
 	ID:    checks.ServicesUnitsID,
 	Title: "All required services are running and stable",
-	Why: "If a service is down or keeps restarting, the Carbonio features that depend on it are unavailable. A " +
+	Why: "The features that need this service are unavailable. A " +
 		"service that is still starting does not fail the check, because the mailbox takes minutes to start. A " +
 		"service that has stayed up clearly longer than between its failures gets a warning for ten minutes. A " +
 		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition.",
@@ -180,7 +180,7 @@ var serviceManagerCheck = &checks.Check{
 var startAtBootCheck = &checks.Check{
 	ID:    "services.boot",
 	Title: "All running services will start again after a reboot",
-	Why:   "A service that was started manually stays down after the next reboot or power failure.",
+	Why:   "A service that was only started by hand stays down after a reboot.",
 	Manual: "systemctl list-dependencies --plain default.target | grep carbonio\n" +
 		"ls /etc/rc?.d/S*carbonio     # on Ubuntu 22.04 and RHEL 8",
 	Remedy: checks.Fixf("Enable the units that must start at boot. This command shows which ones are enabled.").

@@ -43,7 +43,7 @@ var Refused = Command{isRefused: true}
 // [IsHarmless]. Inside quotes or a comment nothing can be quoted, so there it must pass [IsPlain].
 func Commandf(format Format, args ...any) Command { return expand(format, args, formatWord) }
 
-// Sentencef is like [Commandf] for text that a person reads, which is shown as a comment between commands.
+// Sentencef is like [Commandf] for text that a person reads, which is shown between commands.
 // It quotes nothing, and separates the items of a []string with commas. It refuses arguments that fail [IsHarmless].
 func Sentencef(format Format, args ...any) Command { return expand(format, args, formatProse) }
 

@@ -15,8 +15,8 @@ import (
 var hostnameCheck = &checks.Check{
 	ID:    "system.hostname",
 	Title: "The hostname is the node's fully qualified domain name",
-	Why: "Carbonio uses the hostname in LDAP, Consul, Kafka and its certificates, so a wrong name breaks the " +
-		"installation. From release 26.6, Carbonio's installer stops with \"FQDN MISMATCH\". After the installation, the " +
+	Why: "A wrong hostname breaks the installation, because LDAP, Consul, Kafka and the certificates use it. " +
+		"From release 26.6, Carbonio's installer stops with \"FQDN MISMATCH\". After the installation, the " +
 		"hostname must stay equal to zimbra_server_hostname, which is compared if the check runs as root. The installer " +
 		"also takes the mail domain from the hostname. So before an installation without an inventory, a provider's " +
 		"default name and a bare domain are problems too.",

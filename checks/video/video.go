@@ -35,7 +35,7 @@ var (
 var publicAddressCheck = &checks.Check{
 	ID:    "video.nat",
 	Title: "The video server announces its public address",
-	Why: "If the video server announces a wrong public address or none at all, calls connect but have no audio or video. During installation, " +
+	Why: "Without the right public address, calls have no audio or video. During installation, " +
 		"the address is obtained from a service on the Internet. Without Internet access, the setting stays empty. The setting is wrong " +
 		"if outgoing connections use a different address from incoming ones.",
 	Manual: "grep nat_1_1_mapping " + janusConfigPath + "\ncurl -s http://127.0.0.1:8088/janus/info | grep public-ip",

@@ -13,11 +13,11 @@ import (
 )
 
 // The demo is reported like a real platform, and its verdict is the exit status.
-func TestDemo(t *testing.T) { runDemoCommand(t, "demo --broken", 1, `(?ms)^NOT READY.*PROBLEMS`) }
+func TestDemo(t *testing.T) { runDemoCommand(t, "demo --broken", 1, `(?ms)PROBLEMS.*^NOT READY`) }
 
 func TestSlowDemos(t *testing.T) {
 	assert.NotContains(t, runDemoCommand(t, "demo", app.ExitOK, `(?m)^READY`), "PROBLEMS")
-	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed  Carbonio 26\.6 .*^NOT READY.*PROBLEMS\n  . kafka\.brokers`)
+	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed\s+Carbonio 26\.6 .*PROBLEMS\n 1\. . kafka\.brokers.*^NOT READY`)
 }
 
 // runDemoCommand runs a command line with a fake clock, checks its exit status and output, and returns the output.

@@ -138,7 +138,8 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 	flags.SortFlags = false
 
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(output.ReportFormats()))
-	flags.BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show skipped subjects, all evidence, and long lists in full")
+	flags.BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show the fixes of warnings, skipped subjects, all evidence, and long lists in full")
+	flags.BoolVar(&opts.Brief, "brief", false, "Show only the end of the report, with one line for every problem and warning")
 	flags.StringVar(&opts.FailOn, "fail-on", reporting.FailOnFail,
 		"Exit with a nonzero status for results of the given `LEVEL`: "+
 			`"fail" (failures), "warn" (failures and warnings) or "new" (new failures only; requires --changes)`)

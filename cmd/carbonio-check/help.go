@@ -85,7 +85,7 @@ func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
 		{Name: "-i PATH", Text: "Read the nodes from an Ansible inventory"},
 		{Name: "-c FILE", Text: "Read settings and waivers from a YAML file"},
 		{Name: "-o FORMAT[=FILE]", Text: "Write the report as json, junit, html or another format"},
-		{Name: "-v, --verbose", Text: "Show more details"},
+		{Name: "--brief, -v", Text: "Show only the summary, or more details"},
 	})
 	page.Prose("More help: carbonio-check help {all | subjects | COMMAND | SUBJECT}")
 }

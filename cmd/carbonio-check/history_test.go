@@ -43,7 +43,7 @@ loadbalancer: {proxy: mail.example.com, mta: mail.example.com}
 waivers:
   - {check: backup.module, accept: fail, reason: the new release is installed on the 20th, until: 2026-07-20}
 `), 0o600))
-	entryPattern := regexp.MustCompile(`^  [✗!?✓] (\S+)`)
+	entryPattern := regexp.MustCompile(`^(?: | \d\.) [✗!?✓] (\w+\.[\w-]+)(?:  |\n|$)`)
 	reported := map[int][]string{}
 	for night := 1; night <= 30; night++ {
 		var faults []string

@@ -3,24 +3,17 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/network"
-	"carbonio-check/fixtures/demo"
-	"carbonio-check/fixtures/demo/demotest"
-	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/xslices"
-	"carbonio-check/machine"
 	"carbonio-check/platform"
 )
 
@@ -38,31 +31,8 @@ func runForOutput(t *testing.T, args ...string) (string, error) {
 
 // The report in the README is the program's output for a demo node with one problem.
 func TestReadmeSampleReport(t *testing.T) {
-	faults := demo.SingleFaults()
-	index := slices.IndexFunc(faults, func(fault demo.SingleFault) bool {
-		return strings.HasPrefix(fault.Findings[0], "system.minimized ")
-	})
-	require.NotEqual(t, -1, index)
-
-	t.Setenv("LC_ALL", "C.UTF-8")
-	t.Cleanup(func() { newLocalHost = machine.Local })
-	inventory := filepath.Join(t.TempDir(), "inventory")
-
-	var screen string
-	demotest.RunInSynctestBubble(t, func(t *testing.T) {
-		p := demotest.Start(t, faults[index].Options)
-		newLocalHost = func(string, time.Duration) (checks.Host, error) { return p.Host("mta1.example.com"), nil }
-		require.NoError(t, os.WriteFile(inventory, []byte(p.Inventory()), 0o600))
-
-		var err error
-		screen, err = runForOutput(t, "all", "-i", inventory, "--release", demo.Releases[0].String())
-		require.Equal(t, app.ExitFailed, err, screen)
-	})
-
-	// The README leaves out the header, the duration and the hints at the end.
-	parts := regexp.MustCompile(`(?s)(NOT READY.*?)   [\d.]+ s(\n.*?)\nTo learn more`).FindStringSubmatch(screen)
-	require.NotNil(t, parts, screen)
-	compareGeneratedSection(t, repositoryRoot+"/README.md", "report", "```text\n"+parts[1]+parts[2]+"```\n")
+	_, withoutHeader, _ := strings.Cut(drawDemo(t, "demo --single --installed --broken"), "\n\n")
+	compareGeneratedSection(t, repositoryRoot+"/README.md", "report", "```text\n"+withoutHeader+"```\n")
 }
 
 // Each example inventory passes the inventory checks without a warning, and is named after its scenario.

@@ -85,7 +85,7 @@ func TestSlowEightFaultsOnAHundredNodes(t *testing.T) {
 		return strings.Count(strings.Join(strings.Fields(text), " "), "on all 99 nodes)")
 	}
 
-	assert.Len(t, regexp.MustCompile(`(?m)^  ✗ \w+\.`).FindAllString(render(tty), -1), 8, "one entry for each fault")
+	assert.Len(t, regexp.MustCompile(`(?m)^ \d\. ✗ \w+\.[\w-]+(  |$)`).FindAllString(render(tty), -1), 8, "one entry for each fault")
 	assert.Equal(t, 6, countOnAllNodes(render(tty)))
 	assert.Equal(t, 8, strings.Count(render(report.WriteHTML), "<article"))
 	assert.Equal(t, 3, strings.Count(render(report.WriteHTML), `<li class="node`))

@@ -117,8 +117,7 @@ func (w WrongName) Remedy(keepName checks.Remedy) checks.Remedy {
 			Do(fix.SetHostname{Name: w.Replacement})
 	}
 
-	return rename.Then(keepName, checks.Fixf("Then check again, because the lines for /etc/hosts and the DNS records "+
-		"depend on the new name."), w.howToKeepName())
+	return rename.Then(keepName, checks.Fixf("Then check again, because /etc/hosts and DNS depend on the new name."), w.howToKeepName())
 }
 
 // howToKeepName returns the advice for an administrator who has chosen the name on purpose, or nil if it cannot work.

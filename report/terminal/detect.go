@@ -17,6 +17,7 @@ type Terminal struct {
 	Color   bool // the device shows colours
 	ASCII   bool // the device shows only ASCII characters
 	Verbose bool // the user wants the full output, with nothing summarised
+	Brief   bool // the user wants only the summary
 }
 
 // DefaultWidth is the number of columns to assume if the width is not known.

@@ -3,13 +3,13 @@
 package catalogue
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/fixtext"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
@@ -65,12 +65,10 @@ func writeExplanation(w io.Writer, check *checks.Check) {
 // can be copied.
 func formatRemedy(remedy checks.Remedy) string {
 	var lines []string
-	for _, step := range remedy {
-		if sentence := cmp.Or(step.Advice, step.Summary); sentence != "" {
-			lines = append(lines, WrapText(sentence, explanationWidth))
-		}
-		if step.Run != "" {
-			lines = append(lines, "  "+strings.ReplaceAll(step.Run, "\n", "\n  "))
+	for _, block := range fixtext.Arrange(remedy) {
+		lines = append(lines, WrapText(strings.TrimSpace(block.Prose+" "+block.Label()), explanationWidth))
+		for _, line := range block.Lines {
+			lines = append(lines, "  "+line)
 		}
 	}
 	return strings.Join(lines, "\n")

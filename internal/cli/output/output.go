@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/term"
+
 	"carbonio-check/report/terminal"
 )
 
@@ -30,6 +32,8 @@ type destination[R any] struct {
 	writer   io.Writer
 	// file is nil if the destination is standard output.
 	file *outputFile
+	// path is the name of the file on the command line.
+	path string
 }
 
 // Open opens a destination for each spec, which has the form FORMAT or FORMAT=FILE.
@@ -90,6 +94,7 @@ func (d *Destinations[R]) addFile(format Format[R], path string) error {
 		terminal: terminal.Terminal{Width: terminal.DefaultWidth},
 		writer:   file.handle,
 		file:     file,
+		path:     path,
 	})
 	return nil
 }
@@ -99,6 +104,32 @@ func (d *Destinations[R]) SetVerbose() {
 	for i := range d.opened {
 		d.opened[i].terminal.Verbose = true
 	}
+}
+
+// SetBrief makes the formats for terminals show only their summaries.
+func (d *Destinations[R]) SetBrief() {
+	for i := range d.opened {
+		d.opened[i].terminal.Brief = true
+	}
+}
+
+// OnlyFiles returns the paths of the destinations as the user gave them. It returns nil if one of them is standard
+// output or a terminal, as /dev/stdout may be.
+func (d *Destinations[R]) OnlyFiles() []string {
+	var paths []string
+	for _, opened := range d.opened {
+		if opened.file == nil || IsTerminal(opened.writer) {
+			return nil
+		}
+		paths = append(paths, opened.path)
+	}
+	return paths
+}
+
+// IsTerminal reports whether w writes to a terminal.
+func IsTerminal(w io.Writer) bool {
+	file, isFile := w.(*os.File)
+	return isFile && term.IsTerminal(int(file.Fd()))
 }
 
 // Delivers reports whether the named output format goes to a destination where somebody can read it, unlike /dev/null.

@@ -48,6 +48,8 @@ type Options struct {
 	EveryPass bool
 	// Verbose shows everything on the terminal, without summaries.
 	Verbose bool
+	// Brief shows only the ending on the terminal, with one line for every problem and warning.
+	Brief bool
 
 	// ChangesOnly limits the terminal report to the changes since the previous run (--changes).
 	ChangesOnly bool
@@ -84,6 +86,7 @@ const hideErrorLinesVariable = "CARBONIO_CHECK_HIDE_ERROR_LINES"
 func (o Options) reportOptions() report.Options {
 	return report.Options{
 		FailOnWarn:     o.FailOn == FailOnWarn,
+		WritesPlaybook: o.HasFormat("playbook"),
 		HideErrorLines: o.Pseudonymise || o.ChangesOnly || os.Getenv(hideErrorLinesVariable) != "",
 	}
 }

@@ -73,6 +73,9 @@ func (p *Publisher) openOutputs() error {
 	if p.opts.Verbose {
 		p.destinations.SetVerbose()
 	}
+	if p.opts.Brief {
+		p.destinations.SetBrief()
+	}
 	return nil
 }
 
@@ -103,6 +106,7 @@ func (p *Publisher) Publish(result report.Report, nodes []runner.Node) error {
 	if err := p.write(result); err != nil {
 		return err
 	}
+	p.showEndingBesideFiles(result)
 
 	if status := app.ExitStatus(p.exitCode(result)); status != app.ExitOK {
 		return status

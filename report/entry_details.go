@@ -1,0 +1,66 @@
+package report
+
+// This file selects what the terminal and Markdown show between the heading of an entry and its fix.
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/english"
+)
+
+// detailRows returns the rows between the heading of an entry and its fix.
+func (d describer) detailRows(entry *problemEntry) []detailRow {
+	evidence := entry.sharedEvidence()
+	if entry.isConsequence() {
+		delete(evidence, evidenceCauses)
+	}
+	if !d.isVerbose {
+		evidence = withoutRepeatedValues(evidence, d.describeLine(entry.lines[0], maxNamesInList))
+	}
+
+	var rows []detailRow
+	for _, cause := range entry.rootCauses {
+		rows = append(rows, detailRow{label: "cause", text: cause})
+	}
+
+	if entry.headline().Status != checks.Unknown || d.isVerbose {
+		rows = append(rows, allEvidenceRows(evidence)...)
+	} else {
+		rows = append(rows, foundAndExpectedRows(evidence)...)
+	}
+
+	if row, ok := entry.errorLinesRow(); ok && !d.hidesErrorLines {
+		rows = append(rows, row)
+	}
+	rows = append(rows, d.limitRows(d.relatedRows(entry, d.limit(maxNamesInList)))...)
+	return append(rows, d.consequenceRows(entry)...)
+}
+
+// consequenceRows returns why the problem matters, what it puts at risk, and the checks that it blocks.
+func (d describer) consequenceRows(entry *problemEntry) []detailRow {
+	why := detailRow{label: "why", text: entry.whyItMatters()}
+	risk := detailRow{label: "risk", text: strings.Join(d.describeRisks(entry), "; ")}
+	blocks := detailRow{label: "blocks"}
+
+	switch blocked := entry.blockedCheckIDs(); {
+	case len(blocked) == 0:
+	case d.isVerbose:
+		blocks.text = listWithAnd(blocked, len(blocked))
+	case why.text == "":
+		blocks.text = english.Count(len(blocked), "check")
+	default:
+		why.text += " Blocks " + english.Count(len(blocked), "check") + "."
+	}
+	return slices.DeleteFunc([]detailRow{why, risk, blocks}, func(row detailRow) bool { return row.text == "" })
+}
+
+// limitRows returns as many of the rows as an entry may have, and then counts the rest.
+func (d describer) limitRows(rows []detailRow) []detailRow {
+	limit := d.limit(maxItemsPerEntry)
+	if len(rows) <= limit {
+		return rows
+	}
+	return append(rows[:limit], detailRow{label: string(relationSameUnit), text: english.AndMore(len(rows) - limit)})
+}

@@ -1,0 +1,80 @@
+package report
+
+// This file words an entry as one line, for the summaries of the terminal and Markdown.
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/fixtext"
+	"carbonio-check/internal/xslices"
+)
+
+// maxNamesInSummary is how many targets or nodes a summary names before it counts the rest.
+const maxNamesInSummary = 2
+
+// summarizeEntry returns what is wrong and where. The faulty nodes come first, because the end may be cut off.
+func (d describer) summarizeEntry(entry *problemEntry) string {
+	lines := summarizeLocalFaults(entry.lines)
+	first := lines[0]
+	if entry.status == checks.Unknown && !entry.hasSingleCheck() {
+		return d.summarizeUndecidedChecks(entry)
+	}
+
+	text := d.messageWithTargets(first, maxNamesInSummary)
+	if first.results[0].Reason != "" {
+		text = first.check + " could not run (" + text + ")"
+	}
+
+	switch nodes := d.unnamedReportingNodes(first, maxNamesInSummary); {
+	case nodes == "":
+	case first.isLocalFault():
+		text = "on " + nodes + ", " + text
+	case len(first.vantages) == 1: // The fault may lie on the path from that node.
+		text += " (from " + nodes + ")"
+	}
+
+	if first.similarNodes != nil {
+		text += " (similar on " + d.formatReportingNodes(first.similarNodes, maxNamesInSummary) + ")"
+	}
+	if len(lines) > 1 {
+		text += fmt.Sprintf(" (and %d similar)", len(lines)-1)
+	}
+	return strings.TrimSpace(entry.dangerMark() + " " + text)
+}
+
+// summarizeUndecidedChecks returns the reason for which several checks are unknown.
+func (d describer) summarizeUndecidedChecks(entry *problemEntry) string {
+	ids := xslices.SortedUnique(xslices.Map(entry.lines, func(line *entryLine) string { return line.check }))
+	subject := fmt.Sprintf("%d checks", len(ids))
+	if len(ids) <= maxNamesInSummary {
+		subject = listWithAnd(ids, len(ids))
+	}
+
+	vantages := xslices.SortedUnique(xslices.Map(entry.results(), func(result Result) string { return result.Vantage }))
+	if nodes := d.formatReportingNodes(vantages, maxNamesInSummary); nodes != "" {
+		subject += " on " + nodes
+	}
+	return subject + " could not run: " + entry.lines[0].message
+}
+
+// summarizeFix returns the distinct sentences of a fix, without its commands and lists.
+func summarizeFix(blocks []fixtext.Block) string {
+	var sentences []string
+	for _, block := range blocks[:min(len(blocks), maxPreviewItems)] {
+		sentence := block.Prose
+		switch {
+		case block.Kind == fixtext.Text && len(block.Lines) == 1:
+			sentence += " (" + block.Lines[0] + ")"
+		case len(block.Lines) > 0:
+			sentence, _, _ = strings.Cut(sentence, "\n")
+		}
+
+		if sentence != "" && !slices.Contains(sentences, sentence) {
+			sentences = append(sentences, sentence)
+		}
+	}
+	return strings.Join(sentences, " ")
+}

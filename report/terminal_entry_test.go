@@ -1,0 +1,53 @@
+package report
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+)
+
+func TestOnlyATargetThatTheReaderNeedsIsPrefixed(t *testing.T) {
+	for _, test := range []struct{ target, message, prefix string }{
+		{"postgres", "failover is paused", ""},
+		{"all nodes", "the channels differ", ""},
+		{"confirmation", "the playbook prompts", ""},
+		{"svc2.example.com:5432", "port 5432 on svc2.example.com is used", ""},
+		{"external names on svc2.example.com", "svc2.example.com fails", ""},
+		{"external names on svc2.example.com", "the resolver fails", "svc2.example.com: "},
+		{"svc2.example.com:5432", "svc2.example.com is slow", "svc2.example.com:5432: "},
+		{"svc2.example.com", "the clock is slow", "svc2.example.com: "},
+		{"/etc/hosts:4", "the line is reversed", "/etc/hosts:4: "},
+		{"inventory:66 public_ip_address", "it is private", "inventory:66 public_ip_address: "},
+		{"carbonio-files on svc1.example.com", "it is slow", "carbonio-files: "},
+	} {
+		got := renderEntries(t, newRun("svc1"), newFinding(checks.Fail, "postgres.a", test.target, "%s", test.message))
+		assert.Contains(t, got, "postgres.a  "+test.prefix+test.message+"\n")
+	}
+}
+
+func TestValuesThatTheMessageHasAreLeftOut(t *testing.T) {
+	for _, test := range []struct{ message, found, expected, row string }{
+		{"the port is used by pgpool instead of HAProxy", "pgpool", "haproxy", ""},
+		{"the node has 2 CPUs, but needs 4", "2", "4", ""},
+		{"the node has 12 CPUs", "12", "16", "    expected 16\n"},
+		{"the name leads to 10.0.0.12", "10.0.0.1", "10.0.0.12", "    found 10.0.0.1\n"},
+		{"dns comes before files", "files dns", "a list", "    found files dns; expected a list\n"},
+	} {
+		finding := newFinding(checks.Fail, "a.b", "", "%s", test.message).Got("%s", test.found).Want("%s", test.expected)
+		assert.Equal(t, "PROBLEMS\n 1. ✗ a.b  "+test.message+"\n"+test.row, renderEntries(t, newRun("svc1"), finding))
+	}
+}
+
+func TestAHereDocumentCanBePastedFromTheScreen(t *testing.T) {
+	finding := newFinding(checks.Fail, "a.b", "", "said").WithRemedy(remedyAnywhere("cat <<'EOF'\ndn: cn=config\nEOF"))
+	_, commands, _ := strings.Cut(renderEntries(t, newRun("svc1"), finding), "Run:\n")
+
+	output, err := exec.Command("sh", "-c", commands).CombinedOutput()
+	require.NoError(t, err)
+	assert.Equal(t, "dn: cn=config\n", string(output))
+}
