@@ -19,14 +19,11 @@ const maxNamesInSummary = 2
 func (d describer) summarizeEntry(entry *problemEntry) string {
 	lines := summarizeLocalFaults(entry.lines)
 	first := lines[0]
-	if entry.status == checks.Unknown && !entry.hasSingleCheck() {
+	if entry.status == checks.Unknown && (entry.headline().Reason != "" || !entry.hasSingleCheck()) {
 		return d.summarizeUndecidedChecks(entry)
 	}
 
 	text := d.messageWithTargets(first, maxNamesInSummary)
-	if first.results[0].Reason != "" {
-		text = first.check + " could not run (" + text + ")"
-	}
 
 	switch nodes := d.unnamedReportingNodes(first, maxNamesInSummary); {
 	case nodes == "":
@@ -45,7 +42,7 @@ func (d describer) summarizeEntry(entry *problemEntry) string {
 	return strings.TrimSpace(entry.dangerMark() + " " + text)
 }
 
-// summarizeUndecidedChecks returns the reason for which several checks are unknown.
+// summarizeUndecidedChecks returns the reason for which the entry's checks are unknown.
 func (d describer) summarizeUndecidedChecks(entry *problemEntry) string {
 	ids := xslices.SortedUnique(xslices.Map(entry.lines, func(line *entryLine) string { return line.check }))
 	subject := fmt.Sprintf("%d checks", len(ids))
@@ -57,7 +54,7 @@ func (d describer) summarizeUndecidedChecks(entry *problemEntry) string {
 	if nodes := d.formatReportingNodes(vantages, maxNamesInSummary); nodes != "" {
 		subject += " on " + nodes
 	}
-	return subject + " could not run: " + entry.lines[0].message
+	return "no result for " + subject + ", because " + entry.lines[0].message
 }
 
 // summarizeFix returns the distinct sentences of a fix, without its commands and lists.
