@@ -103,6 +103,9 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 	for _, outage := range accepted[:min(len(accepted), maxAcceptedOutages)] {
 		p.drawClipped(e.rowsPerRemark, entryIndent, outage, spaced(spaced(statusSymbol(checks.Fail))))
 	}
+	if len(report.Services) > 0 && len(e.entries) > 0 {
+		p.WriteNewline()
+	}
 
 	p.drawStartHere(e)
 	p.drawVerdictLine(report)
@@ -152,12 +155,11 @@ func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {
 		return
 	}
 
-	advice := summarizeFix(blocks)
-	if len(lines) > 0 && p.firstEntryRow > 0 {
-		advice += " The commands are above, under number 1."
-	}
-	if advice != "" {
+	if advice := summarizeFix(blocks); advice != "" {
 		p.drawClippedRow("fix", advice)
+	}
+	if len(lines) > 0 && p.firstEntryRow > 0 {
+		p.drawLabelled(entryIndent, "", dimSpan("The commands are above, under number 1."))
 	}
 }
 
