@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -54,7 +55,7 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 
 	var differences []string
 	for _, zone := range zones[1:] {
-		differences = append(differences, fmt.Sprintf("%s on %s", zone, strings.Join(nodesByZone[zone], ", ")))
+		differences = append(differences, fmt.Sprintf("%s on %s", zone, english.List(nodesByZone[zone])))
 	}
 
 	basis := combinedProvenance(nodes)
@@ -62,7 +63,7 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 	switch {
 	case len(differences) > 0:
 		finding = timezoneCheck.Warn(basis, allNodesTargetName,
-			"the time zone is %s, but the other nodes use %s", strings.Join(differences, ", "),
+			"the time zone is %s, but the other nodes use %s", english.List(differences),
 			common).
 			Got("%s", strings.Join(differences, "\n")).
 			Want("%s", common).
@@ -70,7 +71,7 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 	case len(unknown) > 0:
 		finding = timezoneCheck.Unknown(basis, allNodesTargetName,
 			"%d nodes use the time zone %s, but the time zone of %s is unknown",
-			knownCount, common, strings.Join(unknown, ", "))
+			knownCount, common, english.List(unknown))
 	}
 	return []checks.Finding{finding}
 }
@@ -144,7 +145,7 @@ func (l offsetLimits) judgeSpreadBetweenNodes(nodes []nodeClock) []checks.Findin
 	minSpread := spread - fastest.uncertainty - slowest.uncertainty
 
 	farthest := nodeFarthestFromMedian(offsets)
-	summary := checks.Textf("up to %v apart according to %s, and %s differs the most",
+	summary := checks.Textf("up to %v apart according to %s, and %s is the furthest off",
 		roundDuration(spread), server, farthest)
 	extremes := checks.Textf("%s %s, %s %s", fastest.node, formatOffset(fastest.offset), slowest.node,
 		formatOffset(slowest.offset))
@@ -182,7 +183,7 @@ func (l offsetLimits) judgeSpreadBetweenNodes(nodes []nodeClock) []checks.Findin
 	case len(unknown) > 0:
 		finding = offsetCheck.Unknown(basis, allNodesTargetName,
 			"the clocks of %d nodes are within %v of each other according to %s, but the time on %s is unknown",
-			len(offsets), max(roundDuration(spread), smallestShownOffset), server, strings.Join(unknown, ", "))
+			len(offsets), max(roundDuration(spread), smallestShownOffset), server, english.List(unknown))
 		if len(unknown) == 1 {
 			finding = finding.CausedBy(timeSourcesCheck.Ref(unknown[0]))
 		}

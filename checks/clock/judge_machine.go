@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
@@ -41,12 +42,13 @@ func judgeTimeService(node nodeClock) checks.Finding {
 			"this container (%s) uses the clock of its host, so the time service must run on the host", machine.Container)
 	case len(competing) > 1:
 		return timeServiceCheck.Warn(node.basis, node.name,
-			"%s are running at the same time and interfere with each other", strings.Join(competing, " and ")).
+			"%s are running at the same time and competing for the clock", english.List(competing)).
 			Got("%s", strings.Join(competing, ", ")).
 			Want("one time service").
 			WithRemedy(node.keepOneServiceRemedy(competing))
 	case len(machine.Services) > 0:
-		return timeServiceCheck.Pass(node.basis, node.name, "%s is running", strings.Join(machine.Services, " with "))
+		return timeServiceCheck.Pass(node.basis, node.name, "%s %s running",
+			english.List(machine.Services), english.ByCount(len(machine.Services), "is", "are"))
 	case machine.Timedatectl["NTP"] == "yes":
 		return timeServiceCheck.Pass(node.basis, node.name, "systemd reports the time service as active")
 	case !machine.AllProcesses && machine.Timedatectl["NTP"] == "":

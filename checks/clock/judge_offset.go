@@ -35,10 +35,12 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 	limit := l.warn
 	switch {
 	case minOffset > l.fail:
-		finding = offsetCheck.Fail(basis, node.name, "the clock is %s, but the allowed difference is %s", description, amount.Period(l.fail))
+		finding = offsetCheck.Fail(basis, node.name, "the clock is %s, which exceeds the limit of %s",
+			description, amount.Period(l.fail))
 		limit = l.fail
 	case minOffset > l.warn:
-		finding = offsetCheck.Warn(basis, node.name, "the clock is %s, but the allowed difference is %s", description, amount.Period(l.warn))
+		finding = offsetCheck.Warn(basis, node.name, "the clock is %s, which exceeds the limit of %s",
+			description, amount.Period(l.warn))
 	case reply.Offset.Abs() > l.warn:
 		return offsetCheck.Unknown(basis, node.name,
 			"%s took %v to respond, which is too slow for an accurate measurement",

@@ -9,6 +9,8 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
@@ -63,7 +65,11 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 		case !ok:
 			findings = append(findings, timeSourcesCheck.UnknownFromProbe(server, name).CausedBy(lookupCauses(node.name)...))
 		case reason.String() != "":
-			findings = append(findings, timeSourcesCheck.Warn(server, name, "the time server %s is unusable because %s", name, reason).
+			problem := checks.Textf("is unusable because %s", reason)
+			if server.ResolveErr == "" && server.Best == nil {
+				problem = checks.Textf("%s", connection.Describe(server.Contact))
+			}
+			findings = append(findings, timeSourcesCheck.Warn(server, name, "the time server %s %s", name, problem).
 				WithRemedy(node.unusableServerRemedy(server)))
 			reasons = append(reasons, checks.Textf("%s: %s", name, reason))
 		default:
@@ -99,7 +105,7 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 
 	case len(config.Servers) == 0 && refclocks != "":
 		return timeSourcesCheck.Pass(node.basis, node.name,
-			"the clock is synchronized to %s, a local reference clock that is configured in %s", refclocks, config.File)
+			"the clock is synchronized to %s, a local reference clock configured in %s", refclocks, config.File)
 	case len(config.Servers) == 0 && config.Denied:
 		return timeSourcesCheck.Unknown(node.basis, node.name,
 			"this user cannot read the configuration of %s", config.Service)
@@ -111,21 +117,24 @@ func judgeSourcesOverall(node nodeClock, usable []string, unusableCount int) che
 
 	case len(usable) > 0:
 		basis := checks.Combine(node.basis, checks.Combine(node.servers...).AcceptPartial())
+		if len(node.servers) == 1 {
+			return timeSourcesCheck.Pass(basis, node.name, "the time server %s responded", usable[0])
+		}
 		return timeSourcesCheck.Pass(basis, node.name,
 			"%d of %s responded (%s)", len(usable), checks.CountOf(len(node.servers), "time server"),
 			strings.Join(usable, ", "))
 	case unusableCount < len(node.servers), len(node.servers) == 0:
 		return timeSourcesCheck.Unknown(node.basis, node.name,
-			"could not determine whether any time server in %s responds", config.File).
+			"could not determine whether any time server in %s is responding", config.File).
 			CausedBy(lookupCauses(node.name)...)
 	case refclocks != "":
 		return timeSourcesCheck.Warn(node.basis, node.name,
-			"no time server responds, so the clock is synchronized only to %s", refclocks).
+			"no time server is responding, so the clock is synchronized only to %s", refclocks).
 			WithRemedy(node.addServerRemedy())
 	}
 
-	return timeSourcesCheck.Fail(node.basis, node.name, "no time server in %s is usable (%s)",
-		config.File, strings.Join(cluster.NodeNames(node.servers), ", ")).
+	return timeSourcesCheck.Fail(node.basis, node.name, "no time server in %s is usable (tried %s)",
+		config.File, english.List(cluster.NodeNames(node.servers))).
 		WithRemedy(node.addServerRemedy())
 }
 
@@ -160,7 +169,7 @@ func (n nodeClock) judgeConfigErrors() checks.Finding {
 
 	verdict, consequence := timeSourcesCheck.Fail, "cannot start"
 	if slices.Contains(n.machine.Services, config.Service) {
-		verdict, consequence = timeSourcesCheck.Warn, "will fail at its next start"
+		verdict, consequence = timeSourcesCheck.Warn, "will fail to restart"
 	}
 
 	switch {
@@ -181,7 +190,8 @@ func (n nodeClock) judgeConfigErrors() checks.Finding {
 	}
 
 	return timeSourcesCheck.Warn(n.basis, n.name,
-		"%s is ignored because it is outside the [Time] section", strings.Join(config.IgnoredLines, ", ")).
+		"%s %s outside the [Time] section and therefore ignored",
+		english.List(config.IgnoredLines), english.ByCount(len(config.IgnoredLines), "is", "are")).
 		Got("time servers before [Time] or in another section").
 		Want("time servers in the [Time] section").
 		WithRemedy(n.addTimeSectionRemedy())
@@ -236,11 +246,11 @@ func (s timeServerResult) unusableReason() checks.Text {
 	case reply == nil:
 		return checks.Textf("it %s", s.Contact)
 	case reply.Stratum == 0:
-		return checks.Textf("it refuses requests (kiss-o'-death code %q)", reply.Kiss)
+		return checks.Textf("it is refusing requests (kiss-o'-death code %q)", reply.Kiss)
 	case reply.Stratum >= 16 || reply.Leap == 3:
 		return checks.Textf("its own clock is not synchronized (stratum %d, leap indicator %d)", reply.Stratum, reply.Leap)
 	case reply.FailedTest == rejectReasonNegativeDelay:
-		return checks.Textf("its timestamps show a processing time that is longer than the whole round trip")
+		return checks.Textf("its timestamps show a processing time longer than the whole round trip")
 	case reply.FailedTest == rejectReasonBeforeReferenceTime:
 		return checks.Textf("the time in its reply is earlier than its last synchronization")
 	case reply.RootDistance >= s.maxDistance:

@@ -193,7 +193,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 	switch {
 	case m.Program == "":
 		return ansibleCheck.Warn(m, m.Vantage,
-			"%s is not in the PATH of the user %s, who has the Carbonio collections", ansiblePlaybookProgram, m.User).
+			"%s is not in %s's PATH, although that user has the Carbonio collections", ansiblePlaybookProgram, m.User).
 			Want("Ansible is installed, or its virtual environment is activated").
 			WithRemedy(reinstall)
 	case m.VersionErr.Code != "":
@@ -203,7 +203,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 			"could not determine the version of %s because %s does not report it", m.Program, ansible.Interpreter)
 
 	case compareVersions(ansible.Python, minPythonVersion) < 0:
-		return blocked(m, m.Vantage, "Ansible runs with Python %s, which is too old", ansible.Python).
+		return blocked(m, m.Vantage, "Ansible is using Python %s, which is too old", ansible.Python).
 			Got("%s %s", ansible.Interpreter, ansible.Python).
 			Want("%s or newer", minPythonVersion).
 			WithRemedy(reinstall)
@@ -218,7 +218,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 			Want("ansible-core %s to 2.16", minAnsibleCoreVersion).
 			WithRemedy(reinstall)
 	case lacksNetaddr && m.needsNetaddrPackage():
-		return blocked(m, m.Vantage, "netaddr is missing from Ansible's virtual environment, so Carbonio's installer will stop").
+		return blocked(m, m.Vantage, "netaddr is missing from Ansible's virtual environment, so Carbonio's installer will fail").
 			Got("%s", ansible.Interpreter).
 			Want("the Python package netaddr").
 			WithSources(platform.SourceInstallPlaybookDevel.WithDetail("ansible_controller_dependencies")).
@@ -239,7 +239,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 	}
 
 	return ansibleCheck.Pass(m, m.Vantage,
-		"Ansible %s with ansible-core %s and Python %s is installed", ansible.Bundle, ansible.Core, ansible.Python)
+		"Ansible %s is installed (ansible-core %s, Python %s)", ansible.Bundle, ansible.Core, ansible.Python)
 }
 
 // reinstallAnsibleRemedy returns a remedy that installs a supported Ansible, with a newer Python if necessary.

@@ -58,7 +58,7 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 			CausedBy(outcome.downNodeRefs(node)...).
 			WithRemedy(remedy)
 	case loginDisconnected:
-		return sshCheck.Fail(result, node, "the SSH server on %s closes the connection", node).
+		return sshCheck.Fail(result, node, "the SSH server on %s closed the connection", node).
 			Got("%s", outcome.Message).
 			CausedBy(checks.PortRef(node, port, "tcp")).
 			WithRemedy(inspectSSHServerRemedy(node))
@@ -68,7 +68,7 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 			Got("%s", outcome.Message).
 			WithRemedy(restrictedLoginRemedy(result, outcome, working))
 	case loginDNSUnavailable:
-		return sshCheck.Unknown(result, node, "could not resolve %s because no name server responds", params.Host).
+		return sshCheck.Unknown(result, node, "could not resolve %s because no name server responded", params.Host).
 			Got("%s", outcome.Message).
 			CausedBy(checks.ResolversRef(result.Vantage))
 	case loginOtherError:
@@ -111,12 +111,12 @@ func judgeSSHKeyProblem(result loginResult, outcome loginOutcome, verdict verdic
 			Want("the host key matches the one in known_hosts, unless the node was reinstalled").
 			WithRemedy(forgetHostKeyRemedy(params).Then(acceptHostKeyRemedy(params)))
 	case loginHostKeyUnknown:
-		return verdict(result, node, "the SSH host key of %s is unknown, so Ansible will wait for a confirmation", node).
+		return verdict(result, node, "the SSH host key of %s is unknown, so Ansible will prompt for confirmation", node).
 			Got("%s", outcome.Message).
 			WithRemedy(acceptHostKeyRemedy(params))
 
 	case loginTooManyKeys:
-		return verdict(result, node, "%s closes the connection because ssh offers too many keys", node).
+		return verdict(result, node, "%s closed the connection because ssh offered too many keys", node).
 			Got("%s", outcome.Message).
 			Want("ssh offers only the key for this node").
 			WithRemedy(tryEachSSHKeyRemedy(params))

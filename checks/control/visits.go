@@ -103,7 +103,7 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 			WithRemedy(remedy)
 	case requireTTYPattern.MatchString(visit.Why):
 		return FleetNodesCheck.Unknown(result, node,
-			"sudo on %s requires a terminal (requiretty), and Ansible's pipelining has none", node).
+			"sudo on %s requires a terminal (requiretty), which breaks Ansible's pipelining", node).
 			WithRemedy(visit.withoutPipeliningRemedy())
 	case visit.Silent > 0:
 		finding = FleetNodesCheck.Unknown(result, node, "%s did not respond for %s during the task %q", node, visit.Silent,

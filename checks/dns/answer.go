@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/english"
 )
 
@@ -70,12 +71,12 @@ func (a dnsAnswer) describe() string {
 		return "the check ended before a reply arrived"
 	}
 
-	failure := "the server " + a.Contact.String()
+	failure := "the server " + connection.Describe(a.Contact)
 	if a.Contact.State == peer.NoResponse {
 		failure = "timeout"
 	}
 	if a.Truncated {
-		return "the reply is truncated, and the retry over TCP failed (" + failure + ")"
+		return "the reply was truncated and the retry over TCP failed (" + failure + ")"
 	}
 	return failure
 }
@@ -108,7 +109,7 @@ func (a dnsAnswer) addressProblem() string {
 	case len(a.Values) == 0 && len(a.Aliases) > 0:
 		return "is an alias that does not resolve to an address"
 	case len(a.Values) == 0:
-		return "exists in DNS, but has no A record"
+		return "has no A record in DNS"
 	case loopback >= 0:
 		return "resolves to the loopback address " + a.Values[loopback]
 	}

@@ -277,7 +277,7 @@ func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Fin
 			lastFailure = server + ": " + answer.describe()
 			continue
 		case len(answer.Values) == 0:
-			return dkimCheck.Warn(result, domain, "%s has no TXT record, so receivers cannot verify the signatures", name).
+			return dkimCheck.Warn(result, domain, "%s has no TXT record, so receivers cannot verify DKIM signatures", name).
 				Got("%s: %s", server, answer.describe()).
 				WithRemedy(showRecord)
 		case len(answer.Values) > 1:

@@ -272,7 +272,7 @@ func TestAskRefused(t *testing.T) {
 
 	got := queryOne(t, closed, time.Minute, "A", "mbox1.example.com")
 	require.Equal(t, peer.Contact{State: peer.Refused}, got.Contact)
-	require.Equal(t, "the server refuses connections", got.describe())
+	require.Equal(t, "the server is refusing connections", got.describe())
 }
 
 // A follow-up question that is sent just before the deadline does not count as a timeout of the server.
@@ -314,7 +314,7 @@ func TestAskTruncatedRefused(t *testing.T) {
 	answers, err := queryServer(t.Context(), network, server, []dnsQuestion{{"A", "a.example.com"}}, noFollowUps)
 	require.NoError(t, err)
 	require.Equal(t,
-		"the reply is truncated, and the retry over TCP failed (the server refuses connections)",
+		"the reply was truncated and the retry over TCP failed (the server is refusing connections)",
 		answers[0].describe())
 }
 

@@ -233,7 +233,7 @@ func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) chec
 	case name == ".":
 		return mxCheck.Fail(basis, domain, "the MX record of %s declares that the domain accepts no mail (RFC 7505)", domain)
 	case isAddress(name):
-		return mxCheck.Fail(basis, domain, "the MX record of %s is the address %s, but it must be a hostname", domain, name)
+		return mxCheck.Fail(basis, domain, "the MX record for %s points to the address %s instead of a hostname", domain, name)
 	case noAnswer != nil:
 		return *noAnswer
 	}
@@ -241,14 +241,14 @@ func (v probingNode) judgeExchanger(domain, name string, isOnlyRecord bool) chec
 	evidence := name + ": " + answer.describe()
 	switch {
 	case answer.addressProblem() != "":
-		return mxCheck.Fail(basis, domain, "the mail exchanger %s of %s %s", name, domain, answer.addressProblem()).
+		return mxCheck.Fail(basis, domain, "the MX host for %s, %s, %s", domain, name, answer.addressProblem()).
 			Got("%s", evidence).
 			Want("an A record").
 			WithRemedy(v.unresolvedExchangerRemedy(domain, name)).
 			CausedBy(v.forwardLookupCauses(name)...)
 	case len(answer.Aliases) > 0:
 		return mxCheck.Warn(basis, domain,
-			"the mail exchanger %s of %s is an alias, which some mail servers reject", name, domain).
+			"the MX host for %s, %s, is an alias, which some mail servers reject", domain, name).
 			Got("%s", evidence).
 			Want("an A record instead of a CNAME")
 	case !slices.ContainsFunc(answer.Values, isPublicAddress):

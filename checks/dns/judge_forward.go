@@ -79,7 +79,7 @@ func (v probingNode) judgeWrongReplies(
 	switch {
 	case onlyMissing && v.resolvesFromHostsFile("A", node.Name):
 		finding = forwardLookupCheck.Warn(basis, node.Name,
-			"%s is not in DNS, and resolves only on this machine, from /etc/hosts or the hostname", node.Name)
+			"%s is not in DNS and resolves only locally (through /etc/hosts or the system hostname)", node.Name)
 	case onlyMissing && len(wrong) < replyCount && slices.ContainsFunc(v.conf.Servers, isSystemdResolvedStub):
 		finding = forwardLookupCheck.Warn(basis, node.Name, "%s %s, which systemd-resolved also queries", node.Name, problems)
 	default:
@@ -181,7 +181,7 @@ func (v probingNode) describeARecordProblems(
 		if servers := serversByProblem[problem]; len(servers) < replyCount {
 			problems[i] += " according to " + english.List(servers)
 		} else if recordIsMissing && inHostsFile {
-			problems[i] += ", and is listed only in /etc/hosts"
+			problems[i] += ", although it is in /etc/hosts"
 		}
 	}
 	return strings.Join(problems, ", and ")
@@ -263,7 +263,8 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	basis = checks.Combine(basis.AcceptPartial(), v.hostsFile.Proof())
 	differing := slices.IndexFunc(withAddress, func(r resolverReply) bool { return !slices.Equal(r.Values, listed) })
 	if differing < 0 {
-		return hostsFileAgreementCheck.Pass(basis, node.Name, "/etc/hosts and DNS agree on %s", strings.Join(listed, ", "))
+		return hostsFileAgreementCheck.Pass(basis, node.Name, "/etc/hosts and DNS agree on the %s %s",
+			english.ByCount(len(listed), "address", "addresses"), english.List(listed))
 	}
 
 	if v.isInstalledBehindNAT(node) {

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
@@ -92,8 +93,8 @@ func judgeBrokenRoute(node platform.Node, route observedRoute) checks.Finding {
 	}
 
 	return forwardLookupCheck.Fail(route, node.Name,
-		"Postfix on %s cannot deliver mail to the mailstore %s because it uses the public address %s, which %s",
-		mta, node.Name, netip.AddrPortFrom(route.Address, lmtpPort), route.Public).
+		"Postfix on %s cannot deliver mail to the mailstore %s, whose public address %s %s",
+		mta, node.Name, netip.AddrPortFrom(route.Address, lmtpPort), connection.Describe(route.Public)).
 		Got("%s", route.Address).
 		Want("%s, where the mailstore responds", node.Address).
 		WithRemedy(remedy).

@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/identity"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
@@ -233,19 +235,23 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 			recordType = "A"
 		}
 
+		share := checks.Amount(english.All(len(j.expected)))
+		if len(gap.nodeIndexes) != len(j.expected) {
+			share = checks.Amount(fmt.Sprintf("%d of the %d", len(gap.nodeIndexes), len(j.expected)))
+		}
+
 		var finding checks.Finding
 		var remedy checks.Remedy
 		report := chooseFailOrWarn(gap.check, gap.hasFailure)
 		if gap.failureReason == "" {
 			finding = report(gap.basis, gap.findingTarget(),
-				"%d of the %d nodes have no %s record in DNS", len(gap.nodeIndexes), len(j.expected), recordType).
+				"DNS is missing the %s records for %s nodes", recordType, share).
 				Got("no record on %s", gap.servers)
 			remedy = checks.Fixf("Add these records on the DNS server. If the records already exist, the nodes " +
 				"are using the wrong resolvers.")
 		} else {
 			finding = report(gap.basis, gap.findingTarget(),
-				"the %s records of %d of the %d nodes cannot be looked up (%s)",
-				recordType, len(gap.nodeIndexes), len(j.expected), gap.failureReason).
+				"lookups of %s records are failing for %s nodes (%s)", recordType, share, gap.failureReason).
 				Got("%s from %s", gap.failureReason, gap.servers)
 			remedy = checks.Fixf("Configure the resolvers to serve the zone with these records, or to forward queries " +
 				"to a server that has the zone.")

@@ -10,6 +10,8 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/managed"
 	"carbonio-check/internal/safecmd"
@@ -28,7 +30,7 @@ func judgeResolvConf(result checks.LocalResult[resolvConf], hasNoResolver bool) 
 	case conf.Flaw != text.EncodingProblem{}:
 		report := chooseFailOrWarn(resolversCheck, conf.encodingHidesAllServers())
 		return report(result, resolvConfPath, "%s", conf.Flaw.DescribeMisreading(resolvConfPath, "the system")).
-			Got("the system queries %s", strings.Join(conf.Servers, ", ")).
+			Got("DNS queries go to %s", english.List(conf.Servers)).
 			WithRemedy(checks.Fixf("Convert %s to plain UTF-8 text without the invalid characters.", resolvConfPath).
 				Do(fix.RepairEncoding{Path: resolvConfPath, Problem: conf.Flaw}))
 
@@ -69,9 +71,9 @@ func judgeResolvConf(result checks.LocalResult[resolvConf], hasNoResolver bool) 
 		return warnOfSurplusServers(result, conf)
 
 	case len(conf.Upstream) > 0:
-		return resolversCheck.Pass(result, resolvConfPath, "systemd-resolved forwards queries to %s", strings.Join(conf.Upstream, ", "))
+		return resolversCheck.Pass(result, resolvConfPath, "systemd-resolved forwards queries to %s", english.List(conf.Upstream))
 	}
-	return resolversCheck.Pass(result, resolvConfPath, "the system queries %s", strings.Join(conf.Servers, ", "))
+	return resolversCheck.Pass(result, resolvConfPath, "DNS queries go to %s", english.List(conf.Servers))
 }
 
 func brokenLinkRemedy(target string) checks.Remedy {
@@ -91,7 +93,7 @@ func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Fin
 
 	return resolversCheck.Warn(basis, resolvConfPath,
 		"%s has several addresses on one nameserver line, so the system never queries %s",
-		resolvConfPath, strings.Join(servers, ", ")).
+		resolvConfPath, english.List(servers)).
 		Want("one address on each line").
 		WithRemedy(remedy)
 }
@@ -103,7 +105,7 @@ func warnOfSurplusServers(basis checks.Basis, conf resolvConf) checks.Finding {
 
 	return resolversCheck.Warn(basis, resolvConfPath,
 		"%s lists more than %d name servers, so the system never queries %s",
-		resolvConfPath, maxNameservers, strings.Join(conf.SurplusServers, ", ")).
+		resolvConfPath, maxNameservers, english.List(conf.SurplusServers)).
 		Got("%d name servers", len(conf.Servers)+len(conf.SurplusServers)).
 		Want("at most %d", maxNameservers).
 		WithRemedy(remedy)
@@ -119,14 +121,15 @@ func (v probingNode) judgeResolvers(maxLatency time.Duration, typicalLatencies m
 	}
 
 	servers := cluster.NodeNames(v.effectiveResolvers())
-	suspect := "a firewall probably blocks"
+	suspect := "a firewall is probably blocking"
 	if xslices.All(v.effectiveResolvers(), resolverState.isBlockedByOwnFirewall) {
-		suspect = "this node's own firewall blocks"
+		suspect = "this node's own firewall is blocking"
 	}
 
 	var failures checks.TextLines
 	group := resolversCheck.Fail(checks.Combine(v.effectiveResolvers()...), checks.ServiceTarget("all resolvers", v.Vantage),
-		"none of the resolvers %s responds, so %s DNS or all outgoing traffic", strings.Join(servers, ", "), suspect)
+		"%s %s not responding, so %s DNS or all outgoing traffic",
+		english.Named("resolver", servers), english.ByCount(len(servers), "is", "are"), suspect)
 	for i, finding := range findings {
 		if slices.Contains(servers, finding.Target) {
 			findings[i] = finding.InGroup(group)
@@ -201,7 +204,7 @@ func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Fin
 	if resolver.looksBlocked() && v.areAllResolversBlocked() {
 		finding = finding.WithRemedy(blockedResolversRemedy([]string{server}))
 		if len(v.effectiveResolvers()) == 1 && !resolver.isBlockedByOwnFirewall() {
-			finding.Message = checks.Textf("%s, so either a firewall blocks outgoing traffic or the resolver is down", finding.Message)
+			finding.Message = checks.Textf("%s, so either it is down or a firewall is blocking outgoing traffic", finding.Message)
 		}
 	}
 
@@ -241,7 +244,7 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 
 	basis := resolver.Proof().AcceptPartial()
 	if latency <= maxLatency {
-		return resolversCheck.Pass(basis, server, "%s responds in %s", server, latency).Got("%s", evidence)
+		return resolversCheck.Pass(basis, server, "the resolver %s responded in %s", server, latency).Got("%s", evidence)
 	}
 
 	// All queries are sent at once, so one busy moment on the probing node delays them all.
@@ -253,7 +256,8 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 
 	if times := resolver.responseTimes; len(times) > 0 && !times.AreSlow(maxLatency) {
 		if fastest := times.Fastest(); fastest <= maxLatency {
-			return resolversCheck.Pass(basis, server, "%s responds in %s", server, fastest).Got("at first, %s", evidence)
+			return resolversCheck.Pass(basis, server, "the resolver %s responded in %s", server, fastest).
+				Got("at first, %s", evidence)
 		}
 		if times.SawBusyMachine() {
 			return resolversCheck.Pass(basis, server, "%s responds, but this node was too busy to measure how quickly", server).
@@ -269,7 +273,7 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 			"whether the first one is slow or does not respond.").InspectHere("%s", showResolvers)
 	}
 	return resolversCheck.Warn(resolver, server,
-		"the resolver %s responds in %s, but the limit is %s", server, latency, maxLatency).
+		"the resolver %s took %s to respond (the limit is %s)", server, latency, maxLatency).
 		Got("%s", evidence).
 		Want("at most %s", maxLatency).
 		WithRemedy(remedy)
@@ -320,13 +324,16 @@ func (v probingNode) judgeAnyResolverResponds() checks.Finding {
 
 	switch poll.AtLeast(1) {
 	case cluster.Yes:
+		if len(resolvers) == 1 {
+			return resolversCheck.Pass(basis, v.Vantage, "the resolver responded")
+		}
 		return resolversCheck.Pass(basis, v.Vantage, "%d of %s responded",
 			len(poll.Yes), checks.CountOf(len(resolvers), "resolver"))
 	case cluster.No:
-		finding := resolversCheck.Fail(basis, v.Vantage, "no resolver responds, so %s cannot look up names", v.Vantage)
+		finding := resolversCheck.Fail(basis, v.Vantage, "no resolver is responding, so %s cannot look up names", v.Vantage)
 		return v.withNoUpstreamCause(cluster.CausedByMembers(finding, resolversCheck, resolvers))
 	}
-	return v.withNoUpstreamCause(resolversCheck.Unknown(basis, v.Vantage, "could not check whether a resolver responds"))
+	return v.withNoUpstreamCause(resolversCheck.Unknown(basis, v.Vantage, "could not check whether any resolver is responding"))
 }
 
 // exampleQueriedName returns one of the queried names for use in a message. It prefers a name with a
@@ -343,9 +350,9 @@ func (r resolverState) describeFailure() checks.Text {
 
 	switch {
 	case !allFailAlike:
-		return checks.Textf("does not answer any query")
+		return checks.Textf("is not answering any queries")
 	case first.timedOut():
-		return checks.Textf("%s (waited %s)", first.Contact, r.waited)
+		return checks.Textf("%s (waited %s)", connection.Describe(first.Contact), r.waited)
 	case first.Rcode == "" && first.Contact.String() != "" && !first.Truncated:
 		return checks.Textf("%s", first.Contact)
 	case first.Rcode == "":

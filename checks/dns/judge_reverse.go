@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -295,7 +296,7 @@ func (v probingNode) judgePTRs(expected expectedPTR) checks.Finding {
 	}
 
 	return reverseLookupCheck.Pass(checks.Combine(bases...), expected.target,
-		"the PTR record of %s is correct", strings.Join(expected.addresses, ", "))
+		"the PTR record for %s is correct", english.List(expected.addresses))
 }
 
 // judgeWrongReply returns the finding for a reply that lacks the expected PTR record.
@@ -310,7 +311,7 @@ func (e expectedPTR) judgeWrongReply(basis checks.Provenance, address string, re
 		remedy := checks.Fixf("Find out why %s gets no answer from the reverse zone's authoritative server.", reply.server).
 			InspectHere("%s", lookupCommand("PTR", address))
 		return reverseLookupCheck.Warn(basis, e.target,
-			"the PTR lookup for %s (%s) fails with the error %q", address, owner, reply.describe()).
+			"the PTR lookup for %s (%s) failed with the error %q", address, owner, reply.describe()).
 			WithRemedy(remedy)
 
 	case len(reply.Values) == 0:
@@ -322,7 +323,7 @@ func (e expectedPTR) judgeWrongReply(basis checks.Provenance, address string, re
 	case e.name == "":
 		return reverseLookupCheck.Skip(basis, e.target, "the hostname is no public name; set public_name in the configuration")
 	}
-	return e.ifWrong(basis, e.target, "the PTR record of %s is %s, but %s is expected", address, reply.Values[0], e.name).
+	return e.ifWrong(basis, e.target, "the PTR record for %s points to %s instead of %s", address, reply.Values[0], e.name).
 		WithRemedy(e.remedy(address))
 }
 

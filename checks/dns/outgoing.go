@@ -251,7 +251,7 @@ func judgeSenderName(result outgoingMailResult, answers answersByQuestion, helo,
 				RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaSmtpHeloName %s", mta, confirmed[0])))
 	}
 	return outgoingMailCheck.Pass(result, address,
-		"the PTR record of %s matches the HELO name %s of %s, and SPF allows the address", address, helo, mta)
+		"the PTR record for %s matches the HELO name of %s (%s), and SPF allows the address", address, mta, helo)
 }
 
 // judgeSenderSPF judges whether the domain's SPF record allows mail from address.

@@ -38,14 +38,14 @@ func TestResolvConfWithInvisibleCharacters(t *testing.T) {
 			repaired, _ := fs.ReadFile(disk.Files(), "etc/resolv.conf")
 			assert.Equal(t, 2, strings.Count(string(repaired), nameserverKeyword),
 				"running the remedy twice must be harmless")
-			assert.Equal(t, "the system queries 10.0.0.1, 10.0.0.2", judgeFiles(disk.Files()).Message.String())
+			assert.Equal(t, "DNS queries go to 10.0.0.1 and 10.0.0.2", judgeFiles(disk.Files()).Message.String())
 		}
 	}
 
 	messageTests := map[string]string{ // These cases check only the message, not the remedy.
 		"nameserver\xa010.0.0.1\n":                         "not UTF-8 (Latin-1?) at line 1, column 11",
 		"nameserver 10.0.0.1\n\u00a0nameserver 10.0.0.2\n": "a no-break space at line 2, column 1",
-		"# caf\xe9\xa0\nnameserver 10.0.0.1\n":             "the system queries 10.0.0.1",
+		"# caf\xe9\xa0\nnameserver 10.0.0.1\n":             "DNS queries go to 10.0.0.1",
 	}
 
 	for content, want := range messageTests {

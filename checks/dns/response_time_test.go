@@ -55,8 +55,8 @@ func TestResolverMustBeSlowRepeatedly(t *testing.T) {
 		return encoded
 	}
 
-	require.NotContains(t, judgeResolverData(t, string(observe(1))), "but the limit is")
-	require.Contains(t, judgeResolverData(t, string(observe(100))), "responds in 400ms, but the limit is 200ms")
+	require.NotContains(t, judgeResolverData(t, string(observe(1))), "the limit is")
+	require.Contains(t, judgeResolverData(t, string(observe(100))), "took 400ms to respond (the limit is 200ms)")
 }
 
 func TestResolverIsNotBlamedOnBusyMachine(t *testing.T) {

@@ -542,5 +542,5 @@ func TestRecordsThatWereNotQueriedAreUnknown(t *testing.T) {
 		"unknown dns.mx other.org", "unknown dns.spf other.org", "unknown dns.dmarc other.org", "unknown dns.reverse 192.0.2.9",
 	}, listProblems(findings))
 	assert.Contains(t, renderWithPremises(findings), "did not query the MX record of other.org")
-	assert.NotContains(t, renderWithPremises(findings), "no resolver answers")
+	assert.NotContains(t, renderWithPremises(findings), "no resolver answered")
 }

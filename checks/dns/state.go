@@ -256,7 +256,7 @@ const localAnswerSkipReason = "%s cannot be checked in DNS because the local res
 // unansweredFinding returns a finding with the status unknown for a question that no resolver answered from DNS, or a
 // skip if a single server answered it itself. The subject argument names the record in the message.
 func (v probingNode) unansweredFinding(check *checks.Check, target string, q dnsQuestion, subject string) checks.Finding {
-	finding := check.Unknown(checks.Combine(v.Members...), target, "no resolver answers the query for %s", subject)
+	finding := check.Unknown(checks.Combine(v.Members...), target, "no resolver answered the query for %s", subject)
 
 	if !v.wasQueried(q) && slices.ContainsFunc(v.Members, func(r resolverState) bool { return r.responds == cluster.Yes }) {
 		finding.Message = checks.Textf(

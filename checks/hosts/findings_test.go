@@ -106,7 +106,7 @@ var findingCases = map[string]findingCase{
 		files:   filesWithHosts("127.0.0.1 localhost\n10.0.0.1 CORE core.example.com\n"),
 		check:   ownHostnameCheck,
 		status:  checks.Fail,
-		message: "comes before",
+		message: "lists the name CORE first",
 		remedy:  "10.0.0.1 core.example.com core",
 	},
 	"a new name after the reboot": {
@@ -314,7 +314,7 @@ var findingCases = map[string]findingCase{
 		files:   filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n"),
 		check:   rewrittenAtBootCheck,
 		status:  checks.Warn,
-		message: "core.example.com, mbox1.example.com",
+		message: "core.example.com and mbox1.example.com",
 		remedy:  "echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/zz-keep-etc-hosts.cfg",
 	},
 	"cloud-init, the template is right": {

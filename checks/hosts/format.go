@@ -31,6 +31,14 @@ func formatLines(lines ...platform.HostsLine) string {
 // formatList returns the first few names or addresses, separated by commas, and counts the rest.
 func formatList[T any](items []T) string { return joinTruncated(items, ", ") }
 
+// listInSentence is like [formatList], but puts "and" before the last item.
+func listInSentence[T any](items []T) string {
+	if len(items) > maxListedItems {
+		return formatList(items)
+	}
+	return english.List(xslices.Map(items, func(item T) string { return truncateText(fmt.Sprint(item)) }))
+}
+
 // joinTruncated returns at most maxListedItems items joined by separator, followed by the number of omitted ones.
 func joinTruncated[T any](items []T, separator string) string {
 	var texts []string

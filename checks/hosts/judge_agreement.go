@@ -54,7 +54,7 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 			return fmt.Sprintf("%s on %s", address, formatList(vantagesByAddress[address]))
 		})
 		finding := crossNodeAgreementCheck.Fail(basis, node.Name,
-			"the nodes have different addresses for %s in /etc/hosts (%s)", node.Name, formatList(addresses)).
+			"the nodes disagree on the address of %s in /etc/hosts (%s)", node.Name, formatList(addresses)).
 			Got("%s", strings.Join(evidence, "\n"))
 
 		var remedy checks.Remedy
@@ -72,14 +72,15 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 
 	case len(fleet.unreadableOn) > 0:
 		return crossNodeAgreementCheck.Unknown(basis, node.Name,
-			"the nodes that were checked have the same address for %s, but /etc/hosts on %s could not be read",
-			node.Name, formatList(fleet.unreadableOn))
+			"the checked nodes agree on the address of %s, but /etc/hosts on %s could not be read",
+			node.Name, listInSentence(fleet.unreadableOn))
 
 	case len(addresses) == 0:
 		return crossNodeAgreementCheck.Skip(basis, node.Name, "%s is not listed in %s on any node", node.Name, hostsPath)
 	}
 	return crossNodeAgreementCheck.Pass(basis, node.Name,
-		"%s has the address %s on every node that lists it (%d in total)", node.Name, addresses[0], len(vantagesByAddress[addresses[0]]))
+		"/etc/hosts maps %s to %s on %s, with no conflicts",
+		node.Name, addresses[0], checks.CountOf(len(vantagesByAddress[addresses[0]]), "node"))
 }
 
 // adviseOnDisputedAddress returns the advice for this file, or nil unless it gives the node an address that is known to

@@ -20,7 +20,7 @@ func (f nodeHostsFile) judgeDuplicates() []checks.Finding {
 	if finding, isRepeated := f.judgeRepeatedOwnLine(); isRepeated {
 		problems = append(problems, finding)
 	}
-	return f.problemsOrPass(duplicatesCheck, problems, "each name has one address, and each node has a different address")
+	return f.problemsOrPass(duplicatesCheck, problems, "/etc/hosts has no conflicting names or shared node addresses")
 }
 
 // judgeRepeatedOwnLine returns the finding for a node whose name is on several lines with the same address, or false.

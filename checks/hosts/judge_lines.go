@@ -32,14 +32,14 @@ func (f nodeHostsFile) judgeSyntax() []checks.Finding {
 			problems = append(problems, f.judgeMalformedLine(line))
 		}
 	}
-	return f.problemsOrPass(syntaxCheck, problems, "all lines in /etc/hosts are valid (%d in total)", len(f.lines))
+	return f.problemsOrPass(syntaxCheck, problems, "/etc/hosts is valid (%s checked)", checks.CountOf(len(f.lines), "line"))
 }
 
 var syntaxProblemMessages = map[string]string{
-	platform.HostsProblemReversed:   "the system ignores a line in /etc/hosts because the name comes before the address",
-	platform.HostsProblemNotAddress: "the system ignores a line in /etc/hosts because it does not start with an address",
-	platform.HostsProblemNoName:     "the system ignores a line in /etc/hosts because there is no name after the address",
-	platform.HostsProblemBadName:    "a name in /etc/hosts is not a valid host name, so it cannot be resolved",
+	platform.HostsProblemReversed:   "a line in /etc/hosts is ignored because the name comes before the address",
+	platform.HostsProblemNotAddress: "a line in /etc/hosts is ignored because it does not start with an address",
+	platform.HostsProblemNoName:     "a line in /etc/hosts is ignored because there is no name after the address",
+	platform.HostsProblemBadName:    "/etc/hosts contains an invalid host name, which cannot be resolved",
 }
 
 // judgeMalformedLine returns a failure if a malformed line of /etc/hosts contains a node's name, or was clearly meant
@@ -118,8 +118,7 @@ func (f nodeHostsFile) localhostProblems(
 		addProblem(true, checks.Textf("/etc/hosts maps localhost to an IPv6 address"), "")
 	}
 	if len(counted) == 0 && playbookWantsOne && vantage.Phase == checks.Preinstall {
-		problem := checks.Textf("Carbonio's installer will stop because no line in /etc/hosts contains localhost as a " +
-			"separate, lowercase word")
+		problem := checks.Textf("Carbonio's installer will fail because no line contains the exact lowercase word \"localhost\"")
 		addProblem(true, problem, "")
 	}
 	if len(counted) > 1 {

@@ -156,7 +156,8 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 
 	case len(actual) > 0 && !slices.Contains(actual, address):
 		return f.failWrongAddress(node, line,
-			fmt.Sprintf("/etc/hosts lists the address %s for %s, but that node uses %s", address, node.Name, formatList(actual)))
+			fmt.Sprintf("/etc/hosts lists the address %s for %s, but that node uses %s",
+				address, node.Name, listInSentence(actual)))
 
 	case len(actual) == 0 && inInventory && address != node.Address:
 		return f.failWrongAddress(node, line,
@@ -167,14 +168,13 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 	case !f.isOwningNode(node.Name) && strings.Contains(node.Name, ".") && !strings.EqualFold(line.Names[0], node.Name):
 		want := f.entryWithNameFirst(line, node.Name)
 		finding := nodeEntriesCheck.Warn(f, node.Name,
-			"%s comes before the full name %s on the line for %s", truncateText(line.Names[0]), node.Name, address).
+			"/etc/hosts lists %s before the full name %s for %s", truncateText(line.Names[0]), node.Name, address).
 			Got("%s", formatLines(line)).
 			Want("%s", truncateText(want.String()))
 		return f.withCorrection(finding, replaceLine(line, want))
 
 	case len(actual) > 0:
-		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps the node to %s, which is one of the "+
-			"node's addresses", address)
+		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps the node to one of its own addresses (%s)", address)
 
 	case inInventory:
 		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps the node to %s, which matches the inventory", address)

@@ -76,7 +76,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 
 	case !isLocalAddress && len(f.Addresses) > 0:
 		finding := ownHostnameCheck.Fail(f, name,
-			"/etc/hosts maps the host name to %s, but this node's interfaces have only %s", address, formatList(f.Addresses)).
+			"/etc/hosts maps the host name to %s, but this node only has %s", address, listInSentence(f.Addresses)).
 			Got("%s", formatLines(line)).
 			Want("%s", want)
 		return f.withCorrection(finding, f.correctAddress(f.owningNode(), line)).
@@ -86,7 +86,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 	case !strings.EqualFold(line.Names[0], name):
 		entry := f.entryWithNameFirst(line, name)
 		finding := ownHostnameCheck.Fail(f, name,
-			"%s comes before the node's full name in /etc/hosts, so the system uses it as the full name", truncateText(line.Names[0])).
+			"/etc/hosts lists the name %s first, so the system mistakes it for the node's FQDN", truncateText(line.Names[0])).
 			Got("%s", formatLines(line)).
 			Want("%s", truncateText(entry.String()))
 		return f.withCorrection(finding, f.replaceNodeLine(line, entry))
@@ -116,7 +116,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 			renamesMachine: fix.MayRename(f.scope, name),
 		})
 	}
-	return ownHostnameCheck.Pass(f, name, "%s resolves to %s, which is an address of this node", name, address)
+	return ownHostnameCheck.Pass(f, name, "%s resolves to %s, which belongs to this node", name, address)
 }
 
 // offlineCauses returns a reference to the finding on the default route, if the machine has no IPv4 address at all.

@@ -116,7 +116,7 @@ func judgePermissions(result checks.LocalResult[permissionsData]) checks.Finding
 
 	case data.RestrictingRule != "":
 		return permissionsCheck.Fail(result, hostsPath,
-			"%s will make /etc/hosts unreadable for Carbonio's services at the next boot", data.RestrictingRule).
+			"%s will make /etc/hosts unreadable to Carbonio's services at the next boot", data.RestrictingRule).
 			WithRemedy(changeRule)
 	}
 	return permissionsCheck.Pass(result, hostsPath, "all users can read /etc/hosts")

@@ -99,7 +99,7 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init does not change /etc/hosts")
 	case rewriter.Mode == rewriteModeProxmox:
 		return rewrittenAtBootCheck.Warn(result, hostsPath,
-			"Proxmox rewrites the lines between BEGIN PVE and END PVE whenever the container starts").
+			"Proxmox rewrites the BEGIN PVE section of /etc/hosts whenever the container starts").
 			Want("%s", proxmox.IgnoreHostsPath).
 			WithSources(platform.SourceProxmoxContainerRepo).
 			WithRemedy(rewriter.stopRewritingRemedy())
@@ -122,7 +122,7 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 		finding = rewrittenAtBootCheck.Warn(result, hostsPath, "cloud-init overwrites /etc/hosts at every boot")
 	case len(lost) > 0:
 		finding = rewrittenAtBootCheck.Warn(result, hostsPath,
-			"cloud-init overwrites /etc/hosts at every boot, and its template lacks the right line for %s", formatList(lost))
+			"cloud-init overwrites /etc/hosts at every boot, and its template has no correct entry for %s", listInSentence(lost))
 	default:
 		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init writes /etc/hosts from a template that lists all nodes")
 	}

@@ -39,7 +39,7 @@ func (l *linter) judgeGroups() {
 	l.judgeDuplicateKeys(groupsCheck, platform.KeyKindGroupName)
 
 	if l.hasNoCarbonioGroup() {
-		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio group, so it may be the wrong file", file).
+		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio groups, so it may be the wrong file", file).
 			Want("%s", sectionHeader(strings.Join(xslices.Filter(carbonioGroups, isStandardInstallGroup), "], ["))).
 			WithRemedy(checks.Fixf("Find the inventory that Carbonio's installer uses, and pass it with -i.").
 				Inspect(`grep -rls '^\[applicationServers\]' /etc/ansible ~`)))
@@ -91,7 +91,7 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 			target).
 			WithRemedy(l.renameGroupRemedy(misspelling, name)))
 	case required:
-		l.addFinding(groupsCheck.Fail(l, target, "the inventory group %s is missing, so Carbonio's installer will stop", target).
+		l.addFinding(groupsCheck.Fail(l, target, "the inventory group %s is missing, so Carbonio's installer will fail", target).
 			WithRemedy(l.declareGroupRemedy(name)))
 	case name == string(platform.ComponentZooKeeper) && l.isRedundant() && l.usesKRaft():
 		l.addFinding(groupsCheck.Warn(l, target,
@@ -142,11 +142,11 @@ func (l *linter) judgeCustomGroup(group platform.InventoryGroup) {
 
 	var hint string
 	if intended := platform.NearestWord(group.Name, carbonioGroups); intended != "" {
-		hint = fmt.Sprintf(" (did you mean %s?)", sectionHeader(intended))
+		hint = fmt.Sprintf("; did you mean %s?", sectionHeader(intended))
 	}
 
 	l.addFinding(groupsCheck.Warn(l, target,
-		"%s is in %s%s but in no Carbonio group, so Carbonio's installer runs on it without installing a component",
+		"%s is in %s but not in any Carbonio group, so the installer will run on it without installing a component%s",
 		unassigned[0], target, hint).
 		Got("%s", strings.Join(unassigned, ", ")).
 		WithAliases(xslices.Map(unassigned, preinstall.UngroupedRef)...).

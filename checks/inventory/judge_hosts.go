@@ -156,10 +156,10 @@ func (l *linter) playbookHostNameProblem(name string) (problem, want string) {
 	lower := strings.ToLower(name)
 	switch {
 	case !topLevelDomainPattern.MatchString(lower):
-		return "does not end in a top-level domain of two or more letters, so Carbonio's installer will stop",
+		return "does not end in a top-level domain of two or more letters, so Carbonio's installer will fail",
 			"a top-level domain with only the letters a to z"
 	case name != lower:
-		return "contains uppercase letters, so Carbonio's installer will stop", lower
+		return "contains uppercase letters, so Carbonio's installer will fail", lower
 	}
 	return "", ""
 }
@@ -188,7 +188,7 @@ func (l *linter) judgeDomainTypos(hostsByDomain map[string][]string) {
 		intended := commonDomains[i]
 		host := hostsByDomain[rare][0]
 		shortName, _, _ := strings.Cut(host, ".")
-		l.addFinding(hostNamesCheck.Warn(l, host, "%s may be misspelled, because it is the only host in the domain %s, while %s are in %s",
+		l.addFinding(hostNamesCheck.Warn(l, host, "%s may be misspelled (it is the only host in %s, while %s are in %s)",
 			host, rare, formatHostCount(len(hostsByDomain[intended])), intended).
 			Got("%s", host).
 			Want("%s.%s", shortName, intended))

@@ -35,7 +35,7 @@ func (l *linter) judgeLocalhost(host platform.InventoryHost) checks.Finding {
 				"the control node, add ansible_connection=local to its line.", host.Name))
 	} else {
 		finding = hostNamesCheck.Warn(l, host.Name,
-			"%s is in the inventory, so Carbonio's installer also runs on the control node", host.Name).
+			"%s is in the inventory, so Carbonio's installer will also run on the control node", host.Name).
 			WithRemedy(checks.Fixf("Remove %s from the inventory. Playbooks can use it without an entry.", host.Name))
 	}
 	return finding.Got("%s:%d: %s", l.fileOrMainInventory(host.File), host.Line, host.Name)

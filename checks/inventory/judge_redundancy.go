@@ -54,16 +54,17 @@ func (l *linter) judgeComponentRedundancy(info platform.ComponentInfo, nodes []s
 	switch {
 	case info.Component == platform.ComponentChats && canLose > 0:
 		critical := strings.Join(l.chatsSinglePointsOfFailure(nodes), " or ")
-		return redundancyCheck.Pass(l, name, "%s has %d nodes, but still stops if %s fails", name, len(nodes), critical).
+		return redundancyCheck.Pass(l, name, "%s has %d nodes, but will still go down if %s fails", name, len(nodes), critical).
 			Got("%s", nodeList)
 	case info.HA == 1:
 		return redundancyCheck.Pass(l, name, "%s is designed to run without redundancy", name).Got("%s", nodeList)
 	case canLose == 0:
-		return redundancyCheck.Warn(l, name, "%s runs only on %s, so it stops if that node fails", name, nodes[0]).
+		return redundancyCheck.Warn(l, name, "the %s role runs only on %s, which is a single point of failure", name, nodes[0]).
 			Got("1 node").
 			Want("%d nodes", info.HA)
 	}
-	return redundancyCheck.Pass(l, name, "%s has %d nodes and can tolerate the loss of %d", name, len(nodes), canLose).Got("%s", nodeList)
+	return redundancyCheck.Pass(l, name, "the %s role can tolerate losing %d of its %d nodes", name, canLose, len(nodes)).
+		Got("%s", nodeList)
 }
 
 // chatsSinglePointsOfFailure returns the nodes that run the only instance of a service that Chats needs.

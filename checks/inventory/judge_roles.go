@@ -50,12 +50,12 @@ func (l *linter) judgeGroupRoles(group platform.Component, key, leaderRole, foll
 		host := invalid[0]
 		problem = fmt.Sprintf("%s has no %s", host, key)
 		if role, ok := roles[host]; ok {
-			problem = fmt.Sprintf("%s has the %s %q, but it must be %s or %s", host, key, role, leaderRole, followerRole)
+			problem = fmt.Sprintf("%s has %s=%q, but the value must be %s or %s", host, key, role, leaderRole, followerRole)
 		}
 	case len(leaders) == 0:
-		problem = fmt.Sprintf("no host in %s has the role %s", target, leaderRole)
+		problem = fmt.Sprintf("no host in %s has the %s role", target, leaderRole)
 	case len(leaders) > 1:
-		problem = fmt.Sprintf("%d hosts in %s have the role %s (%s), but only one may have it",
+		problem = fmt.Sprintf("%d hosts in %s have the %s role (%s), but only one is allowed",
 			len(leaders), target, leaderRole, english.List(leaders))
 	case leaders[0] != hosts[0]:
 		problem = fmt.Sprintf("the %s, %s, is not the first host in %s", leaderRole, leaders[0], target)
@@ -92,7 +92,7 @@ func (l *linter) findValueOnlyAnsibleCanRead(
 	byHost := l.inventory.VarByHost(key)
 	for _, host := range hosts {
 		if opaque := byHost[host].Opaque; opaque != "" {
-			return check.Unknown(l, target, "%s for %s is %s, which only Ansible can read", key, host, opaque), true
+			return check.Unknown(l, target, "%s for %s is %s, which only Ansible can evaluate", key, host, opaque), true
 		}
 	}
 	return l.findValueMaybeInVault(check, hosts, key, target)
@@ -146,7 +146,7 @@ func (l *linter) judgeBrokers() {
 			remedy := checks.Fixf("Remove all hosts from %s, but keep the empty group in the inventory.",
 				sectionHeader(platform.ComponentZooKeeper))
 			l.addFinding(l.groupSizeFinding(kafkaBrokerIDsCheck.Warn, platform.ComponentZooKeeper,
-				"Kafka no longer needs ZooKeeper since Carbonio 25.9", noHostsPhrase).
+				"Kafka has not needed ZooKeeper since Carbonio 25.9", noHostsPhrase).
 				WithSources(zooKeeperRemovalSource).
 				WithRemedy(remedy))
 		}
@@ -183,7 +183,7 @@ func (l *linter) judgeClusterMemberIDs(group platform.Component, key string, ord
 		case !ok:
 			problem = fmt.Sprintf("%s has no %s", host, key)
 		case err != nil || id < 1:
-			problem = fmt.Sprintf("%s has the %s %q, but it must be a positive number", host, key, value)
+			problem = fmt.Sprintf("%s has %s=%q, but the value must be a positive number", host, key, value)
 		case hostByID[id] != "":
 			problem = fmt.Sprintf("%s and %s have the same %s (%d)", hostByID[id], host, key, id)
 		case ordered && id != i+1:

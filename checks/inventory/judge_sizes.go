@@ -68,7 +68,7 @@ func (l *linter) judgeGroupSizes() {
 	l.judgeDBConnectorPlacement()
 	if len(l.hostsIn(platform.ComponentSyslog)) > 1 && !l.singleServerInstall {
 		l.addFinding(l.groupSizeFinding(groupSizesCheck.Warn, platform.ComponentSyslog,
-			"only the first host receives logs",
+			"only the first one receives logs",
 			formatHostCount(1)).
 			WithSources(installerSources("execute-master-directory-bootstrap")...))
 	}
@@ -109,7 +109,8 @@ func (l *linter) judgeDBConnectorPlacement() {
 				target)))
 	case l.isRedundant() && !onMailstores:
 		finding := groupSizesCheck.Warn(l, target,
-			"%s does not list the same hosts as [applicationServers], but according to Carbonio's documentation the connectors run on the mailstores", target).
+			"%s does not list the same hosts as [applicationServers], "+
+				"but Carbonio's documentation puts the connectors on the mailstores", target).
 			Got("%s", strings.Join(connectors, ", ")).
 			Want("%s", strings.Join(mailstores, ", ")).
 			WithSources(dbConnectorPlacementSources...)

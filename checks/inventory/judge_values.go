@@ -165,7 +165,7 @@ func (l *linter) judgeVariable(target string, variable platform.InventoryVar, in
 	switch {
 	case !known:
 		l.addFinding(variableValuesCheck.Unknown(l, target,
-			"the value of %s is %s, which only Ansible can read", key, variable.Opaque))
+			"the value of %s is %s, so only Ansible can evaluate it", key, variable.Opaque))
 	case commentMatch != nil && inVarsSection:
 		remedy := checks.Fixf("In %s, move the comment after %s to a separate line.",
 			l.fileOrMainInventory(variable.File), key)
@@ -198,8 +198,8 @@ func (l *linter) reportInvisibleCharacter(target string, variable platform.Inven
 	}
 
 	repair := fix.RepairEncoding{Path: l.fileOrMainInventory(variable.File), Problem: flaw, Key: variable.Key}
-	l.addFinding(verdict(l, target, "%s is part of the %s of %s", flaw.Name(), part,
-		text.TrimBlanks(text.ReplaceOddCharacters(variable.Key))).
+	l.addFinding(verdict(l, target, "the %s of %s contains %s", part,
+		text.TrimBlanks(text.ReplaceOddCharacters(variable.Key)), flaw.Name()).
 		WithRemedy(checks.Fixf("Replace or remove this character in the inventory.").Run("%s", repair.Command())))
 	return true
 }
@@ -244,7 +244,7 @@ func (l *linter) valueProblem(key, value string) (verdictFunc, string) {
 		case err != nil:
 			return variableValuesCheck.Fail, "is not an IP address"
 		case address.IsLoopback() || address.IsUnspecified() || address.IsMulticast() || address.IsLinkLocalUnicast():
-			return variableValuesCheck.Fail, "is an address that clients cannot reach"
+			return variableValuesCheck.Fail, "is set to an address that clients cannot reach"
 		case address.IsPrivate():
 			return variableValuesCheck.Warn, "is a private address, so video calls will work only inside the network"
 		}

@@ -203,7 +203,7 @@ func TestBrokerRules(t *testing.T) {
 		"a broker ID that overflows is not a number": {
 			base: redundantInventory, replace: []string{"broker_id=1", "broker_id=99999999999999999999"},
 			want: []string{
-				`fail inventory.brokers [kafka]: srv1.example.com has the broker_id "99999999999999999999", but`,
+				`fail inventory.brokers [kafka]: srv1.example.com has broker_id="99999999999999999999", but`,
 			},
 		},
 	})

@@ -153,7 +153,7 @@ func judgeSecretFile(result secretFilesResult, file secretFile, name string) che
 			name)
 	case !file.Present:
 		return secretFilesCheck.Fail(result, name,
-			"the inventory group %s is missing, so Carbonio's installer will stop or generate a wrong password", name)
+			"the file %s is missing, so Carbonio's installer will fail or generate the wrong password", name)
 	case file.Size == 0:
 		return secretFilesCheck.Fail(result, name, "%s is empty", name)
 

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/english"
 )
 
@@ -56,12 +57,13 @@ func lostConnectionsFailure(basis checks.Provenance, target string, data backend
 	remedy := checks.Fixf("Enable health checks for each backend on the load balancer (in HAProxy, add the \"check\" option to each server line).")
 	if down := data.classifyBackends().down; len(down) > 0 {
 		return backendsCheck.Fail(basis, target,
-			"%d of %d connections through %s fail because the load balancer still uses %s, which cannot be reached",
-			data.Failures, data.Attempts, target, strings.Join(down, " and ")).
+			"%d of %d connections through %s failed because the load balancer is still using %s, which cannot be reached",
+			data.Failures, data.Attempts, target, english.List(down)).
 			WithRemedy(remedy)
 	}
 	return backendsCheck.Fail(basis, target,
-		"%d of %d connections through %s fail because it %s", data.Failures, data.Attempts, target, data.LastFailure).
+		"%d of %d connections through %s failed (the server %s)",
+		data.Failures, data.Attempts, target, connection.Describe(data.LastFailure)).
 		WithRemedy(remedy)
 }
 
@@ -82,14 +84,15 @@ func judgeAllBackendsReached(basis checks.Provenance, target string, port int, d
 
 	case len(backends.unreached) > 0:
 		return backendsCheck.Warn(basis, target,
-			"none of %d connections through %s reached %s, so the load balancer either does not use that backend or always sends a client to the same backend",
+			"none of the %d connections through %s reached %s, so the load balancer is either not using it "+
+				"or pinning each client to one backend",
 			data.Attempts, target, strings.Join(backends.unreached, " or ")).
 			Got("%s", strings.Join(backends.reached, ", ")).
 			Want("%s", strings.Join(slices.Concat(backends.reached, backends.unreached), ", "))
 
 	case len(backends.down) > 0:
 		finding := backendsCheck.Warn(basis, target, "%s is served only by %s, because %s cannot be reached",
-			target, strings.Join(backends.reached, " and "), strings.Join(backends.down, " and ")).
+			target, english.List(backends.reached), english.List(backends.down)).
 			WithRemedy(showListenerRemedy(backends.down[0], port))
 		for _, backend := range backends.down {
 			finding = finding.CausedBy(checks.PingRef(backend), checks.PortRef(backend, port, "tcp"))

@@ -124,11 +124,11 @@ func judgeIdleTimeout(result idleTimeoutResult) checks.Finding {
 
 	case !public.ClosedByPeer:
 		return idleTimeoutCheck.Pass(result, target,
-			"%s keeps an idle connection open for more than %s", target, amount.Period(public.OpenFor))
+			"%s keeps idle connections open for more than %s", target, amount.Period(public.OpenFor))
 
 	case direct.State != peer.Open:
 		return idleTimeoutCheck.Unknown(result, target,
-			"%s closes an idle connection after %s, but it is unclear whether the load balancer or the backend closes it",
+			"%s closes idle connections after %s, but it is unclear whether the load balancer or the backend is responsible",
 			target, amount.Period(public.OpenFor))
 
 	case !direct.ClosedByPeer, direct.OpenFor > public.OpenFor+idleTimeoutTolerance:

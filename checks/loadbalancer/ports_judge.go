@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/english"
 	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/userservice"
@@ -38,7 +39,8 @@ func judgePublicName(name string, results []serviceResult) []checks.Finding {
 			Inspect("carbonio-check loadbalancer -c carbonio-check.yaml --phase health")
 		return []checks.Finding{
 			forwardedPortsCheck.Unknown(basis, name,
-				"%s does not respond to this node, but its backends do; many firewalls block connections from the internal network to the public address",
+				"%s is not responding to this node, but its backends are; a firewall may be blocking "+
+					"internal access to the public address",
 				name).WithRemedy(runOutside),
 			proxyProtocolCheck.Skip(basis, name, "%s does not respond to this node", name),
 		}
@@ -91,6 +93,14 @@ func (d serviceData) describeResponse() string {
 	return d.String()
 }
 
+// describeState is like describeResponse, in the wording of [connection.Describe].
+func (d serviceData) describeState() string {
+	if d.State == peer.WrongProtocol {
+		return d.describeResponse()
+	}
+	return connection.Describe(d.Contact)
+}
+
 // judgePort judges whether one service responds through its public name.
 func judgePort(name string, result serviceResult) checks.Finding {
 	target := result.Target.Name
@@ -104,7 +114,8 @@ func judgePort(name string, result serviceResult) checks.Finding {
 	case !ok:
 		return forwardedPortsCheck.UnknownFromProbe(result, target).CausedBy(checks.PublicNameRef(name))
 	case data.UnsolicitedReply != "":
-		return forwardedPortsCheck.Fail(result, target, "%s (%s) sends an unexpected reply, probably because the load balancer adds a PROXY header",
+		return forwardedPortsCheck.Fail(result, target, "%s (%s) sent an unexpected reply, "+
+			"probably because the load balancer is adding a PROXY header",
 			target, service.purpose).
 			Got("%s", data.UnsolicitedReply).
 			CausedBy(proxyProtocolCheck.Ref(name))
@@ -126,10 +137,10 @@ func judgePort(name string, result serviceResult) checks.Finding {
 		report = forwardedPortsCheck.Fail
 	}
 
-	finding := report(result, target, "%s (%s) %s", target, service.purpose, data.describeResponse())
+	finding := report(result, target, "%s (%s) %s", target, service.purpose, data.describeState())
 	if len(responding) > 0 {
-		finding = report(result, target, "%s (%s) %s, but %s responds to a direct connection",
-			target, service.purpose, data.describeResponse(), responding[0])
+		finding = report(result, target, "%s (%s) %s, but %s responds when contacted directly",
+			target, service.purpose, data.describeState(), responding[0])
 	}
 	if data.State == peer.HungUp {
 		finding = finding.CausedBy(proxyProtocolCheck.Ref(name)).WithRemedy(checks.Fixf(
@@ -144,7 +155,7 @@ func judgePort(name string, result serviceResult) checks.Finding {
 func serviceDownFailure(result serviceResult, service publicService, data serviceData) checks.Finding {
 	target := result.Target.Name
 	finding := forwardedPortsCheck.Fail(result, target,
-		"%s (%s) %s, and none of its backends responds", target, service.purpose, data.describeResponse())
+		"%s (%s) %s, and its backends are failing too", target, service.purpose, data.describeState())
 
 	backends := data.backendNames()
 	for _, backend := range backends {
@@ -184,13 +195,13 @@ func judgeProxyProtocol(name string, results []serviceResult) checks.Finding {
 	switch {
 	case len(withHeader) > 0:
 		return proxyProtocolCheck.Fail(checks.Combine(withHeader...), name,
-			"the load balancer for %s sends an unexpected PROXY header to the backends on %s",
+			"the load balancer for %s is sending an unexpected PROXY header to the backends on %s",
 			name, english.Named("port", portsWithHeader)).
 			Got("%s (reply without a request)", firstReply).
 			Want("no PROXY header")
 	case len(clean) > 0:
 		return proxyProtocolCheck.Pass(checks.Combine(clean...), name,
-			"no unexpected PROXY header was detected on %s of %s", checks.CountOf(len(clean), "port"), name)
+			"no unexpected PROXY header was detected on %s (%s tested)", name, checks.CountOf(len(clean), "port"))
 	case len(unobserved) > 0:
 		return proxyProtocolCheck.UnknownFromProbe(checks.Combine(unobserved...), name).CausedBy(checks.PublicNameRef(name))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -137,7 +138,7 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 			InspectOn(proxy, "grep ws-xmpp /opt/zextras/log/nginx.log | tail")
 		finding = webSocketCheck.Fail(result, target,
 			"WebSocket connections to Chats fail both through %s and directly on %s",
-			target, strings.Join(failingAlike, ", ")).
+			target, english.List(failingAlike)).
 			WithRemedy(showLog).
 			CausedBy(checks.UnitRef("carbonio-proxy-sidecar", proxy), checks.PingRef(proxy)).
 			CausedBy(messageDispatcherCauses(scope)...)

@@ -23,12 +23,12 @@ func TestWebSocketFailureIsAttributed(t *testing.T) {
 	open := peer.Contact{State: peer.Open}
 
 	tests := map[string][3]peer.Contact{ // These are the outcomes at the public name, proxy1 and proxy2.
-		"fail.*but work directly on proxy1":    {http("403"), open, open},
-		"fail.*but work directly on proxy2":    {{State: peer.AcceptsButSilent}, {State: peer.Refused}, open},
-		"fail.*and directly on proxy2":         {http("502"), open, http("502")},
-		"fail.*and directly on proxy1, proxy2": {http("502"), http("502"), http("502")},
-		"unknown.*also fail directly":          {http("404"), http("404"), http("404")},
-		"unknown.*is not reachable":            {{State: peer.NoResponse}, open, open},
+		"fail.*but work directly on proxy1":       {http("403"), open, open},
+		"fail.*but work directly on proxy2":       {{State: peer.AcceptsButSilent}, {State: peer.Refused}, open},
+		"fail.*and directly on proxy2":            {http("502"), open, http("502")},
+		"fail.*and directly on proxy1 and proxy2": {http("502"), http("502"), http("502")},
+		"unknown.*also fail directly":             {http("404"), http("404"), http("404")},
+		"unknown.*is not reachable":               {{State: peer.NoResponse}, open, open},
 	}
 
 	for want, c := range tests {

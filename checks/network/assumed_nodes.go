@@ -50,11 +50,11 @@ func explainAssumedNodes(scope checks.Scope, findings []checks.Finding) {
 		isAbout := finding.Check.Ref(finding.Target).IsAboutNode
 		switch named := slices.IndexFunc(assumed, isAbout); {
 		case named >= 0:
-			finding.Message = checks.Textf("%s; %s was taken from /etc/hosts and may not be a Carbonio node",
+			finding.Message = checks.Textf("%s; %s was found in /etc/hosts and may not be a Carbonio node",
 				finding.Message, assumed[named])
 		case len(scope.Vantages) == 1:
 			finding.Message = checks.Textf(
-				"%s; the other machines were taken from /etc/hosts and may not be Carbonio nodes", finding.Message)
+				"%s; those machines were found in /etc/hosts and may not be Carbonio nodes", finding.Message)
 		default:
 			continue // The problem may be between two nodes that both ran the checks.
 		}

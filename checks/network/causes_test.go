@@ -36,23 +36,23 @@ func TestDescribeFault(t *testing.T) {
 
 	// The fault is at node n1, and explains every failed link.
 	tests := map[string]linksByPair{
-		"network.ping [n1] n1 reached the other nodes but does not respond to them": {{0, 1}: silent, {2, 1}: silent},
-		"network.ping [n1:22/tcp] a firewall prevents the other nodes from reaching n1": {
+		"network.ping [n1] n1 reached the other nodes but did not respond to them": {{0, 1}: silent, {2, 1}: silent},
+		"network.ping [n1:22/tcp] a firewall is preventing the other nodes from reaching n1": {
 			{0, 1}: rejected,
 			{2, 1}: rejected,
 		},
-		"network.port [firewall on n1] a firewall prevents n0 from reaching n1 on 22/tcp": {
+		"network.port [firewall on n1] a firewall is preventing n0 from reaching n1 on 22/tcp": {
 			{0, 1}: noSSH,
 			{2, 1}: {passed: sshTraffic},
 		},
-		"network.ping [firewall on n1] a firewall prevents n0 from reaching n1 by ping": {
+		"network.ping [firewall on n1] a firewall is preventing n0 from reaching n1 by ping": {
 			{0, 1}: {passed: sshTraffic, failed: trafficAnyPingAnswered},
 		},
 		"network.port [connections on n1] connections between n1 and the other nodes fail in both directions on 22/tcp": {
 			{0, 1}: noSSH,
 			{1, 2}: noSSH,
 		},
-		"network.port [n1:22/tcp] a firewall prevents n0 from reaching n1 on 22/tcp": {
+		"network.port [n1:22/tcp] a firewall is preventing n0 from reaching n1 on 22/tcp": {
 			{0, 1}: {passed: trafficAnyPingAnswered, failed: sshTraffic, blocker: blockerSenderFirewall},
 		},
 	}

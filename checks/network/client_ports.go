@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/internal/xslices"
@@ -177,7 +178,7 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 	switch {
 	case len(closed) > 0:
 		return firewallCheck.Warn(result, target,
-			"%s on %s blocks %s for all %s", program, target, formatPortRanges(closed), outsiders).
+			"%s on %s is blocking access to %s from all %s", program, target, listPortRanges(closed), outsiders).
 			Got("closed: %s", strings.Join(closedServices, ", ")).
 			Want("the ports are open to clients, or to the load balancer or mail gateway in front of the node").
 			WithRemedy(firewall.OpenToEveryone{Firewall: data.Firewall, Address: node.Address, Ports: closed}.Remedy()).
@@ -192,7 +193,7 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 		return firewallCheck.Skip(result, target, "no service listens on a client port")
 	}
 	return firewallCheck.Pass(result, target,
-		"%s on %s allows connections to %s from outside the platform", program, target, formatPortRanges(open))
+		"%s on %s allows connections to %s from outside the platform", program, target, listPortRanges(open))
 }
 
 // widestAccess returns the enabled port of a service to which outside machines have the widest access, and that access.
@@ -220,6 +221,11 @@ func (d clientPortsData) hasChoiceFor(service clientService, nodes []netip.Addr)
 	return slices.ContainsFunc(service.ports, func(number int) bool {
 		return d.Firewall.HasChoiceFor(firewall.PortRange{Protocol: protocolTCP, First: number}, nodes)
 	})
+}
+
+// listPortRanges returns the ports as a sentence lists them: "25/tcp and 443/tcp".
+func listPortRanges(ports []firewall.PortRange) string {
+	return english.List(xslices.Map(ports, firewall.PortRange.String))
 }
 
 func formatPortRanges(ports []firewall.PortRange) string {

@@ -74,7 +74,7 @@ func (d *networkDiagnosis) describeDuplicateAddress(node *indexedNode, edges []t
 	}
 
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("address", node.Name),
-		"the address %s of %s is also used by %s", node.Address, node.Name, impostor).
+		"the address of %s (%s) is also in use by %s", node.Name, node.Address, impostor).
 		Got("packets from %s reach the other machine", checks.Amount(d.formatOtherNodes(misled))).
 		Want("one machine for each address").
 		WithRemedy(findImpostor)
@@ -94,13 +94,13 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 			"%s cannot reach any other node, and no node can reach it", node.Name).
 			WithRemedy(showNetwork(checks.Fixf("Check the addresses, routes and firewall rules of %s.", node.Name)))
 	case len(node.ListedIn) > 0:
-		finding = withRetirementHint(check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
+		finding = withRetirementHint(check.Fail(inferredFromAllNodes, node.Name, "%s is not responding to any node", node.Name).
 			WithRemedy(showNetwork(checks.Fixf("If the node is running, check its network configuration."))), node.Node)
 	case d.scope.Topology.Inventory == nil:
-		finding = check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
+		finding = check.Fail(inferredFromAllNodes, node.Name, "%s is not responding to any node", node.Name).
 			WithRemedy(showNetwork(checks.Fixf("Start %s. If it is running, check its network configuration.", node.Name)))
 	default:
-		finding = check.Fail(inferredFromAllNodes, node.Name, "%s does not respond to any node", node.Name).
+		finding = check.Fail(inferredFromAllNodes, node.Name, "%s is not responding to any node", node.Name).
 			WithRemedy(showNetwork(checks.Fixf(
 				"Start %s, or remove it from the inventory if it no longer exists. If the node is running, check its "+
 					"network configuration.", node.Name)))
@@ -147,7 +147,7 @@ func (d *networkDiagnosis) describeSenderBlock(node *indexedNode, edges []traffi
 			"%s has no usable route to %s", node.Name, others)
 	} else {
 		finding = check.Fail(inferredFromAllNodes, checks.ServiceTarget("firewall", node.Name),
-			"the firewall on %s blocks outgoing traffic to %s%s", node.Name, others, d.failedTrafficMessageSuffix(edges))
+			"the firewall on %s is blocking outgoing traffic to %s%s", node.Name, others, d.failedTrafficMessageSuffix(edges))
 	}
 	return finding.Got("the node's kernel refuses to send the packets").Want("a response").WithRemedy(d.unblockRemedy(edges))
 }
@@ -165,18 +165,18 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 	switch fault.kind {
 	case faultPartition:
 		finding = mtuCheck.Fail(inferredFromAllNodes, "groups of nodes",
-			"large packets between groups of nodes are dropped silently").
+			"large packets between groups of nodes are being silently dropped").
 			WithRemedy(d.inspectPathRemedy("the groups", example))
 	case faultNodeDown, faultAtNode:
 		showMTU := checks.Fixf("Set the MTU of the interface of %s, its switch port and any tunnel to the value that "+
 			"the other nodes use.",
 			node.Name).InspectOn(node.Name, "ip link")
 		finding = mtuCheck.Fail(inferredFromAllNodes, checks.ServiceTarget("link", node.Name),
-			"large packets between %s and %s are dropped silently",
+			"large packets between %s and %s are being silently dropped",
 			node.Name, d.formatOtherNodes(nodesAtOtherEnd(fault.node, edges))).
 			WithRemedy(showMTU)
 	default:
-		finding = mtuCheck.Fail(inferredFromAllNodes, "all nodes", "large packets between the nodes are dropped silently").
+		finding = mtuCheck.Fail(inferredFromAllNodes, "all nodes", "large packets between the nodes are being silently dropped").
 			WithRemedy(d.inspectPathRemedy("the nodes", example))
 	}
 
@@ -193,7 +193,7 @@ func (d *networkDiagnosis) describePacketLoss(node *indexedNode, edges []traffic
 		InspectOn(node.Name, "ip -s link\nping -c50 -i0.2 %s", otherAddress)
 
 	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("packet loss", node.Name),
-		"some packets to and from %s are lost", node.Name).
+		"some packets to and from %s are being lost", node.Name).
 		Got("packet loss on the links to %s", checks.Amount(d.formatOtherNodes(others))).
 		Want("a response to every ping").
 		WithRemedy(measureLoss)
@@ -240,11 +240,12 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 	switch {
 	case len(otherNodes) > 1 && !answersAnyNode:
 		return check.Fail(inferredFromAllNodes, node.Name,
-			"%s reached the other nodes but does not respond to them, so either a firewall blocks incoming traffic or the node went down during the check",
+			"%s reached the other nodes but did not respond to them, so either a firewall is blocking incoming traffic "+
+				"or the node went down during the check",
 			node.Name)
 	case !slices.Contains(sourceNodes(edges), node.index):
 		return check.Fail(inferredFromAllNodes, d.firewallFindingTarget(node, edges),
-			"a firewall prevents %s from reaching %s%s", others, node.Name, suffix)
+			"a firewall is preventing %s from reaching %s%s", others, node.Name, suffix)
 	case !slices.Contains(destinationNodes(edges), node.index):
 		return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
 			"%s cannot reach %s%s", node.Name, others, suffix)
@@ -287,7 +288,7 @@ func (d *networkDiagnosis) failedTrafficMessageSuffix(edges []trafficEdge) check
 	case portCount > maxNamesPerMessage:
 		return checks.Textf(" on %d ports", portCount)
 	}
-	return checks.Textf(" on %s", failedPorts.String())
+	return checks.Textf(" on %s", english.List(xslices.Map(failedPorts.ports(), transportPort.String)))
 }
 
 // formatBlockedTraffic returns the list of blocked traffic for display in a finding.
@@ -318,11 +319,14 @@ func (d *networkDiagnosis) blockerOf(edge trafficEdge) packetBlocker {
 	return d.links.linkAt(edge).blocker
 }
 
-// formatOtherNodes returns the names of the first few given nodes, for a message such as "A cannot reach B, C". If
+// formatOtherNodes returns the names of the first few given nodes, for a message such as "A cannot reach B and C". If
 // several nodes are given and they are all of the platform's nodes but one, it returns "the other nodes" instead.
 func (d *networkDiagnosis) formatOtherNodes(indexes []int) string {
 	if len(indexes) > 1 && len(indexes) == len(d.nodes)-1 {
 		return "the other nodes"
+	}
+	if len(indexes) <= maxNamesPerMessage {
+		return english.List(xslices.Map(indexes, func(i int) string { return d.nodes[i].Name }))
 	}
 	return d.formatNodes(indexes, maxNamesPerMessage)
 }

@@ -83,7 +83,7 @@ func (p probedPort) judgeRefusedExporter() checks.Finding {
 		advice = checks.Fixf("Start the exporter of the package %s.", exporter.packageName)
 	}
 	return portCheck.Warn(p.basis, p.target,
-		"%s (%s) refuses connections, so its metrics are not collected", p.target, p.spec.Purpose).
+		"%s (%s) is refusing connections, so its metrics cannot be collected", p.target, p.spec.Purpose).
 		Got("refused").
 		Want("open").
 		WithRemedy(advice.InspectOn(p.to.Name, "systemctl list-units --all '*exporter*'"))

@@ -21,19 +21,19 @@ const unknownConnectionStateFormat = "the connection result %q is unknown, so th
 func describePathEnd(path checks.Path) checks.Text {
 	reason := ""
 	if path.Stop != "" && path.Stop != traceStopNoReply {
-		reason = " with the error \"" + path.Stop + "\""
+		reason = " (" + path.Stop + ")"
 	}
 
 	last := lastHop(path)
 	switch {
 	case path.Stop == traceStopLoop && len(path.Hops) > 1:
-		return checks.Textf("the path loops between %s and %s", path.Hops[len(path.Hops)-2].Address, last.Address)
+		return checks.Textf("packets are looping between %s and %s", path.Hops[len(path.Hops)-2].Address, last.Address)
 	case last.Address.IsValid():
-		return checks.Textf("the path stops after %s (hop %d)%s", last.Address, last.TTL, reason)
+		return checks.Textf("traceroute stops after hop %d at %s%s", last.TTL, last.Address, reason)
 	case reason != "":
-		return checks.Textf("the path ends before the first router%s", reason)
+		return checks.Textf("traceroute fails before the first hop%s", reason)
 	}
-	return checks.Textf("no router on the path responds")
+	return checks.Textf("traceroute gets no replies")
 }
 
 // formatHops returns one line for each hop of a trace, like tracepath, and a last line with how the trace ended.

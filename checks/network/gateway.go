@@ -227,7 +227,7 @@ func (v *probingNode) failGateway(basis checks.Provenance, route defaultRouteDat
 			Want("a default route through a gateway")
 	default:
 		finding = gatewayCheck.Fail(basis, v.Node,
-			"the default gateway %s does not respond on %s, so %s cannot reach the Internet",
+			"the default gateway %s is not responding on %s, so %s cannot reach the Internet",
 			route.Gateway, route.Interface, v.Node).
 			Want("an ARP reply from the gateway").
 			WithRemedy(checks.Fixf("Check that the router is running, or correct the gateway's address in the network configuration.").

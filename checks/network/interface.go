@@ -117,7 +117,7 @@ func judgeInterface(scope checks.Scope, result checks.LocalResult[interfacesData
 	switch {
 	case len(data.Resolved) == 0:
 		finding = interfaceCheck.Fail(result, name,
-			"%s does not resolve on the node itself%s", name, errortext.LookupSuffix(data.LookupError)).
+			"%s cannot resolve its own name%s", name, errortext.LookupSuffix(data.LookupError)).
 			CausedBy(checks.HostsSelfRef(name), judged.WrongHostnameRef(name))
 	case loopback >= 0:
 		finding = interfaceCheck.Fail(result, name,
@@ -139,7 +139,7 @@ func judgeInterface(scope checks.Scope, result checks.LocalResult[interfacesData
 		return interfaceCheck.Skip(result, name,
 			"%s resolves to %s on %s, and a single server needs no private address", name, local, data.interfaceWith(local).Name)
 	case !local.IsPrivate():
-		finding = interfaceCheck.Warn(result, name, "the address %s of %s is not private", local, name)
+		finding = interfaceCheck.Warn(result, name, "%s uses %s, which is not a private address", name, local)
 		remedy = privateAddressRemedy(scope, name)
 	default:
 		return interfaceCheck.Pass(result, name, "%s resolves to %s on %s", name, local, data.interfaceWith(local).Name)

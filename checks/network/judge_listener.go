@@ -81,7 +81,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 
 	case p.State == peer.Refused:
 		return portCheck.Fail(p.basis, p.target,
-			"a firewall refuses connections to %s (%s), although the node listens on that port", p.target, purpose).
+			"a firewall is rejecting connections to %s (%s), although a service is listening", p.target, purpose).
 			Got("refused").
 			Want("open").
 			WithRemedy(p.openFirewallRemedy()).
@@ -89,7 +89,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 
 	case p.State == peer.NoResponse && p.nodeIsAlive:
 		return portCheck.Fail(p.basis, p.target,
-			"%s (%s) does not respond because a firewall drops the packets", p.target, purpose).
+			"a firewall is dropping packets to %s (%s)", p.target, purpose).
 			Got("no response").
 			Want("a response").
 			WithRemedy(p.openFirewallRemedy())
@@ -104,7 +104,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 		return portCheck.Pass(p.basis, p.target,
 			"%s (%s) is reachable, but the source address is translated", p.target, purpose)
 	}
-	return portCheck.Fail(p.basis, p.target, "another machine responds instead of %s (%s)", p.target, purpose).
+	return portCheck.Fail(p.basis, p.target, "connections to %s (%s) reach the wrong machine", p.target, purpose).
 		Got("the node was listening, but received no connection").
 		Want("a response from the node itself").
 		WithRemedy(checks.Fixf("Find the other machine that uses the address %s.", p.triedAddress).
@@ -133,7 +133,7 @@ func (l *listenerLog) judgeAddressTranslation(scope checks.Scope, node string) c
 	if len(unheard) == 0 || len(foreignClients) == 0 {
 		return TranslationCheck.Pass(l.basis, node, "connections to %s keep their source address", node)
 	}
-	return TranslationCheck.Warn(l.basis, node, "a router changes the source address of connections to %s", node).
+	return TranslationCheck.Warn(l.basis, node, "a router is rewriting the source address of connections to %s", node).
 		Got("connections from %s arrived from %s", strings.Join(unheard, ", "), strings.Join(foreignClients, ", ")).
 		Want("the nodes' own addresses")
 }

@@ -61,7 +61,7 @@ func (v *probingNode) judgeIsolation() []checks.Finding {
 		conclusion = "" // Hosts that only /etc/hosts lists may all be switched off.
 	}
 	finding := pingCheck.Fail(checks.Combine(silent...), v.Node,
-		"%s cannot reach any of the %d other nodes%s", v.Node, len(tried), conclusion).
+		"%s cannot reach the other %d nodes%s", v.Node, len(tried), conclusion).
 		Got("no response from %s", strings.Join(cluster.NodeNames(silent), ", ")).
 		Want("a response from at least one node").
 		WithRemedy(checks.Fixf("Check the addresses, routes and firewall rules of this node.").
@@ -83,7 +83,7 @@ func (v *probingNode) judgeInterfaceMTU() []checks.Finding {
 	v.smallInterfaceMTU = limited[0].MTU.Bytes
 	example := limited[0].judgeMTU()
 	finding := mtuCheck.Warn(checks.Combine(limited...), v.Node,
-		"the interface of %s has an MTU of %d bytes, but %d is expected",
+		"the interface on %s has an MTU of %d instead of the expected %d",
 		v.Node, v.smallInterfaceMTU, minMTUSetting.Value(v.scope)).
 		Got("%s", example.Evidence["seen"]).
 		Want("%s", example.Evidence["want"]).
@@ -175,7 +175,7 @@ func (p measuredPeer) missingMeasurementFinding(check *checks.Check, reasons ...
 		return check.CouldNotCheck(p, p.name, "%s", reason)
 	}
 	if p.ProbeError() == (checks.ProbeError{}) {
-		return check.Unknown(p, p.name, "the connection to %s was not measured", p.name)
+		return check.Unknown(p, p.name, "the connection to %s was not tested", p.name)
 	}
 	return check.UnknownFromProbe(p, p.name)
 }
@@ -205,14 +205,14 @@ func (p measuredPeer) judgePing() checks.Finding {
 		return p.judgeUnansweredPings()
 
 	case ping.Received < ping.Sent:
-		return pingCheck.Warn(p, p.name, "some pings to %s are lost", p.name).
+		return pingCheck.Warn(p, p.name, "some pings to %s are being lost", p.name).
 			Got("%s", p.from.describeLostPings(ping)).
 			Want("a response to every ping").
 			WithRemedy(measureLinkRemedy(p.Target.Address))
 
 	case !p.answersPromptly():
 		maxRTT := formatMillis(time.Duration(maxRTTSetting.Value(p.from.scope)))
-		return pingCheck.Warn(p, p.name, "the round-trip time to %s is %s, but the limit is %s",
+		return pingCheck.Warn(p, p.name, "the round-trip time to %s is %s, above the limit of %s",
 			p.name, formatMillis(ping.Min), maxRTT).
 			Got("%s", formatRoundTrips(ping)).
 			Want("at most %s (%s)", maxRTT, maxRTTSetting.Key).
@@ -241,7 +241,7 @@ func (p measuredPeer) judgeWithoutPing() checks.Finding {
 		reason = errortext.Clause(p.PingError.String())
 	}
 	finding := pingCheck.Fail(signs.basis, p.name,
-		"%s does not respond on %s, and could not be pinged (%s)",
+		"%s is not responding on %s (ICMP was not tested because %s)",
 		p.name, checks.CountOf(signs.silentPorts, "port"), reason).
 		Got("no response").
 		Want("a response").
@@ -258,19 +258,19 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 	blocker := pingBlocker(ping, p.from.self.Address, p.from.nodeNamed(p.name).Address)
 
 	signs := p.lifeSigns()
-	signOfLife := "it responds to traceroute"
+	signOfLife := "it does respond to traceroute"
 	if signs.hasRespondingPort() {
-		signOfLife = fmt.Sprintf("it responds on %s", signs.respondingPort)
+		signOfLife = fmt.Sprintf("it does respond on %s", signs.respondingPort)
 	}
 
 	var finding checks.Finding
 	switch {
 	case blocker.isOnSender() && signs.isAlive():
 		finding = pingCheck.Warn(p, p.name,
-			"this node's kernel refuses to send pings to %s, although %s", p.name, signOfLife).
+			"this node cannot send pings to %s, although %s", p.name, signOfLife).
 			WithRemedy(senderBlockRemedy(blocker, address))
 	case blocker.isOnSender():
-		finding = pingCheck.Fail(p, p.name, "this node's kernel refuses to send packets to %s (%s)", p.name, ping.Stop).
+		finding = pingCheck.Fail(p, p.name, "this node cannot send packets to %s (%s)", p.name, ping.Stop).
 			WithRemedy(senderBlockRemedy(blocker, address))
 		if p.hasNoRoute() {
 			finding = finding.CausedBy(checks.DefaultRouteRef(p.Vantage))
@@ -291,7 +291,7 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 		if p.Path != nil && p.Path.Stop != ping.Stop {
 			pathEnd = checks.Textf(", and %s", describePathEnd(*p.Path))
 		}
-		finding = pingCheck.Fail(p, p.name, "%s does not respond (%s)%s", p.name, lost, pathEnd).
+		finding = pingCheck.Fail(p, p.name, "%s is not responding (%s)%s", p.name, lost, pathEnd).
 			WithRemedy(unreachableNodeRemedy(p.name, address)).
 			WithAliases(connection.SilentNodeRef(p.name))
 		finding = withRetirementHint(finding, p.from.nodeNamed(p.name).Node)
@@ -365,11 +365,11 @@ func (p measuredPeer) judgeMTU() checks.Finding {
 	var remedy checks.Remedy
 	if mtu.Hop.IsValid() {
 		message = checks.Textf(
-			"the path MTU to %s is %d bytes at the router %s, but %d is expected", p.name, mtu.Bytes, mtu.Hop, minBytes)
+			"the path MTU to %s drops to %d at router %s, below the expected %d", p.name, mtu.Bytes, mtu.Hop, minBytes)
 		remedy = checks.Fixf("On %s, set the MTU of the interface toward %s to %d. If the smaller MTU is intended, "+
 			"set policy.mtu to %d instead.", p.from.icmpSenderName(mtu.Hop), p.Target.Address, minBytes, mtu.Bytes)
 	} else {
-		message = checks.Textf("this node's interface toward %s has an MTU of %d bytes, but %d is expected",
+		message = checks.Textf("the interface used to reach %s has an MTU of %d instead of the expected %d",
 			p.name, mtu.Bytes, minBytes)
 		// No command raises the MTU, because a network that cannot carry larger packets would drop them silently.
 		remedy = checks.Fixf("If an MTU of %d is intended, set policy.mtu to that value. Otherwise set the MTU to %d "+
@@ -396,7 +396,7 @@ func (p measuredPeer) judgeLargePacketLoss() checks.Finding {
 	lowerMTU := checks.Fixf(`Use the same MTU on both nodes and on the switches between them, and allow ICMP `+
 		`"fragmentation needed" in every firewall. As a workaround, set the MTU of this node's interface to %d.`, arrivedBytes).
 		InspectHere("ip route get %s\nip link", p.Target.Address)
-	return report(p, p.name, "packets to %s that are larger than %d bytes are dropped silently", p.name, arrivedBytes).
+	return report(p, p.name, "packets to %s are silently dropped if they exceed %d bytes", p.name, arrivedBytes).
 		Got("packets of %d bytes arrive, but larger ones are lost without an ICMP error", arrivedBytes).
 		Want("packets of %d bytes arrive", p.Target.Ask.largestSize()).
 		WithRemedy(lowerMTU)

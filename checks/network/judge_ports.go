@@ -106,11 +106,11 @@ func (v *probingNode) portPassMessageFormat(result *portResult, spec *platform.P
 	neitherIsInstalled := v.Phase != checks.Health && to.vantage.Phase != checks.Health
 	switch {
 	case targetIsJoining || neitherIsInstalled:
-		return "%s (%s) is reachable, but no service listens on it yet"
+		return "%s (%s) is reachable, but nothing is listening on it yet"
 	case spec.Last != 0:
-		return "%[1]s is reachable but unused, because the sidecars use ports from this range only as needed"
+		return "%[1]s is reachable but not in use (Consul sidecars open ports in this range only as needed)"
 	case result.idleReason != "":
-		return "%[1]s is reachable but unused, because " + result.idleReason
+		return "%[1]s is reachable but not in use, because " + result.idleReason
 	}
 	return ""
 }
@@ -157,9 +157,9 @@ func (p probedPort) lacksGreeting() bool {
 }
 
 func (p probedPort) judgeMissingGreeting() checks.Finding {
-	behaviour := p.Contact.String()
+	behaviour := connection.Describe(p.Contact)
 	if p.State == peer.WrongProtocol {
-		behaviour = "does not respond as expected"
+		behaviour = "sent an unexpected response"
 	}
 
 	showListener := checks.Fixf("Find out which program listens on port %d, and whether it has stopped responding.", p.number).
@@ -174,7 +174,7 @@ func (p probedPort) judgeMissingGreeting() checks.Finding {
 func (p probedPort) judgeUnreachable() checks.Finding {
 	purpose := p.spec.Purpose
 	if blocker := p.blocker(p.from.self.Address, p.to.Address); blocker.isOnSender() {
-		return portCheck.Fail(p.basis, p.target, "this node's kernel refuses to send packets to %s (%s)", p.target, purpose).
+		return portCheck.Fail(p.basis, p.target, "this node's kernel is refusing to send packets to %s (%s)", p.target, purpose).
 			Got("%s", p.Words).
 			WithRemedy(senderBlockRemedy(blocker, p.triedAddress))
 	}
@@ -186,13 +186,13 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 
 	case p.State == peer.NoResponse && !p.nodeIsAlive:
 		return portCheck.Fail(p.basis, p.target,
-			"%s (%s) does not respond, and neither does any other port of the node", p.target, purpose).
+			"%s (%s) is not responding, nor is any other port on that node", p.target, purpose).
 			Got("no response").
 			WithRemedy(findNode)
 
 	case p.State == peer.NoResponse:
 		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
-			"%s (%s) does not respond because a firewall drops the packets", p.target, purpose).
+			"a firewall is dropping packets to %s (%s)", p.target, purpose).
 			Got("no response"))
 
 	case p.State == peer.Rejected && p.hasNoRoute():
@@ -202,13 +202,13 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 
 	case p.State == peer.Rejected:
 		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
-			"a firewall on %s rejects connections to %s (%s)", p.from.icmpSenderName(p.By), p.target, purpose).
+			"a firewall on %s is rejecting connections to %s (%s)", p.from.icmpSenderName(p.By), p.target, purpose).
 			Got("%s", p.Words))
 
 	// A REJECT rule of firewalld looks like an unreachable host if the kernel does not pass on the ICMP details.
 	case p.State == peer.Unreachable && p.nodeIsAlive:
 		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
-			"the node responds, but connections to %s (%s) are rejected (%s)", p.target, purpose, p.Words).
+			"connections to %s (%s) fail with %q, although the node is up", p.target, purpose, p.Words).
 			Got("%s", p.Words))
 
 	case p.State == peer.Unreachable:
@@ -236,7 +236,7 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 		return portCheck.Skip(p.basis, p.target, "%s (%s) did not respond, so it may be open or filtered", p.target, purpose)
 	case !p.nodeIsAlive:
 		return portCheck.Unknown(p.basis, p.target,
-			"%s does not respond, and neither does any other port of the node", p.target)
+			"%s is not responding, nor is any other port on that node", p.target)
 	case !p.SilentAfterRetries: // ICMP rate limiting on the other node may have suppressed the error.
 		return portCheck.Skip(p.basis, p.target,
 			"%s (%s) did not respond, but an unused UDP port can be tested reliably only with fleet --listen",
@@ -244,7 +244,7 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 	}
 
 	return portCheck.Warn(p.basis, p.target,
-		"a firewall seems to drop packets to %s (%s)", p.target, purpose).
+		"a firewall seems to be dropping packets to %s (%s)", p.target, purpose).
 		Got("no response").
 		Want("an ICMP \"port unreachable\" reply").
 		WithRemedy(p.openFirewallRemedy())

@@ -41,7 +41,7 @@ func (p probedPort) judgeRefused() checks.Finding {
 	}
 	if client := p.from.acceptedClients()[portAtAddress{p.triedAddress, p.transportPort}]; client != "" {
 		return portCheck.Fail(p.basis, p.target,
-			"a firewall refuses connections to %s (%s), although %s can connect to it", p.target, p.spec.Purpose, client).
+			"a firewall is rejecting connections to %s (%s), although %s can connect to it", p.target, p.spec.Purpose, client).
 			Got("refused").
 			Want("open").
 			WithRemedy(p.openFirewallRemedy()).
@@ -50,11 +50,12 @@ func (p probedPort) judgeRefused() checks.Finding {
 
 	units := checks.PortOwnerRefs(p.to.Name, *p.spec)
 	finding := portCheck.Fail(p.basis, p.target,
-		"%s (%s) refuses connections, so its service has stopped or a firewall rejects them", p.target, p.spec.Purpose).
+		"%s (%s) is refusing connections; either the service is down or a firewall is blocking it", p.target, p.spec.Purpose).
 		WithRemedy(p.closedPortRemedy(units))
 	if p.isOwnerRunning(units) {
 		finding = portCheck.Fail(p.basis, p.target,
-			"%s (%s) refuses connections, although %s accepts them on another port", p.target, p.spec.Purpose, unitName(units[0])).
+			"%s (%s) is refusing connections, although %s responds on another port",
+			p.target, p.spec.Purpose, unitName(units[0])).
 			WithRemedy(p.listenerOrFirewallRemedy())
 	}
 

@@ -145,8 +145,8 @@ func TestWrongAddressIsAPossibleCause(t *testing.T) {
 
 func TestDescribePathEndWithFewHops(t *testing.T) {
 	hops := []checks.Hop{{TTL: 1, Address: netip.MustParseAddr("10.0.0.1")}}
-	assert.Equal(t, "the path stops after 10.0.0.1 (hop 1)", describePathEnd(checks.Path{Hops: hops}).String())
-	assert.Equal(t, `the path stops after 10.0.0.1 (hop 1) with the error "loop"`,
+	assert.Equal(t, "traceroute stops after hop 1 at 10.0.0.1", describePathEnd(checks.Path{Hops: hops}).String())
+	assert.Equal(t, `traceroute stops after hop 1 at 10.0.0.1 (loop)`,
 		describePathEnd(checks.Path{Hops: hops, Stop: traceStopLoop}).String())
 }
 

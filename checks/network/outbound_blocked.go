@@ -118,8 +118,8 @@ func (w blockedWayOut) describe(node string) checks.Finding {
 
 	messages := xslices.Map(w.blocked, func(finding *checks.Finding) checks.Text { return finding.Message })
 	group := report(checks.Inferred(node), checks.ServiceTarget("outgoing connections", node),
-		"a firewall seems to block %s, so %s cannot reach %s that it needs",
-		traffic, node, checks.CountOf(len(w.blocked), "outside service")).
+		"a firewall seems to be blocking %s, so %s cannot reach %s",
+		traffic, node, checks.CountOf(len(w.blocked), "required service")).
 		Got("%s", checks.TextLines(messages)).
 		Want("a TCP connection to each").
 		WithRemedy(w.remedy()).

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/mailsetup"
 	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
@@ -42,7 +43,7 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 			continue
 		case !wasProbed:
 			findings = append(findings, outboundCheck.Unknown(checks.Unobserved(vantage.Node), service.String(),
-				"%s (%s) was not tested from this node", service, service.Why))
+				"%s was not tested from this node", service.describe()))
 			continue
 		}
 
@@ -123,7 +124,7 @@ func judgeMirror(origin checks.Origin, mirror mirrorData, replaced Outbound) che
 	finding := judgeServiceConnection(origin, mirror.Connection, Outbound{
 		Host:     cmp.Or(host, mirror.Address),
 		Port:     port,
-		Why:      replaced.Why + ", configured in " + mirror.File,
+		Why:      replaced.Why + configuredIn + mirror.File,
 		Optional: replaced.Optional,
 		Sources:  replaced.Sources,
 	})
@@ -138,7 +139,8 @@ func judgeMirror(origin checks.Origin, mirror mirrorData, replaced Outbound) che
 // An unreachable service is only a warning if it is optional or the node has a proxy.
 func judgeServiceConnection(origin checks.Origin, data outboundData, service Outbound) checks.Finding {
 	target := service.String()
-	problem := data.Contact.String()
+	subject := service.describe()
+	problem := connection.Describe(data.Contact)
 	if data.LookupError != "" {
 		problem = "is unreachable because its name does not resolve"
 	}
@@ -149,22 +151,22 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 			"%s (%s) is not reachable directly, and the proxy %s cannot be tested", target, service.Why, data.Proxy)
 	case data.State == peer.Open && wasReachedThroughForeignProxy(data, service):
 		return outboundCheck.Warn(origin, target,
-			"%s (%s) was reached only through the package manager's proxy, which does not apply to it", target, service.Why).
+			"%s was reached only through a proxy that is meant for package downloads", subject).
 			WithSources(service.Sources...).
 			WithRemedy(checks.Fixf("Run this version of carbonio-check on the node, because it also tries a direct connection."))
 	case data.IsOnlyForApt:
 		return outboundCheck.Warn(origin, target,
-			"%s (%s) is reachable only through the proxy %s, which the installer does not use for keys",
-			target, service.Why, data.Proxy).
+			"%s is reachable only through the proxy %s, which the installer does not use to fetch keys",
+			subject, data.Proxy).
 			WithSources(service.Sources...).
 			WithRemedy(installerProxyRemedy(service))
 	case data.State == peer.Open && data.Proxy != "":
-		return outboundCheck.Pass(origin, target, "%s (%s) is reachable through the proxy %s", target, service.Why, data.Proxy)
+		return outboundCheck.Pass(origin, target, "%s is reachable through the proxy %s", subject, data.Proxy)
 	case data.State == peer.Open:
-		return outboundCheck.Pass(origin, target, "%s (%s) is reachable", target, service.Why)
+		return outboundCheck.Pass(origin, target, "%s is reachable", subject)
 	case data.LookupTimedOut:
 		finding := outboundCheck.Unknown(origin, target,
-			"could not check whether %s (%s) is reachable because no name server responds", target, service.Why).
+			"%s could not be tested because no name server is responding", subject).
 			CausedBy(checks.ResolversRef(origin.Vantage))
 		if data.Proxy == "" && !service.Optional {
 			finding.Whole = checks.ExternalNamesRef(origin.Vantage)
@@ -174,16 +176,16 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 		return outboundCheck.Unknown(origin, target, unknownConnectionStateFormat, data.State)
 	}
 
-	message := checks.Textf("%s (%s) %s", target, service.Why, problem)
+	message := checks.Textf("%s %s", subject, problem)
 	if service.isBuiltInSMTP() && data.looksBlocked() && data.State != peer.Unreachable {
-		message = checks.Textf("outgoing port 25 seems to be blocked, because %s", message)
+		message = checks.Textf("outgoing port 25 seems to be blocked (%s)", message)
 	}
 
 	var finding checks.Finding
 	switch {
 	case data.Proxy != "":
 		finding = outboundCheck.Warn(origin, target,
-			"%s (%s) is not reachable, either directly or through the proxy %s", target, service.Why, data.Proxy)
+			"%s cannot be reached directly or through the proxy %s", subject, data.Proxy)
 		finding.Whole = checks.PackageProxyRef(origin.Vantage)
 	case service.Optional:
 		finding = outboundCheck.Warn(origin, target, "%s", message)
@@ -196,7 +198,7 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 	}
 
 	return finding.
-		Got("%s", cmp.Or(data.LookupError, data.Words, problem)).
+		Got("%s", cmp.Or(data.LookupError, data.Words, data.Contact.String())).
 		Want("a TCP connection").
 		WithSources(service.Sources...).
 		WithRemedy(unreachableServiceRemedy(data, service))

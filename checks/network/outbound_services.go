@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/mailsetup"
@@ -207,4 +208,37 @@ var defaultOutboundServices = []Outbound{
 		Optional:   true,
 		Sources:    manualRequirementsSources,
 	},
+}
+
+// serverNounsByPurpose holds what messages call the built-in services, by [Outbound.Why].
+var serverNounsByPurpose = map[string]string{
+	"Carbonio packages":         "the Carbonio repository",
+	"repository key":            "the key server",
+	"PostgreSQL packages":       "the PostgreSQL repository",
+	"PostgreSQL repository key": "the PostgreSQL key server",
+	"EPEL":                      "the EPEL repository",
+	"Kafka download, unless installed offline": "the Kafka download site",
+	"ZooKeeper download":                       "the ZooKeeper download site",
+	"license activation and renewal":           "the license server",
+	"mail to the Internet":                     "the external mail server",
+	"mobile push notifications":                "the push notification server",
+}
+
+// configuredIn joins a mirror's purpose to the file that lists the mirror.
+const configuredIn = ", configured in "
+
+// describe returns the service as the subject of a message, such as "the license server api.zextras.io:443".
+func (o Outbound) describe() checks.Text {
+	purpose, file, isMirror := strings.Cut(o.Why, configuredIn)
+	noun, isBuiltIn := serverNounsByPurpose[purpose]
+
+	switch {
+	case !isBuiltIn:
+		return checks.Textf("%s (%s)", o.String(), o.Why)
+	case isMirror:
+		return checks.Textf("%s %s (set in %s)", noun, o.String(), file)
+	case strings.HasSuffix(purpose, "unless installed offline"):
+		return checks.Textf("%s %s (not needed for offline installs)", noun, o.String())
+	}
+	return checks.Textf("%s %s", noun, o.String())
 }

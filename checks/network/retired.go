@@ -1,9 +1,8 @@
 package network
 
 import (
-	"strings"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -18,8 +17,8 @@ func withRetirementHint(finding checks.Finding, node platform.Node) checks.Findi
 	}
 
 	sources := xslices.Map(node.ListedIn, func(source platform.DiscoverySource) string { return string(source) })
-	finding.Message = checks.Textf("%s; it is either down, or no longer in use but still listed in %s",
-		finding.Message, strings.Join(sources, ", "))
+	finding.Message = checks.Textf("%s; the node is either down, or retired but still listed in %s",
+		finding.Message, english.List(sources))
 
 	return finding.WithRemedy(checks.Fixf("Start %s, unless other nodes still reach it. If the node is no longer in use, make sure that no account or service depends "+
 		"on it, and remove it from %s.", node.Name, sources).Then(finding.Remedy))

@@ -185,7 +185,7 @@ func judgeCommandsNotRun(scope checks.Scope, vantage string, executed []checks.F
 		switch {
 		case entry.runsOn(node):
 			findings = append(findings, commandCheck.Unknown(basis, entry.Name,
-				"the collected data has no result for this custom check, so collect it again with the current configuration"))
+				"the collected data has no result for this custom check; collect the data again with the current configuration"))
 		case len(entry.Components) > 0 && scope.Topology.Inventory == nil:
 			findings = append(findings, commandCheck.Skip(basis, entry.Name,
 				"the components that this custom check applies to were not found on this node; to confirm the node's components, specify an inventory "+

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/connection"
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/platform"
 )
@@ -104,9 +105,9 @@ func judgeJanusResponse(result checks.LocalResult[janusStatus]) checks.Finding {
 	case !ok:
 		return janusRespondsCheck.UnknownFromProbe(result, node)
 	case status.State == peer.Open:
-		return janusRespondsCheck.Pass(result, node, "Janus responds on %s", node)
+		return janusRespondsCheck.Pass(result, node, "Janus is responding on %s", node)
 	}
-	return janusRespondsCheck.Fail(result, node, "Janus on %s %s", node, status.Contact)
+	return janusRespondsCheck.Fail(result, node, "Janus on %s %s", node, connection.Describe(status.Contact))
 }
 
 // judgePublicAddress checks the public address in janus.jcfg, and that the running Janus announces that address.
@@ -123,26 +124,26 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 	case mapping == "" && xnetip.IsPublic(node.Address):
 		return publicAddressCheck.Pass(s, s.Vantage, "%s has a public address, so it needs no NAT mapping", s.Vantage)
 	case mapping == "":
-		return s.publicAddressFailure("%s does not announce a public address, so calls will have no audio or video", s.Vantage)
+		return s.publicAddressFailure("%s does not advertise a public address, so calls will have no audio or video", s.Vantage)
 	case err != nil:
 		return s.publicAddressFailure("the public address configured on %s is not a valid IP address", s.Vantage)
 	case s.inventoryAddress != "" && !matchesInventory:
-		return s.publicAddressFailure("%s announces a different public address than the one in the inventory", s.Vantage)
+		return s.publicAddressFailure("%s advertises a different public address than the one in the inventory", s.Vantage)
 	case first.IsLoopback() || first.IsUnspecified() || first.IsMulticast() || first.IsLinkLocalUnicast():
-		return s.publicAddressFailure("%s announces an address that users cannot reach", s.Vantage)
+		return s.publicAddressFailure("%s advertises an address that users cannot reach", s.Vantage)
 	case running.State == peer.Open && !slices.Contains(running.PublicAddresses, first.String()):
 		return publicAddressCheck.Fail(s, s.Vantage,
-			"the video server on %s still uses its old public address because it has not been restarted", s.Vantage).
+			"the video server on %s is still using its old public address because it has not been restarted", s.Vantage).
 			Got("%s", cmp.Or(strings.Join(running.PublicAddresses, ", "), "none")).
 			Want("%s", first).
 			WithRemedy(restartJanusRemedy)
 	case !xnetip.IsPublic(first) && s.inventoryAddress == "":
 		return publicAddressCheck.Warn(s, s.Vantage,
-			"%s announces a private address, so calls work only inside the local network", s.Vantage).
+			"%s advertises a private address, so calls work only inside the local network", s.Vantage).
 			Got("%s", first).
 			Want("a public address")
 	}
-	return publicAddressCheck.Pass(s, s.Vantage, "%s announces the address %s", s.Vantage, strings.Join(addresses, ","))
+	return publicAddressCheck.Pass(s, s.Vantage, "%s advertises the address %s", s.Vantage, strings.Join(addresses, ","))
 }
 
 // publicAddressFailure returns a failure of the check video.nat.
@@ -180,7 +181,7 @@ func (s videoServer) judgePortRange(configs map[string]janusConfig, inventoryAdd
 		return withFix(udpPortRangeCheck.Fail(s, s.Vantage, "the UDP port range configured on %s is not valid", s.Vantage))
 	case first < firstForwardedUDPPort || last > lastForwardedUDPPort:
 		return withFix(udpPortRangeCheck.Warn(s, s.Vantage,
-			"%s uses UDP ports %s-%s, but Carbonio's documentation specifies forwarding only %s", s.Vantage,
+			"%s uses UDP ports %s-%s, but Carbonio's documentation says to forward only %s", s.Vantage,
 			strconv.Itoa(first), strconv.Itoa(last), forwardedRange))
 	}
 

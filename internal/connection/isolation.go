@@ -100,7 +100,7 @@ func describeIsolation(check *checks.Check, vantage string, silent []string) che
 		Then(checks.Fixf("Find out whether this node reaches any other node.").InspectHere("carbonio-check network"))
 
 	return check.Fail(checks.Inferred(vantage), checks.ServiceTarget("connections", vantage),
-		"%s cannot reach any of the %d other nodes that it tried, so either this node is cut off or they are all down",
+		"%s cannot reach the %d other nodes that it tried, so either it is cut off or they are all down",
 		vantage, len(silent)).
 		Got("no response from %s", strings.Join(silent, ", ")).
 		Want("a response from at least one node").

@@ -98,7 +98,7 @@ func hasOutageCausedBy(output judged.Output, vantage string, cause checks.Findin
 // describeBrokenPair returns the group for the failures of several services between two nodes.
 func (r Run) describeBrokenPair(pair nodePair, failures []*checks.Finding) checks.Finding {
 	return r.pingCheckOr(failures[0].Check).Fail(commonVantageOf(failures), pair[0]+" and "+pair[1],
-		"%s and %s probably cannot reach each other, because both are running but %d services fail between them",
+		"%s and %s probably cannot reach each other (both are up, but %d services cannot connect between them)",
 		pair[0], pair[1], len(subjectsOf(failures))).
 		Got("%s", listSymptoms(failures)).
 		Want("a working connection in both directions").

@@ -41,7 +41,7 @@ func describeSilentNode(node string, silences []*checks.Finding) checks.Finding 
 	target := checks.ServiceTarget("services", node)
 
 	return silences[0].Check.Fail(commonVantageOf(silences), target,
-		"%d %s do not respond, so that node is probably down or unreachable", len(subjectsOf(silences)), target).
+		"%d %s are not responding, so that node is probably down or unreachable", len(subjectsOf(silences)), target).
 		Got("%s", listSymptoms(silences)).
 		Want("a response").
 		WithRemedy(remedy).
