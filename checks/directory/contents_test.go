@@ -133,8 +133,8 @@ func TestContentsIgnoresAnEntryThatIsDeletedMeanwhile(t *testing.T) {
 
 func TestEntryCountNamesTheServerThatIsMissingEntries(t *testing.T) {
 	tests := map[string][]masterContents{
-		"b has 7 entries and a has 9":                               nil,
-		"b has 7 entries and a has 9,":                              {{Name: "a"}, {Name: "b", Missing: 1}},
+		"has 7 entries on b but 9 on a":                             nil,
+		"has 7 entries on b but 9 on a,":                            {{Name: "a"}, {Name: "b", Missing: 1}},
 		"b is missing 2 entries, although":                          {{Name: "a"}, {Name: "b", Missing: 2}},
 		"a is missing 1 entry and b is missing 3 entries, although": {{Name: "a", Missing: 1}, {Name: "b", Missing: 3}},
 	}

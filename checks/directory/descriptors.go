@@ -40,7 +40,7 @@ func readDescriptorUsage(ctx context.Context, host checks.Host, server ldapServe
 func (d directoryState) reportExhaustedDescriptors(server *serverState) checks.Finding {
 	usage := server.Descriptors
 	return reachableCheck.Fail(d, server.Name,
-		"the LDAP server on %s does not respond, because it has used %d of its %d file descriptors",
+		"the LDAP server on %s is not responding because it has used %d of its %d file descriptors",
 		server.Name, usage.Open, usage.Limit).
 		Got("%d open file descriptors", usage.Open).
 		Want("well below %d", usage.Limit).

@@ -3,12 +3,12 @@ package directory
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -145,9 +145,9 @@ func (d directoryState) unknownForServer(
 	return check.CouldNotCheck(d, server.Name, "%s", server.reasonForMissingData(reasons...))
 }
 
-// formatNodes returns the node names of the members, separated by commas.
+// formatNodes returns the node names of the members as a sentence lists them.
 func formatNodes[M cluster.Member](members []M) string {
-	return strings.Join(cluster.NodeNames(members), ", ")
+	return english.List(cluster.NodeNames(members))
 }
 
 // roundLag returns a replication lag in whole seconds, or in whole minutes if it is too long to read as seconds.

@@ -3,12 +3,12 @@ package directory
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
@@ -68,7 +68,7 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 			"Allow %s to accept changes. Enter the LDAP root password when prompted.", node),
 			node, replaceAttributeLDIF(mainDatabaseDN, "olcMirrorMode", "TRUE"))
 		return syncAgreementsCheck.Fail(d, node,
-			"LDAP on %s does not accept changes, because olcMirrorMode is not set", node).
+			"LDAP on %s is rejecting changes because olcMirrorMode is not set", node).
 			Want("olcMirrorMode: TRUE").
 			WithRemedy(remedy)
 	case mayHaveUnknownMaster:
@@ -76,7 +76,7 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	case len(unexpected) > 0:
 		return d.reportUnexpectedAgreements(server, unexpected)
 	}
-	return syncAgreementsCheck.Pass(d, node, "%s replicates from %s", node, formatNodes(providers))
+	return syncAgreementsCheck.Pass(d, node, "LDAP on %s replicates from %s", node, formatNodes(providers))
 }
 
 // reportUnexpectedAgreements returns a warning that the server is configured to replicate from servers that are not
@@ -102,8 +102,8 @@ func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpect
 		verdict = syncAgreementsCheck.Fail
 	}
 
-	return verdict(d, server.Name, "%s replicates from servers that are not among this platform's other masters: %s",
-		server.Name, strings.Join(providers, ", ")).
+	return verdict(d, server.Name, "LDAP on %s replicates from %s, which %s not among the other masters",
+		server.Name, english.List(providers), english.ByCount(len(providers), "is", "are")).
 		WithRemedy(remedy)
 }
 

@@ -98,7 +98,7 @@ func judgeCanaryArrivals(
 	switch {
 	case len(missed) > 0 && xslices.All(missed, func(a canaryArrival) bool { return a.ReceivedOthers }):
 		finding := canaryCheck.Warn(result, node,
-			"%s had not received the test entry from %s after %s, but was receiving other changes",
+			"%s did not receive the LDAP test entry from %s within %s, but did receive other changes",
 			formatNodes(missed), node, roundToTenthOfSecond(write.Waited))
 		return cluster.CausedByMembers(finding, csnCheck, missed).
 			WithRemedy(checks.Fixf("Repeat the test when LDAP is less busy.").Run("carbonio-check directory --canary"))
@@ -123,7 +123,7 @@ func judgeCanaryArrivals(
 	}
 
 	slowest := slices.Max(xslices.Map(arrivals.Yes, canaryArrival.roundedDelay))
-	return canaryCheck.Pass(result, node, "the test entry written on %s reached every server within %s", node, slowest)
+	return canaryCheck.Pass(result, node, "the LDAP test entry written on %s reached every server within %s", node, slowest)
 }
 
 func (a canaryArrival) hasArrived() cluster.Tristate {

@@ -3,11 +3,11 @@ package directory
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -18,7 +18,7 @@ func (d directoryState) judgeFutureCSNs() checks.Finding {
 	if len(readable) == 0 {
 		first := d.Members[0]
 		unknown := futureCSNCheck.Unknown(d, directoryTarget,
-			"no LDAP server reported its latest change (for %s, %s)",
+			"no LDAP server reported its latest change (%s: %s)",
 			first.Name, first.reasonForMissingData(first.Last.CSNError))
 		return cluster.CausedByMembers(unknown, reachableCheck, d.Members)
 	}
@@ -92,9 +92,9 @@ func (d directoryState) reportFutureCSNs(future csnVector, affected []*serverSta
 	}
 
 	return futureCSNCheck.Fail(d, directoryTarget,
-		"the latest LDAP change from server ID %s is dated in the future, so other servers ignore that master's new "+
-			"changes until that date",
-		strings.Join(ids, ", ")).
+		"the latest LDAP change from server ID %s is dated in the future, so the other servers will ignore that master's "+
+			"updates until then",
+		english.List(ids)).
 		Got("%s", evidence).
 		Want("no later than %s UTC", checks.Amount(now.UTC().Format(time.DateTime))).
 		WithRemedy(remedy).

@@ -74,7 +74,7 @@ func reportDifferingEntries(scope checks.Scope, result contentsResult, compariso
 	remedy := differingEntriesRemedy(newServerStates(listLDAPServers(scope.Topology)), listDifferences)
 
 	finding := contentsCheck.Fail(result, directoryTarget,
-		"the LDAP masters differ in %s, although they agree on their latest changes", count).
+		"the LDAP masters differ in %s, although replication appears to be up to date", count).
 		Got("%s", evidence).
 		Want("the same entries on every master").
 		WithRemedy(remedy).

@@ -33,7 +33,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 			return d.judgeLaggingServer(server, lagGaps)
 		}
 		return csnCheck.Warn(d, node,
-			"%s is missing changes from a restarted server, and will receive them when it reconnects", node).
+			"%s is missing changes from a restarted LDAP server but will receive them when it reconnects", node).
 			Got("%s", csns.format()).
 			Want("%s", target.format()).
 			WithMeasurement(lagMetric, d.maxLag(csns).Seconds()).
@@ -42,7 +42,8 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 
 	if len(gaps) > 0 {
 		return csnCheck.Warn(d, node,
-			"%s has no changes from server ID %s, so %s either used that ID only during its setup or has not replicated those changes",
+			"%s has no LDAP changes from server ID %s (%s), so either that ID was used only during setup "+
+				"or replication is failing",
 			node, formatServerID(gaps[0].serverID), gaps[0].sources[0].Name).
 			Got("%s", csns.format()).
 			Want("%s", target.format()).
@@ -51,7 +52,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 
 	if unread := xslices.Filter(d.Members, func(s *serverState) bool { return !s.hasReadableCSNs() }); len(unread) > 0 {
 		finding := csnCheck.Unknown(d, node,
-			"%s has all known changes, but %s could not be queried", node, formatNodes(unread))
+			"%s has all known LDAP changes, but %s could not be queried", node, formatNodes(unread))
 		return cluster.CausedByMembers(finding, reachableCheck, unread).Got("%s", csns.format())
 	}
 
@@ -59,7 +60,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 		return csnCheck.Pass(d, node, "nothing has been written since the masters were given their server IDs").
 			Got("%s", checks.Amount(strings.Join(server.Last.CSNs, "\n")))
 	}
-	return csnCheck.Pass(d, node, "%s has received the latest change from every master", node).
+	return csnCheck.Pass(d, node, "%s has the latest changes from every LDAP master", node).
 		Got("%s", csns.format()).
 		WithMeasurement(lagMetric, 0)
 }
@@ -81,7 +82,7 @@ func (d directoryState) judgeServerWithoutCSNs(server *serverState) checks.Findi
 			CausedBy(checks.DataDiskRef(checks.LDAPData, node))
 	}
 	return csnCheck.Unknown(d, node,
-		"%s returns no contextCSN, so either it does not replicate or this login cannot read the attribute", node)
+		"%s returned no contextCSN, so either it is not replicating or this LDAP user cannot read the attribute", node)
 }
 
 // willCatchUpOnReconnect reports whether the server can get all of its missing changes over replication links that are
@@ -108,7 +109,7 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	// A brief replication lag is normal, so the server is judged only if its first and last read are far enough apart.
 	waited := server.Last.At.Sub(server.First.At)
 	if waited < maxConvergenceWait/2 {
-		reason := newProbeError("the server is missing changes, and could not be queried a second time")
+		reason := newProbeError("the server is missing changes and could not be queried a second time")
 		return d.unknownForServer(csnCheck, server, reason)
 	}
 
@@ -121,19 +122,19 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	switch {
 	case isStuck && diverged != nil:
 		finding = csnCheck.Fail(d, node,
-			"the LDAP servers %s and %s have diverged, and each is still missing changes from the other after %s",
+			"the LDAP servers %s and %s have diverged (each was still missing changes from the other after %s)",
 			node, diverged.Name, roundToTenthOfSecond(waited))
 	case isStuck:
 		finding = csnCheck.Fail(d, node,
 			"LDAP on %s is still missing changes from other servers after %s", node, roundToTenthOfSecond(waited))
 	case lag <= time.Duration(lagWarnSetting.Value(d.scope)):
-		finding = csnCheck.Pass(d, node, "%s is receiving changes, and is about %s behind", node,
+		finding = csnCheck.Pass(d, node, "LDAP on %s is receiving changes and is about %s behind", node,
 			roundToTenthOfSecond(max(lag, 100*time.Millisecond)))
 	case lag <= time.Duration(lagFailSetting.Value(d.scope)):
-		finding = csnCheck.Warn(d, node, "LDAP on %s is receiving changes, but is %s behind", node, roundLag(lag))
+		finding = csnCheck.Warn(d, node, "LDAP on %s is receiving changes but is %s behind", node, roundLag(lag))
 		finding.MayBeConsequence = true
 	default:
-		finding = csnCheck.Fail(d, node, "LDAP on %s is receiving changes, but is %s behind", node, roundLag(lag))
+		finding = csnCheck.Fail(d, node, "LDAP on %s is receiving changes but is %s behind", node, roundLag(lag))
 	}
 
 	finding = d.addLagDetails(finding, server, gaps).

@@ -70,12 +70,12 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 	case slices.ContainsFunc(incomplete, lacksEntries):
 		fullest := slices.MaxFunc(counted, compareByEntryCount)
 		return entryCountCheck.Fail(d, directoryTarget,
-			"%s, although the servers agree on their latest changes", d.describeMissingEntries(fullest, incomplete)).
+			"%s, although replication appears to be up to date", d.describeMissingEntries(fullest, incomplete)).
 			Want("the same number of entries").
 			WithRemedy(differingEntriesRemedy(d.respondingServers(), listDifferencesRemedy(fullest, incomplete)))
 	case len(inexact) > 0:
 		return entryCountCheck.Unknown(d, directoryTarget,
-			"the entry counts cannot be compared, because the count on %s may include an internal entry",
+			"the LDAP entry counts cannot be compared because %s may be counting an internal entry",
 			formatNodes(inexact))
 	case len(uncounted) > 0:
 		server := uncounted[0]
@@ -98,8 +98,8 @@ func (d directoryState) describeMissingEntries(fullest *serverState, incomplete 
 	})
 	if !isExplained {
 		emptiest := slices.MinFunc(incomplete, compareByEntryCount)
-		return checks.Textf("LDAP on %s has %s and %s has %d", emptiest.Name,
-			formatEntryCount(int(emptiest.approximateEntryCount())), fullest.Name, fullest.approximateEntryCount())
+		return checks.Textf("LDAP has %s on %s but %d on %s", formatEntryCount(int(emptiest.approximateEntryCount())),
+			emptiest.Name, fullest.approximateEntryCount(), fullest.Name)
 	}
 
 	var description checks.Text

@@ -21,7 +21,7 @@ func (d directoryState) groupWithheldLogins(findings []checks.Finding) []checks.
 		return checks.Textf("%s: %s", server.Name, server.describeMissingIdentity(d.At))
 	})
 	group := passwordsCheck.CouldNotCheck(d, checks.ServiceTarget("logins", d.Vantage),
-		"the identity of %s could not be verified, so no LDAP password was sent", formatNodes(servers)).
+		"the identity of %s could not be verified (no LDAP password was sent)", formatNodes(servers)).
 		Got("%s", checks.TextLines(reasons)).
 		WithRemedy(authenticateRemedy(d.Vantage, xslices.Map(servers, func(s *serverState) ldapServer { return s.ldapServer }))).
 		AsGroup()

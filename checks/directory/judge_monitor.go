@@ -3,12 +3,12 @@ package directory
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -72,7 +72,9 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 	var finding checks.Finding
 	switch {
 	case len(broken) > 0:
-		finding = replicationLinksCheck.Fail(d, node, "the LDAP replication connection from %s to %s is down", node, strings.Join(broken, ", ")).
+		finding = replicationLinksCheck.Fail(d, node, "the LDAP replication %s from %s to %s %s down",
+			checks.Amount(english.ByCount(len(broken), "connection", "connections")), node, english.List(broken),
+			checks.Amount(english.ByCount(len(broken), "is", "are"))).
 			WithRemedy(diagnoseLinkRemedy(node)).
 			CausedBy(causes...).
 			CausedBy(outOfSpaceCauses(node)...)
@@ -81,19 +83,19 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 		}
 	case len(neverStarted) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
-			"LDAP on %s does not replicate from %s yet, because nothing has been written since the servers were set up",
-			node, strings.Join(neverStarted, ", ")).
+			"LDAP on %s is not replicating from %s yet because nothing has been written since the servers were set up",
+			node, english.List(neverStarted)).
 			WithRemedy(runCanaryRemedy)
 	case len(refreshing) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
-			"%s is still copying data from %s", node, strings.Join(refreshing, ", "))
+			"%s is still copying LDAP data from %s", node, english.List(refreshing))
 	case len(awaitingReconnect) > 0:
 		finding = replicationLinksCheck.Warn(d, node,
-			"%s has not yet reconnected to %s, which was restarted",
-			node, strings.Join(awaitingReconnect, ", ")).
+			"LDAP on %s has not yet reconnected to %s, which recently restarted",
+			node, english.List(awaitingReconnect)).
 			WithRemedy(waitForReconnectRemedy)
 	default:
-		return replicationLinksCheck.Pass(d, node, "all replication connections on %s are up", node)
+		return replicationLinksCheck.Pass(d, node, "all LDAP replication connections on %s are up", node)
 	}
 	return finding.Want("connected, Persist")
 }

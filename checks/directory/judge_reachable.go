@@ -74,7 +74,7 @@ func (d directoryState) judgeRefusedStartTLS(server *serverState) checks.Finding
 // unknownTLSPolicy returns the finding for a server whose TLS has a fault that matters only if TLS is required.
 func (d directoryState) unknownTLSPolicy(server *serverState) checks.Finding {
 	return reachableCheck.Unknown(d, server.Name,
-		"TLS on %s has a fault, and whether Carbonio requires TLS is unknown because localconfig.xml was not read",
+		"LDAP on %s has a TLS problem, but without localconfig.xml it is unknown whether Carbonio requires TLS",
 		server.Name)
 }
 
@@ -133,7 +133,7 @@ func (d directoryState) reportCertificateDates(node string, clients []tlsClient)
 
 func (d directoryState) reportWrongName(node string, client tlsClient) checks.Finding {
 	return reachableCheck.Fail(d, node,
-		"the LDAP certificate on %s lacks the server's name, and %s requires TLS", node, client.description).
+		"the LDAP certificate on %s does not match the host name, and %s requires TLS", node, client.description).
 		Want("%s", node).
 		WithRemedy(checks.Fixf("Get a certificate that also includes %s. Deploy it on that node with zmcertmgr, and "+
 			"restart slapd.", node))
@@ -153,9 +153,9 @@ func renewCertificateRemedy(node string) checks.Remedy {
 // does not speak TLS, the finding is a warning.
 func (d directoryState) judgeLDAPSPort(server *serverState) checks.Finding {
 	node := server.Name
-	pass := reachableCheck.Pass(d, node, "%s responds on port 389 and offers StartTLS", node)
+	pass := reachableCheck.Pass(d, node, "LDAP on %s responds on port 389 and offers StartTLS", node)
 	if server.StartTLSError != "" {
-		pass = reachableCheck.Pass(d, node, "%s responds on port 389, and localconfig.xml requires no TLS", node)
+		pass = reachableCheck.Pass(d, node, "%s responds on port 389, and localconfig.xml does not require TLS", node)
 	}
 	if certificate := server.LDAP.Certificate; certificate != nil {
 		pass = pass.WithEvidence("certificate", "valid until %s", checks.Amount(certificate.Until.Format(time.DateOnly)))
@@ -167,7 +167,7 @@ func (d directoryState) judgeLDAPSPort(server *serverState) checks.Finding {
 	case isProbeErrorSet(ldaps.ProbeError):
 		return pass.WithEvidence("636", unusedPortFormat, ldaps.ProbeError)
 	case ldaps.Contact.State == peer.HungUp || ldaps.Contact.State == peer.ConnectionBroken:
-		return reachableCheck.Warn(d, node, "%s listens on port 636, but the TLS handshake fails", node).
+		return reachableCheck.Warn(d, node, "LDAP on %s is listening on port 636, but the TLS handshake fails", node).
 			Got("%s", ldaps.Contact)
 	case ldaps.Certificate == nil:
 		return pass.WithEvidence("636", unusedPortFormat, ldaps.Contact)

@@ -25,7 +25,7 @@ func (d directoryState) reportSeparation(s separation) checks.Finding {
 	case s.hasOtherDirectoryID():
 		finding = csnCheck.Fail(d, node, "%s and %s hold separate directories", node, source)
 	default:
-		finding = csnCheck.Fail(d, node, "%s has none of the changes of %s, so it cannot replace that master", node, source)
+		finding = csnCheck.Fail(d, node, "%s has none of the changes from %s, so it cannot replace that master", node, source)
 	}
 
 	return finding.

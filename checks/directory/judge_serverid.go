@@ -43,10 +43,10 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 	}
 	if len(sameID.Unseen) > 0 {
 		finding := serverIDCheck.Unknown(d, node,
-			"%s has server ID %s, but the ID of %s is unknown", node, formatServerID(id), formatNodes(sameID.Unseen))
+			"%s has LDAP server ID %s, but %s could not be checked", node, formatServerID(id), formatNodes(sameID.Unseen))
 		return cluster.CausedByMembers(finding, reachableCheck, sameID.Unseen)
 	}
-	return serverIDCheck.Pass(d, node, "%s has the unique server ID %s", node, formatServerID(id))
+	return serverIDCheck.Pass(d, node, "%s has a unique LDAP server ID (%s)", node, formatServerID(id))
 }
 
 // reportDuplicateServerID returns the failure for a master that has the same server ID as another master. Each of the

@@ -73,7 +73,7 @@ func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 	switch {
 	case d.isDatabaseFull(fullest) && !fullest.isMainDatabase():
 		finding = databaseSpaceCheck.Fail(d, node,
-			"%s on %s is full, so changes made on that server do not reach the other servers", fullest.displayName(), node)
+			"%s on %s is full, so changes made there are not reaching the other servers", fullest.displayName(), node)
 	case d.isDatabaseFull(fullest):
 		finding = databaseSpaceCheck.Fail(d, node,
 			"%s on %s is full, so it cannot store any changes", fullest.displayName(), node)

@@ -106,18 +106,18 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 	case !d.knowsAllServers:
 		return unknownServerList(d.scope, failureToleranceCheck, d, directoryTarget)
 	case readers.None() == cluster.Yes:
-		finding := failureToleranceCheck.Fail(d, directoryTarget, "no LDAP server responds")
+		finding := failureToleranceCheck.Fail(d, directoryTarget, "no LDAP server is responding")
 		return d.markOutageIfNoneServes(finding, d.serversFromAllVantages)
 	case writers.AtLeast(1) == cluster.No:
 		finding := failureToleranceCheck.Fail(d, directoryTarget,
-			"no LDAP master accepts changes, so LDAP is read-only")
+			"no LDAP master is accepting changes, so the directory is read-only")
 		return d.markOutageIfNoneServes(finding, xslices.Filter(d.serversFromAllVantages, (*serverState).isMaster))
 	case hasSpareReader == cluster.No:
 		return failureToleranceCheck.Fail(d, directoryTarget,
-			"only one LDAP server can be used, so Carbonio will stop if it fails")
+			"only one LDAP server is usable, and losing it would stop Carbonio")
 	case hasEnoughWriters == cluster.No:
 		return failureToleranceCheck.Fail(d, directoryTarget,
-			"only one LDAP master accepts changes, so LDAP will become read-only if it fails")
+			"only one LDAP master is writable, and losing it would make the directory read-only")
 	case hasSpareReader == cluster.Unknown || hasEnoughWriters == cluster.Unknown:
 		return failureToleranceCheck.Unknown(d, directoryTarget,
 			"redundancy is unknown because LDAP on %s could not be checked", formatNodes(readers.Unseen))
@@ -135,7 +135,8 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 			spare, len(d.Members))
 	}
 	return failureToleranceCheck.Pass(d, directoryTarget,
-		"LDAP can lose %d of its %d servers, and accepts changes as long as one of %d masters works", spare, len(d.Members), len(writers.Yes))
+		"LDAP can lose %d of its %d servers and stays writable as long as one of the %d masters is up",
+		spare, len(d.Members), len(writers.Yes))
 }
 
 // markOutageIfNoneServes marks the finding as an outage if none of the given LDAP servers can serve reads. Otherwise it

@@ -28,9 +28,9 @@ func (d directoryState) judgeWritable(server *serverState) checks.Finding {
 
 	restrictions := server.describeWriteRestrictions()
 	if len(restrictions) == 0 {
-		return writableCheck.Pass(d, node, "%s is not set to read-only", node)
+		return writableCheck.Pass(d, node, "LDAP on %s is not set to read-only", node)
 	}
-	return writableCheck.Fail(d, node, "LDAP on %s is set to read-only, so it does not accept changes", node).
+	return writableCheck.Fail(d, node, "LDAP on %s is set to read-only", node).
 		Got("%s", strings.Join(restrictions, "\n")).
 		Want("neither olcReadOnly nor olcRestrict").
 		WithRemedy(d.allowWritesRemedy(server))

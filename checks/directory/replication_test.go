@@ -88,10 +88,10 @@ func TestJudgeCSN(t *testing.T) {
 				serverWithCSNs("b", csn2, "20261122004840.000000Z#000000#001#000000"),
 			},
 			want: []string{
-				"fail a: the LDAP servers a and b have diverged, and each is still missing changes from the other " +
-					"after 3s; compared to b: +17.149s for server ID 1, -7.205s for server ID 2",
-				"fail b: the LDAP servers b and a have diverged, and each is still missing changes from the other " +
-					"after 3s; compared to a: -17.149s for server ID 1, +7.205s for server ID 2",
+				"fail a: the LDAP servers a and b have diverged (each was still missing changes from the other " +
+					"after 3s); compared to b: +17.149s for server ID 1, -7.205s for server ID 2",
+				"fail b: the LDAP servers b and a have diverged (each was still missing changes from the other " +
+					"after 3s); compared to a: -17.149s for server ID 1, +7.205s for server ID 2",
 			},
 		},
 		"an ID that nobody wrote under": {
@@ -101,7 +101,8 @@ func TestJudgeCSN(t *testing.T) {
 		"only its own": {
 			members: []*serverState{serverWithCSNs("a", csn1), serverWithCSNs("b", csn1, csn2)},
 			want: []string{
-				"warn a: a has no changes from server ID 2, so b either used that ID only during its setup or has not replicated those changes; ",
+				"warn a: a has no LDAP changes from server ID 2 (b), so either that ID was used only during setup " +
+					"or replication is failing; ",
 				"pass b",
 			},
 		},
@@ -190,7 +191,7 @@ func TestJudgeAgreements(t *testing.T) {
 		},
 		"with itself": {
 			config: replicationConfig{Agreements: agreementsTo("b", "c", "a"), MultiMaster: true},
-			want:   "warn a replicates from servers that are not among this platform's other masters: ldap://a:389/",
+			want:   "warn LDAP on a replicates from ldap://a:389/, which is not among the other masters",
 			remedy: "\n# su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -d -o 102'",
 		},
 		"with a replica": {
@@ -200,7 +201,7 @@ func TestJudgeAgreements(t *testing.T) {
 		},
 		"two missing": {
 			config: replicationConfig{MultiMaster: true},
-			want:   "fail LDAP on a does not replicate from b, c",
+			want:   "fail LDAP on a does not replicate from b and c",
 			remedy: "-r 100 -m ldap://b:389/' &&\nsu - zextras -c '/opt/zextras/libexec/zmldapenable-mmr -r 101 -m ldap://c:389/",
 		},
 		"twice": {
@@ -213,12 +214,12 @@ func TestJudgeAgreements(t *testing.T) {
 				Agreements:  append(agreementsTo("b", "c"), syncAgreement{RID: "7'; reboot", Provider: "ldap://x"}),
 				MultiMaster: true,
 			},
-			want:   "warn a replicates from",
+			want:   "warn LDAP on a replicates from",
 			remedy: "zmldapmmrtool -q'",
 		},
 		"read only": {
 			config: replicationConfig{Agreements: agreementsTo("b", "c")},
-			want:   "fail LDAP on a does not accept changes, because olcMirrorMode is not set",
+			want:   "fail LDAP on a is rejecting changes because olcMirrorMode is not set",
 			remedy: "olcMirrorMode: TRUE\n",
 		},
 	}

@@ -101,7 +101,7 @@ func TestSeparateDirectories(t *testing.T) {
 		},
 		"one of three masters": {
 			[]*serverState{usedMaster("a", "1", "b", "c"), rebuiltServer("b"), usedMaster("c", "3", "a", "b")},
-			unused + ", c", "-s 5 -r 100 -m ldap://a:389/' &&\nsu - zextras -c '/opt/zextras/libexec/zmldapenable-mmr -r 101 -m ldap://c:389/'",
+			unused + " and c", "-s 5 -r 100 -m ldap://a:389/' &&\nsu - zextras -c '/opt/zextras/libexec/zmldapenable-mmr -r 101 -m ldap://c:389/'",
 		},
 		"a replica with an agreement": {
 			[]*serverState{soleMaster, rebuiltServer("b", asReplica, func(s *serverState) { addAgreement(s, "a") })},
@@ -141,13 +141,13 @@ func TestSeparateDirectories(t *testing.T) {
 		},
 		"observed by 0.4.0": {
 			[]*serverState{usedMaster("a", "1", "b"), rebuiltServer("b", withoutDirectoryID)},
-			"b has none of the changes of a, so it cannot replace that master", "",
+			"b has none of the changes from a, so it cannot replace that master", "",
 		},
 		"emptied, but not joined": {
 			[]*serverState{usedMaster("a", "1", "b"), rebuiltServer("b", withoutDirectoryID, func(s *serverState) {
 				s.First.CSNs, s.Last.CSNs, s.Last.Entries, s.StoresRootEntry = nil, nil, new(int64(0)), new(false)
 			})},
-			"b has none of the changes of a, so it cannot replace that master", "-s 4 -r 100 -m ldap://a:389/'",
+			"b has none of the changes from a, so it cannot replace that master", "-s 4 -r 100 -m ldap://a:389/'",
 		},
 	}
 

@@ -42,23 +42,23 @@ func TestEntries(t *testing.T) {
 		},
 		"one is lost": {
 			members: []*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 8, &yes)},
-			want:    "fail LDAP on b has ",
+			want:    "fail LDAP has 7 entries on b but 8",
 		},
 		"behind the root": {
 			members: []*serverState{serverWithEntries("a", 9, &no), serverWithEntries("b", 9, &yes)},
-			want:    "fail LDAP on b has ",
+			want:    "fail LDAP has 8 entries on b but 9",
 		},
 		"nobody knows": {
 			members: []*serverState{serverWithEntries("a", 9, nil), serverWithEntries("b", 8, nil)},
-			want:    "unknown the entry counts cannot be compared, because the count on a, b",
+			want:    "unknown the LDAP entry counts cannot be compared because a and b",
 		},
 		"equal, perhaps": {
 			members: []*serverState{serverWithEntries("a", 9, &yes), serverWithEntries("b", 9, nil)},
-			want:    "unknown the entry counts cannot be compared, because the count on b",
+			want:    "unknown the LDAP entry counts cannot be compared because b",
 		},
 		"two are lost": {
 			members: []*serverState{serverWithEntries("a", 10, nil), serverWithEntries("b", 8, nil)},
-			want:    "fail LDAP on b has ",
+			want:    "fail LDAP has 8 entries on b but 10",
 		},
 		"a placeholder": {
 			members: []*serverState{
@@ -144,19 +144,19 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(90, "001"), csnAt(50, "002")},
 				[]string{csnAt(98, "001"), csnAt(50, "002")}),
-			want: "pass b is receiving changes, and is about 5s behind",
+			want: "pass LDAP on b is receiving changes and is about 5s behind",
 		},
 		"by much": {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(30, "001"), csnAt(50, "002")},
 				[]string{csnAt(40, "001"), csnAt(50, "002")}),
-			want: "warn LDAP on b is receiving changes, but is 63 seconds behind",
+			want: "warn LDAP on b is receiving changes but is 63 seconds behind",
 		},
 		"by far too much": {
 			ahead: ahead(3600),
 			behind: moving("b", []string{csnAt(30, "001"), csnAt(50, "002")},
 				[]string{csnAt(40, "001"), csnAt(50, "002")}),
-			want: "fail LDAP on b is receiving changes, but is 59 minutes behind",
+			want: "fail LDAP on b is receiving changes but is 59 minutes behind",
 		},
 		"standing still": {
 			ahead: ahead(103),
@@ -174,7 +174,7 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 			ahead: ahead(103),
 			behind: moving("b", []string{csnAt(90, "001"), csnAt(50, "002")},
 				[]string{csnAt(100, "001"), csnAt(50, "002")}),
-			want: "pass b has received the latest change",
+			want: "pass b has the latest changes",
 		},
 	}
 
@@ -203,7 +203,7 @@ func TestLaggingServerIsJudgedByProgress(t *testing.T) {
 
 	state := stateWithInventory(t, ahead(103), fetching)
 	require.Contains(t, state.judgeCSN(state.Members[1], state.newestCSNsAtFirstRead()).Message.String(),
-		"b is receiving changes, and is about 5s behind")
+		"b is receiving changes and is about 5s behind")
 
 	fetching.Last.CSNs = nil
 	state = stateWithInventory(t, ahead(103), fetching)
@@ -259,7 +259,7 @@ func TestReadOnly(t *testing.T) {
 		"writable " + secondMaster:     checks.Fail,
 		"tolerance " + directoryTarget: checks.Fail,
 	}, problemStatuses(findings), checkstest.RenderFindings(findings))
-	require.Contains(t, renderFindingsOf(findings, failureToleranceCheck)[0], "only one LDAP master accepts changes")
+	require.Contains(t, renderFindingsOf(findings, failureToleranceCheck)[0], "only one LDAP master is writable")
 	require.Contains(t, checkstest.RenderFindings(findings),
 		"dn: olcdatabase={3}mdb,cn=config\n    changetype: modify\n    delete: olcReadOnly")
 	require.NotContains(t, checkstest.RenderFindings(findings), "slapmodify")
@@ -323,7 +323,7 @@ func TestFull(t *testing.T) {
 	_, findings := env.observeAndJudge(t, generousTimeout)
 	require.Equal(t, checks.Fail, problemStatuses(findings)["space "+firstMaster], checkstest.RenderFindings(findings))
 	require.Contains(t, renderFindingsOf(findings, databaseSpaceCheck)[0],
-		"cn=accesslog on "+firstMaster+" is full, so changes made on that server do not reach the other servers")
+		"cn=accesslog on "+firstMaster+" is full, so changes made there are not reaching the other servers")
 
 	for _, finding := range findings {
 		if finding.Check == csnCheck && finding.Target == secondMaster {
@@ -421,15 +421,15 @@ func TestUnsyncedServerIsNoSpare(t *testing.T) {
 		},
 		"a stranger": {
 			members: []*serverState{from(upServer("a", false), "b"), from(upServer("b", false))},
-			want:    "fail only one LDAP server can be used",
+			want:    "fail only one LDAP server is usable",
 		},
 		"of another platform": {
 			members: []*serverState{from(upServer("a", false), "b"), from(upServer("b", false), "old")},
-			want:    "fail only one LDAP server can be used",
+			want:    "fail only one LDAP server is usable",
 		},
 		"an empty one": {
 			members: []*serverState{from(upServer("a", false), "b"), empty},
-			want:    "fail only one LDAP server can be used",
+			want:    "fail only one LDAP server is usable",
 		},
 		"the only master": {
 			members: []*serverState{from(upServer("a", false)), from(upServer("b", true), "a")},
@@ -437,7 +437,7 @@ func TestUnsyncedServerIsNoSpare(t *testing.T) {
 		},
 		"a replica of nobody": {
 			members: []*serverState{from(upServer("a", false)), from(upServer("b", true))},
-			want:    "fail only one LDAP server can be used",
+			want:    "fail only one LDAP server is usable",
 		},
 	}
 

@@ -63,7 +63,7 @@ func (c clusterState) judgeWholeCluster() []checks.Finding {
 	if len(c.responding) == 0 {
 		blocked := []*checks.Check{controllerCheck, quorumCheck, partitionsCheck, replicationFactorCheck, transactionLogCheck}
 		return xslices.Map(blocked, func(check *checks.Check) checks.Finding {
-			finding := check.Unknown(c, clusterTarget, "no broker responds")
+			finding := check.Unknown(c, clusterTarget, "no Kafka broker is responding")
 			return cluster.CausedByMembers(finding, brokersCheck, c.Members)
 		})
 	}
@@ -90,15 +90,16 @@ func (c clusterState) unknownWithHiddenTopics(check *checks.Check) checks.Findin
 
 	if hidden > 0 {
 		return check.Unknown(c, clusterTarget,
-			"the brokers list %s, but at least %d more are not visible to this client", checks.CountOf(len(c.partitions), "partition"), hidden)
+			"Kafka lists %s, but at least %d more are hidden from this client",
+			checks.CountOf(len(c.partitions), "partition"), hidden)
 	}
 	return check.Unknown(c, clusterTarget,
-		"the brokers list %s, but others may not be visible to this client", checks.CountOf(len(c.partitions), "partition"))
+		"Kafka lists %s, but some may be hidden from this client", checks.CountOf(len(c.partitions), "partition"))
 }
 
 // unknownWithStaleMetadata returns the finding for a check that cannot pass because the brokers have no controller.
 func (c clusterState) unknownWithStaleMetadata(check *checks.Check) checks.Finding {
-	return check.Unknown(c, clusterTarget, "no controller responds, so the brokers' metadata may be out of date").
+	return check.Unknown(c, clusterTarget, "no Kafka controller is responding, so the brokers' metadata may be out of date").
 		CausedBy(quorumCheck.Ref(clusterTarget), controllerCheck.Ref(clusterTarget))
 }
 
@@ -113,5 +114,8 @@ func (c clusterState) asOutageIfCertain(finding checks.Finding) checks.Finding {
 
 // formatBrokerCount returns a text such as "2 of 3 brokers".
 func (c clusterState) formatBrokerCount(n int) checks.Text {
+	if n == 1 && len(c.Members) == 1 {
+		return checks.Textf("the only broker")
+	}
 	return checks.Textf("%d of %s", n, checks.CountOf(len(c.Members), "broker"))
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
@@ -83,7 +84,7 @@ func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint)
 // sync proves that the address works.
 func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint brokerEndpoint) checks.Finding {
 	node := broker.Node()
-	resolved := strings.Join(broker.ResolvedAddresses, ", ")
+	resolved := english.List(broker.ResolvedAddresses)
 	addressIsGuess := c.scope.Node(node).HasGuessedAddress()
 
 	if endpoint.matchesNodeAndPort(node) {
@@ -97,7 +98,7 @@ func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint broker
 				node, resolved, broker.Target.Address)
 		}
 		return advertisedAddressCheck.Fail(broker, node,
-			"this node resolves %s to %s, but the broker is at %s", node, resolved, broker.Target.Address).
+			"this node resolves %s to %s, but the Kafka broker is at %s", node, resolved, broker.Target.Address).
 			CausedBy(checks.AddressRefs(node)...)
 	}
 

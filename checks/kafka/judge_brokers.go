@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 )
@@ -27,7 +28,8 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	case !broker.hasResponded():
 		return brokersCheck.UnknownFromProbe(broker, node)
 	case broker.ID < 0:
-		return brokersCheck.Unknown(broker, node, "the Kafka broker on %s responds, but its ID is unknown because %s", node, broker.ConfigError)
+		return brokersCheck.Unknown(broker, node,
+			"the Kafka broker on %s responded, but its ID is unknown because %s", node, broker.ConfigError)
 	case c.isInOtherCluster(broker):
 		return c.judgeBrokerOfOtherCluster(broker)
 	}
@@ -35,7 +37,7 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	id := strconv.Itoa(int(broker.ID))
 	wantID := broker.Target.Ask.ID
 	if wantID != "" && id != wantID {
-		return brokersCheck.Fail(broker, node, "the Kafka broker on %s has ID %s, but ID %s is expected", node, id, wantID).
+		return brokersCheck.Fail(broker, node, "the Kafka broker on %s has ID %s instead of %s", node, id, wantID).
 			Got("%s", id).
 			Want("%s (%s)", wantID, c.expectedIDSource()).
 			WithRemedy(checks.Fixf("Check the broker's ID, which must be %s according to %s.", wantID, c.expectedIDSource()).
@@ -57,13 +59,14 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	}
 
 	if c.isAlive(broker) == cluster.No {
-		finding := brokersCheck.Fail(broker, node, "the Kafka broker on %s responds, but the other brokers do not list it as alive", node).
+		finding := brokersCheck.Fail(broker, node,
+			"the Kafka broker on %s is responding, but the other brokers do not list it as alive", node).
 			Got("not listed by the others").
 			Want("listed by every broker").
 			WithRemedy(c.controllerConnectivityRemedy([]brokerState{broker}))
 		return c.markCutOffFromController(finding, node)
 	}
-	return brokersCheck.Pass(broker, node, "the Kafka broker on %s responds with ID %s", node, id)
+	return brokersCheck.Pass(broker, node, "the Kafka broker on %s is responding and has ID %s", node, id)
 }
 
 // judgeDownBroker returns the failure for a broker that returned no metadata.
@@ -111,7 +114,7 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 	node := broker.Node()
 	clusterID := c.responding[0].ClusterID
 	finding := brokersCheck.Fail(broker, node, "the Kafka broker on %s belongs to a different cluster than %s",
-		node, strings.Join(cluster.NodeNames(c.responding), ", ")).
+		node, english.List(cluster.NodeNames(c.responding))).
 		Got("cluster %s", broker.ClusterID).
 		Want("cluster %s", clusterID)
 
@@ -167,12 +170,13 @@ func (c clusterState) judgeUnexpectedBrokers() []checks.Finding {
 	slices.Sort(unexpected)
 
 	if c.scope.Topology.Inventory == nil {
-		return []checks.Finding{brokersCheck.Warn(c, clusterTarget, "the cluster contains brokers that were not found by discovery").
+		return []checks.Finding{brokersCheck.Warn(c, clusterTarget,
+			"the Kafka cluster has brokers that were not found by discovery").
 			Got("%s", strings.Join(unexpected, ", ")).
 			WithRemedy(checks.Fixf("Run the check again, because a broker may have just joined."))}
 	}
 
-	warning := brokersCheck.Warn(c, clusterTarget, "the cluster contains brokers that are not in the inventory").
+	warning := brokersCheck.Warn(c, clusterTarget, "the Kafka cluster has brokers that are not in the inventory").
 		Got("%s", strings.Join(unexpected, ", ")).
 		Want("only the hosts in the [kafka] group").
 		WithRemedy(checks.Fixf("Add these brokers to the [kafka] group in the inventory, or stop them."))

@@ -17,7 +17,7 @@ import (
 // partitionProblemFormats holds, for each kind of partition problem, the format string of the message that states how
 // many partitions have it.
 var partitionProblemFormats = []string{
-	partitionUnderReplicated: "%s replicas out of sync",
+	partitionUnderReplicated: "%s out-of-sync replicas",
 	partitionUnwritable:      "%s too few in-sync replicas to accept writes",
 	partitionLeaderless:      "%s no leader",
 }
@@ -34,11 +34,12 @@ func (c clusterState) judgePartitions() checks.Finding {
 		return addOfflineLogDirs(c.reportUnhealthyPartitions(unhealthy), withOfflineDirs)
 	case len(withOfflineDirs) > 0:
 		finding := partitionsCheck.Fail(c, clusterTarget,
-			"Kafka log directories are offline on %s", strings.Join(cluster.NodeNames(withOfflineDirs), ", "))
+			"Kafka log directories are offline on %s", english.List(cluster.NodeNames(withOfflineDirs)))
 		return addOfflineLogDirs(finding, withOfflineDirs)
 	case len(maybeMoving) > 0:
 		return partitionsCheck.Warn(c, clusterTarget,
-			"an extra replica is out of sync in %s, probably because of a reassignment", checks.CountOf(len(maybeMoving), "partition")).
+			"an extra Kafka replica is out of sync in %s, probably because of a reassignment",
+			checks.CountOf(len(maybeMoving), "partition")).
 			Got("%s", formatTopicCounts(maybeMoving)).
 			WithRemedy(checks.Fixf("On a broker, check whether a reassignment is in progress.").Inspect("%s", listReassignmentsCommand))
 	case !c.listsAllTopics():
@@ -46,25 +47,28 @@ func (c clusterState) judgePartitions() checks.Finding {
 	case c.hasStaleMetadata():
 		return c.unknownWithStaleMetadata(partitionsCheck)
 	case len(c.partitions) == 0:
-		return partitionsCheck.Pass(c, clusterTarget, "there are no partitions yet")
+		return partitionsCheck.Pass(c, clusterTarget, "Kafka has no partitions yet")
 	case len(moving) > 0:
 		return partitionsCheck.Pass(c, clusterTarget,
-			"every partition has a leader, and all existing replicas are in sync (%s being moved)", checks.CountOf(len(moving), "partition")).
+			"every Kafka partition has a leader, and all existing replicas are in sync (%s being moved)",
+			checks.CountOf(len(moving), "partition")).
 			Got("%s", formatTopicCounts(moving))
 	}
 	return partitionsCheck.Pass(c, clusterTarget,
-		"every partition has a leader, and all replicas are in sync (%s checked)", checks.CountOf(len(c.partitions), "partition"))
+		"every Kafka partition has a leader, and all replicas are in sync (%s checked)",
+		checks.CountOf(len(c.partitions), "partition"))
 }
 
-// partitionsHave returns the start of a clause about n partitions, such as "2 of 18 partitions have".
+// partitionsHave returns the start of a clause about n partitions, such as "2 of 18 Kafka partitions have".
 func (c clusterState) partitionsHave(n int) checks.Amount {
 	if len(c.partitions) == 1 {
-		return "the only partition has"
+		return "Kafka's only partition has"
 	}
-	return checks.Amount(fmt.Sprintf("%d of %d partitions %s", n, len(c.partitions), english.ByCount(n, "has", "have")))
+	return checks.Amount(fmt.Sprintf("%d of %d Kafka partitions %s", n, len(c.partitions), english.ByCount(n, "has", "have")))
 }
 
-// reportUnhealthyPartitions returns the failure that counts the partitions in each unhealthy condition, worst first.
+// reportUnhealthyPartitions returns the failure that counts the partitions in the worst condition.
+// Its evidence counts those in the other unhealthy conditions.
 func (c clusterState) reportUnhealthyPartitions(unhealthy []partitionState) checks.Finding {
 	var problems []checks.Text
 	for health := partitionLeaderless; health > partitionHealthy; health-- {
@@ -73,10 +77,12 @@ func (c clusterState) reportUnhealthyPartitions(unhealthy []partitionState) chec
 			problems = append(problems, checks.Textf(partitionProblemFormats[health], c.partitionsHave(len(affected))))
 		}
 	}
-	finding := partitionsCheck.Fail(c, clusterTarget,
-		"in Kafka, %s", checks.JoinTexts(problems, "; ")).
+	finding := partitionsCheck.Fail(c, clusterTarget, "%s", problems[0]).
 		Got("%s", formatTopicCounts(unhealthy)).
 		Want("every replica in sync")
+	if len(problems) > 1 {
+		finding = finding.WithEvidence("also", "%s", checks.TextLines(problems[1:]))
+	}
 
 	// An unwritable transaction log does not count as an outage here, because the check kafka.transactions reports it.
 	isOutage := slices.ContainsFunc(unhealthy, func(p partitionState) bool {
@@ -224,7 +230,7 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		}
 
 		return replicationFactorCheck.Fail(c, clusterTarget,
-			"in Kafka, %s only one copy, but two are expected", c.partitionsHave(len(unreplicated))).
+			"%s just one replica instead of two", c.partitionsHave(len(unreplicated))).
 			Got("%s", formatTopicCounts(unreplicated)).
 			Want("%d copies", carbonioReplicationFactor).
 			WithRemedy(remedy)
@@ -236,7 +242,7 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 			if err != nil || factor >= carbonioReplicationFactor {
 				continue
 			}
-			return replicationFactorCheck.Warn(c, clusterTarget, "new topics will have only one copy").
+			return replicationFactorCheck.Warn(c, clusterTarget, "new Kafka topics will have only one replica").
 				Got("%s=%d on %s", key, factor, broker.Node()).
 				Want("%s=%d", key, carbonioReplicationFactor).
 				WithRemedy(raiseDefaultReplicationRemedy(broker.Node(), key))
@@ -247,7 +253,8 @@ func (c clusterState) judgeReplicationFactor() checks.Finding {
 		return c.unknownWithHiddenTopics(replicationFactorCheck)
 	}
 	return replicationFactorCheck.Pass(c, clusterTarget,
-		"every partition has at least %d copies (%s checked)", carbonioReplicationFactor, checks.CountOf(len(c.partitions), "partition"))
+		"every Kafka partition has at least %d replicas (%s checked)",
+		carbonioReplicationFactor, checks.CountOf(len(c.partitions), "partition"))
 }
 
 // judgeTransactionLog checks that every partition of the transaction log can be written.
@@ -257,7 +264,7 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 		if !c.listsAllTopics() {
 			return c.unknownWithHiddenTopics(transactionLogCheck)
 		}
-		return transactionLogCheck.Pass(c, clusterTarget, "there have been no transactions yet")
+		return transactionLogCheck.Pass(c, clusterTarget, "there have been no Kafka transactions yet")
 	}
 
 	minISR := logPartitions[0].minISR
@@ -269,7 +276,8 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 	unwritable := xslices.Filter(logPartitions, func(p partitionState) bool { return p.health() >= partitionUnwritable })
 	if len(unwritable) > 0 {
 		finding := transactionLogCheck.Fail(c, clusterTarget,
-			"Kafka transactions cannot be committed in %d of %s of the transaction log", len(unwritable), checks.CountOf(len(logPartitions), "partition")).
+			"Kafka cannot commit transactions on %d of %s",
+			len(unwritable), checks.CountOf(len(logPartitions), "transaction log partition")).
 			Got("fewer than %s in sync", checks.CountOf(minISR, "replica")).
 			Want("%d in sync", minISR)
 		finding = c.addOutOfSyncBrokers(finding, unwritable)
@@ -282,7 +290,7 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 	smallestISR := slices.Min(xslices.Map(logPartitions, func(p partitionState) int { return len(p.liveISR) }))
 	if smallestISR == minISR {
 		return transactionLogCheck.Pass(c, clusterTarget,
-			"transactions work now, but some cannot be committed if one broker fails (%d of %d replicas must be in sync)",
+			"Kafka transactions are working, but some will fail if a broker goes down (%d of %d replicas must be in sync)",
 			minISR, len(logPartitions[0].replicaNodes))
 	}
 	return transactionLogCheck.Pass(c, clusterTarget,

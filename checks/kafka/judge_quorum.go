@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -40,7 +41,7 @@ func (c clusterState) judgeController() checks.Finding {
 
 	if modes, modeLines := collectValuesByBroker(c.responding, brokerState.electionMode); len(modes) > 1 {
 		remedy := checks.Fixf("Check whether each broker is configured for KRaft or for ZooKeeper.")
-		return controllerCheck.Fail(c, clusterTarget, "some Kafka brokers run with KRaft and some with ZooKeeper").
+		return controllerCheck.Fail(c, clusterTarget, "some Kafka brokers use KRaft while others use ZooKeeper").
 			Got("%s", strings.Join(modeLines, "; ")).
 			Want("the same mode on every broker").
 			WithRemedy(cluster.RunOnMembers(remedy, c.responding, showPropertiesCommand("process.roles|zookeeper.connect")).AsReadOnly())
@@ -64,7 +65,7 @@ func (c clusterState) judgeController() checks.Finding {
 	case len(controllers) > 1:
 		return withReports(controllerCheck.Fail(c, clusterTarget, "the Kafka brokers report %d different controllers", len(controllers)))
 	case len(controllers) == 0:
-		finding := controllerCheck.Unknown(c, clusterTarget, "no broker reports a controller").
+		finding := controllerCheck.Unknown(c, clusterTarget, "no Kafka broker reports a controller").
 			CausedBy(quorumCheck.Ref(clusterTarget))
 		return cluster.CausedByMembers(finding, brokersCheck, c.lost)
 	case !c.knowsAllBrokers():
@@ -77,12 +78,13 @@ func (c clusterState) judgeController() checks.Finding {
 		return c.isAlive(b) != cluster.No && !b.ControllerUnreachable && c.reportedController(b) == ""
 	})
 	if len(unchecked) > 0 {
-		finding := controllerCheck.Unknown(c, clusterTarget, "%s reported %s as the controller, but %s could not be queried",
-			c.formatBrokerCount(len(reports)), controllers[0], strings.Join(cluster.NodeNames(unchecked), ", "))
+		finding := controllerCheck.Unknown(c, clusterTarget,
+			"%s reported %s as the Kafka controller, but %s could not be queried",
+			c.formatBrokerCount(len(reports)), controllers[0], english.List(cluster.NodeNames(unchecked)))
 		return cluster.CausedByMembers(finding, brokersCheck, unchecked)
 	}
 	return controllerCheck.Pass(c, clusterTarget,
-		"%s reported the same cluster, with %s as the controller", c.formatBrokerCount(len(reports)), controllers[0]).
+		"%s is the Kafka controller, according to %s", controllers[0], c.formatBrokerCount(len(reports))).
 		WithEvidence("cluster", "%s", c.responding[0].ClusterID)
 }
 
@@ -95,12 +97,12 @@ func (c clusterState) judgeQuorum() checks.Finding {
 		return c.judgeQuorumWithoutKRaft()
 	case c.isElecting():
 		finding := quorumCheck.Unknown(c, clusterTarget,
-			"no controller responds yet, but %s are running, which is enough to elect one",
+			"no Kafka controller is responding yet, but %s are running, which is enough to elect one",
 			c.formatBrokerCount(len(c.responding)))
 		return cluster.CausedByMembers(finding, brokersCheck, c.lost)
 	case c.quorum == nil && c.controllerUnreachable && c.knowsAllBrokers():
 		finding := quorumCheck.Fail(c, clusterTarget,
-			"Kafka's KRaft quorum is lost, so the brokers cannot reach a controller or change metadata").
+			"Kafka has lost its KRaft quorum, so the brokers cannot reach a controller or change metadata").
 			Got("%s responded, and none can reach a controller", c.formatBrokerCount(len(c.responding))).
 			Want("a majority of controllers").
 			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
@@ -150,7 +152,7 @@ func (c clusterState) hasExpectedVoters() bool {
 func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 	if modes, _ := collectValuesByBroker(c.responding, brokerState.electionMode); len(modes) == 0 {
 		return quorumCheck.Unknown(c, clusterTarget,
-			"could not check whether the brokers run with KRaft because %s", c.responding[0].ConfigError)
+			"could not check whether the brokers use KRaft because %s", c.responding[0].ConfigError)
 	}
 	if c.scope.Release.Before(platform.Release25_9) {
 		return quorumCheck.Skip(c, clusterTarget, "Kafka uses ZooKeeper instead of KRaft, which is normal before Carbonio 25.9")
@@ -159,7 +161,7 @@ func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 	remedy := checks.Fixf(
 		"Plan the migration to KRaft with Zextras, because Carbonio's installer creates a new cluster instead of migrating the existing one. Keep ZooKeeper running until the migration is complete.")
 	return quorumCheck.Warn(c, clusterTarget,
-		"Kafka still uses ZooKeeper, but Carbonio %s installs it with KRaft", c.scope.Release).
+		"Kafka still uses ZooKeeper, but Carbonio %s normally uses KRaft", c.scope.Release).
 		Got("ZooKeeper").
 		Want("KRaft, since 25.9").
 		WithRemedy(remedy)
@@ -205,7 +207,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 		return c.unknownWithoutInventory(quorumCheck)
 	}
 	return quorumCheck.Pass(c, clusterTarget,
-		"%s is the quorum leader in epoch %d, and every voter is in sync (%s checked)",
+		"%s is the KRaft leader in epoch %d, and every voter is in sync (%s checked)",
 		leader, quorum.Epoch, checks.CountOf(len(quorum.Voters), "voter"))
 }
 

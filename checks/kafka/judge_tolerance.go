@@ -219,7 +219,7 @@ func describeTolerance(service checks.Cluster) checks.Text {
 
 	switch {
 	case quorumTolerance < 0:
-		return checks.Textf("stopped working because too few brokers are available")
+		return checks.Textf("can no longer operate because too few brokers are left")
 	case bestCase < 0:
 		return checks.Textf("can no longer write to some partitions")
 	case quorumTolerance == 0:

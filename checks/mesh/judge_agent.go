@@ -31,11 +31,11 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node)).
 			WithRemedy(checks.Fixf("Restart the Consul agent, because it is hanging.").RunHere(restartAgentCommand + "\n" + agentLogCommand))
 		finding.Units = []string{agentUnit}
-		return finding, "the Consul agent does not respond"
+		return finding, "the Consul agent is not responding"
 
 	case s.Contact != peer.Contact{}:
 		finding = agentCheck.Fail(s, node,
-			"the Consul agent is not running (nothing listens on %s)", agentAddress).
+			"the Consul agent is not running (nothing is listening on %s)", agentAddress).
 			Got("connection refused").
 			Want("a response").
 			CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node), checks.UnitRef(agentUnit, node))
@@ -47,11 +47,11 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 
 	case isRateLimited:
 		finding = agentCheck.Fail(s, node,
-			"the Consul agent rejects requests, because it has reached its connection limit or rate limit").
+			"the Consul agent is rejecting requests because it has reached its connection or rate limit").
 			Got("%s", rateLimitErr).
 			Want("a response").
 			WithRemedy(diagnoseRateLimitRemedy)
-		return finding, "the Consul agent rejects requests"
+		return finding, "the Consul agent is rejecting requests"
 
 	case !s.looksLikeConsul():
 		finding = agentCheck.Unknown(s, node,
@@ -65,7 +65,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 	case s.AgentTokenUnknown:
 		return s.judgeUnknownAgentToken(), ""
 	}
-	return agentCheck.Pass(s, node, "the Consul agent responds"), ""
+	return agentCheck.Pass(s, node, "the Consul agent is responding"), ""
 }
 
 // looksLikeConsul reports whether any reply is one that only Consul gives. An HTTP error or a redirect proves
@@ -134,7 +134,7 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 	case s.seesOnlyItself() && len(s.Members.Value) <= 1:
 		finding = agentCheck.Fail(s, s.Vantage, "the Consul agent has not joined the cluster")
 	case s.hasFailingRPCs():
-		finding = agentCheck.Fail(s, s.Vantage, "the Consul agent is running, but its requests to the Consul servers fail")
+		finding = agentCheck.Fail(s, s.Vantage, "the Consul agent is running, but its requests to the servers are failing")
 	case s.reachesNoServer():
 		finding = agentCheck.Fail(s, s.Vantage, "the Consul agent cannot reach any Consul server")
 	default:
@@ -189,7 +189,7 @@ func (s meshState) judgeNodeIDConflict() checks.Finding {
 			Then(backUpBeforeSetupAdvice)
 	}
 
-	return agentCheck.Fail(s, s.Vantage, "the Consul agent cannot join the cluster, because it has the same node ID as %s",
+	return agentCheck.Fail(s, s.Vantage, "the Consul agent cannot join the cluster because it has the same node ID as %s",
 		s.nodeOfMember(s.nodeIDConflict.Member)).
 		Got("conflicting node ID").
 		Want("a unique node ID").
@@ -212,7 +212,7 @@ func (s meshState) judgeUnknownAgentToken() checks.Finding {
 consul acl set-agent-token default "${token:?}"`, policy)
 
 	return agentCheck.Fail(s, s.Vantage,
-		"Consul does not recognize this agent's default token, so requests that use this token are rejected").
+		"Consul does not recognize this agent's default token, so requests that use it are rejected").
 		Got("ACL not found").
 		Want("a token with the policy %s", policy).
 		WithRemedy(remedy)

@@ -27,7 +27,7 @@ func (s meshState) judgeAutopilot() checks.Finding {
 
 	case len(s.unhealthy) > 0:
 		finding = autopilotCheck.Fail(s, wholeMeshTargetName,
-			"Consul's autopilot reports %s as unhealthy", joinServerNames(s.unhealthy)).
+			"Consul's autopilot reports %s as unhealthy", listServerNames(s.unhealthy)).
 			WithRemedy(s.unhealthyServersRemedy())
 		finding = cluster.CausedByMembers(finding, membersCheck, s.unhealthy)
 		for _, server := range s.unhealthy {
@@ -39,17 +39,17 @@ func (s meshState) judgeAutopilot() checks.Finding {
 
 	case len(health.Servers) == 1 && len(s.servers) <= 1:
 		return autopilotCheck.Pass(s, wholeMeshTargetName,
-			"Consul is healthy, but it has only one server, so there is no redundancy").
+			"Consul is healthy but has only one server, so there is no redundancy").
 			Got("%s", got)
 
 	case len(s.awaitingVote) > 0 && health.Healthy:
 		finding = autopilotCheck.Warn(s, wholeMeshTargetName,
-			"Consul has %s, but there is no redundancy until %s becomes a voting member", serverCount, joinServerNames(s.awaitingVote)).
+			"Consul has %s, but there is no redundancy until %s can vote", serverCount, listServerNames(s.awaitingVote)).
 			WithRemedy(s.awaitVoteRemedy())
 
 	case !health.Healthy || health.FailureTolerance < 1:
 		finding = autopilotCheck.Fail(s, wholeMeshTargetName,
-			"Consul has %s and no redundancy", serverCount).
+			"Consul has no redundancy with %s", serverCount).
 			WithRemedy(s.listPeersRemedy())
 		finding = cluster.CausedByMembers(finding, membersCheck, s.classifyVotersByHealth().No).
 			CausedBy(raftPeersCheck.Ref(wholeMeshTargetName))
@@ -96,7 +96,7 @@ func (s meshState) unhealthyServersRemedy() checks.Remedy {
 // judgeAdminToken returns a finding on whether the administration token was found and Consul accepted it for reading
 // the autopilot report.
 func (s meshState) judgeAdminToken() checks.Finding {
-	const consequence = "the health of the Consul servers is not checked"
+	const consequence = "server health was not checked"
 	source := s.Token.From
 	requestErr := s.Autopilot.Err
 
@@ -107,7 +107,7 @@ func (s meshState) judgeAdminToken() checks.Finding {
 	case s.Token.Err != checks.ProbeError{}:
 		return adminTokenCheck.Unknown(s, s.Vantage, "no Consul token is available because %s, so %s", s.Token.Err, consequence)
 	case requestErr.Code == codeForbidden:
-		return adminTokenCheck.Fail(s, s.Vantage, "Consul rejects the token from %s, so %s", source, consequence).
+		return adminTokenCheck.Fail(s, s.Vantage, "Consul rejected the token from %s, so %s", source, consequence).
 			Got("%s", requestErr).
 			Want("a valid token with the permission operator:read")
 	case s.Autopilot.Value != nil:

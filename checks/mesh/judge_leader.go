@@ -5,12 +5,12 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -53,8 +53,8 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 		remedy := checks.Fixf("Find out why the two Consul clusters have not joined each other.").
 			InspectHere("consul members\n" + inspectAgentCommand)
 		return leaderCheck.Fail(s, wholeMeshTargetName,
-			"Consul has split into two clusters, and this node is not in the same one as %s",
-			strings.Join(otherMesh, ", ")).
+			"Consul has split into two clusters, with this node in one and %s in the other",
+			english.List(otherMesh)).
 			Got("%s", leaders).
 			Want("one leader").
 			WithRemedy(remedy)
@@ -71,7 +71,7 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 	if s.summary.someNodeSeesLeader {
 		remedy := checks.Fixf("Find out why this node cannot reach the leader on ports 8300 and 8301.").
 			InspectHere(inspectAgentCommand)
-		return leaderCheck.Fail(s, wholeMeshTargetName, "this node reports no Consul leader, but other nodes report one").
+		return leaderCheck.Fail(s, wholeMeshTargetName, "this node does not see a Consul leader, but other nodes do").
 			Got("%s", reply).
 			Want("the address of a leader").
 			WithRemedy(remedy).
@@ -105,7 +105,7 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 		remedy := checks.Fixf("Find out why the leader does not respond on ports 8300 and 8301.").
 			InspectOn(serverName(leader).host(), inspectAgentCommand)
 		finding = leaderCheck.Fail(s, wholeMeshTargetName,
-			"%s is the Consul leader, but requests do not reach it", leader).
+			"%s is the Consul leader, but requests are not reaching it", leader).
 			Want("a response from the leader").
 			WithRemedy(remedy)
 	}

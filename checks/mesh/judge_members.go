@@ -51,7 +51,7 @@ func (s meshState) judgeMembers(witnesses []meshState) []checks.Finding {
 // judgeStaleMember returns the warning for a failed member whose node has rejoined under another name.
 func (s meshState) judgeStaleMember(member gossipMember) checks.Finding {
 	return membersCheck.Warn(s, member.Name,
-		"the Consul member %s is stale, because its node has rejoined under another name", member.Name).
+		"the Consul member %s is stale because its node has rejoined under another name", member.Name).
 		Got("%s", formatMemberStatus(member.Status)).
 		Want("%s", formatMemberStatus(memberStatusLeft)).
 		WithRemedy(s.removeStaleMemberRemedy(member))
@@ -67,7 +67,7 @@ func (s meshState) judgeMemberOutsideInventory(member gossipMember) checks.Findi
 	}
 
 	return membersCheck.Warn(s, member.Name,
-		`%s has the status "%s" in Consul, but is not in the inventory`, member.Name, formatMemberStatus(member.Status)).
+		`%s is marked as "%s" in Consul but is not in the inventory`, member.Name, formatMemberStatus(member.Status)).
 		Got("%s %s", member.Name, member.Addr).
 		Want("only nodes from the inventory").
 		WithRemedy(remedy)
@@ -90,7 +90,7 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 
 	switch {
 	case !isAlive && addressProblem != "":
-		finding := membersCheck.Fail(s, name, `%s has the status "%s" in Consul, and uses the address %s, which is %s`,
+		finding := membersCheck.Fail(s, name, `%s is marked as "%s" in Consul and is listed at %s, which is %s`,
 			name, formatMemberStatus(member.Status), member.Addr, addressProblem)
 		return withMemberAddressRemedy(finding, member).
 			CausedBy(unreachableNodeCauses(name)...).
@@ -98,7 +98,7 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 	case !isAlive:
 		return s.judgeDeadMember(name, member, witnesses).CausedBy(unreachableNodeCauses(name)...)
 	case addressIsHarmful:
-		finding := membersCheck.Fail(s, name, "Consul lists %s with the address %s, which is %s", name, member.Addr, addressProblem)
+		finding := membersCheck.Fail(s, name, "Consul lists %s at %s, which is %s", name, member.Addr, addressProblem)
 		return withMemberAddressRemedy(finding, member).CausedBy(checks.HostsSelfRef(name))
 
 	case failures[member.Name] >= minFlappingFailures:
@@ -114,17 +114,18 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 		return s.judgeWrongRole(node, member)
 
 	case s.hasUnexpectedAddress(node, member):
-		finding := membersCheck.Warn(s, name, "Consul lists %s with the address %s, which is %s", name, member.Addr, addressProblem)
+		finding := membersCheck.Warn(s, name, "Consul lists %s at %s, which is %s", name, member.Addr, addressProblem)
 		return withMemberAddressRemedy(finding, member)
 	}
-	return membersCheck.Pass(s, name, "%s is a live member of Consul", name)
+	return membersCheck.Pass(s, name, "%s is an active member of the Consul cluster", name)
 }
 
 // judgeWrongRole returns the failure for a node that runs as a server but should be a client agent, or the reverse.
 func (s meshState) judgeWrongRole(node platform.Node, member gossipMember) checks.Finding {
 	wantRole := formatServerOrAgent(node.Has(platform.ComponentMesh))
 	finding := membersCheck.Fail(s, node.Name,
-		"%s runs as %s, but is listed as %s in %s", node.Name, formatServerOrAgent(member.isServer()), wantRole, s.topologySource()).
+		"%s is running as %s but is listed as %s in %s",
+		node.Name, formatServerOrAgent(member.isServer()), wantRole, s.topologySource()).
 		Got("%s", member.Name).
 		Want("%s", wantRole)
 
@@ -156,7 +157,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 	if isInLDAP && !s.scope.Node(node).Address.IsValid() {
 		causes = append(causes, checks.HostsEntryRef(node))
 	}
-	return markAgentStopped(membersCheck.Fail(s, node, "%s is not a member of Consul", node), node).
+	return markAgentStopped(membersCheck.Fail(s, node, "%s is not in the Consul cluster", node), node).
 		Got("not listed").
 		Want("alive").
 		CausedBy(causes...).
@@ -166,7 +167,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 // judgeDeadMember returns the failure for a node whose Consul member is not alive.
 func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses []meshState) checks.Finding {
 	status := formatMemberStatus(member.Status)
-	finding := membersCheck.Fail(s, node, `%s has the status "%s" in Consul`, node, status).Got("%s", status).Want("alive")
+	finding := membersCheck.Fail(s, node, `%s is marked as "%s" in Consul`, node, status).Got("%s", status).Want("alive")
 
 	dissenters := xslices.Filter(witnesses, func(other meshState) bool {
 		return other.Vantage != node && other.preferredMemberOfNode(node).Status == memberStatusAlive
@@ -237,7 +238,7 @@ func (s meshState) describeWrongAddress(node platform.Node, member gossipMember)
 		return problem
 	}
 	if s.hasUnexpectedAddress(node, member) {
-		return "not the node's address " + node.Address.String()
+		return "not the node's address (" + node.Address.String() + ")"
 	}
 	return ""
 }
@@ -280,7 +281,7 @@ func (s meshState) judgeFlapping() []checks.Finding {
 	failures, ok := s.journal.Data()
 	if !ok {
 		return []checks.Finding{membersCheck.Unknown(s, wholeMeshTargetName,
-			"could not check whether nodes repeatedly lose their connection to Consul because %s", s.journal.ProbeError())}
+			"could not check whether nodes keep losing their connection to Consul because %s", s.journal.ProbeError())}
 	}
 
 	for _, count := range failures {

@@ -36,7 +36,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		// These Raft peers have addresses that are not in the inventory, but they may be inventory nodes with a second
 		// address. Only Consul's member list could tell, and it is not available, so the result is unknown.
 		return raftPeersCheck.Unknown(s, wholeMeshTargetName,
-			"could not check which nodes have the addresses %s because %s", joinServerNames(foreign), s.Members.Err).
+			"could not match %s to any node because %s", listServerNames(foreign), s.Members.Err).
 			CausedBy(agentCheck.Ref(s.Vantage)).
 			Got("%s", peerList)
 
@@ -56,15 +56,16 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		advice := checks.Fixf("Find out why autopilot does not make the server a voting member.")
 		remedy := s.runWithAdminToken(advice, "consul operator autopilot get-config\n"+listPeersCommand).AsReadOnly()
 		return raftPeersCheck.Fail(s, wholeMeshTargetName,
-			"the voting members of Consul do not include %s", joinServerNames(s.nonVoters)).
+			"%s %s of the Consul cluster", listServerNames(s.nonVoters),
+			english.ByCount(len(s.nonVoters), "is not a voting member", "are not voting members")).
 			Got("%s", peerList).
 			Want("all peers are voting members").
 			WithRemedy(remedy)
 
 	case len(s.awaitingVote) > 0:
 		return raftPeersCheck.Warn(s, wholeMeshTargetName,
-			"%s has just rejoined, and will become a voting member after ten seconds of stable operation",
-			joinServerNames(s.awaitingVote)).
+			"%s just rejoined Consul and will be able to vote after ten seconds of stable operation",
+			listServerNames(s.awaitingVote)).
 			Got("%s", peerList).
 			Want("all peers are voting members").
 			WithRemedy(s.awaitVoteRemedy())

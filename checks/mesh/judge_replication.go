@@ -29,7 +29,7 @@ func (s meshState) judgeReplication() []checks.Finding {
 			"only one Consul server is running, so nothing is replicated")}
 	}
 	return []checks.Finding{replicationCheck.Pass(result, wholeMeshTargetName,
-		"%s running Consul servers store the leader's changes", checks.Amount(english.All(report.Voters)))}
+		"%s running Consul servers are replicating changes", checks.Amount(english.All(report.Voters)))}
 }
 
 // skipReplication returns the finding for a node that did not run the replication probe.
@@ -62,7 +62,7 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 	remedy := checks.Fixf("Check the disk space and the log of the Consul server.").
 		InspectOn(server.host(), "df -h %s\n"+agentLogCommand, consulDataDir)
 	return replicationCheck.Fail(s.replication, node,
-		"the Consul server on %s has stopped storing changes, and is at Raft index %d while the leader is at %d",
+		"the Consul server on %s has stopped storing changes (its Raft index is %d, and the leader's is %d)",
 		node, stalled.Index, stalled.LeaderIndex).
 		Got("index %d, unchanged for %s", stalled.Index, stallDuration).
 		Want("index %d", stalled.LeaderIndex).

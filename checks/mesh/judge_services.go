@@ -53,7 +53,7 @@ func (s meshState) judgeServices() []checks.Finding {
 		switch {
 		case xslices.All(ownFailures(instance, failing), s.isPending):
 			finding := serviceHealthCheck.Unknown(s, instance.String(),
-				"the health check for %s has not run yet, so check again in a minute", instance)
+				"the Consul health check for %s has not run yet; try again in a minute", instance)
 			finding.Units = instance.units()
 			findings = append(findings, finding)
 		case s.isDisabledVirusScanner(instance, failing[instance]):
@@ -138,7 +138,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		return strings.TrimSpace(fmt.Sprintf("%s: %s %s", cmp.Or(check.Name, check.CheckID), check.Status, check.Output))
 	})
 	unit := checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)
-	finding := newFinding(s, instance.String(), "a Consul health check for %s has the status %q", instance, status).
+	finding := newFinding(s, instance.String(), "a Consul health check for %s is in a %s state", instance, status).
 		Got("%s", strings.Join(lines, "\n")).
 		Want("passing").
 		CausedBy(membersCheck.Ref(instance.node)).

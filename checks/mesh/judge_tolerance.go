@@ -113,7 +113,7 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 	switch {
 	case s.isLeaderUnresponsive():
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
-			"cannot tell how many Consul servers can fail safely, because the Consul leader did not respond").
+			"redundancy is unknown because the Consul leader did not respond").
 			CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 	case !s.Members.succeeded():
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
@@ -122,7 +122,8 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 
 	case s.cannotCommit():
 		finding := failureToleranceCheck.Fail(s, wholeMeshTargetName,
-			"writes to Consul hang, because fewer than %d of its %d servers store changes", s.quorum(), len(servers.Members)).
+			"Consul writes are hanging because fewer than %d of %d servers are storing changes",
+			s.quorum(), len(servers.Members)).
 			Got("%s", got).
 			WithRemedy(s.inspectFailedServersRemedy()).
 			AsOutage()
@@ -143,11 +144,11 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 			Got("%s", got)
 	case bestCaseTolerance >= 1 && s.summary.isReplicationUnknown():
 		return failureToleranceCheck.Unknown(s, wholeMeshTargetName,
-			"cannot tell how many Consul servers can fail safely, because replication between the Consul servers could not be checked").
+			"redundancy is unknown because replication between the Consul servers could not be checked").
 			CausedBy(replicationCheck.Ref(wholeMeshTargetName))
 	case len(servers.Able)+len(s.awaitingVote) > servers.Needs:
 		return failureToleranceCheck.Warn(s, wholeMeshTargetName,
-			"Consul has no redundancy until %s becomes a voting member", joinServerNames(s.awaitingVote)).
+			"Consul has no redundancy until %s can vote", listServerNames(s.awaitingVote)).
 			Got("%s", got).
 			WithRemedy(s.awaitVoteRemedy())
 	}

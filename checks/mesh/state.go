@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/platform"
 )
 
@@ -81,6 +82,11 @@ func (n serverName) host() string {
 		return address.Addr().String()
 	}
 	return string(n)
+}
+
+// listServerNames returns the names as a sentence lists them.
+func listServerNames(servers []serverName) string {
+	return english.List(cluster.NodeNames(servers))
 }
 
 func joinServerNames(servers []serverName) string {

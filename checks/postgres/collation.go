@@ -74,7 +74,7 @@ func judgeCollation(result loginResult, data sqlSessionData) checks.Finding {
 	}
 
 	finding := collationCheck.Warn(result, node,
-		"databases on %s have a collation version mismatch (%s)", node, formatNames(databases)).
+		"PostgreSQL on %s has a collation version mismatch in %s", node, listNames(databases)).
 		Got("%s", evidence).
 		Want("the same version")
 	if data.InRecovery {

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 )
 
 // maxItemsInMessage limits how many names or lines a message repeats from the servers' responses.
@@ -22,15 +23,27 @@ func formatNames(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// formatNodes returns the node names of the members, formatted by formatNames.
-func formatNodes[M cluster.Member](members []M) string {
-	return formatNames(cluster.NodeNames(members))
+// listNames returns the names as a sentence lists them. A long list is cut short and ends with "and others".
+func listNames(names []string) string {
+	if len(names) > maxItemsInMessage {
+		names = append(slices.Clone(names[:maxItemsInMessage]), "others")
+	}
+	return english.List(names)
 }
 
-// formatMillions returns a number of transactions, such as "1850 million". A number below one million is exact.
-func formatMillions(n int) checks.Amount {
+// formatNodes returns the node names of the members, formatted by listNames.
+func formatNodes[M cluster.Member](members []M) string {
+	return listNames(cluster.NodeNames(members))
+}
+
+// formatTransactions returns a number of transactions, such as "199 million" or "1.85 billion".
+// A number below one million is exact.
+func formatTransactions(n int) checks.Amount {
 	if n < 1_000_000 {
 		return checks.Amount(strconv.Itoa(n))
+	}
+	if n >= 1_000_000_000 {
+		return checks.Amount(fmt.Sprintf("%g billion", float64(n/10_000_000)/100))
 	}
 	return checks.Amount(fmt.Sprintf("%d million", n/1_000_000))
 }

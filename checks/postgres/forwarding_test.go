@@ -207,5 +207,5 @@ func TestLoginThatHBARefusesIsNoWrongPassword(t *testing.T) {
 	data := sqlSessionData{Refusal: loginRefusal{Code: noHBAEntry.Code, Message: noHBAEntry.Message}}
 
 	findings, _ := judgePostgres(twoDatabaseScope(node, true), singleObservation(t, node, "sql", node, data))
-	require.Contains(t, checkstest.RenderFindings(findings), "pg_hba.conf on svc1.example.com does not admit the login")
+	require.Contains(t, checkstest.RenderFindings(findings), "pg_hba.conf on svc1.example.com does not allow the user")
 }

@@ -119,7 +119,8 @@ func (c clusterState) judgeCluster() ([]checks.Finding, []checks.Cluster) {
 	}
 	if len(readiness) == 0 && len(c.Members) > 1 {
 		findings = append(findings,
-			replicasCheck.Unknown(c.provenance, clusterTarget, "there is no replica because every database node accepts writes").
+			replicasCheck.Unknown(c.provenance, clusterTarget,
+				"every database node is accepting writes, so there is no replica to check").
 				CausedBy(leaderCheck.Ref(clusterTarget)))
 	} else if len(readiness) == 0 {
 		findings = append(findings, replicasCheck.Skip(c.provenance, clusterTarget, "the leader is the only member that was found"))

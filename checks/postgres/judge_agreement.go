@@ -44,7 +44,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 			WithRemedy(remedy)
 	case c.isMissingFromMemberLists(member):
 		finding := memberListAgreementCheck.Fail(member, node,
-			"Patroni on %s responds, but it is missing from the cluster's member list", node).
+			"Patroni on %s is responding but is missing from the cluster's member list", node).
 			Got("not in the member list").
 			Want("a member named %s", member.patroniName).
 			WithRemedy(remedy)
@@ -59,7 +59,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 			"the Patroni member list could not be read from %s because %s", node, member.ClusterError).
 			CausedBy(leaderLockCheck.Ref(node))
 	}
-	return memberListAgreementCheck.Pass(member, node, "%s responds as a member of %s", node, status.Patroni.Scope).
+	return memberListAgreementCheck.Pass(member, node, "Patroni on %s is a member of %s", node, status.Patroni.Scope).
 		WithEvidence("version", "Patroni %s", status.Patroni.Version)
 }
 
@@ -97,7 +97,7 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 func (c clusterState) judgeMemberListAgreement() checks.Finding {
 	reporters := c.membersThatListedCluster()
 	if len(reporters) == 0 {
-		return c.addLostDCSCauses(c.Unknown(memberListAgreementCheck, "no Patroni member returned the member list"))
+		return c.addLostDCSCauses(c.Unknown(memberListAgreementCheck, "no Patroni node returned the member list"))
 	}
 
 	distinctListings := map[string]bool{}
@@ -111,7 +111,8 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 	evidence := strings.Join(lines, "\n")
 
 	if len(distinctListings) > 1 {
-		finding := memberListAgreementCheck.Fail(c.provenance, clusterTarget, "the Patroni members disagree about the member list or the leader").
+		finding := memberListAgreementCheck.Fail(c.provenance, clusterTarget,
+			"the Patroni nodes disagree about the member list or the leader").
 			Got("%s", evidence).
 			Want("the same list on every member")
 		if len(c.groupByLeadership().Yes) > 1 {
@@ -129,7 +130,7 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 	switch {
 	case len(duplicates) > 0:
 		return memberListAgreementCheck.Fail(c.provenance, clusterTarget,
-			"the Patroni cluster lists %s twice", formatNames(duplicates)).
+			"the Patroni cluster lists %s twice", listNames(duplicates)).
 			Got("%s", evidence).
 			Want("each member listed once")
 	case len(unexpected) > 0 && !knowsAllDatabaseNodes(c.scope):
@@ -138,13 +139,13 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 			Got("%s", evidence)
 	case len(unexpected) > 0 && c.scope.Topology.Inventory == nil:
 		return memberListAgreementCheck.Warn(c.provenance, clusterTarget,
-			"the Patroni cluster includes %s, but HAProxy's configuration does not", formatNames(unexpected)).
+			"the Patroni cluster includes %s, but HAProxy's configuration does not", listNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in haproxy.cfg").
 			WithRemedy(checks.Fixf("Add the node to %s on every database connector, or stop Patroni on that node.", cluster.HAProxyConfigPath))
 	case len(unexpected) > 0:
 		return memberListAgreementCheck.Warn(c.provenance, clusterTarget,
-			"the Patroni cluster includes %s, but the inventory does not", formatNames(unexpected)).
+			"the Patroni cluster includes %s, but the inventory does not", listNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in the inventory").
 			WithRemedy(checks.Fixf("Add the node to postgresServers in the inventory, or stop Patroni on that node.").
@@ -152,12 +153,13 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 	case len(names) == 0:
 		return c.Unknown(memberListAgreementCheck, "Patroni returned an empty member list")
 	case len(reporters) < len(c.Members):
-		finding := c.Unknown(memberListAgreementCheck, "some Patroni members did not return the member list%s", c.missingStatusSuffix())
+		finding := c.Unknown(memberListAgreementCheck,
+			"some Patroni nodes did not return the member list%s", c.missingStatusSuffix())
 		withoutList := c.filterMembers(func(m clusterMember) bool { return m.Cluster == nil })
 		return cluster.CausedByMembers(c.addLostDCSCauses(finding.Got("%s", evidence)), memberListAgreementCheck, withoutList)
 	}
 	return memberListAgreementCheck.Pass(c.provenance, clusterTarget,
-		"all Patroni members report the same member list: %s", formatNames(names))
+		"all Patroni nodes agree on the member list (%s)", listNames(names))
 }
 
 // duplicateNames returns each name that occurs more than once in a sorted list.
@@ -196,7 +198,7 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 			CausedBy(checks.MeshLeaderRef("mesh"))
 	case staleHolder != "":
 		failure = leaderLockCheck.Fail(member, node,
-			"Patroni on %s reads outdated data from Consul, which lists the replica %s as the leader", node, staleHolder).
+			"Patroni on %s is reading stale Consul data that lists the replica %s as the leader", node, staleHolder).
 			CausedBy(checks.MeshLeaderRef("mesh"))
 	case c.hasLostDCS(member):
 		failure = leaderLockCheck.Fail(member, node, "Patroni on %s cannot reach Consul, which stores the leader lock", node).

@@ -27,7 +27,8 @@ func (c clusterState) judgeCommits(result loginResult, replication replicationDa
 		return reportFailedQuery(writesCheck, result, node, replication.queryOutcome)
 	case c.isWaitingForMissingStandby(replication):
 		finding = writesCheck.Fail(result, node,
-			"PostgreSQL commits on %s hang because synchronous_standby_names requires a standby that is not connected", node).
+			"PostgreSQL commits on %s are hanging because synchronous_standby_names requires a standby that is not connected",
+			node).
 			AsOutage()
 	case replication.isMissingStandbys():
 		finding = writesCheck.Warn(result, node, "PostgreSQL commits on %s are waiting until Patroni replaces a lost synchronous standby", node)
@@ -35,7 +36,7 @@ func (c clusterState) judgeCommits(result loginResult, replication replicationDa
 		finding = writesCheck.Warn(result, node, "PostgreSQL commits on %s have been waiting for a synchronous standby for up to %v",
 			node, amount.Period(toDuration(replication.OldestCommitSeconds)))
 	default:
-		return writesCheck.Pass(result, node, "neither PostgreSQL on %s nor any Carbonio database is read-only", node)
+		return writesCheck.Pass(result, node, "PostgreSQL on %s and its Carbonio databases are in read-write mode", node)
 	}
 
 	if c.isPatroniModeEnabled("synchronous_mode") {

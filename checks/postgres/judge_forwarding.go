@@ -92,7 +92,7 @@ func (c clusterState) judgeForwarding(
 			"new database clients get no answer, because HAProxy on %s has reached its connection limit", result.Target.Name))
 
 	case client.Refusal.Code == sqlStateTooManyConnections:
-		return haproxyCheck.Fail(result, target, "HAProxy forwards to %s, which has no free connections", server).
+		return haproxyCheck.Fail(result, target, "HAProxy is forwarding to %s, which has no free connections", server).
 			Got("%s", client.Refusal.Message).
 			WithRemedy(noFreeConnectionRemedy(server)).
 			CausedBy(leaderCheck.Ref(clusterTarget), connectionsCheck.Ref(server))
@@ -157,7 +157,8 @@ func (c clusterState) judgeUnansweredClient(
 		InspectHere("carbonio-check network.port\njournalctl -u haproxy -n 50").
 		Then(showJournalRemedy(server))
 	return haproxyCheck.Fail(result, target,
-		"HAProxy forwards to %s, but clients could not log in for %s, which is longer than a failover takes", server, client.Waited).
+		"HAProxy is forwarding to %s, but clients could not log in for %s, which is longer than a failover takes",
+		server, client.Waited).
 		Got("%s", client.describe()).
 		Want("a request for the password").
 		WithRemedy(remedy).
@@ -274,16 +275,18 @@ func (c clusterState) findFailoverPathProblem(
 	switch {
 	case standby.IsDisabled():
 		finding = haproxyCheck.Fail(result, target,
-			"HAProxy on %s could not follow a failover to %s, because that server is disabled in HAProxy", node, standby.node)
+			"HAProxy on %s would not follow a failover to %s because that server is disabled in HAProxy", node, standby.node)
 	case !standby.IsOutOfService() || !standby.CannotReachServer():
 		return checks.Finding{}, false
 	case c.hasMemberWith(func(m clusterMember) bool { return m.Node() == standby.node && m.hasStatus() }):
 		finding = haproxyCheck.Fail(result, target,
-			"HAProxy on %s could not follow a failover to %s, because its health check does not reach Patroni", node, standby.node)
+			"HAProxy on %s would not follow a failover to %s because its health check does not reach Patroni",
+			node, standby.node)
 	default:
 		// Patroni does not answer the probe either, which postgres.agreement reports as a failure.
 		finding = haproxyCheck.Warn(result, target,
-			"HAProxy on %s could not follow a failover to %s, because its health check does not reach Patroni", node, standby.node).
+			"HAProxy on %s would not follow a failover to %s because its health check does not reach Patroni",
+			node, standby.node).
 			CausedBy(memberListAgreementCheck.Ref(standby.node), checks.PortRef(standby.node, patroniPort, "tcp"), checks.PingRef(standby.node))
 		finding.MayBeConsequence = true
 	}

@@ -152,11 +152,12 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 			WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
 	case port == ldapPort && finding.Status == checks.Fail && len(missing) > 0 && allDown:
 		finding = haproxyCheck.Fail(result, target,
-			"HAProxy has marked %s as down, and its configuration does not include %s", formatNodes(backends), formatNames(missing)).
+			"HAProxy has marked %s as down, and its configuration does not include %s",
+			formatNodes(backends), listNames(missing)).
 			Want("%s marked as up", formatNames(expected))
 	case finding.Status != checks.Fail && len(missing) > 0:
 		finding = haproxyCheck.Warn(result, target,
-			"HAProxy's configuration does not include every %s, so it cannot fail over to %s", noun, formatNames(missing)).
+			"HAProxy's configuration does not include every %s, so it cannot fail over to %s", noun, listNames(missing)).
 			Want("%s", formatNames(expected))
 		if port == postgresPort {
 			finding = finding.WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
@@ -219,7 +220,7 @@ func (c clusterState) judgePostgresRouting(
 		return cluster.CausedByMembers(finding, memberListAgreementCheck, c.Members)
 	}
 	if len(upNodes) > 1 {
-		return haproxyCheck.Fail(result, target, "HAProxy sends writes to more than one node: %s", formatNames(upNodes)).
+		return haproxyCheck.Fail(result, target, "HAProxy is sending writes to several nodes: %s", listNames(upNodes)).
 			Want("only the leader marked as up").
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
@@ -228,7 +229,7 @@ func (c clusterState) judgePostgresRouting(
 	leader, hasLeader := c.soleLeader()
 	if !hasLeader {
 		return haproxyCheck.Unknown(result, target,
-			"HAProxy forwards only to %s, which could not be confirmed as the leader", upNode).
+			"HAProxy is forwarding only to %s, which could not be confirmed as the leader", upNode).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 	if !strings.EqualFold(upNode, leader.Node()) {
@@ -236,17 +237,17 @@ func (c clusterState) judgePostgresRouting(
 			return haproxyCheck.Warn(result, target, "HAProxy switched from %s to %s during the check", leader.Node(), upNode).
 				WithRemedy(checks.Fixf("Run the check again in a minute."))
 		}
-		return haproxyCheck.Fail(result, target, "HAProxy forwards to %s, but the leader is %s", upNode, leader.Node()).
+		return haproxyCheck.Fail(result, target, "HAProxy is forwarding to %s, but the leader is %s", upNode, leader.Node()).
 			Want("%s marked as up", leader.Node())
 	}
-	return haproxyCheck.Pass(result, target, "HAProxy forwards to the leader, %s", upNode)
+	return haproxyCheck.Pass(result, target, "HAProxy is forwarding to the leader, %s", upNode)
 }
 
 // judgeLDAPRouting checks that HAProxy forwards to every LDAP master that it knows.
 func judgeLDAPRouting(result haproxyResult, target string, backends []haproxyBackendNode) checks.Finding {
 	down := xslices.Filter(backends, func(b haproxyBackendNode) bool { return !b.receivesTraffic() })
 	if len(down) == 0 {
-		return haproxyCheck.Pass(result, target, "HAProxy forwards to %s", checks.CountOf(len(backends), "LDAP server"))
+		return haproxyCheck.Pass(result, target, "HAProxy is forwarding to %s", checks.CountOf(len(backends), "LDAP server"))
 	}
 
 	finding := haproxyCheck.Fail(result, target, "HAProxy has marked every LDAP server as down")

@@ -37,7 +37,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 		remedy := allowWritesRemedy(node).
 			Then(checks.Fixf("Check that Patroni's configuration does not turn the setting on again.").InspectOn(node, "%s", patronictl("show-config")))
 		return leaderCheck.Fail(c.provenance, clusterTarget,
-			"%s is the PostgreSQL leader, but it refuses writes because default_transaction_read_only is on", node).
+			"the PostgreSQL leader %s is refusing writes because default_transaction_read_only is on", node).
 			Got("read-only").
 			Want("a leader that accepts writes").
 			WithRemedy(remedy).
@@ -45,7 +45,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 
 	case c.hasExhaustedIDs(leader):
 		return leaderCheck.Fail(c.provenance, clusterTarget,
-			"%s is the PostgreSQL leader, but it refuses writes to prevent transaction ID wraparound", node).
+			"the PostgreSQL leader %s is refusing writes to avoid transaction ID wraparound", node).
 			Want("a leader that accepts writes").
 			WithRemedy(wraparoundCheck.Remedy.OnNode(node)).
 			CausedBy(wraparoundCheck.Ref(clusterTarget))
@@ -54,10 +54,11 @@ func (c clusterState) judgeLeader() checks.Finding {
 		return c.reportFullLeader(leader)
 
 	case len(leaders.Unseen) > 0:
-		return c.Unknown(leaderCheck, "%s is a leader, but %s may also be acting as a leader", node, formatNodes(leaders.Unseen)).
+		return c.Unknown(leaderCheck,
+			"%s is the PostgreSQL leader, but %s may also be accepting writes", node, formatNodes(leaders.Unseen)).
 			Got("%s", c.describeRoles())
 	}
-	return leaderCheck.Pass(c.provenance, clusterTarget, "%s is the leader%s", node, c.missingStatusSuffix()).
+	return leaderCheck.Pass(c.provenance, clusterTarget, "%s is the PostgreSQL leader%s", node, c.missingStatusSuffix()).
 		Got("%s", c.describeRoles())
 }
 
@@ -65,7 +66,7 @@ func (c clusterState) judgeLeader() checks.Finding {
 func (c clusterState) reportFullLeader(leader clusterMember) checks.Finding {
 	node := leader.Node()
 	finding := leaderCheck.Fail(c.provenance, clusterTarget,
-		"%s is the PostgreSQL leader, but it refuses new clients because all of its connections are in use", node).
+		"the PostgreSQL leader %s is refusing new clients because all of its connections are in use", node).
 		Want("a leader that accepts connections").
 		WithRemedy(noFreeConnectionRemedy(node)).
 		CausedBy(connectionsCheck.Ref(node), serverCheck.Ref(node))
@@ -82,7 +83,7 @@ func (c clusterState) reportFullLeader(leader clusterMember) checks.Finding {
 func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks.Finding {
 	holder, lockIsHeld := c.lockHolder()
 	if lockIsHeld && holder.lacksStatus() {
-		return c.Unknown(leaderCheck, "%s holds the leader lock but does not respond", holder.patroniName)
+		return c.Unknown(leaderCheck, "%s holds Patroni's leader lock but is not responding", holder.patroniName)
 	}
 	if len(possibleLeaders) == len(c.Members) {
 		return c.Unknown(leaderCheck, "no Patroni member reported its role")
@@ -93,7 +94,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 		return c.addLostDCSCauses(finding.Got("%s", c.describeRoles()))
 	}
 
-	finding := leaderCheck.Fail(c.provenance, clusterTarget, "no database node is the leader%s", c.missingStatusSuffix())
+	finding := leaderCheck.Fail(c.provenance, clusterTarget, "the PostgreSQL cluster has no leader%s", c.missingStatusSuffix())
 	switch {
 	case len(c.membersReportingPause()) > 0:
 		finding = finding.CausedBy(failoverPausedCheck.Ref(clusterTarget)).WithRemedy(c.resumeFailoverRemedy())
@@ -112,7 +113,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 // administrator must decide.
 func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 	finding := leaderCheck.Fail(c.provenance, clusterTarget,
-		"several PostgreSQL nodes accept writes (%s), so their databases are diverging", formatNodes(leaders)).
+		"PostgreSQL is accepting writes on %s at the same time, so the data is diverging", formatNodes(leaders)).
 		Got("%s", c.describeRoles()).
 		Want("one leader")
 

@@ -35,7 +35,8 @@ func judgeConnectionLimits(server checks.Finding, result loginResult, data sqlSe
 		usage = append(usage, checks.Textf("%s %s: %s, limit %d", l.Kind, l.Name, checks.CountOf(l.Sessions, "connection"), l.Limit))
 	}
 	return connectionsCheck.Warn(result, node,
-		"PostgreSQL on %s refuses further logins for %s because the connection limit is reached", node, formatLimitNames(limits.Reached)).
+		"PostgreSQL on %s has reached the connection limit for %s and is refusing new logins",
+		node, formatLimitNames(limits.Reached)).
 		Got("%s", usage).
 		Want("fewer connections than the limit").
 		WithRemedy(connectionsCheck.Remedy.OnNode(node).
@@ -43,7 +44,7 @@ func judgeConnectionLimits(server checks.Finding, result loginResult, data sqlSe
 				InspectOn(node, "%s", showLimits)))
 }
 
-// formatLimitNames returns a list such as "the role core, the database ha".
+// formatLimitNames returns a list such as "the role core and the database ha".
 func formatLimitNames(limits []connectionLimit) string {
-	return formatNames(xslices.Map(limits, func(l connectionLimit) string { return "the " + l.Kind + " " + l.Name }))
+	return listNames(xslices.Map(limits, func(l connectionLimit) string { return "the " + l.Kind + " " + l.Name }))
 }

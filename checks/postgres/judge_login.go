@@ -127,11 +127,13 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 			CausedBy(serverCheck.Ref(node), checks.PingRef(node))
 	case data.UnverifiedReason != "":
 		return connectionsCheck.Unknown(result, node,
-			"the login was not sent to %s because the server's identity could not be verified: %s", node, data.UnverifiedReason).
+			"the login was not sent to %s because the server's identity could not be verified: %s",
+			node, data.UnverifiedReason).
 			WithRemedy(checks.Fixf(
 				"Install a TLS certificate for PostgreSQL. Alternatively, if you trust the network, add the node to the setting logins.postgres_unverified."))
 	case refusal.Code == sqlStateTooManyConnections:
-		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins because it has too many connections", node).
+		return connectionsCheck.Fail(result, node,
+			"PostgreSQL on %s is refusing logins because it has too many connections", node).
 			Got("%s", refusal.Message).
 			Want("free connections").
 			WithRemedy(noFreeConnectionRemedy(node))
@@ -146,16 +148,16 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 		remedy := checks.Fixf("The password was not tested. On %s, admit this user from this node in pg_hba.conf, or run "+
 			"carbonio-check on that node.", node).
 			InspectOn(node, "%s", psql("-c 'SHOW hba_file' -c 'TABLE pg_hba_file_rules'"))
-		return connectionsCheck.Unknown(result, node, "pg_hba.conf on %s does not admit the login from logins.postgres", node).
+		return connectionsCheck.Unknown(result, node, "pg_hba.conf on %s does not allow the user in logins.postgres", node).
 			Got("%s", refusal.Message).
 			WithRemedy(remedy).
 			CausedBy(haproxyCheck.Ref(failoverPathTarget(result.Vantage, node)))
 	case refusal.isAuthFailure():
 		return connectionsCheck.Unknown(result, node,
-			"PostgreSQL on %s rejected the login from logins.postgres", node).
+			"PostgreSQL on %s rejected the credentials in logins.postgres", node).
 			Got("%s", refusal.Message)
 	}
-	return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins", node).
+	return connectionsCheck.Fail(result, node, "PostgreSQL on %s is refusing logins", node).
 		Got("%s: %s", refusal.Code, refusal.Message).
 		Want("a server that accepts logins").
 		WithRemedy(showLog).
@@ -167,14 +169,15 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionDat
 	node := result.Target.Node
 	// Older versions of carbonio-check did not record the connections.
 	if data.MaxConnections == 0 {
-		return connectionsCheck.Unknown(result, node, "the number of connections on %s was not collected", node)
+		return connectionsCheck.Unknown(result, node, "the PostgreSQL connection count on %s was not collected", node)
 	}
 
 	usage := checks.Textf("%d of %d connections", data.Connections, data.MaxConnections)
 
 	// The probe's own session is counted too. It may have got one of the connections that are reserved for superusers.
 	if data.ReservedConnections > 0 && data.Connections > data.MaxConnections-data.ReservedConnections {
-		return connectionsCheck.Fail(result, node, "PostgreSQL on %s refuses logins because it has too many connections", node).
+		return connectionsCheck.Fail(result, node,
+			"PostgreSQL on %s is refusing logins because it has too many connections", node).
 			Got("%s; the last %d are reserved for privileged users", usage, data.ReservedConnections).
 			Want("free connections").
 			WithRemedy(connectionsCheck.Remedy.OnNode(node))
@@ -182,12 +185,12 @@ func judgeConnections(scope checks.Scope, result loginResult, data sqlSessionDat
 
 	maxPercent := connectionUsageSetting.Value(scope)
 	if data.Connections*100 > data.MaxConnections*maxPercent {
-		return connectionsCheck.Warn(result, node, "PostgreSQL on %s is using %s, which is more than %d%%", node, usage, maxPercent).
+		return connectionsCheck.Warn(result, node, "PostgreSQL on %s is using %s (over %d%%)", node, usage, maxPercent).
 			Got("%s", usage).
 			Want("at most %d%%", maxPercent).
 			WithRemedy(connectionsCheck.Remedy.OnNode(node))
 	}
-	return connectionsCheck.Pass(result, node, "PostgreSQL on %s accepts logins and is using %s", node, usage)
+	return connectionsCheck.Pass(result, node, "PostgreSQL on %s is accepting logins and using %s", node, usage)
 }
 
 // judgeReplicationSlots returns one finding for a server's replication slots, based on the worst of them.
@@ -221,20 +224,21 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 			InspectOn(node, "%s", psql("-c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'"))
 		return replicationSlotsCheck.Fail(result, node,
 			"PostgreSQL on %s has removed, or is about to remove, WAL that a replica needs (%s %s)",
-			node, english.ByCount(len(lost), "slot", "slots"), formatNames(lost)).
+			node, english.ByCount(len(lost), "slot", "slots"), listNames(lost)).
 			Got("%s", evidence).
 			Want("reserved").
 			WithRemedy(remedy)
 	case len(abandoned) > 0:
 		return replicationSlotsCheck.Warn(result, node,
-			"%s retains more than %s of WAL for the unused replication %s %s",
-			node, amount.BinarySize(maxRetainedBytes), english.ByCount(len(abandoned), "slot", "slots"), formatNames(abandoned)).
+			"%s is retaining over %s of WAL for the unused replication %s %s",
+			node, amount.BinarySize(maxRetainedBytes), english.ByCount(len(abandoned), "slot", "slots"), listNames(abandoned)).
 			Got("%s", evidence).
 			Want("at most %s", amount.BinarySize(maxRetainedBytes)).
 			WithRemedy(replicationSlotsCheck.Remedy.OnNode(node))
 	}
 	return replicationSlotsCheck.Pass(result, node,
-		"no unused replication slot on %s retains too much WAL (%s checked)", node, checks.CountOf(len(data.Slots), "slot")).
+		"no unused replication slot on %s is retaining too much WAL (%s checked)",
+		node, checks.CountOf(len(data.Slots), "slot")).
 		Got("%s", evidence)
 }
 
@@ -292,7 +296,7 @@ func reportWrongOwners(basis loginResult, misowned []databaseOwnership) []checks
 		remedy := checks.Fixf("On the database node that accepts writes, change the database's owner to the user that has the same name as the database.").
 			Run("%s", psql(`-c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'`, database.Name))
 		return databaseOwnersCheck.Fail(basis, database.Name,
-			"the database %s is owned by %s, but the owner should be %[1]s", database.Name, database.Owner).
+			"the database %s is owned by %s instead of the user %[1]s", database.Name, database.Owner).
 			Got("%s", database.Owner).
 			Want("%s", database.Name).
 			WithRemedy(remedy)

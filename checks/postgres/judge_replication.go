@@ -34,7 +34,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	leader, hasLeader := c.soleLeader()
 	if forked, ok := c.memberWithForkedTimeline(); ok && forked.Node() == node {
 		return replicasCheck.Fail(replica, node,
-			"PostgreSQL on %s is not an exact copy of %s because both nodes started the same timeline", node, leader.Node()).
+			"PostgreSQL on %s has diverged from %s because each node started the same timeline on its own", node, leader.Node()).
 			WithRemedy(reconcileForkRemedy(leader, replica)).
 			CausedBy(timelineCheck.Ref(clusterTarget))
 	}
@@ -53,7 +53,8 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	}
 
 	if !hasLeader || leader.lacksStatus() {
-		finding := replicasCheck.Unknown(replica, node, "%s cannot be compared with the leader because the cluster does not have exactly one known leader", node)
+		finding := replicasCheck.Unknown(replica, node,
+			"replication on %s could not be checked because %s", node, c.describeLeaderProblem())
 		return cluster.CausedByMembers(finding, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus)).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
@@ -80,7 +81,8 @@ func warnOfReplicaInTransition(replica clusterMember) checks.Finding {
 	var warning checks.Finding
 	switch state {
 	case stateCreatingReplica:
-		warning = replicasCheck.Warn(replica, node, "%s is still copying the leader's data and cannot take over yet", node)
+		warning = replicasCheck.Warn(replica, node,
+			"PostgreSQL on %s is still copying the leader's data and cannot take over yet", node)
 	case stateUnknown:
 		warning = replicasCheck.Warn(replica, node, "Patroni on %s got no response from its PostgreSQL server", node)
 	default:
@@ -127,7 +129,8 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 		}
 		return connection.MarkBroken(finding, node, leader.Node(), postgresPort)
 	case connectionState != stateStreaming:
-		return replicasCheck.Warn(replica, node, "%s is catching up with %s (state: %s)", node, leader.Node(), connectionState).
+		return replicasCheck.Warn(replica, node,
+			"PostgreSQL on %s is catching up with %s (state: %s)", node, leader.Node(), connectionState).
 			Want("%s", stateStreaming).
 			WithRemedy(showJournalRemedy(node))
 	}
@@ -156,7 +159,7 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 	case leader.Status.WAL.Written == 0:
 		return replicasCheck.Unknown(replica, node, "%s did not report how much WAL it has written", leader.Node())
 	case replica.latestStatus().WAL.ReplayPaused:
-		return replicasCheck.Warn(replica, node, "%s receives WAL, but WAL replay is paused", node).
+		return replicasCheck.Warn(replica, node, "%s is receiving WAL, but replay is paused", node).
 			Want("active WAL replay").
 			WithRemedy(checks.Fixf("Find out why replay was paused, because the replica may hold the last copy of rows that "+
 				"were deleted on the leader. To resume replay, uncomment and run this command.").
@@ -167,13 +170,14 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 			WithRemedy(lagRemedy)
 	case isBehind && waitsForWAL:
 		return replicasCheck.Warn(replica, node,
-			"PostgreSQL on %s is %s behind the leader, because it receives WAL more slowly than %s writes it", node, amount.BinarySize(lag), leader.Node()).
+			"PostgreSQL on %s is %s behind the leader and is receiving WAL more slowly than %s writes it",
+			node, amount.BinarySize(lag), leader.Node()).
 			Want("%s", want).
 			WithRemedy(lagRemedy).
 			WithAliases(connection.SlowNodeRef(node))
 	case overdue > 0:
 		return replicasCheck.Warn(checks.Combine(replica.Proof(), leader.sqlProvenance), node,
-			"%s receives WAL, but has not replayed changes that the leader made %v ago", node, overdue).
+			"%s is receiving WAL but has not replayed changes that the leader made %v ago", node, overdue).
 			Want("WAL replay within %v", time.Duration(replayWaitSetting.Value(c.scope))).
 			WithRemedy(diagnoseReplayRemedy(node))
 	case isBehind:
@@ -182,7 +186,7 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 			WithRemedy(diagnoseReplayRemedy(node))
 	}
 	return replicasCheck.Pass(checks.Combine(replica, leader), node,
-		"%s is streaming and is %s behind %s", node, amount.BinarySize(lag), leader.Node())
+		"PostgreSQL on %s is streaming from %s with a lag of %s", node, leader.Node(), amount.BinarySize(lag))
 }
 
 // overdueReplayLag returns how long WAL has waited to be replayed on the replica if that is too long, and otherwise 0.
@@ -247,7 +251,7 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 		return nil
 	}
 	warning := replicasCheck.Warn(c.provenance, clusterTarget,
-		"no replica is synchronous, although synchronous mode is on").
+		"Patroni is in synchronous mode but has no synchronous replica").
 		Got("synchronous_mode").
 		Want("a synchronous standby").
 		WithRemedy(checks.Fixf("Check the state and the tags of the replicas on a database node.").Inspect("%s", listMembersCommand))

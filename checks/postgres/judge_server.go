@@ -17,7 +17,7 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 	case !ok:
 		return serverCheck.UnknownFromProbe(result, node)
 	case data.acceptsLogins():
-		return serverCheck.Pass(result, node, "PostgreSQL on %s accepts connections", node)
+		return serverCheck.Pass(result, node, "PostgreSQL on %s is accepting connections", node)
 	case c.isReplicaStarting(node):
 		return serverCheck.Skip(result, node, "PostgreSQL on %s is not running yet", node)
 	}
@@ -53,7 +53,7 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 			WithRemedy(noFreeConnectionRemedy(node)).
 			CausedBy(connectionsCheck.Ref(node))
 	default:
-		finding = serverCheck.Fail(result, node, "PostgreSQL on %s refuses all clients", node).
+		finding = serverCheck.Fail(result, node, "PostgreSQL on %s is refusing all clients", node).
 			Got("%s: %s", data.Refusal.Code, data.Refusal.Message).
 			WithRemedy(showLog).
 			CausedBy(connectionsCheck.Ref(node))

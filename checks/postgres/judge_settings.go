@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -39,11 +40,12 @@ func (c clusterState) judgeConfiguration() checks.Finding {
 
 	if len(changedKeys) > 0 {
 		return configurationCheck.Warn(c.provenance, clusterTarget,
-			"these Patroni settings differ from the values that Carbonio's installer sets: %s", formatNames(changedKeys)).
+			"the Patroni %s %s %s from Carbonio's defaults", english.ByCount(len(changedKeys), "setting", "settings"),
+			listNames(changedKeys), english.ByCount(len(changedKeys), "differs", "differ")).
 			Got("%s", strings.Join(got, "\n")).
 			Want("%s", strings.Join(want, "\n"))
 	}
-	return configurationCheck.Pass(c.provenance, clusterTarget, "Patroni's settings match the values that Carbonio's installer sets").
+	return configurationCheck.Pass(c.provenance, clusterTarget, "Patroni's settings match Carbonio's defaults").
 		Got("%s", strings.Join(got, "\n"))
 }
 
@@ -62,7 +64,7 @@ func (c clusterState) judgeFailoverPaused() checks.Finding {
 		return c.Unknown(failoverPausedCheck, "no Patroni member reported whether automatic failover is paused")
 	}
 	return failoverPausedCheck.Pass(c.provenance, clusterTarget,
-		"automatic failover is enabled%s", c.missingStatusSuffix())
+		"automatic PostgreSQL failover is enabled%s", c.missingStatusSuffix())
 }
 
 // judgePendingRestarts warns about pending or scheduled restarts and switchovers, which will interrupt the service.
@@ -83,10 +85,16 @@ func (c clusterState) judgePendingRestarts() checks.Finding {
 	pending := slices.Concat(restarts, switchover)
 	if len(pending) == 0 {
 		return pendingRestartCheck.Pass(c.provenance, clusterTarget,
-			"no restart or switchover is pending or scheduled%s", c.missingStatusSuffix())
+			"no PostgreSQL restart or switchover is pending%s", c.missingStatusSuffix())
 	}
 
-	return pendingRestartCheck.Warn(c.provenance, clusterTarget, "%s", checks.JoinTexts(pending, "; ")).
+	// A switchover affects the whole cluster, so the message prefers it. The evidence lists every action.
+	message := pending[len(pending)-1]
+	if len(switchover) > 0 {
+		message = checks.JoinTexts(switchover, ", ")
+	}
+
+	return pendingRestartCheck.Warn(c.provenance, clusterTarget, "%s", message).
 		Got("%s", pending).
 		Want("no pending or scheduled action").
 		WithRemedy(restartRemedy.Then(switchoverRemedy))
@@ -133,10 +141,10 @@ func (c clusterState) describeScheduledSwitchover(members []clusterMember) (chec
 	}
 	switchover := members[i].Cluster.Switchover
 
-	lines := checks.TextLines{checks.Textf("a switchover is scheduled for %s, from %s to %s",
+	lines := checks.TextLines{checks.Textf("a PostgreSQL switchover from %s to %s is scheduled for %s",
+		checks.TruncateErrorDetail(cmp.Or(switchover.From, "the leader")),
+		checks.TruncateErrorDetail(cmp.Or(switchover.To, "any replica")),
 		checks.Amount(checks.TruncateErrorDetail(switchover.At)),
-		checks.TruncateErrorDetail(cmp.Or(switchover.From, "any node")),
-		checks.TruncateErrorDetail(cmp.Or(switchover.To, "any node")),
 	)}
 	remedy := checks.Fixf("On a database node, cancel the scheduled switchover if it is not needed.").
 		Run("%s", patronictl("flush %s switchover", members[i].clusterName()))

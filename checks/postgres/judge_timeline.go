@@ -33,8 +33,8 @@ func (c clusterState) judgeTimeline() checks.Finding {
 	hasLeaderStatus := hasLeader && leader.hasStatus()
 	if hasLeaderStatus && leader.Status.Timeline > 0 && leader.Status.Timeline < newest {
 		return timelineCheck.Fail(c.provenance, clusterTarget,
-			"the PostgreSQL leader %s is on timeline %s, but the newer timeline %s exists according to %s",
-			leader.Node(), strconv.Itoa(leader.Status.Timeline), newestText, source).
+			"the PostgreSQL leader %s is on timeline %s, but %s shows a newer one (%s)",
+			leader.Node(), strconv.Itoa(leader.Status.Timeline), source, newestText).
 			Got("%s", c.describeRoles()).
 			Want("a leader on timeline %s", newestText).
 			WithRemedy(c.compareTimelinesRemedy())
@@ -48,7 +48,8 @@ func (c clusterState) judgeTimeline() checks.Finding {
 	}
 
 	if !hasLeaderStatus || c.groupByLeadership().ExactlyOne() != cluster.Yes {
-		finding := c.Unknown(timelineCheck, "the newest timeline is %s, but the leader's timeline could not be checked because the cluster does not have exactly one leader", newestText)
+		finding := c.Unknown(timelineCheck,
+			"could not confirm that the newest timeline (%s) is in use because %s", newestText, c.describeLeaderProblem())
 		return c.addLostDCSCauses(finding).CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 	historyWasRead := c.hasMemberWith(func(m clusterMember) bool { return m.hasStatus() && m.HistoryError == nil })
@@ -56,7 +57,7 @@ func (c clusterState) judgeTimeline() checks.Finding {
 		return c.addLostDCSCauses(c.Unknown(timelineCheck, "no Patroni member returned the failover history"))
 	}
 	return timelineCheck.Pass(c.provenance, clusterTarget,
-		"timeline %s is the newest, and the leader has not changed in the last 24 hours%s",
+		"the PostgreSQL leader is on the newest timeline (%s) and has not changed in the last 24 hours%s",
 		newestText, c.missingStatusSuffix())
 }
 
@@ -163,7 +164,7 @@ func (c clusterState) reportTimelineFork(leader, forked clusterMember) checks.Fi
 	}
 
 	return timelineCheck.Fail(c.provenance, clusterTarget,
-		"%s and %s both started timeline %s, so their databases differ and replication cannot make them consistent",
+		"%s and %s each started timeline %s, so their databases have diverged and replication cannot repair them",
 		leader.Node(), node, timeline).
 		Got("%s is the leader on timeline %s, but the failover history shows that %s started it", leader.Node(), timeline, node).
 		Want("a timeline that the leader started").

@@ -229,7 +229,7 @@ func (c clusterState) judgeFailureTolerance(
 	}
 	leaders := c.groupByLeadership()
 	if len(leaders.Yes) != 1 {
-		return c.Unknown(failureToleranceCheck, "redundancy is unknown because the cluster does not have exactly one leader").
+		return c.Unknown(failureToleranceCheck, "redundancy is unknown because %s", c.describeLeaderProblem()).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 
@@ -240,10 +240,10 @@ func (c clusterState) judgeFailureTolerance(
 	switch {
 	case c.areCommitsBlocked():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
-			"PostgreSQL has stopped working because every write is waiting for a synchronous standby")
+			"all PostgreSQL writes are stuck waiting for a synchronous standby")
 	case c.leaderRefusesWrites():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
-			"PostgreSQL has stopped working because its leader refuses writes").
+			"the PostgreSQL cluster is not accepting writes").
 			CausedBy(leaderCheck.Ref(clusterTarget))
 		if leader := leaders.Yes[0]; c.isMissingUnmanagedStandby(leader) {
 			failure = failure.CausedBy(writesCheck.Ref(leader.Node()))
@@ -258,11 +258,12 @@ func (c clusterState) judgeFailureTolerance(
 			len(service.Able), len(service.Members), checks.CountOf(spare, "more node"))
 	case survivesOneLoss == cluster.Unknown && len(service.Able) == 0:
 		return c.Unknown(failureToleranceCheck,
-			"redundancy is unknown because %s may also be a leader", formatNodes(leaders.Unseen)).
+			"redundancy is unknown because %s may also be acting as the PostgreSQL leader", formatNodes(leaders.Unseen)).
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	case survivesOneLoss == cluster.Unknown:
 		finding := c.Unknown(failureToleranceCheck,
-			"redundancy is unknown because only %s could be confirmed as working%s", formatNames(service.Able), c.missingStatusSuffix()).
+			"redundancy is unknown because PostgreSQL is known to be working only on %s%s",
+			listNames(service.Able), c.missingStatusSuffix()).
 			Got("%s", evidence)
 		return cluster.CausedByMembers(c.addLostDCSCauses(finding), replicasCheck, c.Members)
 	case service.Needs > 1:

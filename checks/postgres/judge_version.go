@@ -82,7 +82,7 @@ func (c clusterState) judgeMemberVersions(member clusterMember) checks.Finding {
 		remedy := checks.Fixf("Install the same major version of PostgreSQL on the replicas as on the leader. This command shows which directories Patroni uses.").
 			InspectOn(node, "grep -E 'bin_dir|data_dir' %s", patroniConfigPath)
 		return versionCheck.Fail(provenance, node,
-			"%s runs PostgreSQL %s and another node runs %s, but different major versions cannot replicate",
+			"%s runs PostgreSQL %s and another node runs %s, but replication needs the same major version",
 			node, formatVersion(version), formatVersion(reference)).
 			Got("%s", formatVersion(version)).
 			Want("the same major version on every node").
@@ -133,7 +133,7 @@ func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, v
 	case isTooOldForRelease(version, release):
 		tool := shell.PerOS(shell.Commandf("pg_upgradecluster"), shell.Commandf("pg_upgrade"))
 		return versionCheck.Fail(basis, node,
-			"%s runs PostgreSQL %s, but Carbonio %s needs %s", node, got, release, supported).
+			"%s runs PostgreSQL %s, but Carbonio %s needs version %s", node, got, release, supported).
 			Got("%s", got).
 			Want("%s", supported).
 			WithRemedy(checks.Fixf("Back up the databases, and upgrade them to PostgreSQL %s with %s, as the release notes describe.",

@@ -45,7 +45,7 @@ func (c clusterState) judgeWrites(result loginResult, data sqlSessionData) check
 		return c.judgeServerInRecovery(result, data.Work.Writes)
 	case data.ReadOnly:
 		finding := writesCheck.Fail(result, node,
-			"PostgreSQL on %s refuses writes because default_transaction_read_only is on", node).
+			"PostgreSQL on %s is refusing writes because default_transaction_read_only is on", node).
 			Got("read-only").
 			Want("a server that accepts writes").
 			WithRemedy(allowWritesRemedy(node))
@@ -54,7 +54,7 @@ func (c clusterState) judgeWrites(result loginResult, data sqlSessionData) check
 		}
 		return finding.AsOutage()
 	case data.hasExhaustedIDs():
-		return writesCheck.Fail(result, node, "PostgreSQL on %s refuses writes to prevent transaction ID wraparound", node).
+		return writesCheck.Fail(result, node, "PostgreSQL on %s is refusing writes to avoid transaction ID wraparound", node).
 			WithRemedy(wraparoundCheck.Remedy).
 			CausedBy(wraparoundCheck.Ref(clusterTarget))
 	}
@@ -71,7 +71,7 @@ func (c clusterState) judgeWrites(result loginResult, data sqlSessionData) check
 
 	slices.Sort(readOnly)
 	return writesCheck.Fail(result, node,
-		"PostgreSQL on %s refuses writes to %s because default_transaction_read_only is on", node, formatNames(readOnly)).
+		"PostgreSQL on %s is refusing writes to %s because default_transaction_read_only is on", node, listNames(readOnly)).
 		Got("read-only").
 		Want("databases that accept writes").
 		WithRemedy(allowDatabaseWritesRemedy(node, readOnly)).
@@ -96,7 +96,7 @@ func (c clusterState) judgeServerInRecovery(result loginResult, writes writesDat
 		return writesCheck.Warn(result, node, "%s is the only known database node, but it is a replica of another server", node).
 			WithRemedy(checks.Fixf("Add the other database nodes to postgresServers in the inventory."))
 	}
-	return writesCheck.Fail(result, node, "PostgreSQL on %s refuses writes because it is in recovery mode", node).
+	return writesCheck.Fail(result, node, "PostgreSQL on %s is refusing writes because it is in recovery mode", node).
 		Got("in recovery").
 		Want("a server that accepts writes").
 		WithRemedy(showServerLogRemedy(node, false).
@@ -158,15 +158,15 @@ func judgeWraparound(scope checks.Scope, result loginResult, data sqlSessionData
 	}
 
 	oldest := data.oldestDatabase()
-	age, limit := formatMillions(oldest.age()), formatMillions(data.maxTransactionAge())
+	age, limit := formatTransactions(oldest.age()), formatTransactions(data.maxTransactionAge())
 	warnAge := wraparoundWarnSetting.Value(scope) * 1_000_000
 
-	const approaching = "the age of the oldest transaction ID is %s, and PostgreSQL will refuse writes at an age of %s"
+	const approaching = "PostgreSQL is approaching transaction ID wraparound (%s IDs used; writes stop at %s)"
 	var finding checks.Finding
 	switch {
 	case data.hasExhaustedIDs():
 		finding = wraparoundCheck.Fail(result, clusterTarget,
-			"PostgreSQL refuses writes because the oldest transaction ID has reached the age limit of %s transactions", limit).
+			"PostgreSQL has reached the wraparound limit of %s transactions and is refusing writes", limit).
 			AsOutage()
 	case oldest.age() >= wraparoundFailSetting.Value(scope)*1_000_000:
 		finding = wraparoundCheck.Fail(result, clusterTarget, approaching, age, limit)
@@ -174,13 +174,13 @@ func judgeWraparound(scope checks.Scope, result loginResult, data sqlSessionData
 		finding = wraparoundCheck.Warn(result, clusterTarget, approaching, age, limit)
 	default:
 		return wraparoundCheck.Pass(result, clusterTarget,
-			"the age of the oldest transaction ID is %s (limit: %s)", age, limit).
+			"PostgreSQL is not close to transaction ID wraparound (%s of %s IDs used)", age, limit).
 			WithMeasurement(transactionAgeMetric, float64(oldest.age()))
 	}
 
 	return finding.
 		Got("transaction ID age %d and multixact ID age %d in the database %s", oldest.TransactionAge, oldest.MultixactAge, oldest.Name).
-		Want("less than %s", formatMillions(warnAge)).
+		Want("less than %s", formatTransactions(warnAge)).
 		WithMeasurement(transactionAgeMetric, float64(oldest.age()))
 }
 
@@ -233,7 +233,7 @@ func judgeArchive(scope checks.Scope, result loginResult, data sqlSessionData) c
 		return archiveCheck.Pass(result, node,
 			"the last attempt to archive WAL on %s failed, but the backlog is only %v old", node, amount.Age(oldestWait))
 	default:
-		return archiveCheck.Pass(result, node, "WAL archiving on %s has a backlog of %s, and reports no error", node, segments)
+		return archiveCheck.Pass(result, node, "WAL archiving on %s has a backlog of %s but reports no errors", node, segments)
 	}
 
 	return finding.
@@ -257,7 +257,8 @@ func judgeLocks(scope checks.Scope, result loginResult, data sqlSessionData) che
 	case locks.hasFailed():
 		return reportFailedQuery(locksCheck, result, node, locks.queryOutcome)
 	case toDuration(locks.LongestWaitSeconds) < maxWait:
-		return locksCheck.Pass(result, node, "no session on %s has been waiting for a lock for %v or longer", node, amount.Period(maxWait))
+		return locksCheck.Pass(result, node,
+			"no database session on %s has been waiting for a lock for %v or longer", node, amount.Period(maxWait))
 	case data.InRecovery && locks.Blocker.PID == 0:
 		return locksCheck.Skip(result, node, "WAL replay on %s is waiting for a query, and postgres.replicas checks the replay delay", node)
 	}
@@ -266,7 +267,7 @@ func judgeLocks(scope checks.Scope, result loginResult, data sqlSessionData) che
 	if locks.Prepared.Database != "" {
 		remedy = endPreparedTransactionRemedy(node)
 	}
-	return locksCheck.Warn(result, node, "locks on %s have been blocking %s for up to %v",
+	return locksCheck.Warn(result, node, "PostgreSQL locks on %s have been blocking %s for up to %v",
 		node, checks.CountOf(locks.WaitingSessions, "session"), amount.Age(toDuration(locks.LongestWaitSeconds))).
 		Got("%s", locks.describeBlocker()).
 		Want("a wait of less than %v", maxWait).

@@ -102,7 +102,7 @@ func TestJudgeHAProxy(t *testing.T) {
 			new:    "",
 			unread: "",
 			want: []string{
-				"unknown HAProxy forwards only to svc1.example.com, which could not be confirmed as the leader",
+				"unknown HAProxy is forwarding only to svc1.example.com, which could not be confirmed as the leader",
 				"pass 2 LDAP servers",
 				"pass",
 			},
@@ -112,7 +112,7 @@ func TestJudgeHAProxy(t *testing.T) {
 			old:    "",
 			new:    "",
 			unread: "",
-			want:   []string{"unknown HAProxy forwards only", "pass", "pass"},
+			want:   []string{"unknown HAProxy is forwarding only", "pass", "pass"},
 		},
 		"not there": {
 			ports:  nil,
@@ -147,7 +147,7 @@ func TestJudgeHAProxy(t *testing.T) {
 			old:    "0,DOWN,1,L7STS",
 			new:    "0,UP,1,L7OK",
 			unread: "",
-			want:   []string{"fail more than one node: svc1.example.com, svc2.example.com", "pass", "pass"},
+			want:   []string{"fail several nodes: svc1.example.com and svc2.example.com", "pass", "pass"},
 		},
 		"not asked": {
 			ports:  all,

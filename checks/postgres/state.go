@@ -214,6 +214,20 @@ func (c clusterState) soleLeader() (clusterMember, bool) {
 	return leaders[0], true
 }
 
+// describeLeaderProblem returns a clause that explains why a check has no single leader to rely on.
+func (c clusterState) describeLeaderProblem() string {
+	leaders := c.groupByLeadership().Yes
+	switch {
+	case len(leaders) == 0:
+		return "no PostgreSQL leader was found"
+	case len(leaders) > 1:
+		return "PostgreSQL has more than one leader"
+	case leaders[0].lacksStatus():
+		return "the PostgreSQL leader did not report its status"
+	}
+	return "PostgreSQL may have a second leader"
+}
+
 // lockHolder returns the member that holds the leader lock.
 // It returns false if no member does, or if the members disagree about the holder.
 func (c clusterState) lockHolder() (clusterMember, bool) {

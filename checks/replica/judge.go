@@ -74,7 +74,7 @@ func downgradeIfReplicationUncertain(
 		return finding
 	}
 	return finding.Check.Unknown(basis, finding.Target,
-		"%s, but without an inventory (-i) it is unknown whether mailboxes should be replicated", finding.Message)
+		"%s, but without an inventory (-i) it is unknown whether this platform needs it", finding.Message)
 }
 
 // skipReplicationChecks returns a skip for each check that needs replication, for a platform that has not set it up.
@@ -142,10 +142,10 @@ func judgeLicence(scope checks.Scope, result checks.ProbeResult[licenceParams, l
 
 	case licence.Quantity <= 0:
 		return licenceCheck.Pass(result, target,
-			"the license includes mailbox replication (expiration date: %s)", licence.formatEndDate())
+			"the license includes mailbox replication and %s", licence.describeExpiry())
 	}
 	return licenceCheck.Pass(result, target,
-		"the license includes replication for %s (expiration date: %s)", checks.CountOf(licence.Quantity, "account"), licence.formatEndDate())
+		"the license includes replication for %s and %s", checks.CountOf(licence.Quantity, "account"), licence.describeExpiry())
 }
 
 // formatEndDate returns a date such as "2026-12-31", or "none".
@@ -154,6 +154,14 @@ func (l licenceData) formatEndDate() checks.Amount {
 		return "none"
 	}
 	return checks.Amount(l.Ends.Format(time.DateOnly))
+}
+
+// describeExpiry returns a phrase such as "expires on 2026-01-31".
+func (l licenceData) describeExpiry() checks.Amount {
+	if l.Ends.IsZero() {
+		return "does not expire"
+	}
+	return "expires on " + l.formatEndDate()
 }
 
 // judgeReplicationService returns a failure if the replication service is not running on a mailstore.

@@ -46,7 +46,7 @@ func judgeAccounts(result accountsResult) checks.Finding {
 	switch {
 	case broken > 0:
 		finding = accountReplicasCheck.Fail(result, mailstore,
-			"an up-to-date replica is missing for %d of %s (%s)",
+			"there is no up-to-date replica for %d of %s (%s)",
 			broken, checks.CountOf(data.Accounts, "account"), brokenSummary)
 		if broken == data.Problems[problemUnknownDestination] {
 			finding = finding.CausedBy(orphanedReplicasCheck.Ref(mailstore))
@@ -59,13 +59,14 @@ func judgeAccounts(result accountsResult) checks.Finding {
 		return accountReplicasCheck.Pass(result, mailstore, "there are no accounts on %s", mailstore)
 	case data.Replicated == 0:
 		finding = accountReplicasCheck.Fail(result, mailstore,
-			"no account on %s has a replica (%s), so their mail is unavailable if this mailstore fails", mailstore, checks.CountOf(data.Accounts, "account"))
+			"no mailbox on %s has a replica, so %s will be unavailable if this mailstore fails",
+			mailstore, checks.CountOf(data.Accounts, "account"))
 	case degraded > 0:
 		finding = accountReplicasCheck.Warn(result, mailstore,
 			"replication needs attention for %d of %s (%s)", degraded, checks.CountOf(data.Accounts, "account"), degradedSummary)
 	default:
 		return accountReplicasCheck.Pass(result, mailstore,
-			"every account has an up-to-date replica (%s)", checks.CountOf(data.Accounts, "account"))
+			"every account has an up-to-date replica (%s checked)", checks.CountOf(data.Accounts, "account"))
 	}
 
 	for _, account := range data.Worst {

@@ -23,7 +23,7 @@ func judgeActivateScript(scope checks.Scope, result checks.LocalResult[activateS
 	schedule := activateScriptCheck.Pass(result, script, "activateReplica is scheduled")
 	if !data.Scheduled {
 		schedule = activateScriptCheck.Warn(result, script,
-			"activateReplica is installed but not scheduled, so new accounts get no replica")
+			"activateReplica is installed but not scheduled, so new accounts are not replicated")
 		if len(configFindings) == 1 && configFindings[0].Status == checks.Pass {
 			schedule = schedule.WithRemedy(scheduleActivateScriptRemedy(data.Files[0]))
 		}

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -94,12 +95,13 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 	switch {
 	case len(missing) > 0:
 		finding = brokersCheck.Warn(result, target,
-			"Carbonio's list of Kafka brokers is missing %s, so replication stops if the listed brokers fail", strings.Join(missing, ", ")).
+			"Carbonio's list of Kafka brokers is missing %s, so replication will stop if the others fail",
+			english.List(missing)).
 			WithRemedy(checks.Fixf("Add the missing brokers to Carbonio's list.").
 				RunOn(result.Vantage, "%s", setBrokers(slices.Concat(configured, missing))))
 	case len(foreign) > 0:
 		finding = brokersCheck.Warn(result, target,
-			"Carbonio's list of Kafka brokers includes %s, but the inventory does not", strings.Join(foreign, ", ")).
+			"Carbonio's list of Kafka brokers includes %s, but the inventory does not", english.List(foreign)).
 			WithRemedy(checks.Fixf("If the broker is still in use, add it to the inventory. Otherwise, remove it from " +
 				"Carbonio's global setting \"brokers\"."))
 	default:

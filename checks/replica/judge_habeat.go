@@ -68,7 +68,7 @@ func judgeHabeatTimer(result habeatResult, habeat habeatData) checks.Finding {
 		return habeatCheck.UnknownFromProbe(result, habeatTimerUnit)
 	case timer.Active != "active":
 		return habeatCheck.Fail(result, habeatTimerUnit,
-			"%s is %s, so habeat does not run and cannot promote replicas", habeatTimerUnit, timer.Active).
+			"%s is %s, so habeat is not running and cannot promote replicas", habeatTimerUnit, timer.Active).
 			WithRemedy(startHabeatRemedy(habeat))
 	case timer.File != "enabled":
 		return habeatCheck.Warn(result, habeatTimerUnit,
@@ -173,7 +173,7 @@ func judgeHabeatWatchedMailstore(scope checks.Scope, result habeatResult, habeat
 			CausedBy(checks.MeshAgentRef(result.Vantage))
 	case habeat.Member.Alive:
 		return habeatCheck.Pass(result, configPath,
-			"habeat sees %s as alive in Consul, so a single lost ping does not trigger a promotion", watched)
+			"habeat sees %s as alive in Consul, so a single lost ping will not trigger a failover", watched)
 
 	case habeat.AnswersPing == nil:
 		return habeatCheck.Unknown(result, configPath,
@@ -198,8 +198,8 @@ func isFullMailstoreName(scope checks.Scope, name string) bool {
 func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watched string) checks.Finding {
 	configPath := result.Target.Name
 	finding := habeatCheck.Fail(result, configPath,
-		"habeat monitors %q, which is not the fully qualified name of a mailstore, so habeat cannot find the node in "+
-			"Consul or promote its accounts",
+		"habeat cannot find %q in Consul or fail over its accounts because that is not the fully qualified "+
+			"name of a mailstore",
 		watched).
 		Got("appserver_vmname: %s", watched)
 
@@ -229,7 +229,8 @@ func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) check
 	}
 
 	finding := habeatCheck.Fail(result, result.Target.Name,
-		"habeat cannot find %s in Consul, so a single lost ping would trigger a promotion of all accounts on that mailstore, even while it is running",
+		"habeat cannot find %s in Consul, so a single lost ping would fail over all accounts on that mailstore, "+
+			"even if it is still running",
 		habeat.Watched).
 		Got("/v1/agent/members without a token: %s", reply).
 		Want("%s is listed as alive", habeat.Watched).

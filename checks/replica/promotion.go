@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -42,7 +43,7 @@ func judgePromotion(accounts checks.Finding, findings []checks.Finding, clusters
 	switch {
 	case len(stopped) > 0:
 		return promotableCheck.Fail(basis, mailstore,
-			"the accounts on %s cannot be promoted now because these services are down: %s", mailstore, strings.Join(stopped, ", ")).
+			"the accounts on %s cannot be promoted during the %s outage", mailstore, english.List(stopped)).
 			CausedBy(causes...).
 			AsOutage()
 	case accounts.Status == checks.Fail:

@@ -53,7 +53,7 @@ func TestPromotable(t *testing.T) {
 			cluster: kafkaWith(1),
 			others:  []checks.Finding{accountsPass, kafka.Fail(here, "kafka", "stopped")},
 			want: "STOPPED fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
-				"  the accounts on mbox1.example.com cannot be promoted now because these services are down: Kafka\n" +
+				"  the accounts on mbox1.example.com cannot be promoted during the Kafka outage\n" +
 				"  needs: kafka.tolerance kafka\n",
 		},
 		"Kafka's state is unknown": {

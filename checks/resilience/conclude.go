@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/redundancy"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -218,7 +219,7 @@ func (p platformState) judgeRunningServices() checks.Finding {
 		finding = p.reportStoppedServices()
 	case len(unchecked) > 0:
 		finding = failureToleranceCheck.Unknown(p.provenance, platformTarget,
-			"it is unknown whether a cluster has stopped, because some members could not be checked")
+			"some nodes could not be checked, so a cluster outage cannot be ruled out")
 		finding = p.addCausesOfUncheckedMembers(finding, p.reportedClusters)
 	default:
 		finding = failureToleranceCheck.Pass(p.provenance, platformTarget, "none of the checked clusters has stopped")
@@ -262,7 +263,7 @@ func (p platformState) addCausesOfUncheckedMembers(finding checks.Finding, clust
 // because another service that it needs has stopped. No module reports that case, so this finding is then marked as an
 // outage.
 func (p platformState) reportStoppedServices() checks.Finding {
-	finding := failureToleranceCheck.Fail(p.provenance, platformTarget, "these services have stopped: %s", p.alreadyStopped)
+	finding := failureToleranceCheck.Fail(p.provenance, platformTarget, "an outage is affecting %s", p.alreadyStopped.describe())
 
 	moduleWarned := false
 	for _, service := range p.reportedClusters {
@@ -308,7 +309,8 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	}
 
 	if !certain.excluding(byDesign).isEmpty() {
-		finding := failureToleranceCheck.Warn(p.provenance, node, "if %s%s fails, these services will stop: %s", node, also, certain).
+		finding := failureToleranceCheck.Warn(p.provenance, node,
+			"if %s%s fails, %s will stop working", node, also, certain.describe()).
 			Got("stops %s", certain).
 			Want("stops %s, as on a healthy platform", cmp.Or(byDesign.String(), "nothing"))
 		return p.addRepairRemedy(finding)
@@ -316,8 +318,8 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 
 	if partlyChecked := p.services.partlyCheckedServicesOn(node); len(partlyChecked) > 0 {
 		finding := failureToleranceCheck.Unknown(p.provenance, node,
-			"the impact of losing %s is unknown because some members of %s could not be checked",
-			node, strings.Join(partlyChecked, ", ")).
+			"the impact of losing %s is unknown because some %s nodes could not be checked",
+			node, english.List(partlyChecked)).
 			WithEvidence("not seen", "%s", strings.Join(p.services.describeUncheckedNodes(), "\n")).
 			CausedBy(failureToleranceCheck.Ref(platformTarget))
 		clusters := xslices.Filter(p.reportedClusters, func(c checks.Cluster) bool {
@@ -333,7 +335,7 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	if certain.isEmpty() {
 		noCluster := "none of the checked clusters"
 		if !p.alreadyStopped.isEmpty() || p.hasOutage() {
-			noCluster = "no further cluster"
+			noCluster = "no additional clusters"
 		}
 		return failureToleranceCheck.Pass(p.provenance, node, "if %s%s fails, %s will stop", node, also, noCluster).
 			WithEvidence("looked at", "%s", strings.Join(p.services.servicesOn(node), ", "))
@@ -343,7 +345,8 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 		return redundancy.Withdrawn(failureToleranceCheck, p.provenance, node, failure)
 	}
 	return failureToleranceCheck.Pass(p.provenance, node,
-		"if %s%s fails, only services that are configured without redundancy will stop%s: %s", node, also, asWhenHealthy, certain).
+		"if %s%s fails, only services configured without redundancy (%s) will stop%s",
+		node, also, english.List(certain.stoppedServices()), asWhenHealthy).
 		WithEvidence("by design", "%s", certain)
 }
 

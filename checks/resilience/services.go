@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/redundancy"
 	"carbonio-check/internal/xslices"
 )
@@ -134,6 +135,14 @@ func (i nodeLossImpact) String() string {
 		text += ", and therefore " + strings.Join(i.indirect, ", ")
 	}
 	return text
+}
+
+// describe returns the services as part of a sentence, such as "Kafka and Consul (and therefore PostgreSQL)".
+func (i nodeLossImpact) describe() string {
+	if len(i.direct) == 0 || len(i.indirect) == 0 {
+		return english.List(i.stoppedServices())
+	}
+	return english.List(i.direct) + " (and therefore " + english.List(i.indirect) + ")"
 }
 
 // excluding returns a copy of the impact without the services that the other impact also lists.

@@ -5,10 +5,10 @@ package resilience
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/platform"
 )
 
@@ -71,7 +71,7 @@ func (p platformState) uncheckedClustersOn(node string) string {
 			names = append(names, unchecked.name)
 		}
 	}
-	return strings.Join(names, " and ")
+	return english.List(names)
 }
 
 // withUncheckedClusters returns the finding about the loss of a node. A pass then also names what it does not cover.

@@ -118,7 +118,7 @@ func judgeNodeRestart(loss checks.Finding, earlier []checks.Finding) checks.Find
 
 	switch loss.Status {
 	case checks.Pass:
-		return clustersSettledCheck.Pass(basis, node, "%s can be restarted (%s)", node, loss.Message)
+		return clustersSettledCheck.Pass(basis, node, "%s can be restarted; %s", node, loss.Message)
 	case checks.Unknown:
 		return clustersSettledCheck.Unknown(basis, node, "%s", loss.Message).CausedBy(loss.Check.Ref(node))
 	}
@@ -190,7 +190,7 @@ func planRestartBatches(nodes []platform.Node) [][]platform.Node {
 func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Finding) checks.Finding {
 	if isSingleServer(scope) {
 		return maintenanceWindowCheck.Pass(checks.Inferred(""), allNodesTargetName,
-			"this is a single server, so all services stop during the upgrade")
+			"this is a single server, so all services will be down during the upgrade")
 	}
 
 	basis := checks.Inferred("")

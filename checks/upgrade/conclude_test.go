@@ -33,13 +33,13 @@ func TestConclude(t *testing.T) {
 	healthy := []checks.Finding{
 		toleranceStub.Pass(basis, "platform", "no cluster that was looked at has stopped"),
 		toleranceStub.Pass(basis, "svc1.example.com",
-			"if svc1.example.com fails, only services that are configured without redundancy will stop: Kafka transactions").
+			"if svc1.example.com fails, only services configured without redundancy (Kafka transactions) will stop").
 			WithEvidence("by design", "Kafka transactions"),
 		meshPendingStub.Pass(basis, "svc1.example.com", "nothing is pending"),
 		connectionsStub.Warn(basis, "svc1.example.com", "90 of 100 connections are used"),
 	}
 
-	risk := toleranceStub.Warn(basis, "svc2.example.com", "if svc2.example.com also fails, these services will stop: Consul")
+	risk := toleranceStub.Warn(basis, "svc2.example.com", "if svc2.example.com also fails, Consul will stop working")
 	risk.Remedy = checks.Fixf("Bring back svc1.example.com.")
 
 	tests := map[string][]checks.Finding{

@@ -108,8 +108,8 @@ func judgeSpaceForPackages(scope checks.Scope, result diskSpaceResult) []checks.
 	minFree := uint64(freeSpaceSetting.Value(scope) * bytesPerGB)
 	tooFull := func(disk freeDiskSpace, wantFree uint64) checks.Finding {
 		free := formatSizeBelow(amount.Size(disk.Free), amount.Size(wantFree))
-		return diskSpaceCheck.Fail(result, disk.Path, "%s on %s has %s free, but the upgrade needs %s",
-			disk.Path, node, free, amount.Size(wantFree)).
+		return diskSpaceCheck.Fail(result, disk.Path, "%s has %s free in %s, but the upgrade needs %s",
+			node, free, disk.Path, amount.Size(wantFree)).
 			Got("%s", free).
 			Want("%s", amount.Size(wantFree))
 	}

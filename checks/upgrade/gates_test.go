@@ -40,11 +40,11 @@ func renderOnMailstore(
 // fixtures/conformance records how the real playbook reacts to these licences.
 func TestLicence(t *testing.T) {
 	tests := map[string][]string{
-		`^fail.*\n.*up to 26.6, but not 26.9`: {`Version":""`, `Version":"26.6"`},
-		`^pass`:                               {`Version":""`, `Version":null`},
-		`^fail.*\n.*expired`:                  {`"expired":false`, `"expired":"true"`},
-		`^warn.*\n.*no carbonioVersion`:       {`"carbonioVersion":"26.6.0",`, ""},
-		`^unknown.*\n.*not a valid release`:   {`Version":""`, `Version":"latest"`},
+		`^fail.*\n.*only up to 26.6, so the upgrade playbook for 26.9`: {`Version":""`, `Version":"26.6"`},
+		`^pass`:                             {`Version":""`, `Version":null`},
+		`^fail.*\n.*expired`:                {`"expired":false`, `"expired":"true"`},
+		`^warn.*\n.*no carbonioVersion`:     {`"carbonioVersion":"26.6.0",`, ""},
+		`^unknown.*\n.*not a valid release`: {`Version":""`, `Version":"latest"`},
 	}
 
 	for want, changes := range tests {

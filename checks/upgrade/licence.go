@@ -98,7 +98,8 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 
 	case exceedsLimit && licence.InstalledRelease != newRelease:
 		return licenceCheck.Fail(result, target,
-			"the license covers Carbonio up to %s, but not %s, so the upgrade playbook will stop and prompt for confirmation", licence.MaxRelease, newRelease).
+			"the license covers Carbonio only up to %s, so the upgrade playbook for %s will stop and prompt for confirmation",
+			licence.MaxRelease, newRelease).
 			Got("maxCarbonioVersion %s", licence.MaxRelease).
 			Want("%s or newer", newRelease)
 

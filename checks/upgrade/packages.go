@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -116,7 +117,7 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 	broken := xslices.Filter(data.HeldOrIncomplete, func(p packages.Package) bool { return !p.IsFullyInstalled() })
 	if len(broken) > 0 {
 		findings = append(findings, packagesCheck.Fail(result, "half-installed",
-			"the installation of %s on %s was not completed", packages.JoinNames(broken), node).
+			"the installation of %s on %s was not completed", listPackageNames(broken), node).
 			Got("%s", packages.FormatStates(broken)).
 			WithRemedy(packages.FinishInstallationRemedy).
 			CausedBy(checks.InstallationRef(node)))
@@ -124,7 +125,8 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 
 	if held := xslices.Filter(data.HeldOrIncomplete, isHeldBackFromUpgrade); len(held) > 0 {
 		findings = append(findings, packagesCheck.Fail(result, "held",
-			"the upgrade will skip these held packages on %s: %s", node, packages.JoinNames(held)).
+			"the upgrade will skip the held %s %s on %s",
+			english.ByCount(len(held), "package", "packages"), listPackageNames(held), node).
 			WithRemedy(packages.ReleaseRemedy(held)))
 	}
 
@@ -137,7 +139,7 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 
 	if len(data.UnmergedConfigs) > 0 {
 		findings = append(findings, packagesCheck.Warn(result, "configuration files",
-			"the last upgrade of %s installed new versions of configuration files, and they have not been merged", node).
+			"the last upgrade of %s left new configuration files that have not been merged", node).
 			Got("%s", strings.Join(data.UnmergedConfigs, "\n")).
 			WithRemedy(mergeConfigsRemedy(data.UnmergedConfigs)))
 	}
@@ -148,7 +150,7 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 			"could not check whether %s needs a reboot because %s", node, data.RebootErr))
 	case data.RebootPending:
 		findings = append(findings, packagesCheck.Warn(result, "reboot",
-			"%s needs a reboot to finish its last updates, so reboot it before the upgrade", node).
+			"%s needs a reboot before the upgrade to finish applying earlier updates", node).
 			WithRemedy(rebootRemedy(scope)))
 	}
 
@@ -181,4 +183,9 @@ func rebootRemedy(scope checks.Scope) checks.Remedy {
 		return checks.Fixf("Reboot the server at a time when mail and webmail can be down for a few minutes.")
 	}
 	return checks.Fixf("Reboot one node at a time. This command shows which services become unavailable when each node restarts.").Inspect("carbonio-check resilience")
+}
+
+// listPackageNames returns the names of the packages as a sentence lists them.
+func listPackageNames(list []packages.Package) string {
+	return english.List(xslices.Map(list, func(p packages.Package) string { return p.Name }))
 }

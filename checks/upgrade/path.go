@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -9,6 +10,9 @@ import (
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
+
+// distributionNames holds the usual spelling of each supported distribution, keyed by its ID in /etc/os-release.
+var distributionNames = map[string]string{"ubuntu": "Ubuntu", "rhel": "RHEL", "rocky": "Rocky Linux"}
 
 // judgeUpgradePath returns a finding for each node on whether it can be upgraded to the new release. It adds a finding
 // if some nodes were not checked, and another if the new release is newer than any that carbonio-check knows.
@@ -30,7 +34,7 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 			"--limit left out %d of %d nodes", len(unchecked), len(scope.Topology.Nodes)))
 	default:
 		findings = append(findings, upgradePathCheck.Unknown(checks.Combine(results...).PlatformWide(), allNodesTargetName,
-			"%d of %d nodes could not be checked because no data was collected from them",
+			"%d of %d nodes could not be checked because no data was collected there",
 			len(unchecked), len(scope.Topology.Nodes)).
 			WithEvidence("not seen", "%s", strings.Join(unchecked, "\n")).
 			WithRemedy(checks.Fixf("Run the \"observe\" command on every node to collect its data, then evaluate all the resulting files together.")))
@@ -56,7 +60,7 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 	}
 
 	node, newRelease := scope.Vantage(name), scope.Upgrade
-	osName := strings.TrimSpace(node.OS.ID + " " + node.OS.Version)
+	osName := strings.TrimSpace(cmp.Or(distributionNames[node.OS.ID], node.OS.ID) + " " + node.OS.Version)
 
 	switch {
 	case node.OS.ID == "":

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -42,7 +42,8 @@ func judgeRepositories(result checks.LocalResult[[]packages.Repository]) checks.
 	}
 
 	return repositoriesCheck.Warn(result, node,
-		"the upgrade playbook would also upgrade all packages on %s that come from %s", node, strings.Join(xslices.Map(thirdParty, repositoryName), ", ")).
+		"the playbook would also upgrade packages on %s from the %s %s", node,
+		english.ByCount(len(thirdParty), "repository", "repositories"), english.List(xslices.Map(thirdParty, repositoryName))).
 		WithRemedy(disableRepositoriesRemedy(thirdParty, repositories))
 }
 

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/responsetime"
 	"carbonio-check/internal/xslices"
@@ -83,8 +84,16 @@ func (e ensembleState) unknownWithoutInventory(check *checks.Check) checks.Findi
 
 // unknownWithoutLeader returns the finding for a check that needs data from the leader when there is no single leader.
 func (e ensembleState) unknownWithoutLeader(check *checks.Check) checks.Finding {
-	finding := check.Unknown(e, ensembleTarget, "this check needs data from the ZooKeeper leader, but the ensemble does not have exactly one known leader")
+	finding := check.Unknown(e, ensembleTarget, "not checked because %s", e.describeLeaderProblem())
 	return cluster.CausedByMembers(finding, serverModeCheck, e.Members).CausedBy(serverModeCheck.Ref(ensembleTarget))
+}
+
+// describeLeaderProblem returns a clause that explains why the ensemble has no single leader.
+func (e ensembleState) describeLeaderProblem() string {
+	if len(e.leaders) > 1 {
+		return "more than one ZooKeeper leader was found"
+	}
+	return "no ZooKeeper leader was found"
 }
 
 // judgeServerMode checks that one server responds and takes part in the ensemble.
@@ -100,12 +109,12 @@ func (e ensembleState) judgeServerMode(member ensembleMember) checks.Finding {
 		return e.judgeLeaderlessServer(member)
 	case member.Mode == modeStandalone && len(e.Members) > 1:
 		return serverModeCheck.Fail(member, node,
-			"ZooKeeper on %s runs in standalone mode, but it should be one of %d servers in an ensemble", node, len(e.Members)).
+			"ZooKeeper on %s is running in standalone mode instead of as part of a %d-server ensemble", node, len(e.Members)).
 			Got(modeStandalone).
 			Want("leader or follower").
 			WithRemedy(showMembershipRemedy(member))
 	case member.Mode != "":
-		return serverModeCheck.Pass(member, node, "ZooKeeper on %s runs in %s mode", node, member.Mode)
+		return serverModeCheck.Pass(member, node, "ZooKeeper on %s is running in %s mode", node, member.Mode)
 	case member.Withheld:
 		return serverModeCheck.Unknown(member, node,
 			"ZooKeeper on %s is running, but 4lw.commands.whitelist does not allow the srvr command", node)
@@ -178,7 +187,8 @@ func (e ensembleState) judgeLeader() checks.Finding {
 		return serverModeCheck.Pass(e, ensembleTarget, "%s is the ZooKeeper leader", leaderNames)
 	case len(e.working.Unseen) > 0:
 		finding := serverModeCheck.Unknown(e, ensembleTarget,
-			"no leader was found, but %d of %s could not be checked", len(e.working.Unseen), checks.CountOf(len(e.Members), "server"))
+			"no ZooKeeper leader was found, but %d of %s could not be checked",
+			len(e.working.Unseen), checks.CountOf(len(e.Members), "server"))
 		return cluster.CausedByMembers(finding, serverModeCheck, e.Members)
 	}
 
@@ -210,7 +220,7 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 	leader := e.leaders[0]
 	if !leader.HasZxid {
 		return transactionLagCheck.Unknown(e, ensembleTarget,
-			"%s did not report its last transaction (zxid)", leader.Node())
+			"ZooKeeper on %s did not report its last transaction (zxid)", leader.Node())
 	}
 
 	reportsZxid := cluster.Poll(e.Members, func(m ensembleMember) cluster.Tristate {
@@ -234,19 +244,25 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 	switch {
 	case len(problems) > 0:
 		readLogs := cluster.RunOnMembers(checks.Fixf("Read ZooKeeper's log."), diverged, showJournalCommand(zookeeperUnit))
-		return transactionLagCheck.Fail(e, ensembleTarget, "%s", checks.JoinTexts(problems, "; ")).
+		finding := transactionLagCheck.Fail(e, ensembleTarget, "%s", problems[0])
+		if len(problems) > 1 {
+			finding = transactionLagCheck.Fail(e, ensembleTarget,
+				"the ZooKeeper servers on %s are out of sync with the leader", english.List(cluster.NodeNames(diverged))).
+				WithEvidence("servers", "%s", checks.TextLines(problems))
+		}
+		return finding.
 			Got("%s", zxidList).
 			Want("at most %d transactions behind %s", maxFollowerLag, leader.Node()).
 			WithRemedy(showMembershipRemedy(diverged...).Then(readLogs.AsReadOnly()))
 	case !e.knowsAllServers():
 		return e.unknownWithoutInventory(transactionLagCheck)
 	case len(zxids) == 1:
-		finding := transactionLagCheck.Unknown(e, ensembleTarget, "no follower reports its last transaction (zxid)")
+		finding := transactionLagCheck.Unknown(e, ensembleTarget, "no ZooKeeper follower reported its last transaction (zxid)")
 		return cluster.CausedByMembers(finding, serverModeCheck, slices.Concat(e.working.No, e.working.Unseen))
 	case len(reportsZxid.Unseen) > 0:
 		finding := transactionLagCheck.Unknown(e, ensembleTarget,
-			"%d of %d servers are in sync, but the last transaction (zxid) of %s is unknown",
-			len(zxids), len(e.Members), strings.Join(cluster.NodeNames(reportsZxid.Unseen), ", ")).
+			"%d of %d ZooKeeper servers are in sync, but %s reported no transaction ID (zxid)",
+			len(zxids), len(e.Members), english.List(cluster.NodeNames(reportsZxid.Unseen))).
 			Got("%s", zxidList)
 		return cluster.CausedByMembers(finding, serverModeCheck, reportsZxid.Unseen)
 	}
@@ -299,7 +315,7 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 	})
 	if len(missingNodes) > 0 {
 		finding := registeredBrokersCheck.Fail(e, ensembleTarget,
-			"these Kafka brokers are not registered with ZooKeeper: %s", strings.Join(missingNodes, ", ")).
+			"Kafka on %s is not registered with ZooKeeper", english.List(missingNodes)).
 			Got("registered broker IDs: %s", registered).
 			Want("%s", checks.CountOf(len(idByNode), "broker")).
 			WithRemedy(startUnitRemedy(kafkaUnit, missingNodes...))
@@ -313,15 +329,15 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 
 	if extraIDs := cluster.Difference(leader.Brokers, slices.Collect(maps.Values(idByNode))); len(extraIDs) > 0 {
 		return registeredBrokersCheck.Warn(e, ensembleTarget,
-			"these broker IDs are registered with ZooKeeper but are not in the inventory: %s", strings.Join(extraIDs, ", ")).
+			"ZooKeeper lists Kafka %s, but the inventory does not", english.Named("broker", extraIDs)).
 			Got("registered broker IDs: %s", registered).
 			WithRemedy(checks.Fixf("Add these brokers to the [kafka] group in the inventory, or stop them."))
 	}
 	if e.scope.Topology.Inventory == nil {
-		return registeredBrokersCheck.Pass(e, ensembleTarget, "every discovered broker is registered").
+		return registeredBrokersCheck.Pass(e, ensembleTarget, "every discovered broker is registered with ZooKeeper").
 			Got("registered broker IDs: %s", registered)
 	}
-	return registeredBrokersCheck.Pass(e, ensembleTarget, "every broker in the inventory is registered").
+	return registeredBrokersCheck.Pass(e, ensembleTarget, "every broker in the inventory is registered with ZooKeeper").
 		Got("registered broker IDs: %s", registered)
 }
 
@@ -346,12 +362,12 @@ func (e ensembleState) judgeFailureTolerance(summary checks.Cluster) checks.Find
 	var finding checks.Finding
 	switch {
 	case spare < 0:
-		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper has stopped because it has lost its quorum").AsOutage()
+		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper has lost its quorum and stopped working").AsOutage()
 	case spare == 0:
 		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper will stop if one more server fails")
 	default:
 		finding = failureToleranceCheck.Fail(e, ensembleTarget,
-			"the ZooKeeper servers in the inventory do not have exactly one leader")
+			"%s among the servers in the inventory", e.describeLeaderProblem())
 	}
 
 	remedy := checks.Fixf("Restore the servers that are down before you restart any other server.")

@@ -133,7 +133,7 @@ func (p *StandbyPort) describeClosedPort(closed pathResult) pathFault {
 		members: []string{member},
 		ref:     checks.PortRef(member, p.number, "tcp"),
 		basis:   closed,
-		reason: checks.Textf("%s cannot connect to port %s on %s, which a failover needs",
+		reason: checks.Textf("%s cannot connect to port %s on %s, which is needed for failover",
 			closed.Vantage, strconv.Itoa(p.number), member),
 		got:    checks.Textf("port %s %s", strconv.Itoa(p.number), contact),
 		remedy: remedy,
