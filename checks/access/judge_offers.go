@@ -46,6 +46,16 @@ func describeOffers(ports []portOffer) string {
 	return strings.Join(xslices.Map(ports, portOffer.describe), ", and ")
 }
 
+// describeFaults is like describeOffers, but names the ports together if none of them lets a client log in.
+func describeFaults(ports []portOffer) string {
+	if !xslices.All(ports, func(port portOffer) bool { return port.FailedStep == stepLoginOffer }) {
+		return describeOffers(ports)
+	}
+
+	numbers := xslices.Map(ports, func(port portOffer) string { return strconv.Itoa(port.Port) })
+	return "authentication is not offered on " + english.Named("port", numbers)
+}
+
 func judgeOffers(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	var findings []checks.Finding
 	for result := range offersProbe.Results(observations) {
@@ -71,7 +81,7 @@ func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
 		return clientsCheck.Skip(result, target, "%s", describeOffers(data.Ports))
 	case len(faulty) == 0:
 		ports := xslices.Map(complete, func(port portOffer) string { return strconv.Itoa(port.Port) })
-		return clientsCheck.Pass(result, target, "%s offers TLS and a login on %s", target, english.Named("port", ports))
+		return clientsCheck.Pass(result, target, "%s offers TLS and authentication on %s", target, english.Named("port", ports))
 	case undecided >= 0:
 		return clientsCheck.Unknown(result, target, "%s, which may be intended; the settings could not be read because %s",
 			faulty[undecided].describe(), *faulty[undecided].SettingsError).
@@ -84,7 +94,7 @@ func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
 	}
 
 	info := protocols[protocol]
-	finding := clientsCheck.Fail(result, target, "mail clients cannot use %s because %s", protocol, describeOffers(faulty)).
+	finding := clientsCheck.Fail(result, target, "mail clients cannot use %s because %s", protocol, describeFaults(faulty)).
 		Got("%s", describeOffers(data.Ports)).
 		Want("TLS and a login on each port").
 		WithRemedy(offerRemedy(protocol, faulty[0].FailedStep)).

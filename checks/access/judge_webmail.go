@@ -58,7 +58,8 @@ func (j webmailJudge) judge() checks.Finding {
 	case login.Status != http.StatusOK:
 		return j.skip(login.describeBarrier("the login page"))
 	case mailbox.isUnexplainedRefusal():
-		finding := webmailCheck.Warn(j.result, j.node, "the request for %s through nginx returns %s", mailboxPath, mailbox.formatStatus()).
+		finding := webmailCheck.Warn(j.result, j.node, "the request for %s through nginx returned %s",
+			mailboxPath, mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).
 			Want("HTTP 200").
 			WithRemedy(upstreamRemedy).
@@ -121,7 +122,8 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 	case j.data.ConfigError != nil && login.Status < http.StatusInternalServerError:
 		// Another port, the PROXY protocol or a rule could be the reason.
 		return webmailCheck.Unknown(j.result, j.node,
-			"nginx does not serve the login page to this node, and its configuration could not be read because %s", *j.data.ConfigError).
+			"nginx is not serving the login page to this node, and its configuration could not be read because %s",
+			*j.data.ConfigError).
 			CausedBy(listenerCauses(j.scope, j.node, nginxUnit, port)...)
 
 	case login.Status == 0:
@@ -183,12 +185,12 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 			Shows(j.through(affect("the proxy reaches no mailbox (%s)", mailbox.formatStatus())))
 		finding.Units = []string{nginxUnit}
 	case mailbox.Status == 0:
-		finding = webmailCheck.Fail(j.result, j.node, "webmail gets no response from the mailstore behind nginx").
+		finding = webmailCheck.Fail(j.result, j.node, "the mailstore is not responding to webmail requests").
 			Got("%s", mailbox.Contact).
 			WithRemedy(upstreamRemedy).
 			Shows(j.through(affect("the mailbox does not answer through the proxy")))
 	default:
-		finding = webmailCheck.Fail(j.result, j.node, "a webmail request to the mailstore returns %s", mailbox.formatStatus()).
+		finding = webmailCheck.Fail(j.result, j.node, "a webmail request to the mailstore returned %s", mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).
 			WithRemedy(checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log on the mailstores.").
 				InspectHere("tail -n 20 %s", nginxLogPath)).

@@ -95,7 +95,7 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 
 	case licence.Perpetual && (licence.Maintenance == "expired" || hasPassed(licence.MaintenanceEnds)):
 		return licenceCheck.Warn(result, target,
-			"maintenance for the perpetual license has expired, so the license does not cover newer releases")
+			"maintenance for the perpetual license has expired, so newer releases are not covered")
 	case licence.Perpetual && licence.Maintenance == "invalid":
 		return licenceCheck.Warn(result, target, "maintenance for the perpetual license is not valid")
 	case licence.Perpetual && isWithin(licence.MaintenanceEnds, warningPeriod):

@@ -217,7 +217,7 @@ func judgeModules(scope checks.Scope, result checks.LocalResult[modulesData]) []
 		return []checks.Finding{finding.CausedBy(startupCauses(scope, node)...)}
 	}
 
-	findings := []checks.Finding{modulesCheck.Pass(result, node, "Carbonio Advanced responds on %s", node)}
+	findings := []checks.Finding{modulesCheck.Pass(result, node, "Carbonio Advanced is responding on %s", node)}
 	for _, module := range data.Modules {
 		if module.Running {
 			findings = append(findings,

@@ -142,7 +142,7 @@ func judgeBackupAge(
 	date := checks.Amount(created.Format("2006-01-02 15:04"))
 
 	if maxAge := time.Duration(maxBackupAgeSetting.Value(scope)); origin.At.Sub(created) > maxAge {
-		return check.Fail(provenance, node, "%s is %s old, but the limit is %s", item,
+		return check.Fail(provenance, node, "%s is %s old (limit: %s)", item,
 			amount.AgeAbove(origin.At.Sub(created), maxAge), amount.Period(maxAge)).
 			Got("%s UTC", date).
 			Want("at most %s old", amount.Period(maxAge))
@@ -197,7 +197,7 @@ func judgeSpace(result destinationResult) checks.Finding {
 	if neededSize := minBackupToMailSizeRatio * mailSize; backupSize < neededSize {
 		remedy := checks.Fixf("Enlarge the file system that holds %s. This command shows its size and the space that the mail uses.", data.Path).
 			InspectOn(node, "df -h %s %s", data.Path, mailDir)
-		return spaceCheck.Warn(result, node, "the backup file system on %s has %s, but %s of mail needs at least %s", node,
+		return spaceCheck.Warn(result, node, "the backup file system on %s is only %s, but %s of mail requires %s", node,
 			backupSize, mailSize, neededSize).
 			Got("%s", sizes).
 			Want("at least 80%% of the mail size").

@@ -206,7 +206,7 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 	case params.Use == purposeToBeDeployed && params.Chain == "":
 		return chainCheck.Skip(result, certFile, "no chain file is configured for %s", certFile)
 	case untrusted && chainUnreadable:
-		return chainCheck.Unknown(result, certFile, "the chain %s cannot be read", params.Chain).
+		return chainCheck.Unknown(result, certFile, "the chain file %s cannot be read", params.Chain).
 			CausedBy(pemCheck.Ref(params.Chain))
 	case data.Detour != nil:
 		remedy := checks.Fixf("Remove the cross-signed certificate from %s. It is the PEM block that ends with %s.",
@@ -252,10 +252,10 @@ func judgeHostnames(scope checks.Scope, basis checks.Basis, target string, leaf 
 		finding.IsSymptom = true
 		return finding
 	case !leaf.Misnamed:
-		return hostnamesCheck.Pass(basis, target, "%s is valid for %s", target, publicName)
+		return hostnamesCheck.Pass(basis, target, "%s is valid for %s", describeCertificate(target), publicName)
 	}
 
-	return hostnamesCheck.Fail(basis, target, "the certificate from %s is not valid for %s", target, publicName).
+	return hostnamesCheck.Fail(basis, target, "%s is not valid for %s", describeCertificate(target), publicName).
 		Got("%s", strings.Join(leaf.Names, ", ")).
 		Want("%s", publicName).
 		WithRemedy(requestCertificateRemedy(publicName))
@@ -276,7 +276,7 @@ func judgeStrength(result certFilesResult, data certFilesData) checks.Finding {
 				Want("at least 2048 bits")
 		case !member.Root && (strings.Contains(member.Signature, "SHA1") || strings.Contains(member.Signature, "MD5")):
 			finding = strengthCheck.Fail(result, certFile,
-				"%s has a signature of type %s, which current clients reject", certFile, member.Signature).
+				"%s is signed with %s, which current clients reject", certFile, member.Signature).
 				Got("%s", member.Signature).
 				Want("SHA-256 or better")
 		default:
@@ -375,7 +375,7 @@ func judgeServedCertificate(
 
 	if someUnreadable || len(expected) == 0 {
 		return servedCertificateCheck.Unknown(result, socket,
-			"the certificate from %s could not be compared, because a deployed certificate could not be read", socket)
+			"could not check whether %s presents the right certificate because a deployed one is unreadable", socket)
 	}
 
 	finding := servedCertificateCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).
@@ -402,4 +402,12 @@ func (u certPurpose) presentingService() certPurpose {
 		return purposeProxy
 	}
 	return u
+}
+
+// describeCertificate returns the phrase for the certificate of a target, which is a file or a host and port.
+func describeCertificate(target string) checks.Text {
+	if strings.Contains(target, ":") && !strings.Contains(target, "/") {
+		return checks.Textf("the certificate on %s", target)
+	}
+	return checks.Textf("the certificate in %s", target)
 }

@@ -25,7 +25,7 @@ func (c observedCertificate) String() string {
 	if c.Ending != "" && c.observedAt.After(c.Until) {
 		return "the CA " + c.Ending + " in the chain of " + c.target
 	}
-	return "the certificate from " + c.target
+	return describeCertificate(c.target).String()
 }
 
 // judgeFileExpiry judges the validity period of the certificate in a file.
@@ -110,7 +110,7 @@ func judgeCarbonioCAExpiry(scope checks.Scope, basis checks.Basis, ca observedCe
 
 	if !inUse {
 		finding.Status = checks.Warn
-		finding.Message = checks.Textf("%s, but none of the checked certificates is signed by this CA", finding.Message)
+		finding.Message = checks.Textf("%s, but it did not sign any of the checked certificates", finding.Message)
 		return finding
 	}
 

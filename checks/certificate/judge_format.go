@@ -133,7 +133,7 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 			WithRemedy(convertToPEMRemedy(file, converter))
 
 	case file.format == formatUnknown && file.Holds != "":
-		return pemCheck.Fail(basis, name, "the BEGIN and END lines around the %s are missing in %s", file.Holds.displayName(), name).
+		return pemCheck.Fail(basis, name, "the %s in %s is missing its BEGIN and END lines", file.Holds.displayName(), name).
 			WithRemedy(recopyFileRemedy)
 	case file.format == formatUnknown:
 		return pemCheck.Fail(basis, name, "%s is not in PEM format", name).

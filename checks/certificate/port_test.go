@@ -158,7 +158,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 	assert.Contains(t, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:7071"],
 		"skip carbonio-check does not read the mailbox keystore")
 	assert.Contains(t, verdictsByTarget(findings, expiryCheck)["node1.example.com:7071"],
-		"pass the certificate from node1.example.com:7071 is valid until")
+		"pass the certificate on node1.example.com:7071 is valid until")
 }
 
 // The probe records the certificate even if the server's TLS is unusual.
@@ -182,7 +182,7 @@ func TestOddTLS(t *testing.T) {
 		}
 	}
 
-	const valid = "pass the certificate from node1.example.com:7071 is valid until"
+	const valid = "pass the certificate on node1.example.com:7071 is valid until"
 
 	tests := map[string]struct {
 		serve func(net.Conn)

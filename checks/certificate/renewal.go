@@ -156,12 +156,12 @@ func judgeRenewal(result checks.LocalResult[renewalData]) checks.Finding {
 	case len(data.InUse) == 0:
 		return renewalCheck.Skip(result, node, "no certificate from Carbonio's certbot is deployed")
 	case data.isTimerOn():
-		return renewalCheck.Pass(result, node, "%s is active and renews the certificate for %s", certbotTimerUnit, names)
+		return renewalCheck.Pass(result, node, "%s is active and will renew the certificate for %s", certbotTimerUnit, names)
 	case data.JobFile != "":
 		return renewalCheck.Pass(result, node, "%s runs certbot to renew the certificate for %s", data.JobFile, names)
 	}
 
-	finding := renewalCheck.Warn(result, node, "the certificate for %s is not renewed automatically", names).
+	finding := renewalCheck.Warn(result, node, "the certificate for %s will not renew automatically", names).
 		Got("%s is %s and %s", certbotTimerUnit, data.Timer.Active, cmp.Or(data.Timer.File, data.Timer.Load)).
 		Want("%s is active and enabled", certbotTimerUnit)
 	if data.Timer.Load != "loaded" {

@@ -38,10 +38,10 @@ func judgeAcceptance(
 		finding.Units = []string{postfixDaemon.unit}
 		return finding
 	case data.Command == "":
-		return acceptanceCheck.Pass(result, mta, "Postfix accepts mail from this node on %s", endpoint)
+		return acceptanceCheck.Pass(result, mta, "Postfix on %s accepts mail from this node", endpoint)
 
 	case data.IsKnownAccount && isUnknownRecipient(data.Refusal):
-		finding = acceptanceCheck.Fail(result, mta, "Postfix refuses mail on %s for an existing account with the reply %s",
+		finding = acceptanceCheck.Fail(result, mta, "Postfix on %s is refusing mail for an existing account (%s)",
 			endpoint, errortext.Quote(data.Refusal)).
 			Got("%s in reply to %s", data.Refusal, data.Command).
 			Want("250 Ok")
@@ -50,7 +50,8 @@ func judgeAcceptance(
 		return acceptanceCheck.Skip(result, mta,
 			"the test is inconclusive because a Postfix restriction applies to this node: %s", data.Refusal)
 	case data.Refusal != "":
-		finding = acceptanceCheck.Fail(result, mta, "Postfix refuses mail on %s with the reply %s", endpoint, errortext.Quote(data.Refusal)).
+		finding = acceptanceCheck.Fail(result, mta,
+			"Postfix on %s is refusing mail (%s)", endpoint, errortext.Quote(data.Refusal)).
 			Got("%s in reply to %s", data.Refusal, data.Command).
 			Want("250 Ok").
 			AsOutage()
@@ -64,12 +65,12 @@ func judgeAcceptance(
 			CausedBy(checks.LocalPortRef(mta, smtpPort), checks.PortRef(mta, smtpPort, "tcp"))
 		finding.Units = []string{postfixDaemon.unit}
 	case data.State == peer.AcceptsButSilent:
-		finding = acceptanceCheck.Fail(result, mta, "Postfix accepts no mail on %s because it does not reply to %s within %s",
+		finding = acceptanceCheck.Fail(result, mta, "Postfix on %s is not accepting mail (no reply to %s within %s)",
 			endpoint, data.Command, amount.Period(acceptanceTimeout)).
 			Want("250 Ok").
 			AsOutage()
 	default:
-		finding = acceptanceCheck.Fail(result, mta, "Postfix accepts no mail on %s because the SMTP session is interrupted at %s",
+		finding = acceptanceCheck.Fail(result, mta, "Postfix on %s is not accepting mail (the session was interrupted at %s)",
 			endpoint, data.Command).
 			Want("250 Ok")
 	}

@@ -38,7 +38,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 		finding.Units = []string{clamdDaemon.unit}
 		return finding
 	case result.ProbeError() != checks.ProbeError{} || clamd.Version == "":
-		return antivirusCheck.Unknown(result, mta, "the virus scanner responds, but does not report its version")
+		return antivirusCheck.Unknown(result, mta, "the virus scanner responded but did not report its version")
 	}
 	return judgeSignatureAge(scope, result)
 }
@@ -62,7 +62,7 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 	age := result.At.Sub(clamd.Signatures)
 	date := checks.Amount(clamd.Signatures.Format(time.DateOnly))
 	if age <= time.Duration(signatureAgeWarnSetting.Value(scope)) {
-		return antivirusCheck.Pass(result, mta, "%s responds, with signatures dated %s", clamd.Version, date)
+		return antivirusCheck.Pass(result, mta, "%s is running with signatures from %s", clamd.Version, date)
 	}
 
 	newFinding := antivirusCheck.Warn

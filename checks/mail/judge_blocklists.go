@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
@@ -26,7 +27,7 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 
 	if rejecting := data.listsRejectingEveryone(); len(rejecting) > 0 {
 		return blocklistsCheck.Fail(result, mta,
-			"%s refuses all mail from outside because %s reports every sender as listed",
+			"%s is refusing all external mail because every sender appears to be listed by %s",
 			mta, joinBlocklistZones(rejecting)).
 			Got("%s", formatBlocklistReplies(rejecting)).
 			Want("no DNS record for a sender that is not listed").
@@ -49,7 +50,7 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 	broken := xslices.Filter(data.Lists, func(list blocklist) bool { return len(list.Answers) > 0 })
 	if len(broken) > 0 {
 		return blocklistsCheck.Warn(result, mta,
-			"%s gets the same reply from %s for every sender, so this blocklist stops no spam", mta, joinBlocklistZones(broken)).
+			"%s cannot block spam with %s because every lookup returns the same reply", mta, joinBlocklistZones(broken)).
 			Got("%s", formatBlocklistReplies(broken)).
 			Want("no DNS record for a sender that is not listed")
 	}
@@ -57,7 +58,7 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 	if len(data.Lists) == 0 {
 		return blocklistsCheck.Pass(result, mta, "%s uses no blocklist", mta)
 	}
-	return blocklistsCheck.Pass(result, mta, "a clean test address is not listed by %s, as expected", joinBlocklistZones(data.Lists))
+	return blocklistsCheck.Pass(result, mta, "a test lookup in %s returned the expected result", joinBlocklistZones(data.Lists))
 }
 
 // listsRejectingEveryone returns the blocklists whose reply makes Postfix reject an innocent sender.
@@ -110,7 +111,7 @@ func matchesReplyFilter(filter string, reply netip.Addr) bool {
 	return true
 }
 
-// joinBlocklistZones returns the distinct DNS zones of the lists, separated by commas.
+// joinBlocklistZones returns the distinct DNS zones of the lists, as a sentence lists them.
 func joinBlocklistZones(lists []blocklist) string {
 	var zones []string
 	for _, list := range lists {
@@ -118,7 +119,7 @@ func joinBlocklistZones(lists []blocklist) string {
 			zones = append(zones, zone)
 		}
 	}
-	return strings.Join(zones, ", ")
+	return english.List(zones)
 }
 
 // formatBlocklistReplies returns a line for each list, with its Postfix entry and its first DNS reply.

@@ -81,7 +81,7 @@ func (q queueJudge) findLoggedCauseOfLength() mailProblem {
 func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Setting[int]) mailProblem {
 	problem := mailProblem{
 		status: status,
-		text: checks.Textf("the mail queue has %s, more than the limit of %d",
+		text: checks.Textf("the mail queue has %s (limit: %d)",
 			q.formatCount(q.deferredCount(), "deferred message"), limit.Value(q.scope)),
 	}
 	if !q.hasDominantSender() {
@@ -115,7 +115,7 @@ func (q queueJudge) findOutgoingOutage() []mailProblem {
 		return []mailProblem{{
 			status: checks.Fail,
 			text: checks.Textf(
-				"no mail can be sent to the Internet because port 25 of other mail servers is unreachable (%s)", waiting),
+				"no mail can be sent to the Internet because other mail servers are unreachable on port 25 (%s)", waiting),
 			remedy:  blockedPort25Remedy,
 			causes:  []checks.FindingRef{checks.OutboundSMTPRef()},
 			key:     string(routeInternet),
@@ -322,7 +322,8 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 		return mailProblem{}, false
 	case isStalled, hasManyFailures && !hop.mayBeRestart(hop.reason):
 		problem.status = checks.Fail
-		problem.text = checks.Textf("%s accepts no mail, and %s (%s)", hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
+		problem.text = checks.Textf("%s is not accepting mail, and %s (%s)",
+			hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
 		problem.causes = hop.causes(q.scope, q.mta)
 		problem.aliases = hop.aliases(q.scope)
 		problem.isNew = !isStalled
@@ -340,7 +341,8 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 		// Without the details of the log, the hop may have been restarted or repaired since.
 		problem.causes = hop.causes(q.scope, q.mta)
 		problem.isNew = true
-		problem.text = checks.Textf("%s has deferred mail, and %s (%s)", hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
+		problem.text = checks.Textf("%s has deferred mail, and %s (%s)",
+			hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
 		return problem, true
 	}
 	return mailProblem{}, false
@@ -390,7 +392,7 @@ func (q queueJudge) findThrottlingProviders() []mailProblem {
 			key:     group.Hop.provider(),
 			status:  checks.Warn,
 			effects: outgoingMail.degraded("one provider defers mail"),
-			text: checks.Textf("the mail servers of %s defer mail with status %s, and %s",
+			text: checks.Textf("the servers for %s are deferring mail with status %s, and %s",
 				group.Hop.provider(), group.Reply, q.describeWaiting(group)),
 			remedy: checks.Fixf("Follow the advice in the provider's reply, and check that no account is sending spam. "+
 				"Do not flush the queue, because that prolongs throttling.").

@@ -59,7 +59,7 @@ func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailF
 	case filter.ProbeErr != checks.ProbeError{}:
 		return filtersCheck.CouldNotCheck(basis, target, "%s", filter.ProbeErr)
 	case filter.State == peer.Open:
-		return filtersCheck.Pass(basis, target, "%s responds on %s", daemon.name, filter.Address)
+		return filtersCheck.Pass(basis, target, "%s is responding on %s", daemon.name, filter.Address)
 	case filter.Starting:
 		return filtersCheck.Unknown(basis, target, "%s is still starting", daemon.name)
 	case filter.State == peer.AcceptsButSilent && !filter.Milter:

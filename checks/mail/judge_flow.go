@@ -26,7 +26,7 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 		return mailFlowCheck.UnknownFromProbe(result, mta)
 	case delivery.OpenErr != checks.ProbeError{}:
 		return mailFlowCheck.Unknown(result, mta,
-			"the test mailbox could not be opened because %s, so no test message was sent", delivery.OpenErr)
+			"no test message was sent because the mailbox could not be opened (%s)", delivery.OpenErr)
 
 	case delivery.Refusal != "":
 		finding := mailFlowCheck.Fail(result, mta, "%s refused a message for the test mailbox", mta).
@@ -53,7 +53,7 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 
 	case cleanupFailed:
 		return mailFlowCheck.Unknown(result, mta,
-			"could not check whether a test message sent through %s arrived because %s", mta, delivery.CleanupErr).
+			"delivery of a test message sent through %s could not be confirmed because %s", mta, delivery.CleanupErr).
 			WithEvidence("message", "%s", messageID)
 	case delivery.ArrivedAfter == 0:
 		return mailFlowCheck.Fail(result, mta, "a test message sent through %s to %s did not arrive within %s",
@@ -68,11 +68,12 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 		remedy := checks.Fixf("Check the log to see why amavis classified the message as spam.").
 			InspectOn(mta, "grep amavis %s | tail", mailLogPath)
 		return mailFlowCheck.Warn(result, mta,
-			"a test message sent through %s arrived after %s, but in the folder %s", mta, transitTime, delivery.Folder).
+			"a test message sent through %s arrived after %s but went to the %s folder", mta, transitTime, delivery.Folder).
 			WithRemedy(remedy).
 			Shows(arrived)
 	}
-	return mailFlowCheck.Pass(result, mta, "a test message sent through %s arrived after %s, and was removed", mta, transitTime).Shows(arrived)
+	return mailFlowCheck.Pass(result, mta, "a test message sent through %s arrived after %s and was removed", mta, transitTime).
+		Shows(arrived)
 }
 
 // traceMessageRemedy returns a command that finds the message with the given Message-ID in the MTA's log.

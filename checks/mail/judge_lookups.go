@@ -46,7 +46,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 	case data.QueryFailed:
 		table := strings.TrimPrefix(cmp.Or(data.FailedTable, domainLookupTable), "proxy:")
 		return ldapLookupsCheck.Fail(result, mta,
-			"Postfix on %s cannot query LDAP, so it accepts no mail", mta).
+			"Postfix on %s cannot query LDAP, so it is refusing mail", mta).
 			Got("%s: query error", table).
 			Want("a successful query").
 			WithRemedy(failedQueryRemedy(table)).
@@ -99,7 +99,7 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 		data.MailOwner)
 	if data.QueryFailed {
 		finding = ldapLookupsCheck.Fail(basis, mta,
-			"Postfix on %s accepts no mail because the user %s cannot read its LDAP tables", mta, data.MailOwner).
+			"Postfix on %s is refusing mail because the %s user cannot read the LDAP tables", mta, data.MailOwner).
 			Shows(allSessions.brokenAt(mta, "Postfix cannot read its LDAP tables")...).
 			AsOutage()
 	}
@@ -138,7 +138,8 @@ func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, dat
 	switch {
 	case slices.Contains(data.MissingFrom, domainsParameter):
 		finding = ldapLookupsCheck.Fail(basis, mta,
-			"Postfix on %s refuses mail from outside because it cannot find the domain %s, although it exists in LDAP", mta, data.Domain).
+			"Postfix on %s is refusing external mail because it cannot find the domain %s, which does exist in LDAP",
+			mta, data.Domain).
 			Shows(incomingMail.brokenAt(mta, "Postfix does not find the domain")...).
 			AsOutage()
 	case slices.Contains(data.MissingFrom, transportParameter):

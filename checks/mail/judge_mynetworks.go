@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -34,8 +35,8 @@ func judgeTrustedClients(scope checks.Scope, basis checks.Basis, mta string, dat
 
 	if len(shared) > 0 {
 		problems = append(problems, checks.Textf(
-			"%s relays mail for every machine in the public network %s, and not only for the platform's nodes",
-			mta, strings.Join(shared, ", ")))
+			"%s relays mail for every machine in the public %s %s, not just for the Carbonio nodes",
+			mta, english.ByCount(len(shared), "network", "networks"), english.List(shared)))
 		advice = advice.Then(checks.Fixf("Replace the public network in mynetworks with the addresses of the nodes. " +
 			"Add other machines only if they need to relay mail."))
 		corrected = narrowEntries(corrected, shared, platformAddresses)
@@ -51,7 +52,7 @@ func judgeTrustedClients(scope checks.Scope, basis checks.Basis, mta string, dat
 	address, isMissing := data.findUntrustedOwnAddress(scope.Node(mta))
 	if isMissing {
 		problems = append(problems, checks.Textf(
-			"mynetworks lacks %s, the address of %s, so programs that connect from that address cannot send mail to other domains",
+			"mynetworks does not include %s (%s), so programs connecting from that address cannot send mail to other domains",
 			address, mta))
 		advice = advice.Then(checks.Fixf("Add the node's address to mynetworks. If the address has changed, remove the old one."))
 		corrected = slices.Concat([]string{formatSingleAddress(address)}, corrected)
@@ -59,7 +60,7 @@ func judgeTrustedClients(scope checks.Scope, basis checks.Basis, mta string, dat
 
 	finding := openRelayCheck.Skip(basis, mta, "the open relay test for %s must run on a machine outside mynetworks", mta)
 	if len(problems) > 0 {
-		finding = openRelayCheck.Warn(basis, mta, "%s", checks.JoinTexts(problems, "; ")).
+		finding = withOtherProblems(openRelayCheck.Warn(basis, mta, "%s", problems[0]), problems[1:]).
 			Want("the platform's nodes, and no strangers").
 			WithRemedy(advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected)).Or(advice))
 	}

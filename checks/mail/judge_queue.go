@@ -249,6 +249,7 @@ func (q queueJudge) findSetAsideMail() []mailProblem {
 		}
 		addWarning(dominantSenderRemedy,
 			checks.Textf("one local sender has sent %d of the %s deferred or held messages", q.DominantSender.Messages, total))
+		problems[len(problems)-1].isUrgent = true
 	}
 	if q.Corrupt > 0 {
 		count := checks.CountOf(q.Corrupt, "corrupt message")
@@ -284,11 +285,11 @@ func (q queueJudge) logCovers(tally messageTally) bool {
 	return q.progress.Log.Path != "" && q.progress.Log.Start.Sub(tally.Oldest) < time.Minute
 }
 
-// formatWaiting returns a phrase such as "120 messages have waited for up to 6 hours".
+// formatWaiting returns a phrase such as "120 messages have been waiting up to 6 hours".
 func (q queueJudge) formatWaiting(count checks.Amount, tally messageTally) checks.Text {
-	verb := checks.Amount("have waited for up to")
+	verb := checks.Amount("have been waiting up to")
 	if tally.Messages == 1 {
-		verb = "has waited for"
+		verb = "has been waiting"
 	}
 	return checks.Textf("%s %s %s", count, verb, amount.Age(q.now.Sub(tally.Oldest)))
 }

@@ -52,7 +52,7 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 		advice := checks.Fixf("Replace %s in mynetworks with single addresses. If "+
 			"every machine in that network should be allowed to relay mail, you can use the network address instead.", invalid)
 		return openRelayCheck.Fail(result, mta,
-			"%s defers all mail from outside because mynetworks has an entry with host bits set (%s)",
+			"%s is deferring all external mail because mynetworks has an entry with host bits set (%s)",
 			mta, strings.Join(invalid, ", ")).
 			Got("%s", mynetworks).
 			Want("network addresses whose host bits are zero").
@@ -150,7 +150,7 @@ func judgeOpenRelayAttempt(
 		remedy := checks.Fixf("Add reject_unauth_destination to smtpd_relay_restrictions. This command shows the current value.").
 			InspectOn(mta, "%s", fix.AsZextras("%s smtpd_relay_restrictions", carbonio.PostconfPath))
 		return openRelayCheck.Fail(result, mta,
-			"%s is an open relay because it accepts mail for other domains from %s", mta, attempt.Source).
+			"%s is an open relay that lets %s send mail to other domains", mta, attempt.Source).
 			Got("mynetworks: %s", strings.Join(mynetworks.Networks, " ")).
 			Want("Relay access denied").
 			WithRemedy(remedy)

@@ -95,7 +95,7 @@ func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
 		problem.text = checks.Textf("%s, but a restart may have fixed that, and there has been no new attempt%s", problem.text, ending)
 		problem.mayBeRepaired = true
 	case streak.Retest.State == peer.Open:
-		problem.text = checks.Textf("%s, but it responds again and Postfix will retry (%s)", problem.text, reason)
+		problem.text = checks.Textf("%s, but it is responding again and Postfix will retry (%s)", problem.text, reason)
 		problem.mayBeRepaired = true
 	case !j.isOld() && j.current.disproves(streak.Reason, j.Inbound.FailedTable):
 		problem.text = checks.Textf("%s, but a test no longer shows that error (%s)", problem.text, reason)
@@ -299,7 +299,7 @@ func (j trafficJudge) describeRefusedOwnMail(streak failureStreak) mailProblem {
 	}
 
 	if len(j.current.mynetworks.Networks) > 0 && j.current.mynetworks.includesClient(client) == cluster.No {
-		problem.text = checks.Textf("%s, because mynetworks lacks that address", problem.text)
+		problem.text = checks.Textf("%s, which is not in mynetworks", problem.text)
 		problem.remedy = trustAddressRemedy(j.mta, client, j.current.mynetworks.Networks)
 		problem.aliases = []checks.FindingRef{untrustedNodeRef(j.mta)}
 	}

@@ -179,7 +179,7 @@ func TestLookups(t *testing.T) {
 		"healthy, without root":      {func(m *lookupMTA) { m.isRoot = false }, checks.Pass, findsAll},
 		"a lost group, without root": {func(m *lookupMTA) { loseGroup(m); m.isRoot = false }, checks.Unknown, "as root"},
 		"a lost group, and zextras owns postmap": {
-			func(m *lookupMTA) { loseGroup(m); m.isPostmapUntrusted = true }, checks.Fail, "cannot read its LDAP tables",
+			func(m *lookupMTA) { loseGroup(m); m.isPostmapUntrusted = true }, checks.Fail, "cannot read the LDAP tables",
 		},
 
 		"only the query for an account fails": {

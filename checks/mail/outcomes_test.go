@@ -306,7 +306,7 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		"restarted, and a new error":  {restarted(time.Minute, errors.times(12), store(0, "451 4.0.0 No").times(1)), "fail broken works", nil},
 		"restarted, and never up":     {restarted(15*time.Minute, down), "fail broken works", nil},
 		"a reload repairs no storage": {after(errors.times(12), logged(0, "master", "reload -- version 3.7")), "fail broken works", nil},
-		"it responds again":           {mailServer{log: down, responding: []string{"10.0.0.11:7025"}}, "warn not-seen not-seen", []string{"responds again"}},
+		"it responds again":           {mailServer{log: down, responding: []string{"10.0.0.11:7025"}}, "warn not-seen not-seen", []string{"is responding again"}},
 
 		"old mail in the queue":           {mailServer{log: errors.times(12), queue: oldQueue}, "fail broken not-seen", nil},
 		"old mail after the repair":       {mailServer{log: errors.times(12), queue: oldQueue, mailboxUptime: time.Minute}, "ok not-seen not-seen", nil},

@@ -187,12 +187,12 @@ func judgePolicyService(basis checks.Basis, system checks.OS, mta string, servic
 	case service.ProbeErr != checks.ProbeError{}:
 		return policyServicesCheck.CouldNotCheck(basis, target, "%s", service.ProbeErr)
 	case service.State == peer.Open:
-		return policyServicesCheck.Pass(basis, target, "the policy service %s responds", service.Endpoint)
+		return policyServicesCheck.Pass(basis, target, "the policy service %s is responding", service.Endpoint)
 	case service.Starting:
 		return policyServicesCheck.Unknown(basis, target, "the policy service %s is still starting", target)
 	case service.Optional:
 		return policyServicesCheck.Warn(basis, target,
-			"Postfix accepts mail without the policy service %s, which %s", target, service.describeFailure())
+			"the policy service %s %s, so Postfix is bypassing it", target, service.describeFailure())
 	case service.State == peer.HungUp:
 		// This is only a warning, because closing the connection is also how a service declines an unusual request.
 		return policyServicesCheck.Warn(basis, target,
@@ -200,7 +200,7 @@ func judgePolicyService(basis checks.Basis, system checks.OS, mta string, servic
 	}
 
 	finding := policyServicesCheck.Fail(basis, target,
-		"Postfix depends on the policy service %s, which %s", target, service.describeFailure()).
+		"the policy service %s %s, but Postfix depends on it", target, service.describeFailure()).
 		Want("a reply to a policy request").
 		Shows(incomingMail.brokenAt(mta, "a policy service does not respond")...)
 	if daemon := service.daemon(); daemon.unit != "" {

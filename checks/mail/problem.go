@@ -25,6 +25,8 @@ type mailProblem struct {
 	effects []userservice.Effect
 	// isNew is set if release 0.4.0 did not always report the problem, so that no waiver was written for it.
 	isNew bool
+	// isUrgent is set for a warning that matters more than the others, such as the sign of a hijacked account.
+	isUrgent bool
 	// mayBeRepaired is set if something has changed since the last failure, and no attempt has shown the result.
 	mayBeRepaired bool
 }
@@ -50,7 +52,16 @@ func quoteReply(reason string) checks.Amount {
 	return quoteReason(reason)
 }
 
-// reportProblems returns a finding that lists the problems, without their causes.
+// withOtherProblems returns the finding with the problems that its message leaves out as evidence.
+func withOtherProblems(finding checks.Finding, others checks.TextLines) checks.Finding {
+	if len(others) == 0 {
+		return finding
+	}
+	return finding.WithEvidence("also", "%s", others)
+}
+
+// reportProblems returns a finding for one or more problems, without their causes.
+// Its message is the first failure, or else the most urgent warning.
 func reportProblems(check *checks.Check, basis checks.Basis, mta string, problems []mailProblem) checks.Finding {
 	newFinding := check.Warn
 	var texts checks.TextLines
@@ -70,7 +81,13 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 		effects = append(effects, problem.effects...)
 	}
 
-	finding := newFinding(basis, mta, "%s", checks.JoinTexts(texts, "; ")).
+	worst := slices.IndexFunc(problems, mailProblem.isFailure)
+	if worst < 0 {
+		worst = max(slices.IndexFunc(problems, func(problem mailProblem) bool { return problem.isUrgent }), 0)
+	}
+	others := slices.Concat(texts[:worst], texts[worst+1:])
+
+	finding := withOtherProblems(newFinding(basis, mta, "%s", texts[worst]), others).
 		WithRemedy(remedy.OnNode(mta)).
 		WithAliases(aliases...).
 		Shows(effects...)

@@ -154,7 +154,7 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 	case data.Path == "":
 		finding = unixSocketsCheck.Skip(result, target, "%s has no Unix socket configured", server.name)
 	case data.State == peer.Open:
-		finding = unixSocketsCheck.Pass(result, target, "%s responds on %s", server.name, data.Path)
+		finding = unixSocketsCheck.Pass(result, target, "%s is responding on %s", server.name, data.Path)
 	case data.PortAlsoDown:
 		finding = unixSocketsCheck.Skip(result, target,
 			"%s does not respond on its TCP port either; see the check mail.antivirus", server.name)
@@ -164,7 +164,7 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 		finding = unixSocketsCheck.Fail(result, target, "%s is not listening on %s", target, data.Path).
 			WithRemedy(server.restartRemedy(scope.Vantage(node).OS))
 	default:
-		finding = unixSocketsCheck.Fail(result, target, "the socket %s of %s %s", data.Path, target, data.Contact)
+		finding = unixSocketsCheck.Fail(result, target, "the %s socket %s on %s %s", server.name, data.Path, node, data.Contact)
 	}
 
 	finding = finding.CausedBy(checks.UnitRef(server.unit, node))

@@ -226,6 +226,12 @@ func throughProxy(download packages.Download) string {
 	if download.Proxy == "" {
 		return ""
 	}
+
+	switch download.Fault {
+	case packages.FaultUnresolved, packages.FaultRefused, packages.FaultUnreachable, packages.FaultProxyLogin:
+		// The description of these faults already calls it the proxy.
+		return " via " + download.Proxy
+	}
 	return " through the proxy " + download.Proxy
 }
 
@@ -238,14 +244,14 @@ func describeFault(download packages.Download) string {
 
 	clauses := map[packages.DownloadFault]string{
 		packages.FaultUnresolved:  peer + "'s name does not resolve",
-		packages.FaultRefused:     peer + " refuses the connection",
+		packages.FaultRefused:     peer + " refused the connection",
 		packages.FaultUnreachable: peer + " is unreachable",
-		packages.FaultTimeout:     "the download timed out",
+		packages.FaultTimeout:     "the request timed out",
 		packages.FaultProxyLogin:  "the proxy requires valid credentials",
-		packages.FaultCertificate: "a TLS certificate is not accepted",
-		packages.FaultDenied:      "access is denied",
+		packages.FaultCertificate: "TLS certificate validation failed",
+		packages.FaultDenied:      "access was denied",
 		packages.FaultMissing:     "the repository was not found on the server",
-		packages.FaultWebPage:     "a web page is returned instead of the release file",
+		packages.FaultWebPage:     "it received a web page instead of the release file",
 	}
 	return cmp.Or(clauses[download.Fault], "the request failed")
 }
@@ -362,7 +368,7 @@ func (n nodeDownloads) groupSharedFaults(findings []checks.Finding, failed []fai
 	if len(ofProxy) > 1 || len(ofProxy) == 1 && isFaultOfProxy(ofProxy[0].Download) {
 		first := ofProxy[0].Download
 		addGroup(ofProxy, downloadCheck.Fail(n, checks.PackageProxyRef(n.Vantage).Target(),
-			"%s cannot download through the proxy %s because %s", manager, first.Proxy, describeFault(first)).
+			"%s cannot download anything via %s because %s", manager, first.Proxy, describeFault(first)).
 			WithRemedy(n.proxyRemedy(first)))
 	}
 	if len(ofTrust) > 1 {
@@ -382,5 +388,5 @@ func (n nodeDownloads) groupSharedFaults(findings []checks.Finding, failed []fai
 }
 
 func listServers(servers []failedServer) string {
-	return listNames(xslices.Map(servers, func(server failedServer) string { return server.Server }))
+	return listInSentence(xslices.Map(servers, func(server failedServer) string { return server.Server }))
 }

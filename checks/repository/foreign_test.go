@@ -47,5 +47,5 @@ func TestNodesWithoutRepositoryNeedNoCommonURL(t *testing.T) {
 		{Kind: sourcesProbe.Kind, Vantage: "db2.example.com", Data: []byte(`{"uid": 0}`)},
 	}))
 
-	assert.NotContains(t, checkstest.RenderFindings(findings), "playbooks will stop")
+	assert.NotContains(t, checkstest.RenderFindings(findings), "playbooks will fail")
 }

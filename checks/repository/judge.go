@@ -100,5 +100,13 @@ func (n nodeSources) noCarbonioEntryFinding(check *checks.Check) checks.Finding 
 // maxListedNames is the number of nodes, files or channels that a finding lists by name.
 const maxListedNames = 4
 
+// listInSentence is like listNames, but puts "and" before the last name.
+func listInSentence(names []string) string {
+	if len(names) > maxListedNames {
+		return listNames(names)
+	}
+	return english.List(names)
+}
+
 // listNames returns the first few names, separated by commas, and counts the rest.
 func listNames(names []string) string { return english.ListUpTo(names, maxListedNames) }

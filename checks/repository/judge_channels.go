@@ -35,7 +35,8 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 				n.replaceURLSegment(entry, channelRC, channelRelease)))
 
 	case len(unknownChannels) > 0:
-		return channelCheck.Warn(n, entry.String(), "the channel %s is neither RELEASE nor RC", truncateQuotedText(unknownChannels[0])).
+		return channelCheck.Warn(n, entry.String(), "the node uses the %s channel, not RELEASE",
+			truncateQuotedText(unknownChannels[0])).
 			Got("%s", urls).
 			Want("the RELEASE channel")
 
@@ -96,16 +97,16 @@ func (n nodeSources) judgeMixedEntries() checks.Finding {
 	switch {
 	case len(channels) > 1:
 		finding = mixedChannelsVerdict(channels)(n, n.Vantage,
-			"the node installs Carbonio from %d channels (%s)", len(channels), listNames(channels))
+			"the node uses %d Carbonio channels (%s)", len(channels), listInSentence(channels))
 	case len(suites) > 1:
-		finding = mixedChannelsCheck.Fail(n, n.Vantage, "the node installs Carbonio from %d different suites", len(suites)).
+		finding = mixedChannelsCheck.Fail(n, n.Vantage, "the node uses Carbonio repositories for %d suites", len(suites)).
 			CausedBy(wrongSuiteRefs...)
 	case len(repositories) < len(n.carbonioEntries):
 		finding = mixedChannelsCheck.Warn(n, n.Vantage,
 			"the same repository is configured more than once, so the package manager prints a warning at every update")
 	case n.incompleteReason != "":
 		return mixedChannelsCheck.Unknown(n, n.Vantage,
-			"only the channel %s was found, but %s", listNames(channels), n.incompleteReason)
+			"only the %s channel was found, but %s", listNames(channels), n.incompleteReason)
 	default:
 		return mixedChannelsCheck.Pass(n, n.Vantage, "the node uses only one channel (%s)", listNames(channels))
 	}
@@ -196,11 +197,13 @@ func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]stri
 
 	evidence := xslices.Map(labels, func(label string) string { return label + " on " + listNames(nodesByChannel[label]) })
 	outliers := xslices.Map(labels[1:], func(label string) string {
-		return fmt.Sprintf("%s (%s)", listNames(nodesByChannel[label]), label)
+		nodes := nodesByChannel[label]
+		return fmt.Sprintf("%s %s Carbonio's %s channel",
+			listInSentence(nodes), english.ByCount(len(nodes), "uses", "use"), label)
 	})
 
 	return mixedChannelsVerdict(channels)(basis, allNodesTarget,
-		"some nodes do not use Carbonio's %s channel: %s", labels[0], strings.Join(outliers, "; ")).
+		"%s, while the rest of the platform uses %s", english.List(outliers), labels[0]).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("the same channel on all nodes")
 }

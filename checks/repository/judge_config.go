@@ -59,7 +59,7 @@ func (n nodeSources) judgeManagerQueryProblems(target string, config managerConf
 		return nil
 	}
 
-	finding := syntaxCheck.Warn(n, target, "dnf ignores part of its configuration").
+	finding := syntaxCheck.Warn(n, target, "dnf is ignoring part of its configuration").
 		WithEvidence("dnf", "%s", strings.Join(warnings, "\n")).
 		WithRemedy(n.showConfigErrorsRemedy())
 	return []checks.Finding{finding}

@@ -20,7 +20,7 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 		return sourceFileCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr)
 
 	case file.ReadErr.Code != "":
-		return sourceFileCheck.Fail(n, file.Path, "the file cannot be read, so %s cannot use its repository", n.managerName()).
+		return sourceFileCheck.Fail(n, file.Path, "the repository file is unreadable, so %s cannot use it", n.managerName()).
 			Got("%s", file.ReadErr).
 			Want("a regular file").
 			WithRemedy(n.unreadableFileRemedy(file.Path))
@@ -32,7 +32,8 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 		return sourceFileCheck.Skip(n, file.Path, "the file is empty, and %s is used instead", n.CarbonioMirror)
 
 	case isEmpty:
-		return sourceFileCheck.Fail(n, file.Path, "the file is empty, so %s finds no Carbonio packages", n.managerName()).
+		return sourceFileCheck.Fail(n, file.Path,
+			"the repository file is empty, so %s cannot install Carbonio", n.managerName()).
 			WithRemedy(n.addCarbonioRemedy())
 	}
 	return sourceFileCheck.Pass(n, file.Path, "the repository file exists and is readable")
@@ -58,10 +59,10 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 	}
 
 	finding := sourceFileCheck.Fail(n, n.standardPath,
-		"no Carbonio repository is configured, so %s finds no Carbonio packages", n.managerName())
+		"no Carbonio repository is configured, so %s cannot find the packages", n.managerName())
 	if n.node.Phase == checks.Health {
 		finding = sourceFileCheck.Warn(n, n.standardPath,
-			"no Carbonio repository is configured, so the node gets no Carbonio updates")
+			"no Carbonio repository is configured, so Carbonio cannot be updated")
 	}
 
 	if len(n.IgnoredPaths) > 0 {

@@ -74,7 +74,7 @@ func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
 
 	case entry.Unsigned:
 		return signingKeyCheck.Pass(n, target,
-			"no key is needed because signature checking is disabled, which matches the repository file that "+
+			"no key is needed because signature checking is disabled, as it is in the repository file that "+
 				"Carbonio's installer creates")
 
 	case !n.usesApt:

@@ -89,7 +89,7 @@ func (n nodeSources) judgeAptPGDG() checks.Finding {
 				e.Components = slices.Concat([]string{"main"}, e.Components)
 			}
 		})
-		return pgdgCheck.Fail(n, pgdgTarget, "the entry at %s does not include the component \"main\" for amd64, which "+
+		return pgdgCheck.Fail(n, pgdgTarget, "the entry at %s is missing the amd64 \"main\" component, which "+
 			"contains PostgreSQL 16", first).
 			Got("%s", truncateQuotedText(first.Raw)).
 			Want("%s main", wantSuite).

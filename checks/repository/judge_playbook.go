@@ -63,7 +63,7 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 
 		case isUpgrade, n.dnfOutputMentionsZextras():
 			failures = append(failures, mixedChannelsCheck.Fail(n, n.Vantage,
-				"Carbonio's playbooks will stop because they require an HTTP or HTTPS repository URL that contains the "+
+				"Carbonio's playbooks will fail because they require an HTTP or HTTPS repository URL that contains the "+
 					"word \"zextras\"").
 				Got("%s", truncateQuotedText(strings.Join(n.carbonioEntries[0].URIs, " "))).
 				WithRemedy(checks.Fixf("Give the mirror a host name or path that contains the word \"zextras\", and use that "+
@@ -99,7 +99,7 @@ func (n nodeSources) dnfOutputMentionsZextras() bool {
 // missingRepositoryFailure returns the failure for a node without a usable Carbonio entry.
 // It names as its causes the node's failures of the checks "repository.file" and "repository.syntax".
 func (n nodeSources) missingRepositoryFailure(findings []checks.Finding) checks.Finding {
-	failure := mixedChannelsCheck.Fail(n, n.Vantage, "the node has no Carbonio repository, so Carbonio's playbooks will stop").
+	failure := mixedChannelsCheck.Fail(n, n.Vantage, "the node has no Carbonio repository, so the Ansible playbooks will fail").
 		WithRemedy(sourceFileCheck.Remedy)
 
 	for _, other := range findings {

@@ -93,13 +93,13 @@ func (n nodeDownloads) describeRejection(download packages.Download) string {
 	clauses := map[releasesig.Fault]string{
 		releasesig.Unsigned:         "it is not signed",
 		releasesig.Malformed:        "its signature is damaged",
-		releasesig.Mismatch:         "its release file does not match the signature of the key " + download.Signature.KeyID,
-		releasesig.UnknownKey:       cmp.Or(missingKeyClauses[download.Signature.KeyringFault], key+" is not among the keys that it accepts"),
+		releasesig.Mismatch:         "its release file has a bad signature from key " + download.Signature.KeyID,
+		releasesig.UnknownKey:       cmp.Or(missingKeyClauses[download.Signature.KeyringFault], key+" is not trusted"),
 		releasesig.ExpiredKey:       key + " has expired",
 		releasesig.RevokedKey:       key + " was revoked",
-		releasesig.ExpiredSignature: "the signature of the key " + download.Signature.KeyID + " has expired",
-		releasesig.WeakDigest:       "the signature of the key " + download.Signature.KeyID + " uses a weak digest such as SHA-1",
-		releaseNotYetValid:          "its release file is dated later than this node's clock",
+		releasesig.ExpiredSignature: "the signature from key " + download.Signature.KeyID + " has expired",
+		releasesig.WeakDigest:       "the signature from key " + download.Signature.KeyID + " uses a weak digest such as SHA-1",
+		releaseNotYetValid:          "its release file is dated in the future",
 		releaseExpired:              "its release file has expired",
 	}
 	return cmp.Or(clauses[n.rejectionOf(download)], "its signature is not valid")
@@ -154,7 +154,7 @@ func (n nodeDownloads) groupSharedRejection(findings []checks.Finding, failed []
 		}
 
 		group := downloadCheck.Fail(n, checks.ServiceTarget("signatures", n.Vantage),
-			"%s rejects each repository on %s because %s", n.managerName(), listServers(members), reason).
+			"%s rejects the repositories on %s because %s", n.managerName(), listServers(members), reason).
 			WithRemedy(remedy).
 			AsGroup()
 		for _, member := range members {

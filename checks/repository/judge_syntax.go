@@ -155,7 +155,7 @@ func (n nodeSources) judgeRejection(rejected rejectedSourceList) checks.Finding 
 
 	message := rejected.Code.describe(rejected.Word)
 	if rejected.Line > 0 {
-		message = fmt.Sprintf("on line %d, %s", rejected.Line, message)
+		message = fmt.Sprintf("line %d: %s", rejected.Line, message)
 	}
 	if rejected.Code.isLimitOfOurParser() {
 		return syntaxCheck.Unknown(n, target, "%s", message).Got("%s", truncateQuotedText(rejected.Raw))
@@ -178,7 +178,7 @@ func (n nodeSources) judgeRejection(rejected rejectedSourceList) checks.Finding 
 func (n nodeSources) managerReactionClause(problem entryProblem) string {
 	switch {
 	case problem == problemEncodingFlaw:
-		return ", so " + n.managerName() + " misreads it"
+		return ", which " + n.managerName() + " cannot parse"
 	case problem == problemNoDownloadMethod:
 		return ", so apt fails"
 	case n.usesApt && problem != problemNotReadByManager:

@@ -90,7 +90,7 @@ func TestDialects(t *testing.T) {
 		"a code that is not known": {
 			options:      refuseRequests("", 403, "NotSignedUp", ""),
 			wantProblems: "fail s3.credentials",
-			wantText:     "denies all requests signed with them",
+			wantText:     "denies all requests signed with the S3 keys",
 		},
 		"Garage, a quota": {
 			options: refuseRequests("PUT", 403, "AccessDenied",
@@ -124,7 +124,7 @@ func TestDialects(t *testing.T) {
 		"Amazon, only late errors": {
 			options:      fakes3.Options{Intercept: lateError},
 			wantProblems: "fail s3.bucket",
-			wantText:     "returns server errors",
+			wantText:     "is returning server errors",
 		},
 		"Amazon, dots in the name": {
 			options:      fakes3.Options{Bucket: "mail.example"},

@@ -69,8 +69,8 @@ func (b bucketResult) judgeRegionAndCredentials() []checks.Finding {
 	if !slices.ContainsFunc(b.Steps, stepOutcome.provesSignatureAccepted) {
 		causes := []checks.FindingRef{permissionsCheck.Ref(target), bucketCheck.Ref(target)}
 		return []checks.Finding{
-			regionCheck.Unknown(b, target, "no request succeeded; %s", wordError(b.Steps[0].Error)).CausedBy(causes...),
-			credentialsCheck.Unknown(b, target, "no request succeeded; %s", wordError(b.Steps[0].Error)).CausedBy(causes...),
+			regionCheck.Unknown(b, target, "no S3 request succeeded; %s", wordError(b.Steps[0].Error)).CausedBy(causes...),
+			credentialsCheck.Unknown(b, target, "no S3 request succeeded; %s", wordError(b.Steps[0].Error)).CausedBy(causes...),
 		}
 	}
 
@@ -199,8 +199,11 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 		remedy = remedy.Then(checks.Fixf("If the keys are correct, make sure that no proxy changes the Host header."))
 	}
 
-	return credentialsCheck.Fail(b, b.Target.Name, "the S3 keys were rejected because %s",
-		cmp.Or(reason, "the object storage denies all requests signed with them")).
+	message := checks.Textf("the object storage denies all requests signed with the S3 keys")
+	if reason != "" {
+		message = checks.Textf("S3 authentication failed because %s", reason)
+	}
+	return credentialsCheck.Fail(b, b.Target.Name, "%s", message).
 		Got("%s", first.Error).
 		Want("the keys in %s and %s are accepted", config.AccessKey, config.SecretKey).
 		WithRemedy(remedy)
@@ -229,7 +232,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 	}
 
 	if problems, remedy := b.unexpectedSettings(); len(problems) > 0 {
-		return bucketCheck.Warn(b, target, "%s", checks.JoinTexts(problems, "; ")).
+		return bucketCheck.Warn(b, target, "%s", problems[0]).
 			Got("%s", problems).
 			Want("no versioning, no object lock, no throttling").
 			WithRemedy(remedy)
@@ -247,7 +250,7 @@ func (b bucketResult) judgeBucket() checks.Finding {
 func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 	messages := xslices.Map(failed, func(step stepOutcome) string { return step.Error })
 
-	return bucketCheck.Fail(b, b.Target.Name, "the object storage returns server errors (%s)", failed[0].formatStatus()).
+	return bucketCheck.Fail(b, b.Target.Name, "the object storage is returning server errors (%s)", failed[0].formatStatus()).
 		Got("%s", strings.Join(messages, "\n")).
 		Want("every request succeeds").
 		WithRemedy(checks.Fixf("Check that the object storage has started and that enough of its disks and servers are online. On SeaweedFS, also check the bucket quota.")).
@@ -266,7 +269,8 @@ func (b bucketResult) unexpectedSettings() (problems checks.TextLines, remedy ch
 	versioned := b.Versioning == "Enabled" || b.Versioned && slices.Contains(b.UnreadProperties, propertyVersioning)
 
 	if b.Lock {
-		problems = append(problems, checks.Textf("the bucket has object lock, so deleted mail is kept until its retention period ends"))
+		problems = append(problems,
+			checks.Textf("the bucket uses object lock, so deleted mail is kept until its retention period ends"))
 		remedy = checks.Fixf("Object lock cannot be turned off, so create a new bucket without it. " +
 			"Keep the old bucket until its mail has been moved.")
 	} else if versioned {

@@ -82,12 +82,13 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 	case len(olderLocal) > 0:
 		remedy := checks.Fixf("Move the mail to a centralized volume with Carbonio's doVolumeToVolumeMove operation. " +
 			"This operation deletes the local copies and may take hours, so check the backup first.")
-		return volumesCheck.Warn(result, node, "older mail on %s is not stored on a centralized volume", strings.Join(olderLocal, ", ")).
+		return volumesCheck.Warn(result, node,
+			"older mail is still on the non-centralized %s", english.Named("volume", olderLocal)).
 			Got("%s", strings.Join(olderLocal, "\n")).
 			Want("%s", want).
 			WithRemedy(remedy)
 	}
-	return volumesCheck.Pass(result, node, "new and old mail is on centralized volumes: %s", strings.Join(centralized, ", "))
+	return volumesCheck.Pass(result, node, "all mail is on the centralized %s", english.Named("volume", centralized))
 }
 
 // judgeBucketUsages returns a finding for each bucket that holds volumes.
@@ -137,7 +138,7 @@ func judgeBucketUsage(result carbonioResult, bucket carbonioBucket, mailstores [
 	lines := xslices.Map(bucket.Usages, func(usage volumeUsage) string {
 		return "server: " + usage.Server + "  volume: " + usage.Volume
 	})
-	return volumesCheck.Fail(result, target, "bucket %s is not used by %s", bucket.Name, strings.Join(missing, ", ")).
+	return volumesCheck.Fail(result, target, "bucket %s is not used by %s", bucket.Name, english.List(missing)).
 		Got("%s", strings.Join(lines, "\n")).
 		Want("every mailstore has a volume in the bucket").
 		WithRemedy(remedy)
@@ -175,7 +176,7 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 	switch {
 	case test == nil:
 		return carbonioConnectionCheck.Unknown(result, target,
-			"the bucket was not tested, because only the first %d buckets are tested", maxTestedBuckets)
+			"the bucket was skipped because only the first %d are tested", maxTestedBuckets)
 	case test.RunErr != "":
 		return carbonioConnectionCheck.Unknown(result, target, "the bucket could not be tested because %s", errortext.Clause(test.RunErr)).
 			WithAnswerSample(test.Sample)

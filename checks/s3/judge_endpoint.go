@@ -132,7 +132,7 @@ func (e endpointResult) findUnusableAddresses() (checks.Finding, bool) {
 	case 0:
 		return checks.Finding{}, false
 	case len(e.Addresses):
-		return endpointCheck.Fail(e, e.Target.Name, "the object storage cannot be used because %s", firstProblem).
+		return endpointCheck.Fail(e, e.Target.Name, "%s", nameObjectStorage(firstProblem)).
 			Got("%s", strings.Join(lines, "\n")).
 			WithRemedy(firstRemedy), true
 	}
@@ -141,6 +141,14 @@ func (e endpointResult) findUnusableAddresses() (checks.Finding, bool) {
 		Got("%s", strings.Join(lines, "\n")).
 		Want("every address responds").
 		WithRemedy(firstRemedy), true
+}
+
+// nameObjectStorage returns a problem from addressProblem with the object storage in place of its opening pronoun.
+func nameObjectStorage(problem string) checks.Text {
+	if rest, ok := strings.CutPrefix(problem, "its "); ok {
+		return checks.Textf("the object storage's %s", rest)
+	}
+	return checks.Textf("the object storage %s", strings.TrimPrefix(problem, "it "))
 }
 
 // failsOnlyAnonymousRequests reports whether every address returns a server error for "GET /" without credentials,
@@ -179,14 +187,15 @@ func (e endpointResult) addressProblem(address addressData) (problem string, rem
 	contact := address.Contact
 	switch {
 	case address.OtherScheme && usesPlainHTTP(e.Target.Ask):
-		return "it uses TLS instead of plain HTTP", checks.Fixf("Change the endpoint in the configuration to HTTPS.")
+		return "it uses TLS, but the endpoint is set to plain HTTP",
+			checks.Fixf("Change the endpoint in the configuration to HTTPS.")
 	case address.OtherScheme:
-		return "it uses plain HTTP instead of TLS",
+		return "it uses plain HTTP, but the endpoint is set to HTTPS",
 			checks.Fixf("Enable TLS on the object storage, or change the endpoint in the configuration to HTTP.")
 	case address.Status >= 500 && !address.Throttled:
 		remedy = checks.Fixf("Read the error response, then check the object storage and any proxy in front of it.").
 			InspectHere("curl -sS %s/", e.Target.Ask.Endpoint)
-		return fmt.Sprintf("it responds with HTTP %d", address.Status), remedy
+		return fmt.Sprintf("it is returning HTTP %d", address.Status), remedy
 
 	case contact == peer.Contact{}, contact.State == peer.Open:
 		return "", nil
@@ -213,7 +222,7 @@ func (e endpointResult) certificateProblem(cert peer.Certificate) (problem strin
 		remedy = checks.Fixf("Compare this node's clock with the object storage's clock.").InspectHere("date -u")
 
 	case peer.NameMismatch:
-		problem += ", only for " + cmp.Or(strings.Join(cert.Names, ", "), cert.Subject)
+		problem += ", only for " + cmp.Or(english.List(cert.Names), cert.Subject)
 		remedy = checks.Fixf("Use a hostname from the certificate as the endpoint, or issue a certificate for %s.", e.hostname())
 		if e.isValidForPathStyle(cert) {
 			remedy = checks.Fixf("Enable path_style in the configuration, because the certificate covers the endpoint but not the bucket's hostname.")
@@ -275,7 +284,7 @@ func (e endpointResult) judgeClock() checks.Finding {
 	switch {
 	case skew == nil && rejected:
 		return clockSkewCheck.Fail(basis, target,
-			"the object storage rejects requests because the clocks are more than 15 minutes apart").
+			"the object storage is rejecting requests because the clocks are more than 15 minutes apart").
 			Got("%s", codeRequestTimeTooSkewed).
 			Want("less than 15 minutes apart")
 	case !ok:
@@ -289,13 +298,13 @@ func (e endpointResult) judgeClock() checks.Finding {
 	switch {
 	case skew.Abs() >= clockSkewFailLimit && accepted:
 		return clockSkewCheck.Warn(basis, target,
-			"the object storage's clock is %s; it still accepts requests, but most S3 servers allow only 15 minutes",
+			"the object storage's clock is %s; requests still work, but most S3 servers allow only 15 minutes of skew",
 			description).
 			Got("%s", description).
 			Want("synchronized clocks")
 	case skew.Abs() >= clockSkewFailLimit || rejected:
 		return clockSkewCheck.Fail(basis, target,
-			"the object storage's clock is %s, so it rejects this node's requests", description).
+			"the object storage's clock is %s, so requests are being rejected", description).
 			Got("%s", description).
 			Want("less than 15 minutes apart")
 	case skew.Abs() >= clockSkewWarnLimit:
@@ -304,15 +313,15 @@ func (e endpointResult) judgeClock() checks.Finding {
 			Got("%s", description).
 			Want("synchronized clocks")
 	}
-	return clockSkewCheck.Pass(e, target, "the object storage's clock matches this node's clock")
+	return clockSkewCheck.Pass(e, target, "the object storage's clock matches this node's")
 }
 
-// formatClockSkew returns a phrase about the server's clock, such as "1h0m0s behind this node's clock".
+// formatClockSkew returns a phrase about the server's clock, such as "1 hour behind this node's".
 // It rounds to ten seconds because the measurement is not accurate to the second.
 func formatClockSkew(skew time.Duration) checks.Amount {
 	skew = skew.Round(10 * time.Second)
 	if skew < 0 {
-		return checks.Amount(amount.Period(skew.Abs()).String() + " behind this node's clock")
+		return checks.Amount(amount.Period(skew.Abs()).String() + " behind this node's")
 	}
-	return checks.Amount(amount.Period(skew).String() + " ahead of this node's clock")
+	return checks.Amount(amount.Period(skew).String() + " ahead of this node's")
 }

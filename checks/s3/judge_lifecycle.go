@@ -3,6 +3,7 @@ package s3
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
@@ -91,12 +92,17 @@ const (
 func assessLifecycleRule(rule store.LifecycleRule) (effect string, harm lifecycleHarm) {
 	var actions []string
 	if rule.Deletes != "" {
-		actions = append(actions, "deletes "+describeRuleScope(rule)+" ("+rule.Deletes+")")
+		actions = append(actions, "deletes "+describeRuleScope(rule)+" "+describeRuleTime(rule.Deletes))
 		harm = lifecycleHarmCertain
 	}
 
-	for _, move := range rule.Moves {
-		actions = append(actions, "moves "+describeRuleScope(rule)+" to "+move.Class+" ("+move.After+")")
+	for i, move := range rule.Moves {
+		action := "to " + move.Class + " " + describeRuleTime(move.After)
+		if i == 0 {
+			action = "moves " + describeRuleScope(rule) + " " + action
+		}
+		actions = append(actions, action)
+
 		switch {
 		case slices.Contains(archiveStorageClasses, move.Class):
 			harm = lifecycleHarmCertain
@@ -119,13 +125,24 @@ func assessLifecycleRule(rule store.LifecycleRule) (effect string, harm lifecycl
 	return english.List(actions), harm
 }
 
+// describeRuleTime returns a phrase for when a lifecycle rule acts, such as "after 30 days" or "on 2027-01-01".
+func describeRuleTime(when string) string {
+	if date, err := time.Parse(time.RFC3339, when); err == nil {
+		return "on " + date.Format(time.DateOnly)
+	}
+	if strings.HasSuffix(when, " days") || strings.HasSuffix(when, " day") {
+		return "after " + strings.TrimPrefix(when, "after ")
+	}
+	return "(" + when + ")"
+}
+
 // describeRuleScope returns a phrase for the objects that a lifecycle rule applies to.
 func describeRuleScope(rule store.LifecycleRule) string {
 	switch {
 	case rule.Prefix != "" && rule.Limited:
-		return "some objects below " + rule.Prefix
+		return "some objects under " + rule.Prefix
 	case rule.Prefix != "":
-		return "all objects below " + rule.Prefix
+		return "all objects under " + rule.Prefix
 	case rule.Limited:
 		return "the objects that its filter selects"
 	}

@@ -64,7 +64,7 @@ func (b bucketResult) judgeOperations() checks.Finding {
 	switch {
 	case len(audit.refusals) > 0:
 		return operationsCheck.Fail(b, target,
-			"the object storage does not allow %s, which Carbonio needs", describeSteps(audit.refusals)).
+			"the object storage is refusing %s, which Carbonio needs", describeSteps(audit.refusals)).
 			Got("%s", evidence).
 			Want("every request succeeds").
 			WithRemedy(b.refusedRequestsRemedy())
@@ -76,7 +76,7 @@ func (b bucketResult) judgeOperations() checks.Finding {
 			CausedBy(permissionsCheck.Ref(target), consistencyCheck.Ref(target))
 	case len(audit.unsupportedOptional) > 0:
 		return operationsCheck.Warn(b, target,
-			"the object storage does not support %s, which Carbonio's S3 library may use",
+			"the object storage lacks support for %s, which Carbonio's S3 library may use",
 			describeSteps(audit.unsupportedOptional)).
 			Got("%s", evidence).
 			Want("every request succeeds")
@@ -195,7 +195,7 @@ func (b bucketResult) judgeIntegrity() checks.Finding {
 
 	return b.judgeReadBack(integrityCheck,
 		"a 64 KiB object was read back exactly as written, both in full and in byte ranges",
-		"the object storage returns different data than was written",
+		"data read from the bucket differs from what was written",
 		describeMismatch, steps...)
 }
 
@@ -264,7 +264,7 @@ func (b bucketResult) judgeWriteTime(limit time.Duration) checks.Finding {
 	var finding checks.Finding
 	switch put, _ := b.findStep(stepPut); {
 	case median > limit:
-		finding = writeTimeCheck.Warn(b, target, "writing a small object takes %s, but the limit is %s",
+		finding = writeTimeCheck.Warn(b, target, "writing a small object takes %s (limit: %s)",
 			median, limit).
 			Got("%s", median).
 			Want("at most %s (%s)", limit, maxWriteTimeSetting.Key)

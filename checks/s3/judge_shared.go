@@ -88,7 +88,7 @@ func judgeSharedBucket(scope checks.Scope, expected []string, target string, res
 			checks.Amount(english.All(len(results))), mailstores)
 	}
 	return sharedBucketCheck.Unknown(basis, target,
-		"cannot tell whether the mailstores share the bucket, because they were checked at different times; check them together with the fleet command")
+		"the mailstores were checked at different times; use the fleet command to verify that they share the bucket")
 }
 
 // exchangedMarkerWith reports whether either mailstore read the marker object that the other wrote to the bucket.

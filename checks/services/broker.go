@@ -48,7 +48,7 @@ var brokerAlarms = []brokerAlarm{
 		metric:      "rabbitmq_alarms_free_disk_space_watermark",
 		valueMetric: "rabbitmq_disk_space_available_bytes",
 		limitMetric: "rabbitmq_disk_space_available_limit_bytes",
-		effect:      "accepts no messages because it is low on disk space",
+		effect:      "is low on disk space and is not accepting messages",
 		valueName:   "free",
 		limitName:   "at least",
 		remedy: checks.Fixf("Free up space on the broker's disk, or correct disk_free_limit if it is too high.").
@@ -59,7 +59,7 @@ var brokerAlarms = []brokerAlarm{
 		metric:      "rabbitmq_alarms_memory_used_watermark",
 		valueMetric: "rabbitmq_process_resident_memory_bytes",
 		limitMetric: "rabbitmq_resident_memory_limit_bytes",
-		effect:      "accepts no messages because it has reached its memory limit",
+		effect:      "has reached its memory limit and is not accepting messages",
 		valueName:   "in use",
 		limitName:   "less than",
 		remedy: checks.Fixf("If messages are accumulating for a stopped service, start that service. Otherwise, raise vm_memory_high_watermark if it is too low.").
@@ -68,7 +68,7 @@ var brokerAlarms = []brokerAlarm{
 	{
 		name:   brokerDescriptorAlarmName,
 		metric: "rabbitmq_alarms_file_descriptor_limit",
-		effect: "accepts no new connections because it has run out of file descriptors",
+		effect: "has run out of file descriptors and is not accepting new connections",
 		remedy: checks.Fixf("Find the client that opens too many connections, or raise LimitNOFILE for the unit.").
 			InspectHere("systemctl show -p LimitNOFILE " + brokerUnit),
 	},
@@ -197,7 +197,7 @@ func (nodes servicesByNode) judgeBroker(result checks.LocalResult[brokerMetrics]
 func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], metrics brokerMetrics) checks.Finding {
 	node := result.Vantage
 	finding := brokerCheck.Fail(result, checks.ServiceTarget(a.name, node),
-		"the message broker has a %s on %s, and %s", a.name, node, a.effect).
+		"the message broker on %s %s (%s)", node, a.effect, a.name).
 		WithRemedy(a.remedy)
 	finding.Units, finding.ExplainsUnits = []string{brokerUnit}, true
 

@@ -63,11 +63,11 @@ func TestHealthOfEachService(t *testing.T) {
 		"ws-collaboration":             "pass .* is healthy",
 		"clamav-signature-provider":    "pass .* is healthy",
 		"storages":                     "pass .* is running, but its readiness was not checked",
-		"files.storages-down":          "fail .* it cannot use carbonio-storages",
-		"tasks.database-down":          "fail .* it cannot use database",
-		"preview.storages-down":        "warn .* cannot use carbonio-storages",
-		"ws-collaboration.broker-down": "warn .* cannot use event_dispatcher",
-		"ws-collaboration.database-and-preview-down": "fail .* it cannot use database",
+		"files.storages-down":          "fail .* it cannot use its carbonio-storages dependency",
+		"tasks.database-down":          "fail .* it cannot use its database dependency",
+		"preview.storages-down":        "warn .* cannot use its carbonio-storages dependency",
+		"ws-collaboration.broker-down": "warn .* cannot use its event_dispatcher dependency",
+		"ws-collaboration.database-and-preview-down": "fail .* it cannot use its database dependency",
 		"auth.database-down":                         "fail logins fail.*",
 	}
 
@@ -104,7 +104,7 @@ func TestTasksOnQuarkusIsProbedForReadiness(t *testing.T) {
 
 	found, got := run(`ready 200 {"status":"UP"`, `ready 503 {"status":"DOWN"`, `check","status":"UP"`,
 		`check","status":"DOWN"`)
-	assert.Regexp(t, "^fail .* it cannot use database$", got)
+	assert.Regexp(t, "^fail .* it cannot use its database dependency$", got)
 	assert.Contains(t, found[0].Needs, checks.PostgresLeaderRef())
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/openfiles"
 	"carbonio-check/internal/xslices"
@@ -151,8 +152,10 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 	if len(nearLimit) == 0 {
 		return fileDescriptorsCheck.Pass(result, node, "the services on %s have enough free file descriptors", node)
 	}
+	nearLimit = xslices.SortedUnique(nearLimit)
 	finding := fileDescriptorsCheck.Warn(result, node,
-		"services on %s are running out of file descriptors (%s)", node, strings.Join(xslices.SortedUnique(nearLimit), ", ")).
+		"%s on %s %s running out of file descriptors",
+		english.List(nearLimit), node, english.ByCount(len(nearLimit), "is", "are")).
 		Got("%s", gotLines).
 		Want("less than %d%% of the limit", fileDescriptorWarnPercent).
 		WithRemedy(remedy)

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -133,8 +134,8 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 	}
 
 	finding := exposedPortsCheck.Warn(result, node,
-		"%s exposes internal ports (%s) on its public address %s, unless a firewall blocks them",
-		node, formatPorts(exposed), addresses).
+		"%s exposes internal %s on its public address %s, unless a firewall blocks %s",
+		node, english.Named("port", portNames(exposed)), addresses, english.ByCount(len(exposed), "it", "them")).
 		Got("%s", strings.Join(xslices.Map(exposed, exposedPort.describe), "\n")).
 		Want("only client ports")
 	if len(unidentified) > 0 {
@@ -149,8 +150,10 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 	return finding.WithRemedy(remedy)
 }
 
-func formatPorts(ports []exposedPort) string {
-	return strings.Join(xslices.Map(ports, func(port exposedPort) string { return port.portRange().String() }), ", ")
+func formatPorts(ports []exposedPort) string { return strings.Join(portNames(ports), ", ") }
+
+func portNames(ports []exposedPort) []string {
+	return xslices.Map(ports, func(port exposedPort) string { return port.portRange().String() })
 }
 
 // describe returns the port with its purpose and its program, as far as they are known.

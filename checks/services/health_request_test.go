@@ -281,9 +281,9 @@ func TestNoSecretOfADefinitionIsStoredOrReported(t *testing.T) {
 func TestHealthOfServicesThatConsulChecksOnlyForLiveness(t *testing.T) {
 	tests := []struct{ name, path, sample, want string }{
 		{"carbonio-files", "/q/health/live", "carbonio-files", "pass .* is healthy"},
-		{"carbonio-files", "/q/health/live", "carbonio-files.storages-down", "fail .* cannot use carbonio-storages"},
+		{"carbonio-files", "/q/health/live", "carbonio-files.storages-down", "fail .* cannot use its carbonio-storages dependency"},
 		{"carbonio-preview", "/health/live/", "carbonio-preview", "pass .* is healthy"},
-		{"carbonio-preview", "/health/live/", "carbonio-preview.storages-down", "warn .* cannot use carbonio-storages"},
+		{"carbonio-preview", "/health/live/", "carbonio-preview.storages-down", "warn .* cannot use its carbonio-storages dependency"},
 		{"carbonio-user-management", "/q/health/live", "carbonio-tasks.quarkus", "pass .* its readiness was not checked"},
 	}
 

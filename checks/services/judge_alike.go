@@ -78,7 +78,7 @@ func (r redundantComponent) judgeConfigConsistency(scope checks.Scope, results [
 			"there are no other %s to compare %s with", fleetlimit.Qualify(scope, r.pluralName), complete[0].Vantage)
 	}
 	return configConsistencyCheck.Pass(basis, target,
-		"the %d %s have the same configuration", len(complete), fleetlimit.Qualify(scope, r.pluralName))
+		"%s %s have the same configuration", checks.Amount(english.All(len(complete))), fleetlimit.Qualify(scope, r.pluralName))
 }
 
 // judgeUnprobedNodes returns an unknown finding and true if the configuration of any of the component's nodes is
@@ -103,8 +103,8 @@ func (r redundantComponent) judgeUnprobedNodes(scope checks.Scope, results []con
 	}
 
 	finding := configConsistencyCheck.Unknown(checks.Combine(results...).PlatformWide(), r.findingTarget(),
-		"the %s could not be compared because the configuration of %s was not read",
-		r.pluralName, strings.Join(names, " and ")).
+		"the %s could not be compared because the configuration of %s is unavailable",
+		r.pluralName, english.List(names)).
 		WithEvidence("unseen", "%s", strings.Join(reasons, "\n")).
 		CausedBy(causes...)
 	return finding, len(names) > 0
@@ -131,7 +131,10 @@ func (r redundantComponent) judgeSettingDifferences(
 
 	nodes := xslices.Map(results, func(result configurationResult) string { return result.Vantage })
 	basis := checks.Combine(results...).PlatformWide()
-	settings := strings.Join(english.Truncate(names, maxSettingsInMessage), ", ")
+	settings := english.List(names)
+	if len(names) > maxSettingsInMessage {
+		settings = english.ListUpTo(names, maxSettingsInMessage)
+	}
 	got := strings.Join(english.Truncate(gotLines, maxSettingsInEvidence), "\n")
 
 	if !hasMajority || len(outliers) == len(results) {
@@ -144,7 +147,9 @@ func (r redundantComponent) judgeSettingDifferences(
 
 	reference := nodes[slices.IndexFunc(nodes, func(node string) bool { return !slices.Contains(outliers, node) })]
 	return configConsistencyCheck.Warn(basis, r.findingTarget(),
-		"the configuration of %s differs from the other %s in these settings: %s", english.List(outliers), r.pluralName, settings).
+		"%s %s from the other %s in the %s %s",
+		english.List(outliers), english.ByCount(len(outliers), "differs", "differ"), r.pluralName,
+		english.ByCount(len(names), "setting", "settings"), settings).
 		Got("%s", got).
 		Want("%s", strings.Join(english.Truncate(wantLines, maxSettingsInEvidence), "\n")).
 		WithRemedy(r.reconfigureRemedy(reference, outliers[0], outliers))

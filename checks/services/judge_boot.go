@@ -54,7 +54,7 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 			"the running Carbonio units on %s start at boot, but the init script was not checked", n.Node)
 	}
 	return startAtBootCheck.Pass(n.units, n.Node,
-		"all running Carbonio units on %s start at boot (%s)", n.Node, checks.CountOf(len(active), "unit"))
+		"all running Carbonio units on %s start at boot (%d checked)", n.Node, len(active))
 }
 
 // isRunningSystemdDaemon reports whether a long-running unit is active, and systemd is responsible for starting it.

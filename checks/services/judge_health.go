@@ -85,8 +85,8 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			WithRemedy(inspectService)
 
 	case len(requiredDown) > 0:
-		return healthCheck.Fail(result, target, "%s on %s is not ready because it cannot use %s",
-			service, node, strings.Join(requiredDown, " and ")).
+		return healthCheck.Fail(result, target, "%s on %s is not ready because %s",
+			service, node, describeUnavailable(requiredDown)).
 			Got("%s: down", strings.Join(requiredDown, ", ")).
 			Want("all required dependencies are up").
 			CausedBy(nodes.dependencyFailureCauses(scope, requiredDown)...).
@@ -114,7 +114,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 
 	case isConsulURL && endpoint.Method == "" && mayDependOnRequest(reply.Status):
 		return healthCheck.Unknown(result, target,
-			"%s on %s rejected the health request of an older carbonio-check, so collect the data again with this version",
+			"%s on %s rejected a health request from an older carbonio-check; collect the data again with this version",
 			service, node).
 			Got("%s", status).
 			WithRemedy(inspectService)
@@ -128,7 +128,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 
 	case len(optionalDown) > 0:
 		return healthCheck.Warn(result, target,
-			"%s on %s is running, but cannot use %s", service, node, strings.Join(optionalDown, " and ")).
+			"%s on %s is running, but %s", service, node, describeUnavailable(optionalDown)).
 			Got("%s: down", strings.Join(optionalDown, ", ")).
 			Want("all dependencies are up").
 			WithRemedy(inspectDependencies)
@@ -195,7 +195,7 @@ func judgeUnresponsiveService(result healthResult, target string, contact peer.C
 	switch contact.State {
 	case peer.Refused:
 		return healthCheck.Fail(result, target,
-			"the health check of %s on %s failed because nothing is listening on %s", service, node, result.Target.Address).
+			"%s on %s failed its health check because nothing is listening on %s", service, node, result.Target.Address).
 			Got("connection refused").
 			Want("a response")
 	case peer.AcceptsButSilent:
@@ -267,4 +267,10 @@ func databaseCauses(scope checks.Scope) []checks.FindingRef {
 		causes = append(causes, checks.PostgresServerRef(servers[0].Name))
 	}
 	return causes
+}
+
+// describeUnavailable returns a clause about the dependencies that a service reports as down.
+func describeUnavailable(dependencies []string) checks.Text {
+	return checks.Textf("it cannot use its %s %s",
+		english.List(dependencies), english.ByCount(len(dependencies), "dependency", "dependencies"))
 }

@@ -72,7 +72,7 @@ func (j logJudge) judgeLog(result logResult) []checks.Finding {
 
 	if i := slices.IndexFunc(matches, func(match logSignatureMatch) bool { return match.Covered != nil }); i >= 0 {
 		return []checks.Finding{logsCheck.Pass(result, target,
-			"%s on %s contains no known errors in the last %s; its older entries were not read",
+			"%s on %s shows no known errors in the last %s; older entries were not read",
 			result.Target.Ask.describe(), node, amount.Age(*matches[i].Covered))}
 	}
 	return []checks.Finding{logsCheck.Pass(result, target,
@@ -199,10 +199,13 @@ func openPortRemedy(scope checks.Scope, node string, port firewall.PortRange) ch
 	}.Remedy()
 }
 
-// formatOccurrences returns "once", or a text such as "3 times".
+// formatOccurrences returns "once", "twice", or a text such as "3 times".
 func formatOccurrences(count int) checks.Amount {
-	if count == 1 {
+	switch count {
+	case 1:
 		return "once"
+	case 2:
+		return "twice"
 	}
 	return checks.Amount(fmt.Sprintf("%d times", count))
 }

@@ -21,7 +21,7 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 		return []checks.Finding{finding.CausedBy(checks.MeshAgentRef(node))}
 	case data.Hidden:
 		return []checks.Finding{meshRegistrationCheck.Unknown(result, node,
-			"the Consul agent on %s hides some services because the token is not allowed to read them", node)}
+			"the Consul agent on %s is hiding some services because the token is not allowed to read them", node)}
 	}
 
 	var findings []checks.Finding
@@ -44,8 +44,7 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 		return findings
 	}
 	return []checks.Finding{meshRegistrationCheck.Pass(result, node,
-		"all services installed on %s are registered in Consul (%s)", node,
-		checks.CountOf(len(result.Target.Ask), "service"))}
+		"all services installed on %s are registered in Consul (%d checked)", node, len(result.Target.Ask))}
 }
 
 // judgeUnregisteredService returns the finding for a service that Consul does not know. A service without a sidecar

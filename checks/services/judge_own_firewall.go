@@ -80,7 +80,7 @@ func failOwnFirewall(node string, blocked []portResult) checks.Finding {
 		Do(firewall.ShowRules{})
 
 	return portsCheck.Fail(checks.Combine(blocked...), checks.ServiceTarget("firewall", node),
-		"the firewall on %s blocks connections from the node to its own services", node).
+		"the firewall on %s is blocking the node from reaching its own services", node).
 		Got("blocked TCP ports: %s", strings.Join(xslices.Map(ports, strconv.Itoa), ", ")).
 		Want("the firewall accepts all traffic on the loopback interface").
 		WithRemedy(remedy).

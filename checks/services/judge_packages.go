@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/fleetlimit"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -176,7 +177,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 		return cmp.Compare(len(a.versions[0].nodes), len(b.versions[0].nodes))
 	})
 	outliers := xslices.Map(example.versions[1:], func(group nodesWithVersion) string {
-		return fmt.Sprintf("%s (%s)", strings.Join(group.nodes, ", "), group.version)
+		return fmt.Sprintf("%s on %s", group.version, english.List(group.nodes))
 	})
 
 	var gotLines, otherPackages []string
@@ -194,7 +195,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 		"command lists the available upgrades.").
 		Inspect("%s", shell.PerOS(shell.Commandf("apt list --upgradable"), shell.Commandf("dnf check-update")))
 	finding := packagesCheck.Warn(basis, allNodesTargetName,
-		"some nodes have a version of %s other than %s: %s", example.name, example.versions[0].version, strings.Join(outliers, "; ")).
+		"%s is at version %s, but %s elsewhere", example.name, english.List(outliers), example.versions[0].version).
 		Got("%s", strings.Join(gotLines, "\n")).
 		Want("the same version of each package on all nodes").
 		WithRemedy(remedy)

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -73,7 +74,8 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 		remedy := checks.Fixf("Disable Carbonio's systemd targets, so that only zmcontrol starts the mail services.").
 			RunHere("systemctl disable %s", enabledTargets)
 		return serviceManagerCheck.Fail(n.units, n.Node,
-			"zmcontrol manages the services on %s, but these systemd targets are also enabled: %s", n.Node, targets).
+			"zmcontrol manages the services on %s, but %s %s also enabled in systemd",
+			n.Node, english.List(enabledTargets), english.ByCount(len(enabledTargets), "is", "are")).
 			Got("%s: %s enabled", system, targets).
 			Want("only zmcontrol starts the mail services").
 			WithRemedy(remedy)
@@ -85,7 +87,8 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 			"so do it when usage is low.").
 			RunHere("systemctl stop %s &&\n%s", activeServices, fix.AsZextras("zmcontrol start"))
 		return serviceManagerCheck.Fail(n.units, n.Node,
-			"zmcontrol manages the services on %s, but these services were started with systemctl: %s", n.Node, services).
+			"zmcontrol manages the services on %s, but %s %s started with systemctl",
+			n.Node, english.List(activeServices), english.ByCount(len(activeServices), "was", "were")).
 			Got("%s: %s active", system, services).
 			Want("only zmcontrol starts the mail services").
 			WithRemedy(remedy)

@@ -103,7 +103,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 		remedy = checks.Fixf("Look for a failed unit, or a program that is listening on a different address.").
 			InspectHere("systemctl --failed")
 	case peer.WrongProtocol:
-		finding = portsCheck.Fail(result, target, "%s listening on %s does not use the %s protocol",
+		finding = portsCheck.Fail(result, target, "%s listening on %s does not speak %s",
 			strings.TrimSpace("the program "+program), target, protocol.Name).
 			Got("%s", contact.Words)
 		remedy = checks.Fixf("Check whether another program is using the port.")

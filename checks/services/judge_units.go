@@ -39,7 +39,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 
 	for _, service := range n.servicesInState(runStateInTransition) {
 		finding := unitsCheck.Unknown(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
-			"%s on %s %s, so check again in a few minutes", service.unit, n.Node, service.problem).
+			"%s on %s %s; check again in a few minutes", service.unit, n.Node, service.problem).
 			CausedBy(n.blockingServiceRefs(service)...)
 		if slices.Contains(unitsThatUseTheHostname, service.unit) {
 			finding = finding.CausedBy(checks.ServerNameRef(n.Node))

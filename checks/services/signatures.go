@@ -147,7 +147,7 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "UDP probes failed, network may be misconfigured",
-		meaning: "a firewall or NAT blocks port 8301/udp between this node and another node",
+		meaning: "a firewall or NAT is blocking port 8301/udp between this node and another",
 		remedy: checks.Fixf("Also open port 8301/udp on the node that is named in the log, and check that there is no NAT between the nodes.").
 			InspectHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'"),
 		source:      platform.SourceConsulDocs,

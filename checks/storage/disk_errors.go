@@ -157,11 +157,11 @@ func judgeDeadFilesystem(filesystem filesystemResult, filesystems []filesystemRe
 	var finding checks.Finding
 	switch {
 	case usage.HasIOError:
-		finding = diskErrorsCheck.Fail(filesystem, point, "%s cannot be read because its file system returns an I/O error", point)
+		finding = diskErrorsCheck.Fail(filesystem, point, "%s cannot be read because of an I/O error on its file system", point)
 	case usage.IsHung:
-		finding = diskErrorsCheck.Fail(filesystem, point, "%s cannot be read because its file system does not respond", point)
+		finding = diskErrorsCheck.Fail(filesystem, point, "%s cannot be read because its file system is not responding", point)
 	case usage.IsReadOnly && filesystem.Target.Ask.MustBeWritable:
-		finding = diskErrorsCheck.Fail(filesystem, point, "%s holds a service's data, but its file system is read-only", point)
+		finding = diskErrorsCheck.Fail(filesystem, point, "%s holds service data, but its file system is read-only", point)
 		if isWithin(zextrasDir, point) {
 			finding = finding.CausedBy(optMountOptionsCheck.Ref(optDir), optMountOptionsCheck.Ref(zextrasDir))
 		}

@@ -54,10 +54,10 @@ func (l mountLayout) judgeMountAfterReboot(volume mountedVolume) checks.Finding 
 		return l.compareWithBootEntry(volume)
 
 	case boot.Enabled:
-		return check.Pass(l, point, "%s is a separate mount (%s) and is mounted at boot by %s", point, source, boot.Unit)
+		return check.Pass(l, point, "%s is a separate volume (%s) and is mounted at boot by %s", point, source, boot.Unit)
 
 	case volume.Mount.Type == "zfs":
-		return check.Pass(l, point, "%s is a separate mount (%s) and is mounted at boot by ZFS", point, source)
+		return check.Pass(l, point, "%s is a separate volume (%s) and is mounted at boot by ZFS", point, source)
 
 	case boot.ReadErr != checks.ProbeError{}:
 		return check.Unknown(l, point,
@@ -161,7 +161,8 @@ func (l mountLayout) judgeNotMountedAtBoot(volume mountedVolume) checks.Finding 
 	}
 
 	return check.Fail(l, point,
-		"/etc/fstab mounts %s only when %s starts, but that does not happen at boot", point, strings.Join(boot.Fstab.unitsThatStartMount(), ", ")).
+		"/etc/fstab mounts %s only when %s starts, which does not happen at boot",
+		point, strings.Join(boot.Fstab.unitsThatStartMount(), " or ")).
 		Got("%s", strings.Join(boot.Fstab.Options, ",")).
 		WithRemedy(enableMount)
 }
@@ -196,18 +197,17 @@ func (l mountLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
 	case wrongSubvolume != "":
 		remedy := volume.replaceOptionsRemedy(map[string]string{wrongSubvolume: "subvol=" + mount.Root}, byHand)
 		return check.Fail(l, point,
-			"the next boot will mount a different subvolume on %s (set in %s), but the current "+
-				"subvolume is %s", point, file, mount.Root).
+			"%s uses the subvolume %s now, but %s specifies a different one for the next boot", point, mount.Root, file).
 			Got("%s", wrongSubvolume).
 			Want("subvol=%s", mount.Root).
 			WithRemedy(remedy)
 
 	case boot.Automount && !boot.Enabled, boot.AutofsMap != "":
 		return check.Pass(l, point,
-			"%s is a separate mount (%s) and is mounted on first access, as set in %s", point, mount.Source, file)
+			"%s is a separate volume (%s) and is mounted on first access, as set in %s", point, mount.Source, file)
 
 	case boot.Unit != "":
-		return check.Pass(l, point, "%s is a separate mount (%s) and is mounted at boot by %s", point, mount.Source, boot.Unit)
+		return check.Pass(l, point, "%s is a separate volume (%s) and is mounted at boot by %s", point, mount.Source, boot.Unit)
 	}
 	return check.Pass(l, point, "%s is a separate mount (%s) and is listed in /etc/fstab", point, mount.Source)
 }

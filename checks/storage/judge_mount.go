@@ -193,7 +193,7 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 			"/opt/zextras is a separate mount (%s), but /opt is part of %s", l.ZextrasMount.Source, parent.Point)
 	}
 
-	const partOfParent = "/opt is part of %s (%s) instead of a separate mount"
+	const partOfParent = "/opt is part of %s (%s), not a separate mount"
 	if boot.DiskMissing && boot.isMountedAfterBoot() {
 		// A disk that is configured but absent is a fault in any scenario.
 		return optMountCheck.Fail(l, optDir, partOfParent, parent.Point, parent.Source).

@@ -43,7 +43,8 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 
 	case len(restrictedNow) == 0 && len(restrictedAtBoot) > 0:
 		return optMountOptionsCheck.Fail(l, dir,
-			"at the next boot, %s will be mounted with %s (set in %s)", dir, strings.Join(restrictedAtBoot, ", "), volume.Boot.configFilePath()).
+			"at the next boot, %s will be mounted with %s (set in %s)",
+			dir, english.List(restrictedAtBoot), volume.Boot.configFilePath()).
 			Got("%s", strings.Join(entry.Options, ",")).
 			Want("%s", joinPermissiveOptions(restrictedAtBoot)).
 			WithRemedy(configured.askIfShared(configured.replaceOptionsRemedy(oppositeMountOptions, byPlaybook)))

@@ -3,10 +3,10 @@ package storage
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/sizing"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -144,11 +144,11 @@ func (l mountLayout) judgeTotalSize(
 	switch {
 	case required.isMetBy(totalBytes):
 		return required.system.Complete(
-			diskSizeCheck.Pass(basis, target, "the disk size is %s, and %s", size, required.describe()))
+			diskSizeCheck.Pass(basis, target, "the disk capacity is %s (%s)", size, required.describe()))
 	case len(filesystems) == 0:
 		return diskSizeCheck.Unknown(l, target, "the size of %s was not checked", target)
 	case len(unmeasuredNames) > 0:
-		return diskSizeCheck.Unknown(l, target, "could not check the size of %s", strings.Join(unmeasuredNames, ", ")).
+		return diskSizeCheck.Unknown(l, target, "could not check the size of %s", english.List(unmeasuredNames)).
 			CausedBy(xslices.Map(unmeasuredNames, diskErrorsCheck.Ref)...)
 	}
 
@@ -158,7 +158,8 @@ func (l mountLayout) judgeTotalSize(
 		verdict, need = diskSizeCheck.Fail, checks.Textf("even the smallest role needs %g GB", smallestGB)
 	}
 
-	finding := verdict(basis, target, "the disk size of %s is %s, but %s", strings.Join(measuredNames, ", "), size, need).
+	finding := verdict(basis, target, "the %s of %s is %s, but %s",
+		english.ByCount(len(measuredNames), "capacity", "total capacity"), english.List(measuredNames), size, need).
 		Got("%s (%s)%s", size, amount.BinarySize(totalBytes), mostGrowable.spareSpaceNote()).
 		Want("%g GB (%s)", required.gigabytes(), amount.BinarySize(required.gigabytes()*bytesPerGB)).
 		WithEvidence("sum", "%s", required.calculation()).

@@ -54,7 +54,7 @@ func judgeReadOnlyMount(filesystem filesystemResult, mount readOnlyMount) checks
 		"If its entry in /etc/fstab has the option \"ro\", remove that option.", point).
 		RunHere("mount -o remount,bind,rw %s", point)
 
-	finding := diskErrorsCheck.Fail(filesystem, point, "%s holds a service's data, but is mounted read-only", point).
+	finding := diskErrorsCheck.Fail(filesystem, point, "%s holds service data but is mounted read-only", point).
 		WithRemedy(remedy).
 		WithAliases(dataDiskRefs(mount.Stores, filesystem.Vantage)...)
 	if isWithin(zextrasDir, point) {

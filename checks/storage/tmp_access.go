@@ -178,12 +178,12 @@ func judgeTmpAccess(result checks.LocalResult[tmpAccessData]) checks.Finding {
 			WithRemedy(tmpAccessCheck.Remedy.Then(fixBoot))
 
 	case isBootModeWrong:
-		return tmpAccessCheck.Fail(result, tmpDir, "after a reboot, /tmp will have mode %s instead of 1777 because of %s",
+		return tmpAccessCheck.Fail(result, tmpDir, "after a reboot, /tmp will have mode %s instead of 1777 (set in %s)",
 			formatMode(data.BootMode.Permissions), data.BootMode.File).
 			WithRemedy(fixBoot)
 
 	case data.ReadOnlyBy != "":
-		return tmpAccessCheck.Fail(result, tmpDir, "after a reboot, /tmp will be read-only because of %s", data.ReadOnlyBy).
+		return tmpAccessCheck.Fail(result, tmpDir, "%s will make /tmp read-only at the next boot", data.ReadOnlyBy).
 			WithRemedy(fixBoot)
 	}
 	return tmpAccessCheck.Pass(result, tmpDir, "ordinary users can create files in /tmp")

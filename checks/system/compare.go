@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 )
 
@@ -43,7 +44,7 @@ func (c nodeComparison) judge(input judgeInput, nodes []checks.Vantage) []checks
 
 	switch {
 	case len(groups) < 2 && len(unknown) > 0:
-		names := strings.Join(nodeNames(unknown), ", ")
+		names := english.List(nodeNames(unknown))
 		return []checks.Finding{c.check.Unknown(basis, allNodesTargetName,
 			"could not determine the %s of %s", c.property, names)}
 	case len(groups) == 1:
@@ -51,12 +52,13 @@ func (c nodeComparison) judge(input judgeInput, nodes []checks.Vantage) []checks
 	}
 
 	evidence := xslices.Map(groups, func(g nodesWithValue) string { return g.value + ": " + g.joinNames() })
-	outliers := xslices.Map(groups[1:], func(g nodesWithValue) string {
-		return fmt.Sprintf("%s (%s)", g.joinNames(), g.value)
-	})
+	outliers := xslices.Map(groups[1:], nodesWithValue.describe)
+	rest := groups[0].describe()
+	if len(groups[0].nodes) > 1 {
+		rest = "other nodes run " + groups[0].value
+	}
 
-	finding := c.mismatch(basis, allNodesTargetName, "some nodes do not run %s: %s", groups[0].value,
-		strings.Join(outliers, "; ")).
+	finding := c.mismatch(basis, allNodesTargetName, "%s, while %s", english.List(outliers), rest).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("the same %s on every node", c.property)
 	return []checks.Finding{finding}
@@ -69,6 +71,11 @@ type nodesWithValue struct {
 }
 
 func (g nodesWithValue) joinNames() string { return strings.Join(g.nodes, ", ") }
+
+// describe returns a clause such as "mta1 and mta2 run rhel 9".
+func (g nodesWithValue) describe() string {
+	return fmt.Sprintf("%s %s %s", english.List(g.nodes), english.ByCount(len(g.nodes), "runs", "run"), g.value)
+}
 
 // groupNodesByValue returns one group for each distinct value, the largest group first.
 func groupNodesByValue(nodes []checks.Vantage, valueOf func(checks.Vantage) string) []nodesWithValue {

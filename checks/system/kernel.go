@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/platform"
 )
 
@@ -123,12 +124,13 @@ func compareSysctls(results []checks.LocalResult[sysctlValues]) checks.Finding {
 	basis := checks.Combine(results...).PlatformWide()
 	target := strings.Join(nodeNames(nodes), ", ")
 	if len(differing) == 0 {
-		return sysctlConsistencyCheck.Pass(basis, target, "%s have the same kernel version and settings", target)
+		return sysctlConsistencyCheck.Pass(basis, target, "%s have the same kernel version and settings",
+			english.List(nodeNames(nodes)))
 	}
 
 	slices.Sort(differing)
 	return sysctlConsistencyCheck.Warn(basis, target,
-		"%s have different kernel settings: %s", target, strings.Join(differing, ", ")).
+		"%s have different values for %s", english.List(nodeNames(nodes)), english.List(differing)).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("the same values on all of these nodes")
 }

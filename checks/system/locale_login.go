@@ -54,7 +54,7 @@ func isNonUSLocale(key, value string) bool {
 // is right. A wrong login locale is only a warning, because the 26.9 installer continues despite it. The installer's
 // changelog announces that 26.12 will refuse it.
 func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.Finding {
-	const refused = ", which Carbonio's installer rejects from release 26.12"
+	const refused = ", which Carbonio's installer rejects in 26.12 and later"
 	source := platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale")
 
 	pass := localeCheck.Pass(result, result.Vantage, "the system locale is en_US.UTF-8")

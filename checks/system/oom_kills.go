@@ -137,26 +137,26 @@ func judgeOOMKills(result nodeResult[oomKillsData]) checks.Finding {
 		return oomKillsCheck.Skip(result, node, "this kernel or container does not count out-of-memory kills")
 
 	case *data.SinceBoot == 0:
-		return oomKillsCheck.Pass(result, node, "there has been no out-of-memory kill since the last boot")
+		return oomKillsCheck.Pass(result, node, "there have been no out-of-memory kills since the last boot")
 
 	case len(recent) > 0:
 		victims := xslices.SortedUnique(xslices.Map(recent, func(kill oomKill) string { return kill.Victim }))
-		return oomKillsCheck.Warn(result, node, "the kernel killed %s in the last %s because memory ran out",
+		return oomKillsCheck.Warn(result, node, "the out-of-memory killer terminated %s in the last %s",
 			english.ListUpTo(victims, 5), amount.Period(maxAge)).
 			Got("%s", checks.CountOf(len(recent), "kill"))
 
 	case data.Uptime > 0 && data.Uptime <= maxAge:
-		return oomKillsCheck.Warn(result, node, "the kernel killed %s in the last %s because memory ran out",
+		return oomKillsCheck.Warn(result, node, "the out-of-memory killer terminated %s in the last %s",
 			checks.CountOf(int(*data.SinceBoot), "program"), amount.Period(maxAge))
 
 	case data.JournalErr != checks.ProbeError{}:
 		return oomKillsCheck.Unknown(result, node,
-			"the kernel has killed a program for lack of memory, but the time is unknown because %s", data.JournalErr)
+			"an out-of-memory kill has occurred, but the journal could not be read because %s", data.JournalErr)
 
 	case data.JournalCovers != nil && *data.JournalCovers < maxAge:
 		return oomKillsCheck.Pass(result, node,
-			"the journal shows no out-of-memory kill in the last %s; its older entries were not read",
+			"the journal shows no out-of-memory kills in the last %s; older entries were not read",
 			amount.Age(*data.JournalCovers))
 	}
-	return oomKillsCheck.Pass(result, node, "the journal shows no out-of-memory kill in the last %s", amount.Period(maxAge))
+	return oomKillsCheck.Pass(result, node, "the journal shows no out-of-memory kills in the last %s", amount.Period(maxAge))
 }

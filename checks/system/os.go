@@ -146,7 +146,7 @@ func judgeOtherRHELRebuild(result nodeResult[osData], name string) checks.Findin
 		verdict = osCheck.Fail
 	}
 	finding := verdict(result, result.Vantage,
-		"%s is not officially supported, and Carbonio's installer fails on it when it runs subscription-manager", name).
+		"%s is not officially supported, and Carbonio's installer fails at the subscription-manager step", name).
 		WithSources(platform.SourceInstallPlaybook.WithDetail("set-repos")).
 		WithRemedy(checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, which erases it, or install " +
 			"Carbonio manually."))

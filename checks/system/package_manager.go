@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -84,7 +85,7 @@ func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
 	if len(blocked) > 0 {
 		settings := xslices.SortedUnique(xslices.Map(blocked, packages.Block.String))
 		names := xslices.Map(blocked, func(b packages.Block) string { return b.Package })
-		return packageManagerCheck.Fail(result, node, "Carbonio cannot be installed because of %s", strings.Join(settings, " and ")).
+		return packageManagerCheck.Fail(result, node, "Carbonio cannot be installed because of %s", english.List(settings)).
 			Got("blocked: %s", strings.Join(names, ", ")).
 			Want("these packages are not excluded or held").
 			WithRemedy(packages.UnblockRemedy(blocked))
@@ -99,7 +100,8 @@ func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
 
 	if len(data.Broken) > 0 {
 		return packageManagerCheck.Fail(result, node,
-			"the installation of %s is incomplete", packages.JoinNames(data.Broken)).
+			"the installation of %s is incomplete",
+			english.List(xslices.Map(data.Broken, func(p packages.Package) string { return p.Name }))).
 			Got("%s", packages.FormatStates(data.Broken)).
 			Want("installed").
 			CausedBy(checks.FreeSpaceRef("/boot"), checks.FreeSpaceRef("/"), checks.FreeSpaceRef("/var"))

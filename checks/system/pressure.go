@@ -143,7 +143,7 @@ func judgePressureLimits(result nodeResult[pressureData]) checks.Finding {
 	node, data := result.Vantage, result.data
 	memoryLimit, ioLimit := memoryPressureSetting.Value(result.scope), ioPressureSetting.Value(result.scope)
 
-	const message = "all active processes were waiting for %s during %.0f%% of the last 5 minutes (limit: %g%%)"
+	const message = "all active processes were waiting on %s for %.0f%% of the last 5 minutes (limit: %g%%)"
 	switch {
 	case data.Memory == nil || data.IO == nil:
 		return pressureCheck.Skip(result, node, "this kernel or container does not measure memory and disk pressure")

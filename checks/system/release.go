@@ -72,7 +72,7 @@ func warnOfNewerCarbonioRelease(input judgeInput) []checks.Finding {
 	}
 
 	finding := check.Warn(checks.Inferred(""), "Carbonio "+newest.String(),
-		"Carbonio %s is newer than this version of carbonio-check, so it is checked as release %s",
+		"Carbonio %s is newer than this version of carbonio-check, so it is treated as release %s",
 		newest, platform.Newest).
 		WithRemedy(checks.Fixf("Install a newer version of carbonio-check on the machine that generates the report."))
 	return []checks.Finding{finding}

@@ -80,7 +80,7 @@ func judgeCPU(result nodeResult[int]) checks.Finding {
 	case cpus < minimum.CPUs:
 		finding = cpuCheck.Warn(result, node, "the node has %s, but %s", cpuCount, need)
 	case minimum.IsForSingleServer():
-		return minimum.Complete(cpuCheck.Pass(result, node, "the node has %s, and %s", cpuCount, need))
+		return minimum.Complete(cpuCheck.Pass(result, node, "the node has %s (%s)", cpuCount, need))
 	default:
 		return cpuCheck.Pass(result, node, "the node has %s", cpuCount)
 	}
@@ -116,7 +116,7 @@ func judgeMemory(result nodeResult[uint64]) checks.Finding {
 	case isBelowNominalMemory(memoryBytes, minimum.MemoryGB):
 		finding = memoryCheck.Warn(result, node, "the node has %s of memory, but %s", memory, need)
 	case minimum.IsForSingleServer():
-		return minimum.Complete(memoryCheck.Pass(result, node, "the node has %s of memory, and %s", memory, need))
+		return minimum.Complete(memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need))
 	default:
 		return memoryCheck.Pass(result, node, "the node has %s of memory", memory)
 	}

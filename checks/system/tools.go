@@ -195,7 +195,7 @@ func judgePythonVersion(result nodeResult[[]toolData], python toolData) checks.F
 	case python.Version == "":
 		return requiredToolsCheck.Unknown(result, python.Name,
 			"could not read the version of %s because %s",
-			python.Path, errortext.Clause(cmp.Or(python.Err.String(), "its output contains no version")))
+			python.Path, errortext.Clause(cmp.Or(python.Err.String(), "its output was not recognized")))
 
 	case !usesPlaybooks(result.scope):
 		return pass

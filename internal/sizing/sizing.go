@@ -98,12 +98,12 @@ func (m Minimum) hasAdvanced() bool { return m.advanced.Name != "" }
 func (m Minimum) Describe(size func(platform.Profile) checks.Text) checks.Text {
 	switch {
 	case m.IsCommunity && m.hasAdvanced():
-		return checks.Textf("a single server needs %s for Community Edition, or %s for Advanced (as of 2025)",
+		return checks.Textf("a single server needs %s for Community Edition or %s for Carbonio Advanced",
 			size(m.Profile), size(m.advanced))
 	case m.IsCommunity:
-		return checks.Textf("a single server needs %s for Community Edition", size(m.Profile))
+		return checks.Textf("a single server needs %s to run Community Edition", size(m.Profile))
 	case m.hasAdvanced():
-		return checks.Textf("a single server needs %s for Advanced (as of 2025)", size(m.Profile))
+		return checks.Textf("a single server needs %s to run Carbonio Advanced", size(m.Profile))
 	case m.HasUnknownRoles:
 		return checks.Textf("a single server needs %s", size(m.Profile))
 	}
