@@ -198,16 +198,12 @@ func commonDomainSuffix(names []string) string {
 }
 
 // listWithAnd returns "a, b and c", or "a, b and 3 more" if there are more than limit items. It never writes "and 1
-// more", but names that last item instead. There must be at least one item.
+// more", but names that last item instead.
 func listWithAnd(items []string, limit int) string {
-	last := len(items) - 1
-	switch {
-	case last == 0:
-		return items[0]
-	case last > limit:
+	if len(items)-1 > limit {
 		return english.ListUpTo(items, limit)
 	}
-	return strings.Join(items[:last], ", ") + " and " + items[last]
+	return english.List(items)
 }
 
 // blockedCheckIDs returns the other checks that could not run because of the problem. The check with the most blocked

@@ -47,7 +47,7 @@ func (d describer) consequenceRows(entry *problemEntry) []detailRow {
 	switch blocked := entry.blockedCheckIDs(); {
 	case len(blocked) == 0:
 	case d.isVerbose:
-		blocks.text = listWithAnd(blocked, len(blocked))
+		blocks.text = english.List(blocked)
 	case why.text == "":
 		blocks.text = english.Count(len(blocked), "check")
 	default:

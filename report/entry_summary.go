@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/fixtext"
 	"carbonio-check/internal/xslices"
 )
@@ -47,7 +48,7 @@ func (d describer) summarizeUndecidedChecks(entry *problemEntry) string {
 	ids := xslices.SortedUnique(xslices.Map(entry.lines, func(line *entryLine) string { return line.check }))
 	subject := fmt.Sprintf("%d checks", len(ids))
 	if len(ids) <= maxNamesInSummary {
-		subject = listWithAnd(ids, len(ids))
+		subject = english.List(ids)
 	}
 
 	vantages := xslices.SortedUnique(xslices.Map(entry.results(), func(result Result) string { return result.Vantage }))

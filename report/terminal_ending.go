@@ -207,6 +207,9 @@ func (p *terminalPage) drawClipped(maxRows, hangingIndent int, text string, mark
 
 	wordCount := len(words)
 	if isTooLong(wordCount) {
+		// One long path must not leave the line empty.
+		words = xslices.Map(words, func(word string) string { return abbreviate(word, p.Width()*3/4) })
+
 		fitting := sort.Search(wordCount, func(count int) bool { return isTooLong(count + 1) })
 		wordCount = len(trimToClause(words[:fitting]))
 	}
@@ -223,4 +226,12 @@ func trimToClause(words []string) []string {
 		}
 	}
 	return words
+}
+
+// abbreviate returns the word, or its start with an ellipsis if it has more than maxLength characters.
+func abbreviate(word string, maxLength int) string {
+	if characters := []rune(word); len(characters) > maxLength {
+		return string(characters[:maxLength-1]) + "…"
+	}
+	return word
 }

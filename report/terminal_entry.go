@@ -29,6 +29,10 @@ func (p *terminalPage) drawSection(title string, entries []*problemEntry) {
 	p.drawHeading(strings.ToUpper(title))
 
 	for i, entry := range entries {
+		if entry.number == 1 {
+			p.firstEntryRow = p.RowCount(p.Width())
+		}
+
 		switch {
 		case entry.isUpgradeStep():
 			p.drawUpgradeStep(entry)

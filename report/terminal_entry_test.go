@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/report/terminal"
 )
 
 func TestOnlyATargetThatTheReaderNeedsIsPrefixed(t *testing.T) {
@@ -50,4 +51,14 @@ func TestAHereDocumentCanBePastedFromTheScreen(t *testing.T) {
 	output, err := exec.Command("sh", "-c", commands).CombinedOutput()
 	require.NoError(t, err)
 	assert.Equal(t, "dn: cn=config\n", string(output))
+}
+
+func TestABriefLineIsCutButNeverEmpty(t *testing.T) {
+	for message, want := range map[string]string{
+		"/" + strings.Repeat("x", 500) + " is full":                                            "/" + strings.Repeat("x", 58) + "… is full",
+		"the certificate of a rather long domain name will expire in 9 days, on the day after": "in 9 days …",
+	} {
+		report := scenario{run: newRun("svc1"), findings: findingList(newFinding(checks.Fail, "a.b", "", "%s", message))}.report(Options{})
+		assert.Contains(t, render(t, terminalWriter(terminal.Terminal{Brief: true}), report), want+"\nNOT READY")
+	}
 }

@@ -41,7 +41,7 @@ type terminalPage struct {
 	focusesOnProblems bool
 	// hasOmissions is set once a list has been shortened, so that the hints can recommend --verbose.
 	hasOmissions bool
-	// firstEntryRow is the row above the entry with the number 1, or 0 if the page does not start with that entry.
+	// firstEntryRow is the row above the entry with the number 1, or 0 if the page does not have that entry.
 	firstEntryRow int
 	shownEdits    shownEdits
 }
@@ -97,8 +97,6 @@ func (p *terminalPage) drawDetails(report Report) {
 	p.drawNotes()
 	p.drawSubjects(report.overview())
 
-	const headingRows = 2
-	p.firstEntryRow = p.RowCount(p.Width()) + headingRows
 	for _, section := range report.overview().sections {
 		p.drawSection(section.title, section.entries)
 	}
