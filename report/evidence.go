@@ -32,7 +32,12 @@ var comparedEvidenceKeys = []string{evidenceGot, evidenceWant, evidenceAnswer}
 
 // evidenceLabels holds the labels of the keys that scripts rely on, but that would mislead a reader. Any other key is its
 // own label. The key "down" also lists cluster members that run but cannot take over.
-var evidenceLabels = map[string]string{evidenceGot: "found", evidenceWant: "expected", "down": "not ready"}
+var evidenceLabels = map[string]string{
+	evidenceGot:        "found",
+	evidenceWant:       "expected",
+	"down":             "not ready",
+	"missing from Isr": "out of sync",
+}
 
 func evidenceLabel(key string) string { return cmp.Or(evidenceLabels[key], key) }
 

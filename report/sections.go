@@ -79,7 +79,9 @@ func (o *overview) urgentEntries() []*problemEntry {
 
 // selectUpgradeSteps returns the steps of one stage, the dangerous ones first.
 func selectUpgradeSteps(entries []*problemEntry, stage checklist.Stage) []*problemEntry {
-	steps := xslices.Filter(entries, func(entry *problemEntry) bool { return entry.headline().checklist.Stage == stage })
+	steps := xslices.Filter(entries, func(entry *problemEntry) bool {
+		return entry.isUpgradeStep() && entry.headline().checklist.Stage == stage
+	})
 	slices.SortStableFunc(steps, func(a, b *problemEntry) int {
 		first, second := a.headline().checklist, b.headline().checklist
 		return cmp.Or(compareBool(second.IsDangerous, first.IsDangerous), cmp.Compare(first.Position, second.Position))
@@ -87,7 +89,10 @@ func selectUpgradeSteps(entries []*problemEntry, stage checklist.Stage) []*probl
 	return steps
 }
 
-func (e *problemEntry) isUpgradeStep() bool { return e.headline().checklist.Stage != "" }
+// isUpgradeStep reports whether the entry is an item of the checklist, which has no room for related problems.
+func (e *problemEntry) isUpgradeStep() bool {
+	return e.headline().checklist.Stage != "" && len(e.related) == 0
+}
 
 // dangerMark returns the word that stands before a dangerous step of an upgrade, or "" for any other entry.
 func (e *problemEntry) dangerMark() string {

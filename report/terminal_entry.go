@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/fixtext"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report/terminal"
 )
 
@@ -26,7 +27,13 @@ func (p *terminalPage) drawSection(title string, entries []*problemEntry) {
 	if len(entries) == 0 {
 		return
 	}
-	p.drawHeading(strings.ToUpper(title))
+
+	// The steps of a checklist share their check, which a reader needs to skip or waive them.
+	var sharedCheck terminal.Span
+	if xslices.All(entries, (*problemEntry).isUpgradeStep) {
+		sharedCheck = dimSpan("  " + entries[0].lines[0].check)
+	}
+	p.drawHeading(strings.ToUpper(title), sharedCheck)
 
 	for i, entry := range entries {
 		if entry.number == 1 {

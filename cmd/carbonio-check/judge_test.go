@@ -22,8 +22,8 @@ import (
 // others have.
 func TestSlowFilesOfFifteenNodes(t *testing.T) {
 	for finding, message := range map[string]string{
-		"services.packages all nodes": "some nodes have a version of carbonio-core other than 25.6.0-1jammy: mta2.example.com (25.3.0-1jammy)",
-		"repository.mixed all nodes":  "some nodes do not use Carbonio's release channel: proxy2.example.com (rc)",
+		"services.packages all nodes": "carbonio-core is at version 25.3.0-1jammy on mta2.example.com, but 25.6.0-1jammy elsewhere",
+		"repository.mixed all nodes":  "proxy2.example.com uses Carbonio's rc channel, while the rest of the platform uses release",
 	} {
 		t.Run(finding, func(t *testing.T) {
 			singles := demo.SingleFaults()

@@ -80,5 +80,5 @@ func FindMisreading(content string, parse func(content string) any) (EncodingPro
 
 // DescribeMisreading returns the message for a finding that the named program misreads the file because of p.
 func (p EncodingProblem) DescribeMisreading(file, program string) string {
-	return fmt.Sprintf("%s has %s, so %s reads it differently from how an editor shows it", file, p, program)
+	return fmt.Sprintf("%s has %s, so %s misreads it", file, p, program)
 }
