@@ -85,7 +85,7 @@ var Release26_9 = registerRelease(ReleaseChanges{
 			Name:      "virtual IP addresses",
 			Checklist: checklist.Item{Stage: checklist.After},
 			With:      ComponentProxy,
-			Says:      "zimbraVirtualIPAddress is deprecated, although it still works with a warning",
+			Says:      "zimbraVirtualIPAddress is deprecated, and using it causes a warning",
 			Advice:    "Set a virtual host name for each domain that uses this attribute, so that the proxy selects its certificate by SNI.",
 			Source:    SourceReleaseNotes.WithDetail("26.9: Proxy"),
 		},

@@ -365,7 +365,7 @@ func judgeServedCertificate(
 		case data.Leaf == nil:
 			someUnreadable = true
 		case data.Leaf.Fingerprint == presented.Fingerprint:
-			return servedCertificateCheck.Pass(result, socket, "%s presents %s", socket, file.Target.Name)
+			return servedCertificateCheck.Pass(result, socket, "%s presents the certificate in %s", socket, file.Target.Name)
 		default:
 			canReload = canReload && data.isUsableAt(file.At)
 			expected = append(expected,

@@ -128,11 +128,11 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 	}, files)
 
 	assert.Equal(t, map[string]string{
-		"node1.example.com:443": "pass node1.example.com:443 presents /opt/zextras/conf/domaincerts/example.com.crt",
-		"node1.example.com:993": "pass node1.example.com:993 presents /opt/zextras/conf/nginx.crt",
+		"node1.example.com:443": "pass node1.example.com:443 presents the certificate in /opt/zextras/conf/domaincerts/example.com.crt",
+		"node1.example.com:993": "pass node1.example.com:993 presents the certificate in /opt/zextras/conf/nginx.crt",
 		"node1.example.com:995": "skip nothing is listening on node1.example.com:995",
 		"node1.example.com:143": "fail node1.example.com:143 presents a certificate that is no longer deployed",
-		"node1.example.com:110": "pass node1.example.com:110 presents /opt/zextras/conf/nginx.crt",
+		"node1.example.com:110": "pass node1.example.com:110 presents the certificate in /opt/zextras/conf/nginx.crt",
 	}, verdictsByTarget(findings, servedCertificateCheck))
 
 	findings = judgeInstalledNode(t, platform.ComponentMTA, map[string]string{
@@ -141,7 +141,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 		"465": serveTLS(t, startTLSDialogue{{"", "421 too busy\r\n"}}, keyPair{}),
 	}, files)
 
-	assert.Equal(t, "pass node1.example.com:25 presents /opt/zextras/conf/smtpd.crt",
+	assert.Equal(t, "pass node1.example.com:25 presents the certificate in /opt/zextras/conf/smtpd.crt",
 		verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:25"])
 	assert.Equal(t, "skip node1.example.com:587 does not offer TLS",
 		verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:587"])
@@ -149,7 +149,7 @@ func TestEachPortPresentsWhatIsDeployed(t *testing.T) {
 
 	findings = judgeInstalledNode(t, platform.ComponentDirectory,
 		map[string]string{"389": serveTLS(t, dialoguesByPort["389"], renewed), "636": serveTLS(t, nil, old)}, files)
-	assert.Equal(t, "pass node1.example.com:389 presents /opt/zextras/conf/slapd.crt",
+	assert.Equal(t, "pass node1.example.com:389 presents the certificate in /opt/zextras/conf/slapd.crt",
 		verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:389"])
 	assert.Contains(t, verdictsByTarget(findings, servedCertificateCheck)["node1.example.com:636"], "no longer deployed")
 

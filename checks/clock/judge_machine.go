@@ -53,7 +53,7 @@ func judgeTimeService(node nodeClock) checks.Finding {
 		return timeServiceCheck.Pass(node.basis, node.name, "systemd reports the time service as active")
 	case !machine.AllProcesses && machine.Timedatectl["NTP"] == "":
 		return timeServiceCheck.Unknown(node.basis, node.name,
-			"could not check whether a time service is running, because this user cannot see all processes")
+			"could not check whether a time service is running, because the current user cannot see all processes")
 	}
 
 	verdict := timeServiceCheck.Fail

@@ -43,7 +43,7 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 	}
 	if len(sameID.Unseen) > 0 {
 		finding := serverIDCheck.Unknown(d, node,
-			"%s has LDAP server ID %s, but %s could not be checked", node, formatServerID(id), formatNodes(sameID.Unseen))
+			"could not confirm that the LDAP server ID of %s (%s) is unique, because %s could not be queried", node, formatServerID(id), formatNodes(sameID.Unseen))
 		return cluster.CausedByMembers(finding, reachableCheck, sameID.Unseen)
 	}
 	return serverIDCheck.Pass(d, node, "%s has a unique LDAP server ID (%s)", node, formatServerID(id))

@@ -251,7 +251,7 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 				"are using the wrong resolvers.")
 		} else {
 			finding = report(gap.basis, gap.findingTarget(),
-				"lookups of %s records are failing for %s nodes (%s)", recordType, share, gap.failureReason).
+				"%s record lookups are failing for %s nodes (%s)", recordType, share, gap.failureReason).
 				Got("%s from %s", gap.failureReason, gap.servers)
 			remedy = checks.Fixf("Configure the resolvers to serve the zone with these records, or to forward queries " +
 				"to a server that has the zone.")

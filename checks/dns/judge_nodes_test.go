@@ -81,7 +81,7 @@ func TestZoneThatCannotBeAskedIsOneCause(t *testing.T) {
 	for _, rcode := range []string{"REFUSED", "SERVFAIL"} {
 		findings := judgeWithRcode(t, rcode, 1, 1, 1)
 		require.Equal(t, 2, len(findings), checkstest.RenderFindings(findings))
-		require.Equal(t, "lookups of A records are failing for all 3 nodes ("+rcode+")", findings[0].Message.String())
+		require.Equal(t, "A record lookups are failing for all 3 nodes ("+rcode+")", findings[0].Message.String())
 		require.Equal(t, checks.Warn, findings[1].Status)
 		require.Contains(t, findings[1].Remedy.String(), "3.0.0.10.in-addr.arpa. IN PTR mbox3.example.com.")
 	}

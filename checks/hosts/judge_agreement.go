@@ -79,7 +79,7 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 		return crossNodeAgreementCheck.Skip(basis, node.Name, "%s is not listed in %s on any node", node.Name, hostsPath)
 	}
 	return crossNodeAgreementCheck.Pass(basis, node.Name,
-		"/etc/hosts maps %s to %s on %s, with no conflicts",
+		"the /etc/hosts entries for %s agree on %s (%s checked)",
 		node.Name, addresses[0], checks.CountOf(len(vantagesByAddress[addresses[0]]), "node"))
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -36,7 +37,8 @@ func (f nodeHostsFile) judgeRepeatedOwnLine() (checks.Finding, bool) {
 
 		report := chooseFailOrWarn(duplicatesCheck, !f.isInstalled())
 		finding := report(f, name,
-			"%s is on %d lines in /etc/hosts, so hostname -i prints its address %d times", name, len(lines), len(lines)).
+			"%s is on %d lines in /etc/hosts, so hostname -i prints its address %s",
+			name, len(lines), checks.Amount(english.Times(len(lines)))).
 			Got("%s", formatLines(lines...)).
 			Want("one line for this node").
 			CausedBy(ownHostnameCheck.Ref(f.Vantage))

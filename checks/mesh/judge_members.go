@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/connection"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -105,7 +106,7 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 		remedy := checks.Fixf("Check whether port 8301/udp is blocked, the node is overloaded, or NAT is in use.").
 			InspectOn(name, grepRecentLogCommand+"E 'probe|refute'")
 		return membersCheck.Warn(s, name,
-			"%s lost its connection to Consul %d times in the last hour", name, failures[member.Name]).
+			"%s lost its connection to Consul %s in the last hour", name, checks.Amount(english.Times(failures[member.Name]))).
 			Got("alive now, but marked as failed %d times", failures[member.Name]).
 			Want("no failures").
 			WithRemedy(remedy)

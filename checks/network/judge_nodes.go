@@ -228,7 +228,7 @@ func (p measuredPeer) judgePing() checks.Finding {
 func (p measuredPeer) judgeWithoutPing() checks.Finding {
 	if p.answeredTrace() {
 		return pingCheck.Pass(p, p.name,
-			"%s responds to traceroute in %s (this user is not allowed to ping)",
+			"%s responds to traceroute in %s (the current user is not allowed to ping)",
 			p.name, formatMillis(lastHop(*p.Path).RTT))
 	}
 	signs := p.lifeSigns()
@@ -241,7 +241,7 @@ func (p measuredPeer) judgeWithoutPing() checks.Finding {
 		reason = errortext.Clause(p.PingError.String())
 	}
 	finding := pingCheck.Fail(signs.basis, p.name,
-		"%s is not responding on %s (ICMP was not tested because %s)",
+		"%s is not responding on the %s tested (ping was skipped because %s)",
 		p.name, checks.CountOf(signs.silentPorts, "port"), reason).
 		Got("no response").
 		Want("a response").
@@ -322,7 +322,7 @@ func (p measuredPeer) judgePath() checks.Finding {
 		finding = tracePathCheck.Pass(p, p.name, "%s responds to ping, but only the first part of the path (%s) could be traced", p.name, hops)
 	case !p.wasPinged() && path.Stop == traceStopNoReply:
 		finding = tracePathCheck.Unknown(p, p.name,
-			"%s does not respond to traceroute, and this user is not allowed to ping", p.name)
+			"%s does not respond to traceroute, and the current user is not allowed to ping", p.name)
 	case p.lifeSigns().hasRespondingPort():
 		return tracePathCheck.Skip(p, p.name,
 			"%s responds on %s but not to traceroute, so its path cannot be traced to the end",

@@ -118,7 +118,7 @@ func (c clusterState) describeRecentFailovers(history []failoverEvent) checks.Te
 // that limit was reached and all recorded failovers are recent, the text ends in "or more".
 func formatFailoverCount(recentCount int, history []failoverEvent) checks.Amount {
 	dated := xslices.Filter(history, func(event failoverEvent) bool { return !event.at.IsZero() })
-	times := checks.Amount(english.ByCount(recentCount, "once", strconv.Itoa(recentCount)+" times"))
+	times := checks.Amount(english.Times(recentCount))
 	if len(history) >= maxRecordedFailovers && recentCount == len(dated) {
 		return "at least " + times
 	}

@@ -106,7 +106,7 @@ func (n nodeSources) judgeMixedEntries() checks.Finding {
 			"the same repository is configured more than once, so the package manager prints a warning at every update")
 	case n.incompleteReason != "":
 		return mixedChannelsCheck.Unknown(n, n.Vantage,
-			"only the %s channel was found, but %s", listNames(channels), n.incompleteReason)
+			"the files that were read use the %s channel, but another channel cannot be ruled out because %s", listNames(channels), n.incompleteReason)
 	default:
 		return mixedChannelsCheck.Pass(n, n.Vantage, "the node uses only one channel (%s)", listNames(channels))
 	}

@@ -155,7 +155,7 @@ func (n nodeSources) judgeRejection(rejected rejectedSourceList) checks.Finding 
 
 	message := rejected.Code.describe(rejected.Word)
 	if rejected.Line > 0 {
-		message = fmt.Sprintf("line %d: %s", rejected.Line, message)
+		message = fmt.Sprintf("on line %d, %s", rejected.Line, message)
 	}
 	if rejected.Code.isLimitOfOurParser() {
 		return syntaxCheck.Unknown(n, target, "%s", message).Got("%s", truncateQuotedText(rejected.Raw))

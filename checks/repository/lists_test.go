@@ -41,28 +41,28 @@ func TestRealWorldLists(t *testing.T) {
 		"apt-no-space-after-bracket": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "] ", "]", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: a space is missing between the closing bracket and the URL" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, a space is missing between the closing bracket and the URL" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine) + `\1%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras.list"),
 		},
 		"no space before the bracket": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "deb ", "deb", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the entry starts with deb[arch=amd64 instead of deb or deb-src" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, the entry starts with deb[arch=amd64 instead of deb or deb-src" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine),
 		},
 		"an option without a value": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64 ", "arch ", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the option arch does not have the form name=value" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, the option arch does not have the form name=value" + noList,
 			},
 			fix: "zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main' >> /etc/apt/sources.list.d/zextras.list\n",
 		},
 		"a path with a component": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "jammy", "jammy/", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: line 1: the suite jammy/ ends with a slash and so cannot have components" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, the suite jammy/ ends with a slash and so cannot have components" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine),
 		},
@@ -97,7 +97,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/docker.list": "https://download.docker.com/linux/ubuntu jammy stable\n",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: line 1: the entry starts with https://download.docker.com/linux/ubuntu instead of deb or deb-src" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: on line 1, the entry starts with https://download.docker.com/linux/ubuntu instead of deb or deb-src" + noList,
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/docker.list"),
 		},
@@ -105,7 +105,7 @@ func TestRealWorldLists(t *testing.T) {
 			files: map[string]string{
 				"etc/apt/sources.list": "deb http://archive.ubuntu.com/ubuntu jammy main\n<<<<<<< HEAD\n",
 			},
-			want: []string{"fail repository.syntax [/etc/apt/sources.list]: line 2: the entry starts with"},
+			want: []string{"fail repository.syntax [/etc/apt/sources.list]: on line 2, the entry starts with"},
 			fix:  "/! s/^/# /'" + scriptRunsOn("/etc/apt/sources.list"),
 		},
 		"somebody's stanza without a type": {
@@ -113,7 +113,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/vendor.sources": "# x\nURIs: https://vendor.example.com\n",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/vendor.sources]: line 2: the Types field is missing" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/vendor.sources]: on line 2, the Types field is missing" + noList,
 			},
 			fix: "mv --backup=numbered /etc/apt/sources.list.d/vendor.sources /etc/apt/sources.list.d/vendor.sources.disabled",
 		},
@@ -122,7 +122,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/zextras2.list": strings.Replace(jammyLine, "zextras.gpg", "other.gpg", 1),
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: line 1: another entry for the same URL and suite has a different value for signed-by" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: on line 1, another entry for the same URL and suite has a different value for signed-by" + noList,
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras2.list"),
 		},
@@ -131,7 +131,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/zextras2.list": "deb [arch=amd64] http://repo.zextras.io/release/ubuntu/ jammy main\n",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: line 1: another entry for the same URL and suite has a different value for signed-by" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: on line 1, another entry for the same URL and suite has a different value for signed-by" + noList,
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras2.list"),
 		},
@@ -152,7 +152,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/b.list": "deb https://vendor.example.com x main",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/b.list]: line 1: another entry for the same URL and suite",
+				"fail repository.syntax [/etc/apt/sources.list.d/b.list]: on line 1, another entry for the same URL and suite",
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/b.list"),
 		},
@@ -241,7 +241,7 @@ func TestRealWorldLists(t *testing.T) {
 		"PGDG that apt does not understand": {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "] ", "]", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/pgdg.list]: line 1: a space is missing",
+				"fail repository.syntax [/etc/apt/sources.list.d/pgdg.list]: on line 1, a space is missing",
 				"fail repository.pgdg [PostgreSQL's repository]: the entry at /etc/apt/sources.list.d/pgdg.list:1 cannot be used because a space is missing",
 			},
 			fix: "%" + strings.TrimSpace(jammyPGDG),
@@ -276,7 +276,7 @@ func TestRealWorldLists(t *testing.T) {
 		},
 		"a name with a colon": {
 			files: map[string]string{"etc/apt/sources.list.d/a:b.list": "x"},
-			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: line 1:"},
+			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: on line 1,"},
 			fix:   "/! s/^/# /'" + scriptRunsOn("/etc/apt/sources.list.d/a:b.list"),
 		},
 	}

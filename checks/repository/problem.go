@@ -92,7 +92,7 @@ var problemDescriptions = map[entryProblem]string{
 	problemSyntaxOnlyAptKnows:      "apt accepts the entry, but carbonio-check cannot parse it",
 	problemRejectedByApt:           "the entry is invalid",
 	problemNotReadByManager:        "the entry is valid, but the package manager is configured to read other files instead",
-	problemDuplicateID:             "the repository at %s has the same ID, so dnf ignores this one",
+	problemDuplicateID:             "dnf ignores this repository because its ID is already used at %s",
 }
 
 // describe returns the message for the problem, with word as the offending word.

@@ -47,7 +47,7 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 			Want("no rule deletes or archives mail").
 			WithRemedy(b.disableLifecycleRulesRemedy())
 	case len(risky) > 0:
-		return lifecycleCheck.Warn(b, target, "some mail in the bucket may be lost or unreadable because %s", summarizeRules(risky)).
+		return lifecycleCheck.Warn(b, target, "some mail in the bucket may become unavailable because %s", summarizeRules(risky)).
 			Got("%s", evidence).
 			Want("no rule deletes or archives mail").
 			WithRemedy(b.inspectTieringRemedy().Then(b.disableLifecycleRulesRemedy()))

@@ -1,7 +1,6 @@
 package services
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 
@@ -11,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -200,12 +200,4 @@ func openPortRemedy(scope checks.Scope, node string, port firewall.PortRange) ch
 }
 
 // formatOccurrences returns "once", "twice", or a text such as "3 times".
-func formatOccurrences(count int) checks.Amount {
-	switch count {
-	case 1:
-		return "once"
-	case 2:
-		return "twice"
-	}
-	return checks.Amount(fmt.Sprintf("%d times", count))
-}
+func formatOccurrences(count int) checks.Amount { return checks.Amount(english.Times(count)) }

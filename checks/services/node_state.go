@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/english"
 	"carbonio-check/internal/errorlines"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
@@ -385,7 +386,7 @@ func hasLeftRestartLoop(unit systemd.UnitDetails, failure unitFailure) bool {
 // The count and the time form one [checks.Amount], which is ignored when findings of two runs are compared. So the
 // finding counts as the same whether or not the time was known.
 func formatRestartHistory(unit systemd.UnitDetails) checks.Text {
-	history := fmt.Sprintf("%d times", unit.Restarts)
+	history := english.Times(unit.Restarts)
 	if unit.For > 0 {
 		history += ", most recently " + amount.Age(unit.For).String() + " ago"
 	}

@@ -184,7 +184,7 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 
 	case boot.effectiveEntry() != nil && boot.isMountedAfterBoot() && !boot.DiskMissing:
 		return optMountCheck.Fail(l, optDir,
-			"/opt is not mounted, but %s will mount it at the next boot and hide the files that are there now",
+			"/opt is not mounted, but %s lists it, so the mount at the next boot will hide the files that are there now",
 			boot.configFilePath()).
 			WithRemedy(mountIfEmptyRemedy(optDir))
 
@@ -230,7 +230,7 @@ func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 
 	file := boot.configFilePath()
 	finding := dataDisksCheck.Fail(l, point,
-		"%s is not mounted, but %s will mount it at the next boot and hide the files that are there now", point, file).
+		"%s is not mounted, but %s lists it, so the mount at the next boot will hide the files that are there now", point, file).
 		WithRemedy(mountIfEmptyRemedy(point))
 	if boot.DiskMissing {
 		finding = dataDisksCheck.Fail(l, point,

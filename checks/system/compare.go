@@ -64,7 +64,7 @@ func (c nodeComparison) judge(input judgeInput, nodes []checks.Vantage) []checks
 	return []checks.Finding{finding}
 }
 
-// nodesWithValue is a set of nodes that share a value, such as "ubuntu 24.04".
+// nodesWithValue is a set of nodes that share a value, such as "Ubuntu 24.04".
 type nodesWithValue struct {
 	value string
 	nodes []string
@@ -72,7 +72,7 @@ type nodesWithValue struct {
 
 func (g nodesWithValue) joinNames() string { return strings.Join(g.nodes, ", ") }
 
-// describe returns a clause such as "mta1 and mta2 run rhel 9".
+// describe returns a clause such as "mta1 and mta2 run RHEL 9".
 func (g nodesWithValue) describe() string {
 	return fmt.Sprintf("%s %s %s", english.List(g.nodes), english.ByCount(len(g.nodes), "runs", "run"), g.value)
 }

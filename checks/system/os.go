@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/distro"
 	"carbonio-check/internal/soleserver"
 	"carbonio-check/platform"
 )
@@ -166,7 +167,7 @@ func compareOperatingSystems(input judgeInput) []checks.Finding {
 		mismatch: osCheck.Warn,
 		value: func(node checks.Vantage) string {
 			version := chooseByDistribution(node.OS, node.OS.Version, majorVersion(node.OS))
-			return strings.TrimSpace(node.OS.ID + " " + version)
+			return strings.TrimSpace(distro.Name(node.OS.ID) + " " + version)
 		},
 	}
 	return comparison.judge(input, input.scope.Vantages)

@@ -1,18 +1,15 @@
 package upgrade
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/distro"
 	"carbonio-check/internal/fleetlimit"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
-
-// distributionNames holds the usual spelling of each supported distribution, keyed by its ID in /etc/os-release.
-var distributionNames = map[string]string{"ubuntu": "Ubuntu", "rhel": "RHEL", "rocky": "Rocky Linux"}
 
 // judgeUpgradePath returns a finding for each node on whether it can be upgraded to the new release. It adds a finding
 // if some nodes were not checked, and another if the new release is newer than any that carbonio-check knows.
@@ -60,7 +57,7 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 	}
 
 	node, newRelease := scope.Vantage(name), scope.Upgrade
-	osName := strings.TrimSpace(cmp.Or(distributionNames[node.OS.ID], node.OS.ID) + " " + node.OS.Version)
+	osName := strings.TrimSpace(distro.Name(node.OS.ID) + " " + node.OS.Version)
 
 	switch {
 	case node.OS.ID == "":

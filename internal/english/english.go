@@ -64,3 +64,14 @@ func All(n int) string {
 	}
 	return fmt.Sprintf("all %d", n)
 }
+
+// Times returns "once", "twice", or a text such as "3 times".
+func Times(n int) string {
+	switch n {
+	case 1:
+		return "once"
+	case 2:
+		return "twice"
+	}
+	return fmt.Sprintf("%d times", n)
+}

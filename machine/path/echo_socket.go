@@ -39,7 +39,7 @@ const (
 // errPingNotAllowed is returned if this user may not open an ICMP socket.
 // Its text names both ways to get the permission.
 var errPingNotAllowed = errors.New(
-	"this user is not allowed to ping (run as root, or add the user's group to the sysctl net.ipv4.ping_group_range)")
+	"the current user is not allowed to ping (run as root, or add the user's group to the sysctl net.ipv4.ping_group_range)")
 
 // An echoSocket sends the echo requests of all concurrent pings, and passes each reply to the ping that it answers. The
 // pings share one socket because every raw socket receives all ICMP messages of the machine. If a thousand pings each
