@@ -16,7 +16,9 @@ func (d describer) detailRows(entry *problemEntry) []detailRow {
 	if entry.isConsequence() {
 		delete(evidence, evidenceCauses)
 	}
-	if !d.isVerbose {
+
+	// The expected value of a custom check is the administrator's own description of it.
+	if !d.isVerbose && !entry.headline().moduleDefinition().UserNamesTargets {
 		evidence = withoutRepeatedValues(evidence, d.describeLine(entry.lines[0], maxNamesInList))
 	}
 

@@ -20,7 +20,7 @@ var problemDescriptions = map[replicaProblem]string{
 	problemNoKafka:            "not connected to Kafka",
 	problemPaused:             "paused",
 	problemStalled:            "behind and not receiving changes",
-	problemUnknownDestination: "whose configured destination is not a mailstore",
+	problemUnknownDestination: "set to replicate to a node that is not a mailstore",
 	problemAccountGone:        "left over from a deleted or moved account",
 	problemNoReplica:          "not replicated",
 	problemEqualPriority:      "with the same priority as another replica",

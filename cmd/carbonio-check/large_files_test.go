@@ -26,7 +26,7 @@ func TestSlowLargeFiles(t *testing.T) {
 	const opt = "/dev/vdb1 /opt ext4 defaults\n"
 	for _, c := range []struct{ file, content, args, want string }{
 		{"inventory", "[mtaServers]\n" + lines(10_000, "m%d-%d.example.com d=example.com default_domain={{d}}"), "inventory -i inventory -o json", "(10000 hosts)"},
-		{"etc/hosts", lines(25_000, "10.0.%d.%d m%[1]d-%[2]d.example.org"), "hosts.syntax -o json", "(25000 in total)"},
+		{"etc/hosts", lines(25_000, "10.0.%d.%d m%[1]d-%[2]d.example.org"), "hosts.syntax -o json", "(25000 lines checked)"},
 		{"etc/hosts", lines(50_000, "0.0.0.0 m%d-%d.example.org") + "10.0.0.7 mail.example.com\n", "observe hosts.syntax", "10.0.0.7"},
 		{"etc/fstab", opt + lines(20_000, "/dev/x /opt/%d/%d ext4 noauto"), "storage.opt-mount -o json", "listed in /etc/fstab"},
 	} {

@@ -82,7 +82,8 @@ func TestSlowEightFaultsOnAHundredNodes(t *testing.T) {
 		return b.String()
 	}
 	countOnAllNodes := func(text string) int {
-		return strings.Count(strings.Join(strings.Fields(text), " "), "on all 99 nodes)")
+		entries, _, _ := strings.Cut(text, "START HERE")
+		return strings.Count(strings.Join(strings.Fields(entries), " "), "on all 99 nodes)")
 	}
 
 	assert.Len(t, regexp.MustCompile(`(?m)^ \d\. ✗ \w+\.[\w-]+(  |$)`).FindAllString(render(tty), -1), 8, "one entry for each fault")

@@ -34,8 +34,9 @@ func assertScreen(t *testing.T, name, commandLine string, maxLines int) {
 	screen := drawDemo(t, commandLine)
 	assert.LessOrEqual(t, strings.Count(screen, "\n"), maxLines, commandLine)
 
-	withoutVersion := regexp.MustCompile(`^carbonio-check \S+`).ReplaceAllString(screen, "carbonio-check VERSION")
-	checkstest.Golden(t, "testdata/screens/"+name+".txt", withoutVersion)
+	screen = regexp.MustCompile(`^carbonio-check \S+`).ReplaceAllString(screen, "carbonio-check VERSION")
+	screen = regexp.MustCompile(`[\d-]{10}T[\d:]{8}Z`).ReplaceAllString(screen, "TIME")
+	checkstest.Golden(t, "testdata/screens/"+name+".txt", screen)
 }
 
 func TestScreensOfASingleServer(t *testing.T) {

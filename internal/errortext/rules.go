@@ -39,6 +39,7 @@ var rules = sync.OnceValue(func() []rule {
 
 		// Privileges
 		newRule(`permission denied: (only root .+)`, "$1"),
+		newRule(`([^:]+ runs as \S+), so carbonio-check must run as root \(permission denied\)`, "root privileges are needed ($1)"),
 		newRule(`run carbonio-check as root|[^:]+ so carbonio-check must run as root \(permission denied\)`, "root privileges are needed"),
 		newRule(fileOperation+`permission denied( \(run carbonio-check as root\))?`, "access to /$1 was denied$2"),
 		newRule(`(?:ca_file )?(/\S+|the system journal): permission denied`, "access to $1 was denied"),
