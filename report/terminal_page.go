@@ -134,7 +134,9 @@ func (p *terminalPage) drawHeader(report Report) {
 	for _, fact := range headerFacts(report) {
 		spans = append(spans, terminal.Span{Text: "  " + fact, Whole: p.TextWidth(fact) < p.Width()/2})
 	}
-	p.WriteParagraph(0, 2, append(spans, dimSpan("  "+describeTopologyOrigin(p.run)))...)
+	origin := dimSpan("  " + describeTopologyOrigin(p.run))
+	origin.Whole = p.TextWidth(origin.Text) <= p.Width()
+	p.WriteParagraph(0, 2, append(spans, origin)...)
 
 	// During an outage, the premises matter only if a problem rests on them.
 	restsOnPremises := func(result Result) bool { return result.hasPremises && result.IsProblem() }
