@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// docs/coverage.md names only checks that exist, and all checks of the module replica.
+// docs/dev/coverage.md names only checks that exist, and all checks of the module replica.
 func TestCoveragePage(t *testing.T) {
-	page, err := os.ReadFile("../docs/coverage.md")
+	page, err := os.ReadFile("../docs/dev/coverage.md")
 	require.NoError(t, err)
 
 	suite := programSuite(t)
@@ -49,7 +49,7 @@ func TestNamedTests(t *testing.T) {
 
 	testNamePattern := regexp.MustCompile("(?:`|RUN=)((?:Test|Fuzz)\\w+)([`…])")
 	for page, minNames := range map[string]int{"architecture.md": 1, "testing.md": 100} {
-		content, err := os.ReadFile(filepath.Join("../docs", page))
+		content, err := os.ReadFile(filepath.Join("../docs/dev", page))
 		require.NoError(t, err)
 
 		matches := testNamePattern.FindAllStringSubmatch(string(content), -1)
@@ -69,6 +69,9 @@ func TestNamedTests(t *testing.T) {
 func TestNamedFiles(t *testing.T) {
 	pages, err := filepath.Glob("../docs/*.md")
 	require.NoError(t, err)
+	devPages, err := filepath.Glob("../docs/dev/*.md")
+	require.NoError(t, err)
+	pages = append(pages, devPages...)
 
 	filePattern := regexp.MustCompile(`\b[a-z0-9]+/[\w/-]+\.go\b`)
 	for _, page := range append(pages, "../CONTRIBUTING.md") {

@@ -50,7 +50,7 @@ func compareGeneratedSection(t *testing.T, file, mark, text string) {
 // markdownAnchor returns the anchor that Markdown generates for the heading of a check.
 func markdownAnchor(c *checks.Check) string { return strings.ReplaceAll(c.ID, ".", "") }
 
-// Links to docs/checks.md#CHECK and docs/sources.md have been published since the first release. So the row of each
+// Links to docs/checks.md#CHECK have been published since the first release. So the row of each
 // subject carries an anchor for each of its checks.
 func TestIndexPages(t *testing.T) {
 	var index strings.Builder
@@ -77,7 +77,7 @@ func TestIndexPages(t *testing.T) {
 
 	slices.Sort(sources)
 	checkstest.Golden(t, "../../docs/checks.md", index.String())
-	checkstest.Golden(t, "../../docs/sources.md", "# Sources\n\nThese documents state the requirements that the checks verify. This page is generated.\n\n"+
+	checkstest.Golden(t, "../../docs/reference/sources.md", "# Sources\n\nThese documents state the requirements that the checks verify. This page is generated.\n\n"+
 		"| source | address |\n|---|---|\n"+strings.Join(slices.Compact(sources), ""))
 }
 
