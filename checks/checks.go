@@ -72,6 +72,8 @@ type Check struct {
 	Title string
 	// Why explains what breaks if the check fails.
 	Why string
+	// Limits states in whole sentences what the check cannot see, and how much it reads at most.
+	Limits []string
 	// Manual holds the commands with which an administrator would check the same by hand, one a line.
 	Manual string
 	// Remedy is the general fix. A finding can replace it with a more specific one.
