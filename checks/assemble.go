@@ -158,7 +158,7 @@ func (b *suiteBuilder) addMetrics(module *Module, check *Check) {
 
 func (b *suiteBuilder) addProbes(module *Module) {
 	for _, probe := range module.Probes() {
-		if err := probe.validate(); err != nil {
+		if err := probe.untyped().validate(); err != nil {
 			b.errorf("%s: %w", module.Name, err)
 		}
 

@@ -1,11 +1,8 @@
 package checks
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"reflect"
 	"time"
 )
@@ -90,9 +87,7 @@ type AnyProbe interface {
 	// Plan returns a runnable probe for each target.
 	Plan(Scope, Host) ([]PlannedProbe, error)
 
-	validate() error
-	// newParamsAndData returns pointers to a zero Params and a zero Data, to decode an observation into.
-	newParamsAndData() (params, data any)
+	untyped() *untypedProbe
 }
 
 // A PlannedProbe is a probe that is bound to one target and ready to run. Kind, Timeout, Grace and Alone are copied
@@ -121,15 +116,6 @@ type ProbeOutput struct {
 	Overloaded bool
 }
 
-// Size limits of a single target, in bytes.
-const (
-	maxTargetNameBytes  = 4 << 10
-	maxProbeParamsBytes = 1 << 20
-)
-
-// planFailureKind is the kind of the observation that the runner records if a probe's targets could not be listed.
-const planFailureKind = "plan"
-
 // Name returns the probe's kind.
 func (p *Probe[Params, Data]) Name() string { return p.Kind }
 
@@ -146,111 +132,34 @@ func (p *Probe[Params, Data]) Plan(scope Scope, host Host) ([]PlannedProbe, erro
 		return nil, err
 	}
 
-	planned := make([]PlannedProbe, len(targets))
-	listed := map[targetKey]bool{}
+	untypedTargets := make([]untypedTarget, len(targets))
 	for i, target := range targets {
-		key := targetKey{target.Name, target.Address}
-		params, err := encodeParams(target.Ask)
-		if err == nil {
-			err = validateTarget(key, params, listed)
+		untypedTargets[i] = untypedTarget{
+			Target:  Target[any]{Name: target.Name, Node: target.Node, Address: target.Address, Ask: target.Ask},
+			observe: func(ctx context.Context, host Host) (any, error) { return p.Observe(ctx, host, target) },
 		}
-		if err != nil {
-			return nil, fmt.Errorf("%s %s: %w", p.Kind, TruncateErrorDetail(target.Name), err)
-		}
-
-		listed[key] = true
-		planned[i] = p.bindToTarget(target, params)
 	}
-	return planned, nil
+	return p.untyped().plan(untypedTargets)
 }
 
-// bindToTarget returns the probe bound to a target whose parameters are already encoded.
-func (p *Probe[Params, Data]) bindToTarget(target Target[Params], params json.RawMessage) PlannedProbe {
-	if p.Repeats {
-		params = nil
-	}
-
-	run := func(ctx context.Context, host Host) (ProbeOutput, error) {
-		data, err := p.Observe(ctx, host, target)
-		encoded, err := encodeData(data, err)
-		overloaded := encoded != nil && containsOverloadError(reflect.ValueOf(data))
-		return ProbeOutput{JSON: encoded, Overloaded: overloaded}, err
-	}
-
-	planned := PlannedProbe{
-		Kind:    p.Kind,
-		Target:  Target[json.RawMessage]{Name: target.Name, Node: target.Node, Address: target.Address, Ask: params},
-		Timeout: p.Timeout,
-		Grace:   p.Grace,
-		Alone:   p.Alone,
-		Run:     run,
-		Observe: func(ctx context.Context, host Host) (json.RawMessage, error) {
-			output, err := run(ctx, host)
-			return output.JSON, err
-		},
+func (p *Probe[Params, Data]) untyped() *untypedProbe {
+	untyped := &untypedProbe{
+		kind:       p.Kind,
+		timeout:    p.Timeout,
+		grace:      p.Grace,
+		alone:      p.Alone,
+		repeats:    p.Repeats,
+		common:     p.Common,
+		hasTargets: p.Targets != nil,
+		hasObserve: p.Observe != nil,
+		paramsType: reflect.TypeFor[Params](),
+		dataType:   reflect.TypeFor[Data](),
 	}
 	if p.Certain != nil {
-		planned.Certain = p.isConclusive
-	}
-	return planned
-}
-
-func (p *Probe[Params, Data]) isConclusive(encoded json.RawMessage) bool {
-	var data Data
-	return json.Unmarshal(encoded, &data) == nil && p.Certain(data)
-}
-
-func (p *Probe[Params, Data]) validate() error {
-	switch {
-	case p.Kind == "" || p.Kind == planFailureKind:
-		return fmt.Errorf("%q is not a valid probe kind", p.Kind)
-	case p.Targets == nil:
-		return fmt.Errorf("the probe %q has no Targets", p.Kind)
-	case p.Observe == nil:
-		return fmt.Errorf("the probe %q has no Observe", p.Kind)
-	}
-	return nil
-}
-
-func (p *Probe[Params, Data]) newParamsAndData() (params, data any) { return new(Params), new(Data) }
-
-// A targetKey identifies a target within one probe.
-type targetKey struct{ name, address string }
-
-// validateTarget returns an error if the target is already listed, or too large for an observations file.
-func validateTarget(key targetKey, params json.RawMessage, listed map[targetKey]bool) error {
-	switch {
-	case listed[key]:
-		return errors.New(DefectMessage("the target is listed twice"))
-	case len(key.name)+len(key.address) > maxTargetNameBytes:
-		return fmt.Errorf("the name is longer than %d bytes", maxTargetNameBytes)
-	case len(params) > maxProbeParamsBytes:
-		return fmt.Errorf("the parameters have %d bytes, more than %d", len(params), maxProbeParamsBytes)
-	}
-	return nil
-}
-
-// encodeParams returns params as JSON, or nil for [NoParams].
-func encodeParams(params any) (json.RawMessage, error) {
-	if _, isEmpty := params.(NoParams); isEmpty {
-		return nil, nil
-	}
-	return json.Marshal(params)
-}
-
-// encodeData returns a probe's data as JSON, together with the probe's error.
-// A zero value that comes with an error means that nothing was collected, so the JSON is nil.
-func encodeData[Data any](data Data, probeErr error) (json.RawMessage, error) {
-	encoded, err := json.Marshal(data)
-	if err != nil {
-		return nil, errors.Join(probeErr, err)
-	}
-
-	if probeErr != nil {
-		var zero Data
-		if encodedZero, err := json.Marshal(zero); err == nil && bytes.Equal(encodedZero, encoded) {
-			return nil, probeErr
+		untyped.isConclusive = func(encoded json.RawMessage) bool {
+			var data Data
+			return json.Unmarshal(encoded, &data) == nil && p.Certain(data)
 		}
 	}
-	return encoded, probeErr
+	return untyped
 }

@@ -82,7 +82,7 @@ func (s Suite) ValidateData(observation Observation) error {
 		return err
 	}
 
-	params, data := probe.newParamsAndData()
+	params, data := probe.untyped().newParamsAndData()
 	if _, probeErr := decodeObservation(&observation, params, data); probeErr.Code == CodeDefect {
 		return errors.New(probeErr.Words)
 	}
@@ -97,7 +97,7 @@ func (s Suite) ValidateFields(observation Observation) error {
 		return err
 	}
 
-	params, data := probe.newParamsAndData()
+	params, data := probe.untyped().newParamsAndData()
 	return errors.Join(decodeStrictly(observation.Target.Ask, params), decodeStrictly(observation.Data, data))
 }
 
