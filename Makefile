@@ -5,8 +5,9 @@ GO       ?= go
 BIN      := carbonio-check
 LDFLAGS  := -s -w -X main.release=$(VERSION)
 # All targets use the same build flags, so they share Go's build cache, even between checkouts.
+# The linker drops debug information anyway, and only the standard library is inlined; docs/dev/decisions.md says why.
+export GOFLAGS += -trimpath '-gcflags=all=-dwarf=false -l' -gcflags=std=-dwarf=false
 # Only the race detector needs cgo. Without a C compiler the tests run without it.
-export GOFLAGS += -trimpath
 export CGO_ENABLED = 0
 # By default every test binary with the race detector sleeps for a second before it exits.
 export GORACE ?= atexit_sleep_ms=0
