@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -89,14 +90,14 @@ func readCgroupMemoryUse(counters *kernelCounters) memoryUseData {
 
 func subtractOrZero(a, b uint64) uint64 { return a - min(a, b) }
 
-func judgeAvailableMemory(result nodeResult[memoryUseData]) checks.Finding {
-	node, data := result.Vantage, result.data
+func judgeAvailableMemory(result pernode.Result[memoryUseData]) checks.Finding {
+	node, data := result.Vantage, result.Data
 	if data.Total == 0 {
 		return availableMemoryCheck.Skip(result, node, "no memory limit could be found for this container")
 	}
 
 	ratio := float64(data.Available) / float64(data.Total)
-	minPercent := availableMemorySetting.Value(result.scope)
+	minPercent := availableMemorySetting.Value(result.Scope)
 
 	finding := availableMemoryCheck.Pass(result, node, "%.0f%% of the memory is available", ratio*100)
 	if ratio*100 < minPercent {

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -68,13 +69,13 @@ func isKernelMountUnit(unit string) bool {
 	return slices.Contains([]string{"dev", "proc", "run", "sys"}, topDirectory)
 }
 
-func judgeFailedUnits(result nodeResult[failedUnitsData]) []checks.Finding {
-	if !result.data.HasSystemd {
+func judgeFailedUnits(result pernode.Result[failedUnitsData]) []checks.Finding {
+	if !result.Data.HasSystemd {
 		return []checks.Finding{failedUnitsCheck.Skip(result, result.Vantage, "systemd is not running")}
 	}
 
 	var warnings []checks.Finding
-	for _, name := range result.data.Failed {
+	for _, name := range result.Data.Failed {
 		for _, watched := range watchedUnits {
 			if isMatch, _ := path.Match(watched.pattern, name); !isMatch {
 				continue

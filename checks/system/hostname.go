@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -135,10 +136,10 @@ func addHostnameFacts(_ checks.Scope, observations checks.Observations, facts ch
 }
 
 // judgeHostname judges the node's hostname. If the machine may be another one, hosts.self reports that as the cause.
-func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
+func judgeHostname(result pernode.Result[hostnameData]) checks.Finding {
 	// Carbonio's own name shows that the machine is the right one, whatever its hostname is now.
-	mayBeOtherMachine := result.scope.Identity(result.Vantage).MayBeOtherMachine
-	isRightMachine := !mayBeOtherMachine || isSameHostname(result.data.ServerName, result.Vantage)
+	mayBeOtherMachine := result.Scope.Identity(result.Vantage).MayBeOtherMachine
+	isRightMachine := !mayBeOtherMachine || isSameHostname(result.Data.ServerName, result.Vantage)
 	if current := findChangedName(result); current != "" && isRightMachine {
 		return reportChangedName(result, current)
 	}
@@ -148,12 +149,12 @@ func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
 	}
 
 	finding := findHostnameProblem(result)
-	if err := result.data.ServerNameError; finding.Status == checks.Pass && err != (checks.ProbeError{}) {
+	if err := result.Data.ServerNameError; finding.Status == checks.Pass && err != (checks.ProbeError{}) {
 		return reportUncomparedHostname(result, err)
 	}
 	if finding.Status == checks.Fail && mayBeOtherMachine {
 		return finding.
-			WithRemedy(fix.IdentityConflictRemedy(result.scope, result.Vantage)).
+			WithRemedy(fix.IdentityConflictRemedy(result.Scope, result.Vantage)).
 			CausedBy(checks.HostsSelfRef(result.Vantage))
 	}
 	return finding
@@ -161,8 +162,8 @@ func judgeHostname(result nodeResult[hostnameData]) checks.Finding {
 
 // reportUncomparedHostname returns the finding for a hostname that has no problem of its own, if Carbonio's name for the
 // node could not be read. The check runs as any user, so a lack of privileges only narrows the pass.
-func reportUncomparedHostname(result nodeResult[hostnameData], err checks.ProbeError) checks.Finding {
-	node, hostname := result.Vantage, result.data.Kernel
+func reportUncomparedHostname(result pernode.Result[hostnameData], err checks.ProbeError) checks.Finding {
+	node, hostname := result.Vantage, result.Data.Kernel
 	if err.Code != checks.CodePermissionDenied {
 		return hostnameCheck.Unknown(result, node,
 			"the hostname is %s, but it could not be compared with zimbra_server_hostname because %s", hostname, err)
@@ -175,14 +176,14 @@ func reportUncomparedHostname(result nodeResult[hostnameData], err checks.ProbeE
 
 // findHostnameProblem returns a finding for the first problem with the current hostname, with "hostname -f", or with
 // the hostname after the next boot.
-func findHostnameProblem(result nodeResult[hostnameData]) checks.Finding {
-	node, data := result.Vantage, result.data
-	setHostname := withKeptName(result, fix.HostnameRemedy(result.scope, node, data.Kernel))
+func findHostnameProblem(result pernode.Result[hostnameData]) checks.Finding {
+	node, data := result.Vantage, result.Data
+	setHostname := withKeptName(result, fix.HostnameRemedy(result.Scope, node, data.Kernel))
 	editHosts := checks.Fixf("In /etc/hosts, put the node's full name first on the line with its address, and on no " +
 		"earlier line. The hosts checks show what to change.")
 
 	lowerName := strings.ToLower(node)
-	needsExactName := result.node.Phase == checks.Preinstall && result.node.Release.Requires(platform.GateExactHostname)
+	needsExactName := result.Node.Phase == checks.Preinstall && result.Node.Release.Requires(platform.GateExactHostname)
 
 	switch {
 	case !strings.Contains(data.Kernel, "."):
@@ -233,8 +234,8 @@ func findHostnameProblem(result nodeResult[hostnameData]) checks.Finding {
 }
 
 // judgeHostnameAfterBoot returns the finding on whether a correct hostname survives the next boot.
-func judgeHostnameAfterBoot(result nodeResult[hostnameData], setHostname checks.Remedy) checks.Finding {
-	node, data := result.Vantage, result.data
+func judgeHostnameAfterBoot(result pernode.Result[hostnameData], setHostname checks.Remedy) checks.Finding {
+	node, data := result.Vantage, result.Data
 	isSaved := data.Static == nil || strings.EqualFold(*data.Static, node)
 
 	switch {

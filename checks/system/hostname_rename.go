@@ -9,14 +9,15 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/hostnames"
 	"carbonio-check/internal/judged"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/proxmox"
 	"carbonio-check/platform"
 )
 
 // findWrongName returns what is wrong with the machine's name, unless Carbonio may have been set up under it.
 // That is possible in any phase, because --phase overrides what is installed.
-func findWrongName(result nodeResult[hostnameData]) (hostnames.WrongName, bool) {
-	data := result.data
+func findWrongName(result pernode.Result[hostnameData]) (hostnames.WrongName, bool) {
+	data := result.Data
 	if data.ServerName != "" || data.ServerNameError != (checks.ProbeError{}) {
 		return hostnames.WrongName{}, false
 	}
@@ -25,15 +26,15 @@ func findWrongName(result nodeResult[hostnameData]) (hostnames.WrongName, bool) 
 	if data.Static != nil {
 		machine.StaticHostname = *data.Static
 	}
-	wrong, isWrong := hostnames.FindWrongName(result.scope, machine)
+	wrong, isWrong := hostnames.FindWrongName(result.Scope, machine)
 
 	// With --as, the node's name does not come from the resolver.
 	return wrong, isWrong && (!wrong.IsOnlyResolved || isSameHostname(data.FQDN, wrong.Name))
 }
 
 // reportWrongName returns the failure that explains all findings about the wrong name, and about its domain.
-func reportWrongName(result nodeResult[hostnameData], wrong hostnames.WrongName) checks.Finding {
-	node, data := result.Vantage, result.data
+func reportWrongName(result pernode.Result[hostnameData], wrong hostnames.WrongName) checks.Finding {
+	node, data := result.Vantage, result.Data
 
 	finding := hostnameCheck.Fail(result, node, "%s", describeWrongName(wrong)).
 		Got("uname -n: %s", data.Kernel).
@@ -124,23 +125,23 @@ func (s hostnameSetter) keepNameRemedy() checks.Remedy {
 // withKeptName returns a remedy that sets the node's name, followed by the steps that make the name last. It adds nothing
 // for a machine that may be another one. The nodes of an inventory get no step for cloud-init, because the playbook has
 // no such task.
-func withKeptName(result nodeResult[hostnameData], setName checks.Remedy) checks.Remedy {
-	setter := result.data.Setter
-	isLeftOut := setter == setByCloudInit && result.scope.Topology.Inventory != nil
-	if setName == nil || isLeftOut || result.scope.Identity(result.Vantage).MayBeOtherMachine {
+func withKeptName(result pernode.Result[hostnameData], setName checks.Remedy) checks.Remedy {
+	setter := result.Data.Setter
+	isLeftOut := setter == setByCloudInit && result.Scope.Topology.Inventory != nil
+	if setName == nil || isLeftOut || result.Scope.Identity(result.Vantage).MayBeOtherMachine {
 		return setName
 	}
 	return setName.Then(setter.keepNameRemedy())
 }
 
 // isShortenedByProxmox reports whether the container loses the domain of its hostname at its next start.
-func isShortenedByProxmox(result nodeResult[hostnameData]) bool {
-	return result.data.Setter == setByProxmox && result.node.OS.Family() == "ubuntu"
+func isShortenedByProxmox(result pernode.Result[hostnameData]) bool {
+	return result.Data.Setter == setByProxmox && result.Node.OS.Family() == "ubuntu"
 }
 
-func reportShortenedByProxmox(result nodeResult[hostnameData]) checks.Finding {
+func reportShortenedByProxmox(result pernode.Result[hostnameData]) checks.Finding {
 	return hostnameCheck.Warn(result, result.Vantage,
-		"the hostname is %s, but Proxmox writes a short name to /etc/hostname whenever the container starts", result.data.Kernel).
+		"the hostname is %s, but Proxmox writes a short name to /etc/hostname whenever the container starts", result.Data.Kernel).
 		Want("%s", proxmoxIgnoreHostnamePath).
 		WithSources(platform.SourceProxmoxContainerRepo).
 		WithRemedy(setByProxmox.keepNameRemedy())

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -132,9 +133,9 @@ var bootstrappedComponents = []platform.Component{
 }
 
 // judgeInstallation returns a failure for the first step of the installation that was not completed.
-func judgeInstallation(result nodeResult[installationData]) checks.Finding {
-	node, data := result.Vantage, result.data
-	needsBootstrap := result.scope.Node(node).Has(bootstrappedComponents...)
+func judgeInstallation(result pernode.Result[installationData]) checks.Finding {
+	node, data := result.Vantage, result.Data
+	needsBootstrap := result.Scope.Node(node).Has(bootstrappedComponents...)
 
 	// carbonio-bootstrap rewrites localconfig.xml, which may hold the only copy of the passwords from an earlier attempt.
 	bootstrap := checks.Fixf("Configure the node with carbonio-bootstrap, and then run the pending-setups command.").

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -139,11 +140,11 @@ func countMostJavaMaps(ctx context.Context, host checks.Host) (uint64, error) {
 }
 
 // judgeKernelTables returns a warning for each table that is nearly full, or one finding for the node.
-func judgeKernelTables(result nodeResult[kernelTablesData]) []checks.Finding {
-	maxPercent := kernelTableSetting.Value(result.scope)
+func judgeKernelTables(result pernode.Result[kernelTablesData]) []checks.Finding {
+	maxPercent := kernelTableSetting.Value(result.Scope)
 
 	var warnings []checks.Finding
-	for _, table := range result.data.Tables {
+	for _, table := range result.Data.Tables {
 		name, isKnown := kernelTableNames[table.Sysctl]
 		percent := float64(table.Used) * 100 / float64(table.Limit)
 		if !isKnown || percent <= maxPercent {
@@ -162,14 +163,14 @@ func judgeKernelTables(result nodeResult[kernelTablesData]) []checks.Finding {
 		return warnings
 	case !result.Proof().IsComplete():
 		return []checks.Finding{kernelTablesCheck.UnknownFromProbe(result, result.Vantage)}
-	case len(result.data.Tables) == 0:
+	case len(result.Data.Tables) == 0:
 		return []checks.Finding{
 			kernelTablesCheck.Skip(result, result.Vantage, "this kernel or container does not report kernel table usage"),
 		}
-	case result.data.JavaMapsError != checks.ProbeError{}:
+	case result.Data.JavaMapsError != checks.ProbeError{}:
 		return []checks.Finding{kernelTablesCheck.Pass(result, result.Vantage,
 			"no kernel table is more than %g%% full, but the memory maps of Java processes were not counted", maxPercent).
-			WithEvidence("not counted", "%s", checks.Amount(result.data.JavaMapsError.String()))}
+			WithEvidence("not counted", "%s", checks.Amount(result.Data.JavaMapsError.String()))}
 	}
 	return []checks.Finding{kernelTablesCheck.Pass(result, result.Vantage, "no kernel table is more than %g%% full", maxPercent)}
 }

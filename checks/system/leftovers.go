@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -79,11 +80,11 @@ func observeLeftovers(ctx context.Context, host checks.Host) (leftoversData, err
 
 // judgeLeftovers returns a failure if a leftover file would make the installer treat a step as done.
 // Leftover data directories alone do no harm.
-func judgeLeftovers(result nodeResult[leftoversData]) checks.Finding {
-	if result.data.Installed {
+func judgeLeftovers(result pernode.Result[leftoversData]) checks.Finding {
+	if result.Data.Installed {
 		return installLeftoversCheck.Skip(result, result.Vantage, "Carbonio packages are already installed")
 	}
-	exists := func(path string) bool { return slices.Contains(result.data.Paths, path) }
+	exists := func(path string) bool { return slices.Contains(result.Data.Paths, path) }
 
 	var evidence []string
 	for _, marker := range setupMarkerFiles {

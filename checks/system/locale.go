@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -130,15 +131,15 @@ func isLocaleVariable(key string) bool {
 }
 
 // judgeLocale returns a finding for the first problem with the system locale. Its remedy fixes all of the problems.
-func judgeLocale(result nodeResult[localeData]) checks.Finding {
-	data := result.data
+func judgeLocale(result pernode.Result[localeData]) checks.Finding {
+	data := result.Data
 	fail := func(format string, args ...any) checks.Finding {
 		return localeCheck.Fail(result, result.Vantage, format, args...).
 			Want("LANG=en_US.UTF-8").
-			WithRemedy(data.remedy(result.node.OS))
+			WithRemedy(data.remedy(result.Node.OS))
 	}
 
-	systemFiles := data.systemLocaleFiles(result.node.OS)
+	systemFiles := data.systemLocaleFiles(result.Node.OS)
 	if len(systemFiles) == 0 {
 		return fail("no system locale is set").Got("neither %s nor %s exists", ubuntuLocalePath, rhelLocalePath)
 	}

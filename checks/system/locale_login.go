@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -53,12 +54,12 @@ func isNonUSLocale(key, value string) bool {
 // judgeLoginLocale returns the finding on the locale variables of an SSH login. It is called only if the system locale
 // is right. A wrong login locale is only a warning, because the 26.9 installer continues despite it. The installer's
 // changelog announces that 26.12 will refuse it.
-func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.Finding {
+func judgeLoginLocale(result pernode.Result[localeData], files []localeFile) checks.Finding {
 	const refused = ", which Carbonio's installer rejects in 26.12 and later"
 	source := platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale")
 
 	pass := localeCheck.Pass(result, result.Vantage, "the system locale is en_US.UTF-8")
-	if result.node.Phase != checks.Preinstall {
+	if result.Node.Phase != checks.Preinstall {
 		return pass
 	}
 
@@ -72,7 +73,7 @@ func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.
 		}
 	}
 
-	key := firstNonUSLocaleVariable(result.data.Login)
+	key := firstNonUSLocaleVariable(result.Data.Login)
 	if key == "" {
 		return pass
 	}
@@ -82,7 +83,7 @@ func judgeLoginLocale(result nodeResult[localeData], files []localeFile) checks.
 		"the locale, so reset it in the shell that you connect from, and log in or run Carbonio's installer from there.").
 		Run(`unset LANGUAGE "${!LC_@}"` + "\nexport LANG=en_US.UTF-8")
 	return localeCheck.Warn(result, result.Vantage, "this SSH session uses a locale other than en_US.UTF-8"+refused).
-		Got("%s=%s", key, result.data.Login[key]).
+		Got("%s=%s", key, result.Data.Login[key]).
 		Want("en_US.UTF-8").
 		WithSources(source).
 		WithRemedy(remedy)

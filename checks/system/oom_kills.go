@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/english"
 	"carbonio-check/internal/journal"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -127,9 +128,9 @@ func (d *oomKillsData) addLoggedKills(ctx context.Context, host checks.Host, inC
 	return nil
 }
 
-func judgeOOMKills(result nodeResult[oomKillsData]) checks.Finding {
-	node, data := result.Vantage, result.data
-	maxAge := time.Duration(oomKillAgeSetting.Value(result.scope))
+func judgeOOMKills(result pernode.Result[oomKillsData]) checks.Finding {
+	node, data := result.Vantage, result.Data
+	maxAge := time.Duration(oomKillAgeSetting.Value(result.Scope))
 	recent := xslices.Filter(data.Logged, func(kill oomKill) bool { return kill.Age <= maxAge })
 
 	switch {

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/distro"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/soleserver"
 	"carbonio-check/platform"
 )
@@ -86,13 +87,13 @@ func observeOS(_ context.Context, host checks.Host) (osData, error) {
 }
 
 // judgeOS returns the finding on whether the node's Carbonio release supports its operating system.
-func judgeOS(result nodeResult[osData]) checks.Finding {
-	node, os := result.Vantage, result.node.OS
+func judgeOS(result pernode.Result[osData]) checks.Finding {
+	node, os := result.Vantage, result.Node.OS
 	if os.ID == "" {
 		return osCheck.Unknown(result, node, "/etc/os-release could not be read")
 	}
 
-	release := result.node.Release
+	release := result.Node.Release
 	ubuntuVersions, rhelVersions := release.SupportedSystems()
 	isSupportedUbuntu := isUbuntu(os) && slices.Contains(ubuntuVersions, os.Version)
 	hasSupportedRHELVersion := slices.Contains(rhelVersions, majorVersion(os))
@@ -120,12 +121,12 @@ func judgeOS(result nodeResult[osData]) checks.Finding {
 
 // unsupportedOSRemedy returns the remedy for a system that is none of the wanted ones. A machine with another
 // distribution and no inventory is probably no candidate at all, such as the laptop on which somebody tries this program.
-func unsupportedOSRemedy(result nodeResult[osData], want string) checks.Remedy {
-	if isCarbonioInstalled(result.node) {
+func unsupportedOSRemedy(result pernode.Result[osData], want string) checks.Remedy {
+	if isCarbonioInstalled(result.Node) {
 		return checks.Fixf("Move Carbonio to %s. Make a backup first.", want)
 	}
 
-	isCandidate := isUbuntu(result.node.OS) || isRHEL(result.node.OS) || result.scope.Topology.Inventory != nil
+	isCandidate := isUbuntu(result.Node.OS) || isRHEL(result.Node.OS) || result.Scope.Topology.Inventory != nil
 	if isCandidate {
 		return checks.Fixf("Reinstall %s with %s. This erases the machine.", result.Vantage, want)
 	}
@@ -136,14 +137,14 @@ func unsupportedOSRemedy(result nodeResult[osData], want string) checks.Remedy {
 
 // judgeOtherRHELRebuild returns the finding on a rebuild of RHEL other than Rocky Linux, such as AlmaLinux.
 // The installation playbook takes such a system for RHEL, and enables Red Hat's repositories with subscription-manager.
-func judgeOtherRHELRebuild(result nodeResult[osData], name string) checks.Finding {
-	if isCarbonioInstalled(result.node) {
+func judgeOtherRHELRebuild(result pernode.Result[osData], name string) checks.Finding {
+	if isCarbonioInstalled(result.Node) {
 		return osCheck.Warn(result, result.Vantage, "%s is not officially supported", name).
 			WithRemedy(checks.Fixf("Ask Zextras whether it supports this system, or move the node to a supported one."))
 	}
 
 	verdict := osCheck.Warn
-	if usesPlaybooks(result.scope) {
+	if usesPlaybooks(result.Scope) {
 		verdict = osCheck.Fail
 	}
 	finding := verdict(result, result.Vantage,
@@ -152,7 +153,7 @@ func judgeOtherRHELRebuild(result nodeResult[osData], name string) checks.Findin
 		WithRemedy(checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, which erases it, or install " +
 			"Carbonio manually."))
 
-	if soleserver.IsScenarioGuessed(result.scope, result.Vantage) {
+	if soleserver.IsScenarioGuessed(result.Scope, result.Vantage) {
 		return soleserver.AsWarning(finding)
 	}
 	return finding
@@ -173,8 +174,8 @@ func compareOperatingSystems(input judgeInput) []checks.Finding {
 	return comparison.judge(input, input.scope.Vantages)
 }
 
-func judgeArchitecture(result nodeResult[osData]) checks.Finding {
-	architecture := result.data.Architecture
+func judgeArchitecture(result pernode.Result[osData]) checks.Finding {
+	architecture := result.Data.Architecture
 	switch architecture {
 	case "":
 		return archCheck.Unknown(result, result.Vantage, "could not determine the CPU architecture")
@@ -187,11 +188,11 @@ func judgeArchitecture(result nodeResult[osData]) checks.Finding {
 		Want("amd64")
 }
 
-func judgeMinimizedUbuntu(result nodeResult[osData]) checks.Finding {
+func judgeMinimizedUbuntu(result pernode.Result[osData]) checks.Finding {
 	switch {
-	case result.data.MinimizedErr.Code != "":
-		return minimizedUbuntuCheck.CouldNotCheck(result, result.Vantage, "%s", result.data.MinimizedErr)
-	case result.data.Minimized:
+	case result.Data.MinimizedErr.Code != "":
+		return minimizedUbuntuCheck.CouldNotCheck(result, result.Vantage, "%s", result.Data.MinimizedErr)
+	case result.Data.Minimized:
 		return minimizedUbuntuCheck.Fail(result, result.Vantage, "this Ubuntu installation is minimized, which Carbonio does not support").
 			Got("/etc/update-motd.d/60-unminimize exists").
 			Want("Ubuntu Server")

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -77,10 +78,10 @@ func mainPackagesOf(components []platform.Component) []string {
 
 // judgePackageManager returns a failure for blocked or half-installed packages, or a warning if the package manager is
 // busy. The warning hides half-installed packages, because a busy package manager may be about to finish those packages.
-func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
-	node, data := result.Vantage, result.data
+func judgePackageManager(result pernode.Result[packageManagerData]) checks.Finding {
+	node, data := result.Vantage, result.Data
 
-	needed := mainPackagesOf(result.scope.Node(node).Components)
+	needed := mainPackagesOf(result.Scope.Node(node).Components)
 	blocked := xslices.Filter(data.Blocked, func(b packages.Block) bool { return slices.Contains(needed, b.Package) })
 	if len(blocked) > 0 {
 		settings := xslices.SortedUnique(xslices.Map(blocked, packages.Block.String))
@@ -107,7 +108,7 @@ func judgePackageManager(result nodeResult[packageManagerData]) checks.Finding {
 			CausedBy(checks.FreeSpaceRef("/boot"), checks.FreeSpaceRef("/"), checks.FreeSpaceRef("/var"))
 	}
 
-	message := chooseByDistribution(result.node.OS,
+	message := chooseByDistribution(result.Node.OS,
 		"the package manager is idle, and no package is partly installed", "the package manager is idle")
 	return packageManagerCheck.Pass(result, node, "%s", message)
 }

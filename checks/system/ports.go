@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/soleserver"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -41,15 +42,15 @@ type occupiedPort struct {
 
 // judgeOccupiedPorts returns a failure for each occupied port. While the node's roles are unknown, it checks the ports of
 // a single server, and only warns about those that some roles do not need.
-func judgeOccupiedPorts(result nodeResult[[]listenerData]) []checks.Finding {
+func judgeOccupiedPorts(result pernode.Result[[]listenerData]) []checks.Finding {
 	needs := "the node's components need"
-	hasUnknownRoles := soleserver.MayBe(result.scope, result.Vantage)
+	hasUnknownRoles := soleserver.MayBe(result.Scope, result.Vantage)
 	if hasUnknownRoles {
 		needs = "a single server needs"
 	}
 
 	var findings []checks.Finding
-	for _, port := range findOccupiedPorts(requiredPorts(result.scope, result.Vantage), result.data) {
+	for _, port := range findOccupiedPorts(requiredPorts(result.Scope, result.Vantage), result.Data) {
 		holder := port.listeners[0].describeProcess()
 		finding := occupiedPortsCheck.Fail(result, port.label,
 			"port %s is in use by %s, but Carbonio needs it for %s", port.label, holder, port.required.Purpose).

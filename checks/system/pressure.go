@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -123,10 +124,10 @@ func slowestWriteWait(diskstats string) float64 {
 	return slowest
 }
 
-func judgePressure(result nodeResult[pressureData]) checks.Finding {
+func judgePressure(result pernode.Result[pressureData]) checks.Finding {
 	finding := judgePressureLimits(result)
 
-	data := result.data
+	data := result.Data
 	if data.Memory != nil {
 		finding = finding.WithMeasurement(memoryPressureMetric, data.Memory.FiveMinutes/100)
 	}
@@ -139,9 +140,9 @@ func judgePressure(result nodeResult[pressureData]) checks.Finding {
 	return finding
 }
 
-func judgePressureLimits(result nodeResult[pressureData]) checks.Finding {
-	node, data := result.Vantage, result.data
-	memoryLimit, ioLimit := memoryPressureSetting.Value(result.scope), ioPressureSetting.Value(result.scope)
+func judgePressureLimits(result pernode.Result[pressureData]) checks.Finding {
+	node, data := result.Vantage, result.Data
+	memoryLimit, ioLimit := memoryPressureSetting.Value(result.Scope), ioPressureSetting.Value(result.Scope)
 
 	const message = "all active processes were waiting on %s for %.0f%% of the last 5 minutes (limit: %g%%)"
 	switch {

@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -29,8 +30,8 @@ var carbonioReleaseCheck = &checks.Check{
 
 // judgeCarbonioRelease returns the finding on whether the node's Carbonio release could be read.
 // It returns nil for a node without Carbonio.
-func judgeCarbonioRelease(result nodeResult[osData]) []checks.Finding {
-	node := result.node
+func judgeCarbonioRelease(result pernode.Result[osData]) []checks.Finding {
+	node := result.Node
 	if node.Phase != checks.Health {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/english"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
@@ -144,17 +145,17 @@ func idContainsAny(id string, keywords ...string) bool {
 // warning, because the node only misses updates.
 //
 // The remedy is no task of the playbook, because it depends on a subscription or a cloud that the node cannot verify.
-func (input judgeInput) judgeRHELRepositories(result nodeResult[[]string]) checks.Finding {
+func (input judgeInput) judgeRHELRepositories(result pernode.Result[[]string]) checks.Finding {
 	var missing []string
 	var commands []shell.Command
-	for _, repository := range requiredRepositories(result.node.OS, result.data) {
-		if !slices.ContainsFunc(result.data, repository.matchesID) {
+	for _, repository := range requiredRepositories(result.Node.OS, result.Data) {
+		if !slices.ContainsFunc(result.Data, repository.matchesID) {
 			missing = append(missing, repository.name)
 			commands = append(commands, repository.enable)
 		}
 	}
 
-	if len(missing) == 0 && input.stopsAtSubscription(result.node) {
+	if len(missing) == 0 && input.stopsAtSubscription(result.Node) {
 		return rhelRepositoriesCheck.Warn(result, result.Vantage,
 			"the repositories are enabled, but the node has no subscription, so Carbonio's installer will fail when it "+
 				"runs subscription-manager").
@@ -169,12 +170,12 @@ func (input judgeInput) judgeRHELRepositories(result nodeResult[[]string]) check
 	}
 
 	report := rhelRepositoriesCheck.Fail
-	if result.node.Phase == checks.Health && result.scope.Upgrade.IsZero() {
+	if result.Node.Phase == checks.Health && result.Scope.Upgrade.IsZero() {
 		report = rhelRepositoriesCheck.Warn
 	}
 	return report(result, result.Vantage, "the required %s %s not enabled",
 		english.List(missing), english.ByCount(len(missing), "repository is", "repositories are")).
-		Got("%s", strings.Join(result.data, "\n")).
+		Got("%s", strings.Join(result.Data, "\n")).
 		Want("BaseOS, AppStream, CodeReady, EPEL").
 		WithRemedy(checks.Fixf("Unless your own mirror provides the same packages, enable %s. If a repository ID is "+
 			"rejected, look up the correct ID in dnf's list of disabled repositories.", missing).

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -57,7 +58,7 @@ func TestRHELRepositoriesDependOnTheSituation(t *testing.T) {
 		host := checks.Host{Files: checkstest.FakeFiles(test.files), Machine: checkstest.FakeMachine{}}
 		input := judgeInput{scope: scope, observations: checks.NewObservations(checkstest.Observe(t, module, scope, host))}
 
-		finding := judgeEachNode(input, rhelRepositoriesCheck, rhelRepositoriesProbe, input.judgeRHELRepositories)[0]
+		finding := pernode.Judge(scope, input.observations, rhelRepositoriesCheck, rhelRepositoriesProbe, input.judgeRHELRepositories, onlyRHEL)[0]
 
 		assert.Equal(t, test.want, finding.Status, name)
 		for _, step := range finding.Remedy {

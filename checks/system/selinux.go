@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/managed"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
@@ -82,8 +83,8 @@ func readKernelSELinuxMode(host checks.Host) (string, error) {
 }
 
 // judgeSELinux returns a failure if SELinux is enforcing now, and a warning if it will be after the next boot.
-func judgeSELinux(result nodeResult[selinuxData]) checks.Finding {
-	data := result.data
+func judgeSELinux(result pernode.Result[selinuxData]) checks.Finding {
+	data := result.Data
 	isOverriddenAtBoot := data.BootParameter == "selinux=0" || data.BootParameter == "enforcing=0"
 
 	switch {

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -30,9 +31,9 @@ func isSameHostname(a, b string) bool {
 }
 
 // findChangedName returns the name that the machine has in place of Carbonio's, or "" if it has not been renamed.
-func findChangedName(result nodeResult[hostnameData]) string {
-	data := result.data
-	if data.ServerName == "" || result.node.Phase != checks.Health {
+func findChangedName(result pernode.Result[hostnameData]) string {
+	data := result.Data
+	if data.ServerName == "" || result.Node.Phase != checks.Health {
 		return ""
 	}
 
@@ -51,8 +52,8 @@ func findChangedName(result nodeResult[hostnameData]) string {
 
 // reportChangedName returns the failure for a renamed machine. Its fix restores the name, because renaming Carbonio
 // means changing LDAP, Consul and the certificates too.
-func reportChangedName(result nodeResult[hostnameData], current string) checks.Finding {
-	node, serverName := result.Vantage, result.data.ServerName
+func reportChangedName(result pernode.Result[hostnameData], current string) checks.Finding {
+	node, serverName := result.Vantage, result.Data.ServerName
 
 	remedy := checks.Fixf("Restore the hostname with which Carbonio was installed.")
 	if platform.IsValidFQDN(serverName) {

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -41,8 +42,7 @@ func TestHostnameMustBeCarboniosServerName(t *testing.T) {
 			}
 
 			observations := checkstest.Observe(t, &checks.Module{Name: Module.Name, Checks: []*checks.Check{hostnameCheck}}, scope, host)
-			input := judgeInput{scope: scope, observations: checks.NewObservations(observations)}
-			findings := judgeEachNode(input, hostnameCheck, hostnameProbe, judgeHostname)
+			findings := pernode.Judge(scope, checks.NewObservations(observations), hostnameCheck, hostnameProbe, judgeHostname)
 			rendered := checkstest.RenderFindings(findings)
 
 			if !test.wantRestore {

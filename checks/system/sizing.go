@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/sizing"
 	"carbonio-check/platform"
 )
@@ -64,9 +65,9 @@ const (
 	bytesPerGiB = 1 << 30
 )
 
-func judgeCPU(result nodeResult[int]) checks.Finding {
-	node, cpus := result.Vantage, result.data
-	minimum := sizing.MinimumFor(result.scope, node)
+func judgeCPU(result pernode.Result[int]) checks.Finding {
+	node, cpus := result.Vantage, result.Data
+	minimum := sizing.MinimumFor(result.Scope, node)
 	cpuCount := checks.CountOf(cpus, "CPU")
 	need := minimum.Describe(func(profile platform.Profile) checks.Text { return checks.Textf("%d", profile.CPUs) })
 
@@ -91,15 +92,15 @@ func judgeCPU(result nodeResult[int]) checks.Finding {
 		WithRemedy(enlargeRemedy(minimum, shell.Sentencef("Increase %s to %d CPUs", node, minimum.CPUs))))
 }
 
-func judgeMemory(result nodeResult[uint64]) checks.Finding {
-	node, memoryBytes := result.Vantage, result.data
-	minimum := sizing.MinimumFor(result.scope, node)
+func judgeMemory(result pernode.Result[uint64]) checks.Finding {
+	node, memoryBytes := result.Vantage, result.Data
+	minimum := sizing.MinimumFor(result.Scope, node)
 	memory := amount.BinarySize(memoryBytes)
 	need := minimum.Describe(func(profile platform.Profile) checks.Text { return checks.Textf("%g GB", profile.MemoryGB) })
 
 	var finding checks.Finding
 	switch {
-	case result.scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):
+	case result.Scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):
 		advice := checks.Fixf("Increase the memory of %s to %g GB.", node, max(minimum.MemoryGB, minCarbonioFilesMemoryGB))
 		return memoryCheck.Fail(result, node,
 			"the node has %s of memory, but Carbonio Files needs at least %d GB", memory, minCarbonioFilesMemoryGB).

@@ -5,23 +5,14 @@
 // Most judges handle one node at a time. A few also compare the nodes with each other (os.go, release.go,
 // installation.go and kernel.go).
 //
-// # Adding a check
-//
-// Each check has a file of its own, and user.go is the shortest complete example.
-//
-//  1. Copy user.go and rewrite its five parts: the catalogue entry, the probe, the probe's data, the function that
-//     observes and the function that judges.
-//  2. In this file, add the check to catalogue and its judge to judge. If the check applies only to some operating
-//     systems, add it to osRestrictionsByCheck too.
-//  3. Copy testdata/user-exists.txtar and put your probe's data in it. "go test ./checks/system -update" writes the
-//     findings into its "want" section. Read them before you commit.
-//  4. Run "make generate" to update the reference pages.
+// Each check has a file of its own, and user.go is the shortest complete example. CONTRIBUTING.md shows how to add one.
 package system
 
 import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/pernode"
 )
 
 // Module holds the checks whose IDs begin with "system.".
@@ -73,50 +64,43 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	input := judgeInput{scope, observations}
 
 	return slices.Concat(
-		judgeEachNode(input, osCheck, osProbe, judgeOS),
+		pernode.Judge(scope, observations, osCheck, osProbe, judgeOS),
 		compareOperatingSystems(input),
-		judgeEachNodeMultiFinding(input, carbonioReleaseCheck, osProbe, judgeCarbonioRelease),
+		pernode.JudgeMany(scope, observations, carbonioReleaseCheck, osProbe, judgeCarbonioRelease),
 		compareCarbonioReleases(input),
 		warnOfNewerCarbonioRelease(input),
-		judgeEachNode(input, installationCheck, installationProbe, judgeInstallation),
+		pernode.Judge(scope, observations, installationCheck, installationProbe, judgeInstallation),
 		compareCarbonioEditions(input),
-		judgeEachNode(input, archCheck, osProbe, judgeArchitecture),
-		judgeEachNode(input, minimizedUbuntuCheck, osProbe, judgeMinimizedUbuntu),
-		judgeEachNode(input, userCheck, userProbe, judgeUser),
-		judgeEachNode(input, installLeftoversCheck, leftoversProbe, judgeLeftovers),
-		judgeEachNode(input, umaskCheck, umaskProbe, judgeUmask),
-		judgeEachNodeMultiFinding(input, requiredToolsCheck, toolsProbe, judgeTools),
-		judgeEachNode(input, localeCheck, localeProbe, judgeLocale),
-		judgeEachNode(input, hostnameCheck, hostnameProbe, judgeHostname),
-		judgeEachNode(input, selinuxCheck, selinuxProbe, judgeSELinux),
-		judgeEachNode(input, packageManagerCheck, packageManagerProbe, judgePackageManager),
-		judgeEachNodeMultiFinding(input, autoUpdatesCheck, autoUpdatesProbe, judgeAutoUpdates),
+		pernode.Judge(scope, observations, archCheck, osProbe, judgeArchitecture),
+		pernode.Judge(scope, observations, minimizedUbuntuCheck, osProbe, judgeMinimizedUbuntu, onlyUbuntu),
+		pernode.Judge(scope, observations, userCheck, userProbe, judgeUser),
+		pernode.Judge(scope, observations, installLeftoversCheck, leftoversProbe, judgeLeftovers),
+		pernode.Judge(scope, observations, umaskCheck, umaskProbe, judgeUmask),
+		pernode.JudgeMany(scope, observations, requiredToolsCheck, toolsProbe, judgeTools),
+		pernode.Judge(scope, observations, localeCheck, localeProbe, judgeLocale),
+		pernode.Judge(scope, observations, hostnameCheck, hostnameProbe, judgeHostname),
+		pernode.Judge(scope, observations, selinuxCheck, selinuxProbe, judgeSELinux, onlyRHEL),
+		pernode.Judge(scope, observations, packageManagerCheck, packageManagerProbe, judgePackageManager),
+		pernode.JudgeMany(scope, observations, autoUpdatesCheck, autoUpdatesProbe, judgeAutoUpdates),
 		markWaysOut(input, judgeConflictingSoftware(input)),
-		markWaysOut(input, judgeEachNodeMultiFinding(input, occupiedPortsCheck, socketsProbe, judgeOccupiedPorts)),
-		judgeEachNode(input, cpuCheck, cpuProbe, judgeCPU),
-		judgeEachNode(input, memoryCheck, memoryProbe, judgeMemory),
-		judgeEachNode(input, availableMemoryCheck, memoryUseProbe, judgeAvailableMemory),
-		judgeEachNode(input, pressureCheck, pressureProbe, judgePressure),
-		judgeEachNode(input, oomKillsCheck, oomKillsProbe, judgeOOMKills),
-		judgeEachNodeMultiFinding(input, kernelTablesCheck, kernelTablesProbe, judgeKernelTables),
-		judgeEachNodeMultiFinding(input, failedUnitsCheck, failedUnitsProbe, judgeFailedUnits),
+		markWaysOut(input, pernode.JudgeMany(scope, observations, occupiedPortsCheck, socketsProbe, judgeOccupiedPorts)),
+		pernode.Judge(scope, observations, cpuCheck, cpuProbe, judgeCPU),
+		pernode.Judge(scope, observations, memoryCheck, memoryProbe, judgeMemory),
+		pernode.Judge(scope, observations, availableMemoryCheck, memoryUseProbe, judgeAvailableMemory),
+		pernode.Judge(scope, observations, pressureCheck, pressureProbe, judgePressure),
+		pernode.Judge(scope, observations, oomKillsCheck, oomKillsProbe, judgeOOMKills),
+		pernode.JudgeMany(scope, observations, kernelTablesCheck, kernelTablesProbe, judgeKernelTables),
+		pernode.JudgeMany(scope, observations, failedUnitsCheck, failedUnitsProbe, judgeFailedUnits),
 		judgeSysctlConsistency(input),
-		judgeEachNode(input, rhelRepositoriesCheck, rhelRepositoriesProbe, input.judgeRHELRepositories),
+		pernode.Judge(scope, observations, rhelRepositoriesCheck, rhelRepositoriesProbe, input.judgeRHELRepositories, onlyRHEL),
 	), nil
 }
 
-// A checkOSRestriction limits a check to some operating systems.
-type checkOSRestriction struct {
-	appliesTo  func(checks.OS) bool
-	skipReason string
-}
-
-// osRestrictionsByCheck lists the checks that are skipped on some operating systems.
-var osRestrictionsByCheck = map[*checks.Check]checkOSRestriction{
-	minimizedUbuntuCheck:  {isUbuntu, "this check applies only to Ubuntu"},
-	selinuxCheck:          {isRHEL, "this check applies only to RHEL"},
-	rhelRepositoriesCheck: {isRHEL, "this check applies only to RHEL"},
-}
+// These restrictions skip a check on other operating systems.
+var (
+	onlyUbuntu = pernode.OSRestriction{AppliesTo: isUbuntu, SkipReason: "this check applies only to Ubuntu"}
+	onlyRHEL   = pernode.OSRestriction{AppliesTo: isRHEL, SkipReason: "this check applies only to RHEL"}
+)
 
 // These are the values of Check.Phases for checks that run only before, or only after, Carbonio is installed.
 var (

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/errortext"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -109,11 +110,11 @@ func parseMissingLibraries(lddOutput string) []string {
 
 // judgeTools returns one finding for each program. It judges netcat only on a RHEL node with Carbonio installed,
 // because service-discover calls netcat there and netcat may lack a shared library.
-func judgeTools(result nodeResult[[]toolData]) []checks.Finding {
-	needsNetcat := isCarbonioInstalled(result.node) && isRHEL(result.node.OS)
+func judgeTools(result pernode.Result[[]toolData]) []checks.Finding {
+	needsNetcat := isCarbonioInstalled(result.Node) && isRHEL(result.Node.OS)
 
 	var findings []checks.Finding
-	for _, tool := range result.data {
+	for _, tool := range result.Data {
 		switch {
 		case tool.Name == "setfacl":
 			findings = append(findings, judgeACL(result, tool)...)
@@ -126,11 +127,11 @@ func judgeTools(result nodeResult[[]toolData]) []checks.Finding {
 
 // judgeACL returns a finding on the package acl if Ansible is about to log in as another user than root. Ansible then
 // needs setfacl to pass its files to the users zextras and postgres.
-func judgeACL(result nodeResult[[]toolData], setfacl toolData) []checks.Finding {
+func judgeACL(result pernode.Result[[]toolData], setfacl toolData) []checks.Finding {
 	const target = "acl"
 
-	user := cmp.Or(setfacl.LoginUser, inventoryLoginUser(result.scope, result.Vantage))
-	isInstallerDue := result.node.Phase == checks.Preinstall || !result.scope.Upgrade.IsZero()
+	user := cmp.Or(setfacl.LoginUser, inventoryLoginUser(result.Scope, result.Vantage))
+	isInstallerDue := result.Node.Phase == checks.Preinstall || !result.Scope.Upgrade.IsZero()
 
 	switch {
 	case user == "" || user == "root" || !isInstallerDue:
@@ -161,7 +162,7 @@ func inventoryLoginUser(scope checks.Scope, node string) string {
 	return ""
 }
 
-func judgeTool(result nodeResult[[]toolData], tool toolData) checks.Finding {
+func judgeTool(result pernode.Result[[]toolData], tool toolData) checks.Finding {
 	switch {
 	case len(tool.MissingLibraries) > 0:
 		return requiredToolsCheck.Fail(result, tool.Name,
@@ -188,7 +189,7 @@ func judgeTool(result nodeResult[[]toolData], tool toolData) checks.Finding {
 	return requiredToolsCheck.Pass(result, tool.Name, "%s is installed", tool.Name)
 }
 
-func judgePythonVersion(result nodeResult[[]toolData], python toolData) checks.Finding {
+func judgePythonVersion(result pernode.Result[[]toolData], python toolData) checks.Finding {
 	pass := requiredToolsCheck.Pass(result, python.Name, "Python %s is installed", python.Version)
 
 	switch {
@@ -197,7 +198,7 @@ func judgePythonVersion(result nodeResult[[]toolData], python toolData) checks.F
 			"could not read the version of %s because %s",
 			python.Path, errortext.Clause(cmp.Or(python.Err.String(), "its output was not recognized")))
 
-	case !usesPlaybooks(result.scope):
+	case !usesPlaybooks(result.Scope):
 		return pass
 
 	case isBeforePython37(python.Version):
@@ -209,7 +210,7 @@ func judgePythonVersion(result nodeResult[[]toolData], python toolData) checks.F
 				"virtual environment.").
 				Run("pip install 'ansible-core>=2.15.13,<2.17'"))
 
-	case isRHEL(result.node.OS) && majorVersion(result.node.OS) == "8":
+	case isRHEL(result.Node.OS) && majorVersion(result.Node.OS) == "8":
 		return pass.WithEvidence("note", "ansible-core 2.17 to 2.20 cannot install packages on RHEL 8, even with this Python")
 	}
 	return pass

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -47,10 +48,9 @@ func TestACLIsNeededIfAnsibleDoesNotLogInAsRoot(t *testing.T) {
 
 		module := &checks.Module{Name: Module.Name, Checks: []*checks.Check{requiredToolsCheck}}
 		observations := checkstest.Observe(t, module, scope, checks.Host{Files: checkstest.FakeFiles(test.files)})
-		input := judgeInput{scope, checks.NewObservations(observations)}
 
 		var got []checks.Status
-		for _, finding := range judgeEachNodeMultiFinding(input, requiredToolsCheck, toolsProbe, judgeTools) {
+		for _, finding := range pernode.JudgeMany(scope, checks.NewObservations(observations), requiredToolsCheck, toolsProbe, judgeTools) {
 			if finding.Target == "acl" {
 				got = append(got, finding.Status)
 			}

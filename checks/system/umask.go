@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/managed"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
@@ -140,8 +141,8 @@ func bashStartupScripts(host checks.Host) ([]string, error) {
 
 // judgeUmask returns a warning for a restrictive umask, or a failure if the node will run Patroni. If the umask looks
 // right but root's .bashrc could not be read, the check is skipped, because that file may override the umask.
-func judgeUmask(result nodeResult[umaskData]) checks.Finding {
-	node, data := result.Vantage, result.data
+func judgeUmask(result pernode.Result[umaskData]) checks.Finding {
+	node, data := result.Vantage, result.Data
 	octal := fmt.Sprintf("%03o", data.Bits)
 
 	switch {
@@ -156,8 +157,8 @@ func judgeUmask(result nodeResult[umaskData]) checks.Finding {
 
 	finding := umaskCheck.Warn(result, node,
 		"root's umask is %s instead of 022, so services cannot read some files that Carbonio's installer creates", octal)
-	runsPatroni := result.scope.Node(node).Has(platform.ComponentDatabase) &&
-		len(result.scope.Topology.NodesWith(platform.ComponentDatabase)) > 1
+	runsPatroni := result.Scope.Node(node).Has(platform.ComponentDatabase) &&
+		len(result.Scope.Topology.NodesWith(platform.ComponentDatabase)) > 1
 	if runsPatroni && !data.BashrcDenied {
 		finding = umaskCheck.Fail(result, node,
 			"root's umask is %s instead of 022, so Patroni cannot read the configuration that Carbonio's installer creates", octal)

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/managed"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
@@ -148,8 +149,8 @@ func writeSettingCommand(file string, line shell.Format) shell.Command {
 }
 
 // judgeAutoUpdates returns a warning for each unwanted effect of automatic updates, or one pass.
-func judgeAutoUpdates(result nodeResult[autoUpdateData]) []checks.Finding {
-	node, data := result.Vantage, result.data
+func judgeAutoUpdates(result pernode.Result[autoUpdateData]) []checks.Finding {
+	node, data := result.Vantage, result.Data
 	var findings []checks.Finding
 
 	if data.UpgradeSetting != "" {

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
 
@@ -63,8 +64,8 @@ func observeUser(_ context.Context, host checks.Host) (passwdEntry, error) {
 }
 
 // judgeUser returns a failure if the user zextras exists. Like every judge, it decides from the data and does no I/O.
-func judgeUser(result nodeResult[passwdEntry]) checks.Finding {
-	user := result.data
+func judgeUser(result pernode.Result[passwdEntry]) checks.Finding {
+	user := result.Data
 	if user.Name == "" {
 		return userCheck.Pass(result, result.Vantage, "the user zextras does not exist yet")
 	}
