@@ -28,6 +28,8 @@ SYSCONFDIR ?= $(if $(filter /usr /usr/local,$(PREFIX:/=))$(wildcard $(DESTDIR)/e
 CONFIG   := $(SYSCONFDIR)/carbonio-check/config.yaml
 SHARE    := $(DESTDIR)$(PREFIX)/share
 UNITS    := $(DESTDIR)$(PREFIX)/lib/systemd/system
+# The manual is installed with the layout of the source, so that its links and the paths in messages stay valid.
+MANUAL   := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md ansible/README.md docs/*.* docs/*/*.* docs/inventories/*
 # Whoever publishes packages sets this to 'Name <address>'.
 MAINTAINER ?= the carbonio-check authors
 ARCHES   ?= amd64 arm64
@@ -52,6 +54,7 @@ install: build ## install below DESTDIR and PREFIX; an existing configuration is
 	install -D -m 0755 -t $(SHARE)/carbonio-check packaging/mail-report
 	install -D -m 0644 -t $(SHARE)/carbonio-check/monitoring $(filter-out %.test.yml,$(wildcard packaging/monitoring/*))
 	install -D -m 0644 -t $(SHARE)/doc/carbonio-check docs/configuration.sample.yaml
+	for file in $(MANUAL); do install -D -m 0644 $$file $(SHARE)/doc/carbonio-check/$$file || exit 1; done
 	install -D -m 0644 -t $(UNITS) packaging/carbonio-check.service packaging/carbonio-check.timer
 	sed -i 's|/usr/bin/|$(PREFIX)/bin/|; s|/etc/carbonio-check/config.yaml|$(CONFIG)|' $(UNITS)/carbonio-check.service
 	test -e $(DESTDIR)$(CONFIG) || { install -D -m 0644 packaging/config.yaml $(DESTDIR)$(CONFIG) && sed -i 's|/usr/|$(PREFIX)/|' $(DESTDIR)$(CONFIG); }

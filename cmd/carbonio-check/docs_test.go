@@ -130,10 +130,12 @@ func checkPageEntry(c *checks.Check) string {
 	return b.String()
 }
 
-// The page on the configuration lists every setting, with its default.
-func TestConfigurationPage(t *testing.T) {
+// The reference lists every setting, with its default.
+func TestSettingsPage(t *testing.T) {
 	settings := xslices.Filter(config.AllSettings(assembleSuite(t)), func(s checks.AnySetting) bool { return s.About().Key != "" })
-	compareGeneratedSection(t, "../../docs/configuration.md", "settings", settingsTable(settings)+"\n")
+	checkstest.Golden(t, "../../docs/reference/settings.md", "# Settings\n\n"+
+		"This page is generated. [Configuration](../configuration.md) explains how to use these settings, and the\n"+
+		"[sample file](../configuration.sample.yaml) has examples.\n"+settingsTable(settings))
 }
 
 func settingsTable(settings []checks.AnySetting) string {

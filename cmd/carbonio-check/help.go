@@ -65,11 +65,14 @@ func writeHelp(w io.Writer, cmd *cobra.Command, names []string, suite checks.Sui
 
 // writeOverview writes the page that a new user sees first. It fits on a screen of 80 by 24 characters.
 func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
-	mainCommands := []help.Row{{Name: runner.AllChecksKeyword, Text: "Run all checks on this node"}}
+	mainCommands := []help.Row{
+		{Name: runner.AllChecksKeyword, Text: "Run all checks on this node"},
+		{Name: "upgrade", Text: "Check whether Carbonio can be upgraded, and list the manual steps"},
+	}
 	var otherCommands []string
 	for _, cmd := range xslices.Filter(root.Commands(), (*cobra.Command).IsAvailableCommand) {
 		switch cmd.Name() {
-		case "demo", "explain", "fleet":
+		case "explain", "fleet":
 			mainCommands = append(mainCommands, help.Row{Name: cmd.Name(), Text: cmd.Short})
 		default:
 			otherCommands = append(otherCommands, cmd.Name())

@@ -28,6 +28,7 @@ func TestOverviewFitsOnOneScreen(t *testing.T) {
 	overview := runInProcess(t, "--help")
 
 	assert.Less(t, strings.Count(overview, "\n"), 24)
+	assert.Contains(t, overview, "\n  upgrade  ")
 	for _, module := range assembleSuite(t).Modules() {
 		assert.Contains(t, overview, " "+module.Name)
 		assert.NotEmpty(t, subjects.Describe(module.Name), module.Name)

@@ -3,7 +3,9 @@ package main
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/network"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -33,6 +36,28 @@ func runForOutput(t *testing.T, args ...string) (string, error) {
 func TestReadmeSampleReport(t *testing.T) {
 	_, withoutHeader, _ := strings.Cut(drawDemo(t, "demo --single --installed --broken"), "\n\n")
 	compareGeneratedSection(t, repositoryRoot+"/README.md", "report", "```text\n"+withoutHeader+"```\n")
+}
+
+// The program accepts each configuration that the manual shows.
+func TestExampleConfigurations(t *testing.T) {
+	suite := assembleSuite(t)
+	pages, err := filepath.Glob(repositoryRoot + "/docs/*.md")
+	require.NoError(t, err)
+
+	// Pipelines and playbooks do not match, because they start with a comment.
+	examplePattern := regexp.MustCompile("(?s)```yaml\n(\\w.*?)```")
+	var examples [][]string
+	for _, page := range pages {
+		examples = append(examples, examplePattern.FindAllStringSubmatch(readFile(t, page), -1)...)
+	}
+	require.NotEmpty(t, examples)
+
+	file := filepath.Join(t.TempDir(), "example.yaml")
+	for _, example := range examples {
+		require.NoError(t, os.WriteFile(file, []byte(example[1]), 0o600))
+		_, err := config.Load(suite, file)
+		assert.NoError(t, err, example[1])
+	}
 }
 
 // Each example inventory passes the inventory checks without a warning, and is named after its scenario.

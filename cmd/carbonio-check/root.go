@@ -30,7 +30,10 @@ bucket, the run writes test objects to the bucket and then deletes them.
 
 The exit status is 0 if no check failed, 1 if a check failed, and 2 if the run could not
 start. It is 3 if a result is unknown or nothing was checked, 4 if there are warnings and
-you used --fail-on warn, and 130 if the run was interrupted.`
+you used --fail-on warn, and 130 if the run was interrupted.
+
+The packages install the manual in /usr/share/doc/carbonio-check. Start with README.md.
+Names such as docs/troubleshooting.md refer to that directory.`
 
 const rootExamples = `  carbonio-check all
   carbonio-check all -i inventory
