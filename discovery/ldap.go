@@ -13,12 +13,10 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/directory"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
-
-// maxMailDomains limits the domains that the DNS checks examine, because each takes several queries to every resolver.
-const maxMailDomains = 20
 
 // componentByService maps values of zimbraServiceEnabled to components (sources: setup.pl in carbonio-core-utils, and
 // service-discover). LDAP does not record whether a directory server is a master, so all start as replicas.
@@ -200,7 +198,7 @@ func selectMailDomains(listing directory.Listing) []string {
 	if i := indexFold(domains, listing.DefaultDomain); i >= 0 {
 		domains = slices.Concat(domains[i:i+1], domains[:i], domains[i+1:])
 	}
-	return domains[:min(len(domains), maxMailDomains)]
+	return domains[:min(len(domains), limits.MaxMailDomains)]
 }
 
 // assignLDAPRoles makes each LDAP server either a master or a replica.

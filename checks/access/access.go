@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
+	"carbonio-check/internal/limits"
 	"carbonio-check/platform"
 )
 
@@ -103,6 +105,12 @@ var webmailCheck = &checks.Check{
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentProxy},
 	Probes:     []checks.AnyProbe{webmailProbe, startupProbe},
+	Limits: []string{
+		"The check does not log in, reads no page's content, and tests only the public name of the global " +
+			"configuration.",
+		"It knows that a mailbox is starting only if that mailstore takes part in the run, and on Ubuntu 22.04 and " +
+			"RHEL 8 only while the init script runs.",
+	},
 }
 
 var directoryCheck = &checks.Check{
@@ -118,6 +126,14 @@ var directoryCheck = &checks.Check{
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{directoryProbe},
+	Limits: []string{
+		"The check only opens a connection, so it misses a directory that hangs, a bad certificate and an expired " +
+			"search account. Kerberos and custom mechanisms are not tested.",
+		limits.Sentence("At most %s servers are tested, starting with those of the default domain.",
+			maxDirectoryServers),
+		limits.Sentence("With so many domains that Carbonio cannot list them within %s, the result is unknown.",
+			directoryProbe.Timeout),
+	},
 }
 
 var clientsCheck = &checks.Check{
@@ -133,6 +149,11 @@ var clientsCheck = &checks.Check{
 	Phases:     []checks.Phase{checks.Health},
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{offersProbe, loginsProbe, startupProbe},
+	Limits: []string{
+		"Submission is tested only on ports 587 and 465, and not behind the PROXY protocol.",
+		limits.Sentence("The check reads at most the last %s of nginx.log, audit.log and the mail log, and no rotated "+
+			"file. Postfix logs a login only when a message follows.", amount.BinarySize(maxLoginLogBytes)),
+	},
 }
 
 // clientComponents are the components that take part in the login of a mail client.

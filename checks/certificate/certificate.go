@@ -11,6 +11,7 @@ package certificate
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/limits"
 	"carbonio-check/platform"
 )
 
@@ -80,6 +81,9 @@ var (
 	}
 )
 
+var filesPerDirLimit = limits.Sentence("The certificate checks examine at most %s certificates in one directory.",
+	maxFilesPerDir)
+
 var pemCheck = &checks.Check{
 	ID:    "certificate.pem",
 	Title: "Certificates and keys are in PEM format",
@@ -94,6 +98,7 @@ var pemCheck = &checks.Check{
 	},
 	Probes: []checks.AnyProbe{filesProbe},
 	Wants:  certToDeploySetting,
+	Limits: []string{filesPerDirLimit},
 }
 
 var keyCheck = &checks.Check{
@@ -171,6 +176,7 @@ var expiryCheck = &checks.Check{
 	Wants:   certToDeploySetting,
 	Needs:   []*checks.Check{pemCheck},
 	Metrics: []*checks.Metric{remainingValidityMetric},
+	Limits:  []string{filesPerDirLimit},
 }
 
 var renewalCheck = &checks.Check{

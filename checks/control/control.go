@@ -96,6 +96,10 @@ var sshCheck = &checks.Check{
 	Remedy:  checks.Fixf("Log in to the node from the control node with verbose SSH output, to see where the login fails."),
 	Sources: []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
 	Probes:  []checks.AnyProbe{controllerProbe, loginProbe},
+	Limits: []string{
+		"With fleet, if Ansible uses a jump host or a separate SSH key, the check reports Ansible's login instead of " +
+			"logging in itself. With --limit, only the chosen nodes are tested.",
+	},
 }
 
 // FleetNodesCheck is the check control.nodes, which reports the nodes on which "carbonio-check fleet" could not run.

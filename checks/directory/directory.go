@@ -18,6 +18,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/responsetime"
 	"carbonio-check/platform"
 )
@@ -209,6 +210,15 @@ var reachableCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     serversProbeList,
+	Limits: []string{
+		"The check needs port 389, so it fails for a server that listens only for ldaps://.",
+		limits.SlowMembers,
+		"TLS counts as required if localconfig.xml sets ldap_starttls_supported or ldap_common_require_tls or has an " +
+			"ldaps:// URL, or if a replication agreement uses TLS. Then a refused StartTLS, a wrong name and an expired " +
+			"certificate fail, and an unknown CA warns. Otherwise only an expired certificate warns.",
+		"If localconfig.xml cannot be read, as without root, the result for a refused StartTLS or a wrong name is " +
+			"unknown.",
+	},
 }
 
 var passwordsCheck = &checks.Check{
@@ -227,6 +237,12 @@ var passwordsCheck = &checks.Check{
 	},
 	Phases: healthPhaseOnly,
 	Probes: []checks.AnyProbe{passwordsProbe},
+	Limits: []string{
+		"No check sends a password to an LDAP server on another node whose certificate neither includes its name nor " +
+			"is the one deployed on this node.",
+		"If the password in Consul cannot be read, only those in the local configuration are tested, and the message " +
+			"says so.",
+	},
 }
 
 var serverIDCheck = &checks.Check{
@@ -351,6 +367,12 @@ var csnCheck = &checks.Check{
 	Probes:     serversProbeList,
 	Needs:      dependsOnReachable,
 	Metrics:    []*checks.Metric{lagMetric},
+	Limits: []string{
+		limits.Sentence("Without a login, masters that each have only their own changes, made within %s of each other, "+
+			"look like a new pair. That is only a warning.", maxSetupDuration),
+		"The fix refills a rebuilt server only if the run logged in as cn=config, that server has no accounts but the " +
+			"installer's, and another master has some. Otherwise it exports both, and you decide.",
+	},
 }
 
 var entryCountMetric = &checks.Metric{
@@ -382,7 +404,7 @@ var contentsCheck = &checks.Check{
 	Why: "If the masters differ, a password or an account setting depends on which master handles the request. " +
 		"Replication does not repair such differences, which can appear after a master is restored from a snapshot. " +
 		"The check compares entryUUID and entryCSN, and ignores entries that were changed in the last ten minutes " +
-		"(policy.directory_entry_age). The check is skipped if reading takes over 20 seconds or there are over 500,000 entries.",
+		"(policy.directory_entry_age).",
 	Manual: "ldapsearch -x -ZZ -LLL -o ldif-wrap=no -H ldap://svc1.example.com -D cn=config -W -b '' entryUUID entryCSN | " +
 		"paste - - - - | sort   # on each master, then compare",
 	Remedy: checks.Fixf("Export every LDAP server with zmslapcat. Then follow %s.", repairProcedure),
@@ -393,6 +415,13 @@ var contentsCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDirectory},
 	Probes:     []checks.AnyProbe{contentsProbe},
+	Limits: []string{
+		"Only masters are compared, not replicas.",
+		limits.Sentence("The check is skipped if a master has more than %s entries, needs most of the check's %s to list "+
+			"them, or limits the search results of the login account. Then only directory.csn shows whether the servers "+
+			"have the same latest changes.", maxScannedEntries, contentsProbe.Timeout),
+		"The fix that lists the differences between servers needs a valid certificate on each.",
+	},
 }
 
 var replicationLinksCheck = &checks.Check{
@@ -451,6 +480,10 @@ var canaryCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{canaryProbe},
 	Needs:      dependsOnReachable,
 	Wants:      canarySetting,
+	Limits: []string{
+		"The test entry may remain on a server that was not replicating. directory.entries lists it, and does not " +
+			"count it.",
+	},
 }
 
 var failureToleranceCheck = &checks.Check{
@@ -470,4 +503,5 @@ var failureToleranceCheck = &checks.Check{
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{serversProbe, forwarding.Probe},
 	Clusters:   true,
+	Limits:     []string{limits.OwnConnections, limits.Spares},
 }

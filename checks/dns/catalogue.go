@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/limits"
 	"carbonio-check/platform"
 )
 
@@ -79,7 +80,22 @@ var resolversCheck = &checks.Check{
 		platform.SourcePolicy.WithDetail("the response time"),
 	},
 	Probes: []checks.AnyProbe{resolvConfProbe, resolverProbe, externalNamesProbe},
+	Limits: []string{
+		"An installed MTA without a relay host gets at least a warning if it cannot resolve external names. It gets " +
+			"none for the replies REFUSED and NXDOMAIN, because they suggest an intended restriction.",
+	},
 }
+
+// Several checks share these limits.
+var (
+	splitDNSLimit = "Only the node's own resolvers are queried, so with split DNS the public records are not " +
+		"seen."
+	privateAddressLimit = "Before a single server is installed, a private address in public DNS is recognized as " +
+		"a mistake only through the resolvers of Google, Cloudflare, Quad9 and OpenDNS."
+	mailDomainsLimit = limits.Sentence("At most %s mail domains from LDAP are examined, starting with the default "+
+		"domain. The others get at most a warning, because they may not be in use.", limits.MaxMailDomains)
+	firstDomainLimit = "Only the first public mail domain is examined. Use --domain to choose another one."
+)
 
 var forwardLookupCheck = &checks.Check{
 	ID:    "dns.forward",
@@ -98,6 +114,13 @@ var forwardLookupCheck = &checks.Check{
 		platform.SourcePostfixDocs.WithDetail("postconf.5.html, lmtp_host_lookup"),
 	},
 	Probes: slices.Concat(recordProbes, []checks.AnyProbe{lmtpRouteProbe}),
+	Limits: []string{
+		"AAAA records are not checked.",
+		"Behind NAT, a single server's A record is taken for its public address, so a record that points to another " +
+			"machine is found only if public_address is set. Port forwarding is not tested.",
+		"Another node's public address is recognized only if that node ran the checks too.",
+		splitDNSLimit,
+	},
 }
 
 var hostsFileAgreementCheck = &checks.Check{
@@ -125,6 +148,11 @@ var reverseLookupCheck = &checks.Check{
 		platform.SourcePolicy.WithDetail("internal addresses"),
 	},
 	Probes: recordProbes,
+	Limits: []string{
+		"The PTR records of the interfaces' IPv6 addresses are not checked. To check an IPv6 address, put it into " +
+			"public_address or mail_addresses.",
+		splitDNSLimit,
+	},
 }
 
 var mxCheck = &checks.Check{
@@ -141,6 +169,13 @@ var mxCheck = &checks.Check{
 		platform.SourceRFC2181.WithDetail("§10.3: the target is not an alias"),
 	},
 	Probes: recordProbes,
+	Limits: []string{
+		"Whether the MX records lead to the platform is not checked for several nodes, or after the installation.",
+		"The host in mail_gateway is not contacted.",
+		splitDNSLimit,
+		privateAddressLimit,
+		mailDomainsLimit,
+	},
 }
 
 var webmailNameCheck = &checks.Check{
@@ -155,6 +190,7 @@ var webmailNameCheck = &checks.Check{
 		platform.SourceInstallPlaybook.WithDetail("webmailHostname"),
 	},
 	Probes: recordProbes,
+	Limits: []string{splitDNSLimit, privateAddressLimit},
 }
 
 var spfCheck = &checks.Check{
@@ -169,6 +205,7 @@ var spfCheck = &checks.Check{
 		platform.SourceRFC7208.WithDetail("§3.2, §4.5, §4.6.4"),
 	},
 	Probes: recordProbes,
+	Limits: []string{splitDNSLimit, mailDomainsLimit},
 }
 
 var dmarcCheck = &checks.Check{
@@ -183,6 +220,7 @@ var dmarcCheck = &checks.Check{
 		platform.SourceRFC7489.WithDetail("§6.3, §6.6.3"),
 	},
 	Probes: recordProbes,
+	Limits: []string{splitDNSLimit, mailDomainsLimit},
 }
 
 var dkimCheck = &checks.Check{
@@ -201,6 +239,7 @@ var dkimCheck = &checks.Check{
 		platform.SourceRFC7489.WithDetail("§3.1.1, alignment"),
 	},
 	Probes: []checks.AnyProbe{dkimProbe, resolverProbe, statementProbe},
+	Limits: []string{splitDNSLimit, firstDomainLimit},
 }
 
 var outgoingMailCheck = &checks.Check{
@@ -219,4 +258,5 @@ var outgoingMailCheck = &checks.Check{
 		platform.SourceRFC7208.WithDetail("§4.6.2"),
 	},
 	Probes: []checks.AnyProbe{outgoingMailProbe, statementProbe},
+	Limits: []string{splitDNSLimit, firstDomainLimit},
 }

@@ -17,13 +17,11 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/limits"
 )
 
 // RootReason explains why [Read] needs root, for use in [checks.Probe.Root].
 const RootReason = "the rules of ufw or firewalld are read"
-
-// maxRules limits the size of an observation. Tools that ban addresses can add many thousands of rules.
-const maxRules = 2000
 
 // A Program is the program that manages a node's firewall.
 type Program string
@@ -166,7 +164,7 @@ func Read(ctx context.Context, host checks.Host) (State, error) {
 	for _, zone := range state.Zones {
 		ruleCount += len(zone.Rules)
 	}
-	if ruleCount > maxRules {
+	if ruleCount > limits.MaxFirewallRules {
 		return State{Program: state.Program}, nil
 	}
 

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/limits"
 )
 
 var (
@@ -84,7 +85,7 @@ func TestUFWRules(t *testing.T) {
 func TestUnknownRulesOfUFW(t *testing.T) {
 	for name, host := range map[string]checks.Host{
 		"the unit is stopped": ufwHost("", "inactive"),
-		"too many rules":      ufwHost(strings.Repeat("-A ufw-user-input -j DROP\n", maxRules+1), "active"),
+		"too many rules":      ufwHost(strings.Repeat("-A ufw-user-input -j DROP\n", limits.MaxFirewallRules+1), "active"),
 	} {
 		state, err := Read(t.Context(), host)
 		require.NoError(t, err, name)

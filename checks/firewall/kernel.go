@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/xslices"
 )
 
@@ -21,7 +22,7 @@ const iptables Program = "iptables"
 // needs CAP_NET_ADMIN.
 func ReadIPTables(ctx context.Context, host checks.Host) State {
 	zone := parseInputChain(saveIPTables(ctx, host))
-	if zone.Policy != Closed || len(zone.Rules) > maxRules {
+	if zone.Policy != Closed || len(zone.Rules) > limits.MaxFirewallRules {
 		return State{}
 	}
 

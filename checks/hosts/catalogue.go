@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/limits"
 	"carbonio-check/platform"
 )
 
@@ -26,6 +27,11 @@ var syntaxCheck = &checks.Check{
 	},
 	Probes: fileAndIdentityProbes,
 	Lines:  true,
+	Limits: []string{
+		limits.Sentence("At most %s problems of a file are listed. The rest are counted.", maxFindingsPerCheck),
+		"For a file in UTF-16, or with lone carriage returns, the first fix only converts it. Run the check again to " +
+			"correct its lines.",
+	},
 }
 
 var localhostCheck = &checks.Check{
@@ -64,6 +70,10 @@ var ownHostnameCheck = &checks.Check{
 		platform.SourceInstallPlaybookDevel.WithDetail("validate_fqdn_checks.yml"),
 	},
 	Probes: fileAndIdentityProbes,
+	Limits: []string{
+		"The fix points out an address from DHCP only if \"ip address\" shows it as dynamic. A lease without an end is " +
+			"not recognized.",
+	},
 }
 
 var nodeEntriesCheck = &checks.Check{
@@ -75,6 +85,14 @@ var nodeEntriesCheck = &checks.Check{
 	Remedy:  checks.Fixf("Add a line with the node's address, full name and short name to /etc/hosts."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualPreliminaries},
 	Probes:  fileAndIdentityProbes,
+	Limits: []string{
+		limits.Sentence("The fix changes at most %s lines of a file, and gives only advice if very many nodes are "+
+			"missing. A command of more than %s bytes is not shown, and exists only as tasks of the playbook.",
+			maxChangedLines, maxCommandBytes),
+		limits.Sentence("If the files of all nodes together lack more than %s lines, each file gets one finding. With "+
+			"--every-pass, or a waiver of this check that has a target, each missing line is listed too.",
+			maxListedMissingLines),
+	},
 }
 
 var duplicatesCheck = &checks.Check{

@@ -12,6 +12,7 @@ package kafka
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/responsetime"
 	"carbonio-check/platform"
 )
@@ -100,6 +101,7 @@ var brokersCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{brokerProbe, localBrokerProbe},
+	Limits:     []string{limits.SlowMembers},
 }
 
 var advertisedAddressCheck = &checks.Check{
@@ -219,6 +221,9 @@ var spaceCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     brokerProbeList,
+	Limits: []string{
+		"For a broker older than Kafka 3.3, run storage.space on its node instead.",
+	},
 }
 
 var failureToleranceCheck = &checks.Check{
@@ -234,4 +239,5 @@ var failureToleranceCheck = &checks.Check{
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{brokerProbe, standbyPort.Probe},
 	Clusters:   true,
+	Limits:     []string{limits.OwnConnections, limits.Spares},
 }

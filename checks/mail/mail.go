@@ -16,6 +16,8 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/amount"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -282,6 +284,9 @@ var acceptanceCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{acceptanceProbe},
 }
 
+var mailLogLimit = limits.Sentence("The check reads at most the last %s of the mail log, including a file that was "+
+	"rotated in the last %s.", amount.BinarySize(maxMailLogBytes), longestRetryInterval)
+
 var trafficCheck = &checks.Check{
 	ID:    "mail.traffic",
 	Title: "The mail log shows that mail is accepted and delivered",
@@ -298,6 +303,28 @@ var trafficCheck = &checks.Check{
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{trafficProbe},
+	Limits: []string{
+		mailLogLimit,
+		limits.Sentence("Failures count for %s, and refused outside clients for %s. If the last failure is more than %s "+
+			"old, the result is a warning. At most %s failing next hops and %s providers are reported.",
+			outcomeWindow, trafficWindow, longestRetryInterval, maxReportedStreaks, maxListedProviders),
+		"A repair is recognized by a later success, a reload of Postfix, a restart of a unit on the MTA, a rebuilt " +
+			"table, chown on the store, a release from hold, or the check's own test. After any other repair, such as " +
+			"freeing disk space, the check fails until Postfix tries again; \"postqueue -f\" starts an attempt.",
+		"A refused connection to a mailstore on another node is a warning until policy.mail_restart_grace has passed.",
+		limits.Sentence("Providers are told apart by the domains of their MX hosts. Mail that is forwarded from outside "+
+			"does not count. Neither does a reply 450 or 451 in a message's first %s, unless it blames the sender.",
+			maxGreylistingDelay),
+		"A filter that discards all mail as spam looks like a spam wave, so incoming mail is then \"not seen\". A " +
+			"gateway in mynetworks counts as outside only for senders in other organizations' domains.",
+		limits.Sentence("If a firewall that network.firewall cannot see closes port 25, incoming mail \"works\" until its "+
+			"last delivery is %s old, and is then \"not seen\".", trafficWindow),
+		"Lines with another hostname count as this node's if they have the process ID of the running queue manager. " +
+			"They also count if that name ends before the current one starts, and the node does not listen for syslog.",
+		"If the log's times have no zone and seem to be in the future, the result is unknown.",
+		"With info_log_address_format = internal, which is not Postfix's default, a recipient address can imitate the " +
+			"fields of a log line.",
+	},
 }
 
 var policyServicesCheck = &checks.Check{
@@ -317,6 +344,9 @@ var policyServicesCheck = &checks.Check{
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{policyServicesProbe},
+	Limits: []string{
+		limits.Sentence("At most %s policy services are tested.", maxPolicyServices),
+	},
 }
 
 var queueCheck = &checks.Check{
@@ -341,6 +371,20 @@ var queueCheck = &checks.Check{
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{queueProbe},
 	Metrics:    []*checks.Metric{deferredMessagesMetric},
+	Limits: []string{
+		limits.Sentence("The listing of the queue is stopped shortly before the check's time limit of %s, so a huge "+
+			"queue is counted only in part. Corrupt messages are counted up to %s.",
+			queueProbe.Timeout, maxCorruptMessages),
+		limits.Sentence("The counts for each sender and reason are exact up to %s different ones, and those for each "+
+			"next hop up to %s. Beyond that they are lower bounds.", maxCountedTexts, maxCountedGroups),
+		limits.Sentence("Of a message with more than %s of recipients and reasons, only the first recipients are "+
+			"examined.", amount.BinarySize(maxListingLineBytes)),
+		limits.Sentence("For mail that Postfix defers without contacting a server, only the %s most frequent recipient "+
+			"domains are compared with your own domains.", maxQueriedDomains),
+		mailLogLimit,
+		"Without a mail log, mail that waits for a mailstore, filter or relay host is a warning until " +
+			"policy.mail_stalled has passed.",
+	},
 }
 
 var ldapLookupsCheck = &checks.Check{
@@ -361,6 +405,12 @@ var ldapLookupsCheck = &checks.Check{
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{ldapLookupProbe},
+	Limits: []string{
+		"Even as root, the check queries as zextras if another user could replace postmap. Without root, the result " +
+			"is unknown for a table that Postfix seems unable to read.",
+		"If LDAP has no enabled system account, only the default domain is looked up. If that is not a local domain " +
+			"with mail enabled, the check tests only that queries succeed. Internationalized domains are not looked up.",
+	},
 }
 
 var filtersCheck = &checks.Check{
@@ -380,6 +430,11 @@ var filtersCheck = &checks.Check{
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{filtersProbe},
+	Limits: []string{
+		"FILTER actions are found only in the files that main.cf names as tables, not in LDAP or SQL tables, or in " +
+			"restrictions that are only in master.cf.",
+		limits.Sentence("At most %s filters are tested.", maxFilters),
+	},
 }
 
 var unixSocketsCheck = &checks.Check{
@@ -439,6 +494,12 @@ var openRelayCheck = &checks.Check{
 	},
 	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{mynetworksProbe, openRelayProbe},
+	Limits: []string{
+		"Files and tables in mynetworks are not read.",
+		limits.Sentence("An IPv6 network of /%s or smaller is taken for one site, although some providers share one "+
+			"between customers.", ipv6SiteBits),
+		"The check cannot know whether a public range is all yours. If it is, waive the warning.",
+	},
 }
 
 var useLocalDNSResolverRemedy = checks.Fixf(
@@ -461,6 +522,9 @@ var blocklistsCheck = &checks.Check{
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
 	Probes:     []checks.AnyProbe{blocklistsProbe},
+	Limits: []string{
+		limits.Sentence("At most %s blocklists are queried.", maxBlocklists),
+	},
 }
 
 var mailFlowCheck = &checks.Check{

@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/limits"
 	"carbonio-check/platform"
 )
 
@@ -142,6 +143,9 @@ var agentCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, nodeIDProbe},
+	Limits: []string{
+		"Only the local agent is queried, so the response times of the Consul servers are not compared.",
+	},
 }
 
 var certificateCheck = &checks.Check{
@@ -155,6 +159,10 @@ var certificateCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourceServiceDiscoverRepo, platform.SourcePolicy.WithDetail(certificateWarnSetting.Key)},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{certificateProbe},
+	Limits: []string{
+		"The check reads the file that Consul's JSON configuration in /etc/zextras/service-discover names. It cannot " +
+			"detect whether the running agent has loaded that file.",
+	},
 }
 
 var leaderCheck = &checks.Check{
@@ -199,6 +207,12 @@ var membersCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceManualTroubleshooting.WithDetail("mesh")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, memberFailuresProbe},
+	Limits: []string{
+		limits.Sentence("To find flapping nodes, the check reads at most the newest %s entries of the agent's journal.",
+			maxJournalEntries),
+		"Consul lists a node as alive for some seconds after it has stopped. A run in that time reports a broken " +
+			"connection to it.",
+	},
 }
 
 var replicationCheck = &checks.Check{
@@ -213,6 +227,10 @@ var replicationCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourceConsulDocs.WithDetail("operator/autopilot")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, replicationProbe},
+	Limits: []string{
+		"A server's full disk is detected only after Consul has tried to write a change, and not from a node without " +
+			"the administration token.",
+	},
 }
 
 var autopilotCheck = &checks.Check{
@@ -243,6 +261,10 @@ var serviceHealthCheck = &checks.Check{
 	},
 	Phases: healthPhaseList,
 	Probes: agentProbeList,
+	Limits: []string{
+		"If a service on another node repeats a secret of its Consul definition in a reply, that secret is removed " +
+			"from the report only if a local definition has it too.",
+	},
 }
 
 var failureToleranceCheck = &checks.Check{
@@ -259,6 +281,7 @@ var failureToleranceCheck = &checks.Check{
 	Phases:   healthPhaseList,
 	Probes:   []checks.AnyProbe{agentProbe, replicationProbe, standbyPort.Probe},
 	Clusters: true,
+	Limits:   []string{limits.OwnConnections, limits.Spares},
 }
 
 var adminTokenCheck = &checks.Check{

@@ -2,6 +2,7 @@ package network
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/limits"
 	"carbonio-check/platform"
 )
 
@@ -36,6 +37,10 @@ var pingCheck = &checks.Check{
 	},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe, arpProbe},
 	Metrics: []*checks.Metric{rttMetric, packetLossMetric},
+	Limits: []string{
+		"Without root, pings need the sysctl net.ipv4.ping_group_range. If it does not allow them, traceroute packets " +
+			"show which nodes are up.",
+	},
 }
 
 var tracePathCheck = &checks.Check{
@@ -62,6 +67,10 @@ var mtuCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("the MTU")},
 	Needs:   []*checks.Check{pingCheck},
 	Probes:  []checks.AnyProbe{pingTraceMTUProbe},
+	Limits: []string{
+		"The silent loss of packets larger than policy.mtu fails only if both nodes detect it. Otherwise it is a " +
+			"warning, because the other node may just have a smaller MTU, which is harmless for TCP.",
+	},
 }
 
 var portCheck = &checks.Check{
@@ -75,6 +84,21 @@ var portCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceHAPlaybook},
 	// The ping probe is needed because a ping may show that a node is alive although none of its ports responds.
 	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe, firewallProbe, exportersProbe},
+	Limits: []string{
+		"A firewall that rejects with a TCP reset looks like a stopped service. They are told apart only if another " +
+			"node of the run reaches the port, or the service accepts connections on another port. Otherwise the fix " +
+			"names both.",
+		"Before the installation, a silent UDP port is usually skipped, because Linux limits the rate of \"port " +
+			"unreachable\" errors. Use \"fleet --listen\" to test UDP ports.",
+		"Another node's optional exporters are known only if it ran the checks too, with carbonio-check 0.5.0 or " +
+			"later. Otherwise a refused port 9256 or 9810 is skipped even if its exporter is installed, and a dropped one " +
+			"fails even if it is not.",
+		"The syslog server is known only from an inventory.",
+		"The fix knows the firewalld zone only if the blocking node ran the checks too, as with fleet. Otherwise it " +
+			"changes the default zone, and says so.",
+		"Outgoing firewall rules are not read. If only one node cannot reach a port, the fix names the firewalls of " +
+			"both ends.",
+	},
 }
 
 var firewallCheck = &checks.Check{
@@ -90,6 +114,18 @@ var firewallCheck = &checks.Check{
 	Components: []platform.Component{platform.ComponentMTA, platform.ComponentProxy},
 	Probes:     []checks.AnyProbe{clientPortsProbe},
 	Local:      true,
+	Limits: []string{
+		"The check reads ufw's configuration files, or queries firewalld 0.9 or later over D-Bus. It does not see " +
+			"rules that were added with nft or iptables. The exception is the IPv4 chain INPUT before the installation, " +
+			"whose jumps to other chains are not followed.",
+		limits.FirewallRules,
+		"The check is skipped if the firewall is unreadable, or if a rule that is not evaluated might open a port.",
+		"One of the ports 587 and 465 is enough, and so is one of 993 and 143. The ports of POP3, HTTP and XMPP need " +
+			"not be open.",
+		"A port counts as open if any address outside the platform is allowed, because that may be a load balancer. " +
+			"It counts as closed on purpose if a rule mentions it, or if all traffic is allowed on one interface, such as " +
+			"a VPN. Rules for single nodes are ignored.",
+	},
 }
 
 // TranslationCheck is the check network.translation. It detects address translation between nodes. If it is selected
@@ -118,6 +154,10 @@ var gatewayCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Probes:  []checks.AnyProbe{defaultRouteProbe},
 	Local:   true,
+	Limits: []string{
+		"The check detects only a missing IPv4 default route and a gateway that does not reply to ARP. Neither is a " +
+			"problem if network.outbound is skipped or waived.",
+	},
 }
 
 var outboundCheck = &checks.Check{
@@ -136,6 +176,16 @@ var outboundCheck = &checks.Check{
 	},
 	Probes: []checks.AnyProbe{outboundProbe},
 	Local:  true,
+	Limits: []string{
+		limits.Sentence("A firewall against outgoing connections is named only if at least %s built-in HTTPS services, "+
+			"or all resolvers, are unreachable.", minBlockedWebServers),
+		"With a mirror of the PostgreSQL or EPEL repository, the original server is not required. Carbonio's " +
+			"installer still downloads the signing key from it, in the tasks with the tag set-repos.",
+		"The proxy in https_proxy is accepted for the license server and push notifications, without verifying that " +
+			"Carbonio uses it. A proxy in Carbonio's own settings is not read; waive the finding if you use one. A SOCKS " +
+			"or HTTPS proxy is tested only for apt.",
+		"The host in relay_host is not contacted.",
+	},
 }
 
 var interfaceCheck = &checks.Check{
@@ -151,4 +201,7 @@ var interfaceCheck = &checks.Check{
 		platform.SourceManualRequirements.WithDetail("network"),
 	},
 	Probes: []checks.AnyProbe{interfacesProbe},
+	Limits: []string{
+		"A wrong address or netmask is detected by comparing nodes, so another node must run this check too.",
+	},
 }

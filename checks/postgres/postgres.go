@@ -21,6 +21,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/responsetime"
 	"carbonio-check/platform"
 )
@@ -241,6 +242,9 @@ var serverCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDatabase},
 	Probes:     []checks.AnyProbe{serverProbe, instancesProbe},
+	Limits: []string{
+		"The ports of the node's other PostgreSQL clusters are read from postgresql.conf, without its includes.",
+	},
 }
 
 var memberListAgreementCheck = &checks.Check{
@@ -257,6 +261,11 @@ var memberListAgreementCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
 	Probes:     patroniProbeList,
+	Limits: []string{
+		"If a member's REST API requires a client certificate, the Patroni checks of that member are unknown. The " +
+			"API's server certificate is not verified.",
+		limits.SlowMembers,
+	},
 }
 
 var leaderLockCheck = &checks.Check{
@@ -314,6 +323,12 @@ var replicasCheck = &checks.Check{
 	Probes:     patroniAndLoginProbes,
 	Needs:      []*checks.Check{memberListAgreementCheck},
 	Metrics:    []*checks.Metric{replayLagMetric},
+	Limits: []string{
+		"A replica that has stopped replaying WAL, but whose lag is still within the limit, is detected only with a " +
+			"login to the leader.",
+		"A replica that is delayed on purpose is recognized by a login to it, or by a tag that excludes it from " +
+			"failover. A lag in bytes above the limit is reported even for such a replica.",
+	},
 }
 
 var failoverPausedCheck = &checks.Check{
@@ -382,6 +397,9 @@ var pendingRestartCheck = &checks.Check{
 	Since:      "0.2",
 }
 
+const loginLimit = "The check must log in to PostgreSQL. Run it as root on a database node, or configure " +
+	"logins.postgres."
+
 var connectionsCheck = &checks.Check{
 	ID:    "postgres.connections",
 	Title: "PostgreSQL accepts logins and has free connections on every database node",
@@ -397,6 +415,11 @@ var connectionsCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{loginProbe},
 	Wants:      loginSetting,
 	Since:      "0.2",
+	Limits: []string{
+		loginLimit,
+		"Without a login, a leader that has run out of connections is noticed only when those reserved for superusers " +
+			"are in use too.",
+	},
 }
 
 var writesCheck = &checks.Check{
@@ -414,6 +437,7 @@ var writesCheck = &checks.Check{
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},
 	Wants:      loginSetting,
+	Limits:     []string{loginLimit},
 }
 
 var transactionAgeMetric = &checks.Metric{
@@ -437,6 +461,7 @@ var wraparoundCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{loginProbe},
 	Wants:      loginSetting,
 	Metrics:    []*checks.Metric{transactionAgeMetric},
+	Limits:     []string{loginLimit},
 }
 
 // blockersQuery lists the sessions that other sessions wait for.
@@ -456,6 +481,7 @@ var locksCheck = &checks.Check{
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},
 	Wants:      loginSetting,
+	Limits:     []string{loginLimit},
 }
 
 var archiveCheck = &checks.Check{
@@ -471,6 +497,7 @@ var archiveCheck = &checks.Check{
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe},
 	Wants:      loginSetting,
+	Limits:     []string{loginLimit},
 }
 
 var replicationSlotsCheck = &checks.Check{
@@ -491,6 +518,7 @@ var replicationSlotsCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{loginProbe},
 	Wants:      loginSetting,
 	Since:      "0.2",
+	Limits:     []string{loginLimit},
 }
 
 var patroniUnitCheck = &checks.Check{
@@ -525,6 +553,16 @@ var haproxyCheck = &checks.Check{
 	Phases:  healthPhaseOnly,
 	// HAProxy's statistics show which server receives writes, and Patroni reports which one should.
 	Probes: []checks.AnyProbe{haproxyProbe, patroniProbe},
+	Limits: []string{
+		"With several database nodes, HAProxy is expected where Carbonio's playbook installs it. If your only " +
+			"mailstore uses another balancer, the check reports an outage that does not exist. Skip it there.",
+		"The check sends no password, so it misses a wrong password and a missing role or database. It accepts a " +
+			"hostssl line, although that refuses a service which turns TLS off.",
+		"It uses the role names of Carbonio's bootstrap scripts, and core for the Advanced modules. It does not try " +
+			"the roles of the video recorder and of push notifications, or a name that was changed in Consul.",
+		limits.Sentence("While HAProxy forwards to a server that does not answer, the check waits at least %s for a "+
+			"failover, whatever --timeout is.", playbookFailoverTime),
+	},
 }
 
 var databaseOwnersCheck = &checks.Check{
@@ -539,6 +577,17 @@ var databaseOwnersCheck = &checks.Check{
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{loginProbe, instancesProbe, bootstrapsProbe},
 	Wants:      loginSetting,
+	Limits: []string{
+		loginLimit,
+		"A database that exists but is empty is not noticed.",
+		"That a missing database once existed is known only for Files, Tasks and Chats, and only if the run includes " +
+			"root on a node with their connectors. A bootstrap that failed after it stored its record in Consul counts " +
+			"too.",
+		"The fix offers a bootstrap only if another of these services has both its record and its database, so a new " +
+			"installation gets advice.",
+		"Other PostgreSQL clusters are found only in /etc/postgresql, /var/lib/postgresql and /var/lib/pgsql. The " +
+			"check does not log in to them.",
+	},
 }
 
 var collationCheck = &checks.Check{
@@ -554,6 +603,7 @@ var collationCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{loginProbe},
 	Wants:      loginSetting,
 	Since:      "0.3",
+	Limits:     []string{loginLimit},
 }
 
 var versionCheck = &checks.Check{
@@ -581,4 +631,5 @@ var failureToleranceCheck = &checks.Check{
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{patroniProbe, loginProbe, haproxyProbe, standbyPort.Probe, forwarding.Probe},
 	Clusters:   true,
+	Limits:     []string{limits.OwnConnections, limits.Spares},
 }

@@ -34,6 +34,18 @@ var downloadCheck = &checks.Check{
 	},
 	Phases: []checks.Phase{checks.Preinstall, checks.Upgrade},
 	Probes: []checks.AnyProbe{downloadProbe},
+	Limits: []string{
+		"No packages are downloaded, so the signatures of RPM packages are not verified.",
+		"A pass mentions the signature only if every release file on that server was verified. Nothing is verified " +
+			"without gpgv, for an entry with trusted=yes or allow-insecure=yes, for a keyring in GnuPG's keybox format, " +
+			"or if the current user cannot read a key that apt can.",
+		"The rules of apt for weak digests and for a release file's dates and size are applied, but not the rule of " +
+			"Ubuntu 24.04 against short keys. Whether the user _apt can read a key is derived from owners and modes, " +
+			"without access control lists.",
+		"Repositories that need a plugin or another download method, such as RHUI, s3: or ssh:, are skipped.",
+		"An apt repository is skipped if its URL has a password and only root can read its file, because the test " +
+			"would show the password in the process list. Credentials in auth.conf are used.",
+	},
 }
 
 var downloadProbe = &checks.LocalProbe[downloadData]{

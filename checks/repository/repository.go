@@ -53,6 +53,16 @@ func sourcesTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.N
 	return []checks.Target[checks.NoParams]{{Name: "package sources", Node: scope.Self().Node}}, nil
 }
 
+// Several checks share these limits.
+const (
+	mirrorFixesLimit = "Fixes never change or disable a mirror's entry, and never replace its key. For servers " +
+		"other than repo.zextras.io and postgresql.org, the report gives instructions instead of commands."
+	keyFixesLimit = "For apt, the fix downloads a key through apt's proxy, and installs it only if the download " +
+		"holds the known key of Zextras or PostgreSQL and no other. If the vendor revokes or replaces that key, you " +
+		"must get the new one yourself. If the existing keyring has other keys, the vendor's key goes into a separate " +
+		"file."
+)
+
 var sourceFileCheck = &checks.Check{
 	ID:    "repository.file",
 	Title: "The Carbonio repository is configured and readable",
@@ -67,6 +77,12 @@ var sourceFileCheck = &checks.Check{
 		platform.SourceInstallPlaybook.WithDetail("set-zextras-repos"),
 	},
 	Probes: sourcesProbes,
+	Limits: []string{
+		"A mirror without \"carbonio\" in its name is recognized by carbonio-core in its package list. With dnf, that " +
+			"works only before the installation, and not for lists that are compressed with zstd. The suite, channel and " +
+			"key of such a mirror are not checked.",
+		mirrorFixesLimit,
+	},
 }
 
 var syntaxCheck = &checks.Check{
@@ -94,6 +110,10 @@ var osSuiteCheck = &checks.Check{
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManualRequirements},
 	Probes:  sourcesProbes,
 	Lines:   true,
+	Limits: []string{
+		"A mirror's suite is reported only if it is the code name of another Ubuntu release.",
+		mirrorFixesLimit,
+	},
 }
 
 var channelCheck = &checks.Check{
@@ -121,6 +141,14 @@ var signingKeyCheck = &checks.Check{
 	Sources: []platform.Source{repositoriesManualSection, platform.SourceManPages.WithDetail("apt-key(8)")},
 	Probes:  sourcesProbes,
 	Lines:   true,
+	Limits: []string{
+		keyFixesLimit,
+		"Carbonio's documentation gives no fingerprint for RHEL, so the fix has only the key's URL. You must confirm " +
+			"the fingerprint that dnf shows.",
+		"The playbook installs a key with a script, because no Ansible module can verify one. Ansible's --check " +
+			"reports the change, but --diff does not show it.",
+		mirrorFixesLimit,
+	},
 }
 
 var pgdgCheck = &checks.Check{
@@ -138,6 +166,7 @@ var pgdgCheck = &checks.Check{
 	},
 	Components: []platform.Component{platform.ComponentDatabase, platform.ComponentDBConnector, platform.ComponentChats},
 	Probes:     sourcesProbes,
+	Limits:     []string{keyFixesLimit, mirrorFixesLimit},
 }
 
 var mixedChannelsCheck = &checks.Check{

@@ -8,6 +8,7 @@ package resilience
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/limits"
 	"carbonio-check/platform"
 )
 
@@ -37,6 +38,11 @@ var failureToleranceCheck = &checks.Check{
 	},
 	Phases:    []checks.Phase{checks.Health},
 	Scenarios: severalServers,
+	Limits: []string{
+		limits.Sentence("The result is unknown if a cluster has more than %s members.", maxClusterMembers),
+		limits.OwnConnections,
+		limits.Spares,
+	},
 }
 
 // restartOrderCheck is a check and not a separate command because the restart order follows from the clusters that the
@@ -52,4 +58,8 @@ var restartOrderCheck = &checks.Check{
 	Phases:    []checks.Phase{checks.Health},
 	Scenarios: severalServers,
 	Plan:      true,
+	Limits: []string{
+		limits.Sentence("The check is skipped if a cluster has more than %s members.", maxClusterMembers),
+		limits.OwnConnections,
+	},
 }

@@ -187,6 +187,10 @@ var endpointCheck = &checks.Check{
 	Components: mailstoreComponentList,
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},
 	Wants:      BucketsSetting,
+	Limits: []string{
+		"While the node's roles are unknown, the checks of a configured bucket run only if you name them, as in " +
+			"\"carbonio-check s3\".",
+	},
 }
 
 var clockSkewCheck = &checks.Check{

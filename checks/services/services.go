@@ -11,6 +11,8 @@ package services
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/amount"
+	"carbonio-check/internal/limits"
 	"carbonio-check/platform"
 )
 
@@ -159,6 +161,14 @@ var unitsCheck = &checks.Check{
 	},
 	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe, failuresProbe, storedErrorsProbe},
+	Limits: []string{
+		limits.Sentence("A service that kept restarting counts as running again once it has been up for twice the "+
+			"longest of its last %s runs, plus %s. Without the journal, it keeps failing for %s.",
+			restartLoopThreshold, recoveryMargin, maxRestartLoopUptime),
+		limits.Sentence("Error lines are read for at most %s units. Without them, as with --pseudonymise or without "+
+			"root, each failed unit is a problem of its own.", maxFailedJournals),
+		limits.Sentence("With more than %s Carbonio units, the result is unknown.", maxUnits),
+	},
 }
 
 var serviceManagerCheck = &checks.Check{
@@ -211,6 +221,10 @@ var healthCheck = &checks.Check{
 	},
 	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{healthProbe, storedErrorsProbe},
+	Limits: []string{
+		"Health checks that use HTTPS are not requested; mesh.services reports Consul's verdict on them. For a " +
+			"redirect to another server, this check takes Consul's verdict.",
+	},
 }
 
 var meshRegistrationCheck = &checks.Check{
@@ -245,6 +259,11 @@ var portsCheck = &checks.Check{
 	},
 	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{portProbe, meshPortProbe, disabledPortsProbe, listenersProbe},
+	Limits: []string{
+		"If a firewall rejects the node's connections to itself with a TCP reset, the port is reported as closed.",
+		limits.Sentence("For a program that hangs up, only the fatal log lines of the last %s are shown.",
+			fatalLinesPeriod),
+	},
 }
 
 var brokerCheck = &checks.Check{
@@ -305,6 +324,9 @@ var configConsistencyCheck = &checks.Check{
 	Phases:     healthPhaseList,
 	Components: []platform.Component{platform.ComponentMTA, platform.ComponentProxy, platform.ComponentVideo},
 	Probes:     []checks.AnyProbe{configurationProbe},
+	Limits: []string{
+		limits.Sentence("With more than %s nginx configuration files, the result is unknown.", maxNginxFiles),
+	},
 }
 
 var exposedPortsCheck = &checks.Check{
@@ -319,6 +341,16 @@ var exposedPortsCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{publicPortsProbe},
+	Limits: []string{
+		"A process counts as Carbonio's by its unit, its user or an executable below /opt/zextras. HAProxy and " +
+			"rsyslog count only on Carbonio's port numbers.",
+		"The check ignores UDP sockets in the kernel's ephemeral range, all UDP sockets of Janus and coturn, and the " +
+			"TURN ports.",
+		"Only the rules of ufw and firewalld are seen, not those that were added with nft or iptables, or a firewall " +
+			"in front of the node.",
+		limits.FirewallRules,
+		"The check still warns if the firewall is unreadable, or if a rule that is not evaluated might open a port.",
+	},
 }
 
 var fileDescriptorsCheck = &checks.Check{
@@ -340,12 +372,17 @@ var logsCheck = &checks.Check{
 	ID:    "services.logs",
 	Title: "The recent logs contain no known errors",
 	Why: "Some problems that stop a service appear only in its log. The check looks for known error messages, and for " +
-		"services that have run out of Java heap, disk space or file descriptors. It reads the last hour of each log, " +
-		"up to 2 MiB of a file or 5,000 lines of a journal. Other errors are not reported.",
+		"services that have run out of Java heap, disk space or file descriptors. It reads the last hour of each log. " +
+		"Other errors are not reported.",
 	Manual: "journalctl -u service-discover --since -1h\ntail -n 500 /opt/zextras/log/mailbox.log",
 	Remedy: checks.Fixf("Read the log entries around the error.").
 		InspectHere("journalctl -u service-discover --since -1h"),
 	Sources: []platform.Source{platform.SourceManualTroubleshooting, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{logProbe},
+	Limits: []string{
+		limits.Sentence("The check reads at most the last %s of a file, or the newest %s entries of a journal. If that "+
+			"shortens the period, a pass names the period that was read.",
+			amount.BinarySize(maxLogTailBytes), maxJournalEntries),
+	},
 }

@@ -17,6 +17,7 @@ package storage
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/sizing"
 	"carbonio-check/platform"
 )
@@ -147,6 +148,15 @@ var optMountCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{mountLayoutProbe},
 }
 
+// Several checks share these limits.
+var (
+	filesystemsLimit = limits.Sentence("At most %s file systems of a node are examined. The rest get no finding.",
+		maxFilesystems)
+	dataDirectoriesLimit = "Data directories are found at Carbonio's default paths, through symbolic links, and " +
+		"in the configuration of Kafka, ZooKeeper and, on Ubuntu, PostgreSQL. Additional mail volumes are checked " +
+		"only if they are mounted below /opt."
+)
+
 var dataDisksCheck = &checks.Check{
 	ID:    "storage.disks",
 	Title: "The disks under /opt and /var are mounted, now and after a reboot",
@@ -161,6 +171,7 @@ var dataDisksCheck = &checks.Check{
 	},
 	Probes: []checks.AnyProbe{mountLayoutProbe},
 	Since:  "0.2",
+	Limits: []string{filesystemsLimit},
 }
 
 var optMountOptionsCheck = &checks.Check{
@@ -207,6 +218,13 @@ var diskErrorsCheck = &checks.Check{
 	Remedy:  checks.Fixf("Look for a failing disk in the kernel log.").InspectHere(kernelErrorsCommand),
 	Sources: []platform.Source{platform.SourceExt4Docs, platform.SourceManPages.WithDetail("md(4), e2fsck(8)")},
 	Probes:  []checks.AnyProbe{diskErrorsProbe, filesystemProbe},
+	Limits: []string{
+		"A failed disk is not detected while the kernel can list the mount point from its cache.",
+		"Read-only bind mounts are taken from the mount table of process 1. The check misses one that exists only in " +
+			"a service's mount namespace, and all of them if /proc hides process 1 from the current user.",
+		filesystemsLimit,
+		dataDirectoriesLimit,
+	},
 }
 
 var (
@@ -230,6 +248,7 @@ var freeSpaceCheck = &checks.Check{
 	},
 	Probes:  []checks.AnyProbe{filesystemProbe},
 	Metrics: []*checks.Metric{freeRatioMetric, freeBytesMetric},
+	Limits:  []string{filesystemsLimit, dataDirectoriesLimit},
 }
 
 var freeInodesCheck = &checks.Check{
@@ -240,6 +259,7 @@ var freeInodesCheck = &checks.Check{
 	Remedy:  checks.Fixf("Find the directories that contain the most files, or enlarge the file system.").InspectHere("df -i"),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("inodes_free")},
 	Probes:  []checks.AnyProbe{filesystemProbe},
+	Limits:  []string{filesystemsLimit, dataDirectoriesLimit},
 }
 
 var diskSizeCheck = &checks.Check{
@@ -261,4 +281,9 @@ var diskSizeCheck = &checks.Check{
 		platform.SourceUbuntuAutoinstallDocs.WithDetail("sizing-policy"),
 	},
 	Probes: []checks.AnyProbe{mountLayoutProbe, filesystemProbe},
+	Limits: []string{
+		"A small system disk is only a warning, unless the node's roles are unknown and the disk is too small for " +
+			"every role.",
+		limits.CommunitySize,
+	},
 }

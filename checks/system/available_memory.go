@@ -9,6 +9,10 @@ import (
 	"carbonio-check/platform"
 )
 
+const containerLimit = "In a container, the check needs the container's control group (version 2) or the files of " +
+	"LXCFS. It is skipped without them, because the kernel's other counters describe the host. With systemd 252, " +
+	"the nightly unit does not see the files of LXCFS."
+
 var availableMemoryCheck = &checks.Check{
 	ID:    "system.memory-available",
 	Title: "The node has enough available memory",
@@ -19,6 +23,7 @@ var availableMemoryCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("memory_available")},
 	Probes:  []checks.AnyProbe{memoryUseProbe},
 	Metrics: []*checks.Metric{availableMemoryMetric, usedSwapMetric},
+	Limits:  []string{containerLimit},
 }
 
 var largestProcessesRemedy = checks.Fixf("Find the programs that use the most memory, or give the node more memory.").

@@ -28,6 +28,12 @@ var conflictingSoftwareCheck = &checks.Check{
 		platform.SourceHAPlaybook.WithDetail("install_haproxy"),
 	},
 	Probes: []checks.AnyProbe{conflictingPackagesProbe, conflictingProcessesProbe},
+	Limits: []string{
+		"Zimbra is recognized by its packages. Zimbra in a container, or started from a copied directory, shows " +
+			"only as programs and ports in use.",
+		"A Postfix that listens only on port 25 may be an unused default or a relay in use. The fix offers to remove " +
+			"it, and apt or dnf asks for confirmation.",
+	},
 }
 
 var (

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
@@ -23,6 +24,9 @@ var failedUnitsCheck = &checks.Check{
 	Remedy:  checks.Fixf("Find the cause in the unit's log, fix it, and restart the unit.").InspectHere("systemctl --failed"),
 	Sources: []platform.Source{platform.SourcePolicy},
 	Probes:  []checks.AnyProbe{failedUnitsProbe},
+	Limits: []string{
+		limits.Sentence("At most %s failed units are examined.", maxFailedUnits),
+	},
 }
 
 var failedUnitsProbe = checks.NewLocalProbe("failed-units", observeFailedUnits)

@@ -32,6 +32,12 @@ var hostnameCheck = &checks.Check{
 	Probes: []checks.AnyProbe{hostnameProbe},
 
 	FixFirst: true, // Fix the hostname first, because the remedies for /etc/hosts depend on it.
+	Limits: []string{
+		"A provider's default hostname is recognized if it contains an IPv4 address, is under .internal, or is in the " +
+			"domain of one of a few large providers. For any other, the DNS checks show the mail domain as a guess.",
+		"To keep a provider's name on purpose, use --domain or set public_name. To keep a bare domain, set " +
+			"public_name.",
+	},
 }
 
 var hostnameProbe = &checks.LocalProbe[hostnameData]{

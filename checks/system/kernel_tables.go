@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/pernode"
 	"carbonio-check/platform"
 )
@@ -26,6 +27,10 @@ var kernelTablesCheck = &checks.Check{
 	Remedy:  checks.Fixf("Find out what is filling the kernel table, or increase the table's size limit in /etc/sysctl.d."),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("kernel_table_used")},
 	Probes:  []checks.AnyProbe{kernelTablesProbe},
+	Limits: []string{
+		"Without root, the memory maps of other users' Java processes are not counted, and a pass says so.",
+		limits.Sentence("At most %s memory maps are counted, in all processes together.", maxCountedMaps),
+	},
 }
 
 var kernelTableSetting = newPercentSetting("policy.kernel_table_used", 90,

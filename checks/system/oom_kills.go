@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/english"
 	"carbonio-check/internal/journal"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -29,6 +30,10 @@ var oomKillsCheck = &checks.Check{
 		InspectHere("journalctl -b | grep -E 'Killed process|OOM killer' | tail\nps -eo rss,user,comm --sort=-rss | head"),
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("oom_kill_age")},
 	Probes:  []checks.AnyProbe{oomKillsProbe},
+	Limits: []string{
+		limits.Sentence("The check reads the newest %s matching entries of the journal.", maxJournalEntries),
+		containerLimit,
+	},
 }
 
 var oomKillAgeSetting = &checks.Setting[platform.Duration]{

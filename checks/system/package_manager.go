@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -31,6 +32,7 @@ var packageManagerCheck = &checks.Check{
 	},
 	Phases: preinstallPhases,
 	Probes: []checks.AnyProbe{packageManagerProbe},
+	Limits: []string{limits.HeldPackages, limits.DuplicatePackages},
 }
 
 var packageManagerProbe = checks.NewLocalProbe("manager", observePackageManager)

@@ -25,6 +25,11 @@ var pressureCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourcePolicy.WithDetail("memory_pressure, io_pressure")},
 	Probes:  []checks.AnyProbe{pressureProbe},
 	Metrics: []*checks.Metric{memoryPressureMetric, ioPressureMetric, diskWaitMetric},
+	Limits: []string{
+		"The check is skipped if the kernel provides no pressure stall information. On RHEL, enable it with the boot " +
+			"parameter psi=1.",
+		containerLimit,
+	},
 }
 
 var (

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/amount"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/sizing"
 	"carbonio-check/platform"
@@ -20,6 +21,10 @@ var cpuCheck = &checks.Check{
 	Remedy:  checks.Fixf("Add CPUs to the machine, or set policy.profiles to the sizes agreed with Zextras."),
 	Sources: sizingDocumentationSources,
 	Probes:  []checks.AnyProbe{cpuProbe},
+	Limits: []string{
+		"Too few CPUs are only a warning, unless the node's roles are unknown and it has too few for every role.",
+		limits.CommunitySize,
+	},
 }
 
 var memoryCheck = &checks.Check{
@@ -32,6 +37,7 @@ var memoryCheck = &checks.Check{
 	Remedy:  checks.Fixf("Add memory to the machine, or set policy.profiles to the sizes agreed with Zextras."),
 	Sources: sizingDocumentationSources,
 	Probes:  []checks.AnyProbe{memoryProbe},
+	Limits:  []string{limits.CommunitySize},
 }
 
 var sizingDocumentationSources = []platform.Source{

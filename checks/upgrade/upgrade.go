@@ -20,6 +20,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/limits"
 	"carbonio-check/platform"
 )
 
@@ -224,6 +225,7 @@ var packagesCheck = &checks.Check{
 	Sources: []platform.Source{platform.SourceManualUpgrade, platform.SourceManPages.WithDetail("dpkg(1), apt-mark(8), dnf.conf(5)")},
 	Phases:  upgradePhaseList,
 	Probes:  []checks.AnyProbe{packagesProbe},
+	Limits:  []string{limits.HeldPackages, limits.DuplicatePackages},
 }
 
 var repositoriesCheck = &checks.Check{

@@ -8,6 +8,7 @@ package zookeeper
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/limits"
 	"carbonio-check/internal/responsetime"
 	"carbonio-check/platform"
 )
@@ -60,6 +61,7 @@ var serverModeCheck = &checks.Check{
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
 	Probes:     serverProbeList,
+	Limits:     []string{limits.SlowMembers},
 }
 
 var transactionLagCheck = &checks.Check{
@@ -102,4 +104,5 @@ var failureToleranceCheck = &checks.Check{
 	Components: serverComponents,
 	Probes:     []checks.AnyProbe{serverProbe, standbyPort.Probe},
 	Clusters:   true,
+	Limits:     []string{limits.OwnConnections, limits.Spares},
 }

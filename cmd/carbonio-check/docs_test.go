@@ -118,6 +118,10 @@ func checkPageEntry(c *checks.Check) string {
 	if why := catalogue.DescribeRootNeeds(c); why != "" {
 		b.WriteString("\n\nAs root: " + why + ".")
 	}
+	if len(c.Limits) > 0 {
+		b.WriteString("\n\nLimits:\n\n- " + strings.Join(c.Limits, "\n- "))
+	}
+
 	b.WriteString("\n\nSources:\n\n")
 	for _, s := range c.Sources {
 		address := s.Address

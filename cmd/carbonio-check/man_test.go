@@ -104,9 +104,21 @@ func TestManChecks(t *testing.T) {
 			b.WriteString(roffProse("As root: " + why + "."))
 		}
 
-		b.WriteString(manSourceList(c))
+		b.WriteString(manLimitList(c) + manSourceList(c))
 	}
 	compareGeneratedSection(t, "../../packaging/carbonio-check-checks.7", "checks", b.String())
+}
+
+func manLimitList(c *checks.Check) string {
+	if len(c.Limits) == 0 {
+		return ""
+	}
+
+	roff := ".Pp\nLimits:\n.Bl -bullet -compact\n"
+	for _, limit := range c.Limits {
+		roff += ".It\n" + roffProse(limit)
+	}
+	return roff + ".El\n"
 }
 
 func manSourceList(c *checks.Check) string {

@@ -58,6 +58,7 @@ func writeExplanation(w io.Writer, check *checks.Check) {
 	writeLabelledText(w, "applies", WrapText(DescribeApplicability(check), explanationWidth))
 	writeLabelledText(w, "needs", WrapText(strings.Join(dependencies, ", "), explanationWidth))
 	writeLabelledText(w, "as root", WrapText(DescribeRootNeeds(check), explanationWidth))
+	writeLabelledText(w, "limits", formatList(check.Limits))
 	writeLabelledText(w, "source", strings.Join(sourceLines, "\n"))
 }
 
@@ -72,6 +73,16 @@ func formatRemedy(remedy checks.Remedy) string {
 		}
 	}
 	return strings.Join(lines, "\n")
+}
+
+// formatList returns the items as wrapped paragraphs, each after a dash.
+func formatList(items []string) string {
+	const bullet, indent = "- ", "  "
+
+	paragraphs := xslices.Map(items, func(item string) string {
+		return bullet + strings.ReplaceAll(WrapText(item, explanationWidth-len(indent)), "\n", "\n"+indent)
+	})
+	return strings.Join(paragraphs, "\n")
 }
 
 // addressForInstalledProgram returns where to read a source. The packages hold manual pages instead of the docs.
