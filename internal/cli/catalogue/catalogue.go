@@ -85,7 +85,7 @@ func formatList(items []string) string {
 	return strings.Join(paragraphs, "\n")
 }
 
-// addressForInstalledProgram returns where to read a source. The packages hold manual pages instead of the docs.
+// addressForInstalledProgram returns where to read a source. A man page is found under any installation prefix.
 func addressForInstalledProgram(source platform.Source) string {
 	if source.Address == platform.SourcePolicy.Address {
 		return "man carbonio-check.yaml"
