@@ -39,7 +39,18 @@ func (n Net) dial(ctx context.Context, network, address string) (net.Conn, error
 	case isIPAddress && strings.HasPrefix(network, "udp"):
 		return dialUDP(ctx, dialer, network, target)
 	}
-	return dialer.DialContext(ctx, network, address)
+
+	name, port, err := net.SplitHostPort(address)
+	if network != "tcp" || err != nil || name == "" {
+		return dialer.DialContext(ctx, network, address)
+	}
+
+	if n.Patience > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, n.Patience)
+		defer cancel()
+	}
+	return systemNameDialer.dial(ctx, name, port)
 }
 
 // Listen listens for TCP connections on an address of this machine.
