@@ -20,11 +20,13 @@ const (
 	maxProgressLabels = 3
 )
 
-// Progress draws a live line on a terminal, with the number of finished probes and the names of running ones.
-// The oldest running probes come first, because the run is waiting for those. It is safe for concurrent use.
+// Progress draws a live line on a terminal, with the seconds since its creation, the number of finished probes and the
+// names of running ones. The oldest running probes come first, because the run is waiting for those.
+// It is safe for concurrent use.
 type Progress struct {
 	output    io.Writer
 	width     int
+	created   time.Time
 	shownLine string // the text now on the terminal; used only by the drawing goroutine
 
 	mu            sync.Mutex
@@ -40,15 +42,19 @@ func NewProgress(w io.Writer, width int) *Progress {
 	if width <= 0 {
 		width = terminal.DefaultWidth
 	}
-	return &Progress{output: w, width: width}
+	return &Progress{output: w, width: width, created: time.Now()}
 }
 
 // Start adds total to the number of expected probes, and starts drawing if that has not begun yet.
-// A run that ends before the first refresh leaves the terminal untouched.
+// A run that ends before the first refresh leaves the terminal untouched. After [Progress.Stop], the probes are
+// counted anew.
 func (p *Progress) Start(total int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
+	if isRestart := p.stopRequested == nil && p.stopped != nil; isRestart {
+		p.total, p.ended = 0, 0
+	}
 	p.total += total
 	if p.stopRequested != nil {
 		return
@@ -114,9 +120,13 @@ func (p *Progress) currentLine() string {
 		return ""
 	}
 
+	line := fmt.Sprintf("  %d s", time.Since(p.created)/time.Second)
+	if p.total > 0 {
+		line += fmt.Sprintf("  %d of %d", p.ended, max(p.total, p.ended+len(p.running)))
+	}
+
 	oldest := p.running[:min(len(p.running), maxProgressLabels)]
-	total := max(p.total, p.ended+len(p.running))
-	line := fmt.Sprintf("  %d of %d  %s", p.ended, total, terminal.SanitizeLine(strings.Join(oldest, ", ")))
+	line += "  waiting for " + terminal.SanitizeLine(strings.Join(oldest, ", "))
 	if others := len(p.running) - len(oldest); others > 0 {
 		line += fmt.Sprintf(" and %d more", others)
 	}

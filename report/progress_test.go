@@ -46,7 +46,7 @@ func (s *fakeScreen) line() string {
 func TestProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		screen := &fakeScreen{}
-		progress := NewProgress(screen, 60)
+		progress := NewProgress(screen, 80)
 		progress.Start(9)
 		progress.Began("hosts.file")
 		progress.Ended("hosts.file")
@@ -59,19 +59,21 @@ func TestProgress(t *testing.T) {
 		}
 
 		time.Sleep(progressRefreshInterval)
-		require.Equal(t, "  1 of 9  ping mbox1, ping �[2J, ping mbox3 and 2 more", screen.line())
+		require.Equal(t, "  0 s  1 of 9  waiting for ping mbox1, ping �[2J, ping mbox3 and 2 more", screen.line())
 
 		progress.Ended("ping mbox1")
 		progress.Ended("ping mbox3")
 		time.Sleep(progressRefreshInterval)
-		require.Equal(t, "  3 of 9  ping �[2J, ping mbox4, ping mbox5", screen.line())
+		require.Equal(t, "  0 s  3 of 9  waiting for ping �[2J, ping mbox4, ping mbox5", screen.line())
 
 		_, before := screen.snapshot()
 		require.Equal(t, 2, before, "the line is drawn once for each change")
 
 		time.Sleep(time.Minute)
 		_, after := screen.snapshot()
-		require.Equal(t, before, after, "an unchanged line is not drawn again")
+		require.Equal(t, before+60, after, "while no probe ends, the line is drawn once a second")
+		require.Equal(t, "  60 s  3 of 9  waiting for ping �[2J, ping mbox4, ping mbox5", screen.line())
+		before = after
 
 		for i := range 1000 {
 			progress.Began(fmt.Sprint(i)) // Each call changes the count at the end of the line.
@@ -91,6 +93,25 @@ func TestProgress(t *testing.T) {
 		time.Sleep(time.Second)
 		_, late := screen.snapshot()
 		require.Equal(t, end, late, "nothing is drawn after Stop")
+	})
+}
+
+func TestProgressKeepsItsClockBetweenStages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		progress := NewProgress(&fakeScreen{}, 80)
+		defer progress.Stop()
+
+		progress.Start(0)
+		progress.Began("discovery")
+		time.Sleep(2 * time.Second)
+		require.Equal(t, "  2 s  waiting for discovery", progress.currentLine())
+		progress.Ended("discovery")
+		progress.Stop()
+
+		progress.Start(5)
+		progress.Began("ping")
+		time.Sleep(time.Second)
+		require.Equal(t, "  3 s  0 of 5  waiting for ping", progress.currentLine())
 	})
 }
 

@@ -22,7 +22,14 @@ type Observer struct {
 	scope   checks.Scope
 	host    checks.Host
 	started time.Time
+
+	// progress is nil without a terminal. All stages of the run share it, so that its seconds keep counting.
+	progress     runner.Progress
+	stopProgress func()
 }
+
+// scopeProgressLabel names what a run waits for before its first probe.
+const scopeProgressLabel = "the names and addresses of the nodes"
 
 // NewObserver validates the options, selects the modules and checks with the given names, and builds the scope.
 // The duration of the run is counted from this call.
@@ -35,22 +42,36 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 		return nil, err
 	}
 
+	progress, stopProgress := env.StartProgress()
+	defer stopProgress()
+	if progress != nil {
+		progress.Start(0)
+		progress.Began(scopeProgressLabel)
+		defer progress.Ended(scopeProgressLabel)
+	}
+
 	started := time.Now()
 	scope, host, err := BuildScope(ctx, env, opts, selection)
 	if err != nil {
 		return nil, err
 	}
 
-	selection = config.WithoutSkipped(env.Suite, scope, selection)
-	return &Observer{Selection: selection, env: env, opts: opts, scope: scope, host: host, started: started}, nil
+	return &Observer{
+		Selection:    config.WithoutSkipped(env.Suite, scope, selection),
+		env:          env,
+		opts:         opts,
+		scope:        scope,
+		host:         host,
+		started:      started,
+		progress:     progress,
+		stopProgress: stopProgress,
+	}, nil
 }
 
 // Observe runs the probes of the selected checks and returns their observations. It shows progress on a terminal.
 func (o *Observer) Observe(ctx context.Context, selection runner.Selection) runner.Node {
-	progress, stopProgress := o.env.StartProgress()
-	defer stopProgress()
-
-	return o.ObserveWithProgress(ctx, selection, progress)
+	defer o.stopProgress()
+	return o.ObserveWithProgress(ctx, selection, o.progress)
 }
 
 // ObserveWithProgress is like [Observer.Observe], but reports the start and end of each probe to progress.
