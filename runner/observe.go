@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/redact"
 	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/silence"
 	"carbonio-check/internal/timerdelay"
 )
 
@@ -71,7 +72,7 @@ func (o Options) withDefaults() Options {
 type Progress interface {
 	// Start announces how many probes the run has.
 	Start(probes int)
-	// Began announces that a probe has started. The label names the probe's module and target.
+	// Began announces that a probe has started. The label names the probe's module, kind and target.
 	Began(label string)
 	// Ended announces that the probe with this label has ended.
 	Ended(label string)
@@ -138,6 +139,9 @@ func Observe(
 	host = secrets.Watch(host, known.Add)
 	registerKnownSecrets(ctx, host, plan.logins, o.options.Timeout)
 	ctx = secrets.NewContext(ctx, known)
+
+	// A short timeout does not apply to the probes that have their own, so it must not cut them off this way either.
+	ctx = silence.WithPatience(ctx, max(o.options.Timeout, DefaultTimeout))
 
 	o.host = carbonio.WithAnswerCache(host)
 	attempts := o.runPlan(ctx, plan)
@@ -243,7 +247,7 @@ func (o *probeRunner) newAttempt(probe scheduledProbe) probeAttempt {
 // runProbe runs the probe within its timeout, and returns its data and error.
 func (o *probeRunner) runProbe(runCtx context.Context, probe scheduledProbe) probeAttempt {
 	attempt := o.newAttempt(probe)
-	label := probe.subject + " " + probe.Target.Name
+	label := probe.progressLabel(o.vantage)
 	o.options.Progress.Began(label)
 	defer o.options.Progress.Ended(label)
 
@@ -296,6 +300,15 @@ func logAttempt(ctx context.Context, attempt probeAttempt) {
 	slog.DebugContext(ctx, "probe ended",
 		"subject", attempt.Subject, "kind", attempt.Kind, "target", attempt.Target.Name,
 		"duration", attempt.Took, "error_code", string(errorCode))
+}
+
+// progressLabel names what the probe waits for, such as "dns resolver 10.0.0.2". It leaves out this node's own name.
+func (p scheduledProbe) progressLabel(vantage string) string {
+	label := p.subject + " " + p.Kind
+	if p.Target.Name == vantage {
+		return label
+	}
+	return label + " " + p.Target.Name
 }
 
 // timeout returns the probe's own time limit, or the run's default.

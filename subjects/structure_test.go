@@ -59,6 +59,7 @@ var allowedImports = map[string][]string{
 	"internal/responsetime": {"checks"},
 	"internal/safecmd":      {"checks/shell"},
 	"internal/secrets":      {"checks", "platform"},
+	"internal/silence":      {"checks", "platform"},
 	"internal/sizing":       {"checks", "platform"},
 	"internal/soleserver":   {"checks", "platform"},
 	"internal/userservice":  {"platform"},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/go-ldap/ldap/v3"
@@ -14,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/silence"
 	"carbonio-check/platform"
 )
 
@@ -120,10 +122,22 @@ func observePasswords(ctx context.Context, host checks.Host, target checks.Targe
 		masters = readConfiguredMasters(ctx, host)
 	}
 
+	// All masters are watched from the start, so that the silent ones do not cost one timeout each.
+	watched := slices.Repeat([]context.Context{ctx}, len(masters))
+	for i, master := range masters {
+		// This node's own server may be reached through its socket.
+		if master.Address.IsValid() && master.Name != target.Node {
+			address := netip.AddrPortFrom(master.Address, ldapPort).String()
+			masterCtx, stop := silence.Watch(ctx, silence.OfServer(host.Network, address, 0))
+			defer stop()
+			watched[i] = masterCtx
+		}
+	}
+
 	var firstErr error
 	for i, master := range masters {
 		// The masters that have not been tried yet share the remaining time equally.
-		masterCtx, cancel := checks.WithTimeFraction(ctx, 0.9/float64(len(masters)-i))
+		masterCtx, cancel := checks.WithTimeFraction(watched[i], 0.9/float64(len(masters)-i))
 		data, err := tryPasswords(masterCtx, host, target.Node, master, logins)
 		cancel()
 		if err == nil {

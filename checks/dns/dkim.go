@@ -25,6 +25,10 @@ import (
 // dkimKeyToolPath is Carbonio's program that creates and replaces DKIM keys.
 const dkimKeyToolPath = "/opt/zextras/libexec/zmdkimkeyutil"
 
+// dkimQueryTimeFraction is the part of the probe's time that the name servers get. It is about the ten seconds that
+// the C library waits for one server (resolv.conf(5)).
+const dkimQueryTimeFraction = 1.0 / 3
+
 // dkimParams names the mail domain whose DKIM key is probed.
 type dkimParams struct {
 	Domain string `json:"domain"`
@@ -79,16 +83,17 @@ func observeDKIM(ctx context.Context, host checks.Host, target checks.Target[dki
 		return data, err
 	}
 
+	ctx, cancel := checks.WithTimeFraction(ctx, dkimQueryTimeFraction)
+	defer cancel()
+
 	data.Answers = map[string]dnsAnswer{}
 	questions := []dnsQuestion{{"TXT", data.recordName()}}
-	for i, server := range conf.serversBehindStub() {
-		serverCtx, cancel := checks.WithTimeFraction(ctx, 1/float64(maxNameservers-i))
-		answers, err := queryServer(serverCtx, host.Network, withDNSPort(server), questions, noFollowUps)
-		cancel()
-		if err != nil {
-			return data, err
+	newFollowUps := func() followUpFunc { return noFollowUps }
+	for result := range queryEachServer(ctx, host.Network, conf.serversBehindStub(), questions, newFollowUps) {
+		if result.err != nil {
+			return data, result.err
 		}
-		data.Answers[server] = answers[0]
+		data.Answers[result.server] = result.answers[0]
 	}
 	return data, nil
 }

@@ -46,8 +46,8 @@ func outgoingMailTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[out
 	return []checks.Target[outgoingMailParams]{{Name: node, Node: node, Ask: params}}, nil
 }
 
-// observeOutgoingMail reads the HELO name from Postfix, and sends the first working name server the queries that a
-// receiving mail server would make.
+// observeOutgoingMail reads the HELO name from Postfix, and records how the first working name server answers the
+// queries that a receiving mail server would make.
 func observeOutgoingMail(
 	ctx context.Context, host checks.Host, target checks.Target[outgoingMailParams],
 ) (outgoingMailData, error) {
@@ -72,16 +72,13 @@ func observeOutgoingMail(
 	for _, address := range data.Addresses {
 		questions = append(questions, dnsQuestion{"PTR", address})
 	}
-	followUps := mailReceiverFollowUps(data.Addresses)
+	addresses := data.Addresses
+	newFollowUps := func() followUpFunc { return mailReceiverFollowUps(addresses) }
 
-	servers := conf.serversBehindStub()
-	for i, server := range servers {
-		serverCtx, cancel := checks.WithTimeFraction(ctx, 1/float64(len(servers)-i))
-		data.Server = server
-		data.Answers, err = queryServer(serverCtx, host.Network, withDNSPort(server), questions, followUps)
-		cancel()
-		if err != nil || slices.ContainsFunc(data.Answers, dnsAnswer.isConclusive) {
-			return data, err
+	for result := range queryEachServer(ctx, host.Network, conf.serversBehindStub(), questions, newFollowUps) {
+		data.Server, data.Answers = result.server, result.answers
+		if result.err != nil || slices.ContainsFunc(data.Answers, dnsAnswer.isConclusive) {
+			return data, result.err
 		}
 	}
 	return data, nil

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 )
@@ -27,6 +29,10 @@ const (
 	maxConnectionJitter = 20 * time.Millisecond
 	// maxFailedConnections is the number of failed connections that is enough to report a problem.
 	maxFailedConnections = 2
+	// maxConnectionStall is how long a connection through the load balancer may hold up the next one.
+	maxConnectionStall = 500 * time.Millisecond
+	// backendTimeFraction is the part of the remaining time that a step on one backend may take.
+	backendTimeFraction = 0.3
 )
 
 // backendsData records which backends the connections through a public name reached.
@@ -72,8 +78,12 @@ func observeBackends(ctx context.Context, host checks.Host, target serviceTarget
 
 	roots, _ := peer.TrustedRoots(host)
 	survey := backendDiscovery{service: serviceOnPort(target.Ask.Port), network: host.Network, name: name}
-	for _, backend := range target.Ask.Backends {
-		if err := survey.addBackend(ctx, backend, roots); err != nil {
+	firstAttempts, err := survey.connectToEach(ctx, target.Ask.Backends)
+	if err != nil {
+		return backendsData{}, err
+	}
+	for i, backend := range target.Ask.Backends {
+		if err := survey.addBackend(ctx, backend, firstAttempts[i], roots); err != nil {
 			return backendsData{}, err
 		}
 	}
@@ -92,18 +102,31 @@ type backendDiscovery struct {
 	tickets []sessionTicket
 }
 
-// addBackend connects to a backend directly, and records its certificate, its ticket and whether it resumes sessions.
-func (s *backendDiscovery) addBackend(ctx context.Context, backend backendNode, roots *x509.CertPool) error {
-	if backend.Address == "" {
-		return checks.ErrNoAddress
+// connectToEach connects to all backends directly and at once, so that the silent ones share one timeout.
+func (s *backendDiscovery) connectToEach(ctx context.Context, backends []backendNode) ([]tlsResumptionAttempt, error) {
+	if slices.ContainsFunc(backends, func(backend backendNode) bool { return backend.Address == "" }) {
+		return nil, checks.ErrNoAddress
 	}
-	ctx, cancel := checks.WithTimeFraction(ctx, 0.3)
+	ctx, cancel := checks.WithTimeFraction(ctx, backendTimeFraction)
 	defer cancel()
 
-	first, err := s.connect(ctx, backend.Address, sessionTicket{})
-	if err != nil {
-		return err
+	attempts := make([]tlsResumptionAttempt, len(backends))
+	var group errgroup.Group
+	for i, backend := range backends {
+		group.Go(func() (err error) {
+			attempts[i], err = s.connect(ctx, backend.Address, sessionTicket{})
+			return err
+		})
 	}
+	return attempts, group.Wait()
+}
+
+// addBackend records a backend's certificate and ticket from the first connection, and tests whether it resumes sessions.
+func (s *backendDiscovery) addBackend(
+	ctx context.Context, backend backendNode, first tlsResumptionAttempt, roots *x509.CertPool,
+) error {
+	ctx, cancel := checks.WithTimeFraction(ctx, backendTimeFraction)
+	defer cancel()
 
 	status := backendStatus{Name: backend.Name, Direct: first.Contact}
 	ticket := first.newTicket
@@ -131,38 +154,74 @@ func (s *backendDiscovery) addBackend(ctx context.Context, backend backendNode, 
 // backend that was not yet reached; a resumed session shows that this backend answered. If a backend is down, the
 // connections continue up to their limit, to see whether the load balancer still sends some to that backend.
 func (s *backendDiscovery) findReachedBackends(ctx context.Context, publicAddress string) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
 	data := &s.data
-	for data.Attempts < maxConnectionsPerBackend*len(s.tickets) && data.Failures < maxFailedConnections {
-		backend, found := data.nextBackendToFind()
-		if !found && !slices.ContainsFunc(data.Backends, backendStatus.isDown) {
-			break
+	outcomes := make(chan publicOutcome, maxFailedConnections)
+	for pending := 0; ; {
+		// A pending connection may still fail, so it counts against the limit of failures.
+		var stalled <-chan time.Time
+		if data.Failures+pending < maxFailedConnections && s.startNextConnection(ctx, publicAddress, outcomes) {
+			pending++
+			stalled = time.After(maxConnectionStall)
 		}
-		var ticket sessionTicket
-		if found {
-			ticket = s.tickets[backend]
-		}
-
-		// After several attempts, wait a random time. Otherwise another client that connects in step with this probe
-		// could make a round-robin load balancer send all our connections to the same backend.
-		if data.Attempts >= maxConnectionsPerBackend {
-			time.Sleep(rand.N(maxConnectionJitter))
-		}
-		attempt, err := s.connect(ctx, publicAddress, ticket)
-		if err != nil {
-			return err
+		if pending == 0 {
+			return ctx.Err()
 		}
 
-		data.Attempts++
-		switch {
-		case attempt.State != peer.Open:
-			data.Failures++
-			data.LastFailure = attempt.Contact
-		case attempt.resumed:
-			data.Backends[backend].Reached = true
-			s.tickets[backend] = attempt.newTicket
+		select {
+		case <-stalled:
+		case outcome := <-outcomes:
+			pending--
+			switch {
+			case outcome.err != nil:
+				data.Attempts -= pending + 1 // These connections have no result.
+				return outcome.err
+			case outcome.State != peer.Open:
+				data.Failures++
+				data.LastFailure = outcome.Contact
+			case outcome.resumed:
+				data.Backends[outcome.backend].Reached = true
+				s.tickets[outcome.backend] = outcome.newTicket
+			}
 		}
 	}
-	return ctx.Err()
+}
+
+// A publicOutcome is the result of one connection through the public name.
+type publicOutcome struct {
+	tlsResumptionAttempt
+	// backend is the index of the backend whose ticket was offered.
+	backend int
+	err     error
+}
+
+// startNextConnection reports whether another connection to the public address is needed, and starts it if so.
+func (s *backendDiscovery) startNextConnection(ctx context.Context, publicAddress string, outcomes chan<- publicOutcome) bool {
+	data := &s.data
+	backend, found := data.nextBackendToFind()
+	if data.Attempts >= maxConnectionsPerBackend*len(s.tickets) || !found && !slices.ContainsFunc(data.Backends, backendStatus.isDown) {
+		return false
+	}
+
+	var ticket sessionTicket
+	if found {
+		ticket = s.tickets[backend]
+	}
+
+	// After several attempts, wait a random time. Otherwise another client that connects in step with this probe
+	// could make a round-robin load balancer send all our connections to the same backend.
+	if data.Attempts >= maxConnectionsPerBackend {
+		time.Sleep(rand.N(maxConnectionJitter))
+	}
+
+	data.Attempts++
+	go func() {
+		attempt, err := s.connect(ctx, publicAddress, ticket)
+		outcomes <- publicOutcome{attempt, backend, err}
+	}()
+	return true
 }
 
 // nextBackendToFind returns the index of the backend whose TLS session ticket is offered next, or false if all were

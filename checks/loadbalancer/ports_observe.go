@@ -8,10 +8,12 @@ import (
 	"errors"
 	"io"
 	"net"
+	"sync"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/silence"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/internal/xtime"
 )
@@ -52,7 +54,11 @@ func (s publicService) observe(ctx context.Context, host checks.Host, target ser
 	if err != nil {
 		return serviceData{}, err
 	}
-	if _, err := host.Network.Lookup(ctx, name); err != nil {
+
+	lookupCtx, stop := silence.Watch(ctx, silence.OfResolvers(host.Network))
+	_, err = host.Network.Lookup(lookupCtx, name)
+	stop()
+	if err != nil {
 		if ctx.Err() != nil || checks.IsResourceExhausted(err) || errors.Is(err, context.DeadlineExceeded) {
 			return serviceData{}, cmp.Or(ctx.Err(), err)
 		}
@@ -64,20 +70,34 @@ func (s publicService) observe(ctx context.Context, host checks.Host, target ser
 		return data, err
 	}
 
-	data.Direct = map[string]peer.Contact{}
-	for _, backend := range target.Ask.Backends {
-		if backend.Address == "" {
-			continue
-		}
-		directCtx, cancel := checks.WithTimeFraction(ctx, 0.4)
-		direct, err := s.tryOnce(directCtx, host.Network, backend.Address, name)
-		cancel()
-		if err != nil {
-			return data, err
-		}
-		data.Direct[backend.Name] = direct.Contact
+	data.Direct, err = s.tryBackends(ctx, host.Network, target.Ask.Backends, name)
+	return data, err
+}
+
+// tryBackends tests the service on all backends at once, and returns their responses by name.
+func (s publicService) tryBackends(
+	ctx context.Context, network checks.Network, backends []backendNode, name string,
+) (map[string]peer.Contact, error) {
+	ctx, cancel := checks.WithTimeFraction(ctx, 0.4)
+	defer cancel()
+
+	backends = xslices.Filter(backends, func(backend backendNode) bool { return backend.Address != "" })
+	results := make([]serviceData, len(backends))
+	errs := make([]error, len(backends))
+
+	var tests sync.WaitGroup
+	for i, backend := range backends {
+		tests.Go(func() { results[i], errs[i] = s.tryOnce(ctx, network, backend.Address, name) })
 	}
-	return data, nil
+	tests.Wait()
+
+	contacts := map[string]peer.Contact{}
+	for i, backend := range backends {
+		if errs[i] == nil {
+			contacts[backend.Name] = results[i].Contact
+		}
+	}
+	return contacts, cmp.Or(errs...)
 }
 
 // tryWithRetries tests the service at the given address. It tries again if the host is reachable but the service does

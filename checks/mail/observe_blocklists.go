@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/silence"
 	"carbonio-check/internal/xslices"
 )
 
@@ -78,6 +79,16 @@ func observeBlocklists(ctx context.Context, host checks.Host, _ targetWithoutPar
 		err = errors.New("there are too many blocklists to query them all")
 	}
 
+	// The zones are tested too, because a site's own list may work on a resolver that ignores all outside names.
+	var zones []string
+	for _, list := range data.Lists {
+		host.RegisterSecret(list.subscriptionKey())
+		zone, _, _ := list.parseEntry()
+		zones = append(zones, zone+".")
+	}
+	ctx, stop := silence.Watch(ctx, silence.OfResolvers(host.Network, zones...))
+	defer stop()
+
 	var sendingAddresses []netip.Addr
 	if slices.ContainsFunc(data.Lists, blocklist.blocksAddresses) {
 		sendingAddresses = findSendingAddresses(ctx, host)
@@ -89,7 +100,6 @@ func observeBlocklists(ctx context.Context, host checks.Host, _ targetWithoutPar
 	var queries sync.WaitGroup
 	for i := range data.Lists {
 		list := &data.Lists[i]
-		host.RegisterSecret(list.subscriptionKey())
 		queries.Go(func() {
 			list.Answers, list.QueryErr = list.queryCleanSenders(ctx, host.Network)
 			if list.blocksAddresses() && len(list.Answers) == 0 {

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/dial"
+	"carbonio-check/internal/silence"
 	"carbonio-check/platform"
 )
 
@@ -214,6 +215,8 @@ func (q queueData) hasLookupFailures() bool {
 func failsToResolveMailProvider(ctx context.Context, network checks.Network) bool {
 	lookupCtx, cancel := context.WithTimeout(ctx, mailProviderLookupTimeout)
 	defer cancel()
+	lookupCtx, stop := silence.Watch(lookupCtx, silence.OfResolvers(network))
+	defer stop()
 
 	_, err := network.Lookup(lookupCtx, platform.PublicMailExchanger+".")
 	return err != nil && !isNameNotFound(err) && !checks.IsResourceExhausted(err) && ctx.Err() == nil

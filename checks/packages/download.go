@@ -70,6 +70,9 @@ const (
 	// DownloadCleanupTime is the time that the downloads may need after their deadline to remove their files.
 	DownloadCleanupTime = 2 * time.Second
 
+	// connectTimeout is how long a repository may take to accept a connection. It allows for three lost SYN packets.
+	// AptDownloadScript and download_dnf.py have the same limit.
+	connectTimeout = 8 * time.Second
 	// maxDownloads limits the repositories that are tested. A real machine has about ten.
 	maxDownloads = 64
 	// downloadTimeFraction is the part of the time after which a download counts as timed out.

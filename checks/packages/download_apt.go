@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
+	"net"
 	"net/url"
 	"path"
 	"slices"
@@ -22,6 +23,7 @@ import (
 	"carbonio-check/internal/httpproxy"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/releasesig"
+	"carbonio-check/internal/silence"
 	"carbonio-check/internal/xslices"
 )
 
@@ -209,7 +211,7 @@ func (d aptDownloader) downloadRelease(
 	for _, address := range urls {
 		name = path.Base(address)
 		download.Fault, download.Error = "", ""
-		d.download(ctx, subdir, address, &download)
+		d.downloadUnlessSilent(ctx, subdir, address, &download)
 
 		if !download.isAbsent() {
 			break
@@ -330,6 +332,28 @@ func (d aptDownloader) download(ctx context.Context, subdir, address string, res
 	default:
 		result.setError(cmp.Or(output, err.Error()))
 		result.Fault = FaultLocal
+	}
+}
+
+// downloadUnlessSilent is like download, but gives up if the resolvers, or else the server or its proxy, respond to
+// nothing. apt's own timeout does not cover the lookup, and starts anew for each address.
+func (d aptDownloader) downloadUnlessSilent(ctx context.Context, subdir, address string, result *Download) {
+	firstHop := cmp.Or(result.Proxy, result.Server)
+	name, _, err := net.SplitHostPort(firstHop)
+
+	// The proxy is known only for plain HTTP and HTTPS URLs, and its port only if the setting has one.
+	if err != nil || !strings.HasPrefix(address, "http") {
+		d.download(ctx, subdir, address, result)
+		return
+	}
+
+	ctx, stopWatchingResolvers := silence.Watch(ctx, silence.OfResolvers(d.host.Network, name))
+	defer stopWatchingResolvers()
+	ctx, stopWatchingServer := silence.Watch(ctx, silence.OfServer(d.host.Network, firstHop, connectTimeout))
+
+	d.download(ctx, subdir, address, result)
+	if wasSilent := stopWatchingServer(); wasSilent && result.Fault == FaultTimeout {
+		result.Fault = FaultUnreachable
 	}
 }
 

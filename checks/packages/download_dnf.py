@@ -7,12 +7,16 @@
 #
 # Each repository gets a process, because the library blocks all threads. Before each download the process prints the
 # result that holds if it runs out of time, so the last line of a repository counts. download_dnf.go reads the lines.
-import base64, bz2, gzip, json, logging, lzma, os, re, signal, subprocess, sys, tempfile
+import base64, bz2, errno, gzip, json, logging, lzma, os, re, signal, socket, subprocess, sys, tempfile, threading, time
+import urllib.parse
 import dnf
 
 MAX_MIRRORS = 3
 MAX_INDEX_BYTES = 32 << 20
 MAX_STATUS_LINES = 16
+HEAD_START = 0.5
+CONNECT_TIMEOUT = 8
+DEFAULT_PORTS = {"http": 80, "https": 443}
 
 
 class DownloadError(Exception):
@@ -160,6 +164,46 @@ def examine_in_child(repo):
     os._exit(0)
 
 
+def start_thread(function, *args):
+    threading.Thread(target=function, args=args, daemon=True).start()
+
+
+def connect(address, responded):
+    try:
+        socket.create_connection(address[:2]).close()
+    except OSError as error:
+        if error.errno in (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT):
+            return  # This machine lacks the address family.
+    responded.set()
+
+
+def contact(url, responded):
+    try:
+        url = urllib.parse.urlsplit(url)
+        for *_, address in socket.getaddrinfo(url.hostname, url.port or DEFAULT_PORTS[url.scheme], type=socket.SOCK_STREAM):
+            start_thread(connect, address, responded)
+    except (OSError, KeyError, ValueError):
+        responded.set()  # Only silence is a reason to stop a download.
+
+
+# Ends a child early if none of its servers accepts or refuses a connection. dnf's option "timeout" would also limit a
+# server that is only slow. With a proxy the servers prove nothing, and the proxy may not apply, so both are tried.
+def end_if_silent(child, repo):
+    time.sleep(HEAD_START)
+    if child not in children:
+        return
+
+    proxies = [repo.proxy] + [value for name, value in os.environ.items() if re.match(r"(?i)(https?|all)_proxy$", name)]
+    if any(proxy and not re.search(r":\d+/?$", proxy) for proxy in proxies):
+        return  # A proxy's default port is not that of its scheme.
+
+    responded = threading.Event()
+    for url in filter(None, list(repo.baseurl) + [repo.metalink, repo.mirrorlist] + proxies):
+        start_thread(contact, url, responded)
+    if not responded.wait(CONNECT_TIMEOUT) and child in children:
+        os.kill(child, signal.SIGALRM)
+
+
 time_limit, wanted_ids = int(sys.argv[1]), sys.argv[2:]
 logging.disable(logging.CRITICAL)
 try:
@@ -171,8 +215,10 @@ try:
 except dnf.exceptions.Error:
     sys.exit(0)
 
-children = []
+children = {}
 for repo in [repo for repo in base.repos.iter_enabled() if repo.id in wanted_ids or not wanted_ids][:64]:
-    children.append(os.fork() or examine_in_child(repo))
-for child in children:
-    os.waitpid(child, 0)
+    children[os.fork() or examine_in_child(repo)] = repo
+for child, repo in children.items():
+    start_thread(end_if_silent, child, repo)
+while children:
+    children.pop(os.wait()[0], None)
