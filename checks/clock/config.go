@@ -192,7 +192,9 @@ func candidateTimeServices(host checks.Host, running []string) []timeService {
 		})
 	}
 
-	if enabled := servicesWithUnit(isUnitEnabled); len(enabled) > 0 {
+	links := listWantedUnits(host)
+	isEnabled := func(host checks.Host, unit string) bool { return isUnitEnabled(host, links, unit) }
+	if enabled := servicesWithUnit(isEnabled); len(enabled) > 0 {
 		return enabled
 	}
 	if installed := servicesWithUnit(isUnitInstalled); len(installed) > 0 {
@@ -233,11 +235,20 @@ func leadsToFile(host checks.Host, name string) bool {
 
 // isUnitEnabled reports whether systemd starts the unit at boot. Such a unit has a link in a .wants directory and is not
 // masked; see systemd.unit(5). The link alone is not enough, because it stays behind when a package is removed.
-func isUnitEnabled(host checks.Host, unit string) bool {
-	return !isUnitMasked(host, unit) && slices.ContainsFunc(unitDirs, func(dir string) bool {
-		links, _ := host.Glob(dir + "/*.wants/" + unit)
-		return len(links) > 0 && (leadsToFile(host, links[0]) || isUnitInstalled(host, unit))
+func isUnitEnabled(host checks.Host, links []string, unit string) bool {
+	return !isUnitMasked(host, unit) && slices.ContainsFunc(links, func(link string) bool {
+		return path.Base(link) == unit && (leadsToFile(host, link) || isUnitInstalled(host, unit))
 	})
+}
+
+// listWantedUnits returns the paths of the links in all .wants directories.
+func listWantedUnits(host checks.Host) []string {
+	var links []string
+	for _, dir := range unitDirs {
+		inDir, _ := host.Glob(dir + "/*.wants/*")
+		links = append(links, inDir...)
+	}
+	return links
 }
 
 // readNTPDConfig reads the configuration of ntpd and NTPsec, as described in ntp.conf(5), and that of OpenNTPD.
