@@ -59,17 +59,15 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 			CausedBy(leaderCheck.Ref(clusterTarget))
 	}
 
-	// The probe may read a member's WAL position more than once. Compare the replica's last reading with the leader's
-	// first reading, so that writes between the probe's requests do not count as lag.
-	lag := max(0, leader.Status.WAL.Written-replica.latestStatus().WAL.Replayed)
+	lag := c.measureLag(replica, leader)
 	finding := c.judgeStreaming(replica, leader, lag)
 	if finding.Status == checks.Fail {
 		finding = finding.CausedBy(dataDiskRef(node))
 	}
 	if leader.Status.WAL.Written != 0 {
-		finding = finding.WithMeasurement(replayLagMetric, float64(lag))
+		finding = finding.WithMeasurement(replayLagMetric, float64(lag.unreplayed()))
 	}
-	return finding.Got("%s", describeWALPositions(replica, leader))
+	return finding.Got("%s", describeWALPositions(replica, leader, lag.written))
 }
 
 // warnOfReplicaInTransition returns the warning for a replica that is changing its state, for example starting or being
@@ -102,8 +100,8 @@ func markPossibleDemotion(warning checks.Finding, node string) checks.Finding {
 }
 
 // judgeStreaming checks that a running replica is on the leader's timeline and streams from it, and then judges its
-// lag, the number of WAL bytes that it has not replayed.
-func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) checks.Finding {
+// lag.
+func (c clusterState) judgeStreaming(replica, leader clusterMember, lag lagReading) checks.Finding {
 	node := replica.Node()
 	timeline := replica.latestStatus().Timeline
 	leaderTimeline := strconv.Itoa(leader.Status.Timeline)
@@ -138,19 +136,16 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag int64) c
 }
 
 // judgeLag checks that a streaming replica replays WAL and is not too far behind its leader.
-func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.Finding {
+func (c clusterState) judgeLag(replica, leader clusterMember, lag lagReading) checks.Finding {
 	node := replica.Node()
-	failoverLimit := c.numericPatroniSetting("maximum_lag_on_failover")
-	warningLimit := max(failoverLimit, int64(replicaLagSetting.Value(c.scope))<<20)
-	want := checks.Textf("at most %s behind", amount.BinarySize(failoverLimit))
-	isStuck := replica.LaterStatus != nil && replica.LaterStatus.WAL.Replayed == replica.Status.WAL.Replayed
-	isBehind := lag > warningLimit || c.exceedsFailoverLag(replica, leader)
+	distance := amount.BinarySize(lag.unreplayed())
+	want := checks.Textf("at most %s behind", amount.BinarySize(lag.limits.failover))
 	overdue := c.overdueReplayLag(replica, leader)
 
 	// Most of the lag is either WAL that has not arrived, or WAL that waits to be replayed.
 	wal := replica.latestStatus().WAL
 	lagRemedy := diagnoseReplayRemedy(node)
-	waitsForWAL := wal.Received > 0 && leader.Status.WAL.Written-wal.Received > wal.Received-wal.Replayed
+	waitsForWAL := wal.Received > 0 && lag.written-wal.Received > wal.Received-wal.Replayed
 	if waitsForWAL {
 		lagRemedy = diagnoseTransferRemedy(node, leader.Node())
 	}
@@ -164,14 +159,14 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 			WithRemedy(checks.Fixf("Find out why replay was paused, because the replica may hold the last copy of rows that "+
 				"were deleted on the leader. To resume replay, uncomment and run this command.").
 				RunOn(node, "# %s", psql("-c 'SELECT pg_wal_replay_resume()'")))
-	case lag > failoverLimit && isStuck:
-		return replicasCheck.Fail(replica, node, "PostgreSQL on %s is %s behind the leader and is not making progress", node, amount.BinarySize(lag)).
+	case lag.isStuck():
+		return replicasCheck.Fail(replica, node, "PostgreSQL on %s is %s behind the leader and is not making progress", node, distance).
 			Want("%s", want).
 			WithRemedy(lagRemedy)
-	case isBehind && waitsForWAL:
+	case lag.isBehind() && waitsForWAL:
 		return replicasCheck.Warn(replica, node,
 			"PostgreSQL on %s is %s behind the leader and is receiving WAL more slowly than %s writes it",
-			node, amount.BinarySize(lag), leader.Node()).
+			node, distance, leader.Node()).
 			Want("%s", want).
 			WithRemedy(lagRemedy).
 			WithAliases(connection.SlowNodeRef(node))
@@ -180,13 +175,13 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag int64) checks.
 			"%s is receiving WAL but has not replayed changes that the leader made %v ago", node, overdue).
 			Want("WAL replay within %v", time.Duration(replayWaitSetting.Value(c.scope))).
 			WithRemedy(diagnoseReplayRemedy(node))
-	case isBehind:
-		return replicasCheck.Warn(replica, node, "PostgreSQL on %s is %s behind the leader but is making progress", node, amount.BinarySize(lag)).
+	case lag.isBehind():
+		return replicasCheck.Warn(replica, node, "PostgreSQL on %s is %s behind the leader but is making progress", node, distance).
 			Want("%s", want).
 			WithRemedy(diagnoseReplayRemedy(node))
 	}
 	return replicasCheck.Pass(checks.Combine(replica, leader), node,
-		"PostgreSQL on %s is streaming from %s with a lag of %s", node, leader.Node(), amount.BinarySize(lag))
+		"PostgreSQL on %s is streaming from %s with a lag of %s", node, leader.Node(), distance)
 }
 
 // overdueReplayLag returns how long WAL has waited to be replayed on the replica if that is too long, and otherwise 0.
@@ -211,13 +206,13 @@ func (c clusterState) overdueReplayLag(replica, leader clusterMember) time.Durat
 }
 
 // describeWALPositions returns the timelines and WAL positions of a replica and its leader as lines of evidence.
-func describeWALPositions(replica, leader clusterMember) checks.TextLines {
+func describeWALPositions(replica, leader clusterMember, written int64) checks.TextLines {
 	status := replica.latestStatus()
 	lines := checks.TextLines{
 		checks.Textf("%s: timeline %s, received %d, replayed %d",
 			replica.Node(), strconv.Itoa(status.Timeline), status.WAL.Received, status.WAL.Replayed),
 		checks.Textf("%s: timeline %s, written %d",
-			leader.Node(), strconv.Itoa(leader.Status.Timeline), leader.Status.WAL.Written),
+			leader.Node(), strconv.Itoa(leader.Status.Timeline), written),
 	}
 
 	if leader.findListedMember(replica.Target).Lag == unknownLag {

@@ -143,19 +143,13 @@ func (c clusterState) mayPromoteAnyReplica(leader clusterMember) bool {
 }
 
 // exceedsFailoverLag reports whether the replica is too far behind for Patroni to promote it.
-//
-// Two measures of the lag must both exceed the limit. The first is the difference between the WAL positions that the
-// probe read. It can be too high, because a busy leader keeps writing between the probe's requests. The second is
-// Patroni's own figure, measured from the position that the leader last stored in Consul.
+// Without the leader's status, only Patroni's own figure is known.
 func (c clusterState) exceedsFailoverLag(replica, leader clusterMember) bool {
-	limit := c.numericPatroniSetting("maximum_lag_on_failover")
-	wal := replica.latestStatus().WAL
-	if leader.hasStatus() && leader.Status.WAL.Written-max(wal.Received, wal.Replayed) <= limit {
-		return false
+	lag := c.measureLag(replica, leader)
+	if !leader.hasStatus() {
+		return lag.isListedAsBehind()
 	}
-
-	listedLag := max(replica.findListedMember(replica.Target).Lag, leader.findListedMember(replica.Target).Lag)
-	return listedLag == unknownLag || int64(listedLag) > limit
+	return lag.preventsFailover()
 }
 
 // toToleranceClusters describes the PostgreSQL nodes as a [checks.Cluster], from which the number of nodes that may

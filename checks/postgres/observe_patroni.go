@@ -46,6 +46,14 @@ var recordedPatroniConfigKeys = []string{
 	"synchronous_mode", "synchronous_mode_strict", "failsafe_mode",
 }
 
+// patroniParams holds what the probe of a replica needs to compare it with the leader. None of it is stored.
+type patroniParams struct {
+	members        []checks.Target[patroniParams]
+	replayLagLimit int64
+}
+
+type patroniTarget = checks.Target[patroniParams]
+
 // patroniData is everything that Patroni on one node reports.
 type patroniData struct {
 	// Contact is the connection failure of the status request, if there was one.
@@ -59,9 +67,12 @@ type patroniData struct {
 
 	Status *memberStatus `json:"status,omitempty"`
 	// LaterStatus is the member's status from the last repeated request.
-	// The probe repeats the request only if the cluster was changing.
+	// The probe repeats the request only if the cluster was changing or the member was behind.
 	LaterStatus *memberStatus   `json:"later,omitempty"`
 	Cluster     *clusterListing `json:"cluster,omitempty"`
+	// LeaderPosition is the position with which a streaming replica's last status is compared. It is nil for other
+	// members, if the leader did not respond, and in observations of 0.4.0 and earlier.
+	LeaderPosition *leaderPosition `json:",omitempty"`
 	// History is the end of the response to GET /history. See parseFailovers for its format.
 	History [][]any `json:"history,omitempty"`
 	// Config holds the cluster-wide settings that the checks need, from GET /config. It is nil if the request failed.
@@ -82,10 +93,16 @@ func (d patroniData) latestStatus() memberStatus {
 	return *cmp.Or(d.LaterStatus, d.Status, &memberStatus{})
 }
 
+// numericSetting returns a number from Patroni's configuration. It reports false if the member returned no valid one.
+func (d patroniData) numericSetting(key string) (int64, bool) {
+	value, ok := parseJSONNumber(d.Config[key])
+	return int64(value), ok && value >= 0 && value < 1<<53
+}
+
 // findListedMember looks up the given node in the member list that this Patroni returned. It returns the zero value if
 // the node is not listed. It first searches by node name, because Carbonio's Ansible playbook names each member after
 // its node. It then searches by address.
-func (d patroniData) findListedMember(target parameterlessTarget) listedMember {
+func (d patroniData) findListedMember(target patroniTarget) listedMember {
 	if d.Cluster == nil {
 		return listedMember{}
 	}
@@ -103,7 +120,7 @@ func (d patroniData) findListedMember(target parameterlessTarget) listedMember {
 
 // isElecting reports whether the member's own status and the member list in Consul still disagree about the leader.
 // That is normal for a few seconds when the leader changes.
-func (d patroniData) isElecting(self parameterlessTarget) bool {
+func (d patroniData) isElecting(self patroniTarget) bool {
 	status := d.latestStatus()
 	if d.Cluster == nil || status.FailsafeActive {
 		return false
@@ -119,7 +136,7 @@ func (d patroniData) isElecting(self parameterlessTarget) bool {
 // seemsToLag reports whether replication looks unhealthy in the member's first status. A replica looks unhealthy if it
 // lags too much. A leader looks unhealthy if a running replica is not connected to it, although that is normal just
 // after the replica joins.
-func (d patroniData) seemsToLag(self parameterlessTarget) bool {
+func (d patroniData) seemsToLag(self patroniTarget) bool {
 	status := d.Status
 	if status.State != stateRunning {
 		return false
@@ -137,7 +154,7 @@ func (d patroniData) seemsToLag(self parameterlessTarget) bool {
 }
 
 // observePatroni queries Patroni's REST API on one node, first without TLS and, if Patroni hangs up, with it.
-func observePatroni(ctx context.Context, host checks.Host, target parameterlessTarget) (patroniData, error) {
+func observePatroni(ctx context.Context, host checks.Host, target patroniTarget) (patroniData, error) {
 	if target.Address == "" {
 		return patroniData{}, checks.ErrNoAddress
 	}
@@ -181,7 +198,7 @@ func isOutOfConnections(ctx context.Context, network checks.Network, patroniAddr
 
 // queryPatroni sends all requests at once, so that one that hangs on Consul cannot hide the member's own status.
 // It reaches Patroni through apiNetwork, and PostgreSQL through network.
-func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, target parameterlessTarget) (patroniData, error) {
+func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, target patroniTarget) (patroniData, error) {
 	// The status request has a client of its own, so that classifyFailure sees only that request's connection.
 	statusClient := newHTTPClient(apiNetwork, target.Address)
 	defer statusClient.Close()
@@ -226,7 +243,9 @@ func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, targe
 
 	data.ClusterError = probeerr.Optional(clusterErr)
 	data.HistoryError = probeerr.Optional(historyErr)
+	data.LeaderPosition = data.fetchLeaderPosition(ctx, apiNetwork, target)
 	data.requeryWhileChanging(ctx, statusClient, dcsClient, target)
+	data.requeryWhileBehind(ctx, apiNetwork, statusClient, target)
 	data.ResponseTimes = meter.Finish()
 
 	if errors.Is(ctx.Err(), context.Canceled) {
@@ -238,7 +257,7 @@ func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, targe
 // requeryWhileChanging fetches the status and the cluster again: repeatedly during an election, and once if
 // replication seems to lag. If time runs out or a request fails, the earlier data stays.
 func (d *patroniData) requeryWhileChanging(
-	ctx context.Context, statusClient, dcsClient httpClient, self parameterlessTarget,
+	ctx context.Context, statusClient, dcsClient httpClient, self patroniTarget,
 ) {
 	for attempt := range maxElectionRequeries {
 		isChanging := d.isElecting(self) || attempt == 0 && d.seemsToLag(self)

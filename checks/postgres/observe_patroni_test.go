@@ -55,7 +55,7 @@ func observePatroniAt(t *testing.T, ctx context.Context, address string) (patron
 	t.Helper()
 
 	data, err := observePatroni(ctx, checks.Host{Network: checkstest.FakeNetwork{DialFunc: dialExceptPostgres}},
-		parameterlessTarget{Name: "svc1.example.com", Node: "svc1.example.com", Address: address})
+		patroniTarget{Name: "svc1.example.com", Node: "svc1.example.com", Address: address})
 	raw, failed := json.Marshal(data)
 	require.NoError(t, failed)
 
@@ -417,7 +417,7 @@ func TestDialErrorsAreClassified(t *testing.T) {
 		}
 
 		ctx = withManualDeadline(t.Context())
-		a, err := observePatroni(ctx, host, parameterlessTarget{Address: "10.0.0.1:8008"})
+		a, err := observePatroni(ctx, host, patroniTarget{Address: "10.0.0.1:8008"})
 		require.Equal(t, test.want, a.Contact)
 		require.Equal(t, test.want == peer.Contact{}, err != nil, "%v", err)
 

@@ -172,10 +172,11 @@ var lockWaitSetting = &checks.Setting[platform.Duration]{
 	Within:  checks.Between(platform.Duration(time.Second), platform.Duration(24*time.Hour)),
 }
 
-var patroniProbe = &checks.Probe[checks.NoParams, patroniData]{
+var patroniProbe = &checks.Probe[patroniParams, patroniData]{
 	Kind:    "member",
 	Targets: patroniTargets,
 	Observe: observePatroni,
+	Certain: patroniData.isFullyComparedReplica,
 }
 
 var loginProbe = &checks.Probe[loginParams, sqlSessionData]{

@@ -186,7 +186,7 @@ func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor hapr
 
 	commands := []shell.Command{safecmd.Backup(cluster.HAProxyConfigPath)}
 	for _, node := range missingNodes {
-		target := parameterlessTarget{Node: node, Address: c.scope.Node(node).AddressWithPort(patroniPort)}
+		target := patroniTarget{Node: node, Address: c.scope.Node(node).AddressWithPort(patroniPort)}
 		commands = append(commands, safecmd.Unless(
 			shell.Commandf(`grep -q '^\s*server\s\+%s\s' %s`, node, cluster.HAProxyConfigPath),
 			shell.Commandf(`sed -i --follow-symlinks '/^\s*server\s\+%s\s/a\    server %s %s:5432 maxconn 500 check port 8008' %s`,

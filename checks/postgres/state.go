@@ -12,7 +12,7 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-type patroniResult = checks.ProbeResult[checks.NoParams, patroniData]
+type patroniResult = checks.ProbeResult[patroniParams, patroniData]
 
 // A clusterMember is one database node, with the data that its Patroni and its PostgreSQL reported.
 type clusterMember struct {
@@ -405,8 +405,8 @@ func (c clusterState) lockTTL() time.Duration {
 // it returns the playbook's value, which is also Patroni's default.
 func (c clusterState) numericPatroniSetting(key string) int64 {
 	for _, member := range c.Members {
-		if value, ok := parseJSONNumber(member.Config[key]); ok && value >= 0 && value < 1<<53 {
-			return int64(value)
+		if value, ok := member.numericSetting(key); ok {
+			return value
 		}
 	}
 	return expectedPatroniSettings[key]

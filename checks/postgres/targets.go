@@ -57,14 +57,22 @@ func instancesTargets(scope checks.Scope, host checks.Host) ([]parameterlessTarg
 
 // patroniTargets lists what the Patroni probe examines: the address of Patroni's API on every database node. The list
 // is empty if the platform has no Patroni cluster.
-func patroniTargets(scope checks.Scope, _ checks.Host) ([]parameterlessTarget, error) {
+func patroniTargets(scope checks.Scope, _ checks.Host) ([]patroniTarget, error) {
 	if !isPatroniCluster(scope) {
 		return nil, nil
 	}
 
-	return xslices.Map(scope.Topology.NodesWith(platform.ComponentDatabase), func(node platform.Node) parameterlessTarget {
-		return parameterlessTarget{Name: node.Name, Node: node.Name, Address: node.AddressWithPort(patroniPort)}
-	}), nil
+	targets := xslices.Map(scope.Topology.NodesWith(platform.ComponentDatabase), func(node platform.Node) patroniTarget {
+		return patroniTarget{Name: node.Name, Node: node.Name, Address: node.AddressWithPort(patroniPort)}
+	})
+	params := patroniParams{
+		members:        xslices.Filter(targets, func(target patroniTarget) bool { return target.Address != "" }),
+		replayLagLimit: replayLagLimit(scope),
+	}
+	for i := range targets {
+		targets[i].Ask = params
+	}
+	return targets, nil
 }
 
 // loginTargets lists what the login probe examines: the PostgreSQL server on every database node if a login is

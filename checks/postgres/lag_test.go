@@ -1,0 +1,105 @@
+package postgres
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/pipe"
+)
+
+// The leader writes 20 MiB a second.
+func TestOnlyLastingLagIsReported(t *testing.T) {
+	tests := map[string]struct {
+		lagMiB    []int // lagMiB holds the replica's lag in each second for which the probe must run.
+		listedMiB int
+		want      checks.Status
+	}{
+		"no lag":                     {lagMiB: []int{0}, want: checks.Pass},
+		"tolerated lag":              {lagMiB: []int{10}, want: checks.Pass},
+		"an outdated listing":        {lagMiB: []int{0, 0}, listedMiB: 30, want: checks.Pass},
+		"a burst that is not listed": {lagMiB: []int{17, 5}, want: checks.Pass},
+		"a slow second":              {lagMiB: []int{10, 25, 5}, listedMiB: 10, want: checks.Pass},
+		"a short stall":              {lagMiB: []int{10, 30, 50, 5}, listedMiB: 10, want: checks.Pass},
+		"always two seconds behind":  {lagMiB: []int{40, 40, 40, 40}, listedMiB: 40, want: checks.Warn},
+		"stuck":                      {lagMiB: []int{10, 30, 50, 70}, listedMiB: 10, want: checks.Fail},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				start := time.Now()
+				lastSecond := len(test.lagMiB) - 1
+
+				rendered := judgePatroniWith(t, func(address, path string) string {
+					second := min(int(time.Since(start).Seconds()), lastSecond)
+					written := (100 + 20*second) << 20
+					switch {
+					case path == "/cluster":
+						return fmt.Sprintf(`{"members": [{"name": "svc1.example.com", "role": "leader", "state": "running"},
+							{"name": "svc2.example.com", "role": "replica", "state": "streaming", "lag": %d}]}`, test.listedMiB<<20)
+					case path == "/history":
+						return "[]"
+					case path == "/config":
+						return `{"ttl": 30}`
+					case address == "10.0.0.1:8008":
+						return fmt.Sprintf(`{"state": "running", "role": "primary", "xlog": {"location": %d},
+							"replication": [{"application_name": "svc2.example.com", "state": "streaming"}]}`, written)
+					}
+					return fmt.Sprintf(`{"state": "running", "role": "replica",
+						"xlog": {"received_location": %d, "replayed_location": %[1]d}}`, written-test.lagMiB[second]<<20)
+				})
+
+				assert.Contains(t, rendered, string(test.want)+" postgres.replicas [svc2.example.com]")
+				assert.Equal(t, time.Duration(lastSecond)*time.Second, time.Since(start))
+			})
+		})
+	}
+}
+
+// judgePatroniWith runs the Patroni probe against two members that reply with respond, and returns the findings.
+func judgePatroniWith(t *testing.T, respond func(address, path string) string) string {
+	const node = "mbox1.example.com"
+	scope := twoDatabaseScope(node, true)
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		return pipe.Dialer(func(conn net.Conn) {
+			if request, err := http.ReadRequest(bufio.NewReader(conn)); err == nil {
+				fmt.Fprint(conn, "HTTP/1.0 200 OK\r\n\r\n", respond(address, request.URL.Path))
+			}
+		})(ctx, network, address)
+	}
+	host := checks.Host{Network: checkstest.FakeNetwork{DialFunc: dial}}
+
+	targets, err := patroniTargets(scope, host)
+	require.NoError(t, err)
+
+	var observations []checks.Observation
+	for _, target := range targets {
+		data, err := queryPatroni(timeoutContext(t, 5*time.Second), host.Network, host.Network, target)
+		require.NoError(t, err)
+		assert.Equal(t, data.LaterStatus != nil, patroniProbe.Certain(data), "a pause is no sign of an overload")
+
+		encoded, err := json.Marshal(data)
+		require.NoError(t, err)
+		observations = append(observations, checks.Observation{
+			Subject: Module.Name,
+			Kind:    patroniProbe.Kind,
+			Vantage: node,
+			Target:  checks.Target[json.RawMessage]{Name: target.Name, Node: target.Node},
+			Data:    encoded,
+		})
+	}
+	findings, _ := judgePostgres(scope, checks.NewObservations(observations))
+	return checkstest.RenderFindings(findings)
+}
