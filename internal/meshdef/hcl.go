@@ -51,6 +51,32 @@ func parseHCL(content string) block {
 	return (&parser{rest: content}).parseBlock(0)
 }
 
+// FindUnmatchedBracket returns the offset of a bracket without a partner in an HCL file, or -1. That is the syntax error
+// which a truncated file has, and the only one that can be found without knowing all of HCL.
+func FindUnmatchedBracket(content string) int {
+	var opened []int
+
+	p := parser{rest: content}
+	for token := p.nextToken(); token != ""; token = p.nextToken() {
+		offset := len(content) - len(p.rest) - 1
+		switch token {
+		case "{", "[":
+			opened = append(opened, offset)
+		case "}", "]":
+			last := len(opened) - 1
+			if last < 0 || (content[opened[last]] == '{') != (token == "}") {
+				return offset
+			}
+			opened = opened[:last]
+		}
+	}
+
+	if len(opened) > 0 {
+		return opened[len(opened)-1]
+	}
+	return -1
+}
+
 // parseBlock reads up to the end of the current block.
 func (p *parser) parseBlock(depth int) block {
 	result := block{}
