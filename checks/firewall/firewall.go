@@ -41,6 +41,8 @@ type State struct {
 	Zones []Zone `json:"zones,omitempty"`
 	// Interfaces are the node's network interfaces, which rules and zones refer to by name.
 	Interfaces []checks.Interface `json:"interfaces,omitempty"`
+	// ExceededRuleLimit is the limit on the number of rules if Zones is empty because there are more, and otherwise 0.
+	ExceededRuleLimit int `json:",omitempty"`
 }
 
 // A Zone is a list of rules, together with the traffic that it handles.
@@ -165,7 +167,7 @@ func Read(ctx context.Context, host checks.Host) (State, error) {
 		ruleCount += len(zone.Rules)
 	}
 	if ruleCount > limits.MaxFirewallRules {
-		return State{Program: state.Program}, nil
+		return State{Program: state.Program, ExceededRuleLimit: limits.MaxFirewallRules}, nil
 	}
 
 	if state.Interfaces, err = host.Machine.Interfaces(); err != nil {

@@ -83,14 +83,13 @@ func TestUFWRules(t *testing.T) {
 }
 
 func TestUnknownRulesOfUFW(t *testing.T) {
-	for name, host := range map[string]checks.Host{
-		"the unit is stopped": ufwHost("", "inactive"),
-		"too many rules":      ufwHost(strings.Repeat("-A ufw-user-input -j DROP\n", limits.MaxFirewallRules+1), "active"),
-	} {
-		state, err := Read(t.Context(), host)
-		require.NoError(t, err, name)
-		assert.Equal(t, State{Program: UFW}, state, name)
-	}
+	state, err := Read(t.Context(), ufwHost("", "inactive"))
+	require.NoError(t, err)
+	assert.Equal(t, State{Program: UFW}, state)
+
+	state, err = Read(t.Context(), ufwHost(strings.Repeat("-A ufw-user-input -j DROP\n", limits.MaxFirewallRules+1), "active"))
+	require.NoError(t, err)
+	assert.Equal(t, State{Program: UFW, ExceededRuleLimit: limits.MaxFirewallRules}, state)
 }
 
 func TestFirewalldNeedsRoot(t *testing.T) {

@@ -145,6 +145,9 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 	switch {
 	case program == firewall.None:
 		return firewallCheck.Skip(result, target, "neither ufw nor firewalld is active")
+	case data.Firewall.ExceededRuleLimit > 0:
+		return firewallCheck.Skip(result, target, "%s has more than %d rules, which is too many to check",
+			program, data.Firewall.ExceededRuleLimit)
 	case !data.Firewall.HasRules():
 		return firewallCheck.Skip(result, target, "%s is enabled, but its active rules are unknown", program)
 	}
