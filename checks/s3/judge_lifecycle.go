@@ -23,7 +23,7 @@ var archiveStorageClasses = []string{"GLACIER", "DEEP_ARCHIVE"}
 // judgeLifecycle judges whether the bucket's lifecycle rules delete or archive mail.
 // A rule is harmless if it only removes old versions and incomplete uploads, or affects only carbonio-check's objects.
 func (b bucketResult) judgeLifecycle() checks.Finding {
-	var harmful, risky, harmless []string
+	var harmful, deleting, risky, harmless []string
 	for _, rule := range b.Rules {
 		effect, harm := assessLifecycleRule(rule)
 		line := formatRuleName(rule) + " " + effect
@@ -33,19 +33,28 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 			harmless = append(harmless, line)
 		case harm == lifecycleHarmCertain && rule.Prefix == "" && !rule.Limited:
 			harmful = append(harmful, line)
+		case rule.Deletes != "":
+			deleting = append(deleting, line)
 		default:
 			risky = append(risky, line)
 		}
 	}
 
 	target := b.Target.Name
-	evidence := strings.Join(slices.Concat(harmful, risky, harmless), "\n")
+	evidence := strings.Join(slices.Concat(harmful, deleting, risky, harmless), "\n")
 	switch {
 	case len(harmful) > 0:
 		return lifecycleCheck.Fail(b, target, "mail in the bucket will be lost or unreadable because %s", summarizeRules(harmful)).
 			Got("%s", evidence).
 			Want("no rule deletes or archives mail").
 			WithRemedy(b.disableLifecycleRulesRemedy())
+	case len(deleting) > 0:
+		// This is no failure, because the objects that the rules select may not be mail.
+		return lifecycleCheck.Warn(b, target, "some mail in the bucket may be lost permanently because %s",
+			summarizeRules(slices.Concat(deleting, risky))).
+			Got("%s", evidence).
+			Want("no rule deletes or archives mail").
+			WithRemedy(b.inspectTieringRemedy().Then(b.disableLifecycleRulesRemedy()))
 	case len(risky) > 0:
 		return lifecycleCheck.Warn(b, target, "some mail in the bucket may become unavailable because %s", summarizeRules(risky)).
 			Got("%s", evidence).
