@@ -27,17 +27,17 @@ func localFaultScenario(remedy func(node string) checks.Remedy) scenario {
 	return fixture
 }
 
-func renderOnScreen(t *testing.T, s scenario, height int) string {
+func renderOnScreen(t *testing.T, s scenario) string {
 	t.Helper()
 	var b strings.Builder
-	require.NoError(t, WriteTerminal(&b, s.report(Options{}), terminal.Terminal{Width: maxPageWidth, Height: height}))
+	require.NoError(t, WriteTerminal(&b, s.report(Options{}), terminal.Terminal{Width: maxPageWidth}))
 	return b.String()
 }
 
 func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 	fixture := localFaultScenario(func(string) checks.Remedy { return remedyHere("echo 'it' > /etc/x").Repeatable() })
 	const once = "the clock of the node is not synchronised (on all 15 nodes)"
-	got := renderOnScreen(t, fixture, 0)
+	got := renderOnScreen(t, fixture)
 	assert.Contains(t, got, "NOT READY: 1 problem")
 	assert.Contains(t, got, "clock.synchronized  "+once)
 	assert.Regexp(t, `Run on all 15 nodes:\n +echo 'it' > /etc/x\n`, got)
@@ -45,7 +45,7 @@ func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 	for i := range fixture.findings {
 		fixture.findings[i].Waived = &checks.Waived{Reason: "containers"}
 	}
-	assert.Contains(t, renderOnScreen(t, fixture, 0), once)
+	assert.Contains(t, renderOnScreen(t, fixture), once)
 }
 
 func TestRemediesOfSeveralNodes(t *testing.T) {
@@ -97,7 +97,7 @@ func TestEveryFormatNamesTheNode(t *testing.T) {
 	fixture.add(withVantage("mta2", newFinding(checks.Fail, "system.tools", "python3", "python3 is missing")))
 
 	const want = "python3 is missing (on mta2)"
-	assert.Contains(t, renderOnScreen(t, fixture, 0), want)
+	assert.Contains(t, renderOnScreen(t, fixture), want)
 
 	for _, format := range []func(io.Writer, Report) error{
 		WriteMarkdown, WriteGitHub, WriteNagios, WriteCheckmk, WriteHTML,
@@ -122,7 +122,7 @@ func TestCauseOfAnOutageComesFirst(t *testing.T) {
 // The terminal wraps long commands, so even a short report may not fit on the screen.
 func TestLongFixLeavesTheVerdictVisible(t *testing.T) {
 	s := localFaultScenario(func(string) checks.Remedy { return remedyAnywhere(strings.Repeat("x", 24*maxPageWidth)) })
-	assert.Regexp(t, `\nNOT READY.*\n$`, renderOnScreen(t, s, 24))
+	assert.Regexp(t, `\nNOT READY.*\n$`, renderOnScreen(t, s))
 }
 
 func TestTheSameLineAtAnotherNumberIsOneCause(t *testing.T) {
@@ -140,5 +140,5 @@ func TestTheSameLineAtAnotherNumberIsOneCause(t *testing.T) {
 func TestATargetWithinAWordIsNamed(t *testing.T) {
 	s := scenario{run: newRun("svc1")}
 	s.add(newFinding(checks.Fail, "site.command", "port", "no report"))
-	assert.Contains(t, renderOnScreen(t, s, 0), "port: no report")
+	assert.Contains(t, renderOnScreen(t, s), "port: no report")
 }

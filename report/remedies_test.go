@@ -23,6 +23,6 @@ func TestFixStartsWithItsSentence(t *testing.T) {
 		return checks.Fixf("Start the time service.").RunHere("timedatectl set-ntp true")
 	})
 
-	assert.Regexp(t, `fix +Start the time service\. Run on all 15 nodes:\n +timedatectl`, renderOnScreen(t, fixture, 0))
+	assert.Regexp(t, `fix +Start the time service\. Run on all 15 nodes:\n +timedatectl`, renderOnScreen(t, fixture))
 	assert.Contains(t, render(t, WriteHTML, fixture.report(Options{})), "<p>Start the time service.</p><pre># on ")
 }

@@ -20,6 +20,16 @@ func TestSlowDemos(t *testing.T) {
 	runDemoCommand(t, "demo --installed --release 26.6 --broken", 1, `(?ms)installed\s+Carbonio 26\.6 .*PROBLEMS\n 1\. . kafka\.brokers.*^NOT READY`)
 }
 
+// Scripts select fixes by the ID of their check, although all fixes for /etc/hosts are planned together.
+func TestSlowPlaybookHasATagForEachCheck(t *testing.T) {
+	playbook := runDemoCommand(t, "demo --broken -o playbook", 1, "tasks:")
+
+	for _, id := range []string{"hosts.self", "hosts.syntax", "hosts.precedence", "repository.file", "storage.opt-options"} {
+		subject, _, _ := strings.Cut(id, ".")
+		assert.Contains(t, playbook, "tags: ["+subject+", "+id+"]")
+	}
+}
+
 // runDemoCommand runs a command line with a fake clock, checks its exit status and output, and returns the output.
 func runDemoCommand(t *testing.T, commandLine string, want app.ExitStatus, pattern string) string {
 	t.Helper()

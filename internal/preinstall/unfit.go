@@ -82,6 +82,7 @@ func WayOutRef(node string) checks.FindingRef {
 	return judged.Ref("system.conflicts", checks.ServiceTarget("other use", node))
 }
 
+// isNamedBy reports whether ref refers to the finding, either by its check and target or by one of its aliases.
 func isNamedBy(finding *checks.Finding, ref checks.FindingRef) bool {
 	return judged.RefOf(finding) == ref || slices.Contains(finding.Aliases, ref)
 }
