@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -82,7 +83,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	help.GroupFlags(flags, timingFlagGroup)
 
 	_ = cmd.RegisterFlagCompletionFunc("skip", completeCheckNames(suite))
-	completeFlagValues(cmd, "phase", string(checks.Preinstall), string(checks.Health), string(checks.Upgrade))
+	setFlagChoices(cmd, "phase", string(checks.Preinstall), string(checks.Health), string(checks.Upgrade))
 }
 
 // addDomainFlag adds --domain, which stores its value in settings. The value is stored under the setting's key, to
@@ -143,7 +144,7 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 	flags.StringVar(&opts.FailOn, "fail-on", reporting.FailOnFail,
 		"Exit with a nonzero status for results of the given `LEVEL`: "+
 			`"fail" (failures), "warn" (failures and warnings) or "new" (new failures only; requires --changes)`)
-	completeFlagValues(cmd, "fail-on", reporting.FailOnLevels...)
+	setFlagChoices(cmd, "fail-on", reporting.FailOnLevels...)
 	flags.StringVar(&opts.BundlePath, "bundle", "",
 		"Also save the report and the collected data in `FILE`, a .tar.gz archive to send to support")
 	flags.BoolVar(&opts.Pseudonymise, "pseudonymise", false, "Replace account names with pseudonyms")
@@ -171,7 +172,29 @@ func addOutputFlag(cmd *cobra.Command, outputs *[]string, formatNames []string) 
 		"Write the result in FORMAT to FILE, or to standard output if no file is given. Can be repeated. Formats: "+
 			strings.Join(formatNames, ", "))
 	help.SetPlaceholder(cmd.Flags(), "output", "FORMAT[=FILE]")
-	completeFlagValues(cmd, "output", formatNames...)
+	setFlagChoices(cmd, "output", formatNames...)
+}
+
+// setFlagChoices declares the fixed values of a flag. The shell offers them, and the flag accepts them in any case.
+func setFlagChoices(cmd *cobra.Command, flagName string, choices ...string) {
+	flag := cmd.Flags().Lookup(flagName)
+	flag.Value = &choiceValue{Value: flag.Value, choices: choices}
+	completeFlagValues(cmd, flagName, choices...)
+}
+
+// A choiceValue is the value of a flag with fixed choices, all in lower case.
+type choiceValue struct {
+	pflag.Value
+	choices []string
+}
+
+// Set corrects the case of a choice, but not of the file in FORMAT=FILE. The command itself rejects other values.
+func (v *choiceValue) Set(typed string) error {
+	name, _, _ := strings.Cut(typed, "=")
+	if choice := strings.ToLower(name); slices.Contains(v.choices, choice) {
+		typed = choice + typed[len(name):]
+	}
+	return v.Value.Set(typed)
 }
 
 func addReleaseFlag(cmd *cobra.Command, release *string) {

@@ -14,6 +14,7 @@ import (
 	"log"
 	"os"
 	"slices"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -102,7 +103,7 @@ func requestsNagiosOutput(args []string) bool {
 
 	// A parse error is ignored, because the flags before the invalid argument are still set.
 	_ = flags.Parse(args)
-	return slices.Contains(*outputs, "nagios")
+	return slices.ContainsFunc(*outputs, func(format string) bool { return strings.EqualFold(format, "nagios") })
 }
 
 // newCommandEnv returns the environment in which cmd runs. If --debug was given, it also installs the debug log.

@@ -96,7 +96,7 @@ func addWorkloadFlags(cmd *cobra.Command, opts *bench.WorkloadOptions) {
 	flags.StringVar(&opts.Config.Workload, "workload", s3bench.WorkloadLadder,
 		"Run the test `NAME`: "+`"ladder" (fixed object sizes with an increasing number of threads), "mail" (simulated mail traffic), `+
 			`"multipart" (multipart uploads) or "list" (object listings)`)
-	completeFlagValues(cmd, "workload", s3bench.Workloads...)
+	setFlagChoices(cmd, "workload", s3bench.Workloads...)
 
 	flags.StringSliceVar(&opts.ObjectSizes, "sizes", nil,
 		"Test the object sizes in the comma-separated `LIST`. Default: 64KiB,1MiB,4MiB")

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -186,8 +185,10 @@ func canonicalSpelling(spec valueSpec, value string) string {
 	isBoolean := decodesIntoType[bool](spec) && (lower == "true" || lower == "false")
 
 	switch {
-	case decodesIntoType[checks.Status](spec), isBoolean:
+	case isBoolean:
 		return lower
+	case spec.Kind() == reflect.String:
+		return canonicalChoice(spec, value)
 	case decodesIntoType[platform.Duration](spec) && durationPartPattern.MatchString(value):
 		return durationPartPattern.ReplaceAllStringFunc(value, toGoDuration)
 	case decodesIntoType[int](spec), decodesIntoType[float64](spec):

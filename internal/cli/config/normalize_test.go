@@ -17,6 +17,7 @@ func TestConfigAcceptsCommonSpellings(t *testing.T) {
 	const (
 		bucket = "{endpoint: 'https://s3.example.com', bucket: b, access_key: {env: A}, secret_key: {env: B}, path_style: "
 		waiver = "{check: hosts.syntax, reason: a – b, until: 2027-01-31, accept: "
+		remote = "policy:\n outbound:\n - {host: a.example.com, port: 443, why: HA, "
 	)
 	suite := assembleSuite(t)
 	for typed, meant := range map[string]string{
@@ -30,6 +31,12 @@ func TestConfigAcceptsCommonSpellings(t *testing.T) {
 		"policy: {backup_age: &a 2d, dump_age: *a}":        "policy: {backup_age: 48h, dump_age: 48h}",
 		"policy: {users: 1}\n---\npolicy: {mtu: 900}\n---": "policy: {users: 1, mtu: 900}",
 		encodeUTF16("policy:\r\n  users: 1\r\n"):           "policy: {users: 1}",
+
+		"{scenario: HA, edition: Advanced}":                     "{scenario: ha, edition: advanced}",
+		"{scenario: Single-Server, edition: Community Edition}": "{scenario: single-server, edition: community}",
+		"waivers: " + waiver + "WARNING}":                       "waivers: [" + waiver + "warn}]",
+		remote + "components: [MTA, Mesh Server], os: RHEL}":    remote + "components: [mtaServers, serviceDiscoverServers], os: rhel}",
+		remote + "components: proxyservers, edition: Advanced}": remote + "components: [proxyServers], edition: advanced}",
 	} {
 		want, err := Load(suite, writeConfig(t, meant))
 		require.NoError(t, err)
