@@ -106,7 +106,7 @@ func TestConfigSiteCommands(t *testing.T) {
 		"{name: b, command: [./x], nodes: [a]}":                "or a full path on the node",
 		"{name: b, command: [x, ~], nodes: [a]}":               "put quotes around",
 		"{name: b, command: [x], components: [mtaserver]}":     `:3: site: b: unknown component "mtaserver": did you mean mtaServers?`,
-		"{name: b, command: [x], components: [MTA]}":           "expected one of kafka, ",
+		"{name: b, command: [x], components: [MTAs]}":          "expected one of kafka, ",
 		"{name: b, command: [x], node: a}":                     `:3: unknown key "node": did you mean nodes?`,
 		"{name: a, command: [x], nodes: [a]}":                  "site: the name a is used twice, on lines 2 and 3",
 	} {
