@@ -53,7 +53,7 @@ body:
     attributes:
       label: Expected result
       description: >-
-        Describe the real state of the server. `explain CHECK` shows commands that check it by hand;
+        Describe the real state of the server. `carbonio-check explain CHECK` shows commands that check it by hand;
         their output is the best evidence.
     validations:
       required: true
