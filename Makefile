@@ -14,7 +14,14 @@ export GORACE ?= atexit_sleep_ms=0
 RACE     := $(shell command -v gcc >/dev/null 2>&1 && echo -race)
 # Many tests wait for sockets, so two packages are tested for each CPU.
 PACKAGES_IN_PARALLEL := -p $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
-TEST     := $(if $(RACE),CGO_ENABLED=1 )$(GO) test $(RACE) $(PACKAGES_IN_PARALLEL) -count=1 -timeout 30m
+# The compiler, the linker and the tests are short-lived, so they collect garbage less often.
+LESS_GC  := GOGC=400
+# "make lint" runs go vet, which would otherwise analyze all dependencies before the first test.
+GO_TEST  := $(GO) test -vet=off $(PACKAGES_IN_PARALLEL) -count=1 -timeout 30m
+TEST     := $(LESS_GC) $(if $(RACE),CGO_ENABLED=1 )$(GO_TEST) $(RACE) -skip '^TestSlow'
+# Go links a test binary again for every run, unless it finds it here. Two packages of one name cannot share a
+# directory, so the fixtures have their own.
+TEST_BINARIES := .test-binaries
 TOOL     := $(GO) tool -modfile=tools.mod
 # Use an installed golangci-lint if it works, because building the one in tools.mod takes minutes.
 LINTER    = $(shell golangci-lint linters >/dev/null 2>&1 && echo golangci-lint || echo $(TOOL) golangci-lint)
@@ -37,7 +44,7 @@ ARCHES   ?= amd64 arm64
 .PHONY: build help install uninstall packages release reproducible run demo test test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
 
 build: ## build the static binary
-	$(GO) build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/carbonio-check
+	$(LESS_GC) $(GO) build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/carbonio-check
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -91,10 +98,11 @@ demo: build ## check a simulated single server and a platform of 15 nodes, healt
 
 test: ## run the unit, golden, command-line and race tests; needs no root and no network
 	@test -n "$(RACE)" || echo 'make test: no gcc: running without the race detector'
-	$(TEST) -skip '^TestSlow' ./...
+	$(TEST) -o $(TEST_BINARIES)/ $$($(GO) list -e ./... | grep -v /fixtures/)
+	$(TEST) -o $(TEST_BINARIES)/fixtures/ ./fixtures/...
 
 test-slow: ## run the tests named TestSlow…, without the race detector
-	$(GO) test $(PACKAGES_IN_PARALLEL) -count=1 -timeout 30m -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
+	$(GO_TEST) -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
 
 generate: ## rewrite the pages, samples and lists that are generated from the catalogue
 	$(GO) test ./cmd/carbonio-check -run 'Page|Sample|^TestMan[A-Z]' -update
@@ -150,5 +158,5 @@ fuzz: ## run every fuzz target for FUZZTIME
 	  done || exit 1; \
 	done
 
-clean: ## remove the binary and dist/
-	rm -rf $(BIN) dist
+clean: ## remove the binary, the test binaries and dist/
+	rm -rf $(BIN) $(TEST_BINARIES) dist
