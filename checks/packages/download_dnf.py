@@ -182,6 +182,9 @@ def contact(url, responded):
         url = urllib.parse.urlsplit(url)
         for *_, address in socket.getaddrinfo(url.hostname, url.port or DEFAULT_PORTS[url.scheme], type=socket.SOCK_STREAM):
             start_thread(connect, address, responded)
+    except socket.gaierror as error:
+        if error.errno != socket.EAI_AGAIN:
+            responded.set()
     except (OSError, KeyError, ValueError):
         responded.set()  # Only silence is a reason to stop a download.
 
@@ -218,6 +221,10 @@ except dnf.exceptions.Error:
 children = {}
 for repo in [repo for repo in base.repos.iter_enabled() if repo.id in wanted_ids or not wanted_ids][:64]:
     children[os.fork() or examine_in_child(repo)] = repo
+
+# The downloads keep the system's resolver options. The contacts pass over a dead name server after a second, so that
+# a working one after it is not taken for silence.
+os.environ["RES_OPTIONS"] = "timeout:1 attempts:5"
 for child, repo in children.items():
     start_thread(end_if_silent, child, repo)
 while children:
