@@ -138,7 +138,7 @@ func observePasswords(ctx context.Context, host checks.Host, target checks.Targe
 	for i, master := range masters {
 		// The masters that have not been tried yet share the remaining time equally.
 		masterCtx, cancel := checks.WithTimeFraction(watched[i], 0.9/float64(len(masters)-i))
-		data, err := tryPasswords(masterCtx, host, target.Node, master, logins)
+		data, err := tryPasswords(masterCtx, host, target.Node, master, logins) //nolint:contextcheck // Each watched context derives from ctx.
 		cancel()
 		if err == nil {
 			data.UserManagementError = checks.ClassifyError(consulErr)

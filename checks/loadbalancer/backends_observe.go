@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -100,6 +101,8 @@ type backendDiscovery struct {
 	data    backendsData
 	// tickets holds the latest session ticket of each backend, in the order of data.Backends.
 	tickets []sessionTicket
+
+	publicConnections sync.WaitGroup
 }
 
 // connectToEach connects to all backends directly and at once, so that the silent ones share one timeout.
@@ -154,6 +157,7 @@ func (s *backendDiscovery) addBackend(
 // backend that was not yet reached; a resumed session shows that this backend answered. If a backend is down, the
 // connections continue up to their limit, to see whether the load balancer still sends some to that backend.
 func (s *backendDiscovery) findReachedBackends(ctx context.Context, publicAddress string) error {
+	defer s.publicConnections.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -217,10 +221,10 @@ func (s *backendDiscovery) startNextConnection(ctx context.Context, publicAddres
 	}
 
 	data.Attempts++
-	go func() {
+	s.publicConnections.Go(func() {
 		attempt, err := s.connect(ctx, publicAddress, ticket)
 		outcomes <- publicOutcome{attempt, backend, err}
-	}()
+	})
 	return true
 }
 

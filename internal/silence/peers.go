@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"carbonio-check/checks"
@@ -27,12 +28,14 @@ func OfResolvers(network checks.Network, names ...string) Test {
 		ctx, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
 
+		var lookups sync.WaitGroup
+		defer lookups.Wait()
 		for _, name := range slices.Concat(names, controlNames) {
-			go func() {
+			lookups.Go(func() {
 				if _, err := network.Lookup(ctx, name); !isTimeout(err) {
 					cancel()
 				}
-			}()
+			})
 		}
 
 		<-ctx.Done()

@@ -9,6 +9,7 @@ package silence
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"carbonio-check/internal/xtime"
@@ -37,15 +38,17 @@ func Watch(ctx context.Context, isSilent Test) (watched context.Context, stop fu
 	}
 
 	lifetime, end := context.WithCancelCause(ctx)
-	go func() {
+	var test sync.WaitGroup
+	test.Go(func() {
 		if xtime.Sleep(lifetime, headStart) && isSilent(lifetime, patience) {
 			end(errSilent)
 		}
-	}()
+	})
 
 	expiring := &expiringContext{Context: ctx, lifetime: lifetime}
 	return expiring, func() bool {
 		end(nil)
+		test.Wait()
 		return expiring.hasFoundSilence()
 	}
 }
