@@ -170,22 +170,29 @@ def start_thread(function, *args):
 
 def connect(address, responded):
     try:
-        socket.create_connection(address[:2]).close()
+        socket.create_connection(address).close()
     except OSError as error:
         if error.errno in (errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT):
             return  # This machine lacks the address family.
     responded.set()
 
 
+# Passes over a dead name server after a second, so that a working one after it is not taken for silence. That needs
+# another process, because this one has already read the resolver's options.
+def resolve(name):
+    getent = subprocess.run(["getent", "ahosts", "--", name], env=dict(os.environ, RES_OPTIONS="timeout:1 attempts:5"),
+                            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, universal_newlines=True)
+    # getent omits loopback addresses of a family that the machine does not otherwise use.
+    return {line.split()[0] for line in getent.stdout.splitlines()} or {name}
+
+
 def contact(url, responded):
     try:
         url = urllib.parse.urlsplit(url)
-        for *_, address in socket.getaddrinfo(url.hostname, url.port or DEFAULT_PORTS[url.scheme], type=socket.SOCK_STREAM):
-            start_thread(connect, address, responded)
-    except socket.gaierror as error:
-        if error.errno != socket.EAI_AGAIN:
-            responded.set()
-    except (OSError, KeyError, ValueError):
+        port = url.port or DEFAULT_PORTS[url.scheme]
+        for address in resolve(url.hostname):
+            start_thread(connect, (address, port), responded)
+    except (OSError, KeyError, TypeError, ValueError):
         responded.set()  # Only silence is a reason to stop a download.
 
 
@@ -221,10 +228,6 @@ except dnf.exceptions.Error:
 children = {}
 for repo in [repo for repo in base.repos.iter_enabled() if repo.id in wanted_ids or not wanted_ids][:64]:
     children[os.fork() or examine_in_child(repo)] = repo
-
-# The downloads keep the system's resolver options. The contacts pass over a dead name server after a second, so that
-# a working one after it is not taken for silence.
-os.environ["RES_OPTIONS"] = "timeout:1 attempts:5"
 for child, repo in children.items():
     start_thread(end_if_silent, child, repo)
 while children:
