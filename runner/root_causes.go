@@ -15,7 +15,7 @@ package runner
 // Groups. Suppose that the /etc/hosts of svc1 lacks fourteen nodes. The judge returns a finding for each of them,
 // the members, and one group finding about the file. The group becomes the cause of its members, including those
 // that are only warnings. A member that has another root cause, or that a waiver names, leaves the group. A group
-// without members is dropped.
+// without members is dropped, unless it has its own evidence and a waiver names it.
 //
 // Waivers. A waived failure is not a root cause, or one waiver would hide problems that nobody accepted. A failure
 // on a node under maintenance is a root cause, and its consequences are waived with it.
@@ -68,7 +68,8 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 	}
 
 	return slices.DeleteFunc(findings, func(finding checks.Finding) bool {
-		return finding.Sums && !hasMembers[judged.RefOf(&finding)]
+		isAcceptedFault := finding.StandsOnUnknowns && finding.Waived != nil && finding.Waived.Node == ""
+		return finding.Sums && !isAcceptedFault && !hasMembers[judged.RefOf(&finding)]
 	})
 }
 
