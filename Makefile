@@ -117,7 +117,7 @@ conformance: ## compare our checks with the gates of Carbonio's playbooks in the
 	$(GO) test -count=1 -timeout 30m ./fixtures/conformance -playbooks '$(abspath $(PLAYBOOKS))' $(if $(PYTHON),-python '$(PYTHON)')
 
 test-real: ## test against real servers; needs root on Debian or Ubuntu, and installs what is missing
-	$(GO) test -tags real -count=1 -parallel 4 -timeout 60m -run '$(RUN)' ./fixtures/real/...
+	$(GO) test -tags real -count=1 -parallel 4 -timeout 180m -run '$(RUN)' ./fixtures/real/...
 
 test-long: RUN := ^TestLong
 test-long: ## test real clusters under load and 10,000 simulated networks; needs root and an hour or two
