@@ -142,12 +142,12 @@ func (h latencyHistogram) summarize() *LatencySummary {
 	return &LatencySummary{
 		Avg:   toMillis(h.histogram.Mean()),
 		Error: toMillis(meanMarginOfError(h.histogram.StdDev(), count)),
-		Min:   toMillis(float64(h.histogram.Min())),
+		Min:   percentile(0),
 		P25:   percentile(25),
 		P50:   percentile(50),
 		P75:   percentile(75),
 		P90:   percentile(90),
 		P99:   percentile(99),
-		Max:   toMillis(float64(h.histogram.Max())),
+		Max:   percentile(100),
 	}
 }
