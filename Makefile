@@ -22,6 +22,8 @@ TEST     := $(LESS_GC) $(if $(RACE),CGO_ENABLED=1 )$(GO_TEST) $(RACE) -skip '^Te
 # Go links a test binary again for every run, unless it finds it here. Two packages of one name cannot share a
 # directory, so the fixtures have their own.
 TEST_BINARIES := .test-binaries
+# These packages start first, so that no core is idle at the end.
+LONGEST_TESTS := ./cmd/carbonio-check ./s3bench ./subjects
 TOOL     := $(GO) tool -modfile=tools.mod
 # Use an installed golangci-lint if it works, because building the one in tools.mod takes minutes.
 LINTER    = $(shell golangci-lint linters >/dev/null 2>&1 && echo golangci-lint || echo $(TOOL) golangci-lint)
@@ -98,7 +100,7 @@ demo: build ## check a simulated single server and a platform of 15 nodes, healt
 
 test: ## run the unit, golden, command-line and race tests; needs no root and no network
 	@test -n "$(RACE)" || echo 'make test: no gcc: running without the race detector'
-	$(TEST) -o $(TEST_BINARIES)/ $$($(GO) list -e ./... | grep -v /fixtures/)
+	$(TEST) -o $(TEST_BINARIES)/ $(LONGEST_TESTS) $$($(GO) list -e ./... | grep -v /fixtures/)
 	$(TEST) -o $(TEST_BINARIES)/fixtures/ ./fixtures/...
 
 test-slow: ## run the tests named TestSlow…, without the race detector
