@@ -237,7 +237,9 @@ func (v *probingNode) failGateway(basis checks.Provenance, route defaultRouteDat
 	if cause := v.netmaskCauseByNode[v.self.index]; cause != nil {
 		finding = finding.CausedBy(cause.finding.Check.Ref(cause.finding.Target))
 	}
-	return finding.Got("unreachable: %s", strings.Join(unreachable, ", "))
+
+	// A host whose probe had no result is missing from the list, which is no change of the problem.
+	return finding.Got("unreachable: %s", checks.Amount(strings.Join(unreachable, ", ")))
 }
 
 func judgeUnneededOrWorkingRoute(basis checks.Provenance, node string, route defaultRouteData) checks.Finding {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -64,4 +65,15 @@ func TestMeasureMTUFallsBackToTheRequiredSize(t *testing.T) {
 		require.NoError(t, err, name)
 		assert.Equal(t, test.want, mtu, name)
 	}
+}
+
+// On a busy machine the probe of an outside host may have no result. That must not cause a notification.
+func TestUnreachableHostsAreNoChangeOfTheGatewayProblem(t *testing.T) {
+	recorded := checkstest.ReadCase(t, Module, "no-default-route")
+	findings, _ := checkstest.RunJudge(Module, recorded.Scope, recorded.Seen)
+
+	i := slices.IndexFunc(findings, func(f checks.Finding) bool { return f.Check == gatewayCheck && f.Status == checks.Fail })
+	require.NotEqual(t, -1, i)
+	require.Contains(t, findings[i].Evidence["seen"].String(), ":443")
+	require.NotContains(t, findings[i].Evidence["seen"].WithoutAmounts(), ":443")
 }
