@@ -21,7 +21,7 @@ var (
 		`free|getent|grep|journalctl|ls|lsblk|namei|nc|openssl|pg_controldata|pg_lsclusters|pgrep|ping|postconf|ps|ss`,
 		`tail|timedatectl$|tracepath|vmstat|zmlocalconfig`,
 		`apt list|apt-get update --print-uris|dnf repolist|aws .* (ls|get-|list-)|carbonio (prov (-l )?g|core (get|list|test))\w*`,
-		`chronyd -[pQ]|consul (members|maint$|kv get|acl token read|operator \w+ (get|list))|haproxy -c`,
+		`chronyd -[pQ]|consul (members|validate|maint$|kv get|acl token read|operator \w+ (get|list))|haproxy -c`,
 		`ip|iptables (-t nat )?-S|nft list|ufw status|kafka-\S+ .*--(describe|list)|mdadm --detail`,
 		`patronictl .* (list|history|show-config)|psql .*-c '(SHOW|SELECT|TABLE|\\\w+)|psql .*-l|postmap -q|postqueue -[jp]`,
 		`resolvectl (query|status)|sshd -T|systemctl (status|show|list-|--failed)|zmcertmgr viewdeployedcrt|zmldapmmrtool -q`,
