@@ -145,6 +145,7 @@ func replaceLine(file, raw, newLine string) substitution {
 	}
 }
 
+// rcLocation is the host and path of Carbonio's channel of release candidates.
 const rcLocation = "repo.zextras.io/rc/"
 
 // withEitherChannel returns a pattern that still matches an RC entry after another remedy has changed its channel.
