@@ -27,6 +27,9 @@ LONGEST_TESTS := ./cmd/carbonio-check ./s3bench ./subjects
 TOOL     := $(GO) tool -modfile=tools.mod
 # Use an installed golangci-lint if it works, because building the one in tools.mod takes minutes.
 LINTER    = $(shell golangci-lint linters >/dev/null 2>&1 && echo golangci-lint || echo $(TOOL) golangci-lint)
+# The linter caches results by a file's content, but with its absolute path. With the cache of a checkout that is gone,
+# it cannot read that file's nolint comments, and fails. So each checkout has a cache of its own.
+LINTER_CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/carbonio-check/lint$(CURDIR)
 FUZZTIME ?= 20s
 RUN      ?= .
 # The demo runs fifteen nodes and their servers in one process, so it needs a longer timeout on a busy machine.
@@ -126,7 +129,7 @@ test-long: ## test real clusters under load and 10,000 simulated networks; needs
 	$(GO) test -tags 'real long' -count=1 -parallel 1 -timeout 180m -v -run '$(RUN)' ./checks/network ./fixtures/real/...
 
 lint: ## run golangci-lint, compare the Go API with that of the releases, and build for macOS
-	$(LINTER) run ./...
+	GOLANGCI_LINT_CACHE='$(LINTER_CACHE)' $(LINTER) run ./...
 	fixtures/released/apidiff
 	GOOS=darwin $(GO) build -o /dev/null ./cmd/carbonio-check
 
