@@ -136,7 +136,7 @@ func Observe(
 
 	known := cmp.Or(plan.knownSecrets, &secrets.Set{})
 	known.KeepNames(plan.targetNames())
-	host = secrets.Watch(withSharedUnitQueries(host), known.Add)
+	host = secrets.Watch(host, known.Add)
 	registerKnownSecrets(ctx, host, plan.logins, o.options.Timeout)
 	ctx = secrets.NewContext(ctx, known)
 
