@@ -167,12 +167,12 @@ func NewPlan(
 	var pending sync.WaitGroup
 	needsGuards := mayOfferChanges(suite, selection, scope)
 	for _, module := range suite.Modules() {
-		probes := RequiredProbes(module, selection, scope)
+		var guards []checks.AnyProbe
 		if needsGuards {
-			probes = appendMissing(probes, module.GuardProbes[scope.Self().Phase])
+			guards = module.GuardProbes[scope.Self().Phase]
 		}
 
-		for _, probe := range probes {
+		for _, probe := range selection.guards.choose(RequiredProbes(module, selection, scope), guards) {
 			listing := &targetListingJob{subject: module.Name, probe: probe}
 			listings = append(listings, listing)
 			pending.Go(func() { listing.run(ctx, scope, host, timeout, timerDelays) })
@@ -213,13 +213,6 @@ func appendMissing(probes, more []checks.AnyProbe) []checks.AnyProbe {
 		}
 	}
 	return probes
-}
-
-// mayOfferChanges reports whether the selection examines this machine as a node, so that a fix may change it.
-func mayOfferChanges(suite checks.Suite, selection Selection, scope checks.Scope) bool {
-	return slices.ContainsFunc(suite.Modules(), func(module *checks.Module) bool {
-		return !module.RunsAnywhere && len(RequiredProbes(module, selection, scope)) > 0
-	})
 }
 
 // A targetListingJob is the request to one probe to list its targets, and the result.

@@ -16,6 +16,7 @@ type Selection struct {
 	skipped      []string // the module names and check IDs that are excluded, even if requested
 	retried      []string // during a retry, the IDs of the only checks whose probes run
 	runsAnywhere bool     // whether all selected checks also work on a machine outside the platform
+	guards       guardMode
 }
 
 // AllChecksKeyword is the name that selects every module on the command line.

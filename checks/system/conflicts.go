@@ -81,13 +81,9 @@ const packageNameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVW
 // ownsPackage reports whether the package belongs to the program.
 // It rejects an invalid package name, because the name ends up in a command that root pastes into a shell.
 func (p conflictingProgram) ownsPackage(name string) bool {
-	if strings.Trim(name, packageNameCharacters) != "" {
-		return false
-	}
-
 	return slices.ContainsFunc(p.packages, func(pattern string) bool {
 		matched, _ := path.Match(pattern, name)
-		return matched
+		return matched && strings.Trim(name, packageNameCharacters) == ""
 	})
 }
 

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/platform"
 	"carbonio-check/report"
+	"carbonio-check/runner"
 )
 
 const rootHelp = `Run all checks on this node, or only the given subjects and checks. The report explains
@@ -122,6 +123,12 @@ func (o rootOptions) validate() error {
 	return cmp.Or(o.report.Validate(), retryErr, o.probes.Validate())
 }
 
+// allowsLazyGuards reports whether the guard probes may wait until a problem is found. A bundle needs them, because it
+// may be judged again, and a deadline may leave no time for them. Beside retries or all checks, their cost is negligible.
+func (o rootOptions) allowsLazyGuards(selection runner.Selection) bool {
+	return o.report.BundlePath == "" && o.probes.Deadline == 0 && !o.retry.IsEnabled() && !selection.IsAll()
+}
+
 // checkThisNode runs the named modules and checks on this machine, judges the observations, and writes the report.
 func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []string) error {
 	if err := opts.validate(); err != nil {
@@ -141,15 +148,25 @@ func observeAndPublish(
 	if err != nil {
 		return err
 	}
-	node := observer.Observe(ctx, observer.Selection)
 
+	publisher.MachineFingerprint = observe.MachineFingerprint(env, opts.probes)
 	merger := records.NewMerger(opts.report.Pseudonymise)
+
+	if opts.allowsLazyGuards(observer.Selection) {
+		result, err := observer.ReportWithLazyGuards(ctx, merger, func(record runner.MergedRun) report.Report {
+			return reporting.Build(env.Suite, record, opts.probes.ConfigPaths, opts.report)
+		})
+		if err != nil {
+			return err
+		}
+		return publisher.Publish(result, nil)
+	}
+
+	node := observer.Observe(ctx, observer.Selection)
 	record, err := observe.Retry(ctx, env, opts.retry, merger, node, observer.Observe)
 	if err != nil {
 		return err
 	}
-
-	publisher.MachineFingerprint = observe.MachineFingerprint(env, opts.probes)
 	return publisher.PublishRecord(record, opts.probes.ConfigPaths)
 }
 

@@ -87,6 +87,10 @@ var parts = []part{
 // addEffectsOfParts adds effects to the findings that report a problem with a part.
 func addEffectsOfParts(scope checks.Scope, findings []checks.Finding) {
 	index := newFindingIndex(findings)
+	if len(index.byRef) == 0 {
+		return
+	}
+
 	for _, part := range parts {
 		for _, node := range part.role.nodeNames(scope) {
 			instance := partOnNode{part, node, index}

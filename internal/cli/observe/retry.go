@@ -27,6 +27,9 @@ type RetryOptions struct {
 	Pause time.Duration
 }
 
+// IsEnabled reports whether failed checks are retried.
+func (o RetryOptions) IsEnabled() bool { return o.MaxRetries != 0 || o.MaxWait != 0 }
+
 // An ObserveFunc runs the probes of the selected checks, as [Observer.Observe] does.
 type ObserveFunc func(context.Context, runner.Selection) runner.Node
 
@@ -37,7 +40,7 @@ func Retry(
 	ctx context.Context, env app.Env, opts RetryOptions, merger records.Merger, node runner.Node, observe ObserveFunc,
 ) (runner.MergedRun, error) {
 	record, err := mergedRunForNode(merger, node)
-	if err != nil || opts.MaxRetries == 0 && opts.MaxWait == 0 {
+	if err != nil || !opts.IsEnabled() {
 		return record, err
 	}
 
