@@ -2,7 +2,6 @@ package directory
 
 import (
 	"context"
-	"net"
 	"net/netip"
 	"testing"
 	"testing/synctest"
@@ -13,27 +12,13 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/silentnet"
 	"carbonio-check/internal/silence"
 	"carbonio-check/platform"
 )
 
-// connectPatience is the default limit of a connection attempt.
-const connectPatience = 5 * time.Second
-
-// droppingNetwork resolves every name, and drops every connection attempt.
-var droppingNetwork = checkstest.FakeNetwork{
-	LookupFunc: func(context.Context, string) ([]netip.Addr, error) { return nil, nil },
-	DialFunc: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, connectPatience)
-		defer cancel()
-
-		<-ctx.Done()
-		return nil, ctx.Err()
-	},
-}
-
 func TestSilentMastersShareOneTimeoutOfThePasswordProbe(t *testing.T) {
-	host := checks.Host{Network: droppingNetwork, Files: checkstest.FakeFiles(map[string]string{
+	host := checks.Host{Network: silentnet.Network, Files: checkstest.FakeFiles(map[string]string{
 		"opt/zextras/conf/localconfig.xml": localConfig("zimbra_ldap_password", "secret"),
 	})}
 	target := checks.Target[passwordParams]{Node: "mta1", Ask: passwordParams{
@@ -45,13 +30,13 @@ func TestSilentMastersShareOneTimeoutOfThePasswordProbe(t *testing.T) {
 	}}
 
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(silence.WithPatience(t.Context(), connectPatience), passwordsProbe.Timeout)
+		ctx, cancel := context.WithTimeout(silence.WithPatience(t.Context(), silentnet.ConnectTimeout), passwordsProbe.Timeout)
 		defer cancel()
 
 		started := time.Now()
 		_, err := observePasswords(ctx, host, target)
 
 		require.ErrorContains(t, err, "ldap1")
-		assert.Equal(t, connectPatience, time.Since(started).Truncate(time.Second))
+		assert.Equal(t, silentnet.ConnectTimeout, time.Since(started).Truncate(time.Second))
 	})
 }

@@ -2,7 +2,6 @@ package loadbalancer
 
 import (
 	"context"
-	"net"
 	"net/netip"
 	"testing"
 	"testing/synctest"
@@ -13,33 +12,19 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/silentnet"
 	"carbonio-check/internal/silence"
 )
 
-// connectPatience is the default limit of a connection attempt.
-const connectPatience = 5 * time.Second
-
-// droppingNetwork resolves every name, and drops every connection attempt.
-var droppingNetwork = checkstest.FakeNetwork{
-	LookupFunc: func(context.Context, string) ([]netip.Addr, error) { return nil, nil },
-	DialFunc: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		ctx, cancel := context.WithTimeout(ctx, connectPatience)
-		defer cancel()
-
-		<-ctx.Done()
-		return nil, ctx.Err()
-	},
-}
-
 func TestSilentPeersAreAwaitedTogether(t *testing.T) {
-	host := checks.Host{Files: checkstest.FakeFiles(nil), Network: droppingNetwork}
+	host := checks.Host{Files: checkstest.FakeFiles(nil), Network: silentnet.Network}
 	target := serviceTarget{Address: "mail.example.com:443", Ask: serviceParams{
 		Port:     443,
 		Backends: []backendNode{{Name: "proxy1", Address: "10.0.0.1:443"}, {Name: "proxy2", Address: "10.0.0.2:443"}},
 	}}
 	assertTakes := func(want time.Duration, probe func(context.Context, *testing.T)) {
 		synctest.Test(t, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(silence.WithPatience(t.Context(), connectPatience), serviceProbeTimeout)
+			ctx, cancel := context.WithTimeout(silence.WithPatience(t.Context(), silentnet.ConnectTimeout), serviceProbeTimeout)
 			defer cancel()
 
 			started := time.Now()
