@@ -162,6 +162,7 @@ var certificateCheck = &checks.Check{
 	Limits: []string{
 		"The check reads the file that Consul's JSON configuration in /etc/zextras/service-discover names. It cannot " +
 			"detect whether the running agent has loaded that file.",
+		"In HCL files, the only syntax errors that the check finds are unmatched brackets.",
 	},
 }
 

@@ -56,8 +56,7 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 			"otherwise preinstall")
 	flags.StringVar(&opts.UpgradeTo, "to", "", "With upgrade or --phase upgrade, check for an upgrade to `RELEASE`")
 	addReleaseFlag(cmd, &opts.Release)
-	addConfigFlag(cmd, &opts.ConfigPaths)
-	flags.Lookup("config").Usage += ", or else " + config.SystemFile + " if it sets use_by_default"
+	addSystemConfigFlag(cmd, &opts.ConfigPaths)
 	noConfig := flags.Bool("no-config", false, "Read no configuration file, not even the default one")
 	opts.FlagSettings = checks.Settings{}
 	addDomainFlag(flags, opts.FlagSettings)
@@ -212,6 +211,12 @@ func addConfigFlag(cmd *cobra.Command, paths *[]string) {
 	if path := os.Getenv(config.DefaultFileVariable); path != "" {
 		*paths = []string{path}
 	}
+}
+
+// addSystemConfigFlag is addConfigFlag for a command that calls newConfiguredEnv.
+func addSystemConfigFlag(cmd *cobra.Command, paths *[]string) {
+	addConfigFlag(cmd, paths)
+	cmd.Flags().Lookup("config").Usage += ", or else " + config.SystemFile + " if it sets use_by_default"
 }
 
 func addTimeoutFlag(cmd *cobra.Command, timeout *time.Duration, defaultTimeout time.Duration) {

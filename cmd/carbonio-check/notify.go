@@ -31,6 +31,7 @@ The exit status is 0 if every message was accepted, and 2 otherwise.`,
 	}
 
 	addConfigFlag(cmd, &configPaths)
+	cmd.Flags().Lookup("config").Usage += ", or else " + config.SystemFile
 	return cmd
 }
 

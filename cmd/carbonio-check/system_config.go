@@ -14,7 +14,7 @@ import (
 var systemConfigPath = config.SystemFile
 
 // newConfiguredEnv is newCommandEnv for a command to which the system's configuration can apply. It updates
-// configPaths, the value from addConfigFlag, to the files that the command must read.
+// configPaths, the value from addSystemConfigFlag, to the files that the command must read.
 func newConfiguredEnv(cmd *cobra.Command, suite checks.Suite, configPaths *[]string) app.Env {
 	env := newCommandEnv(cmd, suite)
 	if isDisabled, _ := cmd.Flags().GetBool("no-config"); isDisabled {

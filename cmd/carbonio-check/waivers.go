@@ -39,7 +39,7 @@ or refers to an unknown check.`,
 		},
 	}
 
-	addConfigFlag(cmd, &configPaths)
+	addSystemConfigFlag(cmd, &configPaths)
 	return cmd
 }
 

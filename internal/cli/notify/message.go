@@ -132,7 +132,7 @@ var groupsWorstFirst = []changeGroup{
 	{label: "still a warning in", kinds: lastingKinds, status: checks.Warn},
 	{label: "no longer checking", kinds: []report.ChangeKind{report.ChangeUnchecked}},
 	{label: "target gone in", kinds: []report.ChangeKind{report.ChangeGone}},
-	{label: "waived in", kinds: []report.ChangeKind{report.ChangeWaived}},
+	{label: "problem waived in", kinds: []report.ChangeKind{report.ChangeWaived}},
 	{label: "fixed in", kinds: []report.ChangeKind{report.ChangeFixed}},
 }
 
