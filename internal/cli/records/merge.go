@@ -37,7 +37,7 @@ func (m Merger) Merge(nodes []runner.Node) (runner.MergedRun, error) {
 	merged, err := runner.Merge(nodes)
 	if err == nil && isUpgradedAlready(merged.Scope) {
 		merged.Notes = append(merged.Notes, fmt.Sprintf("Carbonio %s is already installed, and this carbonio-check knows no "+
-			"later release; to check for one, update carbonio-check or name it with --to", merged.Scope.Release))
+			"later release; update carbonio-check, or give --to a later release", merged.Scope.Release))
 	}
 	return merged, err
 }
