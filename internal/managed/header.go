@@ -53,39 +53,62 @@ const maxScannedBytes = 64 << 10
 // FindManager returns the tool that manages a file according to the file's comments, or "" if they name none.
 // A comment counts if it stands before the first entry, or speaks of "this file".
 func FindManager(content string) string {
-	for i, comment := range commentsBetweenEntries(content[:min(len(content), maxScannedBytes)]) {
-		if i > 0 && !strings.Contains(comment, "this file") {
+	for i, lines := range commentsBetweenEntries(content[:min(len(content), maxScannedBytes)]) {
+		mayBeClaim := func(comment string) bool {
+			return (i == 0 || strings.Contains(comment, "this file")) &&
+				(findToolName(comment) != UnknownTool || unnamedClaimPattern.MatchString(comment))
+		}
+
+		// Few comments get past this test. Matching all lines of a stock system's files would take 15 ms.
+		if !mayBeClaim(joinComment(lines)) {
 			continue
 		}
 
-		isClaimed := namedClaimPattern.MatchString(comment) ||
-			unnamedClaimPattern.MatchString(comment) && !toleratedToolPattern.MatchString(comment)
-		if isClaimed {
+		comment := joinComment(slices.DeleteFunc(lines, isDenialOrAboutAPart))
+		if mayBeClaim(comment) && isClaim(comment) {
 			return findToolName(comment)
 		}
 	}
 	return ""
 }
 
-// commentsBetweenEntries returns each run of comment lines as one line in lower case. The first element is the header,
-// which may be empty. It leaves out the lines that deny a claim, or that are about a part of the file.
-func commentsBetweenEntries(content string) []string {
-	const commentMarks = "#;!%/"
+func isClaim(comment string) bool {
+	return namedClaimPattern.MatchString(comment) ||
+		unnamedClaimPattern.MatchString(comment) && !toleratedToolPattern.MatchString(comment)
+}
 
-	var comments, words []string
+func isDenialOrAboutAPart(line string) bool {
+	return denialPattern.MatchString(line) || partPattern.MatchString(line)
+}
+
+const commentMarks = "#;!%/"
+
+// commentsBetweenEntries returns each run of comment lines, in lower case. The first element is the header, which may be
+// empty.
+func commentsBetweenEntries(content string) [][]string {
+	var comments [][]string
+	var lines []string
 	for line := range strings.Lines(strings.ToLower(text.ReplaceOddCharacters(content))) {
 		line = strings.TrimSpace(line)
 		isComment := strings.HasPrefix(line, "//") || line != "" && line[0] != '/' && strings.Contains(commentMarks, line[:1])
 
 		switch {
-		case line == "":
-		case !isComment && (len(words) > 0 || len(comments) == 0):
-			comments, words = append(comments, strings.Join(words, " ")), nil
-		case isComment && !partPattern.MatchString(line) && !denialPattern.MatchString(line):
-			words = append(words, strings.Fields(strings.Trim(line, commentMarks))...)
+		case isComment:
+			lines = append(lines, line)
+		case line != "" && (len(lines) > 0 || len(comments) == 0):
+			comments, lines = append(comments, lines), nil
 		}
 	}
-	return append(comments, strings.Join(words, " "))
+	return append(comments, lines)
+}
+
+// joinComment returns the words of comment lines as one line.
+func joinComment(lines []string) string {
+	var words []string
+	for _, line := range lines {
+		words = slices.AppendSeq(words, strings.FieldsSeq(strings.Trim(line, commentMarks)))
+	}
+	return strings.Join(words, " ")
 }
 
 func findToolName(comment string) string {
