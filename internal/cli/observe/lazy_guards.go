@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/report"
 	"carbonio-check/runner"
@@ -27,7 +28,7 @@ func (o *Observer) ReportWithLazyGuards(
 	unguarded, guards := o.Selection.SplitGuards()
 	node := o.Observe(ctx, unguarded)
 	result, err := reportOn(node)
-	if err != nil || !slices.ContainsFunc(result.Findings, mayShowFix) {
+	if err != nil || !slices.ContainsFunc(result.Findings, o.needsGuards) {
 		return result, err
 	}
 
@@ -38,4 +39,11 @@ func (o *Observer) ReportWithLazyGuards(
 	return reportOn(node)
 }
 
-func mayShowFix(result report.Result) bool { return result.IsProblem() || result.Remedy != "" }
+// needsGuards reports whether the guard probes could change the result's fix.
+func (o *Observer) needsGuards(result report.Result) bool {
+	// A machine that runs Carbonio has no other use, so only its files can belong to somebody else.
+	if o.scope.Self().Phase == checks.Health {
+		return slices.ContainsFunc(result.Steps, func(step checks.Step) bool { return len(step.Writes()) > 0 })
+	}
+	return result.IsProblem() || len(result.Steps) > 0
+}
