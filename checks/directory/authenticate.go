@@ -113,7 +113,7 @@ func (p *sessionPool) connectAuthenticated(server *serverState) error {
 	if p.switchToSocket(server) {
 		return nil
 	}
-	if !p.connectToPort(server) {
+	if !p.connectToPort(p.host.Network, server) {
 		return errors.New(server.connectionError().String())
 	}
 	return server.verifyIdentity()

@@ -111,13 +111,13 @@ func (p *sessionPool) closeAll() {
 }
 
 // dial returns a session with one port of the server, or nil if the connection fails. It stores the outcome in result.
-func (p *sessionPool) dial(server *serverState, port uint16, result *portResult) *ldapSession {
+func (p *sessionPool) dial(network checks.Network, server *serverState, port uint16, result *portResult) *ldapSession {
 	if !server.Address.IsValid() {
 		result.setConnectionResult(peer.Contact{}, checks.ErrNoAddress)
 		return nil
 	}
 
-	conn, err := p.host.Network.Dial(p.connectCtx, "tcp", netip.AddrPortFrom(server.Address, port).String())
+	conn, err := network.Dial(p.connectCtx, "tcp", netip.AddrPortFrom(server.Address, port).String())
 	result.setConnectionResult(peer.ClassifyDialError(p.connectCtx, err))
 	if err != nil {
 		return nil
@@ -130,7 +130,7 @@ func (p *sessionPool) dial(server *serverState, port uint16, result *portResult)
 
 // connect opens the server's session and logs in, if that is safe. It reports whether port 389 responds.
 func (p *sessionPool) connect(server *serverState) bool {
-	if !p.connectToPort(server) {
+	if !p.connectToPort(p.host.Network, server) {
 		return false
 	}
 
@@ -140,8 +140,8 @@ func (p *sessionPool) connect(server *serverState) bool {
 
 // connectToPort opens the server's session on port 389, and reports whether that succeeded.
 // It encrypts the session if the server offers StartTLS.
-func (p *sessionPool) connectToPort(server *serverState) bool {
-	session := p.dial(server, ldapPort, &server.LDAP)
+func (p *sessionPool) connectToPort(network checks.Network, server *serverState) bool {
+	session := p.dial(network, server, ldapPort, &server.LDAP)
 	if session == nil {
 		return false
 	}
@@ -181,10 +181,10 @@ func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
 
 	meter := responsetime.Start(slowServerCtx, p.host.Network, server.bindAnonymously)
 	defer func() { server.ResponseTimes = meter.Finish() }()
-	if !p.connectToPort(server) {
+	if !p.connectToPort(meter.Network(), server) {
 		return
 	}
-	meter.Responded()
+	meter.Responded(2) // The StartTLS request, and the handshake of TLS 1.3.
 
 	p.logIn(server)
 	server.readReplicationState()
@@ -217,7 +217,7 @@ func (s ldapServer) bindAnonymously(ctx context.Context, network checks.Network)
 // probeLDAPS records whether the server completes a TLS handshake on port 636.
 func (p *sessionPool) probeLDAPS(server *serverState) {
 	defer recoverIntoProbeError(&server.LDAPS.ProbeError)
-	session := p.dial(server, ldapsPort, &server.LDAPS)
+	session := p.dial(p.host.Network, server, ldapsPort, &server.LDAPS)
 	if session == nil {
 		return
 	}

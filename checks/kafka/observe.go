@@ -82,7 +82,7 @@ func observeBroker(ctx context.Context, host checks.Host, target checks.Target[b
 func queryBroker(
 	ctx context.Context, network checks.Network, target checks.Target[brokerParams], meter *responsetime.Meter,
 ) (brokerData, error) {
-	conn, err := network.Dial(ctx, "tcp", target.Address)
+	conn, err := meter.Network().Dial(ctx, "tcp", target.Address)
 	if err != nil {
 		contact, err := peer.ClassifyDialError(ctx, err)
 		return brokerData{Contact: contact}, err
@@ -94,7 +94,7 @@ func queryBroker(
 	if err != nil {
 		return diagnoseFailedMetadataRequest(ctx, network, target.Address, err)
 	}
-	meter.Responded()
+	meter.Responded(1)
 
 	data, err := fetchMetadataUntilInSync(ctx, network, client, target)
 	if err != nil {

@@ -199,8 +199,16 @@ func isOutOfConnections(ctx context.Context, network checks.Network, patroniAddr
 // queryPatroni sends all requests at once, so that one that hangs on Consul cannot hide the member's own status.
 // It reaches Patroni through apiNetwork, and PostgreSQL through network.
 func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, target patroniTarget) (patroniData, error) {
+	meter := responsetime.Start(ctx, apiNetwork, func(ctx context.Context, network checks.Network) error {
+		client := newHTTPClient(network, target.Address)
+		defer client.Close()
+
+		_, _, err := client.fetchStatus(ctx)
+		return err
+	})
+
 	// The status request has a client of its own, so that classifyFailure sees only that request's connection.
-	statusClient := newHTTPClient(apiNetwork, target.Address)
+	statusClient := newHTTPClient(meter.Network(), target.Address)
 	defer statusClient.Close()
 	dcsClient := newHTTPClient(apiNetwork, target.Address)
 	defer dcsClient.Close()
@@ -211,13 +219,6 @@ func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, targe
 		statusErr, clusterErr, historyErr error
 		requests                          sync.WaitGroup
 	)
-	meter := responsetime.Start(ctx, apiNetwork, func(ctx context.Context, network checks.Network) error {
-		client := newHTTPClient(network, target.Address)
-		defer client.Close()
-
-		_, _, err := client.fetchStatus(ctx)
-		return err
-	})
 	gotStatus := make(chan bool, 1)
 	requests.Go(func() {
 		data.Status, data.Date, statusErr = statusClient.fetchStatus(ctx)
@@ -226,7 +227,7 @@ func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, targe
 			data.Contact, statusErr = statusClient.classifyFailure(ctx, statusErr)
 			return
 		}
-		meter.Responded()
+		meter.Responded(1)
 	})
 	requests.Go(func() { postgresContact = pingPostgresIfPatroniSilent(ctx, gotStatus, network, target.Address) })
 	requests.Go(func() { data.Cluster, clusterErr = dcsClient.fetchCluster(ctx) })

@@ -154,9 +154,9 @@ func observeServer(ctx context.Context, host checks.Host, target checks.Target[c
 func querySrvrAfterElection(
 	ctx context.Context, network checks.Network, address string, meter *responsetime.Meter,
 ) (serverData, error) {
-	data, err := querySrvr(ctx, network, address)
+	data, err := querySrvr(ctx, meter.Network(), address)
 	if err == nil && !data.hasConnectionProblem() {
-		meter.Responded()
+		meter.Responded(1)
 	}
 
 	// A server that loses its leader closes all connections, so one hang-up proves no fault.

@@ -39,6 +39,7 @@ type Meter struct {
 	request Request
 
 	started     time.Time
+	firstDial   *connectTimingNetwork
 	timerDelays *timerdelay.Monitor
 	sampling    sync.WaitGroup
 	samples     Samples
@@ -47,12 +48,23 @@ type Meter struct {
 // Start returns a meter for a probe that is about to connect. The caller must call [Meter.Finish].
 // Sampling ends with ctx at the latest.
 func Start(ctx context.Context, network checks.Network, request Request) *Meter {
-	return &Meter{ctx: ctx, network: network, request: request, started: time.Now(), timerDelays: timerdelay.Start()}
+	return &Meter{
+		ctx:         ctx,
+		network:     network,
+		request:     request,
+		started:     time.Now(),
+		firstDial:   &connectTimingNetwork{Network: network},
+		timerDelays: timerdelay.Start(),
+	}
 }
 
-// Responded notes that the probe has received its first response. Call it at most once.
-func (m *Meter) Responded() {
-	first := NewSample(m.timerDelays, m.started, time.Since(m.started))
+// Network returns the network over which the probe must open the connection for its first request.
+func (m *Meter) Network() checks.Network { return m.firstDial }
+
+// Responded notes that the probe has received its first response, which took this many exchanges with the server after
+// connecting. Call it at most once.
+func (m *Meter) Responded(exchanges int) {
+	first := m.firstDial.sampleSince(m.started, exchanges, m.timerDelays)
 	m.samples = Samples{first}
 
 	if first.isSlow(maxUnsuspiciousTime) {
@@ -100,10 +112,7 @@ func takeSample(ctx context.Context, network checks.Network, request Request, ti
 		return Sample{}, err
 	}
 
-	// The kernel accepts a connection even for a stalled server, so connecting takes one round trip.
-	// The request takes another.
-	roundTrip := time.Duration(timed.connectTime.Load())
-	sample := NewSample(timerDelays, start.Add(roundTrip), time.Since(start)-2*roundTrip)
+	sample := timed.sampleSince(start, 1, timerDelays)
 	sample.Unanswered = ctx.Err() != nil
 	return sample, nil
 }
@@ -132,4 +141,12 @@ func (n *connectTimingNetwork) Dial(ctx context.Context, network, address string
 	defer func() { n.connectTime.Store(int64(time.Since(start))) }()
 
 	return n.Network.Dial(ctx, network, address)
+}
+
+// sampleSince returns the time since start without the network's round trips. The kernel accepts a connection even for
+// a stalled server, so connecting takes one round trip. Each exchange takes another.
+func (n *connectTimingNetwork) sampleSince(start time.Time, exchanges int, timerDelays *timerdelay.Monitor) Sample {
+	roundTrip := time.Duration(n.connectTime.Load())
+	connected := start.Add(roundTrip)
+	return NewSample(timerDelays, connected, time.Since(connected)-time.Duration(exchanges)*roundTrip)
 }

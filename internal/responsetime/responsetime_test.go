@@ -39,8 +39,10 @@ func measure(t *testing.T, roundTrip time.Duration, delay serverDelay) (samples 
 			return ctx.Err()
 		})
 
-		time.Sleep(4*roundTrip + delay(0))
-		meter.Responded()
+		_, err := meter.Network().Dial(ctx, "tcp", "")
+		require.NoError(t, err)
+		time.Sleep(3*roundTrip + delay(0))
+		meter.Responded(3)
 		samples = meter.Finish()
 		took = time.Since(start)
 	})
@@ -48,9 +50,11 @@ func measure(t *testing.T, roundTrip time.Duration, delay serverDelay) (samples 
 }
 
 func TestHealthyServerGetsNoFurtherRequest(t *testing.T) {
-	samples, took := measure(t, ms, func(time.Duration) time.Duration { return 6 * ms })
-	assert.Equal(t, Samples{{Took: 10 * ms}}, samples)
-	assert.Equal(t, 10*ms, took)
+	for _, roundTrip := range []time.Duration{ms, 20 * ms, 400 * ms} {
+		samples, took := measure(t, roundTrip, func(time.Duration) time.Duration { return 6 * ms })
+		assert.Equal(t, Samples{{Took: 6 * ms}}, samples)
+		assert.Equal(t, 4*roundTrip+6*ms, took)
+	}
 }
 
 // Wherever the first request falls into the pause of a server that runs in short bursts, the server is found.
@@ -77,9 +81,12 @@ func TestOneHiccupIsNotSlow(t *testing.T) {
 	}
 }
 
-func TestDistantServerIsNotSlow(t *testing.T) {
-	samples, _ := measure(t, 400*ms, func(time.Duration) time.Duration { return 5 * ms })
-	assert.Equal(t, Samples{{Took: 1605 * ms}, {Took: 5 * ms}, {Took: 5 * ms}}, samples)
+func TestDistanceNeitherMakesNorHidesASlowServer(t *testing.T) {
+	samples, _ := measure(t, 400*ms, func(time.Duration) time.Duration { return 60 * ms })
+	assert.Equal(t, Samples{{Took: 60 * ms}, {Took: 60 * ms}}, samples)
+
+	samples, _ = measure(t, 150*ms, func(time.Duration) time.Duration { return 600 * ms })
+	assert.True(t, samples.AreSlow(MemberLimit), "%v", samples)
 }
 
 func TestBusyMachineIsNotTheServersFault(t *testing.T) {

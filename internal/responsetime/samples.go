@@ -4,7 +4,7 @@
 // so a healthy run takes no longer. Three other causes of a long time are ruled out:
 //
 //   - One hiccup. The server must be slow again after it has responded.
-//   - A distant server. The further samples do not include the network's round trips.
+//   - A distant server. The samples do not include the network's round trips.
 //   - A busy probing machine. A sample does not count if this machine's own timers were late.
 //
 // A judge then compares each member of a cluster with its peers ([ByNode]).
