@@ -1,19 +1,20 @@
 package errortext
 
 import (
-	"regexp"
 	"strings"
 	"sync"
+
+	"carbonio-check/internal/lazyregexp"
 )
 
 // A rule words the errors that match its pattern as a whole. The clause may refer to the pattern's groups.
 type rule struct {
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 	clause  string
 }
 
 func newRule(pattern, clause string) rule {
-	return rule{regexp.MustCompile(`^(?:` + pattern + `)$`), clause}
+	return rule{lazyregexp.New(`^(?:` + pattern + `)$`), clause}
 }
 
 const (
