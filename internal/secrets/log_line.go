@@ -45,6 +45,22 @@ var logSecretPatterns = []*lazyregexp.Regexp{
 	lazyregexp.New(`((?:^|[^\w/-]))` + uuidRegexp),
 }
 
+// quotedConfigPatterns match a credential in a part of a configuration file that a log quotes. The capture group holds
+// the text before it.
+var quotedConfigPatterns = []*lazyregexp.Regexp{
+	// <password>VALUE</password>, and <key name="ldap_password"><value>VALUE</value> as in localconfig.xml.
+	lazyregexp.New(`(?i)((?:<(?:\w+:)?` + secretNameRegexp + `(?:\s[^<>]*)?|` + secretAttributeRegexp + `[^<>]*)>` +
+		`(?:\s*<value>)?)\s*(?:<!\[CDATA\[|[^<\s])(?:[^<]|<[^/])*`),
+	// <property name="password" value="VALUE"/>
+	lazyregexp.New(`(?i)(` + secretAttributeRegexp + `\s+value=)(?:` + quotedRegexp + `)`),
+	// Consul's encrypt = "VALUE" and other keys. These names also have harmless values, which are shorter or paths.
+	lazyregexp.New(`(?i)((?:\bencrypt|(?:encrypt|encryption|gossip|signing|master|auth)[_.-]?key)\\?["']?\s*[=:]\s*\\?["']?)` +
+		`(?:[\w+/-]{8,}=+|[\w+][\w+/-]{11,})`),
+}
+
+// secretAttributeRegexp matches the attribute that names an XML element as a secret.
+const secretAttributeRegexp = `\b(?:name|key|n)=\\?["']` + secretNameRegexp + `\\?["']`
+
 // RedactLogLine returns a line of another program's log without the secrets of the run, and without anything that may
 // be a secret. Carbonio keeps the passwords of its databases in Consul, so only their place in a line gives them away.
 //
@@ -58,5 +74,11 @@ func RedactLogLine(ctx context.Context, line string) string {
 	for _, pattern := range logSecretPatterns {
 		line = pattern.ReplaceAllString(line, "${1}"+platform.RedactionMarker+"${2}")
 	}
-	return strings.ToValidUTF8(platform.Redact(line), "")
+	line = platform.Redact(line)
+
+	// The widest guesses come last, because they may remove a word by which another rule recognises a secret.
+	for _, pattern := range quotedConfigPatterns {
+		line = pattern.ReplaceAllString(line, "${1}"+platform.RedactionMarker)
+	}
+	return strings.ToValidUTF8(redactArguments(line), "")
 }
