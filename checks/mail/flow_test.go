@@ -282,8 +282,28 @@ func TestMailAccountValidation(t *testing.T) {
 	for account, wantValid := range tests {
 		require.Equal(t, wantValid, account.validate() == nil, "%+v", account)
 	}
+}
 
-	require.Equal(t, "mail.example.com:993", testMailAccount{Server: "mail.example.com"}.serverAddress())
-	require.Equal(t, "mail.example.com:7993", testMailAccount{Server: "mail.example.com:7993"}.serverAddress())
-	require.Equal(t, "mail.example.com", testMailAccount{Server: "mail.example.com:7993"}.serverName())
+func TestMailboxServerForms(t *testing.T) {
+	system := startMailSystem(t, fakemail.Server{Port: 25}, &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
+
+	for server, wantAddress := range map[string]string{
+		"example.com":               "example.com:993",
+		"example.com:7993":          "example.com:7993",
+		"[example.com]:7993":        "example.com:7993",
+		"imaps://example.com":       "example.com:993",
+		"imaps://example.com:7993/": "example.com:7993",
+	} {
+		host := system.host
+		host.Network = checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
+			require.Equal(t, wantAddress, address)
+			return system.host.Network.Dial(ctx, network, "example.com:993")
+		}}
+		account := system.target.Ask
+		account.Server = server
+
+		session, err := openIMAPSession(t.Context(), host, account)
+		require.NoError(t, err, server)
+		session.close()
+	}
 }

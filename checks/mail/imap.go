@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/mailserver"
 )
 
 const (
@@ -52,32 +53,35 @@ func (e imapRefusedError) Error() string { return "the IMAP server answers: " + 
 // openIMAPSession logs in to the account and returns the session. It sends the password only if the certificate is
 // valid for the server's name. The context limits the connection and the TLS handshake, not the later commands.
 func openIMAPSession(ctx context.Context, host checks.Host, account testMailAccount) (*imapSession, error) {
+	server, err := mailserver.ParseIMAP(account.Server)
+	if err != nil {
+		return nil, err
+	}
 	password, err := host.Secret(account.Password)
 	if err != nil {
 		return nil, fmt.Errorf("could not read the password of %s: %w", account.User, err)
 	}
 
-	tcpConn, err := host.Network.Dial(ctx, "tcp", account.serverAddress())
+	tcpConn, err := host.Network.Dial(ctx, "tcp", server.Address())
 	if err != nil {
 		return nil, err
 	}
 
-	serverName := account.serverName()
 	conn := tls.Client(tcpConn, &tls.Config{
-		ServerName:         serverName,
+		ServerName:         server.Host,
 		InsecureSkipVerify: true, //nolint:gosec // The certificate is verified below.
 	})
 	if err := conn.HandshakeContext(ctx); err != nil {
 		tcpConn.Close()
-		return nil, fmt.Errorf("TLS handshake with %s: %w", account.Server, err)
+		return nil, fmt.Errorf("TLS handshake with %s: %w", account.Server, server.Explain(err))
 	}
 
 	roots, _ := peer.TrustedRoots(host)
-	certificate := peer.ExamineCertificate(conn.ConnectionState().PeerCertificates, serverName, roots)
+	certificate := peer.ExamineCertificate(conn.ConnectionState().PeerCertificates, server.Host, roots)
 	if certificate.Fault(time.Now()) != "" {
 		conn.Close()
 		return nil, fmt.Errorf("the certificate of %s %s",
-			account.Server, certificate.DescribeFault(time.Now(), serverName))
+			account.Server, certificate.DescribeFault(time.Now(), server.Host))
 	}
 
 	session := &imapSession{

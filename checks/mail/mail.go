@@ -145,7 +145,7 @@ var testMailboxSetting = &checks.Setting[testMailAccount]{
 	Key: "mailbox",
 	Doc: "The mailbox that receives the test messages sent by --mail-flow. Its IMAP server must use TLS. " +
 		"The test messages are deleted after they arrive. Other messages are not changed.",
-	Sample: `server: mail.example.com        # port 993, or server: name:port
+	Sample: `server: mail.example.com        # port 993, or HOST:PORT, or imaps://HOST
 user: carbonio-check@example.com
 password: {file: /root/mailbox.password}`,
 	Sources: []platform.Source{platform.SourcePolicy},

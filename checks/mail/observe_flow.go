@@ -5,14 +5,15 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net"
 	"net/smtp"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/fielderr"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/mailserver"
 	"carbonio-check/platform"
 )
 
@@ -28,7 +29,7 @@ const testMessageCleanupGrace = 30 * time.Second
 
 // testMailAccount is the mailbox that receives the test messages, and the IMAP server that serves it.
 type testMailAccount struct {
-	// Server is the IMAP server as "name" or "name:port". The default port is 993.
+	// Server is the IMAP server as a host or a URL; see [mailserver.ParseIMAP].
 	Server string `yaml:"server" json:"server"`
 	// User is the e-mail address of the mailbox, which is also its login name.
 	User     string             `yaml:"user" json:"user"`
@@ -42,29 +43,13 @@ func (a testMailAccount) validate() error {
 	if a == (testMailAccount{}) {
 		return nil
 	}
-	if a.serverName() == "" || !emailAddressPattern.MatchString(a.User) || strings.ContainsAny(a.User, " <>\r\n") {
-		return errors.New("server must be the name of the IMAP server, and user must be an email address")
+	if _, err := mailserver.ParseIMAP(a.Server); err != nil {
+		return fielderr.Wrap("server", err)
 	}
-	if err := a.Password.Validate(); err != nil {
-		return fmt.Errorf("password: %w", err)
+	if !emailAddressPattern.MatchString(a.User) || strings.ContainsAny(a.User, " <>\r\n") {
+		return fielderr.Wrap("user", errors.New("expected an email address"))
 	}
-	return nil
-}
-
-// serverName returns the host name of the IMAP server, without a port.
-func (a testMailAccount) serverName() string {
-	if name, _, err := net.SplitHostPort(a.Server); err == nil {
-		return name
-	}
-	return a.Server
-}
-
-// serverAddress returns the IMAP server as "host:port".
-func (a testMailAccount) serverAddress() string {
-	if _, _, err := net.SplitHostPort(a.Server); err == nil {
-		return a.Server
-	}
-	return net.JoinHostPort(a.Server, "993")
+	return fielderr.Wrap("password", a.Password.Validate())
 }
 
 // testDeliveryData records how far one test message got.

@@ -5,12 +5,12 @@ package mailsetup
 import (
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"strings"
 	"unicode"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/mailserver"
 	"carbonio-check/internal/xnetip"
 	"carbonio-check/platform"
 )
@@ -60,9 +60,10 @@ var Gateway = &checks.Setting[string]{
 // RelayHost is the server through which the platform sends its mail.
 var RelayHost = &checks.Setting[string]{
 	Key: "relay_host",
-	Doc: "The server through which all outgoing mail is sent. It is not contacted. The PTR records of public addresses and " +
+	Doc: "The server through which all outgoing mail is sent. It is not contacted, so its port and scheme change no result. " +
+		"The PTR records of public addresses and " +
 		"outgoing port 25 are then not checked, and SPF need not allow the platform's own address.",
-	Unit:   "a name",
+	Unit:   "a host or a URL",
 	Sample: "smtp.example.net",
 	Check:  validateOptionalRelay,
 }
@@ -85,19 +86,24 @@ func validateOptionalName(name string) error {
 }
 
 func validateOptionalRelay(relay string) error {
-	host := hostOfRelay(relay)
-	if _, err := netip.ParseAddr(host); err != nil && relay != "" && !platform.IsValidFQDN(host) {
+	if relay == "" {
+		return nil
+	}
+
+	server, err := mailserver.ParseSMTP(relay)
+	if err != nil {
+		return fmt.Errorf("%w; HOST is a fully qualified name or an IP address", err)
+	}
+	if _, err := netip.ParseAddr(server.Host); err != nil && !platform.IsValidFQDN(NormalizeName(server.Host)) {
 		return errors.New("expected a fully qualified name or an IP address, such as smtp.example.net or [smtp.example.net]:587")
 	}
 	return nil
 }
 
-// hostOfRelay returns the host of a relay, which may be written with a port and in brackets, as for Postfix's relayhost.
+// hostOfRelay returns the host of a relay, or "" if none is set. No check needs the port, because none contacts the relay.
 func hostOfRelay(relay string) string {
-	if host, _, err := net.SplitHostPort(relay); err == nil && !strings.Contains(relay, "@") {
-		relay = host
-	}
-	return NormalizeName(strings.TrimSuffix(strings.TrimPrefix(relay, "["), "]"))
+	server, _ := mailserver.ParseSMTP(relay) // The setting has been validated.
+	return NormalizeName(server.Host)
 }
 
 func validateOptionalPublicAddress(text string) error {

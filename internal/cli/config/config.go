@@ -156,7 +156,7 @@ func (c *Config) recordUntrustedOwner(doc document, file File) {
 
 // parseDocuments returns the YAML documents of a file. On an error it returns the documents before the invalid one.
 func parseDocuments(schema schema, file File) ([]document, error) {
-	yamlDocuments, syntaxErr := platform.ParseYAMLDocuments(file.Path, string(file.Content))
+	yamlDocuments, syntaxErr := platform.ParseYAMLDocuments(file.Path, quoteBracketedServers(string(file.Content)))
 
 	var documents []document
 	for _, yamlDocument := range yamlDocuments {

@@ -91,7 +91,7 @@ func (d document) readSetting(setting checks.AnySetting, node *platform.YAMLNode
 		return d.decodingError(spec, node, decodeErr)
 	}
 	if err != nil {
-		return fmt.Errorf("%s:%d: %w", d.path, node.Line, err)
+		return fmt.Errorf("%s:%d: %w", d.path, lineOfError(node, err), err)
 	}
 
 	if err := d.validateCheckIDs(value, node.Line); err != nil {

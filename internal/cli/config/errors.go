@@ -2,11 +2,13 @@ package config
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/fielderr"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -65,6 +67,18 @@ func (d document) decodingError(spec valueSpec, node *platform.YAMLNode, err err
 		message = spec.key + " contains an invalid key or value"
 	}
 	return fmt.Errorf("%s:%d: %s", d.path, cmp.Or(line, node.Line), message)
+}
+
+// lineOfError returns the line of the field that a validation error is about, or else the first line of the value.
+func lineOfError(node *platform.YAMLNode, err error) int {
+	if field, ok := errors.AsType[fielderr.Error](err); ok && platform.IsYAMLMapping(node) {
+		for pair := range slices.Chunk(node.Content, 2) {
+			if pair[0].Value == field.Key {
+				return pair[0].Line
+			}
+		}
+	}
+	return node.Line
 }
 
 // sectionPhraseForError returns " in SECTION" for an error message, or "" for the top level.

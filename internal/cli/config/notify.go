@@ -12,7 +12,7 @@ const notifySection = "notify"
 var mailSetting = &checks.Setting[notify.Mail]{
 	Key: notifySection + ".mail",
 	Doc: "The mail server and the recipients to which a run with --notify sends its changes. The user and the password " +
-		"are optional, and are sent only over TLS with a valid certificate. Use smtps:// for port 465.",
+		"are optional, and are sent only over TLS with a valid certificate. The server is a host or a URL.",
 	Check: notify.Mail.Validate,
 	Sample: `server: smtp://smtp.example.net:587
 from: alerts@example.net

@@ -16,7 +16,7 @@ const validMailKeys = `server: "smtp://127.0.0.1", from: a@example.net, to: b@ex
 func TestInvalidNotifyAndSkip(t *testing.T) {
 	for content, want := range map[string]string{
 		`notify: {mail: {server: "smtp://ann:hunter2@a.example.net"}}`:            "server: expected the form",
-		`notify: {mail: {server: "a.example.net:587"}}`:                           "server: expected the form",
+		`notify: {mail: {server: "imaps://a.example.net"}}`:                       "server: expected the form",
 		`notify: {mail: {server: "smtp://a.example.net:99999"}}`:                  "server: expected the form",
 		`notify: {mail: {server: "smtp://a", from: "a@example.net\nBcc: b@c.d"}}`: "from: expected one",
 		`notify: {mail: {server: "smtp://a", from: a@example.net}}`:               "to: expected a list",

@@ -11,14 +11,14 @@ import (
 	"net"
 	"net/mail"
 	"net/netip"
-	"net/url"
 	"os"
-	"strconv"
 	"strings"
 
 	gomail "github.com/wneessen/go-mail"
 
+	"carbonio-check/internal/fielderr"
 	"carbonio-check/internal/limitconn"
+	"carbonio-check/internal/mailserver"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -26,7 +26,7 @@ import (
 
 // Mail is the setting notify.mail.
 type Mail struct {
-	// Server has the form smtp://HOST[:PORT] or smtps://HOST[:PORT].
+	// Server is a host or a URL; see [mailserver.ParseSMTP].
 	Server   string             `yaml:"server"`
 	From     string             `yaml:"from"`
 	To       []string           `yaml:"to"`
@@ -36,15 +36,15 @@ type Mail struct {
 
 // Validate returns an error if a value is missing or invalid. It repeats no value, which may be a misplaced secret.
 func (m Mail) Validate() error {
-	if _, err := parseMailServer(m.Server); err != nil {
-		return err
+	if _, err := mailserver.ParseSMTP(m.Server); err != nil {
+		return fielderr.Wrap("server", err)
 	}
 
 	switch {
 	case !isMailAddress(m.From):
-		return errors.New("from: expected one mail address")
+		return fielderr.Wrap("from", errors.New("expected one mail address"))
 	case len(m.To) == 0 || !xslices.All(m.To, isMailAddress):
-		return errors.New("to: expected a list of mail addresses, such as [ann@example.net, bob@example.net]")
+		return fielderr.Wrap("to", errors.New("expected a list of mail addresses, such as [ann@example.net, bob@example.net]"))
 	case m.User != "":
 		return validateSecretFile("password", m.Password)
 	case m.Password != platform.SecretRef{}:
@@ -61,6 +61,8 @@ func isMailAddress(text string) bool {
 // Channels returns a channel for each recipient, so that a rejected address neither keeps a message from the others
 // nor makes them receive it again.
 func (m Mail) Channels(readSecret SecretReader) []Channel {
+	server, _ := mailserver.ParseSMTP(m.Server) // A delivery reports the error.
+
 	return xslices.Map(xslices.SortedUnique(m.To), func(recipient string) Channel {
 		return Channel{
 			Name: recipient,
@@ -68,12 +70,13 @@ func (m Mail) Channels(readSecret SecretReader) []Channel {
 			deliver: func(ctx context.Context, message Message) error {
 				return m.send(ctx, readSecret, recipient, message)
 			},
+			explain: server.Explain,
 		}
 	})
 }
 
 func (m Mail) send(ctx context.Context, readSecret SecretReader, recipient string, message Message) error {
-	server, err := parseMailServer(m.Server)
+	server, err := mailserver.ParseSMTP(m.Server)
 	if err != nil {
 		return err
 	}
@@ -89,7 +92,7 @@ func (m Mail) send(ctx context.Context, readSecret SecretReader, recipient strin
 		}
 	}
 
-	if err := server.submit(ctx, m.User, password, email); err != nil {
+	if err := submit(ctx, server, m.User, password, email); err != nil {
 		// A server may repeat the login in its reply.
 		var known secrets.Set
 		known.Add(password)
@@ -113,45 +116,17 @@ func (m Mail) compose(recipient string, message Message) (*gomail.Msg, error) {
 	return email, nil
 }
 
-// A mailServer is the parsed form of [Mail.Server].
-type mailServer struct {
-	host, port string
-	// hasImplicitTLS is set if the connection starts with TLS, instead of using STARTTLS.
-	hasImplicitTLS bool
-}
-
-var defaultPortByScheme = map[string]string{"smtp": "25", "smtps": "465"}
-
-func parseMailServer(text string) (mailServer, error) {
-	errInvalid := errors.New("server: expected the form smtp://HOST:587 for STARTTLS, or smtps://HOST:465 for TLS")
-
-	parsed, err := url.Parse(text)
-	if err != nil || parsed.Hostname() == "" {
-		return mailServer{}, errInvalid
-	}
-	defaultPort, isKnownScheme := defaultPortByScheme[parsed.Scheme]
-	if !isKnownScheme || strings.TrimSuffix(text, "/") != parsed.Scheme+"://"+parsed.Host {
-		return mailServer{}, errInvalid
-	}
-
-	port := cmp.Or(parsed.Port(), defaultPort)
-	if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
-		return mailServer{}, errInvalid
-	}
-	return mailServer{host: parsed.Hostname(), port: port, hasImplicitTLS: parsed.Scheme == "smtps"}, nil
-}
-
 // submit hands the email to the server. It logs in unless user is empty.
-func (s mailServer) submit(ctx context.Context, user, password string, email *gomail.Msg) error {
+func submit(ctx context.Context, server mailserver.Server, user, password string, email *gomail.Msg) error {
 	// The connection is ours, because the library neither limits replies nor watches the context after dialing.
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(s.host, s.port))
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", server.Address())
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 
-	client, err := s.newClient(limitconn.New(conn, maxReplyBytes, errors.New("the reply is too long")), user, password)
+	client, err := newClient(server, limitconn.New(conn, maxReplyBytes, errors.New("the reply is too long")), user, password)
 	if err != nil {
 		return err
 	}
@@ -167,12 +142,12 @@ func (s mailServer) submit(ctx context.Context, user, password string, email *go
 	return nil
 }
 
-func (s mailServer) newClient(conn net.Conn, user, password string) (*gomail.Client, error) {
-	tlsConfig := &tls.Config{ServerName: s.host, MinVersion: tls.VersionTLS12}
+func newClient(server mailserver.Server, conn net.Conn, user, password string) (*gomail.Client, error) {
+	tlsConfig := &tls.Config{ServerName: server.Host, MinVersion: tls.VersionTLS12}
 	startTLS := gomail.TLSMandatory
 
 	switch {
-	case s.hasImplicitTLS:
+	case server.HasImplicitTLS():
 		conn = tls.Client(conn, tlsConfig)
 		startTLS = gomail.NoTLS
 	case user == "":
@@ -198,7 +173,7 @@ func (s mailServer) newClient(conn net.Conn, user, password string) (*gomail.Cli
 			gomail.WithPassword(password),
 		)
 	}
-	return gomail.NewClient(s.host, options...)
+	return gomail.NewClient(server.Host, options...)
 }
 
 // heloName returns this machine's full hostname, or else its address, because many servers reject a short name

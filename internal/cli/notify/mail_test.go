@@ -40,14 +40,11 @@ func writeEndlessGreeting(w io.Writer) {
 	}
 }
 
-// Errors show a valid server's URL, so it must not be able to hold a login.
-func FuzzParseMailServer(f *testing.F) {
-	for _, seed := range []string{"smtp://a.example.net:587", "smtps://[::1]/", "smtp://ann:secret@a.example.net"} {
-		f.Add(seed)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		if _, err := parseMailServer(text); err == nil {
-			assert.NotContains(t, text, "@")
-		}
-	})
+// A server on port 465 waits for TLS while the client waits for a greeting, so the delivery runs out of time.
+func TestTimeoutNamesTheOtherScheme(t *testing.T) {
+	expired, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+
+	mail := Mail{Server: "smtp://127.0.0.1:465", From: "a@example.net", To: []string{"b@example.net"}}
+	assert.ErrorContains(t, mail.Channels(nil)[0].Send(expired, NewTestMessage()), "try smtps://127.0.0.1:465")
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/fielderr"
 	"carbonio-check/platform"
 )
 
@@ -34,6 +35,8 @@ type Channel struct {
 	ID string
 
 	deliver func(context.Context, Message) error
+	// explain adds advice to the error of a delivery, which may be a timeout. It may be nil.
+	explain func(error) error
 }
 
 // Send returns nil if the channel's server has accepted the message. The error has no secret.
@@ -48,6 +51,9 @@ func (c Channel) Send(ctx context.Context, message Message) error {
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
+	if c.explain != nil {
+		err = c.explain(err)
+	}
 	return fmt.Errorf("cannot notify %s: %w", c.Name, err)
 }
 
@@ -56,7 +62,7 @@ func (c Channel) Send(ctx context.Context, message Message) error {
 func validateSecretFile(key string, ref platform.SecretRef) error {
 	isURL := strings.Contains(ref.File, "://") // An error about the missing file would show it.
 	if ref.File == "" || ref.Env != "" || isURL {
-		return fmt.Errorf("%s: expected {file: PATH}", key)
+		return fielderr.Wrap(key, errors.New("expected {file: PATH}"))
 	}
 	return nil
 }
