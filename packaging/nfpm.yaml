@@ -14,12 +14,24 @@ description: |
   matters and how to fix it.
 changelog: dist/root/changelog.yaml
 contents:
-  - {src: dist/root/usr, dst: /usr}
-  - {src: dist/root/etc, dst: /etc, type: config|noreplace}
+  - {src: dist/root/usr, dst: /usr, type: tree} # With "tree", the rpm owns the directories that are not the system's.
+  # postinstall creates the configuration from this file.
+  - {src: packaging/initial-config.yaml, dst: /usr/share/carbonio-check/initial-config.yaml, file_info: {mode: 0644}}
+  - {dst: /etc/carbonio-check, type: dir, packager: deb}
+  # rpm owns a ghost, but never writes it. Without the file's entry, an upgrade from 0.5.0 or earlier would remove the
+  # configuration. The directory (040000) is a ghost because rpm would otherwise reset a mode that protects passwords.
+  - {dst: /etc/carbonio-check, type: ghost, packager: rpm, file_info: {mode: 040755}}
+  - {dst: /etc/carbonio-check/config.yaml, type: ghost, packager: rpm}
   - {src: dist/root/zsh, dst: /usr/share/zsh/vendor-completions, packager: deb}
   - {src: dist/root/zsh, dst: /usr/share/zsh/site-functions, packager: rpm}
   - {src: packaging/lintian-overrides, dst: /usr/share/lintian/overrides/carbonio-check, packager: deb, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/licenses/carbonio-check/LICENSE, packager: rpm, type: license, file_info: {mode: 0644}}
+  - {dst: /usr/share/licenses/carbonio-check, type: dir, packager: rpm}
+  # These directories may have no other owner, unless the shell is installed.
+  - {dst: /usr/share/fish, type: dir, packager: rpm}
+  - {dst: /usr/share/fish/vendor_completions.d, type: dir, packager: rpm}
+  - {dst: /usr/share/zsh, type: dir, packager: rpm}
+  - {dst: /usr/share/zsh/site-functions, type: dir, packager: rpm}
 scripts:
   postinstall: packaging/postinstall
   preremove: packaging/preremove
