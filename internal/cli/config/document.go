@@ -94,7 +94,7 @@ func (d document) readSetting(setting checks.AnySetting, node *platform.YAMLNode
 		return fmt.Errorf("%s:%d: %w", d.path, lineOfError(node, err), err)
 	}
 
-	if err := d.validateCheckIDs(value, node.Line); err != nil {
+	if value, err = d.resolveCheckNames(value, node.Line); err != nil {
 		return err
 	}
 
@@ -102,23 +102,24 @@ func (d document) readSetting(setting checks.AnySetting, node *platform.YAMLNode
 	return err
 }
 
-// validateCheckIDs returns an error if the value of a setting, which starts at line, names a check that does not exist.
-func (d document) validateCheckIDs(value any, line int) error {
+// resolveCheckNames returns the value of a setting, which starts at line, with the current names of the skipped checks.
+// It returns an error if the value names a check that does not exist.
+func (d document) resolveCheckNames(value any, line int) (any, error) {
 	switch entries := value.(type) {
 	case []checks.Waiver:
 		for _, waiver := range entries {
 			if err := d.validateCheckID(waiver.Check); err != nil {
-				return fmt.Errorf("%s:%d: the waiver refers to %w", d.path, waiver.Line, err)
+				return nil, fmt.Errorf("%s:%d: the waiver refers to %w", d.path, waiver.Line, err)
 			}
 		}
 	case []skipEntry:
-		for _, entry := range entries {
-			if err := d.validateCheckID(entry.Check); err != nil {
-				return fmt.Errorf("%s:%d: skip refers to %w", d.path, line, err)
-			}
+		resolved, err := resolveSkipEntries(d.schema.suite, entries)
+		if err != nil {
+			return nil, fmt.Errorf("%s:%d: skip: %w", d.path, line, err)
 		}
+		return resolved, nil
 	}
-	return nil
+	return value, nil
 }
 
 func (d document) validateCheckID(id string) error {

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/control"
 	"carbonio-check/fleet"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/platform"
@@ -101,7 +102,7 @@ func TestNodeArgs(t *testing.T) {
 }
 
 func TestSkippingControlKeepsTheCheckForMissingNodes(t *testing.T) {
-	skipped := checksSkippedOnNodes([]string{control.Module.Name})
+	skipped := config.SpareNodesCheck([]string{control.Module.Name})
 
 	assert.Len(t, skipped, len(control.Module.Checks)-1)
 	assert.NotContains(t, skipped, control.FleetNodesCheck.ID)

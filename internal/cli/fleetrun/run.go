@@ -170,7 +170,7 @@ func nodeObserveArgs(opts observe.Options) []string {
 		"phase":   string(opts.Phase),
 		"to":      opts.UpgradeTo,
 		"release": opts.Release,
-		"skip":    strings.Join(checksSkippedOnNodes(opts.Skip), ","),
+		"skip":    strings.Join(config.SpareNodesCheck(opts.Skip), ","),
 	}
 	for name, value := range optionalFlags {
 		if value != "" {
@@ -192,21 +192,4 @@ func nodeObserveArgs(opts observe.Options) []string {
 
 	slices.Sort(args)
 	return args
-}
-
-// checksSkippedOnNodes returns the value of --skip that is passed to the nodes. If the user skips the whole module
-// "control", the module's name is replaced by the IDs of its checks. The check "control.nodes" is not among those IDs,
-// because it reports missing nodes and must always run.
-func checksSkippedOnNodes(skip []string) []string {
-	if !slices.Contains(skip, control.Module.Name) {
-		return skip
-	}
-
-	skipped := slices.DeleteFunc(slices.Clone(skip), func(name string) bool { return name == control.Module.Name })
-	for _, check := range control.Module.Checks {
-		if check != control.FleetNodesCheck {
-			skipped = append(skipped, check.ID)
-		}
-	}
-	return skipped
 }

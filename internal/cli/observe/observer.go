@@ -2,6 +2,7 @@ package observe
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"carbonio-check/checks"
@@ -113,11 +114,6 @@ func InapplicableChecks(
 		return nil, err
 	}
 
-	configured := config.SkipReasons(scope)
-	for _, check := range env.Suite.Checks() {
-		if reason, isSkipped := configured[check.ID]; isSkipped {
-			reasons[check] = reason
-		}
-	}
+	maps.Copy(reasons, config.SkipReasonsByCheck(env.Suite, scope))
 	return reasons, nil
 }

@@ -102,10 +102,7 @@ func (o Options) readsAnotherRoot() bool { return o.Root != "" && filepath.Clean
 
 // SelectChecks returns the checks that the names of modules and checks select, without the skipped ones.
 func SelectChecks(suite checks.Suite, names, skip []string) (runner.Selection, error) {
-	skipped, err := runner.Select(suite, skip)
-	if slices.Contains(skip, runner.AllChecksKeyword) {
-		err = errors.New("no checks are left to run")
-	}
+	skipped, err := config.SelectSkipped(suite, skip)
 	if err != nil {
 		return runner.Selection{}, fmt.Errorf("--skip: %w", err)
 	}

@@ -21,17 +21,25 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 
 	header := buildReportHeader(record, configPaths)
 	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)
-	explainConfiguredSkips(record.Scope, &header, &judgement.Coverage)
+	explainConfiguredSkips(suite, record, &header, &judgement.Coverage)
 	return report.New(header, record.Scope.Topology.Nodes, judgement, opts.reportOptions())
 }
 
 // explainConfiguredSkips adds the checks that the configuration skips to the notes and the coverage, with their reasons.
 // Unlike those of --skip, the reader of the report may not know about them.
-func explainConfiguredSkips(scope checks.Scope, header *report.RunInfo, coverage *runner.Coverage) {
+func explainConfiguredSkips(suite checks.Suite, record runner.MergedRun, header *report.RunInfo, coverage *runner.Coverage) {
+	scope := record.Scope
 	reasons := config.SkipReasons(scope)
-	for _, checkID := range header.Skipped {
-		if reason, isConfigured := reasons[checkID]; isConfigured {
-			header.Notes = append(header.Notes, checkID+" is "+reason)
+	for _, name := range header.Skipped {
+		if reason, isConfigured := reasons[name]; isConfigured {
+			header.Notes = append(header.Notes, name+" is "+reason)
+		}
+	}
+
+	// Of a skipped subject, only the checks count that the run would otherwise have included.
+	requested, _ := runner.Select(suite, record.Asked.RequestedNames()) // After an unknown name, all checks count.
+	for check, reason := range config.SkipReasonsByCheck(suite, scope) {
+		if requested.Has(check.ID) {
 			coverage.Asked += len(scope.Vantages)
 			coverage.Skipped[reason] += len(scope.Vantages)
 		}
