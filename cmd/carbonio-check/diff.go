@@ -17,7 +17,7 @@ func newDiffCommand(suite checks.Suite) *cobra.Command {
 		Long: `Compare two JSON reports, two data files from the observe command, or two benchmark
 results. For reports and data files, the output lists new, changed and fixed problems,
 and is empty if nothing changed. For benchmarks, it shows each measurement and whether
-the difference is significant.
+the difference is significant. An archive from --bundle counts as its data files.
 
 The exit status is 0 if nothing got worse, 1 if something got worse, and 2 if the files
 could not be compared.`,

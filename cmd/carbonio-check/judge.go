@@ -35,7 +35,8 @@ func newJudgeCommand(suite checks.Suite) *cobra.Command {
 		Short: "Create a report from collected data",
 		Long: `Evaluate the data files that the observe command wrote, and show a report. To check the
 whole platform, specify the files of all nodes. To read standard input, use "-" as the
-file name. The same files always produce the same report.
+file name. An archive from --bundle counts as its data files. The same files always
+produce the same report.
 
 If a file is truncated or damaged, the affected checks have the result "unknown". The
 default thresholds apply unless you specify a configuration file with -c.`,

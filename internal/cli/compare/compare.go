@@ -32,7 +32,7 @@ type comparedFile struct {
 	benchmark []byte
 }
 
-// Files writes the differences between two reports, observation files or benchmarks to standard output,
+// Files writes the differences between two reports, observation files, bundles or benchmarks to standard output,
 // and reports whether anything got worse. Observations are judged with opts.
 func Files(env app.Env, oldPath, newPath string, opts records.ReadOptions) (gotWorse bool, err error) {
 	older, err := loadComparedFile(env, oldPath, opts)
@@ -54,6 +54,10 @@ func Files(env app.Env, oldPath, newPath string, opts records.ReadOptions) (gotW
 }
 
 func loadComparedFile(env app.Env, file string, opts records.ReadOptions) (comparedFile, error) {
+	if records.IsArchive(file) {
+		return judgeObservations(env, file, opts)
+	}
+
 	raw, err := text.ReadFile(file, maxComparedFileBytes)
 	if err != nil {
 		return comparedFile{}, err
@@ -78,15 +82,19 @@ func loadComparedFile(env app.Env, file string, opts records.ReadOptions) (compa
 		return comparedFile{report: stored}, nil
 
 	case path.Dir(runner.Schema):
-		record, err := records.Read(env, []string{file}, opts)
-		if err != nil {
-			return comparedFile{}, err
-		}
-		return comparedFile{report: reporting.Build(env.Suite, record, opts.ConfigPaths, reporting.Options{})}, nil
+		return judgeObservations(env, file, opts)
 	}
 
 	return comparedFile{}, fmt.Errorf("%s: unsupported schema %q: expected %s, %s or %s",
 		file, schema, report.Schema, runner.Schema, s3bench.ResultSchema)
+}
+
+func judgeObservations(env app.Env, file string, opts records.ReadOptions) (comparedFile, error) {
+	record, err := records.Read(env, []string{file}, opts)
+	if err != nil {
+		return comparedFile{}, err
+	}
+	return comparedFile{report: reporting.Build(env.Suite, record, opts.ConfigPaths, reporting.Options{})}, nil
 }
 
 // detectSchema returns the schema field of the first JSON value in content.

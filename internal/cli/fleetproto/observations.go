@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// maxDecompressedBytes limits the size of one node's observations after decompression.
-	maxDecompressedBytes = 512 << 20
+	// MaxDecompressedBytes limits the size of one node's observations after decompression.
+	MaxDecompressedBytes = 512 << 20
 	// base64GzipPrefix is the start of every gzip stream when it is encoded in base64.
 	base64GzipPrefix = "H4sI"
 )
@@ -33,5 +33,5 @@ func DecompressObservations(r io.Reader) (io.Reader, error) {
 	}
 
 	decompressed, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, buffered))
-	return io.LimitReader(decompressed, maxDecompressedBytes), err
+	return io.LimitReader(decompressed, MaxDecompressedBytes), err
 }

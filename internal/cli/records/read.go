@@ -3,6 +3,7 @@
 package records
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -40,7 +41,7 @@ type ReadOptions struct {
 	Pseudonymise bool
 }
 
-// Read returns the observation files at paths, merged into one run. The path "-" is standard input.
+// Read returns the observation files and bundles at paths, merged into one run. The path "-" is standard input.
 // An unreadable file becomes a note and marks the run as partial. Read fails if no file is readable.
 func Read(env app.Env, paths []string, opts ReadOptions) (runner.MergedRun, error) {
 	if err := checkFileCount(paths); err != nil {
@@ -116,17 +117,32 @@ func readFilesConcurrently(stdin io.Reader, paths []string) ([]runner.Node, []er
 		readers.Go(func() {
 			var reader runner.Reader
 			for i := start; i < min(start+batchSize, len(paths)); i++ {
-				if paths[i] == "-" {
-					nodesByFile[i], errsByFile[i] = reader.Read("standard input", stdin)
-				} else {
-					nodesByFile[i], errsByFile[i] = ReadFile(&reader, paths[i])
-				}
+				nodesByFile[i], errsByFile[i] = readArgument(&reader, stdin, paths[i])
 			}
 		})
 	}
 	readers.Wait()
 
 	return slices.Concat(nodesByFile...), xslices.Filter(errsByFile, func(err error) bool { return err != nil })
+}
+
+// readArgument returns the nodes in an observation file or a bundle that the user named.
+func readArgument(reader *runner.Reader, stdin io.Reader, path string) ([]runner.Node, error) {
+	name, input := "standard input", stdin
+	if path != "-" {
+		file, err := os.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		defer file.Close()
+		name, input = path, file
+	}
+
+	buffered := bufio.NewReader(input)
+	if startsArchive(buffered) {
+		return readBundle(reader, name, buffered, fleetproto.MaxDecompressedBytes)
+	}
+	return readObservations(reader, name, buffered)
 }
 
 // ReadFile returns the nodes in one observation file, which may be a pipe.
@@ -137,12 +153,15 @@ func ReadFile(reader *runner.Reader, path string) ([]runner.Node, error) {
 		return nil, err
 	}
 	defer file.Close()
+	return readObservations(reader, path, file)
+}
 
-	plain, err := fleetproto.DecompressObservations(file)
+func readObservations(reader *runner.Reader, name string, input io.Reader) ([]runner.Node, error) {
+	plain, err := fleetproto.DecompressObservations(input)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	return reader.Read(path, plain)
+	return reader.Read(name, plain)
 }
 
 // attachListenerResults merges two sets of observations of the same node into one runner.Node. With fleet --listen,
