@@ -8,6 +8,9 @@ import (
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/output"
+	"carbonio-check/internal/errorlines"
+	"carbonio-check/internal/redact"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -80,7 +83,25 @@ func (p *Publisher) openOutputs() error {
 }
 
 func (p *Publisher) renderSupportBundle(w io.Writer, result report.Report) error {
-	return report.WriteBundle(w, result, p.nodes)
+	nodes := p.nodes
+	if p.opts.reportOptions().HideErrorLines {
+		nodes = xslices.Map(nodes, withoutErrorLines)
+	}
+	return report.WriteBundle(w, result, nodes)
+}
+
+// withoutErrorLines returns a copy of the node in which the error lines are blank, as they are after pseudonymisation.
+func withoutErrorLines(node runner.Node) runner.Node {
+	node.Observations = slices.Clone(node.Observations)
+	for i := range node.Observations {
+		redact.RewriteObservationStrings(&node.Observations[i], func(jsonKey, text string) string {
+			if jsonKey == errorlines.JSONKey {
+				return ""
+			}
+			return text
+		})
+	}
+	return node
 }
 
 // Close closes the outputs and releases the state directory.
