@@ -43,7 +43,10 @@ func (a testMailAccount) validate() error {
 	if a == (testMailAccount{}) {
 		return nil
 	}
-	if _, err := mailserver.ParseIMAP(a.Server); err != nil {
+
+	// Any other mistake in the server is left to --mail-flow, so that it does not stop the runs that never use the mailbox.
+	// A login is refused, because it would be stored with the observations.
+	if _, err := mailserver.ParseIMAP(a.Server); a.Server == "" || strings.Contains(a.Server, "@") {
 		return fielderr.Wrap("server", err)
 	}
 	if !emailAddressPattern.MatchString(a.User) || strings.ContainsAny(a.User, " <>\r\n") {

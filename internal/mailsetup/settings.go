@@ -5,6 +5,7 @@ package mailsetup
 import (
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"strings"
 	"unicode"
@@ -86,23 +87,19 @@ func validateOptionalName(name string) error {
 }
 
 func validateOptionalRelay(relay string) error {
-	if relay == "" {
-		return nil
-	}
-
-	server, err := mailserver.ParseSMTP(relay)
-	if err != nil {
-		return fmt.Errorf("%w; HOST is a fully qualified name or an IP address", err)
-	}
-	if _, err := netip.ParseAddr(server.Host); err != nil && !platform.IsValidFQDN(NormalizeName(server.Host)) {
+	host := hostOfRelay(relay)
+	if _, err := netip.ParseAddr(host); err != nil && relay != "" && !platform.IsValidFQDN(host) {
 		return errors.New("expected a fully qualified name or an IP address, such as smtp.example.net or [smtp.example.net]:587")
 	}
 	return nil
 }
 
-// hostOfRelay returns the host of a relay, or "" if none is set. No check needs the port, because none contacts the relay.
+// hostOfRelay returns the host of a relay, or "" if it has none. No check needs the port, because none contacts the relay.
 func hostOfRelay(relay string) string {
-	server, _ := mailserver.ParseSMTP(relay) // The setting has been validated.
+	server, err := mailserver.ParseSMTP(relay)
+	if err != nil && !strings.Contains(relay, "@") {
+		server.Host, _, _ = net.SplitHostPort(relay) // Postfix takes any name in /etc/services as a port.
+	}
 	return NormalizeName(server.Host)
 }
 

@@ -57,3 +57,12 @@ func FuzzQuoteBracketedServers(f *testing.F) {
 		assert.Equal(t, strings.Count(content, "\n"), strings.Count(quoteBracketedServers(content), "\n"))
 	})
 }
+
+func TestServersThatEarlierReleasesAcceptedStillLoad(t *testing.T) {
+	const content = `relay_host: "[a.example.net]:smtp-alt"
+mailbox: {server: "imap://a.example.net", user: a@example.net, password: {file: a}}`
+
+	loaded, err := Load(assembleSuite(t), writeConfig(t, content))
+	require.NoError(t, err)
+	assert.Equal(t, "a.example.net", mailsetup.Stated(loaded.Scope()).RelayHost)
+}
