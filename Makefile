@@ -4,26 +4,16 @@ VERSION  ?= $(shell sed -n 's/^version: //p' ansible/galaxy.yml)
 GO       ?= go
 BIN      := carbonio-check
 LDFLAGS  := -s -w -X main.release=$(VERSION)
-# All targets use the same build flags, so they share Go's build cache, even between checkouts.
-# The linker drops debug information anyway, and only the standard library is inlined; docs/dev/decisions.md says why.
-export GOFLAGS += -trimpath '-gcflags=all=-dwarf=false -l' -gcflags=std=-dwarf=false
-# Only the race detector needs cgo. Without a C compiler the tests run without it.
+# The program is static. The tests are compiled alike, so that they test what is shipped and reuse its compiled packages.
 export CGO_ENABLED = 0
-# By default every test binary with the race detector sleeps for a second before it exits.
-export GORACE ?= atexit_sleep_ms=0
-RACE     := $(shell command -v gcc >/dev/null 2>&1 && echo -race)
 # Many tests wait for sockets, so two packages are tested for each CPU.
 PACKAGES_IN_PARALLEL := -p $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 # The compiler, the linker and the tests are short-lived, so they collect garbage less often.
 LESS_GC  := GOGC=400
 # "make lint" runs go vet, which would otherwise analyze all dependencies before the first test.
-GO_TEST  := $(GO) test -vet=off $(PACKAGES_IN_PARALLEL) -count=1 -timeout 30m
-TEST     := $(LESS_GC) $(if $(RACE),CGO_ENABLED=1 )$(GO_TEST) $(RACE) -skip '^TestSlow'
-# Go links a test binary again for every run, unless it finds it here. Two packages of one name cannot share a
-# directory, so the fixtures have their own.
-TEST_BINARIES := .test-binaries
-# These packages start first, so that no core is idle at the end.
-LONGEST_TESTS := ./cmd/carbonio-check ./s3bench ./subjects
+GO_TEST  := $(GO) test -vet=off $(PACKAGES_IN_PARALLEL) -timeout 30m
+# The packages that take longest start first, so that no core is idle at the end.
+QUICK_TESTS := -skip '^TestSlow' ./cmd/carbonio-check ./fixtures/released ./...
 TOOL     := $(GO) tool -modfile=tools.mod
 # Use an installed golangci-lint if it works, because building the one in tools.mod takes minutes.
 LINTER    = $(shell golangci-lint linters >/dev/null 2>&1 && echo golangci-lint || echo $(TOOL) golangci-lint)
@@ -46,7 +36,7 @@ MANUAL   := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md ansible/README.md
 MAINTAINER ?= the carbonio-check authors
 ARCHES   ?= amd64 arm64
 
-.PHONY: build help install uninstall packages release reproducible run demo test test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
+.PHONY: build help install uninstall packages release reproducible run demo test test-race test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
 
 build: ## build the static binary
 	$(LESS_GC) $(GO) build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/carbonio-check
@@ -101,13 +91,16 @@ demo: build ## check a simulated single server and a platform of 15 nodes, healt
 	./$(BIN) demo --brief --installed --broken $(DEMO_FLAGS); test $$? -eq 1
 	./$(BIN) demo --brief --upgrade $(DEMO_FLAGS)
 
-test: ## run the unit, golden, command-line and race tests; needs no root and no network
-	@test -n "$(RACE)" || echo 'make test: no gcc: running without the race detector'
-	$(TEST) -o $(TEST_BINARIES)/ $(LONGEST_TESTS) $$($(GO) list -e ./... | grep -v /fixtures/)
-	$(TEST) -o $(TEST_BINARIES)/fixtures/ ./fixtures/...
+test: ## run the unit, golden and command-line tests; needs no root and no network
+	$(LESS_GC) $(GO_TEST) $(QUICK_TESTS)
+
+# By default every test binary with the race detector sleeps for a second before it exits.
+test-race: export GORACE ?= atexit_sleep_ms=0
+test-race: ## run the same tests with the race detector, and without the test cache; needs a C compiler
+	$(LESS_GC) CGO_ENABLED=1 $(GO_TEST) -race -count=1 $(QUICK_TESTS)
 
 test-slow: ## run the tests named TestSlow…, without the race detector
-	$(GO_TEST) -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
+	$(GO_TEST) -count=1 -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
 
 generate: ## rewrite the pages, samples and lists that are generated from the catalogue
 	$(GO) test ./cmd/carbonio-check -run 'Page|Sample|^TestMan[A-Z]' -update
@@ -130,8 +123,8 @@ test-long: ## test real clusters under load and 10,000 simulated networks; needs
 
 lint: ## run golangci-lint, compare the Go API with that of the releases, and build for macOS
 	GOLANGCI_LINT_CACHE='$(LINTER_CACHE)' $(LINTER) run ./...
-	fixtures/released/apidiff
-	GOOS=darwin $(GO) build -o /dev/null ./cmd/carbonio-check
+	$(LESS_GC) fixtures/released/apidiff
+	$(LESS_GC) GOOS=darwin $(GO) build -o /dev/null ./cmd/carbonio-check
 
 soak: ## run the demo a thousand times, and check that nothing changes or leaks; takes an hour
 	$(GO) test -tags soak -count=1 -timeout 5h -v -run '^TestSoak$$' ./cmd/carbonio-check
@@ -163,5 +156,5 @@ fuzz: ## run every fuzz target for FUZZTIME
 	  done || exit 1; \
 	done
 
-clean: ## remove the binary, the test binaries and dist/
-	rm -rf $(BIN) $(TEST_BINARIES) dist
+clean: ## remove the binary and dist/
+	rm -rf $(BIN) dist

@@ -194,10 +194,13 @@ func TestJUnitSchema(t *testing.T) {
 		t.Skip("xmllint is not installed (libxml2-utils)")
 	}
 
+	const schema = "../docs/junit.xsd"
+	require.FileExists(t, schema) // This also tells the test cache about the file.
+
 	isValid := func(document string) bool {
 		file := filepath.Join(t.TempDir(), "report.xml")
 		require.NoError(t, os.WriteFile(file, []byte(document), 0o600))
-		output, err := exec.Command(xmllint, "--noout", "--nonet", "--schema", "../docs/junit.xsd", file).CombinedOutput()
+		output, err := exec.Command(xmllint, "--noout", "--nonet", "--schema", schema, file).CombinedOutput()
 		t.Log(string(output))
 		return err == nil
 	}

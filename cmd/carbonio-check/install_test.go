@@ -1,8 +1,6 @@
 package main
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -10,6 +8,7 @@ import (
 	"testing"
 
 	"carbonio-check/ansible"
+	"carbonio-check/fixtures/checkout"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -31,8 +30,7 @@ func TestInstall(t *testing.T) {
 	for prefix, etc := range map[string]string{"/usr/local": "/etc", "/home/ann/.local": "/home/ann/.local/etc"} {
 		root, config := t.TempDir(), etc+"/carbonio-check/config.yaml"
 		run := func(target string) {
-			output, err := exec.Command("make", "-C", repositoryRoot, "-o", "build", target, "BIN="+program, "DESTDIR="+root, "PREFIX="+prefix).CombinedOutput()
-			require.NoError(t, err, "%s", output)
+			require.NoError(t, checkout.Make(repositoryRoot, "-o", "build", target, "BIN="+program, "DESTDIR="+root, "PREFIX="+prefix))
 		}
 
 		run("install")
@@ -44,9 +42,9 @@ func TestInstall(t *testing.T) {
 	}
 }
 
-func TestPackagedConfigurationStays(t *testing.T) {
-	digest := sha256.Sum256([]byte(readFile(t, repositoryRoot, "packaging/config.yaml")))
-	assert.Equal(t, "b99de12c", fmt.Sprintf("%x", digest[:4]), "any change makes dpkg stop and ask everybody who has edited the file")
+func TestInitialConfigurationExtendsTheInstalledOne(t *testing.T) {
+	assert.Contains(t, readFile(t, repositoryRoot, "packaging/initial-config.yaml"), readFile(t, repositoryRoot, "packaging/config.yaml"),
+		"rpm -e would save a file that nobody has edited")
 }
 
 func TestChangelogStartsWithThisVersion(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"carbonio-check/fixtures/checkout"
 	"carbonio-check/fixtures/fakes3"
 	"carbonio-check/internal/cli/app"
 )
@@ -34,8 +35,7 @@ func TestMain(m *testing.M) {
 func buildBinary(t testing.TB) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "carbonio-check")
-	output, err := exec.Command("make", "-C", repositoryRoot, "build", "BIN="+path).CombinedOutput()
-	require.NoError(t, err, string(output))
+	require.NoError(t, checkout.Make(repositoryRoot, "build", "BIN="+path))
 	return path
 }
 
