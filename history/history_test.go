@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
 	"carbonio-check/report"
 )
 
@@ -201,7 +202,7 @@ func TestACutFile(t *testing.T) {
 		require.NoError(t, store.Save(run))
 	}
 
-	names, err := listRunFiles(dir)
+	names, err := filepath.Glob(filepath.Join(dir, "run-*"))
 	require.NoError(t, err)
 	require.Len(t, names, 2)
 
@@ -265,7 +266,7 @@ func TestTheStoreStaysSmall(t *testing.T) {
 	}
 
 	require.NoError(t, store.Save(Run{Schema: Schema, Started: firstNight.AddDate(-1, 0, 0)}))
-	names, err := listRunFiles(dir)
+	names, err := filepath.Glob(filepath.Join(dir, "run-*"))
 	require.NoError(t, err)
 	assert.Len(t, names, maxStoredRuns)
 
@@ -359,4 +360,18 @@ func TestNewCauseOfAnOldFailure(t *testing.T) {
 		}
 	}
 	assert.Equal(t, []string{"0: new network.outbound", "1: changed dns.resolvers", "3: fixed dns.resolvers"}, got)
+}
+
+func TestAnotherUsersLinkDoesNotMoveTheStore(t *testing.T) {
+	checkstest.SkipUnlessRoot(t)
+	link, target := filepath.Join(t.TempDir(), "state"), t.TempDir()
+	require.NoError(t, os.Symlink(target, link))
+	require.NoError(t, os.Lchown(link, 4001, 4001))
+
+	_, err := Open(filepath.Join(link, "notified"))
+	require.ErrorContains(t, err, "a link that belongs to another user")
+	assert.NoDirExists(t, filepath.Join(target, "notified"))
+
+	_, _, err = ReadRuns(link, NewestRuns)
+	require.ErrorContains(t, err, "a link that belongs to another user")
 }

@@ -8,10 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"slices"
 	"time"
 
+	"carbonio-check/internal/safepath"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
@@ -31,9 +33,15 @@ func isUnknownVersion(err error) bool {
 // ReadLatestSummary returns the newest readable run in dir, without its problems and measurements.
 // It returns the zero Run if there is none. It skips damaged files, and returns a message about each of them.
 func ReadLatestSummary(dir string) (latest Run, damaged []string, err error) {
-	paths, err := listRunFiles(dir)
-	for _, path := range slices.Backward(paths) {
-		run, err := readRunFile(path, decodeRunSummary)
+	opened, err := safepath.OpenDir(dir)
+	if err != nil {
+		return Run{}, nil, ignoreMissingDir(err)
+	}
+	defer opened.Close()
+
+	files, err := listRunFiles(opened)
+	for _, file := range slices.Backward(files) {
+		run, err := readRunFile(opened, file, decodeRunSummary)
 		if err == nil {
 			return run, damaged, nil
 		}
@@ -48,7 +56,13 @@ func ReadLatestSummary(dir string) (latest Run, damaged []string, err error) {
 // Problems and measurements are loaded only for the runs that readInFull selects, because for 400 runs of 70 nodes
 // the measurements would take 470 MB.
 func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, err error) {
-	paths, err := listRunFiles(dir)
+	opened, err := safepath.OpenDir(dir)
+	if err != nil {
+		return nil, nil, ignoreMissingDir(err)
+	}
+	defer opened.Close()
+
+	files, err := listRunFiles(opened)
 
 	// This map interns the names in the measurements.
 	// Most are the same in all runs, so each is kept in memory only once.
@@ -60,13 +74,13 @@ func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, e
 		return names[name]
 	}
 
-	for i, path := range paths {
+	for i, file := range files {
 		decode := decodeRunSummary
-		if readInFull(len(paths)-1-i, len(paths)) {
+		if readInFull(len(files)-1-i, len(files)) {
 			decode = decodeFullRun
 		}
 
-		run, err := readRunFile(path, decode)
+		run, err := readRunFile(opened, file, decode)
 		if err != nil {
 			damaged = append(damaged, err.Error())
 			continue
@@ -78,6 +92,14 @@ func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, e
 		runs = append(runs, run)
 	}
 	return runs, damaged, err
+}
+
+// ignoreMissingDir returns nil for the error of a store that no run has created yet, and otherwise err.
+func ignoreMissingDir(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // A RunFilter reports whether to select one of the stored runs. The parameter newer is the number of runs that are
@@ -94,8 +116,8 @@ func EvenlySpacedRuns(newer, total int) bool {
 }
 
 // readRunFile decompresses a run file, and decodes it with decodeRunSummary or decodeFullRun.
-func readRunFile(path string, decode func(io.Reader) (Run, error)) (Run, error) {
-	file, err := openRegularFile(path, os.O_RDONLY)
+func readRunFile(dir *safepath.Dir, name string, decode func(io.Reader) (Run, error)) (Run, error) {
+	file, err := openRegularFile(dir, name, os.O_RDONLY)
 	if err != nil {
 		return Run{}, err
 	}
@@ -109,9 +131,9 @@ func readRunFile(path string, decode func(io.Reader) (Run, error)) (Run, error) 
 
 	switch {
 	case isUnknownVersion(err):
-		return Run{}, fmt.Errorf("%s: %w", path, err)
+		return Run{}, fmt.Errorf("%s: %w", dir.Path(name), err)
 	case err != nil:
-		return Run{}, fmt.Errorf("%s is damaged: %w", path, err)
+		return Run{}, fmt.Errorf("%s is damaged: %w", dir.Path(name), err)
 	}
 
 	run.Verdict = runner.Verdict(terminal.SanitizeLine(string(run.Verdict)))

@@ -16,8 +16,11 @@ import (
 	"syscall"
 	"time"
 
+	"carbonio-check/internal/safepath"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
+	"carbonio-check/runner"
 )
 
 const (
@@ -38,7 +41,7 @@ const (
 
 // A Store is a directory with the files of earlier runs. Only one process at a time can have it open.
 type Store struct {
-	dir      string
+	dir      *safepath.Dir
 	lockFile *os.File
 }
 
@@ -47,54 +50,56 @@ var ErrBusy = errors.New("another run is using")
 
 // Open locks and returns the store in dir. It creates the directory if necessary.
 func Open(dir string) (*Store, error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	opened, err := safepath.MakeDir(dir)
+	if err != nil {
 		return nil, unusableDirError(dir, err)
 	}
 
-	lockFile, err := acquireLock(dir)
+	lockFile, err := openRegularFile(opened, "lock", os.O_RDWR|os.O_CREATE)
 	if err != nil {
+		opened.Close()
+		return nil, unusableDirError(dir, err)
+	}
+
+	store := &Store{dir: opened, lockFile: lockFile}
+	if err := acquireLock(lockFile, dir); err != nil {
+		store.Close()
 		return nil, err
 	}
 
-	store := &Store{dir: dir, lockFile: lockFile}
 	store.removeTempFiles()
 	return store, nil
 }
 
 // Close releases the store's lock.
-func (s *Store) Close() { _ = s.lockFile.Close() }
+func (s *Store) Close() {
+	_ = s.lockFile.Close()
+	s.dir.Close()
+}
 
-// acquireLock locks the store's lock file and returns it.
+// acquireLock locks the lock file of the store in dir.
 // It writes a description of this process into the file, which other processes show in their error.
-func acquireLock(dir string) (*os.File, error) {
-	lockFile, err := openRegularFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE)
-	if err != nil {
-		return nil, unusableDirError(dir, err)
-	}
-
+func acquireLock(lockFile *os.File, dir string) error {
 	holder, _ := io.ReadAll(io.LimitReader(lockFile, 200))
 	if err := syscall.Flock(int(lockFile.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		lockFile.Close()
-		return nil, fmt.Errorf("%w %s: %s", ErrBusy, dir, cmp.Or(strings.TrimSpace(string(holder)), err.Error()))
+		return fmt.Errorf("%w %s: %s", ErrBusy, dir, cmp.Or(strings.TrimSpace(string(holder)), err.Error()))
 	}
 	if len(holder) > 0 && !strings.HasPrefix(string(holder), lockHolderPrefix) {
-		lockFile.Close()
-		return nil, unusableDirError(dir, errors.New("its lock file belongs to another user"))
+		return unusableDirError(dir, errors.New("its lock file belongs to another user"))
 	}
 
 	hostname, _ := os.Hostname()
 	now := time.Now().UTC().Format("2006-01-02 15:04:05 UTC")
 	_ = lockFile.Truncate(0)
 	_, _ = lockFile.WriteAt(fmt.Appendf(nil, "%s%d on %s, since %s\n", lockHolderPrefix, os.Getpid(), hostname, now), 0)
-	return lockFile, nil
+	return nil
 }
 
 // openRegularFile opens a file of the store, and rejects anything but a regular file.
-// It neither follows a symbolic link nor waits for a pipe, because the directory may belong to another user.
-func openRegularFile(path string, flags int) (*os.File, error) {
-	file, err := os.OpenFile(path, flags|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0o600)
+func openRegularFile(dir *safepath.Dir, name string, flags int) (*os.File, error) {
+	file, err := dir.OpenFile(name, flags)
 	if errors.Is(err, syscall.ELOOP) {
-		return nil, fmt.Errorf("%s is a link", path)
+		return nil, fmt.Errorf("%s is a link", dir.Path(name))
 	}
 	if err != nil {
 		return nil, err
@@ -102,7 +107,7 @@ func openRegularFile(path string, flags int) (*os.File, error) {
 
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
 		file.Close()
-		return nil, cmp.Or(err, fmt.Errorf("%s is not a regular file", path))
+		return nil, cmp.Or(err, fmt.Errorf("%s is not a regular file", dir.Path(name)))
 	}
 	return file, nil
 }
@@ -116,31 +121,24 @@ func unusableDirError(dir string, err error) error {
 
 // removeTempFiles removes the files that were left by a process that was killed while writing.
 func (s *Store) removeTempFiles() {
-	paths, _ := listMatchingFiles(s.dir, tempFilePrefix+"*")
-	for _, path := range paths {
-		_ = os.Remove(path)
+	names, _ := listMatchingFiles(s.dir, tempFilePrefix+"*")
+	for _, name := range names {
+		_ = s.dir.Remove(name)
 	}
 }
 
-// listRunFiles returns the paths of the run files in dir, the oldest first.
-func listRunFiles(dir string) ([]string, error) {
+// listRunFiles returns the names of the run files in dir, the oldest first.
+func listRunFiles(dir *safepath.Dir) ([]string, error) {
 	return listMatchingFiles(dir, "run-"+strings.Repeat("[0-9]", 8)+".json.gz")
 }
 
-// listMatchingFiles returns the sorted paths of the files in dir that match a glob. A missing dir is not an error.
-func listMatchingFiles(dir, glob string) ([]string, error) {
-	entries, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-
-	var paths []string
-	for _, entry := range entries {
-		if matches, _ := filepath.Match(glob, entry.Name()); matches {
-			paths = append(paths, filepath.Join(dir, entry.Name()))
-		}
-	}
-	return paths, err
+// listMatchingFiles returns the sorted names of the files in dir that match a glob.
+func listMatchingFiles(dir *safepath.Dir, glob string) ([]string, error) {
+	names, err := dir.Names()
+	return xslices.Filter(names, func(name string) bool {
+		matches, _ := filepath.Match(glob, name)
+		return matches
+	}), err
 }
 
 // LastComparableRun returns the newest stored run that shares a node with the report.
@@ -150,14 +148,14 @@ func listMatchingFiles(dir, glob string) ([]string, error) {
 // It returns the zero Run if the store is empty, and an error if the store has runs but none is comparable.
 // It skips damaged files, and returns a message about each of them.
 func (s *Store) LastComparableRun(current report.Report, machine string) (last Run, damaged []string, err error) {
-	paths, err := listRunFiles(s.dir)
+	names, err := listRunFiles(s.dir)
 	if err != nil {
 		return Run{}, nil, err
 	}
 
 	var foreignNodes []string // the nodes of the newest stored run that shares no node with the report
-	for _, path := range slices.Backward(paths) {
-		run, err := readRunFile(path, decodeRunSummary)
+	for _, name := range slices.Backward(names) {
+		run, err := readRunFile(s.dir, name, decodeRunSummary)
 		renames := run.detectNodeRenames(current.AllNodeNames(), machine)
 		if err == nil && !run.sharesNodeWith(current, renames) {
 			if len(foreignNodes) == 0 {
@@ -167,7 +165,7 @@ func (s *Store) LastComparableRun(current report.Report, machine string) (last R
 		}
 
 		if err == nil {
-			run, err = readRunFile(path, decodeFullRun)
+			run, err = readRunFile(s.dir, name, decodeFullRun)
 		}
 		if isUnknownVersion(err) {
 			return Run{}, damaged, err
@@ -221,33 +219,33 @@ func (s *Store) Save(run Run) error { return s.save(run, maxStoredRuns) }
 func (s *Store) Replace(run Run) error { return s.save(run, 1) }
 
 func (s *Store) save(run Run, maxRuns int) error {
-	paths, err := listRunFiles(s.dir)
+	names, err := listRunFiles(s.dir)
 	if err != nil {
 		return err
 	}
 
 	lastNumber := 0
-	if len(paths) > 0 {
-		_, _ = fmt.Sscanf(filepath.Base(paths[len(paths)-1]), runFileNameFormat, &lastNumber)
+	if len(names) > 0 {
+		_, _ = fmt.Sscanf(names[len(names)-1], runFileNameFormat, &lastNumber)
 	}
-	path := filepath.Join(s.dir, fmt.Sprintf(runFileNameFormat, lastNumber+1))
+	name := fmt.Sprintf(runFileNameFormat, lastNumber+1)
 
-	if err := s.writeRunFile(path, run); err != nil {
+	if err := s.writeRunFile(name, run); err != nil {
 		return fmt.Errorf("the state could not be written, so the next run will report the same changes again: %w", err)
 	}
-	return pruneOldRuns(append(paths, path), maxRuns)
+	return s.pruneOldRuns(append(names, name), maxRuns)
 }
 
-// writeRunFile writes the run to a temporary file, and renames that to path once it is safely on disk.
-func (s *Store) writeRunFile(path string, run Run) error {
+// writeRunFile writes the run to a temporary file, and gives that the name once it is safely on disk.
+func (s *Store) writeRunFile(name string, run Run) error {
 	var compressed bytes.Buffer
 	compressor := gzip.NewWriter(&compressed)
 	if err := errors.Join(json.NewEncoder(compressor).Encode(run), compressor.Close()); err != nil {
 		return err
 	}
 
-	// CreateTemp uses mode 0600, so only the owner can read the run.
-	tempFile, err := os.CreateTemp(s.dir, tempFilePrefix+"*")
+	tempName := tempFilePrefix + runner.NewID()
+	tempFile, err := s.dir.OpenFile(tempName, os.O_WRONLY|os.O_CREATE|os.O_EXCL)
 	if err != nil {
 		return err
 	}
@@ -255,40 +253,30 @@ func (s *Store) writeRunFile(path string, run Run) error {
 	_, err = tempFile.Write(compressed.Bytes())
 	err = cmp.Or(err, tempFile.Sync(), tempFile.Close())
 	if err == nil {
-		err = os.Rename(tempFile.Name(), path)
+		err = s.dir.Rename(tempName, name)
 	}
 	if err != nil {
-		_ = os.Remove(tempFile.Name())
+		_ = s.dir.Remove(tempName)
 		return err
 	}
 
-	return syncDir(s.dir)
-}
-
-// syncDir flushes the directory to disk, so that a rename in it survives a crash.
-func syncDir(dir string) error {
-	file, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	return file.Sync()
+	return s.dir.Sync()
 }
 
 // pruneOldRuns removes the oldest of the run files until the rest are within maxRuns and maxStoreBytes.
 // It always keeps the newest file.
-func pruneOldRuns(paths []string, maxRuns int) error {
+func (s *Store) pruneOldRuns(names []string, maxRuns int) error {
 	var totalBytes int64
-	for i, path := range slices.Backward(paths) {
-		info, err := os.Lstat(path)
+	for i, name := range slices.Backward(names) {
+		info, err := s.dir.Stat(name)
 		if err != nil {
 			return err
 		}
-		totalBytes += info.Size()
+		totalBytes += info.Size
 
-		runCount := len(paths) - i
+		runCount := len(names) - i
 		if runCount > 1 && (runCount > maxRuns || totalBytes > maxStoreBytes) {
-			if err := os.Remove(path); err != nil {
+			if err := s.dir.Remove(name); err != nil {
 				return err
 			}
 		}

@@ -27,14 +27,23 @@ const (
 // and ".." stops at it.
 type chrootFS struct{ dir fs.FS }
 
+// A mountedFS is a system that is mounted at a directory of this machine.
+type mountedFS struct {
+	chrootFS
+	rootDir string
+}
+
 // openChroot returns the file system below dir. As a second safeguard, os.Root refuses any path that leaves dir.
-func openChroot(dir string) (chrootFS, error) {
+func openChroot(dir string) (mountedFS, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return chrootFS{}, err
+		return mountedFS{}, err
 	}
-	return chrootFS{root.FS()}, nil
+	return mountedFS{chrootFS{root.FS()}, dir}, nil
 }
+
+// RootDir implements safepath.DiskFS.
+func (m mountedFS) RootDir() string { return m.rootDir }
 
 // Open implements [fs.FS].
 func (c chrootFS) Open(name string) (fs.File, error) {

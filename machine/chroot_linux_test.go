@@ -8,13 +8,16 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/logtail"
 )
 
 // newChrootWithLinks returns a file system with every kind of symbolic link. A secret file lies just outside of it.
-func newChrootWithLinks(t *testing.T) chrootFS {
+func newChrootWithLinks(t *testing.T) mountedFS {
 	t.Helper()
 	dir := t.TempDir()
 	root := filepath.Join(dir, "root")
@@ -162,3 +165,19 @@ var (
 	_ fs.ReadDirFS   = chrootFS{}
 	_ fs.ReadLinkFS  = chrootFS{}
 )
+
+func TestALogIsNotReadThroughAnotherUsersLink(t *testing.T) {
+	checkstest.SkipUnlessRoot(t)
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(dir+"/secret", nil, 0o600))
+	require.NoError(t, os.Symlink("secret", dir+"/log"))
+	require.NoError(t, os.Lchown(dir+"/log", 4001, 4001))
+
+	for root, log := range map[string]string{"/": dir + "/log", dir: "/log"} {
+		host, err := Local(root, 0)
+		require.NoError(t, err)
+
+		_, err = logtail.Open(t.Context(), host.Files, log, 100)
+		assert.ErrorContains(t, err, "a link that belongs to another user", root)
+	}
+}

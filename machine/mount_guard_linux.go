@@ -197,6 +197,9 @@ func (g *mountGuard) checkProgram(ctx context.Context, name string, searchPath [
 // A guardedFS is this machine's file system. It refuses every path that leads through a hung mount.
 type guardedFS struct{ guard *mountGuard }
 
+// RootDir implements safepath.DiskFS.
+func (guardedFS) RootDir() string { return "/" }
+
 // Open implements [fs.FS].
 func (f guardedFS) Open(name string) (fs.File, error) {
 	return accessGuarded(f.guard, "open", name, finalLinkFollow, fs.FS.Open)

@@ -12,6 +12,8 @@ import (
 	"io/fs"
 	"strings"
 	"time"
+
+	"carbonio-check/internal/safepath"
 )
 
 const (
@@ -36,7 +38,8 @@ type Tail struct {
 }
 
 // Open returns the lines in the last maxBytes of a file, which the caller must close.
-// A file whose name ends in ".gz" is unpacked.
+// A file whose name ends in ".gz" is unpacked. Logs are quoted, so another user's link is followed only to a file that
+// this user can read.
 func Open(ctx context.Context, files fs.FS, path string, maxBytes int64) (*Tail, error) {
 	// The type is tested first, because opening a pipe would block.
 	name := strings.TrimPrefix(path, "/")
@@ -48,7 +51,7 @@ func Open(ctx context.Context, files fs.FS, path string, maxBytes int64) (*Tail,
 		return nil, fmt.Errorf("/%s is %w", name, ErrNotRegular)
 	}
 
-	file, err := files.Open(name)
+	file, err := safepath.Open(files, name)
 	if err != nil {
 		return nil, err
 	}

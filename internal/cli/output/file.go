@@ -3,106 +3,115 @@ package output
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
-	"path/filepath"
-	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	"carbonio-check/internal/safepath"
 	"carbonio-check/runner"
 )
 
 // An outputFile is an open file that receives a result.
 type outputFile struct {
+	place *safepath.Place
 	// handle is nil after the file has been committed.
 	handle *os.File
-	// finalPath is the name that the temporary file gets when it is complete.
-	// It is empty for a pipe, a device or a descriptor, which is written directly.
-	finalPath string
-	// tempPath is the name of the temporary file. It is empty while that file has no name.
-	tempPath string
-	// callerDir is the file's directory if the file goes to the caller of sudo, and otherwise nil.
-	callerDir *os.File
+	// dir holds the temporary file that replaces the file at place when it is complete.
+	// It is nil for a pipe, a device or a descriptor, which is written directly.
+	dir *safepath.Dir
+	// tempName is the name of the temporary file. It is empty while that file has no name.
+	tempName string
 }
 
-// openFile opens a temporary file beside path, which will later replace the file at path. If path exists and is not a
-// regular file, openFile opens path itself. A pipe or /dev/null must not be replaced, because other programs use it.
+// openFile opens the output at path. If path is a symbolic link, the output replaces its target and not the link.
 func openFile(path string, worldReadable bool) (*outputFile, error) {
 	if path == "" {
 		return nil, errors.New("--output: a file name is missing after =")
 	}
 
-	path, err := resolveLinks(path)
+	place, err := safepath.Locate(path)
 	if err != nil {
-		return nil, fmt.Errorf("--output: cannot write %s: %w", path, err)
+		return nil, cannotWriteError(path, err)
 	}
 
-	file := &outputFile{}
-	existing, err := os.Stat(path)
-	exists := err == nil
-	switch {
-	case isDescriptorPath(path):
-		file.handle, err = openDescriptor(path)
-	case exists && existing.IsDir():
-		return nil, fmt.Errorf("--output: cannot write %s: it is a directory", path)
-	case exists && !existing.Mode().IsRegular():
-		// Without O_NONBLOCK, opening a pipe that has no reader would hang.
-		file.handle, err = os.OpenFile(path, os.O_WRONLY|syscall.O_NONBLOCK, 0)
+	file := &outputFile{place: place}
+	if err := file.open(worldReadable); err != nil {
+		file.discard()
+		return nil, cannotWriteError(path, err)
+	}
+	return file, nil
+}
+
+func cannotWriteError(path string, err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
+		err = pathErr.Err
+	}
+	if errors.Is(err, unix.ENXIO) {
+		err = errors.New("no process is reading from it")
+	}
+	return fmt.Errorf("--output: cannot write %s: %w", path, err)
+}
+
+// open opens a temporary file that will later replace the output. If the output exists and is not a regular file, it
+// opens that file itself. A pipe or /dev/null must not be replaced, because other programs use it.
+func (f *outputFile) open(worldReadable bool) error {
+	existing, err := f.place.Stat()
+
+	switch kind := existing.Mode & unix.S_IFMT; {
+	case descriptorPathPattern.MatchString(f.place.Path()):
+		f.handle, err = openDescriptor(f.place)
+	case err != nil:
+		err = f.create(nil, worldReadable)
+	case kind == unix.S_IFREG:
+		err = f.create(&existing, worldReadable)
+	case kind == unix.S_IFDIR:
+		err = errors.New("it is a directory")
 	default:
-		file.finalPath = path
-		err = file.create(existing, worldReadable)
+		f.handle, err = f.place.Open(os.O_WRONLY)
 	}
-	if err == nil {
-		return file, nil
-	}
-
-	file.discard()
-	if errors.Is(err, syscall.ENXIO) {
-		return nil, fmt.Errorf("--output: cannot write %s: no process is reading from it", path)
-	}
-	return nil, fmt.Errorf("--output: cannot write %s: %w", path, errors.Unwrap(err))
+	return err
 }
 
 // create opens the temporary file. Under sudo, it goes to the caller if the caller owns its directory, and so could
 // create it anyway. In another directory, a file of the caller might be trusted as if root had written it.
-func (f *outputFile) create(replaced os.FileInfo, worldReadable bool) error {
-	owner := fileOwner{uid: os.Geteuid(), gid: unchangedID}
-	if caller, isSudo := findSudoCaller(); isSudo {
-		if f.callerDir = openDirOwnedBy(filepath.Dir(f.finalPath), caller.uid); f.callerDir != nil {
-			owner = caller
+func (f *outputFile) create(replaced *unix.Stat_t, worldReadable bool) (err error) {
+	if f.dir, err = f.place.DirForReplacing(); err != nil {
+		return err
+	}
+
+	// A file without a name is preferred, because a killed run then leaves nothing behind.
+	if f.handle, err = f.dir.CreateUnnamed(f.place.Name()); err != nil {
+		f.tempName = f.newTempName()
+		if f.handle, err = f.dir.OpenFile(f.tempName, os.O_WRONLY|os.O_CREATE|os.O_EXCL); err != nil {
+			return err
 		}
 	}
 
-	if err := f.createTempFile(); err != nil {
-		return err
-	}
-	if f.callerDir != nil {
+	ownerUID := os.Geteuid()
+	if caller, isSudo := findSudoCaller(); isSudo && f.dir.Owner() == caller.uid {
 		// Some file systems, such as FAT, refuse a change of owner. That is no reason to lose the report.
-		_ = f.handle.Chown(owner.uid, owner.gid)
+		_ = f.handle.Chown(caller.uid, caller.gid)
+		ownerUID = caller.uid
 	}
-	return setPermissions(f.handle, owner.uid, replaced, worldReadable)
+	return setPermissions(f.handle, ownerUID, replaced, worldReadable)
 }
 
-// locate returns the directory and the name by which openat(2) and its relatives find a path beside the output.
-// The caller's directory is never looked up again, because the caller could replace it with a link during the run.
-func (f *outputFile) locate(path string) (dirFD int, name string) {
-	if f.callerDir == nil {
-		return unix.AT_FDCWD, path
-	}
-	return int(f.callerDir.Fd()), filepath.Base(path)
-}
+// newTempName returns an unused name for a hidden file beside the output.
+func (f *outputFile) newTempName() string { return "." + f.place.Name() + "." + runner.NewID() }
 
 // isReplacedAtomically reports whether the result goes to a temporary file that must be committed.
-func (f *outputFile) isReplacedAtomically() bool { return f.finalPath != "" }
+func (f *outputFile) isReplacedAtomically() bool { return f.dir != nil }
 
-// commit flushes the temporary file to disk and renames it to its final path.
+// commit flushes the temporary file to disk and gives it the output's name.
 func (f *outputFile) commit() error {
 	if err := f.handle.Sync(); err != nil {
 		return err
 	}
 
-	if f.tempPath == "" {
-		if err := f.linkTempFile(); err != nil {
+	if f.tempName == "" {
+		f.tempName = f.newTempName()
+		if err := f.dir.Link(f.handle, f.tempName); err != nil {
 			return err
 		}
 	}
@@ -110,11 +119,8 @@ func (f *outputFile) commit() error {
 	if err := f.handle.Close(); err != nil {
 		return err
 	}
-
-	dirFD, tempName := f.locate(f.tempPath)
-	_, finalName := f.locate(f.finalPath)
-	if err := unix.Renameat(dirFD, tempName, dirFD, finalName); err != nil {
-		return &os.LinkError{Op: "rename", Old: f.tempPath, New: f.finalPath, Err: err}
+	if err := f.dir.Rename(f.tempName, f.place.Name()); err != nil {
+		return err
 	}
 
 	f.handle = nil
@@ -123,17 +129,14 @@ func (f *outputFile) commit() error {
 
 // discard closes the file and its directory, and removes the file unless it has been committed.
 func (f *outputFile) discard() {
-	if f.callerDir != nil {
-		defer f.callerDir.Close()
-	}
+	defer f.place.Close()
 	if f.handle == nil {
 		return
 	}
 
 	_ = f.handle.Close()
-	if f.tempPath != "" {
-		dirFD, name := f.locate(f.tempPath)
-		_ = unix.Unlinkat(dirFD, name, 0)
+	if f.tempName != "" {
+		_ = f.dir.Remove(f.tempName)
 	}
 }
 
@@ -143,15 +146,13 @@ func (f *outputFile) discard() {
 // The parameter replaced describes the existing file that the output replaces, or is nil. If that file belongs to the
 // current user or to ownerUID, its mode and group are copied. They are never copied from another user's file, because
 // anybody could have put such a file into a world-writable directory.
-func setPermissions(file *os.File, ownerUID int, replaced os.FileInfo, worldReadable bool) error {
+func setPermissions(file *os.File, ownerUID int, replaced *unix.Stat_t, worldReadable bool) error {
 	mode := os.FileMode(0o600)
 
-	if replaced != nil {
-		if former := ownerOf(replaced); former.uid == os.Geteuid() || former.uid == ownerUID {
-			mode = replaced.Mode().Perm()
-			if err := file.Chown(unchangedID, former.gid); err != nil {
-				return err
-			}
+	if replaced != nil && (int(replaced.Uid) == os.Geteuid() || int(replaced.Uid) == ownerUID) {
+		mode = os.FileMode(replaced.Mode).Perm()
+		if err := file.Chown(unchangedID, int(replaced.Gid)); err != nil {
+			return err
 		}
 	}
 
@@ -159,23 +160,4 @@ func setPermissions(file *os.File, ownerUID int, replaced os.FileInfo, worldRead
 		mode |= 0o044
 	}
 	return file.Chmod(mode)
-}
-
-// uniqueSiblingPath returns an unused name for a hidden file in the directory of path.
-func uniqueSiblingPath(path string) string {
-	return filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+"."+runner.NewID())
-}
-
-// createNamedTempFile creates a hidden file beside the final path.
-func (f *outputFile) createNamedTempFile() error {
-	f.tempPath = uniqueSiblingPath(f.finalPath)
-	dirFD, name := f.locate(f.tempPath)
-
-	fd, err := unix.Openat(dirFD, name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL|unix.O_CLOEXEC, 0o600)
-	if err != nil {
-		return &os.PathError{Op: "open", Path: f.tempPath, Err: err}
-	}
-
-	f.handle = os.NewFile(uintptr(fd), f.tempPath)
-	return nil
 }

@@ -2,7 +2,8 @@
 //
 // All destinations are opened before the run, so that a wrong path is reported at once and not after minutes of
 // work. A regular file is replaced atomically: the result goes to a temporary file, which is renamed when it is
-// complete. Start reading at [Open]; file.go has the rules for links, devices and permissions.
+// complete. Start reading at [Open]; file.go has the rules for devices and permissions, and package safepath the one
+// for links.
 package output
 
 import (
@@ -83,9 +84,9 @@ func (d *Destinations[R]) addFile(format Format[R], path string) error {
 	}
 
 	for _, other := range d.opened {
-		if file.isReplacedAtomically() && other.file != nil && other.file.finalPath == file.finalPath {
+		if file.isReplacedAtomically() && other.file != nil && other.file.place.Path() == file.place.Path() {
 			file.discard()
-			return fmt.Errorf("--output: two formats write to %s, so one would overwrite the other", file.finalPath)
+			return fmt.Errorf("--output: two formats write to %s, so one would overwrite the other", file.place.Path())
 		}
 	}
 

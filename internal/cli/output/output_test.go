@@ -24,12 +24,11 @@ func TestForeignLink(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "shadow")
 	require.NoError(t, os.Symlink(secret, link))
 
-	target, err := resolveLinks(link)
-	require.NoError(t, err, "a link of the same user is followed")
-	require.Equal(t, secret, target)
+	require.NoError(t, openReport(t, link).Write(report.Report{}))
+	require.NoError(t, os.Remove(secret), "a link of the same user is followed")
 
 	require.NoError(t, os.Lchown(link, 65534, 65534))
-	_, err = Open(ReportFormats(), []string{"json=" + link}, os.Stdout)
+	_, err := Open(ReportFormats(), []string{"json=" + link}, os.Stdout)
 	require.ErrorContains(t, err, "a link that belongs to another user")
 	require.NoFileExists(t, secret)
 }

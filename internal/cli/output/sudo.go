@@ -3,7 +3,6 @@ package output
 import (
 	"os"
 	"strconv"
-	"syscall"
 
 	"carbonio-check/machine"
 )
@@ -26,23 +25,4 @@ func findSudoCaller() (fileOwner, bool) {
 		gid = unchangedID
 	}
 	return fileOwner{uid: uid, gid: gid}, true
-}
-
-// openDirOwnedBy returns the open directory at path if the user owns it, and otherwise nil.
-func openDirOwnedBy(path string, uid int) *os.File {
-	dir, err := os.OpenFile(path, os.O_RDONLY|syscall.O_DIRECTORY, 0)
-	if err != nil {
-		return nil
-	}
-
-	if info, err := dir.Stat(); err != nil || ownerOf(info).uid != uid {
-		dir.Close()
-		return nil
-	}
-	return dir
-}
-
-func ownerOf(info os.FileInfo) fileOwner {
-	stat := info.Sys().(*syscall.Stat_t)
-	return fileOwner{uid: int(stat.Uid), gid: int(stat.Gid)}
 }

@@ -43,7 +43,8 @@ func requireAccess(t *testing.T, path string, owner fileOwner, mode os.FileMode)
 	t.Helper()
 	info, err := os.Stat(path)
 	require.NoError(t, err)
-	require.Equal(t, owner, ownerOf(info), path)
+	stat := info.Sys().(*syscall.Stat_t)
+	require.Equal(t, owner, fileOwner{int(stat.Uid), int(stat.Gid)}, path)
 	require.Equal(t, mode, info.Mode().Perm(), path)
 }
 
