@@ -29,7 +29,7 @@ func TestParseErrorsNameTheirCause(t *testing.T) {
 		"all:\n\thosts:":             "inv:2: the indentation contains a tab",
 		"all:\n  hosts:\n  - a":      "inv:3: expected keys and values, found a list",
 		"all:\n\u00a0\u00a0hosts:":   "inv has a no-break space at line 2, column 1",
-		"# “a”\n[a]\nx.y.z\u00a0k=1": `inv has a no-break space at line 3, column 6; to fix it, run: cp -p --backup=numbered inv inv.before-fix.bak && sed -i --follow-symlinks 's/\xc2\xa0/ /g' inv`,
+		"# “a”\n[a]\nx.y.z\u00a0k=1": `inv has a no-break space at line 3, column 6; to fix it, run: cp -p --backup=numbered inv inv.before-fix.bak && sed -i --follow-symlinks 's/\xc2\xa0/ /gM' inv`,
 		"[mtaServers\u200b]":         "inv has a zero-width space at line 1, column 12",
 		"[a]\nx.y.z k=a\u00a0b c":    "inv:2: expected key=value",
 		"\xff\xfea\x00:\x00\n\x00":   "inv has UTF-16 encoding",

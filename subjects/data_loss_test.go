@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/paste"
 	"carbonio-check/internal/xslices"
 )
 
@@ -24,7 +25,7 @@ var (
 	// other than a file that they name.
 	destructivePattern = anyProgram(
 		`rm|rmdir|unlink|shred|truncate|dd|wipefs|mkfs\S*|mkswap|[lvp][vg]remove|lvreduce|find .*-delete|rsync .*--delete`,
-		`mount [^-]\S*|ch(?:own|mod|grp) -R|userdel|groupdel|ln -\w*f|ssh-keygen -R|journalctl .*--vacuum\S*`,
+		`mount [^-]\S*|ch(?:own|mod|grp) -h?R|userdel|groupdel|ln -\w*f|ssh-keygen -R|journalctl .*--vacuum\S*`,
 		`(?:apt|apt-get|dnf) (?:\S+ )*(?:remove|purge|autoremove|clean|-f install)|dpkg (?:-[rP]|--remove|--purge)|rpm -e`,
 		`ansible-galaxy .*(?:--force|-U)|localectl set-locale`,
 		`ufw (?:enable|reset|reload|delete)|firewall-cmd .*reload|iptables -[FX]|nft flush|netfilter-persistent|service iptables`,
@@ -55,15 +56,15 @@ type reviewedCommand struct{ pattern, reason string }
 
 // harmlessCommands lists the commands that look destructive, but need no backup of a file that they name.
 var harmlessCommands = []reviewedCommand{
-	{`chown -R zextras:zextras /opt/zextras/(store/|data/tmp/nginx)$`, "zextras was denied access, and owns all of these files by design"},
-	{`chmod -R (u\+rwX /opt/zextras/store/|a\+rX /opt/zextras/web)$`, "it only adds rights: the owner's, or to read public files"},
+	{`chown -hR zextras:zextras /dev/fd/3/$`, "zextras was denied access, and owns the store and nginx's temporary files by design"},
+	{`runuser -u zextras -- chmod -R u\+rwX `, "it only adds to the owner's rights"},
 	{`ln -sf /etc/init.d/carbonio /etc/rc3.d/S99carbonio$`, "no such link was observed"},
 	{`(apt-get|dnf) remove |apt-get -f install$`, "it lists the packages and prompts, and keeps their data and changed configuration"},
 	{`rpm -e --nodeps config-generator$`, "the manual's step for an obsolete package without data"},
 	{`apt-get clean$|dnf clean packages$`, "the packages can be downloaded again"},
 	{`ansible-galaxy collection install `, "an observed copy of Carbonio's playbooks is backed up; other collections are published"},
 	{`localectl set-locale LANG=en_US.UTF-8$`, "the fix of a finding backs up the file; the general fix changes one setting"},
-	{`rm -f \$asc$|.* > \$key$|.* \S+\.converted$|cat > carbonio-check-\S+$`, "the fix's own temporary file"},
+	{`rm -f \$asc$|.* > \$key$|.* "\$(new|dir|dir/new)"$|cat > carbonio-check-\S+$`, "the fix's own temporary file"},
 	{`aws .* > \S+-lifecycle.json$`, "the fix's own download"},
 	{`carbonio-check s3bench clean `, "it prompts, and deletes only objects with our own names"},
 	{`carbonio prov (-l )?ms .* zimbra(MtaLmtpHostLookup|MtaSmtpHeloName|MemcachedBindAddress) `, "one value, which was observed to be wrong"},
@@ -82,7 +83,8 @@ var harmlessCommands = []reviewedCommand{
 var guardedCommands = []struct{ pattern, guard string }{
 	{`mount /`, `test -z "\$\(ls -A `},
 	{`mkfs.ext4 `, `lvcreate `},
-	{`.*/kafka-storage.sh format `, `mkdir /var/lib/queue/kafka/logs$`},
+	{`.*/kafka-storage.sh format `, `.* mkdir /var/lib/queue/kafka/logs$`},
+	{`mv -T \S+ \S+/logs.other$`, `.* mkdir \S+/logs.other$`},
 	{`mv \S+ \S+$`, `mv --backup=numbered \S+ \S+\.exchanged$`},
 	{`ssh-keygen -R `, `cp -p --backup=numbered ~/.ssh/known_hosts `},
 	{`carbonio prov ms \S+ zimbraMtaMyNetworks `, `.* gs \S+ zimbraMtaMyNetworks' >> `},
@@ -102,7 +104,7 @@ var independentCommands = []reviewedCommand{
 
 // harmlessFollowUps lists the destructive or disruptive commands that may run although an earlier step has failed.
 var harmlessFollowUps = []reviewedCommand{
-	{`rm -f \$asc$`, "the fix's own temporary file"},
+	{`rm -f (\$asc|"\$new")$`, "the fix's own temporary file"},
 	{`mount /`, "it runs only if the mount point is empty"},
 	{`localectl set-locale `, "it refuses a locale that is not installed"},
 	{`zmcertmgr (createca|deployca)$`, "the step is for the other nodes, which take the CA that LDAP has"},
@@ -139,6 +141,12 @@ func (c pastedCommand) overwrittenFile() string {
 	return ""
 }
 
+// writesFile reports whether the command changes, copies or moves a file that is not the fix's own.
+func (c pastedCommand) writesFile() bool {
+	writes := c.overwrittenFile() != "" || slices.Contains(c.words, ">>") || copyPattern.MatchString(c.String())
+	return writes && !c.isListedIn(harmlessCommands)
+}
+
 // A commandRisk describes what a command can do.
 type commandRisk struct {
 	isChange, isDisruptive            bool
@@ -163,9 +171,11 @@ func assessRisk(command pastedCommand, all []pastedCommand) commandRisk {
 		return risk
 	}
 
+	// The shell empties a file before the program starts, so a backup is not enough.
+	isRedirected := slices.Contains(command.words, ">")
 	for i, other := range all {
 		backup := backupPattern.FindStringSubmatch(other.String())
-		isGuard := backup != nil && backup[1] == file
+		isGuard := backup != nil && backup[1] == file && (!isRedirected || other.words[0] == "test")
 		for _, guarded := range guardedCommands {
 			isGuard = isGuard || command.startsWith(guarded.pattern) && other.startsWith(guarded.guard)
 		}
@@ -183,10 +193,12 @@ type pasteExaminer struct {
 	pastesByText map[string][][]commandOutcome
 }
 
-// findHazards returns the violations of two rules by the steps that are pasted into one shell:
+// findHazards returns the violations of these rules by the steps that are pasted into one shell:
 //
 //   - A command that can lose data runs only after its backup or its guard has succeeded.
 //   - After a change has failed, its step changes nothing more, and later steps destroy or interrupt nothing.
+//   - No output is redirected over a file's content, and no pipe hides the failure of a program that makes new content.
+//   - A step that writes a file has no line that a pager would break.
 func (e pasteExaminer) findHazards(steps []string) []string {
 	var script stubbedScript
 	for i, step := range steps {
@@ -203,6 +215,16 @@ func (e pasteExaminer) findHazards(steps []string) []string {
 	}
 
 	hazards := map[string]bool{}
+	for _, command := range commands {
+		step := steps[command.step]
+		if command.writesFile() && strings.Count(paste.FromPager(step), "\n") > strings.Count(step, "\n")+1 {
+			hazards["a pager breaks a line of the step that has: "+command.String()] = true
+		}
+		if command.overwrittenFile() == `"$new"` && slices.Contains(command.words, "|") {
+			hazards["a pipe hides a failure: "+command.String()] = true
+		}
+	}
+
 	for _, outcomes := range e.pastesByText[script.text] {
 		for i, outcome := range outcomes {
 			command, risk := commands[outcome.index], risks[outcome.index]
@@ -220,7 +242,7 @@ func (e pasteExaminer) findHazards(steps []string) []string {
 				}
 			}
 			if risk.needsGuard && !isGuarded {
-				hazards["can run without a backup: "+command.String()] = true
+				hazards["can lose data: "+command.String()] = true
 			}
 		}
 	}
@@ -288,6 +310,10 @@ func TestHazardsOfPastingAreFound(t *testing.T) {
 	for _, steps := range [][]string{
 		{edit},
 		{"echo a > f"},
+		{backup + " && sed s/a/b/ f.bak > f"},
+		{`sed s/a/b/ f > "$new"` + "\n" + backup + ` && cp "$new" f`},
+		{`iconv f | cat > "$new" &&` + "\n" + backup + ` && cp "$new" f`},
+		{"echo " + strings.Repeat("a", 60) + " >> f"},
 		{"mv g f"},
 		{"su - zextras -c 'cd /tmp && rm -r d'"},
 		{backup + "\n" + edit},
@@ -303,7 +329,8 @@ func TestHazardsOfPastingAreFound(t *testing.T) {
 
 	for _, steps := range [][]string{
 		{backup + " &&\n" + edit + " &&\nsystemctl restart a"},
-		{"{ test ! -e f || " + backup + "; } && echo a > f"},
+		{"test ! -s f && echo a > f"},
+		{`sed s/a/b/ f > "$new" &&` + "\n" + backup + ` && cp "$new" f`},
 		{"(set -e\nmkdir a\nchmod 700 a\n)"},
 		{"# rm -r d", "grep a f\njournalctl -n 5"},
 	} {

@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks/hosts"
 	"carbonio-check/checks/system"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/fixtures/paste"
 	"carbonio-check/internal/judged"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
@@ -252,7 +253,7 @@ func TestAfterTheRenamingOneCommandCorrectsTheHostsFile(t *testing.T) {
 	for description, test := range tests {
 		test.server.hostname = name
 		problem := test.server.onlyProblem(t)
-		assert.Contains(t, problem.Remedy[0].Run, test.want, description)
+		assert.Contains(t, paste.Unwrap(problem.Remedy[0].Run), test.want, description)
 		assert.NotContains(t, problem.Remedy.String(), "First ", description)
 	}
 }
@@ -269,7 +270,7 @@ func TestAnAddressFromDHCPIsMentionedWhereItIsWritten(t *testing.T) {
 }
 
 func TestTheHostnameOutlastsAReboot(t *testing.T) {
-	const ignoreFile = "> /etc/.pve-ignore.hostname"
+	const ignoreFile = `" /etc/.pve-ignore.hostname &&`
 	proxmox := map[string]string{"run/systemd/container": "lxc\n", "etc/.pve-ignore.hosts": ""}
 
 	server := namedServer("mail.example.com", "10.0.0.11")

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"carbonio-check/fixtures/paste"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -36,7 +38,7 @@ var (
 		`#.*|&&|\|\||[;|\n()]|(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\(?s:.)|>&|[^\s;|&()'"\\])+`)
 	hereDocumentPattern = regexp.MustCompile(`(?s)<<'?EOF'?([^\n]*)\n.*?\nEOF`)
 	// caseSyntaxPattern matches all of a case statement but the commands of its branches, which then run in turn.
-	caseSyntaxPattern = regexp.MustCompile(`(?m)^case .* in$|^ +\w*\*\) |;;|^esac$`)
+	caseSyntaxPattern = regexp.MustCompile(`(?m)^case .* in$|^\w*\*\)|;;|^esac$`)
 
 	shellSeparators = []string{"&&", "||", ";", "\n", ")"}
 	// shellKeywords are syntax if they stand where a command would start.
@@ -45,7 +47,7 @@ var (
 
 // add appends the commands of one step.
 func (s *stubbedScript) add(script string, step int) {
-	script = hereDocumentPattern.ReplaceAllString(script, "$1")
+	script = hereDocumentPattern.ReplaceAllString(paste.Unwrap(script), "$1")
 	script = caseSyntaxPattern.ReplaceAllString(script, "")
 
 	var words []string
@@ -78,7 +80,7 @@ func (s *stubbedScript) addCommand(words []string, step int) {
 
 	switch {
 	case len(words) == 0:
-	case slices.Contains([]string{"for", "while", "until"}, words[0]):
+	case slices.Contains([]string{"for", "while", "until"}, words[0]), strings.Contains(command.String(), " | while "):
 		s.text += "for _ in 1 2 "
 	case slices.Contains([]string{"break", "continue", "exit"}, words[0]):
 		s.text += words[0] + " "

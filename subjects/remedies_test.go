@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/xslices"
 )
 
 func TestSlowObservedTextReachesNoFix(t *testing.T) {
@@ -39,7 +40,8 @@ func TestCommandFormatsAreConstants(t *testing.T) {
 	}
 
 	// Package text quotes its own commands, and the remedies of site checks are the administrator's own shell text.
-	assert.ElementsMatch(t, []string{"checks/fix/files.go", "checks/site/judge.go"}, converting)
+	// Wrapping only adds line breaks to a finished command.
+	assert.ElementsMatch(t, []string{"checks/fix/files.go", "checks/site/judge.go", "internal/safecmd/wrap.go"}, converting)
 }
 
 var (
@@ -75,4 +77,22 @@ func TestSlowFixesAreReadable(t *testing.T) {
 			}
 		}
 	}
+}
+
+// Package permissions guards against other users' links, so no fix spells out these commands itself.
+func TestOwnersAndModesChangeThroughOneAction(t *testing.T) {
+	commandPattern := regexp.MustCompile(`(?:^.|&& |\\n|\n)ch(?:own|grp|mod) `)
+
+	var spelling []string
+	for name, file := range sourceFiles(t) {
+		for node := range ast.Preorder(file) {
+			if literal, ok := node.(*ast.BasicLit); ok && !isWithin(name, "fixtures") && commandPattern.MatchString(literal.Value) {
+				spelling = append(spelling, name)
+			}
+		}
+	}
+
+	// The first two change only what they have just created in a directory from mktemp.
+	assert.Equal(t, []string{"checks/certificate/remedy.go", "checks/packages/download_apt.go", "internal/permissions/change.go"},
+		xslices.SortedUnique(spelling))
 }

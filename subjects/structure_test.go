@@ -49,6 +49,7 @@ var allowedImports = map[string][]string{
 	"internal/meshdef":      {"checks"},
 	"internal/openfiles":    {"checks"},
 	"internal/nameedit":     {"checks"},
+	"internal/permissions":  {"checks"},
 	"internal/pernode":      {"checks"},
 	"internal/preinstall":   {"checks"},
 	"internal/probeerr":     {"checks"},

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/userservice"
 	"carbonio-check/platform"
 )
@@ -134,7 +135,7 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 	default:
 		finding = webmailCheck.Fail(j.result, j.node, "the webmail login page returns %s", login.formatStatus()).
 			Got("%s", login.formatStatus()).
-			WithRemedy(loginPageRemedy(login.Status)).
+			WithRemedy(loginPageRemedy(j.data)).
 			Shows(j.through(userservice.Webmail.Broken("the webmail login page returns %s", login.formatStatus())))
 	}
 
@@ -144,11 +145,11 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 	return finding.Want("HTTP 200 from %s", loginPath)
 }
 
-func loginPageRemedy(status int) checks.Remedy {
-	switch status {
+func loginPageRemedy(data webmailData) checks.Remedy {
+	switch data.Login.Status {
 	case http.StatusForbidden:
-		return checks.Fixf("Make the web client's files readable, and check that the user zextras may enter every directory above them.").
-			RunHere("chmod -R a+rX %s", webRoot).
+		return permissions.Change{Targets: []permissions.Target{data.WebRoot.Or(webRoot)}, Mode: "a+rX", IsRecursive: true}.
+			Remedy(checks.Fixf("Make the web client's files readable, and check that the user zextras may enter every directory above them.")).
 			InspectHere("namei -l %s/login/index.html", webRoot)
 	case http.StatusNotFound:
 		return checks.Fixf("Check whether the login page is installed, and reinstall the package carbonio-login-ui if not.").

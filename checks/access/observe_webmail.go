@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/errorlines"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/probeerr"
 	"carbonio-check/platform"
 )
@@ -53,6 +54,8 @@ type webmailData struct {
 	IsUnconfigured bool `json:",omitempty"`
 
 	Login webResponse
+	// WebRoot is set if the login page is forbidden.
+	WebRoot permissions.Target `json:",omitzero"`
 	// Mailbox is zero if the request for the login page got no response.
 	Mailbox webResponse `json:",omitzero"`
 	// HasOutsideLogin is set if the start page sends browsers to another login page than Carbonio's.
@@ -116,6 +119,9 @@ func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[
 
 	if data.Login, err = site.get(ctx, loginPath, replyTimeout); err != nil || data.Login.State != peer.Open {
 		return data, err
+	}
+	if data.Login.Status == http.StatusForbidden {
+		data.WebRoot = permissions.Observe(host.Files, webRoot)
 	}
 	if data.Mailbox, err = site.get(ctx, mailboxPath, mailboxTimeout); err != nil {
 		return data, err

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/localuser"
+	"carbonio-check/internal/permissions"
 )
 
 // A fileAccessDenial is a file or directory whose permissions keep the user zextras from reading a file.
@@ -17,6 +18,8 @@ type fileAccessDenial struct {
 	Mode     fs.FileMode `json:"mode"`
 	// Owner is the numeric user and group, such as "0:0".
 	Owner string `json:"owner"`
+	// Target is where DeniedAt leads.
+	Target permissions.Target `json:"target,omitzero"`
 }
 
 // nonRootProgramsByPurpose maps a certificate's purpose to the program that reads the certificate and its key as the
@@ -43,7 +46,13 @@ func findAccessDenial(ctx context.Context, host checks.Host, files ...string) *f
 			continue
 		}
 		if barrier, found := user.FindBarrier(host.Files, file); found && !canZextrasRead(ctx, host, file) {
-			return &fileAccessDenial{File: file, DeniedAt: barrier.Path, Mode: barrier.Mode, Owner: barrier.UID + ":" + barrier.GID}
+			return &fileAccessDenial{
+				File:     file,
+				DeniedAt: barrier.Path,
+				Mode:     barrier.Mode,
+				Owner:    barrier.UID + ":" + barrier.GID,
+				Target:   permissions.ObserveBehind(host.Files, barrier.Path, file),
+			}
 		}
 	}
 	return nil

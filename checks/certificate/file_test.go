@@ -58,7 +58,7 @@ func TestCausesAreNamed(t *testing.T) {
 		"missing or duplicated data":                     {crt[:93] + crt[158:], key, chain},
 		"a no-break space at line 1, column 11":          {replaceAll(crt, " ", "\u00a0"), key, chain},
 		"iconv -f UTF-16 ":                               {"\xff\xfe-\x00", key, chain},
-		"pkcs7 -print_certs -in /tmp/crt":                {encodePEM("CERTIFICATE", []byte(pkcs7)), key, chain},
+		`pkcs7 -print_certs -in "$file"`:                 {encodePEM("CERTIFICATE", []byte(pkcs7)), key, chain},
 		"pkcs7 -print_certs -inform der":                 {crt, key, pkcs7},
 		"contains a certificate request":                 {encodePEM("CERTIFICATE REQUEST", csr), key, chain},
 		"contains a public key":                          {crt, encodePEM("PUBLIC KEY", leaf.cert.RawSubjectPublicKeyInfo), chain},
@@ -138,7 +138,8 @@ func TestServiceCanReadItsKey(t *testing.T) {
 
 		got := checkstest.RenderFindings(checkstest.ObserveAndJudge(t, Module, scope, host))
 		assert.Equal(t, test.wantFail, strings.Contains(got, "fail certificate.key"), name)
-		assert.Equal(t, test.wantFail, strings.Contains(got, "chown --no-dereference zextras:zextras /"+conf+test.file+" &&\n"), name)
+		assert.Equal(t, test.wantFail, strings.Contains(got, "for file in /"+conf+test.file+"; do\n"), name)
+		assert.Equal(t, test.wantFail, strings.Contains(got, "chown zextras:zextras /dev/fd/3 &&"), name)
 	}
 }
 

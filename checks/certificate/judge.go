@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/platform"
 )
 
@@ -189,9 +189,8 @@ func judgeAccessDenial(result certFilesResult, barrier fileAccessDenial) checks.
 		return finding.WithRemedy(checks.Fixf("Copy the files to a directory that the user zextras can read, and make that user their owner."))
 	}
 
-	// The user zextras can plant a symbolic link here, so root must not follow one.
-	return finding.WithRemedy(checks.Fixf("Make the user zextras the owner of %s.", denied).
-		RunHere("chown --no-dereference zextras:zextras %s &&\n%s", denied, fix.AsUser("zextras", "chmod u+rX %s", denied)))
+	change := permissions.Change{Targets: []permissions.Target{barrier.Target.Or(denied)}, Owner: "zextras", Group: "zextras", Mode: "u+rX"}
+	return finding.WithRemedy(change.Remedy(checks.Fixf("Make the user zextras the owner of %s.", denied)))
 }
 
 func judgeChain(result certFilesResult, data certFilesData) checks.Finding {

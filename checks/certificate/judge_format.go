@@ -93,8 +93,8 @@ func judgeSwappedFiles(result certFilesResult) checks.Finding {
 	}
 
 	return finding.WithRemedy(checks.Fixf("Swap the two files.").
-		RunHere("! grep -q CERTIFICATE %s &&\n  mv --backup=numbered %[1]s %[2]s.exchanged &&\n"+
-			"  mv %[2]s %[1]s &&\n  mv %[2]s.exchanged %[2]s", certFile, keyFile))
+		RunHere("%s", safecmd.Wrap(shell.Commandf("! grep -q CERTIFICATE %s &&\n  mv --backup=numbered %[1]s %[2]s.exchanged &&\n"+
+			"  mv %[2]s %[1]s &&\n  mv %[2]s.exchanged %[2]s", certFile, keyFile))))
 }
 
 func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile) checks.Finding {
@@ -216,7 +216,8 @@ func extractPKCS12Remedy(archive observedFile, allFiles []observedFile) checks.R
 	for _, file := range allFiles {
 		if file.isMissingOrEmpty() {
 			converter := shell.Commandf("openssl pkcs12 " + file.pkcs12Options)
-			commands = append(commands, convertFileCommand(archive.name, file.name, file.expected, converter))
+			source, destination := shell.Commandf("%s", archive.name), shell.Commandf("%s", file.name)
+			commands = append(commands, convertFileCommand(source, destination, file.expected, converter))
 		}
 	}
 

@@ -54,7 +54,8 @@ func requestCertificateRemedy(names ...string) checks.Remedy {
 // convertInPlaceCommand returns a command that replaces a file with the converter's output if the converter succeeds.
 // The file keeps its owner, a symbolic link stays one, and the original stays as a numbered backup.
 func convertInPlaceCommand(file string, kind cryptoObjectKind, converter shell.Command) shell.Command {
-	return convertFileCommand(file, file, kind, converter)
+	target := shell.Commandf(`"$file"`)
+	return safecmd.Chain(shell.Commandf("file=$(realpath %s)", file), convertFileCommand(target, target, kind, converter))
 }
 
 // convertToPEMRemedy returns the remedy that replaces a file with the converter's output.
@@ -64,19 +65,18 @@ func convertToPEMRemedy(file observedFile, converter shell.Command) checks.Remed
 }
 
 // convertFileCommand returns a command that runs the converter on source and writes its output to destination.
-// The first step only gives the new file the owner and the mode of the source.
-func convertFileCommand(source, destination string, kind cryptoObjectKind, converter shell.Command) shell.Command {
-	temporary := destination + ".converted"
-
+// The copy only gives the new file the owner and the mode of the source. It is in a private directory, because the user
+// zextras could put a link beside the destination.
+func convertFileCommand(source, destination shell.Command, kind cryptoObjectKind, converter shell.Command) shell.Command {
 	var hideKey shell.Command
 	if kind == kindPrivateKey {
-		hideKey = shell.Commandf("chmod o= %s", temporary)
+		hideKey = shell.Commandf(`chmod o= "$dir/new"`)
 	}
-	return shell.Join(" &&\n  ",
-		shell.Commandf("cp -p %s %s", source, temporary),
+	return safecmd.Chain(
+		shell.Commandf(`dir=$(mktemp -d) && cp -p %s "$dir/new"`, source),
 		hideKey,
-		shell.Commandf("%s -in %s > %s", converter, source, temporary),
-		shell.Commandf(`mv --backup=numbered %s "$(realpath %s)"`, temporary, shell.Commandf("%s", destination)),
+		shell.Commandf(`%s -in %s > "$dir/new"`, converter, source),
+		shell.Commandf(`mv -TZ --backup=numbered "$dir/new" %s && rmdir "$dir"`, destination),
 	)
 }
 

@@ -126,9 +126,12 @@ func setPasswordsRemedy(place string, passwordKeys ...string) checks.Remedy {
 		fix.AsZextras("zmlocalconfig -s %s", passwordKeys))
 	setPasswords := checks.Fixf("Enter the passwords when prompted, and then restart Carbonio on the node. The old ones are "+
 		"kept in a copy of localconfig.xml.").
-		RunHere("%s", fix.AsZextras(
+		RunHere("%s", safecmd.Wrap(fix.AsZextras(
 			`%s &&
-  for key in %s; do read -rsp "$key: " new && test -n "$new" && zmlocalconfig -f -e "$key=$new"; echo; done`,
-			safecmd.Backup("/opt/zextras/conf/localconfig.xml"), passwordKeys))
+  for key in %s; do
+    read -rsp "$key: " new && test -n "$new" &&
+    zmlocalconfig -f -e "$key=$new"; echo
+  done`,
+			safecmd.Backup("/opt/zextras/conf/localconfig.xml"), passwordKeys)))
 	return showPasswords.Then(setPasswords)
 }

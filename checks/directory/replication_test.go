@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/paste"
 )
 
 func TestVector(t *testing.T) {
@@ -233,7 +234,7 @@ func TestJudgeAgreements(t *testing.T) {
 
 			f := v.judgeAgreements(v.Members[0])
 			require.True(t, strings.HasPrefix(string(f.Status)+" "+f.Message.String(), test.want), f.Message)
-			require.Contains(t, f.Remedy.String(), test.remedy)
+			require.Contains(t, paste.Unwrap(f.Remedy.String()), test.remedy)
 		})
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/paste"
 )
 
 const (
@@ -167,9 +168,9 @@ func TestSeparateDirectories(t *testing.T) {
 
 				var changes string
 				for _, step := range finding.Remedy {
-					if changingCommand.MatchString(step.Run) {
+					if changingCommand.MatchString(paste.Unwrap(step.Run)) {
 						assert.Equal(t, node, step.Node, step.Run)
-						changes += step.Run
+						changes += paste.Unwrap(step.Run)
 					}
 				}
 				assert.True(t, strings.HasSuffix(changes, test.changes) && (changes == "") == (test.changes == ""), changes)

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform/text"
 )
@@ -31,13 +32,13 @@ func (a WriteFile) Command() shell.Command {
 		createDirectory = shell.Commandf("install -d -m 755 %s", path.Dir(a.Path))
 	}
 
-	write := shell.Commandf(`printf '%%s\n' %s > %s`, a.Lines, a.Path)
+	write := shell.Commandf(`printf '%%s\n' %s > "$new"`, a.Lines)
 	if len(a.Lines) == 1 {
-		write = shell.Commandf("echo %s > %s", a.Lines, a.Path)
+		write = shell.Commandf(`echo %s > "$new"`, a.Lines)
 	}
 
-	// The mode is set because a hardened root has a umask of 027 or 077.
-	return safecmd.Chain(createDirectory, safecmd.BackupIfPresent(a.Path), write, shell.Commandf("chmod 644 %s", a.Path))
+	makeReadable := permissions.SetMode(permissions.SystemFile(a.Path), "644").Command()
+	return safecmd.Chain(createDirectory, safecmd.Write(a.Path, write), makeReadable)
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -101,7 +102,7 @@ func (a RepairEncoding) Command() shell.Command {
 	if a.Key != "" {
 		script = a.Problem.FixCommandForKey(a.Path, a.Key)
 	}
-	return shell.Commandf(shell.Format(strings.ReplaceAll(script, "%", "%%")))
+	return safecmd.Wrap(shell.Commandf(shell.Format(strings.ReplaceAll(script, "%", "%%"))))
 }
 
 // Automation implements [checks.AutomatableAction]. It has no task if the file must be converted, or if only some lines

@@ -65,7 +65,7 @@ type AddLine struct {
 // Command implements [checks.Action].
 func (a AddLine) Command() shell.Command {
 	// Unlike "echo >>", sed starts a new line even if the file lacks its final newline.
-	return shell.Commandf("grep -qxF %s %s || { %s; }", a.Line, a.Path, sedCommand(a.Path, "$a "+a.Line, a.Line))
+	return safecmd.Wrap(shell.Commandf("grep -qxF %s %s || { %s; }", a.Line, a.Path, sedCommand(a.Path, "$a "+a.Line, a.Line)))
 }
 
 // Automation implements [checks.AutomatableAction].

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/fix"
 )
 
 // A findingCase describes a node, and the finding and remedy that one check must produce for it.
@@ -315,7 +316,7 @@ var findingCases = map[string]findingCase{
 		check:   rewrittenAtBootCheck,
 		status:  checks.Warn,
 		message: "core.example.com and mbox1.example.com",
-		remedy:  "echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/zz-keep-etc-hosts.cfg",
+		remedy:  keepHostsCommand,
 	},
 	"cloud-init, the template is right": {
 		files: filesWithCloudInit("etc/cloud/cloud.cfg", cloudInitModules+"manage_etc_hosts: true\n",
@@ -373,7 +374,7 @@ var findingCases = map[string]findingCase{
 		check:   ownHostnameCheck,
 		status:  checks.Fail,
 		message: "missing from /etc/hosts",
-		remedy:  "echo 'manage_etc_hosts: false' > /etc/cloud/cloud.cfg.d/zz-keep-etc-hosts.cfg",
+		remedy:  keepHostsCommand,
 	},
 }
 
@@ -422,6 +423,11 @@ func TestRemediesArePasted(t *testing.T) {
 		require.Greater(t, pasted[check], 2, check.ID)
 	}
 }
+
+var keepHostsCommand = fix.WriteFile{
+	Path:  "/etc/cloud/cloud.cfg.d/zz-keep-etc-hosts.cfg",
+	Lines: []string{"manage_etc_hosts: false"},
+}.Command().String()
 
 func TestWhatIsFound(t *testing.T) {
 	for name, want := range findingCases {

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/paste"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -100,7 +101,7 @@ func TestAConfirmedPeerMayBeAddedOnAnInstalledNode(t *testing.T) {
 	steps := situation{hostname: "core.example.com", hosts: coreLine, isInstalled: true}.remedies(t)
 	require.Len(t, steps, 1)
 
-	assert.Contains(t, steps[0].Run, "'10.0.0.2 mbox1.example.com mbox1'; } >> /etc/hosts")
+	assert.Contains(t, paste.Unwrap(steps[0].Run), "'10.0.0.2 mbox1.example.com mbox1'; } >> /etc/hosts")
 	assert.Empty(t, steps[0].Automation.Withheld)
 	assert.Len(t, steps[0].Automation.Tasks, 1)
 }

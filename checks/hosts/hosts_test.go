@@ -16,6 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/paste"
 	"carbonio-check/platform"
 )
 
@@ -263,7 +264,7 @@ func FuzzJudge(f *testing.F) {
 			targets[key] = true
 			for _, step := range findings.Remedy {
 				require.NotContains(t, step.Run, addressPlaceholder)
-				require.NotContains(t, strings.Replace(step.Run, "case $(cut ", "", 1), "$(")
+				require.NotContains(t, strings.NewReplacer("case $(cut ", "", "new=$(mktemp)", "").Replace(paste.Unwrap(step.Run)), "$(")
 				require.Regexp(t, safePattern, step.Run)
 			}
 		}

@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -9,8 +10,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/platform"
 )
 
@@ -21,7 +22,7 @@ var permissionsCheck = &checks.Check{
 		"run as root. " +
 		"Tests that you run as root still succeed.",
 	Manual:  "ls -lL /etc/hosts\nrunuser -u nobody -- head -1 /etc/hosts",
-	Remedy:  checks.Fixf("Make /etc/hosts readable by all users.").Do(makeHostsReadable{}),
+	Remedy:  checks.Fixf("Make /etc/hosts readable by all users.").Do(makeHostsReadable(permissions.Target{})),
 	Sources: []platform.Source{platform.SourceManPages.WithDetail("hosts(5)")},
 	Probes:  []checks.AnyProbe{permissionsProbe},
 }
@@ -32,6 +33,8 @@ var permissionsProbe = checks.NewLocalProbe("permissions", observePermissions)
 type permissionsData struct {
 	Missing bool        `json:"missing,omitempty"`
 	Mode    fs.FileMode `json:"mode"`
+	// Target is set if the mode keeps ordinary users out.
+	Target permissions.Target `json:"target,omitzero"`
 	// ClosedDir is a directory above the file, or above the target of its link, that ordinary users cannot enter.
 	ClosedDir string `json:"closed_dir,omitempty"`
 	// RestrictingRule is the file of systemd-tmpfiles that makes /etc/hosts unreadable at boot, if there is one.
@@ -53,6 +56,9 @@ func observePermissions(_ context.Context, host checks.Host) (permissionsData, e
 	}
 
 	data := permissionsData{Mode: info.Mode().Perm(), RestrictingRule: findRestrictingRule(host)}
+	if data.Mode&readableByOthers == 0 {
+		data.Target = permissions.Observe(host.Files, hostsPath)
+	}
 	if target := fix.ReadLinkTarget(host, hostsPath); target != "" {
 		data.ClosedDir = findClosedDir(host, target)
 	}
@@ -106,7 +112,7 @@ func judgePermissions(result checks.LocalResult[permissionsData]) checks.Finding
 		return permissionsCheck.Fail(result, hostsPath, "/etc/hosts has mode %s, so Carbonio's services cannot read it", mode).
 			Got("%s", mode).
 			Want("644").
-			WithRemedy(checks.Fixf("Make /etc/hosts readable by all users.").Automate(makeHostsReadable{}).Then(changeRule))
+			WithRemedy(makeHostsReadable(data.Target).Remedy(checks.Fixf("Make /etc/hosts readable by all users.")).Then(changeRule))
 
 	case data.ClosedDir != "":
 		return permissionsCheck.Fail(result, hostsPath,
@@ -122,17 +128,9 @@ func judgePermissions(result checks.LocalResult[permissionsData]) checks.Finding
 	return permissionsCheck.Pass(result, hostsPath, "all users can read /etc/hosts")
 }
 
-// makeHostsReadable lets all users read /etc/hosts.
-type makeHostsReadable struct{}
-
-// Command implements [checks.Action].
-func (makeHostsReadable) Command() shell.Command { return shell.Commandf("chmod a+r %s", hostsPath) }
-
-// Automation implements [checks.AutomatableAction].
-func (makeHostsReadable) Automation() checks.Automation {
-	return checks.Automation{Tasks: []checks.Task{{
-		Name:   "Make /etc/hosts readable by all users",
-		Module: "ansible.builtin.file",
-		Args:   map[string]checks.TaskValue{"path": checks.TaskText(hostsPath), "mode": checks.TaskText("a+r")},
-	}}}
+// makeHostsReadable returns the action that lets all users read /etc/hosts. The target may be zero.
+func makeHostsReadable(target permissions.Target) permissions.Change {
+	change := permissions.SetMode(cmp.Or(target, permissions.SystemFile(hostsPath)), "a+r")
+	change.TaskName = "Make /etc/hosts readable by all users"
+	return change
 }

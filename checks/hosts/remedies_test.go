@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/paste"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/runner"
 )
@@ -51,7 +52,7 @@ func rootCauses(t *testing.T, text string) []checks.Finding {
 }
 
 // applyRemedies returns the content of a hosts file after the commands of the findings' remedies have run.
-func applyRemedies(t *testing.T, text string, findings []checks.Finding) string {
+func applyRemedies(t *testing.T, text string, findings []checks.Finding, stubs ...string) string {
 	t.Helper()
 
 	var all checks.Remedy
@@ -60,7 +61,8 @@ func applyRemedies(t *testing.T, text string, findings []checks.Finding) string 
 	}
 
 	disk := checkstest.NewDisk(t, filesWithHosts(text))
-	disk.RunRemedy(t, all.String())
+	commands := xslices.Map(all, func(step checks.Step) string { return paste.FromPager(step.Run) })
+	disk.RunRemedy(t, strings.Join(commands, ""), stubs...)
 
 	after, err := fs.ReadFile(disk.Files(), "etc/hosts")
 	require.NoError(t, err)
@@ -104,6 +106,15 @@ func TestSlowRemediesFixAFileInOnePass(t *testing.T) {
 			require.True(t, strings.HasPrefix(after, newComments), after)
 		})
 	}
+}
+
+func TestAFailingEditorLeavesTheFileAsItWas(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	const text = localLine + "127.0.1.1 core\n"
+	findings := rootCauses(t, text)
+
+	require.NotEqual(t, text, applyRemedies(t, text, findings))
+	require.Equal(t, text, applyRemedies(t, text, findings, "sed() { echo half a line; false; }", "trap 'exit 0' EXIT"))
 }
 
 func TestAFileWithoutTheOtherNodesIsOneCause(t *testing.T) {

@@ -39,8 +39,6 @@ func (a rewriteHosts) Writes() []string {
 }
 
 // Command implements [checks.Action]. It is empty if it would be too long for a report.
-//
-// The file is written in place, which keeps its links, mode, owner and label, and also works if it is a mount point.
 func (a rewriteHosts) Command() shell.Command {
 	var create, rename shell.Command
 	if a.observed.Missing {
@@ -50,41 +48,43 @@ func (a rewriteHosts) Command() shell.Command {
 		rename = a.rename().Command()
 	}
 
-	steps := shell.Join(" &&\n    ", rename, safecmd.Backup(hostsPath), writeCommand(a.draft.diff(a.changes)))
+	steps := shell.Join(" &&\n  ", writeSteps(a.draft.diff(a.changes), rename)...)
 	observed := checksum(visibleASCII(a.draft.entriesAfter(nil)))
 	wanted := checksum(visibleASCII(a.draft.entriesAfter(a.changes)))
 
-	command := shell.Lines(
+	command := safecmd.Wrap(shell.Lines(
 		create,
 		shell.Commandf("case $(cut -d# -f1 %s | tr -cd '[:graph:]' | sha256sum) in", hostsPath),
-		shell.Commandf("  %s*) %s ;;", observed, steps),
-		shell.Commandf("  %s*) ;; # already done", wanted),
-		shell.Commandf("  *) echo '%s has changed, so check again' >&2; false ;;", hostsPath),
+		shell.Commandf("%s*)\n  %s ;;", observed, steps),
+		shell.Commandf("%s*) ;; # already done", wanted),
+		shell.Commandf("*) echo '%s has changed, so check again' >&2; false ;;", hostsPath),
 		shell.Commandf("esac"),
-	)
+	))
 	if len(command.String()) > maxCommandBytes {
 		return shell.Command{}
 	}
 	return command
 }
 
-// writeCommand returns the command that writes the file from its backup.
-func writeCommand(diffs []lineDiff) shell.Command {
-	const continuation = " \\\n      "
+// writeSteps returns the commands that rename the machine, back up the file and change it.
+func writeSteps(diffs []lineDiff, rename shell.Command) []shell.Command {
+	const continuation = " \\\n    "
+	backup := safecmd.Backup(hostsPath)
 
 	// Appending never leaves a running service with an empty file, and also works on one, which sed would not.
 	if xslices.All(diffs, lineDiff.isAddition) {
 		entries := xslices.Map(diffs, func(d lineDiff) shell.Command { return shell.Quote(d.after) })
-		return shell.Join(continuation,
-			shell.Commandf(`{ tail -c1 %s | grep -qa . && echo; printf '%%s\n'`, hostsBackupPath),
-			shell.Commandf("%s; } >> %s", shell.Join(continuation, entries...), hostsPath))
+		appendEntries := shell.Commandf("{ tail -c1 %s | grep -qa . && echo\n    printf '%%s\\n' %s; } >> %s",
+			hostsBackupPath, shell.Join(continuation, entries...), hostsPath)
+		return []shell.Command{rename, backup, appendEntries}
 	}
 
 	commands := []shell.Command{shell.Commandf("LC_ALL=C sed -E")}
 	for _, operation := range operationsFor(diffs) {
 		commands = append(commands, shell.Commandf("-e %s", shell.Quote(operation.sedScript())))
 	}
-	return shell.Join(continuation, append(commands, shell.Commandf("%s > %s", hostsBackupPath, hostsPath))...)
+	edit := shell.Join(continuation, append(commands, shell.Commandf(`%s > "$new"`, hostsPath))...)
+	return safecmd.ReplaceSteps(hostsPath, backup, edit, rename)
 }
 
 // Automation implements [checks.AutomatableAction]. A change that needs a person is left out. If all do, the tasks are

@@ -120,7 +120,7 @@ func (l *linter) declareGroupRemedy(name string) checks.Remedy {
 			Run("%s:\n  hosts:", name).AsText()
 	}
 	return checks.Fixf("Add the group to the inventory. If the group has hosts, list them below its name.").
-		Run(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, file)
+		Run("%s", safecmd.Wrap(shell.Commandf(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, file)))
 }
 
 // judgeCustomGroup judges a group that Carbonio does not know.

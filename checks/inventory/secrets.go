@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/permissions"
 )
 
 // secretFileSuffixes name the password files that the playbooks generate. Each is appended to the inventory's path.
@@ -39,6 +40,8 @@ type secretFile struct {
 	Size        int64             `json:"size,omitempty"`
 	Permissions fs.FileMode       `json:"mode,omitempty"`
 	StatErr     checks.ProbeError `json:"unseen,omitzero"`
+	// Target is set if others than the owner have access.
+	Target permissions.Target `json:"target,omitzero"`
 }
 
 type secretFilesResult = checks.ProbeResult[inventoryParams, secretFilesData]
@@ -86,7 +89,13 @@ func statSecretFile(host checks.Host, inventoryPath, suffix string) secretFile {
 	case err != nil:
 		return secretFile{Suffix: suffix, StatErr: checks.ClassifyError(err)}
 	}
-	return secretFile{Suffix: suffix, Present: true, Size: info.Size(), Permissions: info.Mode().Perm()}
+
+	file := secretFile{Suffix: suffix, Present: true, Size: info.Size(), Permissions: info.Mode().Perm()}
+	if file.Permissions&0o077 != 0 {
+		// Whoever checks an inventory also pastes its fixes, and need not be root.
+		file.Target = permissions.ObserveOwn(host.Files, inventoryPath+suffix)
+	}
+	return file
 }
 
 // judgeSecrets judges the password files on one machine. The files belong on the machine that runs the playbooks,
@@ -141,8 +150,8 @@ func (f secretFile) mayExist() bool { return f.Present || f.StatErr.Code != "" }
 
 func judgeSecretFile(result secretFilesResult, file secretFile, name string) checks.Finding {
 	mode := fmt.Sprintf("mode %04o", file.Permissions&fs.ModePerm)
-	chmodRemedy := checks.Fixf("Make the file readable only by its owner.").
-		RunHere("chmod 600 %s", result.Target.Ask.Path+file.Suffix)
+	chmodRemedy := permissions.SetMode(file.Target.Or(result.Target.Ask.Path+file.Suffix), "600").
+		Remedy(checks.Fixf("Make the file readable only by its owner."))
 
 	switch {
 	case file.StatErr.Code != "":

@@ -67,16 +67,19 @@ func editPropertiesRemedy(goal checks.Remedy, node string, sedScript shell.Comma
 // reformatStorageRemedy returns the commands that move a broker's data aside and format a new log directory.
 // They do nothing unless the directory still holds the data of the broker's wrong cluster.
 func reformatStorageRemedy(broker brokerState, clusterID string) checks.Remedy {
-	const movedDir = kafkaDataDir + ".other"
+	const (
+		movedDir  = kafkaDataDir + ".other"
+		kafkaUser = "carbonio-queue"
+	)
 
 	commands := safecmd.Chain(
 		shell.Commandf("grep -qxF cluster.id=%s %s/meta.properties", broker.ClusterID, kafkaDataDir),
-		shell.Commandf("test ! -e %s", movedDir),
+		// The user creates its directories itself, so that root changes no owner on a path that the user controls.
+		fix.AsUser(kafkaUser, "mkdir %s", movedDir),
 		shell.Commandf("systemctl stop %s", kafkaUnit),
-		shell.Commandf("mv %s %s", kafkaDataDir, movedDir),
-		shell.Commandf("mkdir %s", kafkaDataDir),
-		shell.Commandf("chown --reference=%s %s", movedDir, kafkaDataDir),
-		fix.AsUser("carbonio-queue", "/opt/kafka/bin/kafka-storage.sh format -t %s -c %s", clusterID, serverPropertiesPath),
+		shell.Commandf("mv -T %s %s", kafkaDataDir, movedDir),
+		fix.AsUser(kafkaUser, "mkdir %s", kafkaDataDir),
+		fix.AsUser(kafkaUser, "/opt/kafka/bin/kafka-storage.sh format -t %s -c %s", clusterID, serverPropertiesPath),
 		fix.StartUnit{Unit: kafkaUnit}.Command(),
 	)
 	return checks.Fixf("This broker has no topics, so give it an empty log directory with which it joins the other brokers' "+

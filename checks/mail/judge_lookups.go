@@ -9,8 +9,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
-	"carbonio-check/checks/shell"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
 
@@ -104,28 +105,10 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 			AsOutage()
 	}
 
-	var evidence, files, directories []string
-	for _, closed := range data.ClosedPaths {
-		evidence = append(evidence,
-			fmt.Sprintf("%s: owner %s, group %s, mode %s", closed.Path, closed.Owner, closed.Group, closed.Mode))
-		if closed.IsDirectory {
-			directories = append(directories, closed.Path)
-		} else {
-			files = append(files, closed.Path)
-		}
-	}
-
-	var commands []shell.Command
-	if len(directories) > 0 {
-		commands = append(commands, shell.Commandf("chmod go+x %s", directories))
-	}
-	for _, file := range files {
-		commands = append(commands, shell.Commandf("chgrp %s %s && chmod g+r %[2]s", data.MailGroup, file))
-	}
-	commands = append(commands, postfixDaemon.restartCommand(system))
-
-	remedy := checks.Fixf("Let the group %s read the tables, and restart Postfix. The tables hold a password, so do not "+
-		"open them to everybody.", data.MailGroup).RunHere("%s", safecmd.Chain(commands...))
+	evidence := xslices.Map(data.ClosedPaths, func(closed closedPath) string {
+		return fmt.Sprintf("%s: owner %s, group %s, mode %s", closed.Path, closed.Owner, closed.Group, closed.Mode)
+	})
+	remedy := openTablesRemedy(system, data)
 
 	return finding.Got("%s", strings.Join(evidence, "\n")).
 		Want("files that the group %s can read", data.MailGroup).
@@ -162,4 +145,26 @@ func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, dat
 	return finding.Got("no result from %s", strings.Join(data.MissingFrom, ", ")).
 		Want("the entry that \"carbonio prov -l\" finds").
 		WithRemedy(remedy)
+}
+
+// openTablesRemedy returns the remedy that lets Postfix's group read the closed tables.
+func openTablesRemedy(system checks.OS, data ldapLookupData) checks.Remedy {
+	sentence := checks.Fixf("Let the group %s read the tables, and restart Postfix. The tables hold a password, so do not "+
+		"open them to everybody.", data.MailGroup)
+
+	directories := permissions.Change{Mode: "go+x"}
+	files := permissions.Change{Group: data.MailGroup, Mode: "g+r"}
+	for _, closed := range data.ClosedPaths {
+		switch {
+		case closed.Target == (permissions.Target{}) && !strings.HasPrefix(closed.Path+"/", "/opt/zextras/"):
+			return sentence // Release 0.5.0 did not record whose link leads there.
+		case closed.IsDirectory:
+			directories.Targets = append(directories.Targets, closed.Target.Or(closed.Path))
+		default:
+			files.Targets = append(files.Targets, closed.Target.Or(closed.Path))
+		}
+	}
+
+	commands := safecmd.Chain(directories.Command(), files.Command(), postfixDaemon.restartCommand(system))
+	return permissions.Objection(slices.Concat(directories.Targets, files.Targets)...).Or(sentence.RunHere("%s", commands))
 }

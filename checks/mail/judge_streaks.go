@@ -223,7 +223,7 @@ func (j trafficJudge) describeStreak(streak failureStreak) mailProblem {
 	}
 	if dir := streak.Store.ClosedDir; dir != "" {
 		problem.text = checks.Textf("%s, because the user zextras cannot write to %s", problem.text, dir)
-		problem.remedy = closedStoreRemedy(j.mta)
+		problem.remedy = closedStoreRemedy(j.mta, streak.Store)
 	}
 	if streak.Route == routeHosted {
 		domains := "the platform's domains"

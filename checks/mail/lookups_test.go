@@ -21,6 +21,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
 	recorded "carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/platform"
 )
 
@@ -144,6 +145,12 @@ func (m *lookupMTA) host() checks.Host {
 	}
 }
 
+// guardedChange returns the command that sets a file's group and mode, as a rendered finding has it.
+func guardedChange(path, group, mode string) string {
+	change := permissions.Change{Targets: []permissions.Target{{Path: path}}, Group: group, Mode: mode}
+	return strings.ReplaceAll(change.Command().String(), "\n", "\n    ")
+}
+
 func TestLookups(t *testing.T) {
 	const findsAll = "finds the domain example.com, a mailbox"
 	loseGroup := func(m *lookupMTA) { m.setTable("vmd", zextrasID, 0o640) }
@@ -158,13 +165,14 @@ func TestLookups(t *testing.T) {
 
 		"a table has lost its group": {loseGroup, checks.Fail, "ldap-vmd.cf: owner zextras, group zextras, mode 0640"},
 		"a table that may be empty is closed": {
-			func(m *lookupMTA) { m.setTable("canonical", postfixID, 0o600) }, checks.Fail, "chmod g+r /opt/zextras/conf/ldap-canonical.cf",
+			func(m *lookupMTA) { m.setTable("canonical", postfixID, 0o600) }, checks.Fail,
+			guardedChange("/opt/zextras/conf/ldap-canonical.cf", "postfix", "g+r"),
 		},
 		"the directory is closed": {
 			func(m *lookupMTA) {
 				m.files[tableDir] = &fstest.MapFile{Mode: fs.ModeDir | 0o750, Sys: &syscall.Stat_t{Uid: zextrasID, Gid: zextrasID}}
 			},
-			checks.Fail, "chmod go+x /opt/zextras/conf &&\n",
+			checks.Fail, guardedChange("/opt/zextras/conf", "", "go+x") + " &&\n",
 		},
 		"an access control list opens a table": {func(m *lookupMTA) { loseGroup(m); m.hasACL = true }, checks.Pass, findsAll},
 		"Postfix opens a table as root": {

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/paste"
 	"carbonio-check/platform"
 )
 
@@ -66,7 +67,7 @@ func TestMynetworks(t *testing.T) {
 		}
 
 		assert.Equal(t, checks.Warn, finding.Status, networks)
-		unquoted := strings.NewReplacer(`\`, "", "'", "", `"`, "").Replace(finding.Remedy.String())
+		unquoted := strings.NewReplacer(`\`, "", "'", "", `"`, "").Replace(paste.Unwrap(finding.Remedy.String()))
 		assert.True(t, strings.HasSuffix(unquoted, "zimbraMtaMyNetworks "+corrected), "%s: %s", networks, finding.Remedy)
 		assert.Equal(t, checks.Skip, judgeSingleServer("/etc/hosts", corrected, own).Status, "after the fix of %s", networks)
 	}
@@ -122,6 +123,6 @@ func TestTheGatewayIsMentionedOnlyIfOutsideMailComesFromIt(t *testing.T) {
 
 		finding := findingOnMTA(t, openRelayCheck, host)
 		assert.Equal(t, test.want, finding.Status, "%s: %s", name, finding.Message)
-		assert.Equal(t, test.want == checks.Warn, strings.Contains(finding.Remedy.String(), "!10.0.0.1/32"), name)
+		assert.Equal(t, test.want == checks.Warn, strings.Contains(paste.Unwrap(finding.Remedy.String()), "!10.0.0.1/32"), name)
 	}
 }

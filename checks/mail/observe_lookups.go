@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/localuser"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/xslices"
 )
 
@@ -71,6 +72,8 @@ type closedPath struct {
 	Owner       string `json:"owner"`
 	Group       string `json:"group"`
 	Mode        string `json:"mode"` // Mode is in octal, such as "0640".
+	// Target is where Path leads.
+	Target permissions.Target `json:"target,omitzero"`
 }
 
 // observeLDAPLookup queries Postfix's LDAP tables with postmap. The mail log is no substitute, because it shows only
@@ -200,6 +203,7 @@ func findClosedPath(host checks.Host, user localuser.User, file string) (closed 
 		Owner:       cmp.Or(localuser.Name(host, barrier.UID), barrier.UID),
 		Group:       cmp.Or(localuser.GroupName(host, barrier.GID), barrier.GID),
 		Mode:        fmt.Sprintf("%04o", barrier.Mode.Perm()),
+		Target:      permissions.ObserveBehind(host.Files, barrier.Path, file),
 	}, true
 }
 

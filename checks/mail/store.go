@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/xslices"
 )
 
@@ -24,6 +25,8 @@ var writtenStoreDirs = []string{storeDir + "/incoming", storeDir + "/0"}
 type storeState struct {
 	// ClosedDir is the first directory to which the mailbox cannot write, if there is one.
 	ClosedDir string `json:"closed_dir,omitempty"`
+	// Target is where the path of the store leads. It is set with ClosedDir.
+	Target permissions.Target `json:"target,omitzero"`
 	// Changed is when the owner or the mode of the store was last set.
 	Changed time.Time `json:"changed,omitzero"`
 }
@@ -37,7 +40,7 @@ func readStoreState(host checks.Host) storeState {
 		dirs = []string{storeDir}
 	}
 	if closed := findDirsClosedTo(host, storeUser, dirs); len(closed) > 0 {
-		return storeState{ClosedDir: closed[0]}
+		return storeState{ClosedDir: closed[0], Target: permissions.Observe(host.Files, storeDir)}
 	}
 
 	info, err := fs.Stat(host.Files, storeDir[1:])
@@ -52,7 +55,14 @@ func readStoreState(host checks.Host) storeState {
 	return storeState{}
 }
 
-func closedStoreRemedy(node string) checks.Remedy {
-	return checks.Fixf("Give the message store back to the user zextras. Postfix then retries the deferred mail.").
-		RunOn(node, "chown -R zextras:zextras %s/ &&\nchmod -R u+rwX %[1]s/", storeDir)
+func closedStoreRemedy(node string, store storeState) checks.Remedy {
+	change := permissions.Change{
+		Targets:     []permissions.Target{store.Target.Or(storeDir)},
+		Owner:       storeUser,
+		Group:       storeUser,
+		Mode:        "u+rwX",
+		IsRecursive: true,
+	}
+	return change.Remedy(checks.Fixf("Give the message store back to the user zextras. Postfix then retries the deferred mail.")).
+		OnNode(node)
 }

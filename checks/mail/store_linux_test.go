@@ -25,7 +25,7 @@ func TestOwnerOfTheStore(t *testing.T) {
 	mountPoint.files[storeDir[1:]+"/0"] = &fstest.MapFile{Mode: fs.ModeDir | 0o755, Sys: &syscall.Stat_t{Uid: 997}}
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"it belongs to root":        {withStore(0, day, time.Hour), "fail broken works", []string{"zextras cannot write to " + storeDir, "chown -R"}},
+		"it belongs to root":        {withStore(0, day, time.Hour), "fail broken works", []string{"zextras cannot write to " + storeDir, "chown -hR"}},
 		"only its mount point does": {mountPoint, "fail broken works", []string{"mailbox.log"}},
 		"it was given back":         {withStore(997, day, -time.Minute), "warn not-seen works", []string{"postqueue -f"}},
 		"it failed after that":      {withStore(997, day, time.Hour), "fail broken works", []string{"mailbox.log"}},

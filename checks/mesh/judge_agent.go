@@ -7,7 +7,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/errortext"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -183,7 +185,11 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 func (s meshState) judgeNodeIDConflict() checks.Finding {
 	remedy := checks.Fixf("Give the agent a new node ID, because this machine is probably a clone of the member that has "+
 		"the same ID. The commands do nothing if node-id.cloned exists already.").
-		RunHere("test ! -e %[1]s/node-id.cloned &&\nmv %[1]s/node-id %[1]s/node-id.cloned &&\n"+restartAgentCommand, consulDataDir)
+		RunHere("%s", safecmd.Chain(
+			shell.Commandf("test ! -e %s/node-id.cloned", consulDataDir),
+			shell.Commandf("mv %[1]s/node-id %[1]s/node-id.cloned", consulDataDir),
+			shell.Commandf(restartAgentCommand),
+		))
 	if s.Target.Ask.Server {
 		remedy = checks.Fixf("Find out which of the two machines with this node ID is the clone, and set up service-discover again on the clone.").
 			Then(backUpBeforeSetupAdvice)

@@ -184,16 +184,17 @@ func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor hapr
 	}
 	leader, _ := c.soleLeader()
 
-	commands := []shell.Command{safecmd.Backup(cluster.HAProxyConfigPath)}
+	commands := []shell.Command{shell.Commandf(`cat %s > "$new"`, cluster.HAProxyConfigPath)}
 	for _, node := range missingNodes {
 		target := patroniTarget{Node: node, Address: c.scope.Node(node).AddressWithPort(patroniPort)}
 		commands = append(commands, safecmd.Unless(
-			shell.Commandf(`grep -q '^\s*server\s\+%s\s' %s`, node, cluster.HAProxyConfigPath),
-			shell.Commandf(`sed -i --follow-symlinks '/^\s*server\s\+%s\s/a\    server %s %s:5432 maxconn 500 check port 8008' %s`,
-				anchor.Name, node, leader.findListedMember(target).Host, cluster.HAProxyConfigPath)))
+			shell.Commandf(`grep -q '^\s*server\s\+%s\s' "$new"`, node),
+			shell.Commandf(`sed -i '/^\s*server\s\+%s\s/a\    server %s %s:5432 maxconn 500 check port 8008' "$new"`,
+				anchor.Name, node, leader.findListedMember(target).Host)))
 	}
-	commands = append(commands, shell.Commandf("haproxy -c -f %s && systemctl reload haproxy", cluster.HAProxyConfigPath))
+	commands = append(commands, shell.Commandf(`haproxy -c -f "$new"`))
+	edit := safecmd.Chain(safecmd.Replace(cluster.HAProxyConfigPath, commands...), shell.Commandf("systemctl reload haproxy"))
 
 	return checks.Fixf("Add %s to HAProxy's database servers, validate the configuration, and reload HAProxy.", missingNodes).
-		Do(managed.Edit(safecmd.Chain(commands...), cluster.HAProxyConfigPath))
+		Do(managed.Edit(edit, cluster.HAProxyConfigPath))
 }

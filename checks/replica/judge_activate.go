@@ -4,6 +4,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/errortext"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/xslices"
 )
 
@@ -68,7 +69,7 @@ func judgeActivateScriptConfig(scope checks.Scope, basis checks.Basis, config ac
 
 	case config.WorldReadable:
 		return activateScriptCheck.Warn(basis, path, "all users can read the passwords in %s", path).
-			WithRemedy(checks.Fixf("Remove other users' access to the file.").RunHere("chmod o= %s", path))
+			WithRemedy(permissions.SetMode(config.Target.Or(path), "o=").Remedy(checks.Fixf("Remove other users' access to the file.")))
 	}
 	return activateScriptCheck.Pass(basis, path, "new accounts get a replica on %s", config.Destination)
 }

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/platform"
 )
 
@@ -41,8 +42,10 @@ type activateScriptConfig struct {
 	// HasSamplePassword is set if the PostgreSQL password is empty or still that of the sample file.
 	HasSamplePassword bool `json:"sample,omitempty"`
 	// WorldReadable is set if every user can read the file, and with it the passwords.
-	WorldReadable bool   `json:"public,omitempty"`
-	ReadError     string `json:"unread,omitempty"`
+	WorldReadable bool `json:"public,omitempty"`
+	// Target is set with WorldReadable.
+	Target    permissions.Target `json:"target,omitzero"`
+	ReadError string             `json:"unread,omitempty"`
 	// Denied is set if the probe lacks permission to read the file.
 	// The script activateReplica can still read it, because the script runs as root.
 	Denied bool `json:"denied,omitempty"`
@@ -130,8 +133,9 @@ func readActivateScriptConfig(host checks.Host, path string) activateScriptConfi
 		Destination:       setting("dst_hostname"),
 		HasSamplePassword: strings.Trim(password, "*") == "" || password == "secure!password",
 	}
-	if info, err := fs.Stat(host.Files, strings.TrimPrefix(path, "/")); err == nil {
-		config.WorldReadable = info.Mode().Perm()&0o004 != 0
+	if info, err := fs.Stat(host.Files, strings.TrimPrefix(path, "/")); err == nil && info.Mode().Perm()&0o004 != 0 {
+		config.WorldReadable = true
+		config.Target = permissions.Observe(host.Files, path)
 	}
 	return config
 }

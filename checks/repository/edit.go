@@ -373,7 +373,7 @@ func (a disableFile) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
 func (a disableFile) Command() shell.Command {
-	return shell.Commandf("test ! -e %s || mv --backup=numbered %[1]s %[2]s", a.path, a.path+".disabled")
+	return safecmd.Wrap(shell.Commandf("test ! -e %s || mv --backup=numbered %[1]s %[2]s", a.path, a.path+".disabled"))
 }
 
 // setDNFOption saves an option in the section of a repository.
@@ -384,7 +384,7 @@ func (a setDNFOption) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
 func (a setDNFOption) Command() shell.Command {
-	return shell.Commandf("dnf config-manager --save --setopt=%s", a.repoID+"."+a.option+"="+a.value)
+	return safecmd.Wrap(shell.Commandf("dnf config-manager --save --setopt=%s", a.repoID+"."+a.option+"="+a.value))
 }
 
 // replaceDNFKey makes a repository use Zextras' key. The file is backed up, because it is the only record of the old URL.
@@ -393,7 +393,7 @@ type replaceDNFKey struct{ repoID, path string }
 // Command implements [checks.Action].
 func (a replaceDNFKey) Command() shell.Command {
 	setKey := setDNFOption{repoID: a.repoID, option: "gpgkey", value: zextrasDNFKeyURL}
-	return safecmd.Chain(safecmd.Backup(a.path), setKey.Command())
+	return safecmd.Edit(a.path, "%s", setKey.Command())
 }
 
 // Writes implements [checks.FileAction].

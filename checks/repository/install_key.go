@@ -1,11 +1,13 @@
 package repository
 
 import (
+	"cmp"
 	"path"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/safecmd"
 )
 
@@ -174,19 +176,22 @@ func (a copyKey) Automation() checks.Automation {
 }
 
 // makeReadable lets all users read a keyring.
-type makeReadable struct{ path string }
+type makeReadable struct {
+	permissions.Change
+	path string
+}
 
 // Writes implements [checks.FileAction].
 func (a makeReadable) Writes() []string { return []string{a.path} }
 
-// Command implements [checks.Action].
-func (a makeReadable) Command() shell.Command { return shell.Commandf("chmod 644 %s", a.path) }
+func makeReadableRemedy(key keyFile) checks.Remedy {
+	target := key.Target.Or(key.Path)
+	if strings.HasPrefix(key.Path, aptConfigDir+"/") || strings.HasPrefix(key.Path, "/usr/share/keyrings/") {
+		target = cmp.Or(key.Target, permissions.SystemFile(key.Path))
+	}
 
-// Automation implements [checks.AutomatableAction].
-func (a makeReadable) Automation() checks.Automation {
-	return checks.Automation{Tasks: []checks.Task{{
-		Name:   "Make the signing key readable by apt",
-		Module: "ansible.builtin.file",
-		Args:   map[string]checks.TaskValue{"path": checks.TaskText(a.path), "mode": checks.TaskText("0644")},
-	}}}
+	change := permissions.SetMode(target, "0644")
+	change.TaskName = "Make the signing key readable by apt"
+	return permissions.Objection(target).
+		Or(checks.Fixf("Make the key file readable by the user _apt.").Automate(makeReadable{change, key.Path}))
 }

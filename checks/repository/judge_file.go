@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 )
 
 // judgeFile returns the finding on whether one of Carbonio's source files is readable and not empty.
@@ -75,7 +77,7 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 // unreadableFileRemedy returns the remedy for a source file that is no regular file, such as a directory.
 func (n nodeSources) unreadableFileRemedy(file string) checks.Remedy {
 	remedy := checks.Fixf("Rename %s if it is not a regular file.", file).
-		RunHere("test -f %s || mv --backup=numbered %[1]s %[2]s", file, file+".disabled")
+		RunHere("%s", safecmd.Wrap(shell.Commandf("test -f %s || mv --backup=numbered %[1]s %[2]s", file, file+".disabled")))
 
 	if len(n.carbonioEntries) == 0 && n.isSupportedRelease() {
 		remedy = remedy.Then(n.restoreCarbonioRemedy(file))

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/paste"
 	"carbonio-check/platform"
 )
 
@@ -308,7 +309,7 @@ func TestRealWorldLists(t *testing.T) {
 
 				if i == 0 && test.fix != "" {
 					remedy := f.Remedy.ForVantage(f.Vantage).String()
-					require.Contains(t, remedy, test.fix)
+					require.Contains(t, paste.Unwrap(remedy), test.fix)
 					require.Contains(t, remedy, ".\n# on db1.example.com\n")
 				}
 			}

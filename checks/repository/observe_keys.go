@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/permissions"
 )
 
 // A keyFile is a file that an entry names as its signing key, or a file of apt's system-wide keyring.
@@ -21,6 +22,8 @@ type keyFile struct {
 	IsLink bool `json:"link,omitempty"`
 	// Mode is zero if the file's metadata could not be read.
 	Mode fs.FileMode `json:"mode,omitempty"`
+	// Target is set if other users may not read the file.
+	Target permissions.Target `json:"target,omitzero"`
 	// ClosedDir is the first directory on the file's path that other users may not enter.
 	ClosedDir string `json:"closed,omitempty"`
 	Size      int64  `json:"size"`
@@ -120,6 +123,9 @@ func readKeyFile(host checks.Host, keyPath string) keyFile {
 	}
 	key.Mode = info.Mode()
 	key.Size = info.Size()
+	if key.Mode&0o004 == 0 {
+		key.Target = permissions.Observe(host.Files, keyPath)
+	}
 
 	content, err := host.ReadFile(keyPath)
 	if err != nil {

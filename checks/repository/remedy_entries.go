@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
@@ -50,7 +51,8 @@ func (a addRepository) Command() shell.Command {
 		shell.Commandf("test ! -s %s", a.path),
 		a.guard.command(),
 		a.key.Command(),
-		shell.Commandf(`printf '%%s\n' %s \`+"\n  > %s && chmod 644 %[2]s", a.lines, a.path),
+		shell.Commandf(`printf '%%s\n' %s > %s`, a.lines, a.path),
+		permissions.SetMode(permissions.SystemFile(a.path), "644").Command(),
 	)
 }
 

@@ -149,7 +149,7 @@ func (n nodeSources) keyFileRemedy(key keyFile, entry repoEntry) checks.Remedy {
 		return n.copyKeyRemedy(key, entry)
 
 	case isUnreadable && key.isPublicKeyring():
-		return checks.Fixf("Make the key file readable by the user _apt.").Automate(makeReadable{key.Path})
+		return makeReadableRemedy(key)
 
 	case key.canReceiveKeyOf(entry.vendor()) && !entry.isForeign():
 		install := n.installKeyActions(entry.vendor(), key)

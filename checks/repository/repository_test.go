@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/paste"
 	"carbonio-check/platform"
 )
 
@@ -384,8 +385,8 @@ func FuzzJudge(f *testing.F) {
 		checkstest.RequireValidFindings(t, Module, findings, nil)
 
 		for _, finding := range findings {
-			require.NotContains(t, finding.Remedy.String(), "$(")
-			require.NotContains(t, finding.Remedy.String(), "reboot")
+			require.NotContains(t, paste.Unwrap(finding.Remedy.String()), "$(")
+			require.NotContains(t, paste.Unwrap(finding.Remedy.String()), "reboot")
 		}
 	})
 }

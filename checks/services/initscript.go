@@ -5,6 +5,8 @@ import (
 	"io/fs"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
 )
 
@@ -68,7 +70,10 @@ func (d unitsData) initScriptFaults() (faults []string, remedy checks.Remedy) {
 	case initScriptMissing:
 		faults = []string{initScriptPath + " is missing"}
 		remedy = checks.Fixf("Restore Carbonio's init script, and enable it so that it runs at boot.").
-			RunHere("install -m 755 --backup=numbered /opt/zextras/libexec/carbonio " + initScriptPath + " &&\n" + linkCommands)
+			RunHere("%s", safecmd.Chain(
+				shell.Commandf("install -m 755 --backup=numbered /opt/zextras/libexec/carbonio %s", initScriptPath),
+				shell.Commandf(linkCommands),
+			))
 	case initScriptUnlinked:
 		faults = []string{"no link in /etc/rc*.d starts " + initScriptPath}
 		remedy = checks.Fixf("Enable Carbonio's init script so that it runs at boot.").RunHere(linkCommands)

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/amount"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/xslices"
 	"carbonio-check/platform"
 )
@@ -110,6 +111,11 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 		finding.Units, finding.ExplainsUnits = []string{signature.makesHangUp}, true
 	}
 
+	if signature.closedDir != "" {
+		targets := []permissions.Target{match.ClosedDir.Or(signature.closedDir)}
+		change := permissions.Change{Targets: targets, Owner: "zextras", Group: "zextras", IsRecursive: true}
+		finding = finding.WithRemedy(change.Remedy(signature.remedy))
+	}
 	if signature.blockedPort != (firewall.PortRange{}) {
 		finding = finding.WithRemedy(openPortRemedy(j.scope, node, signature.blockedPort).Then(signature.remedy))
 	}

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/journal"
 	"carbonio-check/internal/logtail"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/xslices"
 )
@@ -42,6 +43,8 @@ type logSignatureMatch struct {
 	// LaterStarts and LaterFailures count the runs of a unit that began after the last matching line of its journal.
 	LaterStarts   int `json:"later_starts,omitempty"`
 	LaterFailures int `json:"later_failures,omitempty"`
+	// ClosedDir is where the directory of the fault leads, if it has one.
+	ClosedDir permissions.Target `json:"closed_dir,omitzero"`
 	// Covered is the period that was read, if the last hour was too long to read. It is set only on a last element
 	// without a pattern, because the probe's data is stored as a list.
 	Covered *time.Duration `json:"covered,omitempty"`
@@ -108,6 +111,9 @@ func observeLog(ctx context.Context, host checks.Host, target checks.Target[logS
 	for i := range matches {
 		matches[i].LastLine = shortenLogLine(ctx, matches[i].LastLine, source)
 		matches[i].countLaterRuns(log.runs, source)
+		if signature, _ := findSignature(source, matches[i].Pattern); signature.closedDir != "" {
+			matches[i].ClosedDir = permissions.Observe(host.Files, signature.closedDir)
+		}
 	}
 
 	matches = append(matches, findExhaustedResources(log.text, source)...)

@@ -30,6 +30,8 @@ type logSignature struct {
 	makesHangUp string
 	remedy      checks.Remedy
 	source      platform.Source
+	// closedDir is the directory that the user zextras must own again, if that is the fault.
+	closedDir string
 	// blockedPort is the port that a firewall blocks, if that is the fault.
 	blockedPort firewall.PortRange
 	// needsDatabase is set if a stopped PostgreSQL explains the line.
@@ -245,10 +247,10 @@ var logSignatures = []logSignature{
 		pattern: proxyTempDir,
 		position: lazyregexp.New(`^\S+ \S+ \[crit\] \d+#\d+: (?:\*\d+ )?` +
 			`((?:open|mkdir)\(\) "` + proxyTempDir + `/[\w/]+" failed \(13: Permission denied\))`),
-		meaning: "uploads and large downloads fail because nginx cannot write its temporary files",
-		remedy: checks.Fixf("Give nginx's temporary directories back to the user zextras.").
-			RunHere("chown -R zextras:zextras " + proxyTempDir),
-		source: platform.SourceReleaseNotes.WithDetail("IN-668"),
+		meaning:   "uploads and large downloads fail because nginx cannot write its temporary files",
+		remedy:    checks.Fixf("Give nginx's temporary directories back to the user zextras."),
+		closedDir: proxyTempDir,
+		source:    platform.SourceReleaseNotes.WithDetail("IN-668"),
 	},
 	{
 		log:     logSource{File: pendingSetupsLogDir},

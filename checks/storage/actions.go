@@ -91,7 +91,7 @@ func (a addFstabEntry) Writes() []string { return []string{fstabPath} }
 
 // Command implements [checks.Action]. The first newline ends a last line that lacks one.
 func (a addFstabEntry) Command() shell.Command {
-	return shell.Commandf(`findmnt --fstab -M %s || printf '\n%%s\n' %s >> %s`, a.Point, a.Line, fstabPath)
+	return safecmd.Wrap(shell.Commandf(`findmnt --fstab -M %s || printf '\n%%s\n' %s >> %s`, a.Point, a.Line, fstabPath))
 }
 
 // Automation implements [checks.AutomatableAction].

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/managed"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/platform"
 )
 
@@ -24,7 +25,7 @@ var tmpAccessCheck = &checks.Check{
 		"Carbonio's services and Ansible also write there. At each boot, systemd-tmpfiles sets the mode of /tmp.",
 	Manual: "stat -L -c %a /tmp\nfindmnt -T /tmp\nsystemd-tmpfiles --cat-config | grep ' /tmp '\ngrep /tmp /etc/fstab",
 	Remedy: checks.Fixf("Restore the default permissions of /tmp.").
-		Do(managed.Edit(shell.Commandf("chmod 1777 /tmp"), "/tmp")).Repeatable(),
+		Do(managed.Edit(permissions.SetMode(permissions.SystemFile(tmpDir), "1777").Command(), "/tmp")).Repeatable(),
 	Sources: []platform.Source{
 		platform.SourceManPages.WithDetail("file-hierarchy(7), tmpfiles.d(5), tmpfs(5)"),
 	},

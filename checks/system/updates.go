@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/managed"
+	"carbonio-check/internal/permissions"
 	"carbonio-check/internal/pernode"
 	"carbonio-check/internal/safecmd"
 	"carbonio-check/platform"
@@ -145,7 +146,10 @@ var (
 // writeSettingCommand returns the commands that write a file with one constant line. An administrator may have created
 // a file of the same name, so they make a backup first.
 func writeSettingCommand(file string, line shell.Format) shell.Command {
-	return safecmd.Chain(safecmd.BackupIfPresent(file), shell.Commandf("echo %s > %s", shell.Commandf(line).Quoted(), file))
+	return safecmd.Chain(
+		safecmd.Write(file, shell.Commandf(`echo %s > "$new"`, shell.Commandf(line).Quoted())),
+		permissions.SetMode(permissions.SystemFile(file), "644").Command(),
+	)
 }
 
 // judgeAutoUpdates returns a warning for each unwanted effect of automatic updates, or one pass.

@@ -7,7 +7,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/english"
+	"carbonio-check/internal/safecmd"
 	"carbonio-check/internal/xslices"
 )
 
@@ -79,7 +81,7 @@ func disableRepositoriesRemedy(thirdParty, enabled []packages.Repository) checks
 				Or(checks.Fixf("In %s, comment out only the third-party entry.", file)))
 		case !slices.Contains(renamed, file):
 			renamed = append(renamed, file)
-			remedy = remedy.RunHere("test ! -e %s || mv --backup=numbered %[1]s %[2]s", file, file+".disabled")
+			remedy = remedy.RunHere("%s", safecmd.Wrap(shell.Commandf("test ! -e %s || mv --backup=numbered %[1]s %[2]s", file, file+".disabled")))
 		}
 	}
 	return remedy.Then(edits)

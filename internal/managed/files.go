@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/safecmd"
 )
 
 // editedFiles holds patterns for the existing text files that fixes edit.
@@ -89,7 +90,7 @@ type edit struct {
 }
 
 // Command implements [checks.Action].
-func (e edit) Command() shell.Command { return e.command }
+func (e edit) Command() shell.Command { return safecmd.Wrap(e.command) }
 
 // Writes implements [checks.FileAction].
 func (e edit) Writes() []string { return e.paths }

@@ -1,30 +1,53 @@
-// Package safecmd builds the parts of a fix that keep a pasted command from losing data: backups, and chains that stop
-// at the first error.
+// Package safecmd builds the parts of a fix that keep a pasted command from losing data: backups, chains that stop
+// at the first error, and lines that fit the screen. A command that writes a file is a [Chain], or passes through [Wrap].
 //
 // The backup of FILE is FILE.before-fix.bak. An earlier backup gets the further ending ".~1~", ".~2~" and so on, so a
 // second paste overwrites nothing.
 package safecmd
 
-import "carbonio-check/checks/shell"
+import (
+	"slices"
+
+	"carbonio-check/checks/shell"
+)
 
 // backupSuffix is more than ".bak", because administrators often have a FILE.bak of their own. It must end in ".bak":
 // apt warns about most other names in its directories, and Ansible would read them in a directory of inventories.
 const backupSuffix = ".before-fix.bak"
 
 // Chain returns the commands, one a line, joined so that each runs only if the one before it has succeeded. A terminal
-// would otherwise go on after a failure.
+// would otherwise go on after a failure. Long lines are wrapped.
 //
 // A command with "||" needs braces unless it is the first, because the shell gives "&&" no precedence over "||".
-func Chain(commands ...shell.Command) shell.Command { return shell.Join(" &&\n", commands...) }
+func Chain(commands ...shell.Command) shell.Command { return Wrap(shell.Join(" &&\n", commands...)) }
 
 // Unless returns a chain of the commands that is skipped if the test succeeds.
 func Unless(test shell.Command, commands ...shell.Command) shell.Command {
-	return shell.Commandf("if ! %s; then\n  %s\nfi", test, shell.Join(" &&\n  ", commands...))
+	return Wrap(shell.Commandf("if ! %s; then\n  %s\nfi", test, shell.Join(" &&\n  ", commands...)))
 }
 
-// Edit returns a chain that backs up a file and then changes it. See [shell.Commandf] for the arguments.
+// Edit returns a chain that backs up a file and then changes it. The command must leave the file alone if it
+// fails, as "sed -i" does. Otherwise use [Replace]. See [shell.Commandf] for the arguments.
 func Edit(file string, format shell.Format, args ...any) shell.Command {
 	return Chain(Backup(file), shell.Commandf(format, args...))
+}
+
+// Replace returns a chain of [ReplaceSteps] for a file that must exist.
+func Replace(file string, makeContent ...shell.Command) shell.Command {
+	return Chain(ReplaceSteps(file, Backup(file), makeContent...)...)
+}
+
+// Write is like [Replace] for a file that may be missing. Only root can read a new file.
+func Write(file string, makeContent ...shell.Command) shell.Command {
+	return Chain(ReplaceSteps(file, BackupIfPresent(file), makeContent...)...)
+}
+
+// ReplaceSteps returns the commands that make a file's new content in the temporary file "$new", back up the file, and
+// only then overwrite it. That keeps its links, mode, owner and label, and also works if it is a mount point.
+func ReplaceSteps(file string, backup shell.Command, makeContent ...shell.Command) []shell.Command {
+	// cp has its path because root's alias on RHEL would prompt.
+	putInPlace := shell.Commandf(`test -s "$new" && /bin/cp "$new" %s && rm -f "$new"`, file)
+	return slices.Concat([]shell.Command{shell.Commandf("new=$(mktemp)")}, makeContent, []shell.Command{backup, putInPlace})
 }
 
 // BackupPath returns the name of a file's newest backup.

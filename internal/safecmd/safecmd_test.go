@@ -56,3 +56,18 @@ func TestOnlyAMandatoryBackupStopsAtAMissingFile(t *testing.T) {
 		assert.Empty(t, paste(t, safecmd.Chain(shell.Commandf("false"), optional, next)))
 	}
 }
+
+func TestReplaceChangesAFileOnlyIfItsEditorSucceeds(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	t.Chdir(t.TempDir())
+	require.NoError(t, os.WriteFile("target", []byte("old\n"), 0o700))
+	require.NoError(t, os.Symlink("target", "link"))
+	require.NoError(t, os.Link("target", "mounted")) // Like a bind mount, it shows only a change in place.
+	show := shell.Commandf("cat mounted; stat -c %%a target")
+
+	failing := safecmd.Replace("link", shell.Commandf(`sed 's/old/half/; q1' link > "$new"`))
+	assert.Equal(t, "old\n700\n", paste(t, failing, show))
+
+	working := safecmd.Replace("link", shell.Commandf(`sed s/old/new/ link > "$new"`))
+	assert.Equal(t, "new\n700\nold\n", paste(t, working, show, shell.Commandf("cat link.before-fix.bak")))
+}

@@ -32,10 +32,16 @@ func (p EncodingProblem) buildFixCommand(file, sedAddress string) string {
 		return makeBackup + " && sed -i --follow-symlinks '" + p.sedScript(sedAddress) + "' " + original
 	}
 
-	// The first iconv is a trial, so that the file is not overwritten with a part of its content.
-	iconv := "iconv -f " + p.Encoding + " -t UTF-8"
-	convert := fmt.Sprintf(`%s %s >/dev/null && %s && %[1]s %[4]s | sed 's/\r$//' > %[2]s`,
-		iconv, original, makeBackup, backup)
+	// These are the steps of safecmd.Replace.
+	convert := strings.Join([]string{
+		"new=$(mktemp)",
+		"iconv -f " + p.Encoding + ` -t UTF-8 -o "$new" ` + original,
+		`sed -i 's/\r$//' "$new"`,
+		makeBackup,
+		`test -s "$new"`,
+		`/bin/cp "$new" ` + original,
+		`rm -f "$new"`,
+	}, " && ")
 
 	// The conversion is guarded by a test, because iconv would garble a file that has already been converted.
 	switch p.Encoding {
@@ -49,9 +55,12 @@ func (p EncodingProblem) buildFixCommand(file, sedAddress string) string {
 
 // sedScript returns the sed script that replaces the odd character. Invisible characters are replaced everywhere,
 // quotation marks and dashes only in the lines that sedAddress selects.
+//
+// The command is also part of one-line messages, so a pager may break it anywhere, and sed must then reject the script.
+// So no replacement has a backslash, and the idle flag M follows g, which alone would be the command to empty a line.
 func (p EncodingProblem) sedScript(sedAddress string) string {
 	if p.Char == '\r' {
-		return `s/\r*$//; s/\r/\n/g`
+		return `s/\r*$//; y/\r/\n/`
 	}
 
 	characters, replacement := p.Replacement()
@@ -67,7 +76,7 @@ func (p EncodingProblem) sedScript(sedAddress string) string {
 	if strings.TrimSpace(replacement) == "" {
 		sedAddress = ""
 	}
-	return sedAddress + "s/" + strings.Join(alternatives, `\|`) + "/" + strings.ReplaceAll(replacement, "'", `\x27`) + "/g"
+	return sedAddress + "s/" + strings.Join(alternatives, `\|`) + "/" + strings.ReplaceAll(replacement, "'", `'\''`) + "/gM"
 }
 
 // Replacement returns the characters that the fix for an odd character replaces, and the text that it puts in their

@@ -163,3 +163,32 @@ func FuzzClean(f *testing.F) {
 		assert.False(t, found, "%s", problem)
 	})
 }
+
+// The command is part of one-line messages, so it may be broken at any column.
+func TestSlowBrokenFixCommandLeavesTheFileUnchangedOrRight(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	for _, test := range []struct {
+		problem        text.EncodingProblem
+		content, fixed string
+	}{
+		{text.EncodingProblem{Char: '\u00a0'}, "a\u00a0b\n", "a b\n"},
+		{text.EncodingProblem{Char: '’'}, "a’b\n", "a'b\n"},
+		{text.EncodingProblem{Char: '\r'}, "a\rb\r\n", "a\nb\n"},
+		{text.EncodingProblem{Encoding: "UTF-16"}, "\xff\xfea\x00\n\x00", "a\n"},
+	} {
+		command := test.problem.FixCommand("file.txt")
+		require.NotEmpty(t, command)
+
+		for column := range command {
+			t.Chdir(t.TempDir())
+			require.NoError(t, os.WriteFile("file.txt", []byte(test.content), 0o600))
+			broken := command[:column] + "\n" + command[column:]
+			_, _ = exec.Command("sh", "-c", broken).Output()
+
+			got, err := os.ReadFile("file.txt")
+			require.NoError(t, err)
+			// A pattern with a broken escape matches nothing, which here leaves an empty line for a Windows line end.
+			assert.Contains(t, []string{test.content, test.fixed, "a\nb\n\n"}, string(got), broken)
+		}
+	}
+}
