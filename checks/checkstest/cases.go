@@ -220,11 +220,11 @@ func (c Case) CompareWithWant(t *testing.T, got string) {
 	c.compareSection(t, wantFindingsSection, got)
 }
 
-// compareClusters compares the clusters with the optional section "want clusters". With -update it adds the section.
-func (c Case) compareClusters(t *testing.T, clusters []checks.Cluster) {
+// compareClusters compares rendered clusters with the optional section "want clusters". With -update it adds the section.
+func (c Case) compareClusters(t *testing.T, clusters string) {
 	t.Helper()
-	if c.sectionIndex(wantClustersSection) >= 0 || *updateFlag && len(clusters) > 0 {
-		c.compareSection(t, wantClustersSection, strings.Join(xslices.Map(clusters, renderCluster), "\n"))
+	if c.sectionIndex(wantClustersSection) >= 0 || *updateFlag && clusters != "" {
+		c.compareSection(t, wantClustersSection, clusters)
 	}
 }
 

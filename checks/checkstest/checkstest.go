@@ -1,6 +1,6 @@
 // Package checkstest holds the test helpers that all modules share.
 //
-// Judges are tested with recorded cases. [RunCases] judges the observations in each file testdata/NAME.txtar and
+// Judges are tested with recorded cases. [RunCasesInFull] judges the observations in each file testdata/NAME.txtar and
 // compares the findings with the expected ones; see [Case] for the format. Small changes to a case, such as a value
 // exactly at a threshold, are variants in testdata/variants/NAME.txtar; see [Case.Variants].
 // The flag -update rewrites the expectations.
@@ -35,7 +35,20 @@ var (
 // RunCases runs a subtest for each recorded case in testdata, and for each of its variants. Besides comparing the
 // findings with the expected ones, it checks that they are well-formed, that they do not depend on the order of the
 // observations, and that no observed text can inject a command into a remedy.
+//
+// It compares only the fields of [RenderFindings], so that the cases of another project's module stay valid.
 func RunCases(t *testing.T, module *checks.Module) {
+	t.Helper()
+	runCases(t, module, stableFormat)
+}
+
+// RunCasesInFull is like [RunCases], but compares every field that a judge can set, as [RenderInFull] prints them.
+func RunCasesInFull(t *testing.T, module *checks.Module) {
+	t.Helper()
+	runCases(t, module, fullFormat)
+}
+
+func runCases(t *testing.T, module *checks.Module, format caseFormat) {
 	t.Helper()
 	suite, err := checks.Assemble(module)
 	require.NoError(t, err)
@@ -50,9 +63,9 @@ func RunCases(t *testing.T, module *checks.Module) {
 		t.Run(testCase.Name, func(t *testing.T) {
 			findings, clusters := judgeCase(t, module, suite, testCase)
 			requireHarmlessUnderAnyFileName(t, module, suite, testCase, findings)
-			testCase.CompareWithWant(t, RenderFindings(findings))
-			testCase.compareClusters(t, clusters)
-			runVariants(t, module, suite, testCase, renderFindingsAndClusters(findings, clusters))
+			testCase.CompareWithWant(t, renderParagraphs(findings, format.finding))
+			testCase.compareClusters(t, renderParagraphs(clusters, format.cluster))
+			runVariants(t, module, suite, testCase, format, format.renderForVariants(findings, clusters))
 		})
 	}
 }

@@ -10,9 +10,26 @@ import (
 	"carbonio-check/internal/xslices"
 )
 
-// RenderFindings returns the findings as text for golden files, with a paragraph for each.
+// A caseFormat renders a judge's results for the recorded cases, each as a paragraph.
+type caseFormat struct {
+	finding, findingOfVariant func(checks.Finding) string
+	cluster                   func(checks.Cluster) string
+}
+
+// stableFormat must not change, because other projects have recorded their cases in it.
+var stableFormat = caseFormat{finding: renderFinding, findingOfVariant: renderWithGroupsAndMetrics, cluster: renderCluster}
+
+func (f caseFormat) renderForVariants(findings []checks.Finding, clusters []checks.Cluster) []string {
+	return append(xslices.Map(findings, f.findingOfVariant), xslices.Map(clusters, f.cluster)...)
+}
+
+// RenderFindings returns the main fields of the findings as text, with a paragraph for each. Its format never changes.
 func RenderFindings(findings []checks.Finding) string {
-	return strings.Join(xslices.Map(findings, renderFinding), "\n")
+	return renderParagraphs(findings, renderFinding)
+}
+
+func renderParagraphs[T any](items []T, render func(T) string) string {
+	return strings.Join(xslices.Map(items, render), "\n")
 }
 
 func renderFinding(finding checks.Finding) string {
@@ -70,24 +87,18 @@ func renderCluster(cluster checks.Cluster) string {
 	return text.String()
 }
 
-// renderFindingsAndClusters returns a paragraph for each finding and cluster.
-// Unlike RenderFindings, it also shows measurements, and which findings are grouped under another.
-func renderFindingsAndClusters(findings []checks.Finding, clusters []checks.Cluster) []string {
-	var paragraphs []string
-	for _, finding := range findings {
-		paragraph := renderFinding(finding)
-		if finding.Sums {
-			paragraph += "  is a group\n"
-		}
-		if finding.Whole != (checks.FindingRef{}) {
-			paragraph += fmt.Sprintf("  in group: %s\n", finding.Whole)
-		}
-		for _, measurement := range finding.Measurements {
-			paragraph += fmt.Sprintf("  %s: %.6g\n", measurement.Metric.Name, measurement.Value)
-		}
-		paragraphs = append(paragraphs, paragraph)
+func renderWithGroupsAndMetrics(finding checks.Finding) string {
+	paragraph := renderFinding(finding)
+	if finding.Sums {
+		paragraph += "  is a group\n"
 	}
-	return append(paragraphs, xslices.Map(clusters, renderCluster)...)
+	if finding.Whole != (checks.FindingRef{}) {
+		paragraph += fmt.Sprintf("  in group: %s\n", finding.Whole)
+	}
+	for _, measurement := range finding.Measurements {
+		paragraph += fmt.Sprintf("  %s: %.6g\n", measurement.Metric.Name, measurement.Value)
+	}
+	return paragraph
 }
 
 func indentFollowingLines(text string) string { return strings.ReplaceAll(text, "\n", "\n    ") }

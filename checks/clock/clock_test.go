@@ -17,7 +17,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
 
 func TestTargets(t *testing.T) {
 	scope := checkstest.Scope(checkstest.Node("core.example.com", ""))

@@ -32,7 +32,7 @@ func TestManualsSayWhereTheClientToolsAre(t *testing.T) {
 	}
 }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
 
 // judgeObservation returns the findings for the data and the error of a single probe.
 func judgeObservation[Ask, Seen any](

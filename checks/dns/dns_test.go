@@ -30,7 +30,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, dns.Module) }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, dns.Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, dns.Module) }
 
 // Other subjects refer to these checks through package checks, so the IDs must match.
 func TestRefsMatchCheckIDs(t *testing.T) {

@@ -93,7 +93,7 @@ func TestJudge(t *testing.T) {
 			scope := scopeFromInventoryFile(t, file)
 			findings := checkstest.ObserveAndJudge(t, Module, scope, hostWithSecretFiles(secretFileSuffixes...))
 			requireUniqueFindings(t, findings)
-			checkstest.Golden(t, name+".golden", checkstest.RenderFindings(findings))
+			checkstest.Golden(t, name+".golden", checkstest.RenderInFull(findings))
 		})
 	}
 }

@@ -22,7 +22,7 @@ type brokerTarget = checks.Target[brokerParams]
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
 
 // threeBrokerScope returns the scope of a platform with three brokers, as seen from the first.
 func threeBrokerScope() checks.Scope {

@@ -13,7 +13,7 @@ import (
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
 
 // The judge returns one cluster for each vantage, from which other modules compute the failure tolerance.
 func TestClusters(t *testing.T) {

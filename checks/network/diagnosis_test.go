@@ -66,7 +66,7 @@ func TestOneFaultIsOneCause(t *testing.T) {
 		name := strings.TrimSuffix(filepath.Base(file), ".json.gz")
 		findings := onlyProblems(judgeRecording(t, readRecording(t, name), nil))
 		require.Equal(t, 1, len(findings), "%s:\n%s", name, checkstest.RenderFindings(findings))
-		fmt.Fprintf(&all, "-- %s --\n%s", name, checkstest.RenderFindings(findings))
+		fmt.Fprintf(&all, "-- %s --\n%s", name, checkstest.RenderInFull(findings))
 	}
 
 	checkstest.Golden(t, "testdata/platforms/causes.txt", all.String())

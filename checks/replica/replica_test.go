@@ -70,7 +70,7 @@ func BenchmarkAccounts(b *testing.B) {
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
 
 // The number of paused replicas changes every night, so it must not change the finding's fingerprint.
 func TestCountsAreAmounts(t *testing.T) {

@@ -286,7 +286,7 @@ func TestConclude(t *testing.T) {
 
 			got := toleranceFindings(scope, test.findings, test.clusters)
 			checkstest.RequireValidFindings(t, Module, got, nil)
-			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderFindings(got))
+			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderInFull(got))
 
 			backwards := slices.Clone(test.clusters)
 			slices.Reverse(backwards)

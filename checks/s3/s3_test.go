@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { checkstest.Main(m) }
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
 
 func TestDifference(t *testing.T) {
 	written := []byte("0123456789")

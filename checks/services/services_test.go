@@ -12,7 +12,7 @@ import (
 )
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
-func TestJudge(t *testing.T)     { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T)     { checkstest.RunCasesInFull(t, Module) }
 
 // If every mail service of a mailstore is down, the report has one root cause and the services as its consequences.
 func TestADeadMailstoreIsOneCause(t *testing.T) {

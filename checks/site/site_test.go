@@ -12,7 +12,7 @@ import (
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
 
 // On an overloaded machine, a plugin may fail only because its own timeout expired.
 func TestOnlySuccessIsConclusive(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
 
 // ubuntuMountinfo is a shortened mountinfo of Ubuntu 24.04 with a separate disk for /opt.
 const ubuntuMountinfo = `24 30 0:22 / /proc rw,nosuid,nodev,noexec,relatime shared:12 - proc proc rw

@@ -12,7 +12,7 @@ import (
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
 
 // Every check in the catalogue has a finding on whichever machine runs this test.
 func TestThisMachine(t *testing.T) {

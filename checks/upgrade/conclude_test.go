@@ -60,7 +60,7 @@ func TestConclude(t *testing.T) {
 			scope := checks.Scope{Upgrade: platform.Newest, Topology: platform.Topology{Nodes: nodes}}
 			got := concludeRestartReadiness(scope, findings, nil)
 			checkstest.RequireValidFindings(t, Module, got, nil)
-			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderFindings(got))
+			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderInFull(got))
 		})
 	}
 }
@@ -77,6 +77,6 @@ func TestConcludeOnSingleServer(t *testing.T) {
 		{toleranceStub.Unknown(basis, node.Name, "it is unknown which nodes run LDAP")},
 	} {
 		got := concludeRestartReadiness(scope, findings, nil)
-		checkstest.Golden(t, "testdata/single-server.golden", checkstest.RenderFindings(got))
+		checkstest.Golden(t, "testdata/single-server.golden", checkstest.RenderInFull(got))
 	}
 }

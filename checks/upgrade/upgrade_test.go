@@ -8,4 +8,4 @@ import (
 
 func TestCatalogue(t *testing.T) { checkstest.RequireValidModule(t, Module) }
 
-func TestJudge(t *testing.T) { checkstest.RunCases(t, Module) }
+func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
