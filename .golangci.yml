@@ -1,7 +1,7 @@
 # A small set: each linter has found something here, and none is about taste.
 version: "2"
 run:
-  build-tags: [real]
+  build-tags: [real, long, soak]
   allow-parallel-runners: true
 linters:
   default: none

@@ -11,19 +11,29 @@ permissions:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    # The real servers are Debian 12's packages. This tag always has the newest Go 1.26.
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init # The tests create namespaces and boot machines.
+      volumes: [/tmp, /var/tmp, /root/.cache] # A machine's overlay cannot be written to the container's own.
+    env:
+      XDG_CACHE_HOME: /root/.cache
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # The Go API is compared with that of an earlier release.
+          fetch-depth: 0 # The Go API is compared with that of earlier releases.
           persist-credentials: false
 
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: go.mod
-
-      # The tests install servers and create network namespaces, which needs root.
-      - name: Run .ci/run
+      - name: Prepare the container
         run: |
-          sudo git config --system --add safe.directory "$GITHUB_WORKSPACE"
-          sudo env "PATH=$PATH" .ci/run
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+          apt-get update -qq
+
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+
+      - run: .ci/run
+
+      - run: make vulnerabilities

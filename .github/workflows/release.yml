@@ -10,6 +10,10 @@ permissions:
 jobs:
   release:
     runs-on: ubuntu-24.04
+    container: golang:1.26-bookworm # This is Debian 12 with the newest Go 1.26.
+    defaults:
+      run:
+        shell: bash
     timeout-minutes: 60
     permissions:
       contents: write # The job creates the release.
@@ -18,10 +22,11 @@ jobs:
         with:
           persist-credentials: false
 
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: go.mod
-          cache: false # A release is built from the source alone.
+      - name: Prepare the container
+        run: |
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+          apt-get update -qq
+          apt-get install -y -qq ansible-core gh
 
       - name: Check that the tag matches the version
         run: grep -Fx "version:${GITHUB_REF_NAME/#v/ }" ansible/galaxy.yml
@@ -29,7 +34,8 @@ jobs:
       - name: Run the tests
         run: make test
 
-      # The runner's image includes ansible-galaxy.
+      - run: make vulnerabilities
+
       - name: Build the packages, binaries and the Ansible collection
         env:
           MAINTAINER: ${{ vars.MAINTAINER || 'the carbonio-check authors' }}
