@@ -16,6 +16,11 @@ func (id identity) run(action func()) error {
 	}
 	own := identity{uid: unix.Geteuid(), gid: unix.Getegid(), groups: groups}
 
+	// This changes nothing, but fails where the groups could not be restored, as in some user namespaces.
+	if err := own.setGroups(); err != nil {
+		return err
+	}
+
 	result := make(chan error)
 	go func() {
 		runtime.LockOSThread()

@@ -33,6 +33,7 @@ done
 link ann/of-root 0 ../secret
 link ann/through-root 4001 of-root
 link public/to-ann 0 ../ann/secret
+link tmp/disk 4001 ../disk
 link bob/own 4002 f
 link bob/public 4002 ../public
 link ann/missing 4001 ../secret/new
@@ -103,6 +104,7 @@ func TestRootHasOnlyTheRightsOfALinksOwner(t *testing.T) {
 		"ann/of-root/f":      {read: true, write: true},
 		"ann/disk/f":         {read: true, write: true},
 		"ann/disk-file":      {read: true, write: true},
+		"tmp/disk/f":         {read: true, write: true},
 		"bob/own":            {read: true, write: true},
 		"ann/public/f":       {read: true},
 		"ann/public-file":    {read: true},

@@ -35,6 +35,14 @@ func (l link) refusal(reason string) error {
 	return fmt.Errorf("%s is a link that belongs to another user (%s), %s", l.path, owner, reason)
 }
 
+// A position tells the last element of a path from its directories.
+type position int
+
+const (
+	onTheWay position = iota
+	atEnd
+)
+
 // A walker resolves a path as the kernel does, and notes whose links it has followed.
 type walker struct {
 	// rootDir is the directory in which absolute paths start.
@@ -78,7 +86,7 @@ func (w *walker) isRoot(uid int) bool { return uid == 0 || uid == w.rootOwner }
 
 // locate returns the place to which a path leads. If that fails, it closes the walker's directory.
 func (w *walker) locate(path string) (*Place, error) {
-	name, err := w.follow(path)
+	name, err := w.follow(path, atEnd)
 	if err != nil {
 		w.dir.Close()
 		return nil, err
@@ -87,7 +95,7 @@ func (w *walker) locate(path string) (*Place, error) {
 }
 
 // follow moves to the directory of the file to which a path leads, and returns the file's name there.
-func (w *walker) follow(path string) (name string, err error) {
+func (w *walker) follow(path string, at position) (name string, err error) {
 	parents, name := filepath.Split(path)
 	name = cmp.Or(name, ".")
 	if err := w.enterAll(parents); err != nil {
@@ -116,14 +124,14 @@ func (w *walker) follow(path string) (name string, err error) {
 	if !isLink {
 		return name, nil
 	}
-	if err := w.noteLink(found); err != nil {
+	if err := w.noteLink(found, at); err != nil {
 		return "", err
 	}
-	return w.follow(found.target)
+	return w.follow(found.target, at)
 }
 
 // noteLink records a link of the current directory, or returns the reason why it must not be followed.
-func (w *walker) noteLink(l link) error {
+func (w *walker) noteLink(l link, at position) error {
 	if w.linkCount++; w.linkCount > maxLinks {
 		return unix.ELOOP
 	}
@@ -133,7 +141,7 @@ func (w *walker) noteLink(l link) error {
 
 	// This protects every user in a directory such as /tmp, as the kernel does (fs.protected_symlinks, proc(5)).
 	isPublicDir := w.dir.isSticky() && w.dir.stat.Mode&unix.S_IWOTH != 0
-	if isPublicDir && l.owner != os.Geteuid() && l.owner != w.dir.Owner() {
+	if at == atEnd && isPublicDir && l.owner != os.Geteuid() && l.owner != w.dir.Owner() {
 		return l.refusal("in a directory to which everybody may write")
 	}
 
@@ -166,7 +174,7 @@ func (w *walker) enter(element string) error {
 		return nil
 	}
 
-	name, err := w.follow(element)
+	name, err := w.follow(element, onTheWay)
 	if err != nil || name == ".." && w.dir.path == "/" {
 		return err
 	}

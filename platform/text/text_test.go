@@ -167,6 +167,16 @@ func FuzzClean(f *testing.F) {
 // The command is part of one-line messages, so it may be broken at any column.
 func TestSlowBrokenFixCommandLeavesTheFileUnchangedOrRight(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
+
+	// Half a word may name any program, so only those of the command can be found.
+	programDir := t.TempDir()
+	for _, name := range []string{"sh", "cp", "sed", "grep", "iconv", "mktemp", "rm"} {
+		program, err := exec.LookPath(name)
+		require.NoError(t, err)
+		require.NoError(t, os.Symlink(program, filepath.Join(programDir, name)))
+	}
+	t.Setenv("PATH", programDir)
+
 	for _, test := range []struct {
 		problem        text.EncodingProblem
 		content, fixed string
