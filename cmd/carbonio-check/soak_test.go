@@ -23,7 +23,7 @@ func TestSoak(t *testing.T) {
 	suite := assembleSuite(t)
 	options := []demo.Options{{}, {Installed: true}, {Installed: true, Broken: true}}
 	firstProblems := make([]string, len(options))
-	var settled resourceUsage
+	var settled heldResources
 	for i := range *soakRuns {
 		at := i % len(options)
 		var record runner.MergedRun
@@ -59,17 +59,17 @@ func TestSoak(t *testing.T) {
 	}
 }
 
-type resourceUsage struct {
+type heldResources struct {
 	goroutines, files int
 	heap              uint64 // bytes
 }
 
-func measureUsage(t *testing.T) resourceUsage {
+func measureUsage(t *testing.T) heldResources {
 	runtime.GC()
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	files, err := os.ReadDir("/proc/self/fd")
 	require.NoError(t, err)
 
-	return resourceUsage{runtime.NumGoroutine(), len(files), m.HeapAlloc}
+	return heldResources{runtime.NumGoroutine(), len(files), m.HeapAlloc}
 }
