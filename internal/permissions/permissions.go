@@ -47,16 +47,16 @@ func observe(files fs.FS, path, followed string, trustedUID int) Target {
 	if errors.Is(err, errors.ErrUnsupported) {
 		return Target{}
 	}
-	if err != nil {
-		return Target{Path: path}
-	}
 
 	if !strings.HasPrefix(followed+"/", path+"/") {
-		earlier, err := safepath.Trace(files, followed)
-		if err != nil || earlier.Path != route.Path && !slices.Contains(earlier.Dirs, route.Path) {
+		earlier, earlierErr := safepath.Trace(files, followed)
+		if cmp.Or(err, earlierErr) != nil || earlier.Path != route.Path && !slices.Contains(earlier.Dirs, route.Path) {
 			return Target{Path: path, ForeignLink: followed} // The link may have changed since it was followed.
 		}
 		maps.Copy(route.Links, earlier.Links)
+	}
+	if err != nil {
+		return Target{Path: path}
 	}
 
 	isTrusted := func(uid int) bool { return uid == trustedUID }

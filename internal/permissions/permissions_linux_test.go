@@ -66,7 +66,7 @@ func TestObserve(t *testing.T) {
 		assert.Equal(t, want, permissions.Observe(files, path), path)
 	}
 
-	for _, path := range []string{"/secret/data/f", "/secret", "/disk"} {
+	for _, path := range []string{"/secret/data/f", "/secret", "/disk", "/missing"} {
 		assert.Equal(t, "/service/table", permissions.ObserveBehind(files, path, "/service/table").ForeignLink, path)
 	}
 	assert.Empty(t, permissions.ObserveBehind(files, "/service", "/service/table").ForeignLink)

@@ -11,8 +11,8 @@ import (
 	"carbonio-check/checks/shell"
 )
 
-// MaxWidth is the room for a command on a screen of 80 columns, where a report indents it by up to 14.
-const MaxWidth = 66
+// maxWidth is the room for a command on a screen of 80 columns, where a report indents it by up to 14.
+const maxWidth = 66
 
 // A lineBreak is a place at which a line of shell text can be continued on the next.
 type lineBreak struct {
@@ -36,7 +36,7 @@ const (
 	betweenCommands
 )
 
-// Wrap returns the same commands in lines of at most [MaxWidth]. They keep their meaning however they are indented.
+// Wrap returns the same commands in lines of at most maxWidth. They keep their meaning however they are indented.
 //
 // A longer word is continued through an empty command substitution, "$(" and ")", because after a backslash the next
 // line's indentation would end the word. Comments are not wrapped, and neither are commands with a here-document.
@@ -70,15 +70,15 @@ func wrapLine(line string, breaks []lineBreak) string {
 	wordEnd := len(line)
 	for i, candidate := range slices.Backward(breaks) {
 		if candidate.kind >= betweenWords {
-			breaks[i].startsLongWord = candidate.kind == betweenWords && len(indent)+wordEnd-candidate.at > MaxWidth
+			breaks[i].startsLongWord = candidate.kind == betweenWords && len(indent)+wordEnd-candidate.at > maxWidth
 			wordEnd = candidate.at + len(candidate.end)
 		}
 	}
 
 	var wrapped strings.Builder
 	prefix, from := "", 0
-	for len(prefix)+len(line)-from > MaxWidth && len(breaks) > 0 {
-		i := chooseBreak(breaks, from+MaxWidth-len(prefix))
+	for len(prefix)+len(line)-from > maxWidth && len(breaks) > 0 {
+		i := chooseBreak(breaks, from+maxWidth-len(prefix))
 		chosen := breaks[i]
 		wrapped.WriteString(strings.TrimRight(prefix+line[from:chosen.at]+chosen.end, " ") + "\n")
 
@@ -93,7 +93,7 @@ func chooseBreak(breaks []lineBreak, limit int) int {
 	best := 0
 	for i := 0; i < len(breaks) && breaks[i].at <= limit; i++ {
 		// A break that leaves more than half of the line empty is only worth it if it keeps the next word whole.
-		isBestTooEarly := breaks[best].at < limit-MaxWidth/2 && (breaks[best].kind < betweenWords || breaks[best].startsLongWord)
+		isBestTooEarly := breaks[best].at < limit-maxWidth/2 && (breaks[best].kind < betweenWords || breaks[best].startsLongWord)
 		if breaks[i].at+len(breaks[i].end) <= limit && (breaks[i].kind >= breaks[best].kind || isBestTooEarly) {
 			best = i
 		}
