@@ -52,14 +52,17 @@ func (a rewriteHosts) Command() shell.Command {
 	observed := checksum(visibleASCII(a.draft.entriesAfter(nil)))
 	wanted := checksum(visibleASCII(a.draft.entriesAfter(a.changes)))
 
-	command := safecmd.Wrap(shell.Lines(
+	command := shell.Lines(
 		create,
 		shell.Commandf("case $(cut -d# -f1 %s | tr -cd '[:graph:]' | sha256sum) in", hostsPath),
 		shell.Commandf("%s*)\n  %s ;;", observed, steps),
 		shell.Commandf("%s*) ;; # already done", wanted),
 		shell.Commandf("*) echo '%s has changed, so check again' >&2; false ;;", hostsPath),
 		shell.Commandf("esac"),
-	))
+	)
+	if len(command.String()) <= maxCommandBytes { // The entries of a thousand nodes are not worth wrapping.
+		command = safecmd.Wrap(command)
+	}
 	if len(command.String()) > maxCommandBytes {
 		return shell.Command{}
 	}
