@@ -27,23 +27,14 @@ const (
 // and ".." stops at it.
 type chrootFS struct{ dir fs.FS }
 
-// A mountedFS is a system that is mounted at a directory of this machine.
-type mountedFS struct {
-	chrootFS
-	rootDir string
-}
-
 // openChroot returns the file system below dir. As a second safeguard, os.Root refuses any path that leaves dir.
-func openChroot(dir string) (mountedFS, error) {
+func openChroot(dir string) (diskFS, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return mountedFS{}, err
+		return diskFS{}, err
 	}
-	return mountedFS{chrootFS{root.FS()}, dir}, nil
+	return diskFS{chrootFS{root.FS()}, dir}, nil
 }
-
-// RootDir implements safepath.DiskFS.
-func (m mountedFS) RootDir() string { return m.rootDir }
 
 // Open implements [fs.FS].
 func (c chrootFS) Open(name string) (fs.File, error) {

@@ -17,7 +17,7 @@ import (
 )
 
 // newChrootWithLinks returns a file system with every kind of symbolic link. A secret file lies just outside of it.
-func newChrootWithLinks(t *testing.T) mountedFS {
+func newChrootWithLinks(t *testing.T) diskFS {
 	t.Helper()
 	dir := t.TempDir()
 	root := filepath.Join(dir, "root")

@@ -38,8 +38,24 @@ func FilesOnlyHost(root string) (checks.Host, error) {
 	if root == "" {
 		root = "/"
 	}
-	return newOfflineHost(os.DirFS(root)), nil
+	return newOfflineHost(diskFS{os.DirFS(root).(linkedFS), root}), nil
 }
+
+// A linkedFS can describe files and links without opening them.
+type linkedFS interface {
+	fs.StatFS
+	fs.ReadDirFS
+	fs.ReadLinkFS
+}
+
+// A diskFS holds the files below a directory of this machine.
+type diskFS struct {
+	linkedFS
+	rootDir string
+}
+
+// RootDir implements safepath.DiskFS.
+func (d diskFS) RootDir() string { return d.rootDir }
 
 // newOfflineHost returns the host for a system that is not running and has only the given files.
 func newOfflineHost(files fs.FS) checks.Host {

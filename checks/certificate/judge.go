@@ -185,11 +185,12 @@ func judgeAccessDenial(result certFilesResult, barrier fileAccessDenial) checks.
 	finding = finding.Got("%s", fmt.Sprintf("%s %s %s", barrier.Mode, barrier.Owner, denied))
 
 	// A file elsewhere may belong to another service, which must keep it.
-	if !strings.HasPrefix(denied, "/opt/zextras/") {
+	target := barrier.Target.Or(denied)
+	if target.ForeignLink == "" && !strings.HasPrefix(target.Path, "/opt/zextras/") {
 		return finding.WithRemedy(checks.Fixf("Copy the files to a directory that the user zextras can read, and make that user their owner."))
 	}
 
-	change := permissions.Change{Targets: []permissions.Target{barrier.Target.Or(denied)}, Owner: "zextras", Group: "zextras", Mode: "u+rX"}
+	change := permissions.Change{Targets: []permissions.Target{target}, Owner: "zextras", Group: "zextras", Mode: "u+rX"}
 	return finding.WithRemedy(change.Remedy(checks.Fixf("Make the user zextras the owner of %s.", denied)))
 }
 

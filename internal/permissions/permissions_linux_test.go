@@ -112,3 +112,10 @@ func TestCommandsChangeOnlyWhatWasObserved(t *testing.T) {
 		})
 	}
 }
+
+// On a laptop the fix must be a plain chmod, because only Linux has a path for an open file.
+func TestOwnFileIsObservedOnAHostWithOnlyFiles(t *testing.T) {
+	host, err := machine.FilesOnlyHost(string(checkstest.NewDisk(t, map[string]string{"password": ""})))
+	require.NoError(t, err)
+	assert.Equal(t, "/password", permissions.ObserveOwn(host.Files, "/password").Path)
+}
