@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// noGroup replaces root's effective group. By convention it owns no files.
+// noGroup replaces root's group for a user who is not in /etc/passwd.
 const noGroup = 65534
 
 // An identity holds the IDs by which the kernel grants access.
@@ -29,7 +29,10 @@ func lookUpIdentity(uid int) identity {
 		return found
 	}
 
-	// The list includes the primary group.
+	if gid, err := strconv.Atoi(account.Gid); err == nil {
+		found.gid = gid
+	}
+
 	groups, _ := account.GroupIds()
 	for _, group := range groups {
 		if gid, err := strconv.Atoi(group); err == nil {

@@ -34,6 +34,7 @@ link ann/of-root 0 ../secret
 link ann/through-root 4001 of-root
 link public/to-ann 0 ../ann/secret
 link tmp/disk 4001 ../disk
+dir nogroup 0:65534 770 660; link ann/nogroup daemon ../nogroup
 link bob/own 4002 f
 link bob/public 4002 ../public
 link ann/missing 4001 ../secret/new
@@ -114,6 +115,7 @@ func TestRootHasOnlyTheRightsOfALinksOwner(t *testing.T) {
 		"ann/closed/f":       {},
 		"ann/closed-file":    {},
 		"ann/group-file":     {},
+		"ann/nogroup/f":      {},
 		"ann/tmp-file":       {},
 		"ann/bob-file":       {},
 		"ann/bob/own":        {},
