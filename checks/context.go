@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"carbonio-check/internal/checklist"
-	"carbonio-check/internal/premise"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/model/premise"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
 

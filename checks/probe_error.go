@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"carbonio-check/internal/errortext"
+	"carbonio-check/internal/words/errortext"
 )
 
 // A ProbeError is the reason why a probe collected no data, or only part of it. The zero value means no error.

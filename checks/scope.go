@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

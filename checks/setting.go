@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 	"carbonio-check/platform"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode"
 
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 )
 
 // A Text is a message that keeps its format and arguments apart until it is shown. Reports can therefore compare

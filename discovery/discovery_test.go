@@ -24,7 +24,7 @@ import (
 	"carbonio-check/fixtures/fakekafka"
 	"carbonio-check/fixtures/fakeldap"
 	"carbonio-check/fixtures/real"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

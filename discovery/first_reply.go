@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/responsetime"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks/kafka"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

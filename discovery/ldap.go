@@ -13,8 +13,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/directory"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/limits"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

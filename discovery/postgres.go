@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"carbonio-check/checks/postgres"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // redactedValue replaces the value of an Ansible option in the debug log.

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )

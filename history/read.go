@@ -13,7 +13,7 @@ import (
 	"slices"
 	"time"
 
-	"carbonio-check/internal/safepath"
+	"carbonio-check/internal/x/safepath"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"

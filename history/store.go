@@ -16,8 +16,8 @@ import (
 	"syscall"
 	"time"
 
-	"carbonio-check/internal/safepath"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/safepath"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"

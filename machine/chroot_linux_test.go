@@ -13,7 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/logtail"
+	"carbonio-check/internal/read/logtail"
 )
 
 // newChrootWithLinks returns a file system with every kind of symbolic link. A secret file lies just outside of it.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"carbonio-check/internal/asuser"
+	"carbonio-check/internal/x/asuser"
 )
 
 // dialUnixAsUser connects to a Unix socket so that the server sees the given user as its peer (SO_PEERCRED, unix(7)).

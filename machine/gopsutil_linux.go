@@ -18,7 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxHangingStatfsCalls limits the calls of statfs that may hang on dead mounts at the same time.

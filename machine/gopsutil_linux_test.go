@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // holdSocketsVariable is the environment variable that makes TestHoldSockets act as the subprocess of TestListeners.

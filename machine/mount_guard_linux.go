@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/mountinfo"
+	"carbonio-check/internal/read/mountinfo"
 )
 
 const (

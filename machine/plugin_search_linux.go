@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/searchpath"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/searchpath"
+	"carbonio-check/internal/x/xslices"
 )
 
 // fixedPluginDirs start the PATH of every plugin, so that the caller's PATH cannot replace a program of the system.

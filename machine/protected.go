@@ -13,7 +13,7 @@ import (
 	"syscall"
 
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/searchpath"
+	"carbonio-check/internal/read/searchpath"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"carbonio-check/internal/searchpath"
+	"carbonio-check/internal/read/searchpath"
 )
 
 func TestRefusalsLeaveCarbonioFilesAlone(t *testing.T) {

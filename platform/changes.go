@@ -3,7 +3,7 @@ package platform
 import (
 	"slices"
 
-	"carbonio-check/internal/checklist"
+	"carbonio-check/internal/model/checklist"
 )
 
 // ReleaseChanges lists the changes of one Carbonio release that a check can detect or that require an

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 const (

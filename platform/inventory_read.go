@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxJinjaReferenceDepth limits the length of a chain of templates that refer to each other.

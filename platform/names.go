@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // RFC 1035 §2.3.4 and RFC 1123 §2.1 set these limits on host names.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // PlaybookVars lists the inventory variables that Carbonio's playbooks read.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A Port is a network port, or a range of ports, on which a component listens.

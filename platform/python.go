@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // pythonNone is how Python prints a null value.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform/text"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // RedactionMarker is the text that replaces a secret.

@@ -3,7 +3,7 @@ package platform
 import (
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // brokenLoginMarker replaces "user:password" in a URL if the password contains a slash. Such a URL is broken: in

@@ -1,6 +1,6 @@
 package platform
 
-import "carbonio-check/internal/checklist"
+import "carbonio-check/internal/model/checklist"
 
 // Release25_9 is Carbonio 25.9. It replaces Kafka 3 and ZooKeeper with Kafka 4 in KRaft mode.
 var Release25_9 = registerRelease(ReleaseChanges{

@@ -1,6 +1,6 @@
 package platform
 
-import "carbonio-check/internal/checklist"
+import "carbonio-check/internal/model/checklist"
 
 // Release26_3 is Carbonio 26.3. It reads default_domain from the inventory, and runs memcached only on the first proxy.
 var Release26_3 = registerRelease(ReleaseChanges{

@@ -1,6 +1,6 @@
 package platform
 
-import "carbonio-check/internal/checklist"
+import "carbonio-check/internal/model/checklist"
 
 // Release26_6 is Carbonio 26.6. It moves the message broker to the mesh servers.
 // Its playbooks validate the values in the inventory with a filter from the collection ansible.utils.

@@ -1,6 +1,6 @@
 package platform
 
-import "carbonio-check/internal/checklist"
+import "carbonio-check/internal/model/checklist"
 
 // Release26_9 is Carbonio 26.9. It has a single connector type for all S3 stores except Amazon's, and logs mail
 // only to /var/log/carbonio.log. From this release on, service-discover registers its servers in LDAP itself.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A Node is one machine of the platform.

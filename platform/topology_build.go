@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
-	"carbonio-check/internal/xnetip"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xnetip"
+	"carbonio-check/internal/x/xslices"
 )
 
 // Topology returns the platform that the inventory describes. The nodes are in file order, and each has the

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
+	"carbonio-check/internal/words/amount"
 )
 
 const secondsPerDay = 86400

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // checkmkCacheLifetime is how long Checkmk treats a report as current. The systemd timer runs once a day.

@@ -21,7 +21,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxDetailedItems is the longest list of similar items that is shown in full. A longer list is summarised.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A ChangeKind says how a finding differs from an earlier run.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 )
 
 // describeLine returns the line's message with its targets and the nodes that reported it.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/fixtext"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/fixtext"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxNamesInSummary is how many targets or nodes a summary names before it counts the rest.

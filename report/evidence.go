@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A detailRow is a labelled piece of text below the heading of an entry.

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 func TestCompareWithAReleaseThatUsedOtherWords(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // inferConsequences returns the current findings that the earlier run probably had as consequences.

@@ -6,8 +6,8 @@ import (
 	"cmp"
 	"slices"
 
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 )
 

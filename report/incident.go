@@ -16,7 +16,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A relation says how a line that is listed below a headline belongs to the incident. The values are labels.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"io"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A jsonSubject is the state of a subject in the JSON format.

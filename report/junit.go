@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // These types describe the XML that both Jenkins (junit-10.xsd) and GitLab accept. See docs/junit.xsd.

@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // A faultKey is the same for all results that describe one fault. Usually such results have the same check and target,

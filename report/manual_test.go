@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"carbonio-check/internal/checklist"
+	"carbonio-check/internal/model/checklist"
 	"carbonio-check/runner"
 )
 

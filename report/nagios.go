@@ -7,8 +7,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 

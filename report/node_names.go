@@ -3,7 +3,7 @@ package report
 import (
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A nodeNameSet is a set of full node names.

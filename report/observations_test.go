@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/schematest"
+	"carbonio-check/fixtures/schematest"
 	"carbonio-check/runner"
 )
 

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // foldedUnder returns a finding as the runner leaves it after attributing it to a cause.

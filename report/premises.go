@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/preinstall"
-	"carbonio-check/internal/premise"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/model/premise"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 

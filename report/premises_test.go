@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/preinstall"
-	"carbonio-check/internal/premise"
+	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/model/premise"
 	"carbonio-check/report/terminal"
 )
 

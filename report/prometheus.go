@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/model/userservice"
 )
 
 // maxPrometheusSamples limits the measured values that are written, because Prometheus keeps a series for each.

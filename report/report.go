@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/preinstall"
-	"carbonio-check/internal/premise"
+	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/model/premise"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )

@@ -17,7 +17,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/schematest"
+	"carbonio-check/fixtures/schematest"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"

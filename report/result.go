@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/checklist"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 

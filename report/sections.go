@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/checklist"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 )
 
 // arrangeSections fills in the sections, and numbers their entries.

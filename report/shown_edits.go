@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 )
 
 // shownEdits remembers the edits of files that a page has shown, each with the entry under which it stands. Several

@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/derived"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/derived"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 

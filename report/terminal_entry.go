@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/fixtext"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/fixtext"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 

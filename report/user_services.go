@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/availability"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/availability"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 

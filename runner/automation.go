@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 )
 
 // decideAutomation withholds the proposed tasks that could do harm, and the commands that could break a name that

@@ -4,7 +4,7 @@ import (
 	"maps"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judged"
+	"carbonio-check/internal/diagnosis/judged"
 )
 
 // knownNodeNames returns the names of the topology's nodes and of the probing nodes, as a set.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 )
 
 // maxNodesInNote is how many nodes a note names before it counts the rest.

@@ -7,12 +7,12 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/availability"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/preinstall"
-	"carbonio-check/internal/redundancy"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/availability"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A Judgement holds the findings and the verdict of a run.

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/derived"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/derived"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/x/xslices"
 )
 
 // collectCheckFindings adds the judge's findings for one check. For each probing node without a finding, it adds one of

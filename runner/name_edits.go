@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/nameedit"
+	"carbonio-check/internal/remedy/nameedit"
 )
 
 // isNameEdit reports whether a step changes how names resolve. A judge can exempt a step, such as adding the

@@ -14,10 +14,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/redact"
+	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/probe/timerdelay"
 	"carbonio-check/internal/secrets"
-	"carbonio-check/internal/silence"
-	"carbonio-check/internal/timerdelay"
+	"carbonio-check/internal/secrets/redact"
 )
 
 // The defaults of [Options]. Probes mostly wait, so their concurrency does not depend on the number of CPUs.

@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/timerdelay"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/timerdelay"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

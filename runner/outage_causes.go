@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/x/xslices"
 )
 
 // listCausesOfOutages adds the evidence "causes" to each outage that has several root causes. It must be called after

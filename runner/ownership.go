@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/managed"
-	"carbonio-check/internal/preinstall"
+	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/remedy/managed"
 )
 
 // An ownership tells which machines and files a fix may change.

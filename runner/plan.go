@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/probe/timerdelay"
 	"carbonio-check/internal/secrets"
-	"carbonio-check/internal/timerdelay"
 	"carbonio-check/platform"
 )
 

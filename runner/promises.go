@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/redundancy"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/diagnosis/redundancy"
 )
 
 // A failureVisibility implements [redundancy.Visibility] for a run.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/errorlines"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/x/lazyregexp"
 
-	"carbonio-check/internal/redact"
+	"carbonio-check/internal/secrets/redact"
 )
 
 // accountNamePattern matches a mail address, or the uid in the DN of an LDAP account.

@@ -15,7 +15,7 @@ import (
 
 	"carbonio-check/platform"
 
-	"carbonio-check/internal/redact"
+	"carbonio-check/internal/secrets/redact"
 )
 
 // The lines of a version 1 file.

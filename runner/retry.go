@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/derived"
+	"carbonio-check/internal/diagnosis/derived"
 )
 
 // ChecksToRetry returns the IDs of the checks that failed or are unknown, and of the checks that were skipped because

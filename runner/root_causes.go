@@ -25,7 +25,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judged"
+	"carbonio-check/internal/diagnosis/judged"
 )
 
 // attributeRootCauses turns each finding that has a root cause into a consequence of it, and drops each group finding

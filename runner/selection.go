@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/derived"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/derived"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A Selection is the set of checks that a run is about. The zero value selects every check.

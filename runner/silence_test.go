@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/silence"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/x/xtime"
 )
 
 func TestSilentPeerEndsALongProbeAfterTheTimeoutOfTheRun(t *testing.T) {

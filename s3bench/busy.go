@@ -5,7 +5,7 @@ package s3bench
 import (
 	"fmt"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxTimerDelayShare is the part of a step for which this machine's timers may be overdue before the machine counts as

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // These are the values of Config.Workload.

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // missingValueDash is the dash that a report shows in place of a value that was not measured.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // These are the verdicts, both on a single criterion and on a whole result.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/report/terminal"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 	"carbonio-check/s3bench/store"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"carbonio-check/internal/timerdelay"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/probe/timerdelay"
+	"carbonio-check/internal/x/xtime"
 	"carbonio-check/s3bench/store"
 )
 

@@ -20,8 +20,8 @@ import (
 	"carbonio-check/checks/system"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/paste"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )

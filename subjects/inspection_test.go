@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 var (

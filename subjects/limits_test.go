@@ -53,7 +53,7 @@ func findLimitDeclarations(name string, file *ast.File) []ast.Node {
 				declarations = append(declarations, node)
 			}
 		case *ast.ValueSpec:
-			if isWithin(name, "internal/limits") || strings.HasSuffix(node.Names[0].Name, "Limit") {
+			if isWithin(name, "internal/words/limits") || strings.HasSuffix(node.Names[0].Name, "Limit") {
 				declarations = append(declarations, node)
 			}
 		}

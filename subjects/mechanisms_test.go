@@ -44,9 +44,9 @@ func TestTheCoreKnowsNoCheckByName(t *testing.T) {
 // Private copies of a reader drift apart. Each pattern matches a text that a reader cannot do without.
 func TestEachReaderExistsOnce(t *testing.T) {
 	for owner, pattern := range map[string]*regexp.Regexp{
-		"internal/journal":   regexp.MustCompile(`^(/usr/bin/)?journalctl$`),
-		"internal/mountinfo": regexp.MustCompile(`^/?proc/\S+/mountinfo$`),
-		"internal/openfiles": regexp.MustCompile(`\^Max open files`),
+		"internal/read/journal":   regexp.MustCompile(`^(/usr/bin/)?journalctl$`),
+		"internal/read/mountinfo": regexp.MustCompile(`^/?proc/\S+/mountinfo$`),
+		"internal/read/openfiles": regexp.MustCompile(`\^Max open files`),
 	} {
 		var readers []string
 		for name, file := range sourceFiles(t) {

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // testdata/messages.txt lists the constant messages and remedies of all modules, for proofreading in one place.

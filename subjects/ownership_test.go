@@ -16,7 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/managed"
+	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )

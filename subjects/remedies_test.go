@@ -10,7 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 func TestSlowObservedTextReachesNoFix(t *testing.T) {
@@ -41,7 +41,7 @@ func TestCommandFormatsAreConstants(t *testing.T) {
 
 	// Package text quotes its own commands, and the remedies of site checks are the administrator's own shell text.
 	// Wrapping only adds line breaks to a finished command.
-	assert.ElementsMatch(t, []string{"checks/fix/files.go", "checks/site/judge.go", "internal/safecmd/wrap.go"}, converting)
+	assert.ElementsMatch(t, []string{"checks/fix/files.go", "checks/site/judge.go", "internal/remedy/safecmd/wrap.go"}, converting)
 }
 
 var (
@@ -93,6 +93,6 @@ func TestOwnersAndModesChangeThroughOneAction(t *testing.T) {
 	}
 
 	// The first two change only what they have just created in a directory from mktemp.
-	assert.Equal(t, []string{"checks/certificate/remedy.go", "checks/packages/download_apt.go", "internal/permissions/change.go"},
+	assert.Equal(t, []string{"checks/certificate/remedy.go", "checks/packages/download_apt.go", "internal/remedy/permissions/change.go"},
 		xslices.SortedUnique(spelling))
 }

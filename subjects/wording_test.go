@@ -14,7 +14,7 @@ var weakWordings = map[string]*regexp.Regexp{
 	"has a chain of colons": regexp.MustCompile(`: .*: `),
 	"has a library's raw error": regexp.MustCompile(
 		`\b(open|read|stat|statfs|lookup|dial \w+) \S+: |x509:|context deadline|: file does not exist|\bEOF\b|rpc error|[A-Z]_[A-Z]+: `),
-	"has an error that internal/errortext has no rule for": regexp.MustCompile(`an (unknown )?error occurred`),
+	"has an error that internal/words/errortext has no rule for": regexp.MustCompile(`an (unknown )?error occurred`),
 	"uses a word that only this program's authors know": regexp.MustCompile(
 		`\b(observations?|the look|vantages?|probe[ds]?|timers|Isr)\b`),
 	"has a duration in Go's notation": regexp.MustCompile(`\dm0s\b`),

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/limits"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

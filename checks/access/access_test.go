@@ -20,7 +20,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
 

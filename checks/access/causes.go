@@ -5,7 +5,7 @@ package access
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/judged"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/platform"
 )
 

@@ -17,7 +17,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/limitconn"
+	"carbonio-check/internal/probe/limitconn"
 )
 
 const (

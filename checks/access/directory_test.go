@@ -11,8 +11,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/fixtures/carbonio"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 )
 
 func domainWithDirectory(domain, urls string, replacements ...string) string {

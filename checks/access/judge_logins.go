@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/words/amount"
 	"carbonio-check/platform"
 )
 

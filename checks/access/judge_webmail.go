@@ -8,8 +8,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/permissions"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/logtail"
+	"carbonio-check/internal/read/logtail"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // maxNewLogBytes limits how much is read of what nginx logs during one request.

@@ -13,8 +13,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/dial"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxDirectoryServers limits the servers to which a mailstore connects. A provider may have a directory for each domain.

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/logtail"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/logtail"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

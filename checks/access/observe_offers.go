@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probeerr"
+	"carbonio-check/internal/probe/probeerr"
 	"carbonio-check/platform"
 )
 

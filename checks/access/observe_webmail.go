@@ -16,9 +16,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/errorlines"
-	"carbonio-check/internal/permissions"
-	"carbonio-check/internal/probeerr"
+	"carbonio-check/internal/probe/probeerr"
+	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
 )
 

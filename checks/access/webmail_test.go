@@ -19,7 +19,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/fixtures/carbonio"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/model/userservice"
 )
 
 // servePlainPages responds as Carbonio's nginx does, except for the paths in replies. An empty reply hangs up.

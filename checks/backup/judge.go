@@ -8,7 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/amount"
+	"carbonio-check/internal/words/amount"
 )
 
 // These are the names of the backup's services in the output of "carbonio backup getServices".

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 )
 
 // slowHost returns a host with a cache. Its commands take three seconds, and print their last argument.

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
 	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 const localConfigPath = "/opt/zextras/conf/localconfig.xml"

@@ -5,8 +5,8 @@ import (
 	"io/fs"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/localuser"
-	"carbonio-check/internal/permissions"
+	"carbonio-check/internal/read/localuser"
+	"carbonio-check/internal/remedy/permissions"
 )
 
 // A fileAccessDenial is a file or directory whose permissions keep the user zextras from reading a file.

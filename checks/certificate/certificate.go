@@ -11,7 +11,7 @@ package certificate
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/limits"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
 

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/permissions"
+	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
 )
 

@@ -8,8 +8,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/errortext"
 	"carbonio-check/platform/text"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A certPath is a certificate followed by its issuers, up to a root or to the first missing issuer.

@@ -15,7 +15,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // maxNginxConfigBytes limits a generated configuration file of nginx, which grows with the number of mail domains.

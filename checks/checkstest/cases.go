@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A Case is a set of recorded observations, together with the findings that a judge must derive from them.

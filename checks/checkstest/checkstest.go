@@ -23,8 +23,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/identity"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/redundancy"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/diagnosis/redundancy"
 )
 
 var (

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A caseFormat renders a judge's results for the recorded cases, each as a paragraph.

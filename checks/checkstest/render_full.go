@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/checklist"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 )
 
 var fullFormat = caseFormat{finding: renderFindingInFull, findingOfVariant: renderFindingInFull, cluster: renderClusterInFull}

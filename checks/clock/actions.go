@@ -10,8 +10,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/safecmd"
-	"carbonio-check/internal/servicetask"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/remedy/servicetask"
 )
 
 // startTimeService starts a time service, and enables it at boot. The zero value starts the one that systemd prefers.

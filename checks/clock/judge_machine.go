@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 )
 
 // synchronizedErrorThreshold is the kernel's maximum clock error below which systemd considers the clock synchronised

@@ -10,8 +10,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeOffset measures the node's clock against the nearest of the time servers that agree with each other.

@@ -9,11 +9,11 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeTimeSources returns one finding for the node's time sources as a whole, and one for each server with a problem.

@@ -13,7 +13,7 @@ import (
 	"carbonio-check/checks/kafka"
 	"carbonio-check/checks/postgres"
 	"carbonio-check/checks/zookeeper"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

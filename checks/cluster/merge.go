@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // Merge combines the reports of several probing nodes into one cluster for each service. A member is available if any

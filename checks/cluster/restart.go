@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

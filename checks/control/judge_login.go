@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/connection"
+	"carbonio-check/internal/diagnosis/connection"
 )
 
 type loginResult = checks.ProbeResult[loginParams, loginOutcome]

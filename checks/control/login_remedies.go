@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/safecmd"
 )
 
 const defaultSSHPort = 22

@@ -11,10 +11,10 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // FleetVisits holds the outcome of carbonio-check fleet on each node, by node name.

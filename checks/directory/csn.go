@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // csnPattern matches a change sequence number (CSN): a timestamp, a counter, a server ID of three hexadecimal digits,

@@ -5,8 +5,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/responsetime"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/x/xslices"
 )
 
 // ldapTimeLayout parses the timestamps in cn=monitor, such as "20261122004858Z".

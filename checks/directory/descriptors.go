@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/openfiles"
+	"carbonio-check/internal/read/openfiles"
 )
 
 // descriptorUsage shows how many file descriptors slapd has open, and how many it may have.

@@ -18,8 +18,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/responsetime"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

@@ -2,8 +2,8 @@ package directory
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/haproxy"
-	"carbonio-check/internal/redundancy"
+	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/platform"
 )
 

@@ -7,10 +7,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/responsetime"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -8,9 +8,9 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/safecmd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeAgreements checks that a master replicates from every other master, and a replica from at least one.

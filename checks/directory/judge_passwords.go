@@ -8,8 +8,8 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/english"
 )
 
 type passwordsResult = checks.ProbeResult[passwordParams, passwordData]

@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/connection"
+	"carbonio-check/internal/diagnosis/connection"
 )
 
 // slapdUnit is the systemd unit of the LDAP server.

@@ -7,8 +7,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/safecmd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 )
 
 // reportSeparation returns the failure for a server that does not hold the same directory as the others.

@@ -5,7 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeFailureTolerance checks that the LDAP directory can lose one more server. Reads need one working server, and

@@ -8,7 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // judgeWritable checks that an LDAP master is not set to read-only.

@@ -12,9 +12,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/responsetime"
-	"carbonio-check/internal/xslices"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/x/xtime"
 )
 
 const (

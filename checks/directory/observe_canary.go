@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/x/xtime"
 
 	"github.com/go-ldap/ldap/v3"
 )

@@ -15,8 +15,8 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/x/xtime"
 	"carbonio-check/platform"
 )
 

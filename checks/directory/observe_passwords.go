@@ -15,7 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/silence"
+	"carbonio-check/internal/probe/silence"
 	"carbonio-check/platform"
 )
 

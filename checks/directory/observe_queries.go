@@ -9,8 +9,8 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxRecordedValues limits the values that a probe records of one attribute or list.

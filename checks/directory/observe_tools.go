@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xtime"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/connection"
+	"carbonio-check/internal/diagnosis/connection"
 )
 
 var (

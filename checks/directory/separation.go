@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxSetupDuration is how far apart the changes that two masters make during their setup may be. The limit is this

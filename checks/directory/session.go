@@ -18,7 +18,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/limitconn"
+	"carbonio-check/internal/probe/limitconn"
 )
 
 // These constants limit the data that an LDAP server may send. Real responses to the probes have a few kilobytes.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/words/english"
 )
 
 // A dnsAnswer is a question together with the server's reply, or with the reason why there was no reply.

@@ -8,7 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/limits"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

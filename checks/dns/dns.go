@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/mailsetup"
+	"carbonio-check/internal/judge/mailsetup"
 )
 
 // Module bundles the probes, the judge and the checks whose IDs start with "dns.".

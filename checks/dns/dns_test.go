@@ -22,7 +22,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/dns"
 	"carbonio-check/fixtures/fakedns"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/silence"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/x/xslices"
 )
 
 // serverAnswers is the result of [queryServer] for one server.

@@ -15,7 +15,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/fixtures/fakedns"
 	"carbonio-check/fixtures/pipe"
-	"carbonio-check/internal/silence"
+	"carbonio-check/internal/probe/silence"
 )
 
 func TestSilentServersShareOneWaitAndASlowZoneKeepsItsTime(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // isBeforeServerInstallation reports whether the platform is a single server, or may be one, that is not installed yet.

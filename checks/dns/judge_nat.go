@@ -9,10 +9,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

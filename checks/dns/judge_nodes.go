@@ -10,10 +10,10 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/identity"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/xnetip"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xnetip"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

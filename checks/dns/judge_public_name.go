@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -14,8 +14,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/xnetip"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xnetip"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xnetip"
+	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/platform"
 )
 

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/responsetime"
-	"carbonio-check/internal/timerdelay"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/probe/timerdelay"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxQuestionsPerServer limits the initial questions to one server, because there are only 65,536 query IDs.

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // outgoingMailParams describes the mail that an MTA sends, as far as that is known before the probe runs.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A dnsQuestion is a record type and a name, such as MX example.com. The name of a PTR question is the IP address.

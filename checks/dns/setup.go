@@ -11,10 +11,10 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/mailsetup"
-	"carbonio-check/internal/premise"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/mailsetup"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/premise"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

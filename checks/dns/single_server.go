@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/premise"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/premise"
+	"carbonio-check/internal/x/xslices"
 )
 
 // completeSetup adds to a single server's setup what its interfaces and DNS show.

@@ -16,8 +16,8 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/dns"
 	"carbonio-check/fixtures/fakedns"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )

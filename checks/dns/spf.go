@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A receiver rejects an SPF record that exceeds one of these limits (RFC 7208 §4.6.4).

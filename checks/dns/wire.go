@@ -13,7 +13,7 @@ import (
 	"github.com/miekg/dns"
 
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxRulesWithoutLoop is the number of similar rules up to which each gets its own command. A loop is easier to check

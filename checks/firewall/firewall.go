@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/limits"
+	"carbonio-check/internal/words/limits"
 )
 
 // RootReason explains why [Read] needs root, for use in [checks.Probe.Root].

@@ -11,7 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/limits"
+	"carbonio-check/internal/words/limits"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // These name firewalld on the system bus; see firewalld.dbus(5).

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // wordPattern matches a word, which may contain spaces inside double quotes.

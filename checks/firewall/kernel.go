@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/limits"
+	"carbonio-check/internal/x/xslices"
 )
 
 // iptables is the program of a State that [ReadIPTables] returns.

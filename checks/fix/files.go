@@ -8,8 +8,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/permissions"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/platform/text"
 )
 

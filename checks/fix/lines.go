@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/safecmd"
 )
 
 // ReplaceLine replaces an entry, and keeps the comment at the end of its line.

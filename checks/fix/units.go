@@ -3,7 +3,7 @@ package fix
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/servicetask"
+	"carbonio-check/internal/remedy/servicetask"
 )
 
 // systemdModule is the name that works with every ansible-core. The name systemd_service exists only since 2.15.

@@ -2,7 +2,7 @@ package hosts
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/limits"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

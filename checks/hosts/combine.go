@@ -10,8 +10,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -13,8 +13,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/safecmd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
 )
 

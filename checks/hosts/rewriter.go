@@ -7,8 +7,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/proxmox"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/proxmox"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

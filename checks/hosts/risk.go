@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/nameedit"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/nameedit"
+	"carbonio-check/internal/x/xslices"
 )
 
 // unlessRisky returns the correction, or only its advice after a caution if a person must consider something first.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/hostnames"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/soleserver"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/hostnames"
+	"carbonio-check/internal/judge/soleserver"
 )
 
 // findWrongName returns what is wrong with the machine's name, if it needs another one.

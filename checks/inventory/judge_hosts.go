@@ -11,8 +11,8 @@ import (
 	"unicode/utf8"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

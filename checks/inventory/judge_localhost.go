@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xnetip"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xnetip"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

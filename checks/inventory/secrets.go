@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/permissions"
+	"carbonio-check/internal/remedy/permissions"
 )
 
 // secretFileSuffixes name the password files that the playbooks generate. Each is appended to the inventory's path.

@@ -8,7 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/responsetime"
+	"carbonio-check/internal/probe/responsetime"
 )
 
 // brokerParams holds the inventory's settings for one broker.

@@ -3,8 +3,8 @@ package kafka
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/responsetime"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeKafka returns the findings of all Kafka checks, and the clusters as observed from each node that ran the probe.

@@ -8,7 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // kafkaServiceName is the name under which the report shows how many brokers Kafka can lose. That figure also covers

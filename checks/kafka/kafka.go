@@ -12,8 +12,8 @@ package kafka
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/responsetime"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

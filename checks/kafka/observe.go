@@ -13,9 +13,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probeerr"
-	"carbonio-check/internal/responsetime"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/probeerr"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A partitionState describes where the replicas of one partition are, and which of them are in sync.

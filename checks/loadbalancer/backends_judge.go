@@ -8,8 +8,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/words/english"
 )
 
 // judgeBackends judges whether the load balancer uses all working backends of one service, and no others. The argument

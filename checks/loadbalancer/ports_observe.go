@@ -13,9 +13,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/silence"
-	"carbonio-check/internal/xslices"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/x/xtime"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

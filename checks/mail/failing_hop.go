@@ -9,9 +9,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xnetip"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xnetip"
 )
 
 const mailboxLogPath = "/opt/zextras/log/mailbox.log"

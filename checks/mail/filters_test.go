@@ -21,7 +21,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	recorded "carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -18,7 +18,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
 	"carbonio-check/fixtures/fakemail"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

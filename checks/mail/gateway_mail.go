@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xnetip"
+	"carbonio-check/internal/x/xnetip"
 )
 
 // minGatewaySenders is the number of different outside senders from which mail is not the gateway's own.

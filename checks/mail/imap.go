@@ -14,8 +14,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/mailserver"
+	"carbonio-check/internal/read/mailserver"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 const (

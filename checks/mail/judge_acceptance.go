@@ -7,10 +7,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/errortext"
 )
 
 // judgeAcceptance returns a finding on whether an MTA accepts mail from its own address.

@@ -6,7 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/amount"
+	"carbonio-check/internal/words/amount"
 )
 
 const clamdLogCommand = "tail /opt/zextras/log/clamd.log"

@@ -9,9 +9,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xnetip"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xnetip"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/errortext"
 	"carbonio-check/platform"
 )
 

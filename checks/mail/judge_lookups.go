@@ -9,9 +9,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/permissions"
-	"carbonio-check/internal/safecmd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

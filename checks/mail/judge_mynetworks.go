@@ -9,9 +9,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xnetip"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xnetip"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

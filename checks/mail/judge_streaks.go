@@ -9,9 +9,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/x/xslices"
 )
 
 // findStreakProblems returns a problem for each route on which attempts keep failing.

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

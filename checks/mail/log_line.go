@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/logtail"
+	"carbonio-check/internal/read/logtail"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // syslogEntry is a line of any host and program.

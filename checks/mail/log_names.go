@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/logtail"
+	"carbonio-check/internal/read/logtail"
 	"carbonio-check/platform"
 )
 

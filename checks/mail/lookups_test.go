@@ -21,7 +21,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
 	recorded "carbonio-check/fixtures/carbonio"
-	"carbonio-check/internal/permissions"
+	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
 )
 

@@ -16,9 +16,9 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/limits"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

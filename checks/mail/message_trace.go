@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // acceptanceTimeout limits the whole SMTP session. It allows for postscreen, which makes a client outside mynetworks

@@ -13,8 +13,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/silence"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (

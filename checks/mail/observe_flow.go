@@ -11,9 +11,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/fielderr"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/mailserver"
+	"carbonio-check/internal/read/mailserver"
+	"carbonio-check/internal/x/fielderr"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/localuser"
-	"carbonio-check/internal/permissions"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/localuser"
+	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/x/xslices"
 )
 
 // These are the Postfix parameters that must know a local domain, a mailbox, and the way to its mailstore.

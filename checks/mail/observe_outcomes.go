@@ -16,7 +16,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -15,8 +15,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/dial"
-	"carbonio-check/internal/silence"
+	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/probe/silence"
 	"carbonio-check/platform"
 )
 

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/secrets"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (

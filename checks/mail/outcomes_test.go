@@ -25,7 +25,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/userservice"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/xnetip"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xnetip"
+	"carbonio-check/internal/x/xslices"
 )
 
 const maxSendingAddresses = 4

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/logtail"
+	"carbonio-check/internal/read/logtail"
 )
 
 // mailLogPaths lists the files that may hold the mail log, in the order in which they are tried.

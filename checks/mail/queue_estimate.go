@@ -6,7 +6,7 @@ package mail
 import (
 	"fmt"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // estimateProgress returns what the old fields show. The result has no log, and no group knows its domains.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // nextHop is a server to which Postfix tried to deliver a message.

@@ -11,8 +11,8 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

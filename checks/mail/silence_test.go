@@ -13,7 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/silence"
+	"carbonio-check/internal/probe/silence"
 )
 
 func TestProbesWaitOnceForSilentResolvers(t *testing.T) {

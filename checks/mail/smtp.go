@@ -10,7 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/limitconn"
+	"carbonio-check/internal/probe/limitconn"
 )
 
 // maxSMTPReplyBytes limits the total size of an MTA's replies on one connection.

@@ -10,8 +10,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/localuser"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/localuser"
+	"carbonio-check/internal/x/xslices"
 )
 
 // defaultMailOwner is the user that Postfix's daemons run as, unless the parameter mail_owner names another.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/permissions"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (

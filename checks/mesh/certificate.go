@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/meshdef"
+	"carbonio-check/internal/read/meshdef"
 )
 
 // maxConfigFiles limits how many entries of Consul's configuration directory are examined.

@@ -2,7 +2,7 @@ package mesh
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/redundancy"
+	"carbonio-check/internal/diagnosis/redundancy"
 	"carbonio-check/platform"
 )
 

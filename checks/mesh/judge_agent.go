@@ -8,9 +8,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/safecmd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 )
 
 var diagnoseRateLimitRemedy = checks.Fixf(

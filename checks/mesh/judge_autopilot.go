@@ -5,7 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/errortext"
+	"carbonio-check/internal/words/errortext"
 )
 
 // judgeAutopilot returns a finding on the servers' health as Consul's autopilot reports it.

@@ -9,9 +9,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeLeader returns a finding on whether this node sees a Consul leader, and whether the other connected nodes

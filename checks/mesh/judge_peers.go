@@ -6,8 +6,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgePeers returns a finding on whether the Raft peers are exactly the mesh servers, and all have a vote.

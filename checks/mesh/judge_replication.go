@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeReplication returns a failure for each stalled server, or else one finding for all servers.

@@ -9,8 +9,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (

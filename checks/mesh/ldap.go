@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

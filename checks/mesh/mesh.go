@@ -15,7 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/limits"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

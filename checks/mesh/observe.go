@@ -14,8 +14,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/meshdef"
+	"carbonio-check/internal/read/meshdef"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/journal"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/read/journal"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 type targetWithoutParams = checks.Target[checks.NoParams]

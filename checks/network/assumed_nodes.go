@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/soleserver"
+	"carbonio-check/internal/judge/soleserver"
 )
 
 // checksBetweenNodes are the checks that judge the traffic from one node to another.

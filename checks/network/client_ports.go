@@ -8,10 +8,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/userservice"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxNamesPerMessage is the number of nodes or ports that a message names before it only counts them.

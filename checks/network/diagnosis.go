@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A networkDiagnosis holds the root causes that follow from the results of all nodes together.

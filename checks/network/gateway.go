@@ -12,8 +12,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/dial"
-	"carbonio-check/internal/xnetip"
+	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/x/xnetip"
 )
 
 // routeLookupAddress stands for any host on the Internet. It is the retired anycast address of 6to4 (RFC 7526), so no

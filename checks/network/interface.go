@@ -9,10 +9,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

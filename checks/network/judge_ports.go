@@ -8,8 +8,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/probeerr"
+	"carbonio-check/internal/probe/probeerr"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/soleserver"
+	"carbonio-check/internal/judge/soleserver"
 )
 
 // A responseLog records which nodes gave a sign of life to the probing nodes.

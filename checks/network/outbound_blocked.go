@@ -9,9 +9,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/x/xslices"
 )
 
 // minBlockedWebServers is the number of unreachable web servers from which a firewall is likelier than their outage.

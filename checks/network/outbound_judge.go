@@ -9,10 +9,10 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/mailsetup"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/judge/mailsetup"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeOutboundServices judges the outside services that a node needs.

@@ -13,9 +13,9 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/dial"
-	"carbonio-check/internal/httpproxy"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/probe/httpproxy"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A node that installs Carbonio from a mirror needs neither the package repository nor the server of its signing key.

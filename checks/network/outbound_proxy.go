@@ -11,7 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/internal/httpproxy"
+	"carbonio-check/internal/probe/httpproxy"
 )
 
 var (

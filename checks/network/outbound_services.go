@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/mailsetup"
-	"carbonio-check/internal/soleserver"
+	"carbonio-check/internal/judge/mailsetup"
+	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/platform"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/mailsetup"
+	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/platform"
 )
 

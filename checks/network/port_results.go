@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A portResult is the outcome of connecting to one port, with hints for interpreting it, such as whether a refusal may

@@ -6,7 +6,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 func TestBlocked(t *testing.T) {

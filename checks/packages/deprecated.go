@@ -6,7 +6,7 @@ import (
 	"context"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/releasesig"
+	"carbonio-check/internal/read/releasesig"
 )
 
 // Deprecated: Use [InstalledNames].

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // dnfManager is the [Manager] of RHEL and its rebuilds. It reads dnf's files and runs rpm, but never dnf.

@@ -13,8 +13,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // HeldByVersionLock is the value of [Package.HeldBy] for dnf's plugin versionlock.

@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/httpproxy"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/releasesig"
+	"carbonio-check/internal/probe/httpproxy"
+	"carbonio-check/internal/read/releasesig"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

@@ -20,11 +20,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/httpproxy"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/releasesig"
-	"carbonio-check/internal/silence"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/httpproxy"
+	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/read/releasesig"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/httpproxy"
-	"carbonio-check/internal/releasesig"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/probe/httpproxy"
+	"carbonio-check/internal/read/releasesig"
+	"carbonio-check/internal/x/xslices"
 )
 
 //go:embed download_dnf.py

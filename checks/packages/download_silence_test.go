@@ -13,9 +13,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/releasesig"
-	"carbonio-check/internal/silence"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/read/releasesig"
+	"carbonio-check/internal/x/xtime"
 )
 
 func TestAptDownloadEndsEarlyOnlyIfItsPeerIsSilent(t *testing.T) {

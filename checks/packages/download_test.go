@@ -7,7 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/httpproxy"
+	"carbonio-check/internal/probe/httpproxy"
 )
 
 // The messages are those of apt 2.6 and dnf 4.14, with other names and addresses.

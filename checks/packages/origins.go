@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // A RepositoryOrigin is a server from which apt or dnf is configured to fetch Carbonio's packages.

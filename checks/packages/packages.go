@@ -15,8 +15,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A Package is an entry in the database of dpkg or rpm. Its fields Want and State use the terms of dpkg-query(1).

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/dnfconf"
-	"carbonio-check/internal/httpproxy"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/probe/httpproxy"
+	"carbonio-check/internal/read/dnfconf"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // TryProxy asks the proxy that apt or dnf uses for a server, given as "host:port", to connect to that server.

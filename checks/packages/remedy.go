@@ -5,7 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // RemoveOldKernelsRemedy returns the remedy for a full /boot. Both apt and dnf keep the running kernel.

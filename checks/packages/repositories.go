@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // A Repository is an enabled source of packages.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/errortext"
+	"carbonio-check/internal/words/errortext"
 )
 
 const (

@@ -21,7 +21,7 @@ import (
 	"syscall"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/errortext"
+	"carbonio-check/internal/words/errortext"
 )
 
 // A Contact is the outcome of an attempt to talk to a peer. The zero value means that no attempt was made.

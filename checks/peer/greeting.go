@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 )
 
 // The prefixes of the first line that a server of each protocol sends.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strconv"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/haproxy"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/haproxy"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/haproxy"
-	"carbonio-check/internal/redundancy"
+	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/platform"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 )
 
 // maxItemsInMessage limits how many names or lines a message repeats from the servers' responses.

@@ -7,7 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/responsetime"
+	"carbonio-check/internal/probe/responsetime"
 )
 
 // judgePostgres returns the findings of all PostgreSQL checks, and the state of the database cluster as observed from

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
+	"carbonio-check/internal/words/amount"
 )
 
 // maxCommitWait is how long a commit may wait for a standby. It is also enough for Patroni to replace a lost one.

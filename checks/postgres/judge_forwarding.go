@@ -12,8 +12,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/haproxy"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/haproxy"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -8,11 +8,11 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/haproxy"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/read/haproxy"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // These are the names under which all modules list PostgreSQL in [checks.Finding.Units], whatever its unit is called.

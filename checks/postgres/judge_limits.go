@@ -2,7 +2,7 @@ package postgres
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeConnectionLimits returns the finding about the limits of Carbonio's roles and databases, or the finding about the

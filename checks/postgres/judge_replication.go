@@ -6,8 +6,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/connection"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/words/amount"
 )
 
 // replicaStartupGrace is how long a replica may take to start streaming after PostgreSQL starts.

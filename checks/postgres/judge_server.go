@@ -5,7 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/connection"
+	"carbonio-check/internal/diagnosis/connection"
 )
 
 // judgeServer checks that a database node's own PostgreSQL accepts connections.

@@ -7,7 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeSystemdUnits checks that Patroni starts at boot, and that no other systemd unit starts PostgreSQL.

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // expectedPatroniSettings holds the cluster-wide Patroni settings from patroni.config.yaml in Carbonio's Ansible

@@ -9,8 +9,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // recentFailoverWindow is how long a failover causes a warning. A daily run thus reports each failover once.

@@ -8,7 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/amount"
+	"carbonio-check/internal/words/amount"
 )
 
 // judgeWork returns the findings on whether one server accepts writes, archives its WAL, and has no blocked sessions.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 )
 
 const (

@@ -20,8 +20,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/haproxy"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/read/haproxy"
 )
 
 // sampleHAProxyStats is the CSV output of HAProxy 2.6, reduced to a few columns.

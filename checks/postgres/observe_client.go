@@ -17,8 +17,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/meshdef"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/meshdef"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

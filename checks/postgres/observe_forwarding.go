@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/haproxy"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/read/haproxy"
+	"carbonio-check/internal/x/xtime"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/errorlines"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/haproxy"
-	"carbonio-check/internal/xslices"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/read/haproxy"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/x/xtime"
 )
 
 const patroniUnit = "patroni.service"

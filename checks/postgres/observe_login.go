@@ -13,7 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/limitconn"
+	"carbonio-check/internal/probe/limitconn"
 	"carbonio-check/platform"
 )
 

@@ -16,9 +16,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probeerr"
-	"carbonio-check/internal/responsetime"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/probe/probeerr"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/x/xtime"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"carbonio-check/internal/xslices"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/x/xtime"
 )
 
 // minReplayLagVersion is PostgreSQL 10, the first release that measures the lag of a standby as a time.

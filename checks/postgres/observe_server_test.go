@@ -16,7 +16,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/haproxy"
+	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/platform"
 )
 

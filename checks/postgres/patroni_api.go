@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A memberStatus is a Patroni member's description of itself, from GET /patroni.

@@ -21,8 +21,8 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/responsetime"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

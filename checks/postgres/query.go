@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // readOnlyPrefix makes the transaction of the statements that follow it read-only. The session does not set

@@ -9,8 +9,8 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/managed"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/managed"
+	"carbonio-check/internal/remedy/safecmd"
 )
 
 // carbonioClusterName is the name (scope) that Carbonio's playbook gives the Patroni cluster.

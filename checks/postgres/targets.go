@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/haproxy"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/haproxy"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -6,8 +6,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 )
 
 type accountsResult = checks.ProbeResult[accountsParams, accountsData]

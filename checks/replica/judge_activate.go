@@ -3,9 +3,9 @@ package replica
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/permissions"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeActivateScript returns a finding on whether Carbonio's script activateReplica is scheduled, and one for each

@@ -10,9 +10,9 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

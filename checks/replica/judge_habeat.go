@@ -10,10 +10,10 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/managed"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/managed"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/errortext"
 	"carbonio-check/platform"
 )
 

@@ -12,7 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/dial"
+	"carbonio-check/internal/probe/dial"
 )
 
 // replicationFeatureName is the name under which the manual tells administrators to look for replication in the licence.

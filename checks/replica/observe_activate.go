@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/permissions"
+	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

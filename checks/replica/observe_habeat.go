@@ -15,9 +15,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/logtail"
+	"carbonio-check/internal/read/logtail"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

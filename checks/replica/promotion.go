@@ -6,8 +6,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // clustersNeededForPromotion names the clustered services without which no replica can be promoted.

@@ -4,7 +4,7 @@ import (
 	"encoding/hex"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform/text"
 )
 

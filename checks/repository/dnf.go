@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/dnfconf"
+	"carbonio-check/internal/read/dnfconf"
 )
 
 // parseRepoFile returns the repositories in a .repo file (dnf.conf(5)).

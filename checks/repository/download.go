@@ -13,9 +13,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/dnfconf"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/dnfconf"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A repoEntry is the definition of one repository in a configuration file of apt or dnf.

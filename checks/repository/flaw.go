@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform/text"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 var (

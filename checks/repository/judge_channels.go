@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/fleetlimit"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/fleetlimit"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // allNodesTarget is the target of a finding about all nodes together.

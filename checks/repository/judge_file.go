@@ -6,7 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/safecmd"
 )
 
 // judgeFile returns the finding on whether one of Carbonio's source files is readable and not empty.

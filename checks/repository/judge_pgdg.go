@@ -6,8 +6,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/dnfconf"
-	"carbonio-check/internal/managed"
+	"carbonio-check/internal/read/dnfconf"
+	"carbonio-check/internal/remedy/managed"
 )
 
 // pgdgTarget is the target of the finding about PostgreSQL's repository.

@@ -7,9 +7,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/releasesig"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/read/releasesig"
+	"carbonio-check/internal/x/xslices"
 )
 
 // These faults follow from the dates in a release file and from the time of the observation.

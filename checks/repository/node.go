@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A nodeSources holds one node's apt or dnf repository configuration, parsed and ready to be judged.

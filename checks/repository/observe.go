@@ -11,9 +11,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/dnfconf"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/dnfconf"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )

@@ -11,7 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/permissions"
+	"carbonio-check/internal/remedy/permissions"
 )
 
 // A keyFile is a file that an entry names as its signing key, or a file of apt's system-wide keyring.

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/localuser"
-	"carbonio-check/internal/releasesig"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/localuser"
+	"carbonio-check/internal/read/releasesig"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // verifyScript verifies the signature $2 of the file $3 in the new directory $1. $3 is empty if $2 includes its data.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"carbonio-check/internal/dnfconf"
+	"carbonio-check/internal/read/dnfconf"
 )
 
 // An entryProblem is a reason why a package manager cannot use an entry.

@@ -5,9 +5,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/internal/releasesig"
-	"carbonio-check/internal/safecmd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/releasesig"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 )
 
 const ubuntuKeyringPath = "/usr/share/keyrings/ubuntu-archive-keyring.gpg"

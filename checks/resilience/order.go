@@ -7,8 +7,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/redundancy"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

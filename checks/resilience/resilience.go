@@ -8,7 +8,7 @@ package resilience
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/limits"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

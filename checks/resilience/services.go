@@ -8,9 +8,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/redundancy"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A serviceSet holds the clustered services of a platform, with one merged cluster for each service.

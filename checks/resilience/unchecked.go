@@ -8,7 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
 

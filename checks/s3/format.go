@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // activityByStep names what each step tests. The steps' own names are stored in observations, and read badly in a sentence.

@@ -8,9 +8,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/xslices"
 )
 
 type carbonioResult = checks.LocalResult[carbonioData]

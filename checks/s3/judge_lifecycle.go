@@ -7,9 +7,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/errortext"
 	"carbonio-check/s3bench/store"
 )
 

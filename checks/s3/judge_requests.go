@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // An operationsAudit groups the test requests to a bucket by whether the server supports them.

@@ -9,9 +9,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/fleetlimit"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/fleetlimit"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // minMarkerOverlap is how long the marker objects of two mailstores must exist at the same time. (Each mailstore writes

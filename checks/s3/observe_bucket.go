@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench/store"
 )

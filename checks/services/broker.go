@@ -11,8 +11,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/meshdef"
+	"carbonio-check/internal/read/meshdef"
+	"carbonio-check/internal/words/amount"
 )
 
 const (

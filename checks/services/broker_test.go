@@ -8,7 +8,7 @@ import (
 
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
-	"carbonio-check/internal/meshdef"
+	"carbonio-check/internal/read/meshdef"
 )
 
 func TestBrokerRemediesFitTheNode(t *testing.T) {

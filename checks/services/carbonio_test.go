@@ -14,7 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
-	"carbonio-check/internal/meshdef"
+	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/platform"
 )
 

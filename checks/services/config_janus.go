@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/janus"
+	"carbonio-check/internal/read/janus"
 )
 
 // janusPerNodeSettings are the Janus settings that are expected to differ between video servers. Package video checks

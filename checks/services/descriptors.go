@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/openfiles"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/openfiles"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // fileDescriptorWarnPercent is the percentage of its open-file limit at which a daemon gets a warning, because the next

@@ -10,9 +10,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xnetip"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xnetip"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/localuser"
+	"carbonio-check/internal/read/localuser"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

@@ -14,7 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/meshdef"
+	"carbonio-check/internal/read/meshdef"
 )
 
 // This file sends a health request as Consul does (CheckHTTP in its agent/checks/check.go). A service may reply

@@ -9,10 +9,10 @@ import (
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/permissions"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -8,8 +8,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/judged"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/platform"
 )
 

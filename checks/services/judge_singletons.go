@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/fleetlimit"
+	"carbonio-check/internal/judge/fleetlimit"
 	"carbonio-check/platform"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/x/xslices"
 )
 
 const ldapUnit = "carbonio-openldap"

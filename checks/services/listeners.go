@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // observeListeners returns the programs that listen on the TCP ports that the check services.ports knows.

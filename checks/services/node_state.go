@@ -9,11 +9,11 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/errorlines"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

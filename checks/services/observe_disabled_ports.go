@@ -8,7 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 const mailProxyDisabledAttribute = "zimbraReverseProxyMailEnabled: FALSE"

@@ -10,9 +10,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/errorlines"
-	"carbonio-check/internal/journal"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/read/journal"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/meshdef"
+	"carbonio-check/internal/read/meshdef"
 )
 
 const maxHealthDependencies = 50

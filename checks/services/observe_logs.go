@@ -12,11 +12,11 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/journal"
-	"carbonio-check/internal/logtail"
-	"carbonio-check/internal/permissions"
+	"carbonio-check/internal/read/journal"
+	"carbonio-check/internal/read/logtail"
+	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/secrets"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/errorlines"
-	"carbonio-check/internal/meshdef"
+	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/platform"
 )
 

@@ -26,7 +26,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/fixtures/carbonio"
-	"carbonio-check/internal/meshdef"
+	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/platform"
 )
 

@@ -14,8 +14,8 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/meshdef"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/meshdef"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxUnits limits how many units are queried. A single-server installation has about seventy.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/errorlines"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // zmcontrolService is one service in the output of "zmcontrol status".

@@ -7,7 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/soleserver"
+	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/platform"
 )
 

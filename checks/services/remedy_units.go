@@ -6,7 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 var zmcontrolStartRemedy = checks.Fixf("Start the mail services, unless they were stopped on purpose. The command "+

@@ -6,8 +6,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/janus"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/read/janus"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/platform"
 )
 

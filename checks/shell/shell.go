@@ -17,7 +17,7 @@ import (
 	"strings"
 	"unicode"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // maxBootUnits limits the number of units that are read to predict the next boot.

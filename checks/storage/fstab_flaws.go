@@ -4,7 +4,7 @@ import (
 	"path"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )

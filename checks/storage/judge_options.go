@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // judgeMountOptions returns the finding on whether the volume that holds dir allows writing, executing and setuid, both

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/sizing"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/sizing"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -4,8 +4,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/x/xslices"
 )
 
 // minFreeBytes is the free space below which a file system counts as full. Carbonio's zmcontrol uses this limit.

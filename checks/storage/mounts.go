@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/mountinfo"
+	"carbonio-check/internal/read/mountinfo"
 	"carbonio-check/platform"
 )
 

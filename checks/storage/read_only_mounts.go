@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/mountinfo"
+	"carbonio-check/internal/read/mountinfo"
 )
 
 // A readOnlyMount is a read-only mount of a writable file system, such as a bind mount, that holds a data directory.

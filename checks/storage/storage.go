@@ -17,8 +17,8 @@ package storage
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/sizing"
+	"carbonio-check/internal/judge/sizing"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

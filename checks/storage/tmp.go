@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/soleserver"
+	"carbonio-check/internal/judge/soleserver"
 )
 
 // tmpMountData describes the mount that holds /tmp. Only its current state matters, because the playbooks do not reboot.

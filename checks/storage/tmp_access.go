@@ -13,8 +13,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/managed"
-	"carbonio-check/internal/permissions"
+	"carbonio-check/internal/remedy/managed"
+	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
 )
 

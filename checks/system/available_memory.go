@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/words/amount"
 	"carbonio-check/platform"
 )
 

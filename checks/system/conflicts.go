@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

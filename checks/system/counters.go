@@ -11,7 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/mountinfo"
+	"carbonio-check/internal/read/mountinfo"
 	"carbonio-check/platform"
 )
 

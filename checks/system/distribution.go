@@ -5,7 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/safecmd"
 )
 
 func isUbuntu(os checks.OS) bool { return os.ID == "ubuntu" }

@@ -8,8 +8,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

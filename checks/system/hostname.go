@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/platform"
 )
 

@@ -7,10 +7,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/hostnames"
-	"carbonio-check/internal/judged"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/proxmox"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/hostnames"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/read/proxmox"
 	"carbonio-check/platform"
 )
 

@@ -11,9 +11,9 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/safecmd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

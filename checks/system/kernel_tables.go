@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

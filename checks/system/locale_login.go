@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/platform"
 )
 

@@ -10,8 +10,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/safecmd"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 )
 
 // remedy returns the steps that fix every problem with the system locale.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/distro"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/soleserver"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/words/distro"
 	"carbonio-check/platform"
 )
 

@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/managed"
-	"carbonio-check/internal/preinstall"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/remedy/managed"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

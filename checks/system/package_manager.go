@@ -9,10 +9,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/limits"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -13,8 +13,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/packages"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 // listenerData is a listening socket, together with the systemd unit that owns it.

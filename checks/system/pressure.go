@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

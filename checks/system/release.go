@@ -5,8 +5,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

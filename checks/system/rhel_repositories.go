@@ -8,10 +8,10 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/english"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

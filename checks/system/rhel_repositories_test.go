@@ -7,7 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/platform"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/managed"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/remedy/managed"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/platform"
 )
 

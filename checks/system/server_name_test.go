@@ -8,7 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/platform"
 )
 

@@ -5,10 +5,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/sizing"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/judge/sizing"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

@@ -12,7 +12,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
 )
 
 // Module holds the checks whose IDs begin with "system.".

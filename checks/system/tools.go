@@ -9,9 +9,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/errortext"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

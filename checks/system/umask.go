@@ -10,10 +10,10 @@ import (
 	"strconv"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/managed"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/remedy/managed"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/managed"
-	"carbonio-check/internal/permissions"
-	"carbonio-check/internal/pernode"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/remedy/managed"
+	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/platform"
 )
 

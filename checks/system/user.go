@@ -6,7 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/pernode"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/platform"
 )
 

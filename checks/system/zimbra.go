@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/preinstall"
+	"carbonio-check/internal/diagnosis/preinstall"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // UnitDetails extends a unit's state with its recent history and the units that start it.

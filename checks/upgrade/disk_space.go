@@ -10,7 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/internal/amount"
+	"carbonio-check/internal/words/amount"
 )
 
 // diskSpaceData describes how much the upgrade writes on a node, and the free space for that.

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/checklist"
+	"carbonio-check/internal/model/checklist"
 	"carbonio-check/platform"
 )
 

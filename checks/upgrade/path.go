@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/distro"
-	"carbonio-check/internal/fleetlimit"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/fleetlimit"
+	"carbonio-check/internal/words/distro"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

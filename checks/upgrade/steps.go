@@ -7,7 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/checklist"
+	"carbonio-check/internal/model/checklist"
 	"carbonio-check/platform"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/connection"
-	"carbonio-check/internal/xnetip"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/platform"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/janus"
+	"carbonio-check/internal/read/janus"
 )
 
 // janusConfig holds the settings of janus.jcfg that decide how users reach the server.

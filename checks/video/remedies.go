@@ -3,7 +3,7 @@ package video
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/safecmd"
+	"carbonio-check/internal/remedy/safecmd"
 )
 
 // restartJanusCommand uses try-restart, which leaves a video server stopped if somebody has stopped it.

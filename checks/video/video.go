@@ -7,7 +7,7 @@ package video
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/janus"
+	"carbonio-check/internal/read/janus"
 	"carbonio-check/platform"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/responsetime"
+	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/platform"
 )
 

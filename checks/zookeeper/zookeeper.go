@@ -8,8 +8,8 @@ package zookeeper
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/limits"
-	"carbonio-check/internal/responsetime"
+	"carbonio-check/internal/probe/responsetime"
+	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 

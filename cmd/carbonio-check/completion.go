@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 	"carbonio-check/subjects"
 )

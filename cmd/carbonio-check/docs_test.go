@@ -15,7 +15,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/subjects"
 )

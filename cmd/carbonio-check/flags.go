@@ -18,7 +18,7 @@ import (
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
 	"carbonio-check/internal/cli/reporting"
-	"carbonio-check/internal/mailsetup"
+	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )

@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/help"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 	"carbonio-check/subjects"
 )

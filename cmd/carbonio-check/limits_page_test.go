@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/amount"
-	"carbonio-check/internal/limits"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/limits"
 )
 
 // The template names each constant by its directory, as in "runner.MaxNodes". The values are read from the source

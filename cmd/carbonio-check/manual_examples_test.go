@@ -16,7 +16,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/network"
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/internal/cli/app"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

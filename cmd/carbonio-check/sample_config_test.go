@@ -16,7 +16,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 const sampleConfigPath = "../../docs/configuration.sample.yaml"

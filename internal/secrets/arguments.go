@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

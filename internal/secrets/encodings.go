@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 )
 
 // pingInterval is the time between two echo requests. It is short because it determines the duration of the check.

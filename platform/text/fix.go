@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // FixCommand returns a shell command that removes every occurrence of the problem from the file.

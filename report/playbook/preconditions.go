@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // The preconditions of a node that was checked before the installation. Carbonio's packages are named as

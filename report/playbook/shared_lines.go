@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A sharedLine is a line that a task appends on all of its nodes, with some exceptions.

@@ -9,8 +9,8 @@ import (
 	"unicode"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 

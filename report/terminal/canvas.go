@@ -13,7 +13,7 @@ import (
 
 	"github.com/charmbracelet/x/ansi"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // A Span is a piece of text in one style.

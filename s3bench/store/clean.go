@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 )
 
 // cleanupTimeout limits the time for deleting a run's objects, which also happens after an interruption.

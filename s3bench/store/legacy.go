@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // legacyKeyPattern matches the keys that carbonio-check 0.1.0 wrote.

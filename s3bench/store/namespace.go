@@ -19,8 +19,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xtime"
 )
 
 // RootPrefix is the prefix of every key that carbonio-check writes to a bucket.

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // inspectResponse records a response whose body is not object data, and prepares it for the library.

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks/s3"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench/store"

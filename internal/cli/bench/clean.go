@@ -14,7 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"carbonio-check/internal/cli/app"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/s3bench"
 	"carbonio-check/s3bench/store"
 )

@@ -14,7 +14,7 @@ import (
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/fleetrun"
 	"carbonio-check/internal/cli/output"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"

@@ -10,7 +10,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 
 	"carbonio-check/internal/cli/app"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/report/terminal"
 	"carbonio-check/s3bench"
 )

@@ -17,7 +17,7 @@ import (
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/output"
-	"carbonio-check/internal/english"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench"

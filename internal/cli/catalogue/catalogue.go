@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/fixtext"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/remedy/fixtext"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"carbonio-check/internal/fielderr"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/fielderr"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

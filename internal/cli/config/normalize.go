@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
 )

@@ -6,7 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/site"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // siteSetting is the setting that lists the administrator's own commands.

@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"carbonio-check/internal/mailsetup"
+	"carbonio-check/internal/judge/mailsetup"
 )
 
 const serverSettings = `relay_host: SERVER # from main.cf

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/lazyregexp"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/machine"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/secrets"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A Redactor removes secrets from the debug log. It is safe for concurrent use.

@@ -9,9 +9,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/site"
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/redact"
 	"carbonio-check/internal/secrets"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/secrets/redact"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"carbonio-check/fleet"
-	"carbonio-check/internal/searchpath"
+	"carbonio-check/internal/read/searchpath"
 	"carbonio-check/machine"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 )
 
 // These keys name the annotations of a flag.

@@ -16,11 +16,11 @@ import (
 
 	gomail "github.com/wneessen/go-mail"
 
-	"carbonio-check/internal/fielderr"
-	"carbonio-check/internal/limitconn"
-	"carbonio-check/internal/mailserver"
+	"carbonio-check/internal/probe/limitconn"
+	"carbonio-check/internal/read/mailserver"
 	"carbonio-check/internal/secrets"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/fielderr"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/fielderr"
+	"carbonio-check/internal/x/fielderr"
 	"carbonio-check/platform"
 )
 

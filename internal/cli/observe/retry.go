@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/records"
-	"carbonio-check/internal/xtime"
+	"carbonio-check/internal/x/xtime"
 	"carbonio-check/runner"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"syscall"
 
-	"carbonio-check/internal/lazyregexp"
-	"carbonio-check/internal/safepath"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/safepath"
 )
 
 // descriptorPathPattern matches the path of a process's open descriptor, and captures the process. /dev/stdout is a link

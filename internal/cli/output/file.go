@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"carbonio-check/internal/safepath"
+	"carbonio-check/internal/x/safepath"
 	"carbonio-check/runner"
 )
 

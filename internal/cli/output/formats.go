@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"

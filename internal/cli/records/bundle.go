@@ -10,7 +10,7 @@ import (
 	"io"
 	"path"
 
-	"carbonio-check/internal/amount"
+	"carbonio-check/internal/words/amount"
 	"carbonio-check/platform/text"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"

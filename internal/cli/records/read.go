@@ -19,8 +19,8 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
-	"carbonio-check/internal/soleserver"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )

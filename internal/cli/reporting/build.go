@@ -7,7 +7,7 @@ import (
 	"carbonio-check/checks/control"
 	"carbonio-check/checks/upgrade"
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/preinstall"
+	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )

@@ -8,9 +8,9 @@ import (
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/output"
-	"carbonio-check/internal/errorlines"
-	"carbonio-check/internal/redact"
-	"carbonio-check/internal/xslices"
+	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/secrets/redact"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )

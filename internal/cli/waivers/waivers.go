@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/amount"
+	"carbonio-check/internal/words/amount"
 	"carbonio-check/report/terminal"
 )
 

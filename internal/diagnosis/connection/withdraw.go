@@ -1,0 +1,50 @@
+package connection
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+)
+
+// withdrawClusterVerdicts makes unknown what a cluster's module has concluded from one probing node, which is cut off
+// from members of that cluster. A minority always sees an outage, even while the majority works.
+func withdrawClusterVerdicts(output judged.Output, vantage string, reason checks.Text, cause checks.FindingRef) {
+	var withdrawn []checks.FindingRef
+	for i := range output.Findings {
+		finding := &output.Findings[i]
+		if finding.Check == nil {
+			continue
+		}
+
+		isVerdict := finding.Check.Clusters || finding.Stopped && !judged.RefOf(finding).IsAboutNode(vantage)
+		if finding.Vantage == vantage && finding.Status == checks.Fail && isVerdict {
+			withdraw(finding, reason, cause)
+			withdrawn = append(withdrawn, judged.RefOf(finding))
+		}
+	}
+
+	// An unknown cannot be a cause, so the consequences of a withdrawn failure take over its cause.
+	isWithdrawn := func(ref checks.FindingRef) bool { return slices.Contains(withdrawn, ref) }
+	for i, finding := range output.Findings {
+		if finding.Vantage == vantage && slices.ContainsFunc(finding.Needs, isWithdrawn) {
+			output.Findings[i] = finding.CausedBy(cause)
+		}
+	}
+
+	for i := range output.Clusters {
+		if cluster := &output.Clusters[i]; cluster.Vantage == vantage {
+			cluster.Able = nil
+			cluster.Unseen = slices.Clone(cluster.Members)
+			cluster.Leader = ""
+		}
+	}
+}
+
+// withdraw replaces a failure with an unknown that has the given cause.
+func withdraw(failure *checks.Finding, reason checks.Text, cause checks.FindingRef) {
+	unknown := failure.Check.CouldNotCheck(checks.Unobserved(failure.Vantage), failure.Target, "%s", reason)
+	unknown.At = failure.At
+	unknown.Took = failure.Took
+	*failure = unknown.CausedBy(cause).CausedBy(failure.Needs...)
+}

@@ -1,0 +1,112 @@
+package preinstall
+
+import (
+	"cmp"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+)
+
+// An essential is something without which READY says little about a server.
+type essential struct {
+	name    string
+	checkID string
+	// target selects one of the check's findings. If it is empty, all of them count.
+	target string
+}
+
+var essentials = []essential{
+	{name: "CPUs", checkID: "system.cpu"},
+	{name: "memory", checkID: "system.memory"},
+	{name: "disk size", checkID: "storage.size"},
+	{name: "ports in use", checkID: "system.ports"},
+	{name: "MX", checkID: "dns.mx"},
+	{name: "PTR", checkID: "dns.reverse"},
+	{name: "port 25", checkID: checks.NetworkOutboundID, target: checks.OutboundSMTPRef().Target()},
+	{name: "repositories", checkID: checks.RepositoryDownloadID},
+}
+
+// An Omission is an essential check that was selected but did not run.
+type Omission struct {
+	Name   string `json:"name"`
+	Check  string `json:"check"`
+	Reason string `json:"reason"`
+}
+
+// ListOmissions returns the essential checks that did not run on the nodes that are not installed yet.
+// The findings must have their root causes.
+func ListOmissions(scope checks.Scope, findings []checks.Finding) []Omission {
+	isCandidate := map[string]bool{}
+	for _, vantage := range scope.PlatformVantages() {
+		if vantage.Phase == checks.Preinstall {
+			isCandidate[vantage.Node] = true
+			isCandidate[""] = true // A finding about the whole platform counts for every node.
+		}
+	}
+
+	findingsByCheck := map[string][]*checks.Finding{}
+	for i := range findings {
+		if finding := &findings[i]; isCandidate[finding.Vantage] && !isAboutNeighbour(scope, finding) {
+			findingsByCheck[finding.Check.ID] = append(findingsByCheck[finding.Check.ID], finding)
+		}
+	}
+
+	var omissions []Omission
+	for _, e := range essentials {
+		if reason := e.explainOmission(scope, findingsByCheck[e.checkID]); reason != "" {
+			omissions = append(omissions, Omission{Name: e.name, Check: e.checkID, Reason: reason})
+		}
+	}
+	return omissions
+}
+
+// isAboutNeighbour reports whether the finding is about a host that is only assumed to be a node, because /etc/hosts
+// lists it. Its records prove nothing about this server's.
+func isAboutNeighbour(scope checks.Scope, finding *checks.Finding) bool {
+	return scope.Topology.Inventory == nil && finding.Node != "" && finding.Vantage != "" && finding.Node != finding.Vantage
+}
+
+// explainOmission returns why the essential did not run, or "" if it ran. The findings are those of its check, so there
+// are none if that check was not selected.
+func (e essential) explainOmission(scope checks.Scope, findings []*checks.Finding) string {
+	var skipReason string
+	hasRun := false
+	for _, finding := range findings {
+		if e.target != "" && finding.Target != e.target && finding.Target != "" {
+			continue
+		}
+
+		switch status := judged.OwnStatus(finding); {
+		case status == checks.Unknown, isAboutWrongName(finding):
+			return reasonOf(finding)
+		case status == checks.Skip:
+			skipReason = cmp.Or(skipReason, reasonOf(finding))
+		default:
+			hasRun = true
+		}
+	}
+
+	// The inventory of several nodes may show that these nodes have no use for the essential, such as port 25.
+	mayBeNeeded := scope.Topology.Inventory == nil || scope.IsSingleServer()
+	switch {
+	case hasRun, len(findings) == 0:
+		return ""
+	case skipReason == "" && mayBeNeeded:
+		return "it was not tried"
+	}
+	return skipReason
+}
+
+// isAboutWrongName reports whether the finding was judged for a hostname that must be replaced, or for its domain.
+func isAboutWrongName(finding *checks.Finding) bool {
+	wrongName := judged.WrongHostnameRef(finding.Vantage)
+	return finding.Cause != nil && finding.Cause.Check() == wrongName.Check() && slices.Contains(finding.Needs, wrongName)
+}
+
+func reasonOf(finding *checks.Finding) string {
+	if finding.Cause != nil {
+		return "blocked by " + finding.Cause.Check()
+	}
+	return cmp.Or(finding.Reason.String(), finding.Message.String())
+}

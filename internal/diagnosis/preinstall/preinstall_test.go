@@ -1,0 +1,133 @@
+package preinstall
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+const server = "mail.example.com"
+
+func newScope(phase checks.Phase, neighbours ...string) checks.Scope {
+	scope := checks.Scope{Vantages: []checks.Vantage{{Node: server, Phase: phase}}}
+	for _, name := range append([]string{server}, neighbours...) {
+		scope.Topology.Nodes = append(scope.Topology.Nodes, platform.Node{Name: name, Components: []platform.Component{platform.ComponentMesh}})
+	}
+	return scope
+}
+
+func newFinding(status checks.Status, checkID, target, message string) checks.Finding {
+	return checks.Finding{
+		Check:   &checks.Check{ID: checkID},
+		Target:  target,
+		Vantage: server,
+		Status:  status,
+		Message: checks.Textf("%s", message),
+	}
+}
+
+func failure(checkID string) checks.Finding { return newFinding(checks.Fail, checkID, server, "") }
+
+func TestBlameUnfitMachines(t *testing.T) {
+	os, arch := failure("system.os"), failure("system.arch")
+	zimbra := failure("system.conflicts").WithAliases(ZimbraRef(server))
+	waivedOS := os
+	waivedOS.Waived = &checks.Waived{}
+	elsewhere := failure("system.locale")
+	elsewhere.Vantage = "other.example.com"
+
+	tests := map[string]struct {
+		phase   checks.Phase
+		others  []checks.Finding
+		finding checks.Finding
+		want    []string // the checks that the finding names as causes
+	}{
+		"a reinstallation erases the locale":   {checks.Preinstall, []checks.Finding{os}, failure("system.locale"), []string{"system.os"}},
+		"and the firewall":                     {checks.Preinstall, []checks.Finding{os}, failure("network.firewall"), []string{"system.os"}},
+		"but adds no memory":                   {checks.Preinstall, []checks.Finding{os}, failure("system.memory"), nil},
+		"and no MX record":                     {checks.Preinstall, []checks.Finding{os}, failure("dns.mx"), nil},
+		"and changes no other node":            {checks.Preinstall, []checks.Finding{os}, elsewhere, nil},
+		"another machine has other memory":     {checks.Preinstall, []checks.Finding{arch}, failure("system.memory"), []string{"system.arch"}},
+		"an installed node keeps its problems": {checks.Health, []checks.Finding{os}, failure("system.locale"), nil},
+		"so does an accepted system":           {checks.Preinstall, []checks.Finding{waivedOS}, failure("system.locale"), nil},
+		"a Zimbra server is not reinstalled":   {checks.Preinstall, []checks.Finding{zimbra}, os, []string{"system.conflicts"}},
+		"and the system does not hide Zimbra":  {checks.Preinstall, []checks.Finding{os, arch}, zimbra, nil},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			findings := append([]checks.Finding{test.finding}, test.others...)
+			BlameUnfitMachines(newScope(test.phase), findings)
+
+			assert.ElementsMatch(t, test.want, xslices.Map(findings[0].Needs, checks.FindingRef.Check))
+			assert.Equal(t, len(test.want) > 0, findings[0].MayBeConsequence)
+		})
+	}
+}
+
+func TestListOmissions(t *testing.T) {
+	smtp := checks.OutboundSMTPRef().Target()
+	https := newFinding(checks.Pass, "network.outbound", "repo.zextras.io:443", "")
+	noMX := newFinding(checks.Skip, "dns.mx", "mail domain", "the domain is internal")
+	neighbourPTR := newFinding(checks.Pass, "dns.reverse", "old.example.com", "")
+	neighbourPTR.Node = "old.example.com"
+	folded := func(finding checks.Finding) checks.Finding {
+		finding.Original = &checks.OriginalVerdict{Status: finding.Status}
+		finding.Status = checks.Skip
+		finding.Cause = new(judged.Ref("network.gateway", server))
+		return finding
+	}
+
+	providersMX := folded(failure("dns.mx")).CausedBy(judged.WrongHostnameRef(server))
+	providersMX.Cause = new(judged.Ref("system.hostname", server))
+
+	single := newScope(checks.Preinstall)
+	withInventory := newScope(checks.Preinstall, "mta.example.com")
+	withInventory.Topology.Inventory = &platform.Inventory{}
+
+	tests := map[string]struct {
+		scope    checks.Scope
+		findings []checks.Finding
+		want     []string
+	}{
+		"a skip":                          {single, []checks.Finding{noMX}, []string{"MX: the domain is internal"}},
+		"not after the installation":      {newScope(checks.Health), []checks.Finding{noMX}, nil},
+		"a failure has run":               {single, []checks.Finding{failure("dns.mx")}, nil},
+		"even if it is folded":            {single, []checks.Finding{folded(failure("system.ports"))}, nil},
+		"but not for a provider's domain": {single, []checks.Finding{providersMX}, []string{"MX: blocked by system.hostname"}},
+		"a folded unknown names its cause": {
+			single,
+			[]checks.Finding{folded(newFinding(checks.Unknown, "dns.mx", "example.com", "no answer"))},
+			[]string{"MX: blocked by network.gateway"},
+		},
+		"one repository does not stand for another": {
+			single,
+			[]checks.Finding{newFinding(checks.Pass, "repository.download", "a", ""), newFinding(checks.Unknown, "repository.download", "b", "timeout")},
+			[]string{"repositories: timeout"},
+		},
+		"HTTPS does not stand for port 25": {single, []checks.Finding{https}, []string{"port 25: it was not tried"}},
+		"a relay host": {
+			single,
+			[]checks.Finding{https, newFinding(checks.Skip, "network.outbound", smtp, "relay_host is set")},
+			[]string{"port 25: relay_host is set"},
+		},
+		"a node that is no MTA needs no port 25": {withInventory, []checks.Finding{https}, nil},
+		"a neighbour does not stand for this server": {
+			newScope(checks.Preinstall, "old.example.com"),
+			[]checks.Finding{neighbourPTR, newFinding(checks.Skip, "dns.reverse", server, "no public address")},
+			[]string{"PTR: no public address"},
+		},
+	}
+
+	for name, test := range tests {
+		t.Run(name, func(t *testing.T) {
+			got := xslices.Map(ListOmissions(test.scope, test.findings), func(o Omission) string { return o.Name + ": " + o.Reason })
+			assert.ElementsMatch(t, test.want, got)
+		})
+	}
+}

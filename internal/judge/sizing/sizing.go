@@ -1,0 +1,123 @@
+// Package sizing determines the minimum hardware of a node from its roles, the edition and the setting policy.profiles.
+package sizing
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/platform"
+)
+
+// SourceCommunity states the minimum hardware of Community Edition.
+var SourceCommunity = platform.Source{
+	Title:   "Carbonio Community Edition documentation, Requirements",
+	Address: "https://docs.zextras.com/carbonio-ce/html/install/requirements.html",
+	Detail:  "4 cores, 16 GB of memory, and 50 GB for the system and Carbonio",
+}
+
+var communityProfile = platform.Profile{Name: "Community Edition", CPUs: 4, MemoryGB: 16, DiskGB: 50}
+
+// A Minimum is the hardware that a node needs. A size of 0 means that there is no minimum.
+type Minimum struct {
+	// Profile holds the sizes below which the node gets a warning. They are a single server's if the roles are unknown.
+	platform.Profile
+	// SmallestRole holds the sizes below which the node fails. It is zero unless the roles are unknown.
+	SmallestRole platform.Profile
+
+	HasUnknownRoles bool
+	// IsCommunity is set if Profile is that of Community Edition, which also applies while the edition is unknown.
+	IsCommunity bool
+
+	// advanced is the built-in profile of a single server with Advanced. It is zero if that cannot apply to the node.
+	advanced platform.Profile
+}
+
+// MinimumFor returns the hardware that the node needs.
+func MinimumFor(scope checks.Scope, node string) Minimum {
+	profiles := checks.SizingProfilesSetting.Value(scope)
+	hasUnknownRoles := soleserver.MayBe(scope, node)
+	if !hasUnknownRoles && len(scope.Topology.Nodes) != 1 {
+		return Minimum{Profile: platform.SizingProfileFor(profiles, scope.Node(node), scope.Topology)}
+	}
+
+	minimum := singleServerMinimum(scope)
+	if hasUnknownRoles {
+		minimum.HasUnknownRoles = true
+		minimum.SmallestRole = smallestRole(profiles, minimum.Profile)
+	}
+	return minimum
+}
+
+// singleServerMinimum returns the hardware that a single server needs. The user's profiles apply to every edition, even
+// if they repeat the built-in ones.
+func singleServerMinimum(scope checks.Scope) Minimum {
+	oneNode := platform.Topology{Nodes: make([]platform.Node, 1)}
+	profile := platform.SizingProfileFor(checks.SizingProfilesSetting.Value(scope), platform.Node{}, oneNode)
+	_, isConfigured := scope.Settings[checks.SizingProfilesSetting.Name()]
+
+	switch {
+	case isConfigured:
+		return Minimum{Profile: profile}
+	case scope.Edition() == checks.EditionAdvanced:
+		return Minimum{Profile: profile, advanced: profile}
+	case scope.Edition() == checks.EditionCommunity:
+		return Minimum{Profile: communityProfile, IsCommunity: true}
+	}
+	return Minimum{Profile: communityProfile, IsCommunity: true, advanced: profile}
+}
+
+// smallestRole returns, for each resource, the least that a single server or a node with one role needs.
+// It takes the roles from the built-in profiles, because a role that the user's profiles omit has no minimum.
+func smallestRole(profiles []platform.Profile, singleServer platform.Profile) platform.Profile {
+	severalNodes := platform.Topology{Nodes: make([]platform.Node, 2)}
+
+	smallest := singleServer
+	smallest.Name = "the smallest role"
+	for _, builtIn := range platform.DefaultSizingProfiles {
+		for _, component := range builtIn.Components {
+			node := platform.Node{Components: []platform.Component{component}}
+			role := platform.SizingProfileFor(profiles, node, severalNodes)
+
+			smallest.CPUs = min(smallest.CPUs, role.CPUs)
+			smallest.MemoryGB = min(smallest.MemoryGB, role.MemoryGB)
+			smallest.DiskGB = min(smallest.DiskGB, role.DiskGB)
+		}
+	}
+	return smallest
+}
+
+// IsForSingleServer reports whether [Minimum.Describe] names a single server rather than the node's components.
+func (m Minimum) IsForSingleServer() bool {
+	return m.HasUnknownRoles || m.IsCommunity || m.hasAdvanced()
+}
+
+func (m Minimum) hasAdvanced() bool { return m.advanced.Name != "" }
+
+// Describe returns a clause that states the minimum of one resource, such as "its components need 8 GB".
+// The function size words that resource of a profile.
+func (m Minimum) Describe(size func(platform.Profile) checks.Text) checks.Text {
+	switch {
+	case m.IsCommunity && m.hasAdvanced():
+		return checks.Textf("a single server needs %s for Community Edition or %s for Carbonio Advanced",
+			size(m.Profile), size(m.advanced))
+	case m.IsCommunity:
+		return checks.Textf("a single server needs %s to run Community Edition", size(m.Profile))
+	case m.hasAdvanced():
+		return checks.Textf("a single server needs %s to run Carbonio Advanced", size(m.Profile))
+	case m.HasUnknownRoles:
+		return checks.Textf("a single server needs %s", size(m.Profile))
+	}
+	return checks.Textf("its components need %s", size(m.Profile))
+}
+
+// Complete returns a finding on the node's size with what follows from the origin of the minimum. A problem says how to
+// name unknown roles. A pass keeps its waiver if another edition or role could need it.
+func (m Minimum) Complete(finding checks.Finding) checks.Finding {
+	switch {
+	case finding.Status == checks.Pass && (m.IsCommunity || m.HasUnknownRoles):
+		return judged.KeepWaiver(finding)
+	case m.HasUnknownRoles && (finding.Status == checks.Warn || finding.Status == checks.Fail):
+		return soleserver.WithHowToNameRoles(finding)
+	}
+	return finding
+}

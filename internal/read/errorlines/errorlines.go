@@ -1,0 +1,120 @@
+// Package errorlines finds the lines in which a program has logged why it failed, whatever their wording.
+//
+// Logs also hold the data of users and strangers. So only the lines of a start and fatal lines are taken (select.go),
+// and they are returned without SQL, requests, mail addresses and the addresses of clients (clean.go). They have no
+// times and process IDs either, so that programs that fail for the same reason have equal lines.
+package errorlines
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/read/journal"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
+)
+
+// JSONKey is the key under which every probe stores [Lines], so that a pseudonymised run can leave them out.
+const JSONKey = "error_lines"
+
+const (
+	maxLines          = 3
+	maxJournalEntries = 1000
+
+	// maxStartDuration is how long a unit may have been active for all its errors to count as errors of its start.
+	// systemd calls many units active before their programs have read their configuration.
+	maxStartDuration = 2 * time.Minute
+	// lastWordsPeriod is how long before the end of a longer run a fatal line may be the reason for that end.
+	lastWordsPeriod = time.Minute
+)
+
+// Lines are the last errors of a program, from the oldest to the newest.
+type Lines []string
+
+// Shown returns the lines for [checks.Finding.ErrorLines]. It omits those that pseudonymisation has emptied.
+func (l Lines) Shown() []string {
+	return xslices.Filter(l, func(line string) bool { return line != "" })
+}
+
+// BusyPorts returns the TCP ports that the lines report as already in use.
+func (l Lines) BusyPorts() []int {
+	var ports []int
+	for _, line := range l {
+		if !strings.Contains(strings.ToLower(line), "already in use") {
+			continue
+		}
+		for _, match := range portPattern.FindAllStringSubmatch(line, -1) {
+			port, _ := strconv.Atoi(match[1])
+			ports = append(ports, port)
+		}
+	}
+	return xslices.SortedUnique(ports)
+}
+
+var portPattern = lazyregexp.New(`(?::|\b[Pp]ort )(\d{2,5})\b`)
+
+// A Source names the logs of a program. The lines only explain other findings, so a log that cannot be read counts as
+// empty.
+type Source struct {
+	// Unit is the systemd unit, or "" if the program has none.
+	Unit  string
+	Files []File
+}
+
+// OfFailedRun reports whether the latest run of a unit that has ended was a failure, and returns that run's errors.
+func OfFailedRun(ctx context.Context, host checks.Host, source Source) (_ Lines, hasFailed bool) {
+	excerpt, _ := journal.Read(ctx, host, journal.Query{Unit: source.Unit, Period: SinceBoot(host), MaxEntries: maxJournalEntries})
+	ended := xslices.Filter(excerpt.Runs(), func(run journal.Run) bool { return !run.Ended.IsZero() })
+	if len(ended) == 0 || !ended[len(ended)-1].HasFailed {
+		return nil, false
+	}
+	run := ended[len(ended)-1]
+
+	since, minSeverity := run.Began, severityUnmarked
+	if run.Began.IsZero() || !run.Ready.IsZero() && run.Ended.Sub(run.Ready) > maxStartDuration {
+		since, minSeverity = run.Ended.Add(-lastWordsPeriod), severityFatal
+	}
+
+	lines := rankLines(programLines(run.Entries, since))
+	for _, file := range source.Files {
+		lines = append(lines, rankLines(file.readLines(ctx, host, since))...)
+	}
+	return pickMostSevere(ctx, host, append(lines, systemdReason(run)...), minSeverity), true
+}
+
+// SinceBoot returns the period in which a unit's runs count, or 0 if it is unknown. "journalctl -b" is no substitute,
+// because in a container a sandboxed unit sees the host's boot ID, and so finds no entry.
+func SinceBoot(host checks.Host) time.Duration { return systemd.Uptime(host).Round(time.Second) }
+
+// RecentFatal returns the fatal lines that a program has logged in the given period. It serves for a program that is
+// running but does not work, and for one whose runs systemd does not know.
+func RecentFatal(ctx context.Context, host checks.Host, source Source, period time.Duration) Lines {
+	since := time.Now().Add(-period)
+
+	var lines []rankedLine
+	if source.Unit != "" {
+		excerpt, _ := journal.Read(ctx, host, journal.Query{Unit: source.Unit, Period: period, MaxEntries: maxJournalEntries})
+		if runs := excerpt.Runs(); len(runs) > 0 {
+			latest := runs[len(runs)-1]
+			lines = rankLines(programLines(latest.Entries, time.Time{}))
+			if latest.Began.After(since) {
+				since = latest.Began
+			}
+		}
+	}
+
+	for _, file := range source.Files {
+		lines = append(lines, rankLines(file.readLines(ctx, host, since))...)
+	}
+	return pickMostSevere(ctx, host, lines, severityFatal)
+}
+
+// Last returns the last of the lines that the caller has found to be errors.
+func Last(ctx context.Context, host checks.Host, lines []string) Lines {
+	ranked := xslices.Map(lines, func(line string) rankedLine { return rankedLine{line, severityError} })
+	return pickMostSevere(ctx, host, ranked, severityError)
+}

@@ -1,0 +1,135 @@
+// Package fixtext arranges a fix for a reader: its advice as prose, and its commands in labelled groups.
+package fixtext
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/x/xslices"
+)
+
+// A Kind says what the lines of a block are for. The values are labels.
+type Kind string
+
+// The kinds of lines.
+const (
+	// Text is lines for a file or a DNS zone, which the sentence before them introduces.
+	Text Kind = ""
+	// Inspect is commands that only look.
+	Inspect Kind = "Inspect"
+	// Run is commands that change something.
+	Run Kind = "Run"
+	// Guarded is commands that need a decision or an edit first. They are shell comments, so pasting them does nothing.
+	Guarded Kind = "Run without the #"
+)
+
+const commentPrefix = "# "
+
+// A Block is prose, followed by the lines that it introduces. Either may be missing.
+type Block struct {
+	// Prose may have line breaks, as in a list of changes.
+	Prose string
+	Kind  Kind
+	// Nodes are the machines on which the lines run. There are none if any machine will do.
+	Nodes []string
+	// Lines must not be wrapped.
+	Lines []string
+}
+
+// Label returns the words that stand before the lines, such as "Run on svc1:", or "" if they need none.
+func (b Block) Label() string {
+	switch {
+	case len(b.Lines) == 0 || b.Kind == Text:
+		return ""
+	case len(b.Nodes) == 0:
+		return string(b.Kind) + ":"
+	}
+	return string(b.Kind) + " on " + strings.Join(b.Nodes, ", ") + ":"
+}
+
+// CanBeIndented reports whether the lines still work if they are pasted with spaces before them. A here-document would
+// never end.
+func (b Block) CanBeIndented() bool {
+	return !slices.ContainsFunc(b.Lines, func(line string) bool { return strings.Contains(line, "<<'") })
+}
+
+// Arrange returns the blocks of a remedy, in the order of its steps. A sentence that consecutive steps share stands
+// once, and so do the commands that several nodes run in turn.
+func Arrange(remedy checks.Remedy) []Block {
+	var blocks []Block
+	lastProse := ""
+	for _, step := range remedy {
+		block := newBlock(step)
+		if block.Prose == lastProse {
+			block.Prose = ""
+		}
+		lastProse = cmp.Or(block.Prose, lastProse)
+
+		if len(blocks) == 0 || !blocks[len(blocks)-1].absorb(block) {
+			blocks = append(blocks, block)
+		}
+	}
+	return blocks
+}
+
+func newBlock(step checks.Step) Block {
+	block := Block{Prose: cmp.Or(step.Summary, step.Advice)}
+	if step.Run == "" {
+		if step.Node != "" && !strings.Contains(" "+block.Prose, " "+step.Node) {
+			block.Prose = "On " + step.Node + ": " + block.Prose
+		}
+		return block.withQuotedCommand()
+	}
+
+	if step.Node != "" {
+		block.Nodes = []string{step.Node}
+	}
+	block.Lines = strings.Split(step.Run, "\n")
+
+	switch {
+	case step.IsText:
+		block.Lines = xslices.Map(block.Lines, func(line string) string { return strings.TrimPrefix(line, commentPrefix) })
+	case xslices.All(block.Lines, func(line string) bool { return strings.HasPrefix(line, commentPrefix) }):
+		block.Kind = Guarded
+		if strings.Contains(block.Prose, "#") { // The sentence has explained the sign.
+			block.Kind = Run
+		}
+	case step.ReadOnly:
+		block.Kind = Inspect
+	default:
+		block.Kind = Run
+	}
+	return block
+}
+
+// withQuotedCommand moves a command out of the advice, which quotes it below a line that ends with a colon.
+func (b Block) withQuotedCommand() Block {
+	sentence, command, hasCommand := strings.Cut(b.Prose, ":\n")
+	if !hasCommand {
+		return b
+	}
+
+	lines := xslices.Map(strings.Split(command, "\n"), func(line string) string { return commentPrefix + line })
+	return Block{Prose: sentence + ".", Kind: Guarded, Lines: lines}
+}
+
+// absorb adds the next block to b if the two read as one, and reports whether it did.
+func (b *Block) absorb(next Block) bool {
+	switch {
+	case next.Prose == "" && len(next.Lines) == 0:
+	case len(b.Lines) == 0 && !strings.Contains(b.Prose, "\n"):
+		next.Prose = strings.TrimSpace(b.Prose + " " + next.Prose)
+		*b = next
+	case next.Prose != "" || next.Kind != b.Kind:
+		return false
+	case slices.Equal(b.Nodes, next.Nodes):
+		b.Lines = append(b.Lines, next.Lines...)
+	case slices.Equal(b.Lines, next.Lines):
+		b.Nodes = append(b.Nodes, next.Nodes...)
+	default:
+		return false
+	}
+	return true
+}

@@ -1,0 +1,63 @@
+package fixtext_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/remedy/fixtext"
+)
+
+func TestArrange(t *testing.T) {
+	rename := checks.Fixf("Set the name.")
+
+	for name, test := range map[string]struct {
+		remedy checks.Remedy
+		want   string
+	}{
+		"looking and repairing are labelled apart": {
+			checks.Fixf("Restart it.").InspectOn("a", "journalctl").RunOn("a", "restart"),
+			"Restart it. | Inspect on a: | journalctl\n | Run on a: | restart",
+		},
+		"a shared sentence stands once": {
+			rename.RunOn("a", "name a").Then(rename.RunOn("b", "name b")),
+			"Set the name. | Run on a: | name a\n | Run on b: | name b",
+		},
+		"shared commands stand once": {
+			rename.RunOn("a", "name").Then(rename.RunOn("b", "name")),
+			"Set the name. | Run on a, b: | name",
+		},
+		"a further command does not spread to an earlier node": {
+			rename.RunOn("a", "name").RunOn("b", "name").RunOn("b", "reboot"),
+			"Set the name. | Run on a, b: | name\n | Run on b: | reboot",
+		},
+		"advice joins the next sentence": {
+			checks.Fixf("Make a backup.").Then(rename.Run("name")),
+			"Make a backup. Set the name. | Run: | name",
+		},
+		"advice for one node names it": {
+			checks.Remedy{{Node: "a", Advice: "Edit the file by hand."}, {Node: "b", Advice: "Leave b as it is."}},
+			"On a: Edit the file by hand. Leave b as it is. |  | ",
+		},
+		"a record is no command": {
+			checks.Fixf("Add this record.").Run("# a. IN A 10.0.0.1").AsText(),
+			"Add this record. |  | a. IN A 10.0.0.1",
+		},
+		"a guarded command stays a comment": {
+			checks.Fixf("If it is idle, stop it.").Run("# stop"),
+			"If it is idle, stop it. | Run without the #: | # stop",
+		},
+		"a command that advice quotes is guarded": {
+			checks.Fixf("If it is gone, remove it:\nconsul leave"),
+			"If it is gone, remove it. | Run without the #: | # consul leave",
+		},
+	} {
+		var got []string
+		for _, block := range fixtext.Arrange(test.remedy) {
+			got = append(got, block.Prose+" | "+block.Label()+" | "+strings.Join(block.Lines, "; "))
+		}
+		assert.Equal(t, test.want, strings.Join(got, "\n"), name)
+	}
+}
