@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/read/mountinfo"
+	"carbonio-check/internal/read/procfs"
 )
 
 const (
@@ -119,7 +119,7 @@ func (g *mountGuard) testFor(point string) *mountTest {
 // refresh reads the mount table, and keeps only the tests that are still running on its mounts.
 func (g *mountGuard) refresh() {
 	// Without /proc no mount is known, and all paths are accessed directly.
-	table, _ := os.ReadFile(mountinfo.OwnTable)
+	table, _ := os.ReadFile(procfs.OwnMountTable)
 	g.mountIDs = parseMountsThatCanHang(string(table))
 	g.readAt = time.Now()
 
@@ -136,8 +136,8 @@ func (g *mountGuard) refresh() {
 // systems in memory, and the root file system, without which nothing runs. It also omits automount points, because a
 // test would mount them.
 func parseMountsThatCanHang(table string) map[string]string {
-	topmost := map[string]mountinfo.Mount{}
-	for _, mount := range mountinfo.Parse(table) {
+	topmost := map[string]procfs.Mount{}
+	for _, mount := range procfs.ParseMounts(table) {
 		topmost[mount.Point] = mount
 	}
 

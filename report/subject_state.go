@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/derived"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
@@ -127,7 +127,7 @@ func totalsBySubject(results []Result, modules []*checks.Module) []*resultTotals
 			continue
 		}
 
-		subject.addInputs(results, derived.Inputs(modules, subject.includes), maintenance)
+		subject.addInputs(results, judged.InputsOf(modules, subject.includes), maintenance)
 		if module.NeedsMailService {
 			subject.addMailOutages(results)
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/derived"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -121,7 +121,7 @@ func PredictSkipReasons(
 	reasons := map[*checks.Check]string{}
 	for check, outcome := range outcomes {
 		// A check that is derived from other checks has no meaningful findings in a dry run, so they are ignored.
-		if derived.Is(check) {
+		if judged.IsDerived(check) {
 			reasons[check] = self.skipReason(suite.Module(check), check, selection, scope)
 		} else if !outcome.judged && !outcome.unknown {
 			reasons[check] = outcome.skipReason

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/derived"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/x/xslices"
 )
@@ -125,7 +125,7 @@ func (c *findingCollector) allProbesPlanned(module *checks.Module, check *checks
 // fallbackFinding returns the finding for a check and node for which the judge returned none. The status is Unknown,
 // with the probe error if there is one. The status is Skip only if there was nothing to probe.
 func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.Check, node string) checks.Finding {
-	if derived.Is(check) {
+	if judged.IsDerived(check) {
 		return c.emptyDerivedCheckFinding(check, node)
 	}
 

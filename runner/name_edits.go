@@ -9,14 +9,14 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/remedy/nameedit"
+	"carbonio-check/internal/remedy/safecmd"
 )
 
 // isNameEdit reports whether a step changes how names resolve. A judge can exempt a step, such as adding the
 // line for localhost, by proposing it for installed nodes too.
 func isNameEdit(step checks.Step) bool {
 	return (step.Automation == nil || step.Automation.OnlyBeforeInstallation) &&
-		slices.ContainsFunc(step.Writes(), nameedit.ResolvesNames)
+		slices.ContainsFunc(step.Writes(), safecmd.ResolvesNames)
 }
 
 // withoutRiskyNameEdits returns the finding's remedy, with advice in place of each name edit that is risky on its node.
@@ -25,7 +25,7 @@ func withoutRiskyNameEdits(scope checks.Scope, finding checks.Finding) checks.Re
 		if !isNameEdit(step) {
 			continue
 		}
-		if caution := nameedit.Caution(scope, cmp.Or(step.Node, finding.Vantage)); caution != "" {
+		if caution := safecmd.NameEditCaution(scope, cmp.Or(step.Node, finding.Vantage)); caution != "" {
 			finding.Remedy[i] = toAdvice(step, strings.TrimSpace(caution+" "+cmp.Or(step.Summary, step.Advice)))
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/derived"
+	"carbonio-check/internal/diagnosis/judged"
 )
 
 // ChecksToRetry returns the IDs of the checks that failed or are unknown, and of the checks that were skipped because
@@ -15,7 +15,7 @@ func (j Judgement) ChecksToRetry() []string {
 	var checkIDs []string
 	hasProblem := false
 	for _, finding := range j.Findings {
-		if finding.Waived != nil || derived.Is(finding.Check) {
+		if finding.Waived != nil || judged.IsDerived(finding.Check) {
 			continue
 		}
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/derived"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -31,7 +31,7 @@ func Select(suite checks.Suite, names []string) (Selection, error) {
 	}
 
 	selection := Selection{requested: names}
-	selection.dependencies = derived.Inputs(suite.Modules(), selection.Has)
+	selection.dependencies = judged.InputsOf(suite.Modules(), selection.Has)
 	selection.runsAnywhere = selection.HasOnlyModules(listOffPlatformModules(suite)...)
 	return selection, nil
 }

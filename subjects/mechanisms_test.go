@@ -43,11 +43,13 @@ func TestTheCoreKnowsNoCheckByName(t *testing.T) {
 
 // Private copies of a reader drift apart. Each pattern matches a text that a reader cannot do without.
 func TestEachReaderExistsOnce(t *testing.T) {
-	for owner, pattern := range map[string]*regexp.Regexp{
-		"internal/read/journal":   regexp.MustCompile(`^(/usr/bin/)?journalctl$`),
-		"internal/read/mountinfo": regexp.MustCompile(`^/?proc/\S+/mountinfo$`),
-		"internal/read/openfiles": regexp.MustCompile(`\^Max open files`),
+	for expression, owner := range map[string]string{
+		`^(/usr/bin/)?journalctl$`: "internal/read/journal",
+		`^/?proc/\S+/mountinfo$`:   "internal/read/procfs",
+		`\^Max open files`:         "internal/read/procfs",
 	} {
+		pattern := regexp.MustCompile(expression)
+
 		var readers []string
 		for name, file := range sourceFiles(t) {
 			if !isWithin(name, "fixtures") && slices.ContainsFunc(stringLiterals(file), pattern.MatchString) {

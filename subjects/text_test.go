@@ -30,7 +30,7 @@ var directFileReaders = map[string]string{
 func TestOneWayInForText(t *testing.T) {
 	encodingDetailPattern := regexp.MustCompile(
 		`(?i)\\(ufeff|u00a0|u200b|xef\\xbb|xff\\xfe|xfe\\xff|xc2\\xa0)|unicode/utf16|x/text/encoding`)
-	kernelFilePattern := regexp.MustCompile(`"/(proc|sys)/|mountinfo\.OwnTable`)
+	kernelFilePattern := regexp.MustCompile(`"/(proc|sys)/|procfs\.OwnMountTable`)
 
 	for name, file := range sourceFiles(t) {
 		isPrefix := func(prefix string) bool { return strings.HasPrefix(name, prefix) }

@@ -11,7 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probe/limitconn"
+	"carbonio-check/internal/probe/dial"
 )
 
 const (
@@ -67,7 +67,7 @@ func (e endpoint) converse(
 		}
 	}
 
-	var conn net.Conn = limitconn.New(socket, maxReceivedBytes, errTooLong)
+	var conn net.Conn = dial.Limit(socket, maxReceivedBytes, errTooLong)
 	if e.HasTLS {
 		conn = tls.Client(conn, unverifiedTLSConfig(serverName))
 	}

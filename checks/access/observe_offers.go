@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probe/probeerr"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/platform"
 )
 
@@ -134,7 +134,7 @@ func observeOffers(ctx context.Context, host checks.Host, target checks.Target[o
 
 		if offer.State == peer.Open {
 			offer.SwitchedOffBy, err = findSwitch(ctx, host, params.Protocol, offer.FailedStep)
-			offer.SettingsError = probeerr.Optional(err)
+			offer.SettingsError = dial.OptionalError(err)
 		}
 		data.Ports = append(data.Ports, offer)
 	}

@@ -16,7 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probe/probeerr"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
@@ -108,7 +108,7 @@ func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[
 
 	var data webmailData
 	if !errors.Is(err, fs.ErrNotExist) {
-		data.ConfigError = probeerr.Optional(err)
+		data.ConfigError = dial.OptionalError(err)
 	}
 	if site.server == nil {
 		data.IsUnconfigured = err == nil

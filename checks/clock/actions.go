@@ -11,7 +11,6 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/remedy/safecmd"
-	"carbonio-check/internal/remedy/servicetask"
 )
 
 // startTimeService starts a time service, and enables it at boot. The zero value starts the one that systemd prefers.
@@ -63,7 +62,7 @@ func (a startTimeService) Automation() checks.Automation {
 				"changed_when": checks.TaskExpression("preview.stdout != 'yes'"),
 			},
 		}
-		tasks = []checks.Task{query, timedatectlTask("Start the time service", "set-ntp", "true"), servicetask.VerifyRunning(timeServiceUnits()...)}
+		tasks = []checks.Task{query, timedatectlTask("Start the time service", "set-ntp", "true"), safecmd.VerifyRunning(timeServiceUnits()...)}
 	}
 	return checks.Automation{Tasks: tasks, OnlyBeforeInstallation: true}
 }

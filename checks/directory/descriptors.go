@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/read/openfiles"
+	"carbonio-check/internal/read/procfs"
 )
 
 // descriptorUsage shows how many file descriptors slapd has open, and how many it may have.
@@ -29,7 +29,7 @@ func readDescriptorUsage(ctx context.Context, host checks.Host, server ldapServe
 			continue
 		}
 
-		if usage, err := openfiles.Read(host, listener.PID); err == nil {
+		if usage, err := procfs.ReadOpenFiles(host, listener.PID); err == nil {
 			return descriptorUsage(usage)
 		}
 	}

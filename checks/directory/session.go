@@ -18,7 +18,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probe/limitconn"
+	"carbonio-check/internal/probe/dial"
 )
 
 // These constants limit the data that an LDAP server may send. Real responses to the probes have a few kilobytes.
@@ -40,12 +40,12 @@ var errTooMuchData = fmt.Errorf("the server sent more than %d bytes", maxConnect
 
 // An errorRecordingConn remembers its first read error, because the LDAP library keeps at most the text of that error.
 type errorRecordingConn struct {
-	*limitconn.Conn
+	*dial.LimitedConn
 	firstReadError atomic.Pointer[error]
 }
 
 func (c *errorRecordingConn) Read(p []byte) (int, error) {
-	n, err := c.Conn.Read(p)
+	n, err := c.LimitedConn.Read(p)
 
 	// net.ErrClosed means that this program closed the connection, so that error is not recorded as the cause of a
 	// failure.
@@ -73,7 +73,7 @@ type ldapSession struct {
 
 // newLDAPSession returns a session over conn, which is closed when ctx ends.
 func newLDAPSession(ctx context.Context, conn net.Conn) *ldapSession {
-	socket := &errorRecordingConn{Conn: limitconn.New(conn, maxConnectionBytes, errTooMuchData)}
+	socket := &errorRecordingConn{LimitedConn: dial.Limit(conn, maxConnectionBytes, errTooMuchData)}
 	return &ldapSession{socket: socket, stopContextWatch: context.AfterFunc(ctx, func() { conn.Close() })}
 }
 

@@ -3,7 +3,7 @@ package fix
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/remedy/servicetask"
+	"carbonio-check/internal/remedy/safecmd"
 )
 
 // systemdModule is the name that works with every ansible-core. The name systemd_service exists only since 2.15.
@@ -37,7 +37,7 @@ func (a EnableUnit) Automation() checks.Automation {
 
 	task.Name = "Enable and start the unit"
 	task.Args["state"] = checks.TaskText("started")
-	return checks.Automation{Tasks: []checks.Task{task, servicetask.VerifyRunning(a.Unit)}}
+	return checks.Automation{Tasks: []checks.Task{task, safecmd.VerifyRunning(a.Unit)}}
 }
 
 // StartUnit starts a systemd unit, unless it is running.
@@ -52,7 +52,7 @@ func (a StartUnit) Automation() checks.Automation {
 		Name:   "Start the unit",
 		Module: systemdModule,
 		Args:   map[string]checks.TaskValue{"name": checks.TaskText(a.Unit), "state": checks.TaskText("started")},
-	}, servicetask.VerifyRunning(a.Unit)}}
+	}, safecmd.VerifyRunning(a.Unit)}}
 }
 
 // DisableUnit stops a systemd unit, and keeps it from starting at boot.

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/remedy/nameedit"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -27,7 +27,7 @@ func (f nodeHostsFile) cautionFor(e edit) string {
 	case e.isHarmless:
 		return ""
 	case f.scope.Identity(f.Vantage).Conflict != "":
-		return nameedit.SettleFirst(f.Vantage)
+		return safecmd.SettleFirst(f.Vantage)
 	}
 
 	addresses := f.nodeAddresses(e.entry)
@@ -35,7 +35,7 @@ func (f nodeHostsFile) cautionFor(e edit) string {
 		identity := f.scope.Identity(written.Node)
 		switch {
 		case identity.Conflict != "" && !e.isAddition():
-			return nameedit.SettleFirst(written.Node)
+			return safecmd.SettleFirst(written.Node)
 		case !identity.IsConfirmed && !f.isOwningNode(written.Node) && f.isReachedToday(written.Node):
 			// Behind NAT, a peer's own address may be out of this node's reach.
 			return fmt.Sprintf("Make the following change only if this node reaches %s at %s.", written.Node, written.Address)
@@ -46,7 +46,7 @@ func (f nodeHostsFile) cautionFor(e edit) string {
 	if e.isAddition() && xslices.All(addresses, func(written checks.NodeAddress) bool { return isConfirmed(f.scope, written) }) {
 		return ""
 	}
-	return nameedit.Caution(f.scope, f.Vantage)
+	return safecmd.NameEditCaution(f.scope, f.Vantage)
 }
 
 // isReachedToday reports whether the platform already knows a node by an address that other machines can use.

@@ -13,7 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probe/probeerr"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -247,7 +247,7 @@ func (b *brokerData) fetchConfigLogDirsAndQuorum(ctx context.Context, client *br
 
 // toProbeError returns the reason why one of the probe's requests failed, or nil if err is nil.
 func toProbeError(err error) *checks.ProbeError {
-	probeErr := probeerr.Optional(err)
+	probeErr := dial.OptionalError(err)
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, kerr.TopicAuthorizationFailed) {
 		probeErr.Code = checks.CodePermissionDenied
 	}

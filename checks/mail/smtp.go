@@ -10,7 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probe/limitconn"
+	"carbonio-check/internal/probe/dial"
 )
 
 // maxSMTPReplyBytes limits the total size of an MTA's replies on one connection.
@@ -19,7 +19,7 @@ const maxSMTPReplyBytes = 64 << 10
 // newSMTPClient returns a client that has read the greeting. It fails after maxSMTPReplyBytes, because a reply may have
 // any number of lines, and net/smtp keeps them all in memory.
 func newSMTPClient(conn net.Conn) (*smtp.Client, error) {
-	return smtp.NewClient(limitconn.New(conn, maxSMTPReplyBytes, textproto.ProtocolError("the replies are too long")), "")
+	return smtp.NewClient(dial.Limit(conn, maxSMTPReplyBytes, textproto.ProtocolError("the replies are too long")), "")
 }
 
 // sendEnvelope sends EHLO, MAIL and RCPT, and returns a client that is ready for DATA.

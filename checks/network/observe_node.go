@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/probe/probeerr"
+	"carbonio-check/internal/probe/dial"
 )
 
 const (
@@ -204,7 +204,7 @@ func measureMTU(ctx context.Context, host checks.Host, address netip.Addr, param
 // valueOrProbeError returns a pointer to value if err is nil, and the classified error otherwise.
 func valueOrProbeError[T any](value T, err error) (*T, *checks.ProbeError) {
 	if err != nil {
-		return nil, probeerr.Optional(err)
+		return nil, dial.OptionalError(err)
 	}
 	return &value, nil
 }

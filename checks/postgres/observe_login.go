@@ -13,7 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probe/limitconn"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/platform"
 )
 
@@ -373,7 +373,7 @@ func (t loginTransport) newConfig(
 
 		// The limits are needed because pgconn keeps every row in memory, and may keep reading after an error.
 		context.AfterFunc(ctx, func() { conn.Close() })
-		return limitconn.New(conn, maxResponseBytes, fmt.Errorf("the response is larger than %d bytes", maxResponseBytes)), nil
+		return dial.Limit(conn, maxResponseBytes, fmt.Errorf("the response is larger than %d bytes", maxResponseBytes)), nil
 	}
 	return config, nil
 }

@@ -16,7 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/probe/probeerr"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/x/xtime"
 )
@@ -242,8 +242,8 @@ func queryPatroni(ctx context.Context, apiNetwork, network checks.Network, targe
 		return data, statusErr
 	}
 
-	data.ClusterError = probeerr.Optional(clusterErr)
-	data.HistoryError = probeerr.Optional(historyErr)
+	data.ClusterError = dial.OptionalError(clusterErr)
+	data.HistoryError = dial.OptionalError(historyErr)
 	data.LeaderPosition = data.fetchLeaderPosition(ctx, apiNetwork, target)
 	data.requeryWhileChanging(ctx, statusClient, dcsClient, target)
 	data.requeryWhileBehind(ctx, apiNetwork, statusClient, target)

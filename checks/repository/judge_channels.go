@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judge/fleetlimit"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -164,7 +164,7 @@ func compareChannels(scope checks.Scope, nodes []nodeSources) []checks.Finding {
 	case len(labels) == 1:
 		finding = mixedChannelsCheck.Pass(basis, allNodesTarget,
 			"%s %s use the same channel (%s)",
-			checks.Amount(english.All(nodesWithChannel)), fleetlimit.Qualify(scope, "nodes"), labels[0])
+			checks.Amount(english.All(nodesWithChannel)), pernode.Qualify(scope, "nodes"), labels[0])
 
 	default:
 		finding = judgeDifferentChannels(basis, nodesByChannel, allChannels)
@@ -180,7 +180,7 @@ func expectedNodeNames(scope checks.Scope) (names []string, unreachableRefs []ch
 
 	names = slices.Clone(vantages)
 	for _, node := range scope.Topology.Nodes {
-		if len(node.Components) > 0 && !slices.Contains(vantages, node.Name) && !fleetlimit.Excludes(scope, node.Name) {
+		if len(node.Components) > 0 && !slices.Contains(vantages, node.Name) && !pernode.IsExcluded(scope, node.Name) {
 			names = append(names, node.Name)
 			unreachableRefs = append(unreachableRefs, checks.PingRef(node.Name))
 		}

@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/judge/fleetlimit"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -36,7 +36,7 @@ func judgeBucketSharing(scope checks.Scope, observations checks.Observations) []
 		byBucket[result.Target.Name] = append(byBucket[result.Target.Name], sharedBucketResult{result, data})
 	}
 	vantages = xslices.SortedUnique(vantages)
-	chosen := xslices.Filter(mailstoreNames(scope), func(name string) bool { return !fleetlimit.Excludes(scope, name) })
+	chosen := xslices.Filter(mailstoreNames(scope), func(name string) bool { return !pernode.IsExcluded(scope, name) })
 	expected := xslices.SortedUnique(slices.Concat(chosen, vantages))
 
 	var findings []checks.Finding
@@ -75,7 +75,7 @@ func judgeSharedBucket(scope checks.Scope, expected []string, target string, res
 		return a.exchangedMarkerWith(b) || a.seesSameObjectsAs(b) == cluster.Yes
 	})
 	gaps := describeMissingResults(expected, results)
-	mailstores := fleetlimit.Qualify(scope, "mailstores")
+	mailstores := pernode.Qualify(scope, "mailstores")
 
 	switch {
 	case len(gaps) > 0:

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/read/openfiles"
+	"carbonio-check/internal/read/procfs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -99,7 +99,7 @@ func observeFileDescriptors(ctx context.Context, host checks.Host, _ targetWitho
 			continue
 		}
 
-		usage, err := openfiles.Read(host, process.PID)
+		usage, err := procfs.ReadOpenFiles(host, process.PID)
 		if errors.Is(err, fs.ErrPermission) {
 			return nil, err
 		}

@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/judge/fleetlimit"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -75,10 +75,10 @@ func (r redundantComponent) judgeConfigConsistency(scope checks.Scope, results [
 	}
 	if len(complete) == 1 {
 		return configConsistencyCheck.Skip(basis, target,
-			"there are no other %s to compare %s with", fleetlimit.Qualify(scope, r.pluralName), complete[0].Vantage)
+			"there are no other %s to compare %s with", pernode.Qualify(scope, r.pluralName), complete[0].Vantage)
 	}
 	return configConsistencyCheck.Pass(basis, target,
-		"%s %s have the same configuration", checks.Amount(english.All(len(complete))), fleetlimit.Qualify(scope, r.pluralName))
+		"%s %s have the same configuration", checks.Amount(english.All(len(complete))), pernode.Qualify(scope, r.pluralName))
 }
 
 // judgeUnprobedNodes returns an unknown finding and true if the configuration of any of the component's nodes is
@@ -89,7 +89,7 @@ func (r redundantComponent) judgeUnprobedNodes(scope checks.Scope, results []con
 	var causes []checks.FindingRef
 	for _, node := range scope.Topology.NodesWith(r.component) {
 		i := slices.IndexFunc(results, func(result configurationResult) bool { return result.Vantage == node.Name })
-		if scope.IsJoining(node.Name) || i < 0 && fleetlimit.Excludes(scope, node.Name) || i >= 0 && results[i].Proof().IsComplete() {
+		if scope.IsJoining(node.Name) || i < 0 && pernode.IsExcluded(scope, node.Name) || i >= 0 && results[i].Proof().IsComplete() {
 			continue
 		}
 

@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/judge/fleetlimit"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -168,7 +168,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 	})
 	if len(mixed) == 0 {
 		return packagesCheck.Pass(basis, allNodesTargetName, "all %s have the same version of each Carbonio package",
-			fleetlimit.Qualify(scope, "nodes"))
+			pernode.Qualify(scope, "nodes"))
 	}
 
 	// Choose one package as the example for the message. Take the package on whose version the most nodes agree,

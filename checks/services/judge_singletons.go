@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judge/fleetlimit"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/platform"
 )
 
@@ -61,7 +61,7 @@ func judgeSingletons(scope checks.Scope, results []packagesResult) []checks.Find
 			}
 		}
 		switch {
-		case len(nodes) == 1 && fleetlimit.ExcludesAny(scope):
+		case len(nodes) == 1 && pernode.IsAnyExcluded(scope):
 			findings = append(findings, singletonCheck.Pass(basis.AcceptPartial(), service.name,
 				"of the checked nodes, only %s has %s", nodes[0], service.name).Got("%s", nodes[0]))
 		case len(nodes) > 0 || allNodesProbed:

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/read/mountinfo"
+	"carbonio-check/internal/read/procfs"
 	"carbonio-check/platform"
 )
 
@@ -58,14 +58,14 @@ func (m activeMount) isLocalDisk() bool {
 
 // readMounts returns this machine's mounts. It returns an error unless they include a mount of "/".
 func readMounts(host checks.Host) ([]activeMount, error) {
-	table, err := host.ReadFile(mountinfo.OwnTable)
+	table, err := host.ReadFile(procfs.OwnMountTable)
 	if err != nil {
 		return nil, err
 	}
 
 	mounts := parseMountinfo(table)
 	if _, ok := findMount(mounts, "/"); !ok {
-		return nil, errors.New(mountinfo.OwnTable + " does not list the root file system")
+		return nil, errors.New(procfs.OwnMountTable + " does not list the root file system")
 	}
 	return mounts, nil
 }
@@ -91,7 +91,7 @@ func readVisibleMounts(host checks.Host) ([]activeMount, error) {
 // parseMountinfo returns the mounts of a mount table, without the secrets in their sources and options.
 func parseMountinfo(table string) []activeMount {
 	var mounts []activeMount
-	for _, mount := range mountinfo.Parse(table) {
+	for _, mount := range procfs.ParseMounts(table) {
 		options := dedupeOptions(slices.Concat(mount.Options, mount.FilesystemOptions))
 		mounts = append(mounts, activeMount{
 			Device:  mount.Device,

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/read/mountinfo"
+	"carbonio-check/internal/read/procfs"
 )
 
 // A readOnlyMount is a read-only mount of a writable file system, such as a bind mount, that holds a data directory.
@@ -19,7 +19,7 @@ type readOnlyMount struct {
 // also show the read-only mounts of a sandbox, such as that of carbonio-check.service. It returns none if /proc hides
 // the first process from this user.
 func findReadOnlyMounts(host checks.Host) map[string][]readOnlyMount {
-	table, _ := host.ReadFile(mountinfo.InitTable)
+	table, _ := host.ReadFile(procfs.InitMountTable)
 	mounts := parseMountinfo(table)
 
 	byDevice := map[string][]readOnlyMount{}

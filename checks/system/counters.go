@@ -11,7 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/read/mountinfo"
+	"carbonio-check/internal/read/procfs"
 	"carbonio-check/platform"
 )
 
@@ -23,21 +23,21 @@ import (
 type kernelCounters struct {
 	host        checks.Host
 	inContainer bool
-	mounts      []mountinfo.Mount
+	mounts      []procfs.Mount
 	// readErr is the first error from a counter that exists but could not be read. A probe must return it.
 	readErr error
 }
 
 // openKernelCounters returns an error if /proc cannot be read, so that this is not mistaken for a missing counter.
 func openKernelCounters(host checks.Host) (*kernelCounters, error) {
-	table, err := host.ReadFile(mountinfo.OwnTable)
-	return &kernelCounters{host: host, inContainer: systemd.IsInContainer(host), mounts: mountinfo.Parse(table)}, err
+	table, err := host.ReadFile(procfs.OwnMountTable)
+	return &kernelCounters{host: host, inContainer: systemd.IsInContainer(host), mounts: procfs.ParseMounts(table)}, err
 }
 
 // readProc returns the content of a file below /proc, or "" if the file is missing or describes a container's host.
 func (c *kernelCounters) readProc(name string) string {
 	file := path.Join("/proc", name)
-	isReplaced := slices.ContainsFunc(c.mounts, func(mount mountinfo.Mount) bool {
+	isReplaced := slices.ContainsFunc(c.mounts, func(mount procfs.Mount) bool {
 		return mount.Point == file || mount.Point == "/proc/pressure" && path.Dir(file) == mount.Point
 	})
 	if c.inContainer && !isReplaced {

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
-	"carbonio-check/internal/words/distro"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
 
@@ -168,7 +168,7 @@ func compareOperatingSystems(input judgeInput) []checks.Finding {
 		mismatch: osCheck.Warn,
 		value: func(node checks.Vantage) string {
 			version := chooseByDistribution(node.OS, node.OS.Version, majorVersion(node.OS))
-			return strings.TrimSpace(distro.Name(node.OS.ID) + " " + version)
+			return strings.TrimSpace(english.DistroName(node.OS.ID) + " " + version)
 		},
 	}
 	return comparison.judge(input, input.scope.Vantages)

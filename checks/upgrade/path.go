@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/judge/fleetlimit"
-	"carbonio-check/internal/words/distro"
+	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -26,7 +26,7 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 	})
 	switch {
 	case len(unchecked) == 0:
-	case xslices.All(unchecked, func(name string) bool { return fleetlimit.Excludes(scope, name) }):
+	case xslices.All(unchecked, func(name string) bool { return pernode.IsExcluded(scope, name) }):
 		findings = append(findings, upgradePathCheck.Skip(checks.Unobserved(""), allNodesTargetName,
 			"--limit left out %d of %d nodes", len(unchecked), len(scope.Topology.Nodes)))
 	default:
@@ -57,7 +57,7 @@ func judgeNodeUpgradePath(scope checks.Scope, result softwareResult) checks.Find
 	}
 
 	node, newRelease := scope.Vantage(name), scope.Upgrade
-	osName := strings.TrimSpace(distro.Name(node.OS.ID) + " " + node.OS.Version)
+	osName := strings.TrimSpace(english.DistroName(node.OS.ID) + " " + node.OS.Version)
 
 	switch {
 	case node.OS.ID == "":

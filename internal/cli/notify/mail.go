@@ -16,7 +16,7 @@ import (
 
 	gomail "github.com/wneessen/go-mail"
 
-	"carbonio-check/internal/probe/limitconn"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/read/mailserver"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/x/fielderr"
@@ -126,7 +126,7 @@ func submit(ctx context.Context, server mailserver.Server, user, password string
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 
-	client, err := newClient(server, limitconn.New(conn, maxReplyBytes, errors.New("the reply is too long")), user, password)
+	client, err := newClient(server, dial.Limit(conn, maxReplyBytes, errors.New("the reply is too long")), user, password)
 	if err != nil {
 		return err
 	}

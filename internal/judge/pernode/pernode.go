@@ -1,4 +1,4 @@
-// Package pernode runs a judge that looks at one node at a time.
+// Package pernode runs a judge that looks at one node at a time, and tells which nodes a run has left out.
 //
 // It handles what is the same for every such check: the loop over the nodes, a probe that returned no data, and an
 // operating system to which the check does not apply. CONTRIBUTING.md has an example.

@@ -1,4 +1,5 @@
-// Package dial tests whether a peer can be reached, without exchanging any data with it.
+// Package dial helps a probe with its connections: it tests whether a peer can be reached, limits what the peer may
+// send, and classifies what went wrong.
 package dial
 
 import (

@@ -1,5 +1,6 @@
 // Package safecmd builds the parts of a fix that keep a pasted command from losing data: backups, chains that stop
 // at the first error, and lines that fit the screen. A command that writes a file is a [Chain], or passes through [Wrap].
+// It also has the caution before an edit of names, and the task that verifies the start of a service.
 //
 // The backup of FILE is FILE.before-fix.bak. An earlier backup gets the further ending ".~1~", ".~2~" and so on, so a
 // second paste overwrites nothing.

@@ -1,4 +1,4 @@
-// Package english formats counts and lists for messages.
+// Package english formats counts, lists and names for messages.
 package english
 
 import (

@@ -1,5 +1,6 @@
-// Package servicetask has the playbook's task that follows the start of a service.
-package servicetask
+package safecmd
+
+// This file has the playbook's task that follows the start of a service.
 
 import "carbonio-check/checks"
 

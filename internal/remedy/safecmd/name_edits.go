@@ -1,5 +1,6 @@
-// Package nameedit decides whether a fix may change how a node resolves names.
-package nameedit
+package safecmd
+
+// This file decides whether a fix may change how a node resolves names.
 
 import (
 	"fmt"
@@ -10,9 +11,9 @@ import (
 // ResolvesNames reports whether a file is one of those by which a node resolves names.
 func ResolvesNames(path string) bool { return path == "/etc/hosts" || path == "/etc/nsswitch.conf" }
 
-// Caution returns a sentence about what a person must consider before editing such a file on a node, or "" if the edit
+// NameEditCaution returns a sentence about what a person must consider before editing such a file on a node, or "" if the edit
 // may be pasted.
-func Caution(scope checks.Scope, node string) string {
+func NameEditCaution(scope checks.Scope, node string) string {
 	switch {
 	case scope.Identity(node).Conflict != "":
 		return SettleFirst(node)

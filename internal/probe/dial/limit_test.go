@@ -1,4 +1,4 @@
-package limitconn
+package dial
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ func TestReadsFailAtTheLimitUntilItIsRenewed(t *testing.T) {
 	}()
 
 	errTooLarge := errors.New("too large")
-	conn := New(client, 4, errTooLarge)
+	conn := Limit(client, 4, errTooLarge)
 
 	received, err := io.ReadAll(conn)
 	assert.Equal(t, "1234", string(received))

@@ -1,4 +1,4 @@
-package mountinfo
+package procfs
 
 import (
 	"testing"
@@ -20,5 +20,5 @@ a malformed line
 			ID: "140", Device: "0:52", Root: "/", Point: "/mnt", Type: "tmpfs", Source: "",
 			Options: []string{"rw"}, FilesystemOptions: []string{"rw", "size=4k"},
 		},
-	}, Parse(table))
+	}, ParseMounts(table))
 }

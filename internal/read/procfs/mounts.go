@@ -1,5 +1,6 @@
-// Package mountinfo parses the kernel's mount tables, whose format is proc_pid_mountinfo(5).
-package mountinfo
+package procfs
+
+// This file parses the kernel's mount tables, whose format is proc_pid_mountinfo(5).
 
 import (
 	"strconv"
@@ -9,10 +10,10 @@ import (
 )
 
 const (
-	// OwnTable is the path of this process's mount table.
-	OwnTable = "/proc/self/mountinfo"
-	// InitTable is the path of the first process's mount table, from which services inherit theirs.
-	InitTable = "/proc/1/mountinfo"
+	// OwnMountTable is the path of this process's mount table.
+	OwnMountTable = "/proc/self/mountinfo"
+	// InitMountTable is the path of the first process's mount table, from which services inherit theirs.
+	InitMountTable = "/proc/1/mountinfo"
 )
 
 // A Mount is a line of a mount table:
@@ -34,8 +35,8 @@ type Mount struct {
 	FilesystemOptions []string
 }
 
-// Parse returns the mounts of a table, in its order. It omits malformed lines.
-func Parse(table string) []Mount {
+// ParseMounts returns the mounts of a table, in its order. It omits malformed lines.
+func ParseMounts(table string) []Mount {
 	var mounts []Mount
 	for line := range strings.Lines(table) {
 		// The separator " - " cannot occur in a name, because the kernel writes a space in a name as \040.
