@@ -20,5 +20,5 @@ const (
 // full or dead disk. Only the module "storage" knows the mount points, so it gives its failures this reference as an
 // alias; see [Finding.WithAliases].
 func DataDiskRef(store DataStore, node string) FindingRef {
-	return FindingRef{StorageSpaceID, ServiceTarget(string(store), node)}
+	return newRef(StorageSpaceID, ServiceTarget(string(store), node))
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/premise"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
@@ -96,6 +97,10 @@ type Finding struct {
 	// ErrorLines are the last errors that the finding's program has logged. Their wording is not ours, so they are shown
 	// to the administrator but are no part of a fingerprint, the state, a metric or a notification.
 	ErrorLines []string
+
+	// Marks are further facts that this project's own modules state for the diagnosis. Its content is not promised, and
+	// may change in any release.
+	Marks mark.Set
 
 	// Cause refers to the root cause that explains the finding. The runner sets it.
 	Cause *FindingRef

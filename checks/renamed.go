@@ -4,16 +4,16 @@ package checks
 // An entry without a target renames a module, or a check on all its targets.
 // Waivers, scripts and stored reports still use the old names, so every rename needs an entry here.
 var currentRefByOldRef = map[FindingRef]FindingRef{
-	{check: "platform"}:                  {check: "resilience"},
-	{check: "platform.tolerance"}:        {check: "resilience.tolerance"},
-	{"repository.mixed", "the platform"}: {"repository.mixed", "all nodes"},
+	{check: "platform"}:                        {check: "resilience"},
+	{check: "platform.tolerance"}:              {check: "resilience.tolerance"},
+	newRef("repository.mixed", "the platform"): newRef("repository.mixed", "all nodes"),
 }
 
 // TranslateOldCheckName returns the current names for a check and a target that an earlier release named differently.
 // The parameter check is a check ID or a module name, and target may be empty. Call the function right after reading
 // names from users or stored files, so that all other code sees only current names.
 func TranslateOldCheckName(check, target string) (string, string) {
-	if current, found := currentRefByOldRef[FindingRef{check, target}]; found {
+	if current, found := currentRefByOldRef[newRef(check, target)]; found {
 		return current.check, current.target
 	}
 	if current, found := currentRefByOldRef[FindingRef{check: check}]; found {

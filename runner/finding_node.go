@@ -4,7 +4,7 @@ import (
 	"maps"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 )
 
 // knownNodeNames returns the names of the topology's nodes and of the probing nodes, as a set.
@@ -28,7 +28,7 @@ func fillNode(finding *checks.Finding, isNode map[string]bool) {
 // fault, so such a finding is only about the end that its target names.
 func isAboutNode(finding *checks.Finding, node string) bool {
 	if finding.Peer != "" {
-		return judged.RefOf(finding).IsAboutNode(node)
+		return fault.RefOf(finding).IsAboutNode(node)
 	}
 	return finding.Node == node
 }

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -24,7 +25,7 @@ func listCausesOfOutages(findings []checks.Finding) {
 	for i := range findings {
 		finding := &findings[i]
 		if judged.OwnStatus(finding) == checks.Fail {
-			for _, ref := range append([]checks.FindingRef{judged.RefOf(finding)}, finding.Aliases...) {
+			for _, ref := range fault.NamesOf(finding) {
 				graph.failures[ref] = append(graph.failures[ref], i)
 			}
 		}
@@ -55,7 +56,7 @@ func (g causeGraph) describeAllRootCauses(i int, visited map[int]bool) []string 
 
 			switch {
 			case failure.Cause == nil:
-				causes = append(causes, judged.RefOf(failure).String())
+				causes = append(causes, fault.RefOf(failure).String())
 			case failure.Stopped:
 				causes = append(causes, g.describeAllRootCauses(j, visited)...)
 			default:

@@ -8,11 +8,10 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
-	"slices"
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/remedy/managed"
 )
 
@@ -97,7 +96,7 @@ func (o ownership) withholdForeignChanges(suite checks.Suite, findings []checks.
 
 // findObjections returns, by node, the first objection to a change in the finding's remedy.
 func (o ownership) findObjections(suite checks.Suite, finding *checks.Finding) map[string]objection {
-	endsOtherUse := slices.Contains(finding.Aliases, preinstall.WayOutRef(finding.Vantage))
+	endsOtherUse := finding.Marks.Has(mark.EndsOtherUse)
 
 	objections := map[string]objection{}
 	for _, step := range finding.Remedy {

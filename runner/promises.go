@@ -9,6 +9,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
+	"carbonio-check/internal/model/fault"
 )
 
 // A failureVisibility implements [redundancy.Visibility] for a run.
@@ -66,8 +68,8 @@ func attributeWithdrawnPromises(findings []checks.Finding) {
 			continue
 		}
 
-		ref := judged.RefOf(finding)
-		if obstacle, reportsIt := redundancy.ReportedObstacle(finding); reportsIt {
+		ref := fault.RefOf(finding)
+		if obstacle, reportsIt := failover.ReportedObstacle(finding); reportsIt {
 			ref = obstacle
 		}
 		if known := problems[ref]; known == nil || known.Waived != nil {
@@ -77,7 +79,7 @@ func attributeWithdrawnPromises(findings []checks.Finding) {
 
 	for i := range findings {
 		promise := &findings[i]
-		ref, isWithdrawn := redundancy.ObstacleOf(promise)
+		ref, isWithdrawn := failover.ObstacleOf(promise)
 		if !isWithdrawn {
 			continue
 		}

@@ -25,7 +25,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 )
 
 // attributeRootCauses turns each finding that has a root cause into a consequence of it, and drops each group finding
@@ -48,7 +48,7 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 
 	hasMembers := map[checks.FindingRef]bool{}
 	for group, members := range candidates {
-		hasMembers[judged.RefOf(&findings[group])] = graph.attributeMembersToGroup(group, members, rootCauses)
+		hasMembers[fault.RefOf(&findings[group])] = graph.attributeMembersToGroup(group, members, rootCauses)
 	}
 	rootCauses = graph.rootCauses()
 
@@ -69,7 +69,7 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 
 	return slices.DeleteFunc(findings, func(finding checks.Finding) bool {
 		isAcceptedFault := finding.StandsOnUnknowns && finding.Waived != nil && finding.Waived.Node == ""
-		return finding.Sums && !isAcceptedFault && !hasMembers[judged.RefOf(&finding)]
+		return finding.Sums && !isAcceptedFault && !hasMembers[fault.RefOf(&finding)]
 	})
 }
 
@@ -77,7 +77,7 @@ func attributeRootCauses(findings []checks.Finding, waivers []checks.Waiver) []c
 // Unless the finding reports an outage, its status becomes Skip, and it inherits any waiver of the root cause. The outage
 // of a symptom passes to the root cause; see [availability.MarkOutages].
 func markAsConsequence(finding, rootCause *checks.Finding, isGrouped bool) {
-	cause := judged.RefOf(rootCause)
+	cause := fault.RefOf(rootCause)
 	finding.Cause = &cause
 	finding.Original = &checks.OriginalVerdict{Status: finding.Status, Message: finding.Message, Grouped: isGrouped}
 	if finding.Waivable {
@@ -107,7 +107,7 @@ type causeGraph struct {
 // addFailureAsPossibleCause makes finding i a possible cause of other findings, if it is a failure.
 func (g causeGraph) addFailureAsPossibleCause(i int) {
 	if finding := &g.findings[i]; finding.Status == checks.Fail {
-		for _, ref := range append([]checks.FindingRef{judged.RefOf(finding)}, finding.Aliases...) {
+		for _, ref := range fault.NamesOf(finding) {
 			g.failures[ref] = append(g.failures[ref], i)
 		}
 	}
@@ -122,7 +122,7 @@ func (g causeGraph) findPossibleGroupMembers(waivers []checks.Waiver) map[int][]
 	groups := map[checks.FindingRef]int{}
 	for i := range g.findings {
 		if finding := &g.findings[i]; finding.Sums {
-			groups[judged.RefOf(finding)] = i
+			groups[fault.RefOf(finding)] = i
 		}
 	}
 
@@ -275,7 +275,7 @@ func (g causeGraph) canExplain(failure *checks.Finding, dependency checks.Findin
 
 	// A failure that a node found on itself explains the findings of all nodes. For example, only a node can see that
 	// its ZooKeeper hangs, but every node sees that the Kafka broker there is down.
-	if isAlias := dependency != judged.RefOf(failure); isAlias {
+	if isAlias := dependency != fault.RefOf(failure); isAlias {
 		return dependency.IsAboutNode(failure.Vantage)
 	}
 	return isAboutNode(failure, failure.Vantage)

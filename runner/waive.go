@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -142,7 +142,7 @@ func (c *findingCollector) areWaivedFindingsSkipped(waiver checks.Waiver) bool {
 		}
 
 		switch {
-		case judged.KeepsWaiver(&finding) && waiver.Matches(finding):
+		case finding.Marks.Has(mark.MeetsSmallerMinimum) && waiver.Matches(finding):
 			return true
 		case finding.Status != checks.Skip:
 			isJudgedOnNode = true

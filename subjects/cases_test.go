@@ -13,7 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -147,6 +147,9 @@ func TestSlowCausesReferToExistingFindings(t *testing.T) {
 	require.Greater(t, len(causes), 200)
 
 	for _, cause := range causes {
+		if isFault := cause.ref.Check() == ""; isFault {
+			continue // The kind of a fault is a declared value, so it cannot be misspelt.
+		}
 		if !assert.NotNil(t, suite.Check(cause.ref.Check()), "%s refers to the unknown check %s", cause.caseName, cause.ref) {
 			continue
 		}
@@ -162,8 +165,8 @@ var targetsWithoutCase = []checks.FindingRef{
 	checks.FreeSpaceRef("/tmp"),
 	checks.OutboundRef("archive.ubuntu.com:80"),
 	checks.OutboundRef("security.ubuntu.com:80"),
-	judged.Ref("certificate.pem", "/opt/zextras/conf/smtpd.crt"),
-	judged.Ref("certificate.key", "/opt/zextras/conf/smtpd.crt"),
+	fault.Ref("certificate.pem", "/opt/zextras/conf/smtpd.crt"),
+	fault.Ref("certificate.key", "/opt/zextras/conf/smtpd.crt"),
 	checks.CertificateExpiryRef("/var/lib/service-discover/dc1-client-consul-0.pem"),
 }
 

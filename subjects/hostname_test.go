@@ -20,7 +20,7 @@ import (
 	"carbonio-check/checks/system"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/paste"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -152,7 +152,7 @@ func TestAWrongHostnameIsOneProblem(t *testing.T) {
 
 			assert.Equal(t, checks.Fail, problem.Status)
 			assert.Contains(t, problem.Message.String(), test.message)
-			assert.Contains(t, problem.Aliases, judged.WrongHostnameRef(test.server.name()))
+			assert.True(t, fault.WrongHostname.On(test.server.name()).IsShownBy(&problem))
 			assert.Contains(t, problem.Remedy.String(), "\n# hostnamectl set-hostname mail.YOUR-DOMAIN\n")
 			for _, step := range problem.Remedy {
 				assert.Empty(t, step.Run, "a fix with a placeholder must do nothing if it is pasted unchanged")

@@ -17,28 +17,46 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// allowedImports lists, by directory, the project packages that it may import. Both sides include subdirectories.
-// The longest matching directory applies. Everybody may import the small helpers below internal.
+// allowedImports lists, by directory, the project packages that it may import apart from its own and the [helpers].
+// Both sides include subdirectories. The longest matching directory applies.
 var allowedImports = map[string][]string{
-	"ansible":         nil,
-	"checks":          {"platform", "checks"},
-	"checks/s3":       {"platform", "checks", "s3bench"},
-	"cmd":             everyPackage,
-	"discovery":       {"platform", "checks"},
-	"fixtures":        {"platform", "checks", "fixtures", "machine", "s3bench", "runner"},
-	"fixtures/demo":   {"platform", "checks", "discovery", "fixtures", "machine", "s3bench", "runner"},
-	"fleet":           {"ansible", "report/terminal"},
-	"history":         {"platform", "checks", "runner", "report"},
-	"internal":        {"checks", "platform"},
-	"internal/cli":    everyPackage,
-	"machine":         {"platform", "checks", "machine"},
-	"platform":        {"platform/text"},
-	"report":          {"platform", "checks", "runner", "report"},
-	"report/browser":  nil,
-	"report/terminal": nil,
-	"runner":          {"platform", "checks"},
-	"s3bench":         {"s3bench", "report/terminal", "report/browser", "platform"},
-	"subjects":        {"checks"},
+	"ansible":           nil,
+	"checks":            forSubjects,
+	"checks/checkstest": append([]string{"internal/diagnosis"}, forSubjects...),
+	"checks/s3":         append([]string{"s3bench"}, forSubjects...),
+	"cmd":               everyPackage,
+	"discovery":         forSubjects,
+	"fixtures":          append([]string{"machine", "s3bench", "runner"}, forSubjects...),
+	"fixtures/demo":     append([]string{"discovery", "fixtures", "machine", "s3bench", "runner"}, forSubjects...),
+	"fleet":             {"ansible", "report/terminal"},
+	"history":           {"platform", "checks", "runner", "report"},
+	"machine":           {"platform", "checks", "internal/read"},
+	"platform":          {"internal/model"},
+	"report":            {"platform", "checks", "runner", "internal/diagnosis", "internal/model", "internal/remedy"},
+	"report/browser":    nil,
+	"report/terminal":   nil,
+	"runner":            append([]string{"internal/diagnosis"}, forSubjects...),
+	"s3bench":           {"report/terminal", "report/browser", "platform", "internal/probe"},
+	"subjects":          {"checks"},
+
+	"internal/cli":       everyPackage,
+	"internal/diagnosis": {"platform", "checks", "internal/model", "internal/judge", "internal/remedy"},
+	"internal/judge":     {"platform", "checks", "internal/model", "internal/probe", "internal/read"},
+	"internal/probe":     {"platform", "checks", "internal/model"},
+	"internal/read":      {"platform", "checks", "internal/secrets"},
+	"internal/remedy":    {"platform", "checks"},
+	"internal/secrets":   {"platform", "checks", "internal/read/errorlines"},
+	"internal/model":     {"platform", "checks"},
+	"internal/words":     nil,
+	"internal/x":         nil,
+}
+
+// helpers know nothing about Carbonio's checks, so everybody may import them.
+var helpers = []string{"internal/words", "internal/x"}
+
+// forSubjects is what a module may use. It lacks the diagnosis, which rewrites the modules' findings.
+var forSubjects = []string{
+	"platform", "checks", "internal/model", "internal/judge", "internal/probe", "internal/read", "internal/remedy", "internal/secrets",
 }
 
 var everyPackage = []string{
@@ -52,15 +70,16 @@ var sharedCheckPackages = []string{"cluster", "packages", "systemd", "carbonio",
 func isWithin(name, dir string) bool { return name == dir || strings.HasPrefix(name, dir+"/") }
 
 func mayImport(dir, imported string) bool {
-	if isWithin(imported, "internal") && !isWithin(imported, "internal/cli") {
-		return true
-	}
-	if name, isBelowChecks := strings.CutPrefix(imported, "checks/"); isBelowChecks && isWithin(dir, "checks") {
-		return slices.Contains(sharedCheckPackages, name)
+	name, isBelowChecks := strings.CutPrefix(imported, "checks/")
+	isModule := isBelowChecks && !slices.Contains(sharedCheckPackages, name)
+	isBelowModules := isWithin(dir, "checks") || isWithin(dir, "internal") && !isWithin(dir, "internal/cli")
+	if isModule && isBelowModules {
+		return false
 	}
 
 	for ; dir != "."; dir = path.Dir(dir) {
 		if allowed, found := allowedImports[dir]; found {
+			allowed = slices.Concat(allowed, helpers, []string{dir})
 			return slices.ContainsFunc(allowed, func(allowedDir string) bool { return isWithin(imported, allowedDir) })
 		}
 	}
@@ -84,6 +103,16 @@ func TestImports(t *testing.T) {
 			if imported, isOurs := strings.CutPrefix(importPath, "carbonio-check/"); isOurs {
 				assert.True(t, mayImport(path.Dir(name), imported), "%s imports %s", name, imported)
 			}
+		}
+	}
+}
+
+// A package in a new folder of internal would have no rule for who may import it.
+func TestEveryInternalFolderHasARule(t *testing.T) {
+	for name := range sourceFiles(t) {
+		if rest, isInternal := strings.CutPrefix(name, "internal/"); isInternal {
+			folder, _, _ := strings.Cut(rest, "/")
+			assert.Contains(t, allowedImports, "internal/"+folder)
 		}
 	}
 }

@@ -5,7 +5,7 @@ package access
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/platform"
 )
 
@@ -20,7 +20,7 @@ const (
 // listenerCauses returns the findings that explain why a unit does not respond at the node's own address.
 func listenerCauses(scope checks.Scope, node, unit string, port int) []checks.FindingRef {
 	causes := []checks.FindingRef{checks.UnitRef(unit, node), checks.LocalPortRef(node, port)}
-	return append(causes, judged.OwnAddressCauses(scope, node)...)
+	return append(causes, fault.OwnAddressCauses(scope, node)...)
 }
 
 // mailboxCauses returns the findings that explain why a proxy gets no good response from ports of a mailbox.
@@ -33,7 +33,7 @@ func mailboxCauses(scope checks.Scope, ports ...int) []checks.FindingRef {
 			checks.UnitRef(mailboxUnit, node),
 			checks.DataDiskRef(checks.MariaDBData, node),
 			checks.DataDiskRef(checks.MailboxData, node),
-			judged.Ref("services.health", checks.ServiceTarget("carbonio-mailbox", node)),
+			fault.Ref("services.health", checks.ServiceTarget("carbonio-mailbox", node)),
 			checks.PingRef(node),
 		)
 		for _, port := range ports {
@@ -54,5 +54,5 @@ func ldapQueryCauses(scope checks.Scope, node string) []checks.FindingRef {
 
 // certificateCauses returns the findings that explain why a program cannot load a certificate and its key.
 func certificateCauses(path string) []checks.FindingRef {
-	return []checks.FindingRef{judged.Ref("certificate.pem", path), judged.Ref("certificate.key", path)}
+	return []checks.FindingRef{fault.Ref("certificate.pem", path), fault.Ref("certificate.key", path)}
 }

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 )
@@ -65,6 +66,7 @@ func renderFindingInFull(finding checks.Finding) string {
 		textIf(finding.Passes != 0, fmt.Sprintf("%d passes", finding.Passes)),
 		textIf(finding.Nodes != 0, fmt.Sprintf("%d nodes", finding.Nodes)),
 	)
+	p.addMarks(finding.Marks)
 
 	for _, effect := range finding.Effects {
 		p.addEffect(effect)
@@ -81,6 +83,22 @@ func renderFindingInFull(finding checks.Finding) string {
 		p.add("source", source.Title, source.Detail, source.Address)
 	}
 	return p.String()
+}
+
+func (p *paragraph) addMarks(marks mark.Set) {
+	for _, fault := range marks.Faults {
+		p.add("fault", checks.FaultRef(fault).String())
+	}
+	for _, trait := range marks.Traits {
+		p.add("trait", string(trait))
+	}
+	if obstacle := marks.Obstacle; obstacle != nil {
+		p.add("obstacle", obstacle.Check, obstacle.Target, textIf(obstacle.IsReportedHere, "reported here"))
+	}
+	if loss := marks.NodeLoss; loss != nil {
+		p.add("node loss stops", loss.Stops)
+		p.add("node loss may stop", loss.Unchecked)
+	}
 }
 
 func (p *paragraph) addEffect(effect userservice.Effect) {

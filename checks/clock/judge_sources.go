@@ -9,8 +9,8 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -67,7 +67,7 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 		case reason.String() != "":
 			problem := checks.Textf("is unusable because %s", reason)
 			if server.ResolveErr == "" && server.Best == nil {
-				problem = checks.Textf("%s", connection.Describe(server.Contact))
+				problem = checks.Textf("%s", dial.Describe(server.Contact))
 			}
 			findings = append(findings, timeSourcesCheck.Warn(server, name, "the time server %s %s", name, problem).
 				WithRemedy(node.unusableServerRemedy(server)))
@@ -148,7 +148,7 @@ func (n nodeClock) firewallCauses() []checks.FindingRef {
 	if len(n.servers) == 0 || !xslices.All(n.servers, timeServerResult.mayBeBlocked) {
 		return nil
 	}
-	return []checks.FindingRef{judged.NoWayOutRef(n.name)}
+	return []checks.FindingRef{fault.NoWayOut.On(n.name).Ref()}
 }
 
 // mayBeBlocked reports whether the server gave no reply, and may be on the Internet.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 )
 
 type loginResult = checks.ProbeResult[loginParams, loginOutcome]
@@ -23,7 +23,7 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 
 	switch {
 	case !ok:
-		return sshCheck.UnknownFromProbe(result, node).CausedBy(connection.DownNodeRefs(node)...)
+		return sshCheck.UnknownFromProbe(result, node).CausedBy(fault.DownNodeRefs(node)...)
 	case outcome.State == loginSucceeded:
 		return sshCheck.Pass(result, node, "%s can log in to %s without a password", params.User, node)
 	case outcome.State == loginDoneByAnsible:
@@ -96,7 +96,7 @@ func (o loginOutcome) downNodeRefs(node string) []checks.FindingRef {
 	if !o.isSilence() {
 		return nil
 	}
-	return connection.DownNodeRefs(node)
+	return fault.DownNodeRefs(node)
 }
 
 // judgeSSHKeyProblem judges a login that failed because of the node's host key or the user's keys.

@@ -11,8 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/diagnosis/connection"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -114,8 +113,8 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 	remedy := visit.ansibleRemedy(checks.Fixf("Find out where Ansible fails."), node,
 		"-e ansible_pipelining=true -m ping -vvv")
 	return finding.
-		CausedBy(connection.DownNodeRefs(node)...).
-		CausedBy(checks.HostsEntryRef(node), judged.SharedMachineRef(node)).
+		CausedBy(fault.DownNodeRefs(node)...).
+		CausedBy(checks.HostsEntryRef(node), fault.SharedMachine.On(node).Ref()).
 		WithRemedy(remedy)
 }
 

@@ -2,13 +2,14 @@ package directory
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/platform"
 )
 
 // forwarding is the way through the HAProxy of an HA platform, which forwards to the masters.
-var forwarding = redundancy.NewForwarding(redundancy.Route{
+var forwarding = failover.NewForwarding(failover.Route{
 	Component: platform.ComponentDirectory,
 	Port:      ldapPort,
 	Client:    platform.ComponentMailstore,
@@ -18,8 +19,8 @@ var forwarding = redundancy.NewForwarding(redundancy.Route{
 
 // failoverNeeds returns what must work before a server can replace another for the clients on the probing node.
 // A server that lacks changes is no replacement, even if it responds.
-func failoverNeeds(vantage string) redundancy.Needs {
-	return redundancy.Needs{
+func failoverNeeds(vantage string) failover.Needs {
+	return failover.Needs{
 		Ports: []int{ldapPort},
 		Data:  checks.LDAPData,
 		Checks: []*checks.Check{
@@ -29,7 +30,8 @@ func failoverNeeds(vantage string) redundancy.Needs {
 		Shared: []checks.FindingRef{
 			entryCountCheck.Ref(directoryTarget),
 			contentsCheck.Ref(directoryTarget),
-			redundancy.HAProxyRef(vantage, ldapPort),
+			failover.HAProxyRef(vantage, ldapPort),
+			fault.PartlyForwarded.OnPort(vantage, ldapPort).Ref(),
 		},
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -112,7 +112,7 @@ func (d directoryState) markBrokenConnection(failure checks.Finding, consumer, p
 	if consumer == provider || len(d.separations) > 0 || hasOwnFault(consumer) || hasOwnFault(provider) {
 		return failure
 	}
-	return connection.MarkBroken(failure, consumer.Name, provider.Name, ldapPort)
+	return fault.MarkBroken(failure, consumer.Name, provider.Name, ldapPort)
 }
 
 // hasOwnChangesButNoneFrom reports whether an LDAP server (the consumer) holds changes of its own, but none from the

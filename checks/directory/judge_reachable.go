@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 )
 
 // slapdUnit is the systemd unit of the LDAP server.
@@ -40,7 +40,7 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 			// The node itself has replied, so the network is not at fault.
 			finding.Units = []string{slapdUnit}
 		}
-		return connection.MarkUnresponsive(finding, node, contact, ldapPort, ldapsPort).
+		return fault.MarkUnresponsive(finding, node, contact, ldapPort, ldapsPort).
 			CausedBy(checks.UnitRef(slapdUnit, node), checks.DataDiskRef(checks.LDAPData, node))
 	case server.StartTLSError != "":
 		return d.judgeRefusedStartTLS(server)
@@ -81,15 +81,15 @@ func (d directoryState) unknownTLSPolicy(server *serverState) checks.Finding {
 // findCertificateProblem returns the finding for a fault of the certificate that matters, and whether there is one.
 // A certificate that is not valid now is always reported, and any other fault only if TLS may be required.
 func (d directoryState) findCertificateProblem(server *serverState, certificate *peer.Certificate) (checks.Finding, bool) {
-	fault := server.certificateFault(certificate, d.At)
-	if fault == "" {
+	flaw := server.certificateFault(certificate, d.At)
+	if flaw == "" {
 		return checks.Finding{}, false
 	}
 
 	node := server.Name
 	clients := d.tlsClientsOf(server)
 	description := certificate.DescribeFault(d.At, node)
-	if fault == peer.Expired || fault == peer.NotYetValid {
+	if flaw == peer.Expired || flaw == peer.NotYetValid {
 		return d.reportCertificateDates(node, clients).Got("%s", description), true
 	}
 	if len(clients) == 0 && d.TLSPolicy != nil {
@@ -111,7 +111,7 @@ func (d directoryState) findCertificateProblem(server *serverState, certificate 
 	}
 
 	// Without Carbonio's CA certificates, the probing node cannot tell whether an issuer is trusted.
-	if fault == peer.NameMismatch || fault == peer.UntrustedCA && d.CarbonioCAFiles == 0 {
+	if flaw == peer.NameMismatch || flaw == peer.UntrustedCA && d.CarbonioCAFiles == 0 {
 		return checks.Finding{}, false
 	}
 	return reachableCheck.Warn(d, node, "other servers may reject the LDAP certificate on %s", node).

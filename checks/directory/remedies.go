@@ -6,7 +6,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 )
 
 var (
@@ -104,7 +104,7 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 		// The refusal may come from a firewall, but a start does not disturb a running server.
 		return checks.Fixf("Start slapd on %s, unless it was stopped on purpose, and read its log.", server.Name).
 			RunOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "start"), showLogCommand).
-			Then(connection.RejectingFirewallAdvice(server.Name, d.Vantage, ldapPort))
+			Then(fault.RejectingFirewallAdvice(server.Name, d.Vantage, ldapPort))
 	}
 
 	showStatus := checks.Fixf("Check the status and the log of slapd on %s.", server.Name).

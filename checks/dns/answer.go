@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/words/english"
 )
 
@@ -71,7 +71,7 @@ func (a dnsAnswer) describe() string {
 		return "the check ended before a reply arrived"
 	}
 
-	failure := "the server " + connection.Describe(a.Contact)
+	failure := "the server " + dial.Describe(a.Contact)
 	if a.Contact.State == peer.NoResponse {
 		failure = "timeout"
 	}

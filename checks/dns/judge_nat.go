@@ -9,9 +9,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/diagnosis/connection"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -70,7 +70,7 @@ func (v probingNode) judgeTranslatedNode(node platform.Node, replies []resolverR
 		"%s has a public address in DNS, but its interfaces have only private addresses", node.Name).
 		WithRemedy(natRemedy(node))
 	if v.isInstalled[strings.ToLower(node.Name)] && node.Has(platform.ComponentMailstore) {
-		finding = finding.CausedBy(judged.MailstoreBehindNATRef(node.Name))
+		finding = finding.CausedBy(fault.BehindNAT.On(node.Name).Ref())
 		finding.MayBeConsequence = true
 	}
 	if v.setup.isServer(node.Name) {
@@ -94,7 +94,7 @@ func judgeBrokenRoute(node platform.Node, route observedRoute) checks.Finding {
 
 	return forwardLookupCheck.Fail(route, node.Name,
 		"Postfix on %s cannot deliver mail to the mailstore %s, whose public address %s %s",
-		mta, node.Name, netip.AddrPortFrom(route.Address, lmtpPort), connection.Describe(route.Public)).
+		mta, node.Name, netip.AddrPortFrom(route.Address, lmtpPort), dial.Describe(route.Public)).
 		Got("%s", route.Address).
 		Want("%s, where the mailstore responds", node.Address).
 		WithRemedy(remedy).

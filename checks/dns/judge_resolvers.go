@@ -10,8 +10,8 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
@@ -141,7 +141,7 @@ func (v probingNode) judgeResolvers(maxLatency time.Duration, typicalLatencies m
 		Got("%s", failures).
 		Want("an answer").
 		WithRemedy(blockedResolversRemedy(servers)).
-		CausedBy(judged.NoWayOutRef(v.Vantage)).
+		CausedBy(fault.NoWayOut.On(v.Vantage).Ref()).
 		AsGroup())
 }
 
@@ -221,7 +221,7 @@ func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Fin
 		finding = finding.CausedBy(checks.DefaultRouteRef(v.Vantage))
 	}
 	if resolver.looksBlocked() && isPublicAddress(server) {
-		finding = finding.CausedBy(judged.NoWayOutRef(v.Vantage))
+		finding = finding.CausedBy(fault.NoWayOut.On(v.Vantage).Ref())
 	}
 	return finding
 }
@@ -352,7 +352,7 @@ func (r resolverState) describeFailure() checks.Text {
 	case !allFailAlike:
 		return checks.Textf("is not answering any queries")
 	case first.timedOut():
-		return checks.Textf("%s (waited %s)", connection.Describe(first.Contact), r.waited)
+		return checks.Textf("%s (waited %s)", dial.Describe(first.Contact), r.waited)
 	case first.Rcode == "" && first.Contact.String() != "" && !first.Truncated:
 		return checks.Textf("%s", first.Contact)
 	case first.Rcode == "":

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/premise"
 	"carbonio-check/internal/x/xslices"
 )
@@ -183,7 +183,7 @@ func (v probingNode) dependingOnHostname(finding checks.Finding) checks.Finding 
 	// The first failed cause counts, so this one goes before the others.
 	others := finding.Needs
 	finding.Needs = nil
-	return asConsequenceOf(finding, judged.WrongHostnameRef(v.setup.server.Name)).CausedBy(others...)
+	return asConsequenceOf(finding, fault.WrongHostname.On(v.setup.server.Name).Ref()).CausedBy(others...)
 }
 
 // withHowToNameRoles returns the finding about a rule for single servers. If the node only may be one, the remedy ends

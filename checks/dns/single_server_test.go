@@ -16,7 +16,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/dns"
 	"carbonio-check/fixtures/fakedns"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -516,7 +516,7 @@ func TestProblemsOfAGuessFollowFromAWrongHostname(t *testing.T) {
 		findings, _ := checkstest.RunJudge(dns.Module, scope, observations)
 		for _, finding := range findings {
 			if finding.Status == checks.Fail || finding.Status == checks.Warn {
-				assert.Contains(t, finding.Needs, judged.WrongHostnameRef(scope.Self().Node), "%s: %s", name, finding.Message)
+				assert.Contains(t, finding.Needs, fault.WrongHostname.On(scope.Self().Node).Ref(), "%s: %s", name, finding.Message)
 				assert.True(t, finding.Status == checks.Fail || finding.MayBeConsequence, "%s: %s", name, finding.Message)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -42,7 +42,7 @@ func combineRemedies(scope checks.Scope, observations checks.Observations, findi
 			continue
 		}
 
-		ref := judged.RefOf(finding)
+		ref := fault.RefOf(finding)
 		switch planned := fixes[finding.Vantage]; {
 		case finding.Check == crossNodeAgreementCheck:
 			finding.Remedy = fleet.settleDispute(ref, fixes).Or(finding.Remedy)
@@ -80,7 +80,7 @@ func collectRequests(findings []checks.Finding) map[string]map[checks.FindingRef
 			continue
 		}
 
-		ref := judged.RefOf(finding)
+		ref := fault.RefOf(finding)
 		next := request{shownAs: ref, group: finding.Whole}
 		if finding.Cause != nil {
 			next.shownAs = *finding.Cause

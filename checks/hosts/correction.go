@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -91,14 +91,14 @@ func advise(advice checks.Remedy) correction { return correction{advice: advice}
 func (f nodeHostsFile) withCorrection(finding checks.Finding, c correction) checks.Finding {
 	c = f.unlessRisky(c)
 	if f.corrections != nil {
-		f.corrections[judged.RefOf(&finding)] = c
+		f.corrections[fault.RefOf(&finding)] = c
 	}
 	return finding.WithRemedy(c.advice)
 }
 
 // dropCorrection leaves a finding to a person after all.
 func (f nodeHostsFile) dropCorrection(finding checks.Finding) {
-	delete(f.corrections, judged.RefOf(&finding))
+	delete(f.corrections, fault.RefOf(&finding))
 }
 
 // plainEntryPattern matches text in which neither the shell, nor sed, nor Python's replacement finds a special character.

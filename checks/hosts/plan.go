@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -210,7 +210,7 @@ func (p *planner) judge(d draft) draftVerdict {
 
 	for _, finding := range file.deferToNewName(findings) {
 		if finding.Status != checks.Pass && finding.Status != checks.Skip {
-			problems[judged.RefOf(&finding)] = finding.Status
+			problems[fault.RefOf(&finding)] = finding.Status
 		}
 	}
 	return draftVerdict{file, problems}

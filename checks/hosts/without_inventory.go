@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/hostnames"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/fault"
 )
 
 // findWrongName returns what is wrong with the machine's name, if it needs another one.
@@ -43,7 +43,7 @@ func (f nodeHostsFile) deferToNewName(findings []checks.Finding) []checks.Findin
 		findings[i] = finding.
 			Want("a line with this machine's address and its correct name").
 			WithRemedy(wrong.Remedy(nil)).
-			CausedBy(judged.WrongHostnameRef(f.Vantage))
+			CausedBy(fault.WrongHostname.On(f.Vantage).Ref())
 	}
 	return findings
 }

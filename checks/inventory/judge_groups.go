@@ -8,7 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -145,12 +145,15 @@ func (l *linter) judgeCustomGroup(group platform.InventoryGroup) {
 		hint = fmt.Sprintf("; did you mean %s?", sectionHeader(intended))
 	}
 
-	l.addFinding(groupsCheck.Warn(l, target,
+	warning := groupsCheck.Warn(l, target,
 		"%s is in %s but not in any Carbonio group, so the installer will run on it without installing a component%s",
 		unassigned[0], target, hint).
 		Got("%s", strings.Join(unassigned, ", ")).
-		WithAliases(xslices.Map(unassigned, preinstall.UngroupedRef)...).
-		WithRemedy(checks.Fixf("Add the hosts to the groups for their components, or remove them from this inventory.")))
+		WithRemedy(checks.Fixf("Add the hosts to the groups for their components, or remove them from this inventory."))
+	for _, host := range unassigned {
+		warning = fault.Ungrouped.On(host).Mark(warning)
+	}
+	l.addFinding(warning)
 }
 
 // A groupConflictRule names two groups that no host may be in at the same time.

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -103,12 +103,13 @@ func (l *linter) judgeSharedAddresses() {
 			continue
 		}
 
-		l.addFinding(hostNamesCheck.Fail(l, node.Name,
+		failure := hostNamesCheck.Fail(l, node.Name,
 			"%s has the same ansible_host as %s, so both would be installed on one machine", node.Name, other).
 			Got("%s", address).
 			Want("a different address for each host").
-			WithAliases(judged.SharedMachineRef(node.Name), judged.SharedMachineRef(other)).
-			WithRemedy(checks.Fixf("In the inventory, correct the ansible_host value that is wrong.")))
+			WithRemedy(checks.Fixf("In the inventory, correct the ansible_host value that is wrong."))
+		failure = fault.SharedMachine.On(node.Name).Mark(failure)
+		l.addFinding(fault.SharedMachine.On(other).Mark(failure))
 	}
 }
 

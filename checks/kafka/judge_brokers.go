@@ -11,7 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -75,7 +75,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	finding := brokersCheck.Fail(broker, node, "the Kafka broker on %s %s", node, broker.describeProblem()).
 		Want("a response on port 9092, without TLS or a login").
 		CausedBy(checks.PingRef(node))
-	finding = connection.MarkUnresponsive(finding, node, broker.Contact, brokerPort, controllerPort).CausedBy(dataDiskRef(node))
+	finding = fault.MarkUnresponsive(finding, node, broker.Contact, brokerPort, controllerPort).CausedBy(dataDiskRef(node))
 
 	switch {
 	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:
@@ -95,7 +95,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 		finding = finding.WithRemedy(checks.Fixf("Start Kafka, and read its log.").
 			DoOn(node, fix.StartUnit{Unit: kafkaUnit}).
 			InspectOn(node, "%s", showJournalCommand).
-			Then(connection.RejectingFirewallAdvice(node, c.Vantage, brokerPort)))
+			Then(fault.RejectingFirewallAdvice(node, c.Vantage, brokerPort)))
 		return c.explainStoppedBroker(finding, node)
 
 	case len(broker.RequiredSecurity) > 0:

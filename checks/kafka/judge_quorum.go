@@ -7,7 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -222,7 +222,7 @@ func (c clusterState) markCutOffFromController(failure checks.Finding, node stri
 	if leader == "" || leader == node {
 		return failure
 	}
-	return connection.MarkBroken(failure, node, leader, controllerPort)
+	return fault.MarkBroken(failure, node, leader, controllerPort)
 }
 
 // isKeepingUp reports whether the voter is the leader or follows it closely enough.

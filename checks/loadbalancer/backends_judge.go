@@ -8,7 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/words/english"
 )
 
@@ -63,7 +63,7 @@ func lostConnectionsFailure(basis checks.Provenance, target string, data backend
 	}
 	return backendsCheck.Fail(basis, target,
 		"%d of %d connections through %s failed (the server %s)",
-		data.Failures, data.Attempts, target, connection.Describe(data.LastFailure)).
+		data.Failures, data.Attempts, target, dial.Describe(data.LastFailure)).
 		WithRemedy(remedy)
 }
 

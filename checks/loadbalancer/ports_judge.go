@@ -8,8 +8,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -93,12 +93,12 @@ func (d serviceData) describeResponse() string {
 	return d.String()
 }
 
-// describeState is like describeResponse, in the wording of [connection.Describe].
+// describeState is like describeResponse, in the wording of [dial.Describe].
 func (d serviceData) describeState() string {
 	if d.State == peer.WrongProtocol {
 		return d.describeResponse()
 	}
-	return connection.Describe(d.Contact)
+	return dial.Describe(d.Contact)
 }
 
 // judgePort judges whether one service responds through its public name.

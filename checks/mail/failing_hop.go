@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xnetip"
 )
@@ -44,12 +44,12 @@ func (h failingHop) isAtPublicAddress(scope checks.Scope) bool {
 	return h.role == roleMailstore && h.Step == stepConnect && xnetip.IsPublic(h.Hop.Address) && own.IsValid() && !xnetip.IsPublic(own)
 }
 
-// aliases returns the references by which other findings name the hop's failure as their cause.
-func (h failingHop) aliases(scope checks.Scope) []checks.FindingRef {
+// faults returns the faults by which other findings name the hop's failure as their cause.
+func (h failingHop) faults(scope checks.Scope) []fault.Fault {
 	if !h.isAtPublicAddress(scope) {
 		return nil
 	}
-	return []checks.FindingRef{judged.MailstoreBehindNATRef(findNode(scope, h.Hop).Name)}
+	return []fault.Fault{fault.BehindNAT.On(findNode(scope, h.Hop).Name)}
 }
 
 // effects returns what the failure means for users, when so many mailstores fail.

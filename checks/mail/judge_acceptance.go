@@ -7,7 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/errortext"
@@ -131,7 +131,7 @@ func findRefusalCauses(observations checks.Observations) func(mta string) []chec
 }
 
 // nodeUnitsRef returns a reference to the failure that none of Carbonio's services runs on a node.
-func nodeUnitsRef(node string) checks.FindingRef { return judged.Ref(checks.ServicesUnitsID, node) }
+func nodeUnitsRef(node string) checks.FindingRef { return fault.Ref(checks.ServicesUnitsID, node) }
 
 // postfixUnitRef returns a reference to the finding that Postfix runs on a node.
 func postfixUnitRef(node string) checks.FindingRef { return checks.UnitRef(postfixDaemon.unit, node) }

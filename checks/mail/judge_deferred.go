@@ -325,7 +325,7 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 		problem.text = checks.Textf("%s is not accepting mail, and %s (%s)",
 			hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
 		problem.causes = hop.causes(q.scope, q.mta)
-		problem.aliases = hop.aliases(q.scope)
+		problem.faults = hop.faults(q.scope)
 		problem.isNew = !isStalled
 
 		problem.effects = hop.effects(q.scope, q.mta, mailstores)

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
@@ -65,7 +66,7 @@ func judgeTrustedClients(scope checks.Scope, basis checks.Basis, mta string, dat
 			WithRemedy(advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected)).Or(advice))
 	}
 	if isMissing && len(problems) == 1 {
-		finding = finding.CausedBy(untrustedNodeRef(mta))
+		finding = finding.CausedBy(fault.DistrustsOwnNode.On(mta).Ref())
 		finding.MayBeConsequence = true
 	}
 

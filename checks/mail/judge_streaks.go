@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
@@ -218,7 +219,7 @@ func (j trafficJudge) describeStreak(streak failureStreak) mailProblem {
 		text:    checks.Textf("%s failed %s", hop.name(), attempts),
 		remedy:  hop.remedy(j.scope, j.mta),
 		causes:  hop.causes(j.scope, j.mta),
-		aliases: hop.aliases(j.scope),
+		faults:  hop.faults(j.scope),
 		effects: j.effectsOfStreak(streak),
 	}
 	if dir := streak.Store.ClosedDir; dir != "" {
@@ -301,14 +302,9 @@ func (j trafficJudge) describeRefusedOwnMail(streak failureStreak) mailProblem {
 	if len(j.current.mynetworks.Networks) > 0 && j.current.mynetworks.includesClient(client) == cluster.No {
 		problem.text = checks.Textf("%s, which is not in mynetworks", problem.text)
 		problem.remedy = trustAddressRemedy(j.mta, client, j.current.mynetworks.Networks)
-		problem.aliases = []checks.FindingRef{untrustedNodeRef(j.mta)}
+		problem.faults = []fault.Fault{fault.DistrustsOwnNode.On(j.mta)}
 	}
 	return problem
-}
-
-// untrustedNodeRef returns a reference to the failure that an MTA refuses its users' mail because of mynetworks.
-func untrustedNodeRef(mta string) checks.FindingRef {
-	return trafficCheck.Ref(checks.ServiceTarget("mynetworks", mta))
 }
 
 func (j trafficJudge) describeInternetFailure(streak failureStreak) mailProblem {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -21,7 +22,7 @@ type mailProblem struct {
 	text    checks.Text
 	remedy  checks.Remedy
 	causes  []checks.FindingRef
-	aliases []checks.FindingRef
+	faults  []fault.Fault
 	effects []userservice.Effect
 	// isNew is set if release 0.4.0 did not always report the problem, so that no waiver was written for it.
 	isNew bool
@@ -66,13 +67,13 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 	newFinding := check.Warn
 	var texts checks.TextLines
 	var remedy checks.Remedy
-	var aliases []checks.FindingRef
+	var faults []fault.Fault
 	var effects []userservice.Effect
 
 	for _, problem := range problems {
 		if problem.isFailure() {
 			newFinding = check.Fail
-			aliases = append(aliases, problem.aliases...)
+			faults = append(faults, problem.faults...)
 		}
 		if !strings.Contains(remedy.String(), problem.remedy.String()) {
 			remedy = remedy.Then(problem.remedy)
@@ -89,8 +90,11 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 
 	finding := withOtherProblems(newFinding(basis, mta, "%s", texts[worst]), others).
 		WithRemedy(remedy.OnNode(mta)).
-		WithAliases(aliases...).
 		Shows(effects...)
+	for _, shown := range faults {
+		finding = shown.Mark(finding)
+	}
+
 	finding.IsSymptom = xslices.All(problems, func(problem mailProblem) bool {
 		return problem.isNew || problem.status != finding.Status
 	})

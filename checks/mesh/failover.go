@@ -2,17 +2,17 @@ package mesh
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
 	"carbonio-check/platform"
 )
 
 // standbyPort is the Raft port of a server. Connections that are already open survive a new firewall rule, and gossip uses
 // another port, so the server stays alive in Consul's member list.
-var standbyPort = redundancy.NewStandbyPort(platform.ComponentMesh, serverRPCPort)
+var standbyPort = failover.NewStandbyPort(platform.ComponentMesh, serverRPCPort)
 
 // failoverNeeds returns what must work before a server can vote for a new leader, or become it.
-func failoverNeeds() redundancy.Needs {
-	return redundancy.Needs{
+func failoverNeeds() failover.Needs {
+	return failover.Needs{
 		Ports:  []int{serverRPCPort, gossipPort},
 		Data:   checks.ConsulData,
 		Checks: []*checks.Check{agentCheck, certificateCheck, membersCheck, replicationCheck},

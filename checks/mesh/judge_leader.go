@@ -9,7 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -75,7 +75,7 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 			Got("%s", reply).
 			Want("the address of a leader").
 			WithRemedy(remedy).
-			CausedBy(connection.ConsulPathRef(s.Vantage))
+			CausedBy(fault.NoPathToConsul.On(s.Vantage).Ref())
 	}
 
 	finding := leaderCheck.Fail(s, wholeMeshTargetName, "Consul has no leader").
@@ -89,7 +89,7 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 	}
 	if len(xslices.Filter(s.possibleVoters(), s.isAliveServer)) >= s.quorum() {
 		// The other servers may have a leader that only this node cannot reach.
-		finding = finding.CausedBy(connection.ConsulPathRef(s.Vantage))
+		finding = finding.CausedBy(fault.NoPathToConsul.On(s.Vantage).Ref())
 	}
 	return finding
 }
@@ -109,7 +109,7 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 			Want("a response from the leader").
 			WithRemedy(remedy)
 	}
-	return finding.Got("%s", requestErr).CausedBy(membersCheck.Ref(leader), agentCheck.Ref(leader), connection.ConsulPathRef(s.Vantage))
+	return finding.Got("%s", requestErr).CausedBy(membersCheck.Ref(leader), agentCheck.Ref(leader), fault.NoPathToConsul.On(s.Vantage).Ref())
 }
 
 // isLeaderless reports whether the agent responds, but knows no leader or reaches no server.

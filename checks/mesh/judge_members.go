@@ -8,7 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -200,14 +200,14 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 // markAgentStopped returns the failure as the cause of the closed ports of the node's Consul agent.
 func markAgentStopped(failure checks.Finding, node string) checks.Finding {
 	const wanGossipPort = 8302
-	return connection.MarkStopped(failure, node, serverRPCPort, gossipPort, wanGossipPort)
+	return fault.MarkStopped(failure, node, serverRPCPort, gossipPort, wanGossipPort)
 }
 
 // unreachableNodeCauses returns the findings that would explain why a node is not alive in the mesh.
 func unreachableNodeCauses(node string) []checks.FindingRef {
 	return []checks.FindingRef{
 		checks.PingRef(node),
-		connection.BlockedPortRef(node, gossipPort),
+		fault.Blocked.OnPort(node, gossipPort).Ref(),
 		agentCheck.Ref(node),
 		checks.DataDiskRef(checks.ConsulData, node),
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -54,7 +54,7 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 			WithRemedy(remedy).
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node))
 		if leader := s.leaderNode(); leader != "" && s.isAliveServer(server) {
-			return connection.MarkBroken(finding, leader, node, serverRPCPort).Between(node, leader)
+			return fault.MarkBroken(finding, leader, node, serverRPCPort).Between(node, leader)
 		}
 		return finding
 	}

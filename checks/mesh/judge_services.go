@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -137,18 +137,18 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	lines := xslices.Map(failing, func(check healthCheck) string {
 		return strings.TrimSpace(fmt.Sprintf("%s: %s %s", cmp.Or(check.Name, check.CheckID), check.Status, check.Output))
 	})
-	unit := checks.UnitRef(checks.UnitOfMeshService(instance.service), instance.node)
+	unit := checks.UnitOfMeshService(instance.service)
 	finding := newFinding(s, instance.String(), "a Consul health check for %s is in a %s state", instance, status).
 		Got("%s", strings.Join(lines, "\n")).
 		Want("passing").
 		CausedBy(membersCheck.Ref(instance.node)).
-		CausedBy(unit).
-		WithAliases(connection.UnhealthyUnitRef(unit)).
+		CausedBy(checks.UnitRef(unit, instance.node)).
 		WithRemedy(s.inspectInstanceRemedy(instance))
+	finding = fault.Unhealthy.Of(unit, instance.node).Mark(finding)
 	finding.Units = instance.units()
 
 	if instance.service != "" {
-		finding = finding.CausedBy(connection.OwnHealthRef(instance.service, instance.node))
+		finding = finding.CausedBy(fault.OwnHealthRef(instance.service, instance.node))
 	}
 
 	// A renamed machine is in Consul under its old name, which belongs to no node.

@@ -9,8 +9,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -118,15 +118,15 @@ func judgeInterface(scope checks.Scope, result checks.LocalResult[interfacesData
 	case len(data.Resolved) == 0:
 		finding = interfaceCheck.Fail(result, name,
 			"%s cannot resolve its own name%s", name, errortext.LookupSuffix(data.LookupError)).
-			CausedBy(checks.HostsSelfRef(name), judged.WrongHostnameRef(name))
+			CausedBy(checks.HostsSelfRef(name), fault.WrongHostname.On(name).Ref())
 	case loopback >= 0:
 		finding = interfaceCheck.Fail(result, name,
 			"%s resolves to the loopback address %s, so Consul cannot start", name, data.Resolved[loopback]).
-			CausedBy(checks.HostsSelfRef(name), judged.WrongHostnameRef(name))
+			CausedBy(checks.HostsSelfRef(name), fault.WrongHostname.On(name).Ref())
 	case !local.IsValid():
 		finding = interfaceCheck.Fail(result, name,
 			"%s resolves to %s, but the node does not have that address", name, resolved).
-			CausedBy(checks.HostsSelfRef(name), judged.WrongHostnameRef(name))
+			CausedBy(checks.HostsSelfRef(name), fault.WrongHostname.On(name).Ref())
 	case node.Address.IsValid() && !data.hasAddress(node.Address):
 		finding = interfaceCheck.Warn(result, name,
 			"the other nodes connect to %s at %s (%s), but it does not have that address",

@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -212,12 +212,12 @@ func (p measuredPeer) judgePing() checks.Finding {
 
 	case !p.answersPromptly():
 		maxRTT := formatMillis(time.Duration(maxRTTSetting.Value(p.from.scope)))
-		return pingCheck.Warn(p, p.name, "the round-trip time to %s is %s, above the limit of %s",
+		warning := pingCheck.Warn(p, p.name, "the round-trip time to %s is %s, above the limit of %s",
 			p.name, formatMillis(ping.Min), maxRTT).
 			Got("%s", formatRoundTrips(ping)).
 			Want("at most %s (%s)", maxRTT, maxRTTSetting.Key).
-			WithRemedy(measureLinkRemedy(p.Target.Address)).
-			WithAliases(connection.SlowNodeRef(p.name))
+			WithRemedy(measureLinkRemedy(p.Target.Address))
+		return fault.Slow.On(p.name).Mark(warning)
 	}
 	return pingCheck.Pass(p, p.name, "%s responds in %s", p.name, formatMillis(ping.Min)).
 		Got("%s", formatRoundTrips(ping))
@@ -245,8 +245,8 @@ func (p measuredPeer) judgeWithoutPing() checks.Finding {
 		p.name, checks.CountOf(signs.silentPorts, "port"), reason).
 		Got("no response").
 		Want("a response").
-		WithRemedy(unreachableNodeRemedy(p.name, p.Target.Address)).
-		WithAliases(connection.SilentNodeRef(p.name))
+		WithRemedy(unreachableNodeRemedy(p.name, p.Target.Address))
+	finding = fault.Silent.On(p.name).Mark(finding)
 	return withRetirementHint(finding, p.from.nodeNamed(p.name).Node)
 }
 
@@ -292,8 +292,8 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 			pathEnd = checks.Textf(", and %s", describePathEnd(*p.Path))
 		}
 		finding = pingCheck.Fail(p, p.name, "%s is not responding (%s)%s", p.name, lost, pathEnd).
-			WithRemedy(unreachableNodeRemedy(p.name, address)).
-			WithAliases(connection.SilentNodeRef(p.name))
+			WithRemedy(unreachableNodeRemedy(p.name, address))
+		finding = fault.Silent.On(p.name).Mark(finding)
 		finding = withRetirementHint(finding, p.from.nodeNamed(p.name).Node)
 	}
 

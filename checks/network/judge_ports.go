@@ -8,7 +8,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -72,10 +73,10 @@ func (v *probingNode) judgePorts(result portsProbeResult) {
 		}
 		finding := probed.judgePort(hasData)
 		if probed.portResult != nil {
-			finding = connection.MarkIfUnreachable(finding, to.Name, probed.Contact)
+			finding = fault.MarkIfUnreachable(finding, to.Name, probed.Contact)
 		}
 		if finding.Peer != "" && port.protocol == protocolTCP {
-			finding = finding.WithAliases(connection.BlockedPortRef(to.Name, port.number))
+			finding = fault.Blocked.OnPort(to.Name, port.number).Mark(finding)
 		}
 		v.reportTrafficFinding(finding, to.Name, probed.triedAddress, traffic)
 	}
@@ -157,7 +158,7 @@ func (p probedPort) lacksGreeting() bool {
 }
 
 func (p probedPort) judgeMissingGreeting() checks.Finding {
-	behaviour := connection.Describe(p.Contact)
+	behaviour := dial.Describe(p.Contact)
 	if p.State == peer.WrongProtocol {
 		behaviour = "sent an unexpected response"
 	}

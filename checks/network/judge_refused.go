@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -59,12 +59,15 @@ func (p probedPort) judgeRefused() checks.Finding {
 			WithRemedy(p.listenerOrFirewallRemedy())
 	}
 
+	unhealthyRef := func(unit checks.FindingRef) checks.FindingRef {
+		return fault.Unhealthy.Of(unitName(unit), p.to.Name).Ref()
+	}
 	return finding.
 		Got("refused").
 		Want("open").
 		CausedBy(units...).
-		CausedBy(connection.StoppedServiceRef(p.to.Name, p.number)).
-		CausedBy(xslices.Map(units, connection.UnhealthyUnitRef)...)
+		CausedBy(fault.Stopped.OnPort(p.to.Name, p.number).Ref()).
+		CausedBy(xslices.Map(units, unhealthyRef)...)
 }
 
 // isOwnerRunning reports whether the unit that owns the port, if there is one, accepted a connection to another port.
@@ -93,7 +96,7 @@ func (p probedPort) closedPortRemedy(units []checks.FindingRef) checks.Remedy {
 			Then(checks.Fixf("If the port stays closed, read the log, and check on which address the service listens.").
 				InspectOn(node, "journalctl -u %s -n 50\nss -ltnup 'sport = :%d'", unit, p.number))
 	}
-	return remedy.Then(connection.RejectingFirewallAdvice(node, p.from.Node, p.number))
+	return remedy.Then(fault.RejectingFirewallAdvice(node, p.from.Node, p.number))
 }
 
 // listenerOrFirewallRemedy returns the remedy for a port whose service is running.

@@ -9,8 +9,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -82,7 +82,7 @@ func (d outboundData) looksBlocked() bool {
 }
 
 func isAboutSMTP(finding *checks.Finding) bool {
-	return judged.RefOf(finding) == checks.OutboundSMTPRef()
+	return fault.RefOf(finding) == checks.OutboundSMTPRef()
 }
 
 func isAboutLicenseServer(finding *checks.Finding) bool { return hostOf(finding) == licenseServerHost }
@@ -126,10 +126,10 @@ func (w blockedWayOut) describe(node string) checks.Finding {
 		AsGroup()
 
 	if !w.reachesWeb {
-		group = group.WithAliases(judged.NoWebAccessRef(node))
+		group = fault.NoWebAccess.On(node).Mark(group)
 	}
 	if w.reachesNothing() {
-		group = group.WithAliases(judged.NoWayOutRef(node))
+		group = fault.NoWayOut.On(node).Mark(group)
 	}
 	return group
 }

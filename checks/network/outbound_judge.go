@@ -9,9 +9,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/diagnosis/connection"
 	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -140,7 +140,7 @@ func judgeMirror(origin checks.Origin, mirror mirrorData, replaced Outbound) che
 func judgeServiceConnection(origin checks.Origin, data outboundData, service Outbound) checks.Finding {
 	target := service.String()
 	subject := service.describe()
-	problem := connection.Describe(data.Contact)
+	problem := dial.Describe(data.Contact)
 	if data.LookupError != "" {
 		problem = "is unreachable because its name does not resolve"
 	}

@@ -4,18 +4,18 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/platform"
 )
 
 // standbyPort is the port of a replica's PostgreSQL. HAProxy tests only Patroni's port, so it would forward clients to a
 // new leader that they cannot reach.
-var standbyPort = redundancy.NewStandbyPort(platform.ComponentDatabase, postgresPort)
+var standbyPort = failover.NewStandbyPort(platform.ComponentDatabase, postgresPort)
 
 // forwarding is the way through the HAProxy of the database connectors. HAProxy marks a healthy replica as down, with the
 // HTTP status that it gets from Patroni.
-var forwarding = redundancy.NewForwarding(redundancy.Route{
+var forwarding = failover.NewForwarding(failover.Route{
 	Component: platform.ComponentDatabase,
 	Port:      postgresPort,
 	Client:    platform.ComponentDBConnector,
@@ -33,8 +33,8 @@ func failoverRequirements(vantage string, members []string) map[string][]checks.
 }
 
 // failoverNeeds returns what must work before a member can replace the leader for the clients on the probing node.
-func failoverNeeds(vantage string) redundancy.Needs {
-	return redundancy.Needs{
+func failoverNeeds(vantage string) failover.Needs {
+	return failover.Needs{
 		Ports: []int{postgresPort, patroniPort},
 		Data:  checks.PostgresData,
 		Checks: []*checks.Check{

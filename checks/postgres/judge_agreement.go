@@ -11,7 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -72,10 +72,10 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 		WithRemedy(checks.Fixf("Find out why Patroni does not respond.").
 			InspectOn(node, "systemctl status patroni\n%s", showJournalCommand)).
 		CausedBy(checks.PingRef(node))
-	finding = connection.MarkUnresponsive(finding, node, member.Contact, patroniPort, postgresPort).CausedBy(dataDiskRef(node))
+	finding = fault.MarkUnresponsive(finding, node, member.Contact, patroniPort, postgresPort).CausedBy(dataDiskRef(node))
 	if member.Contact.State == peer.AcceptsButSilent {
 		// Patroni's REST API waits for Consul while Patroni tries in vain to reach it.
-		return finding.CausedBy(connection.ConsulPathRef(node), checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node))
+		return finding.CausedBy(fault.NoPathToConsul.On(node).Ref(), checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node))
 	}
 	if member.Contact.State != peer.Refused {
 		return finding
@@ -87,9 +87,9 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 			node, fix.StartUnit{Unit: patroniUnit}.Command())
 		finding = finding.WithRemedy(start.Then(
 			checks.Fixf("Read Patroni's log.").InspectOn(node, "%s", showJournalCommand),
-			connection.RejectingFirewallAdvice(node, c.Vantage, patroniPort)))
+			fault.RejectingFirewallAdvice(node, c.Vantage, patroniPort)))
 	}
-	return finding.CausedBy(stoppedPatroniUnitRef(node))
+	return finding.CausedBy(fault.StoppedPatroni.On(node).Ref())
 }
 
 // judgeMemberListAgreement checks that all members list the same members and the same lock holder, and that the list
@@ -203,7 +203,7 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 	case c.hasLostDCS(member):
 		failure = leaderLockCheck.Fail(member, node, "Patroni on %s cannot reach Consul, which stores the leader lock", node).
 			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node)).
-			CausedBy(checks.PingRef(node), connection.ConsulPathRef(node))
+			CausedBy(checks.PingRef(node), fault.NoPathToConsul.On(node).Ref())
 	case status.Unlocked, member.Cluster != nil && member.Cluster.lockHolder() == "":
 		failure = leaderLockCheck.Fail(member, node, "no Patroni member holds the leader lock, according to %s", node).
 			CausedBy(leaderCheck.Ref(clusterTarget))

@@ -8,8 +8,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/connection"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -162,8 +162,8 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 		if port == postgresPort {
 			finding = finding.WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
 		} else {
-			// The alias makes this warning an obstacle to LDAP's promise of redundancy.
-			finding = finding.WithAliases(haproxyCheck.Ref(target)).WithRemedy(addLDAPServersRemedy(missing, backends[0]))
+			// The mark makes this warning an obstacle to LDAP's promise of redundancy.
+			finding = fault.PartlyForwarded.OnPort(result.Target.Name, port).Mark(finding).WithRemedy(addLDAPServersRemedy(missing, backends[0]))
 		}
 	}
 
@@ -258,7 +258,7 @@ func judgeLDAPRouting(result haproxyResult, target string, backends []haproxyBac
 
 	for _, backend := range down {
 		finding = finding.CausedBy(checks.PortRef(backend.node, ldapPort, "tcp"), checks.PingRef(backend.node))
-		finding = finding.CausedBy(connection.StoppedServiceRef(backend.node, ldapPort))
+		finding = finding.CausedBy(fault.Stopped.OnPort(backend.node, ldapPort).Ref())
 	}
 	return finding.Want("all LDAP servers marked as up")
 }

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -46,7 +47,7 @@ func (nodes instancesByNode) addErrorLines(findings []checks.Finding) {
 		case replicasCheck, serverCheck:
 			isAboutServer = finding.Status == checks.Fail || finding.Status == checks.Warn
 		case patroniUnitCheck:
-			isAboutServer = slices.Contains(finding.Aliases, stoppedPatroniUnitRef(node))
+			isAboutServer = fault.StoppedPatroni.On(node).IsShownBy(finding)
 		}
 
 		if isAboutServer && len(finding.Units) == 0 && (finding.Vantage == node || data.FailedUnit != "") {

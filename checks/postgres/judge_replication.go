@@ -6,7 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/amount"
 )
 
@@ -45,7 +45,7 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 			Got("%s", state).
 			Want("%s", stateRunning).
 			CausedBy(dataDiskRef(node))
-		finding = connection.MarkStopped(finding, node, postgresPort)
+		finding = fault.MarkStopped(finding, node, postgresPort)
 		if holder, lockIsHeld := c.lockHolder(); !hasLeader && lockIsHeld && holder.Node() == node {
 			return finding.WithRemedy(releaseLockRemedy(node)).CausedBy(leaderCheck.Ref(clusterTarget))
 		}
@@ -125,7 +125,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag lagReadi
 		if c.isFromOtherCluster(replica) {
 			return finding
 		}
-		return connection.MarkBroken(finding, node, leader.Node(), postgresPort)
+		return fault.MarkBroken(finding, node, leader.Node(), postgresPort)
 	case connectionState != stateStreaming:
 		return replicasCheck.Warn(replica, node,
 			"PostgreSQL on %s is catching up with %s (state: %s)", node, leader.Node(), connectionState).
@@ -164,12 +164,12 @@ func (c clusterState) judgeLag(replica, leader clusterMember, lag lagReading) ch
 			Want("%s", want).
 			WithRemedy(lagRemedy)
 	case lag.isBehind() && waitsForWAL:
-		return replicasCheck.Warn(replica, node,
+		warning := replicasCheck.Warn(replica, node,
 			"PostgreSQL on %s is %s behind the leader and is receiving WAL more slowly than %s writes it",
 			node, distance, leader.Node()).
 			Want("%s", want).
-			WithRemedy(lagRemedy).
-			WithAliases(connection.SlowNodeRef(node))
+			WithRemedy(lagRemedy)
+		return fault.Slow.On(node).Mark(warning)
 	case overdue > 0:
 		return replicasCheck.Warn(checks.Combine(replica.Proof(), leader.sqlProvenance), node,
 			"%s is receiving WAL but has not replayed changes that the leader made %v ago", node, overdue).

@@ -5,7 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 )
 
 // judgeServer checks that a database node's own PostgreSQL accepts connections.
@@ -32,7 +32,7 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 			Got("%s: %s", result.Target.Address, data.Contact).
 			WithRemedy(serverCheck.Remedy.Then(showLog))
 		if data.Contact.State == peer.Refused {
-			finding = connection.MarkStopped(finding, node, postgresPort)
+			finding = fault.MarkStopped(finding, node, postgresPort)
 		}
 
 		// A PostgreSQL that belongs to Patroni must not be started by systemd, so the units must be known.

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -78,15 +79,9 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 	}
 
 	if patroni.Active != "active" {
-		failure = failure.WithAliases(stoppedPatroniUnitRef(node))
+		failure = fault.StoppedPatroni.On(node).Mark(failure)
 	}
 	return failure.Got("%s", evidence).Want("%s", want).WithRemedy(remedy)
-}
-
-// stoppedPatroniUnitRef returns a reference to a node's own failure that its Patroni does not run. The other faults of
-// the units do not match it.
-func stoppedPatroniUnitRef(node string) checks.FindingRef {
-	return patroniUnitCheck.Ref(checks.ServiceTarget("stopped Patroni", node))
 }
 
 // disableCompetingUnitsRemedy returns the commands that leave PostgreSQL to Patroni. If mayStop is set, they stop the

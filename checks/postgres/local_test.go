@@ -20,7 +20,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/read/haproxy"
 )
 
@@ -234,7 +234,7 @@ func TestJudgeHAProxy(t *testing.T) {
 				require.Equal(t, []checks.FindingRef{
 					checks.PortRef("svc2.example.com", ldapPort, "tcp"),
 					checks.PingRef("svc2.example.com"),
-					connection.StoppedServiceRef("svc2.example.com", ldapPort),
+					fault.Stopped.OnPort("svc2.example.com", ldapPort).Ref(),
 				}, got[1].Needs)
 			}
 		})

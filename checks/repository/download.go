@@ -13,7 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -128,7 +128,7 @@ func (n nodeDownloads) judge(scope checks.Scope) []checks.Finding {
 		return []checks.Finding{downloadCheck.Skip(n, n.Vantage, "the operating system is neither Ubuntu nor RHEL")}
 	case !hasData && n.ProbeError().Code == checks.CodeTimeout:
 		return []checks.Finding{downloadCheck.UnknownFromProbe(n, n.Vantage).
-			CausedBy(checks.DefaultRouteRef(n.Vantage), checks.ResolversRef(n.Vantage), judged.NoWebAccessRef(n.Vantage))}
+			CausedBy(checks.DefaultRouteRef(n.Vantage), checks.ResolversRef(n.Vantage), fault.NoWebAccess.On(n.Vantage).Ref())}
 	case !hasData:
 		return []checks.Finding{downloadCheck.UnknownFromProbe(n, n.Vantage)}
 	case data.IsImage:
@@ -269,30 +269,30 @@ func describeFault(download packages.Download) string {
 }
 
 // isConnectionFault reports whether no connection to the server, or to the proxy if there is one, was established.
-func isConnectionFault(fault packages.DownloadFault) bool {
-	return fault == packages.FaultUnresolved || fault == packages.FaultRefused || fault == packages.FaultUnreachable
+func isConnectionFault(kind packages.DownloadFault) bool {
+	return kind == packages.FaultUnresolved || kind == packages.FaultRefused || kind == packages.FaultUnreachable
 }
 
 // possibleCauses returns the findings that would explain a failed download.
 func (n nodeDownloads) possibleCauses(download packages.Download) []checks.FindingRef {
 	var causes []checks.FindingRef
-	fault := download.Fault
+	kind := download.Fault
 
-	if fault == packages.FaultUnresolved || fault == packages.FaultUnreachable || fault == packages.FaultTimeout {
+	if kind == packages.FaultUnresolved || kind == packages.FaultUnreachable || kind == packages.FaultTimeout {
 		causes = append(causes, checks.DefaultRouteRef(n.Vantage))
 	}
-	if fault == packages.FaultUnresolved || fault == packages.FaultTimeout {
+	if kind == packages.FaultUnresolved || kind == packages.FaultTimeout {
 		causes = append(causes, checks.ResolversRef(n.Vantage))
 	}
-	if download.Proxy == "" && (isConnectionFault(fault) || fault == packages.FaultTimeout) {
-		causes = append(causes, checks.OutboundRef(download.Server), judged.NoWebAccessRef(n.Vantage))
+	if download.Proxy == "" && (isConnectionFault(kind) || kind == packages.FaultTimeout) {
+		causes = append(causes, checks.OutboundRef(download.Server), fault.NoWebAccess.On(n.Vantage).Ref())
 	}
-	if fault == packages.FaultCertificate {
+	if kind == packages.FaultCertificate {
 		causes = append(causes, checks.ClockOffsetRef(n.Vantage))
 	}
 
 	// A wrong suite or URL in the file makes the server deny that the repository exists.
-	if fault == packages.FaultMissing || fault == packages.FaultDenied || fault == packages.FaultOther {
+	if kind == packages.FaultMissing || kind == packages.FaultDenied || kind == packages.FaultOther {
 		for _, failure := range n.configFailures {
 			if file, _, _ := strings.Cut(failure.Target, ":"); file == download.File {
 				causes = append(causes, failure.Check.Ref(failure.Target))
@@ -391,7 +391,7 @@ func (n nodeDownloads) groupSharedFaults(findings []checks.Finding, failed []fai
 	if len(ofNetwork) > 1 {
 		addGroup(ofNetwork, downloadCheck.Fail(n, checks.ServiceTarget("connections", n.Vantage),
 			"%s cannot connect to the repository servers %s", manager, listServers(ofNetwork)).
-			CausedBy(judged.NoWebAccessRef(n.Vantage)).
+			CausedBy(fault.NoWebAccess.On(n.Vantage).Ref()).
 			WithRemedy(checks.Fixf("Allow outbound connections to these servers in the firewall, or configure a proxy "+
 				"or a mirror for %s. "+
 				"Disable any repository that is no longer needed.", manager)))

@@ -7,7 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/read/releasesig"
 	"carbonio-check/internal/x/xslices"
 )
@@ -35,9 +35,9 @@ func (n nodeDownloads) rejectionOf(download packages.Download) releasesig.Fault 
 
 // judgeRejection returns the finding for a server with a release file that the package manager rejects.
 func (n nodeDownloads) judgeRejection(worst packages.Download, all []packages.Download) checks.Finding {
-	fault, result := n.rejectionOf(worst), worst.Signature
+	rejection, result := n.rejectionOf(worst), worst.Signature
 	affected := xslices.Filter(all, func(download packages.Download) bool {
-		return n.rejectionOf(download) == fault && download.File == worst.File && download.Signature.KeyID == result.KeyID
+		return n.rejectionOf(download) == rejection && download.File == worst.File && download.Signature.KeyID == result.KeyID
 	})
 	names := xslices.SortedUnique(xslices.Map(affected, func(download packages.Download) string { return download.Name }))
 
@@ -49,7 +49,7 @@ func (n nodeDownloads) judgeRejection(worst packages.Download, all []packages.Do
 		WithEvidence("repositories", "%s in %s", listNames(names), worst.File).
 		WithRemedy(n.rejectionRemedy(worst, affected))
 
-	switch fault {
+	switch rejection {
 	case releaseNotYetValid:
 		finding = finding.WithEvidence("valid from", "%s", result.ValidFrom.Format(time.DateTime+" MST"))
 	case releaseExpired:
@@ -60,13 +60,13 @@ func (n nodeDownloads) judgeRejection(worst packages.Download, all []packages.Do
 		}
 	}
 
-	switch fault {
+	switch rejection {
 	case releaseNotYetValid, releaseExpired, releasesig.ExpiredKey, releasesig.ExpiredSignature:
 		finding = finding.CausedBy(checks.ClockOffsetRef(n.Vantage))
 
 	case releasesig.UnknownKey:
 		if result.KeyringFault == releasesig.KeyringUnavailable {
-			finding = finding.CausedBy(judged.NoWebAccessRef(n.Vantage))
+			finding = finding.CausedBy(fault.NoWebAccess.On(n.Vantage).Ref())
 		}
 		for _, failure := range n.configFailures {
 			if n.isAboutKeyOf(failure, worst) {

@@ -8,7 +8,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -108,7 +109,7 @@ func concludeFromClusters(scope checks.Scope, findings []checks.Finding, cluster
 
 	for i, conclusion := range conclusions {
 		if conclusion.Status == checks.Pass {
-			conclusions[i] = redundancy.SeenFrom(scope, conclusion)
+			conclusions[i] = failover.SeenFrom(scope, conclusion)
 		}
 	}
 	return conclusions
@@ -329,7 +330,7 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	}
 
 	if obstacle, ok := p.services.withMember(node).firstObstacle(); ok {
-		return redundancy.Withdrawn(failureToleranceCheck, p.provenance, node, obstacle)
+		return failover.Withdrawn(failureToleranceCheck, p.provenance, node, obstacle)
 	}
 
 	if certain.isEmpty() {
@@ -341,13 +342,15 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 			WithEvidence("looked at", "%s", strings.Join(p.services.servicesOn(node), ", "))
 	}
 
-	if failure, ok := redundancy.FindFailedTolerance(p.findingsAbout(certain.direct)); ok {
-		return redundancy.Withdrawn(failureToleranceCheck, p.provenance, node, failure)
+	if failure, ok := failover.FindFailedTolerance(p.findingsAbout(certain.direct)); ok {
+		return failover.Withdrawn(failureToleranceCheck, p.provenance, node, failure)
 	}
-	return failureToleranceCheck.Pass(p.provenance, node,
+	pass := failureToleranceCheck.Pass(p.provenance, node,
 		"if %s%s fails, only services configured without redundancy (%s) will stop%s",
 		node, also, english.List(certain.stoppedServices()), asWhenHealthy).
 		WithEvidence("by design", "%s", certain)
+	pass.Marks.NodeLoss = &mark.NodeLoss{Stops: certain.String()}
+	return pass
 }
 
 // hasOutage reports whether a cluster's module has found an outage, which may also lie on the clients' path.

@@ -7,7 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -28,11 +28,11 @@ func (p platformState) judgeRestartOrder() checks.Finding {
 	}
 
 	if obstacle, ok := p.services.firstObstacle(); ok {
-		return redundancy.Withdrawn(restartOrderCheck, p.provenance, platformTarget, obstacle)
+		return failover.Withdrawn(restartOrderCheck, p.provenance, platformTarget, obstacle)
 	}
 
-	if failure, ok := redundancy.FindFailedTolerance(p.moduleFindings); ok {
-		return redundancy.Withdrawn(restartOrderCheck, p.provenance, platformTarget, failure)
+	if failure, ok := failover.FindFailedTolerance(p.moduleFindings); ok {
+		return failover.Withdrawn(restartOrderCheck, p.provenance, platformTarget, failure)
 	}
 
 	// A discovery does not learn which nodes run Files, for example. Two nodes that restart together could be the only
@@ -43,7 +43,7 @@ func (p platformState) judgeRestartOrder() checks.Finding {
 		rounds = p.services.planRestartRounds(nodes)
 	}
 	describeLoss := func(node string) string {
-		return redundancy.DescribeNodeLoss(p.services.impactOfLosing(node).String(), p.uncheckedClustersOn(node))
+		return failover.DescribeNodeLoss(p.services.impactOfLosing(node).String(), p.uncheckedClustersOn(node))
 	}
 
 	var lines []string

@@ -8,7 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -73,7 +73,7 @@ func (s serviceSet) hasModule(name string) bool {
 // firstObstacle returns a failure that may keep one of the services from failing over, and whether there is one.
 func (s serviceSet) firstObstacle() (checks.FindingRef, bool) {
 	for _, service := range s {
-		if obstacle, ok := redundancy.FirstObstacle(service); ok {
+		if obstacle, ok := failover.FirstObstacle(service); ok {
 			return obstacle, true
 		}
 	}
@@ -223,7 +223,7 @@ func describeTolerance(service checks.Cluster, spare int, uncertain bool) checks
 		return checks.Textf("%s: unknown, because it depends on %s", name, dependencies)
 	}
 
-	obstacle, hasObstacle := redundancy.FirstObstacle(service)
+	obstacle, hasObstacle := failover.FirstObstacle(service)
 
 	var line checks.Text
 	switch {

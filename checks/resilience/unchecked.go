@@ -4,10 +4,12 @@ package resilience
 // does not query LDAP. A conclusion about the loss of an LDAP server must then say what it does not cover.
 
 import (
+	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
@@ -80,6 +82,10 @@ func (p platformState) withUncheckedClusters(finding checks.Finding) checks.Find
 	if finding.Status != checks.Pass || unchecked == "" {
 		return finding
 	}
+
+	loss := *cmp.Or(finding.Marks.NodeLoss, &mark.NodeLoss{})
+	loss.Unchecked = unchecked
+	finding.Marks.NodeLoss = &loss
 
 	finding.Message = checks.Textf("%s; the effect on %s was not checked", finding.Message, unchecked)
 	return finding.WithEvidence("not checked", "%s", unchecked)

@@ -8,8 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/platform"
 )
 
@@ -99,7 +98,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 		finding = portsCheck.Fail(result, target, "nothing is listening on %s (%s)", target, protocol.Name).
 			Got("refused").
 			CausedBy(causes...).
-			CausedBy(connection.StoppedServiceRef(result.Vantage, protocol.Port))
+			CausedBy(fault.Stopped.OnPort(result.Vantage, protocol.Port).Ref())
 		remedy = checks.Fixf("Look for a failed unit, or a program that is listening on a different address.").
 			InspectHere("systemctl --failed")
 	case peer.WrongProtocol:
@@ -122,7 +121,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 		finding = finding.CausedBy(dataDiskRefsOfUnits(causes, result.Vantage)...)
 	}
 	if result.Target.Address == scope.Node(result.Vantage).AddressWithPort(protocol.Port) {
-		finding = finding.CausedBy(judged.OwnAddressCauses(scope, result.Vantage)...)
+		finding = finding.CausedBy(fault.OwnAddressCauses(scope, result.Vantage)...)
 	}
 
 	if unit != "" {

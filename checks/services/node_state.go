@@ -9,7 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -140,7 +140,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 			units:           result,
 			zmcontrol:       zmcontrolByNode[result.Vantage],
 			enabledServices: enabledByNode[result.Vantage],
-			addressCauses:   judged.OwnAddressCauses(scope, result.Vantage),
+			addressCauses:   fault.OwnAddressCauses(scope, result.Vantage),
 
 			irreplaceableUnits:  findIrreplaceableUnits(scope, result.Vantage),
 			occupiedPortsByUnit: occupiedPorts,

@@ -7,9 +7,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/hostnames"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/read/proxmox"
 	"carbonio-check/platform"
 )
@@ -39,8 +39,8 @@ func reportWrongName(result pernode.Result[hostnameData], wrong hostnames.WrongN
 	finding := hostnameCheck.Fail(result, node, "%s", describeWrongName(wrong)).
 		Got("uname -n: %s", data.Kernel).
 		Want("a hostname that includes your mail domain").
-		WithRemedy(wrong.Remedy(data.Setter.keepNameRemedy())).
-		WithAliases(judged.WrongHostnameRef(node))
+		WithRemedy(wrong.Remedy(data.Setter.keepNameRemedy()))
+	finding = fault.WrongHostname.On(node).Mark(finding)
 
 	if wrong.Name != data.Kernel {
 		finding = finding.Got("hostname -f: %s", wrong.Name)

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -111,13 +111,13 @@ func (u otherUse) isEndedBy(finding checks.Finding) bool {
 	})
 }
 
-// markWaysOut gives the alias [preinstall.WayOutRef] to the findings whose fix ends a machine's other use. It changes
+// markWaysOut gives the trait [mark.EndsOtherUse] to the findings whose fix ends a machine's other use. It changes
 // the findings in place and returns them.
 func markWaysOut(input judgeInput, findings []checks.Finding) []checks.Finding {
 	uses := findOtherUses(input)
 	for i, finding := range findings {
 		if uses[finding.Vantage].isEndedBy(finding) {
-			findings[i] = finding.WithAliases(preinstall.WayOutRef(finding.Vantage))
+			findings[i].Marks.Add(mark.EndsOtherUse)
 		}
 	}
 	return findings

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/model/fault"
 )
 
 const (
@@ -27,13 +27,12 @@ var useAnotherMachineRemedy = checks.Fixf("Install Carbonio on another machine, 
 	"this machine as it is, because Zimbra may still hold the mail.")
 
 // judgeZimbra returns the finding for a node that has Zimbra's packages. It fails even if Zimbra is stopped, unless
-// Carbonio is already installed beside it. The failure explains the machine's other problems; see
-// [preinstall.BlameUnfitMachines].
+// Carbonio is already installed beside it. The failure explains the machine's other problems.
 func judgeZimbra(basis checks.Provenance, node checks.Vantage, packageNames []string) checks.Finding {
 	finding := conflictingSoftwareCheck.Fail(basis, zimbraTarget,
 		"Zimbra is installed on this machine, and Carbonio needs the same ports").
-		WithRemedy(useAnotherMachineRemedy).
-		WithAliases(preinstall.ZimbraRef(node.Node))
+		WithRemedy(useAnotherMachineRemedy)
+	finding = fault.HasZimbra.On(node.Node).Mark(finding)
 	if isCarbonioInstalled(node) {
 		finding = conflictingSoftwareCheck.Warn(basis, zimbraTarget, "Zimbra is installed and may conflict with Carbonio").
 			WithRemedy(checks.Fixf("Make sure that Zimbra does not start when this machine boots."))

@@ -7,7 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -25,7 +25,7 @@ func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, _ [
 
 	// What stops with a single server is known without any check, so only a problem counts there.
 	nodeLosses = xslices.Filter(nodeLosses, func(loss checks.Finding) bool {
-		_, isWithdrawn := redundancy.ObstacleOf(&loss)
+		_, isWithdrawn := failover.ObstacleOf(&loss)
 		return isWithdrawn || loss.Status != checks.Skip && (loss.Status != checks.Unknown || !isSingleServer(scope))
 	})
 
@@ -112,8 +112,8 @@ func distinctMessages(findings []checks.Finding) checks.TextLines {
 func judgeNodeRestart(loss checks.Finding, earlier []checks.Finding) checks.Finding {
 	basis, node := checks.Inferred(loss.Vantage), loss.Target
 
-	if obstacle, ok := redundancy.ObstacleOf(&loss); ok {
-		return redundancy.Withdrawn(clustersSettledCheck, basis, node, obstacle)
+	if obstacle, ok := failover.ObstacleOf(&loss); ok {
+		return failover.Withdrawn(clustersSettledCheck, basis, node, obstacle)
 	}
 
 	switch loss.Status {
@@ -200,8 +200,8 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Fi
 			CausedBy(findingRefs(unknown)...)
 	}
 	for _, loss := range nodeLosses {
-		if obstacle, ok := redundancy.ObstacleOf(&loss); ok {
-			return redundancy.Withdrawn(maintenanceWindowCheck, basis, allNodesTargetName, obstacle)
+		if obstacle, ok := failover.ObstacleOf(&loss); ok {
+			return failover.Withdrawn(maintenanceWindowCheck, basis, allNodesTargetName, obstacle)
 		}
 		if loss.Status != checks.Pass {
 			return maintenanceWindowCheck.Skip(basis, allNodesTargetName,
@@ -209,14 +209,14 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Fi
 		}
 	}
 
-	if failure, ok := redundancy.FindFailedTolerance(findings); ok {
-		return redundancy.Withdrawn(maintenanceWindowCheck, basis, allNodesTargetName, failure)
+	if failure, ok := failover.FindFailedTolerance(findings); ok {
+		return failover.Withdrawn(maintenanceWindowCheck, basis, allNodesTargetName, failure)
 	}
 
 	nonRedundantServices := func(node string) string {
 		for _, loss := range nodeLosses {
-			if loss.Target == node {
-				return redundancy.DescribeNodeLoss(loss.Evidence["by design"].String(), loss.Evidence["not checked"].String())
+			if lost := loss.Marks.NodeLoss; loss.Target == node && lost != nil {
+				return failover.DescribeNodeLoss(lost.Stops, lost.Unchecked)
 			}
 		}
 		return ""

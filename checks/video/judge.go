@@ -11,7 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/platform"
 )
@@ -107,7 +107,7 @@ func judgeJanusResponse(result checks.LocalResult[janusStatus]) checks.Finding {
 	case status.State == peer.Open:
 		return janusRespondsCheck.Pass(result, node, "Janus is responding on %s", node)
 	}
-	return janusRespondsCheck.Fail(result, node, "Janus on %s %s", node, connection.Describe(status.Contact))
+	return janusRespondsCheck.Fail(result, node, "Janus on %s %s", node, dial.Describe(status.Contact))
 }
 
 // judgePublicAddress checks the public address in janus.jcfg, and that the running Janus announces that address.

@@ -2,7 +2,7 @@ package zookeeper
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
 	"carbonio-check/platform"
 )
 
@@ -13,11 +13,11 @@ const (
 )
 
 // standbyPort is the election port of a server, which is idle while there is a leader.
-var standbyPort = redundancy.NewStandbyPort(platform.ComponentZooKeeper, electionPort)
+var standbyPort = failover.NewStandbyPort(platform.ComponentZooKeeper, electionPort)
 
 // failoverNeeds returns what must work before a server can vote for a new leader, or become it.
-func failoverNeeds() redundancy.Needs {
-	return redundancy.Needs{
+func failoverNeeds() failover.Needs {
+	return failover.Needs{
 		Ports:  []int{quorumPort, electionPort},
 		Data:   checks.ZooKeeperData,
 		Checks: []*checks.Check{serverModeCheck},

@@ -10,7 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -137,7 +137,7 @@ func judgeUnreachableServer(member ensembleMember) checks.Finding {
 		WithRemedy(unreachableServerRemedy(member)).
 		CausedBy(checks.PingRef(node), dataDiskRef(node))
 	if member.Contact.State == peer.Refused {
-		return connection.MarkUnresponsive(finding, node, member.Contact, clientPort, quorumPort, electionPort)
+		return fault.MarkUnresponsive(finding, node, member.Contact, clientPort, quorumPort, electionPort)
 	}
 	return finding
 }
@@ -162,7 +162,7 @@ func (e ensembleState) judgeLeaderlessServer(member ensembleMember) checks.Findi
 		return cluster.CausedByMembers(finding, serverModeCheck, e.downServers())
 	}
 	if e.hasOneLeader() {
-		return connection.MarkBroken(finding, node, e.leaders[0].Node(), quorumPort)
+		return fault.MarkBroken(finding, node, e.leaders[0].Node(), quorumPort)
 	}
 	return finding
 }

@@ -6,7 +6,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/model/fault"
 )
 
 const (
@@ -43,7 +43,7 @@ func unreachableServerRemedy(member ensembleMember) checks.Remedy {
 
 	switch member.Contact.State {
 	case peer.Refused:
-		return startUnitRemedy(zookeeperUnit, node).Then(connection.RejectingFirewallAdvice(node, member.Vantage, clientPort))
+		return startUnitRemedy(zookeeperUnit, node).Then(fault.RejectingFirewallAdvice(node, member.Vantage, clientPort))
 	case peer.AcceptsButSilent:
 		return checks.Fixf("Restart the unresponsive ZooKeeper server, and read its log.").
 			RunOn(node, "systemctl restart %s\n%s", zookeeperUnit, showJournalCommand(zookeeperUnit))

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 )
 
@@ -29,7 +30,7 @@ func MarkOutages(findings []checks.Finding, statuses []Status) {
 	hasOutage := map[checks.FindingRef]bool{}
 	for i := range findings {
 		if findings[i].Stopped {
-			hasOutage[judged.RefOf(&findings[i])] = true
+			hasOutage[fault.RefOf(&findings[i])] = true
 			hasOutage[judged.RootCauseOf(&findings[i])] = true
 		}
 	}
@@ -43,7 +44,7 @@ func MarkOutages(findings []checks.Finding, statuses []Status) {
 	}
 
 	for i := range findings {
-		if lacksOutage[judged.RefOf(&findings[i])] {
+		if lacksOutage[fault.RefOf(&findings[i])] {
 			findings[i] = findings[i].AsWaivableOutage()
 		}
 	}

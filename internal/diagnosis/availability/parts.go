@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 )
 
@@ -117,7 +117,7 @@ func newFindingIndex(findings []checks.Finding) findingIndex {
 	for i := range findings {
 		finding := &findings[i]
 		if isProblem(finding) || finding.Check.ID == checks.ServicesPortsID {
-			for _, ref := range append([]checks.FindingRef{judged.RefOf(finding)}, finding.Aliases...) {
+			for _, ref := range fault.NamesOf(finding) {
 				index.byRef[ref] = append(index.byRef[ref], finding)
 			}
 		}

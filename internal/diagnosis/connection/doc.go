@@ -1,7 +1,7 @@
 // Package connection tells a fault of the network from a fault of a service.
 //
 // A module sees only its own service, to which a stopped program, a firewall and a cut cable all look alike. Its judge
-// therefore records what it has seen with [MarkUnresponsive] or [MarkBroken]. [Explain] then compares the findings of
+// therefore records what it has seen with [fault.MarkUnresponsive] or [fault.MarkBroken]. [Explain] then compares the findings of
 // all modules, and recognizes four faults that no single module can see:
 //
 //   - A probing node that reaches nobody cannot judge the other nodes (isolation.go).

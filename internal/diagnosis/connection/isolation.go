@@ -10,7 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -74,7 +74,7 @@ func (r Run) attributeToIsolation(vantage string, reason checks.Text, cause chec
 			continue
 		}
 
-		ref := judged.RefOf(finding)
+		ref := fault.RefOf(finding)
 		switch {
 		case finding.Stopped && slices.ContainsFunc(otherNodes, ref.IsAboutNode):
 			withdraw(finding, reason, cause)
@@ -86,7 +86,7 @@ func (r Run) attributeToIsolation(vantage string, reason checks.Text, cause chec
 
 	for _, finding := range r.findings() {
 		dependsOnOthers := slices.ContainsFunc(finding.Needs, func(ref checks.FindingRef) bool { return isAttributed[ref] })
-		if isProblem(finding) && (isAttributed[judged.RefOf(finding)] || dependsOnOthers) {
+		if isProblem(finding) && (isAttributed[fault.RefOf(finding)] || dependsOnOthers) {
 			*finding = finding.CausedBy(cause)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/platform"
 )
 
@@ -54,17 +55,17 @@ func (r Run) explainBrokenPairs(evidence runEvidence) []checks.Finding {
 // attributeToPings makes the failed pings between two running nodes the cause of the failures of their services.
 func (r Run) attributeToPings(pair nodePair, pings, serviceFailures []*checks.Finding, evidence runEvidence) {
 	for _, ping := range pings {
-		if evidence.isAliveInConsul[ping.Node] && slices.Contains(ping.Aliases, SilentNodeRef(ping.Node)) {
+		if evidence.isAliveInConsul[ping.Node] && fault.Silent.On(ping.Node).IsShownBy(ping) {
 			ping.Message = checks.Textf(
 				"%s cannot reach %s, although Consul lists that node as alive, so the connection between the two is probably broken",
 				ping.Vantage, ping.Node)
 			ping.Remedy = findBlockageRemedy(pair)
 		}
 
-		path := pathRef(ping.Vantage, ping.Node)
-		*ping = r.markConsulPaths(ping.WithAliases(path), pair)
+		path := fault.BrokenPath.Of(ping.Node, ping.Vantage)
+		*ping = r.markConsulPaths(path.Mark(*ping), pair)
 		for _, failure := range serviceFailures {
-			*failure = failure.CausedBy(path)
+			*failure = failure.CausedBy(path.Ref())
 		}
 	}
 }
@@ -78,8 +79,8 @@ func (r Run) markConsulPaths(failure checks.Finding, pair nodePair) checks.Findi
 			continue
 		}
 
-		cause := ConsulPathRef(node)
-		failure = failure.WithAliases(cause)
+		cause := fault.NoPathToConsul.On(node).Ref()
+		failure = fault.NoPathToConsul.On(node).Mark(failure)
 		for _, output := range r.Outputs {
 			if reportsClusters(output) && hasOutageCausedBy(output, node, cause) {
 				withdrawClusterVerdicts(output, node, checks.Textf("%s cannot reach the Consul server %s", node, server), cause)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/fault"
 )
 
 // explainSilentNodes returns a group for each node on which several services are silent and nothing responds. The group
@@ -49,16 +50,18 @@ func describeSilentNode(node string, silences []*checks.Finding) checks.Finding 
 		AsGroup()
 }
 
-// linkToWitnesses completes the causes of the findings that depend on [DownNodeRefs]. One node's failure does not explain
+// linkToWitnesses completes the causes of the findings that depend on [fault.Down]. One node's failure does not explain
 // the findings of another machine, unless they name that node as the witness.
 func (r Run) linkToWitnesses(evidence runEvidence) {
 	witnessed := map[checks.FindingRef][]checks.FindingRef{}
 	for _, finding := range r.findings() {
 		node := finding.Target
-		if finding.Check.ID == checks.NetworkPingID && !evidence.isRunning[node] && slices.Contains(finding.Aliases, SilentNodeRef(node)) {
-			silence := checks.PingRef(checks.ServiceTarget("silence of "+node, finding.Vantage))
-			*finding = finding.WithAliases(silence)
-			witnessed[downNodeRef(node)] = append(witnessed[downNodeRef(node)], silence)
+		if finding.Check.ID == checks.NetworkPingID && !evidence.isRunning[node] && fault.Silent.On(node).IsShownBy(finding) {
+			silence := fault.WitnessedSilence.Of(node, finding.Vantage)
+			*finding = silence.Mark(*finding)
+
+			down := fault.Down.On(node).Ref()
+			witnessed[down] = append(witnessed[down], silence.Ref())
 		}
 	}
 	if len(witnessed) == 0 {

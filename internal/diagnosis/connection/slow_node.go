@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -46,20 +46,20 @@ func (r Run) explainSlowNode(evidence runEvidence) []checks.Finding {
 }
 
 func showsSlowness(finding *checks.Finding) bool {
-	return judged.HasTimedOut(finding) || slices.Contains(finding.Aliases, SlowNodeRef(finding.Target))
+	return fault.HasTimedOut(finding) || fault.Slow.On(finding.Target).IsShownBy(finding)
 }
 
 // consequencesOf returns the other findings that the slowness of the symptoms' node explains. These are the clusters'
 // problems that its unreachability would explain too, and the unknowns and lost redundancy that name a symptom as a cause.
 func (r Run) consequencesOf(symptoms []*checks.Finding) []*checks.Finding {
 	unreachable := checks.PingRef(symptoms[0].Target)
-	refs := xslices.Map(symptoms, judged.RefOf)
+	refs := xslices.Map(symptoms, fault.RefOf)
 	isSymptom := func(ref checks.FindingRef) bool { return slices.Contains(refs, ref) }
 
 	var consequences []*checks.Finding
 	for output, finding := range r.findings() {
 		isProblem := finding.Status == checks.Unknown || finding.Status == checks.Fail && reportsClusters(output)
-		if !isProblem || slices.Contains(symptoms, finding) || isMarkedStopped(finding) {
+		if !isProblem || slices.Contains(symptoms, finding) || fault.Stopped.IsShownBy(finding) {
 			continue
 		}
 
@@ -91,7 +91,7 @@ func describeSlowNode(serviceCount int, symptoms, members []*checks.Finding) che
 		}
 		if member.Check.Clusters {
 			// The conclusions about the whole platform name the tolerance checks as their causes.
-			group = group.WithAliases(judged.RefOf(member))
+			group = group.WithAliases(fault.RefOf(member))
 		}
 	}
 	return group
@@ -99,8 +99,8 @@ func describeSlowNode(serviceCount int, symptoms, members []*checks.Finding) che
 
 // describeSlowness returns the measured symptoms, followed by the subjects whose probes ran out of time.
 func describeSlowness(symptoms []*checks.Finding) checks.TextLines {
-	lines := listSymptoms(slices.DeleteFunc(slices.Clone(symptoms), judged.HasTimedOut))
-	for _, subject := range subjectsOf(xslices.Filter(symptoms, judged.HasTimedOut)) {
+	lines := listSymptoms(slices.DeleteFunc(slices.Clone(symptoms), fault.HasTimedOut))
+	for _, subject := range subjectsOf(xslices.Filter(symptoms, fault.HasTimedOut)) {
 		lines = append(lines, checks.Textf("%s: no response in time", subject))
 	}
 	return lines

@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 )
 
 // withdrawClusterVerdicts makes unknown what a cluster's module has concluded from one probing node, which is cut off
@@ -17,10 +18,10 @@ func withdrawClusterVerdicts(output judged.Output, vantage string, reason checks
 			continue
 		}
 
-		isVerdict := finding.Check.Clusters || finding.Stopped && !judged.RefOf(finding).IsAboutNode(vantage)
+		isVerdict := finding.Check.Clusters || finding.Stopped && !fault.RefOf(finding).IsAboutNode(vantage)
 		if finding.Vantage == vantage && finding.Status == checks.Fail && isVerdict {
 			withdraw(finding, reason, cause)
-			withdrawn = append(withdrawn, judged.RefOf(finding))
+			withdrawn = append(withdrawn, fault.RefOf(finding))
 		}
 	}
 

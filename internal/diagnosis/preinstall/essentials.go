@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 )
 
 // An essential is something without which READY says little about a server.
@@ -100,8 +101,8 @@ func (e essential) explainOmission(scope checks.Scope, findings []*checks.Findin
 
 // isAboutWrongName reports whether the finding was judged for a hostname that must be replaced, or for its domain.
 func isAboutWrongName(finding *checks.Finding) bool {
-	wrongName := judged.WrongHostnameRef(finding.Vantage)
-	return finding.Cause != nil && finding.Cause.Check() == wrongName.Check() && slices.Contains(finding.Needs, wrongName)
+	wrongName := fault.WrongHostname.On(finding.Vantage).Ref()
+	return finding.Cause != nil && finding.Cause.Check() == "system.hostname" && slices.Contains(finding.Needs, wrongName)
 }
 
 func reasonOf(finding *checks.Finding) string {

@@ -1,12 +1,13 @@
 package preinstall
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -35,7 +36,7 @@ func failure(checkID string) checks.Finding { return newFinding(checks.Fail, che
 
 func TestBlameUnfitMachines(t *testing.T) {
 	os, arch := failure("system.os"), failure("system.arch")
-	zimbra := failure("system.conflicts").WithAliases(ZimbraRef(server))
+	zimbra := fault.HasZimbra.On(server).Mark(failure("system.conflicts"))
 	waivedOS := os
 	waivedOS.Waived = &checks.Waived{}
 	elsewhere := failure("system.locale")
@@ -45,7 +46,7 @@ func TestBlameUnfitMachines(t *testing.T) {
 		phase   checks.Phase
 		others  []checks.Finding
 		finding checks.Finding
-		want    []string // the checks that the finding names as causes
+		want    []string // the checks and faults that the finding names as causes
 	}{
 		"a reinstallation erases the locale":   {checks.Preinstall, []checks.Finding{os}, failure("system.locale"), []string{"system.os"}},
 		"and the firewall":                     {checks.Preinstall, []checks.Finding{os}, failure("network.firewall"), []string{"system.os"}},
@@ -55,7 +56,7 @@ func TestBlameUnfitMachines(t *testing.T) {
 		"another machine has other memory":     {checks.Preinstall, []checks.Finding{arch}, failure("system.memory"), []string{"system.arch"}},
 		"an installed node keeps its problems": {checks.Health, []checks.Finding{os}, failure("system.locale"), nil},
 		"so does an accepted system":           {checks.Preinstall, []checks.Finding{waivedOS}, failure("system.locale"), nil},
-		"a Zimbra server is not reinstalled":   {checks.Preinstall, []checks.Finding{zimbra}, os, []string{"system.conflicts"}},
+		"a Zimbra server is not reinstalled":   {checks.Preinstall, []checks.Finding{zimbra}, os, []string{"(has Zimbra)"}},
 		"and the system does not hide Zimbra":  {checks.Preinstall, []checks.Finding{os, arch}, zimbra, nil},
 	}
 
@@ -64,7 +65,8 @@ func TestBlameUnfitMachines(t *testing.T) {
 			findings := append([]checks.Finding{test.finding}, test.others...)
 			BlameUnfitMachines(newScope(test.phase), findings)
 
-			assert.ElementsMatch(t, test.want, xslices.Map(findings[0].Needs, checks.FindingRef.Check))
+			withoutNode := func(ref checks.FindingRef) string { return strings.TrimSuffix(ref.String(), " "+server) }
+			assert.ElementsMatch(t, test.want, xslices.Map(findings[0].Needs, withoutNode))
 			assert.Equal(t, len(test.want) > 0, findings[0].MayBeConsequence)
 		})
 	}
@@ -79,12 +81,12 @@ func TestListOmissions(t *testing.T) {
 	folded := func(finding checks.Finding) checks.Finding {
 		finding.Original = &checks.OriginalVerdict{Status: finding.Status}
 		finding.Status = checks.Skip
-		finding.Cause = new(judged.Ref("network.gateway", server))
+		finding.Cause = new(fault.Ref("network.gateway", server))
 		return finding
 	}
 
-	providersMX := folded(failure("dns.mx")).CausedBy(judged.WrongHostnameRef(server))
-	providersMX.Cause = new(judged.Ref("system.hostname", server))
+	providersMX := folded(failure("dns.mx")).CausedBy(fault.WrongHostname.On(server).Ref())
+	providersMX.Cause = new(fault.Ref("system.hostname", server))
 
 	single := newScope(checks.Preinstall)
 	withInventory := newScope(checks.Preinstall, "mta.example.com")

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 )
 
 const architectureID = "system.arch"
@@ -35,7 +35,7 @@ func BlameUnfitMachines(scope checks.Scope, findings []checks.Finding) {
 		}
 
 		for _, cause := range causesByNode[finding.Vantage] {
-			if isNamedBy(finding, cause) {
+			if slices.Contains(fault.NamesOf(finding), cause) {
 				break // Only a weightier cause can explain this one.
 			}
 			if cause.Check() != checks.SystemOSID || !isListed(hardwareChecks, finding.Check) {
@@ -52,8 +52,8 @@ func findUnfitMachines(scope checks.Scope, findings []checks.Finding) map[string
 	failed := map[checks.FindingRef]bool{}
 	for i := range findings {
 		if finding := &findings[i]; finding.Status == checks.Fail && finding.Waived == nil {
-			failed[judged.RefOf(finding)] = true
-			for _, alias := range finding.Aliases {
+			failed[fault.RefOf(finding)] = true
+			for _, alias := range fault.OtherNamesOf(finding) {
 				failed[alias] = true
 			}
 		}
@@ -62,29 +62,13 @@ func findUnfitMachines(scope checks.Scope, findings []checks.Finding) map[string
 	causesByNode := map[string][]checks.FindingRef{}
 	for _, vantage := range scope.Vantages {
 		node := vantage.Node
-		for _, cause := range []checks.FindingRef{ZimbraRef(node), judged.Ref(architectureID, node), checks.SupportedOSRef(node)} {
+		for _, cause := range []checks.FindingRef{fault.HasZimbra.On(node).Ref(), fault.Ref(architectureID, node), checks.SupportedOSRef(node)} {
 			if failed[cause] && vantage.Phase == checks.Preinstall {
 				causesByNode[node] = append(causesByNode[node], cause)
 			}
 		}
 	}
 	return causesByNode
-}
-
-// ZimbraRef returns a reference to the failure that Zimbra is installed on the node.
-func ZimbraRef(node string) checks.FindingRef {
-	return judged.Ref("system.conflicts", checks.ServiceTarget("Zimbra", node))
-}
-
-// WayOutRef returns the alias of the findings whose fix ends the other use of a node's machine, such as by stopping a web
-// server. These are the only changes that are offered for such a machine.
-func WayOutRef(node string) checks.FindingRef {
-	return judged.Ref("system.conflicts", checks.ServiceTarget("other use", node))
-}
-
-// isNamedBy reports whether ref refers to the finding, either by its check and target or by one of its aliases.
-func isNamedBy(finding *checks.Finding, ref checks.FindingRef) bool {
-	return judged.RefOf(finding) == ref || slices.Contains(finding.Aliases, ref)
 }
 
 // isListed reports whether names has the check's ID or the name of its module.

@@ -4,13 +4,8 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 )
-
-// UngroupedRef returns the alias of the warning that the inventory lists a host in no Carbonio group.
-func UngroupedRef(host string) checks.FindingRef {
-	return judged.Ref("inventory.groups", checks.ServiceTarget("no group", host))
-}
 
 // BlameUngroupedMachines returns the findings, with one failure for each machine in no Carbonio group that fails a check.
 // That failure is the cause of the machine's problems, because the remedy is to correct the inventory, and not to prepare
@@ -36,7 +31,7 @@ func blameUngroupedMachine(node string, findings []checks.Finding) (checks.Findi
 	for i := range findings {
 		switch finding := &findings[i]; {
 		case finding.Waived != nil, finding.Status == checks.Pass, finding.Status == checks.Skip:
-		case slices.Contains(finding.Aliases, UngroupedRef(node)):
+		case fault.Ungrouped.On(node).IsShownBy(finding):
 			warning = finding
 		case finding.Vantage == node && isListed(machineChecks, finding.Check):
 			problems = append(problems, finding)
@@ -57,7 +52,7 @@ func blameUngroupedMachine(node string, findings []checks.Finding) (checks.Findi
 	failure.Node = node
 
 	for _, problem := range problems {
-		*problem = problem.CausedBy(judged.RefOf(&failure))
+		*problem = problem.CausedBy(fault.RefOf(&failure))
 		problem.MayBeConsequence = true
 	}
 	return failure, true

@@ -1,7 +1,6 @@
 package redundancy_test
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,7 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/redundancy"
-	"carbonio-check/platform"
+	"carbonio-check/internal/judge/failover"
 )
 
 var (
@@ -33,7 +32,7 @@ func (reportAll) IsIgnored(checks.FindingRef, string) bool { return false }
 type testPlatform struct{ database, lock, other judged.Output }
 
 func newTestPlatform() *testPlatform {
-	newOutput := func(check *checks.Check, service string, quorum int, needs redundancy.Needs, members ...string) judged.Output {
+	newOutput := func(check *checks.Check, service string, quorum int, needs failover.Needs, members ...string) judged.Output {
 		return judged.Output{
 			Findings: []checks.Finding{check.Pass(client, service, "can lose one more")},
 			Clusters: []checks.Cluster{{
@@ -49,8 +48,8 @@ func newTestPlatform() *testPlatform {
 		}
 	}
 
-	databaseNeeds := redundancy.Needs{Ports: []int{5432}, Data: checks.PostgresData, Checks: []*checks.Check{databaseMember}}
-	lockNeeds := redundancy.Needs{Ports: []int{8300}, Data: checks.ConsulData, Checks: []*checks.Check{lockMember}}
+	databaseNeeds := failover.Needs{Ports: []int{5432}, Data: checks.PostgresData, Checks: []*checks.Check{databaseMember}}
+	lockNeeds := failover.Needs{Ports: []int{8300}, Data: checks.ConsulData, Checks: []*checks.Check{lockMember}}
 	p := &testPlatform{
 		database: newOutput(databaseTolerance, "db", 1, databaseNeeds, "a", "b", "c"),
 		lock:     newOutput(lockTolerance, "lock", 2, lockNeeds, "a", "b", "d"),
@@ -166,22 +165,12 @@ func TestAssess(t *testing.T) {
 
 			var got [2]string
 			for i, module := range []judged.Output{p.database, p.lock} {
-				obstacle, isWithdrawn := redundancy.ObstacleOf(&module.Findings[0])
+				obstacle, isWithdrawn := failover.ObstacleOf(&module.Findings[0])
 				got[i] = obstacle.String()
 				require.Equal(t, isWithdrawn, module.Findings[0].Status == checks.Skip)
 				require.Equal(t, isWithdrawn, len(module.Clusters[0].Obstacles) > 0)
 			}
 			require.Equal(t, test.want, got)
 		})
-	}
-}
-
-func TestSeenFrom(t *testing.T) {
-	scope := checks.Scope{Topology: platform.Topology{Nodes: []platform.Node{{Name: "a"}, {Name: "b"}, {Name: "c"}}}}
-	vantages := []checks.Vantage{{Node: "a"}, {Node: "b"}, {Node: "c"}}
-
-	for i, want := range []string{"as seen from a, it holds", "as seen from 2 of 3 nodes, it holds", "it holds"} {
-		scope.Vantages = slices.Clone(vantages[:i+1])
-		require.Equal(t, want, redundancy.SeenFrom(scope, lockTolerance.Pass(client, "lock", "it holds")).Message.String())
 	}
 }

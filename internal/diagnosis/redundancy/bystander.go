@@ -6,6 +6,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/failover"
+	"carbonio-check/internal/model/fault"
 )
 
 // WarnBystander returns a warning about a cluster that has stopped or has no member to spare, and whether there is such
@@ -29,11 +31,9 @@ func WarnBystander(output judged.Output, report checks.Cluster, visibility Visib
 
 	failure := output.Findings[i]
 	warning := report.Check.Warn(checks.Inferred(report.Vantage), failure.Target, "%s", failure.Message).
-		WithRemedy(failure.Remedy.Or(failure.Check.Remedy)).
-		CausedBy(judged.RefOf(&failure)).
-		CausedBy(failure.Needs...)
+		WithRemedy(failure.Remedy.Or(failure.Check.Remedy))
+	warning = failover.AsReportOf(fault.RefOf(&failure), warning).CausedBy(failure.Needs...)
 	warning.Evidence = failure.Evidence
-	warning.MayBeConsequence = true
 
 	for _, member := range cluster.Difference(report.Members, report.Able) {
 		if visibility.IsIgnored(checks.PingRef(member), report.Vantage) {

@@ -1,7 +1,7 @@
 // Package redundancy decides whether a cluster's promise to survive a failure holds.
 //
 // A module counts the members that could take over, from what its own protocol shows, and declares what else a failover
-// needs ([Needs]). It cannot see the other modules' findings. So the runner calls [Assess] after all judges, which looks
+// needs ([failover.Needs]). It cannot see the other modules' findings. So the runner calls [Assess] after all judges, which looks
 // for an obstacle: a failure of something that a counted member needs. With an obstacle, the promise is withdrawn.
 //
 // Suppose that a firewall drops the port of the KRaft controller on svc3. That broker still fetches, so Kafka counts

@@ -3,8 +3,8 @@ package sizing
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
 
@@ -111,11 +111,11 @@ func (m Minimum) Describe(size func(platform.Profile) checks.Text) checks.Text {
 }
 
 // Complete returns a finding on the node's size with what follows from the origin of the minimum. A problem says how to
-// name unknown roles. A pass keeps its waiver if another edition or role could need it.
+// name unknown roles. A pass is marked if another edition or role could need more.
 func (m Minimum) Complete(finding checks.Finding) checks.Finding {
 	switch {
 	case finding.Status == checks.Pass && (m.IsCommunity || m.HasUnknownRoles):
-		return judged.KeepWaiver(finding)
+		finding.Marks.Add(mark.MeetsSmallerMinimum)
 	case m.HasUnknownRoles && (finding.Status == checks.Warn || finding.Status == checks.Fail):
 		return soleserver.WithHowToNameRoles(finding)
 	}

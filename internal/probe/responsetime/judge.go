@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/connection"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -32,7 +31,7 @@ type ByNode map[string]Samples
 func (b ByNode) WarnIfSlow(finding checks.Finding, basis checks.Basis, server string) checks.Finding {
 	node := finding.Target
 	samples := b[node]
-	if finding.Status != checks.Pass && !judged.HasTimedOut(&finding) || !samples.AreSlow(MemberLimit) {
+	if finding.Status != checks.Pass && !fault.HasTimedOut(&finding) || !samples.AreSlow(MemberLimit) {
 		return finding
 	}
 
@@ -47,12 +46,12 @@ func (b ByNode) WarnIfSlow(finding checks.Finding, basis checks.Basis, server st
 
 	remedy := checks.Fixf("Find out whether the node is short of CPU or memory, waits for its disks, or has a saturated network link.").
 		InspectOn(node, "uptime\nvmstat 1 5\ntop -b -n 1 | head -n 15\nip -s link")
-	return finding.Check.Warn(basis, node, "%s on %s takes %s to respond, while the one on %s takes %s",
+	warning := finding.Check.Warn(basis, node, "%s on %s takes %s to respond, while the one on %s takes %s",
 		server, node, typical, peer, b[peer].Fastest()).
 		Got("%s", checks.JoinTexts(xslices.Map(samples, Sample.describe), ", ")).
 		Want("at most %s", MemberLimit).
-		WithRemedy(remedy).
-		WithAliases(connection.SlowNodeRef(node))
+		WithRemedy(remedy)
+	return fault.Slow.On(node).Mark(warning)
 }
 
 // fastestHealthyMember returns the node of the fastest member that is not slow, and whether there is one.

@@ -1,4 +1,4 @@
-package redundancy_test
+package failover_test
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/platform"
 )
@@ -54,7 +54,7 @@ func TestForwarding(t *testing.T) {
 				return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
 			}}}
 
-			forwarding := redundancy.NewForwarding(redundancy.Route{
+			forwarding := failover.NewForwarding(failover.Route{
 				Component: platform.ComponentDirectory,
 				Port:      389,
 				Section:   "ldap",
@@ -71,10 +71,10 @@ func TestForwarding(t *testing.T) {
 			forwarding.Verify(scope, checks.NewObservations(observations), findings, clusters)
 
 			require.Equal(t, test.want, findings[0].Status, findings[0].Message)
-			obstacle, hasObstacle := redundancy.FirstObstacle(clusters[0])
+			obstacle, hasObstacle := failover.FirstObstacle(clusters[0])
 			require.Equal(t, test.want == checks.Warn, hasObstacle)
 			if hasObstacle {
-				require.Equal(t, redundancy.HAProxyRef("mbox", 389), obstacle)
+				require.Equal(t, failover.HAProxyRef("mbox", 389), obstacle)
 			}
 		})
 	}
@@ -108,7 +108,7 @@ func TestStoppedLocalHAProxy(t *testing.T) {
 				return nil, syscall.ECONNREFUSED
 			}}}
 
-			forwarding := redundancy.NewForwarding(redundancy.Route{
+			forwarding := failover.NewForwarding(failover.Route{
 				Component: platform.ComponentDirectory,
 				Port:      389,
 				Client:    platform.ComponentMailstore,

@@ -1,4 +1,4 @@
-package redundancy_test
+package failover_test
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/failover"
 	"carbonio-check/platform"
 )
 
@@ -44,7 +44,7 @@ func TestStandbyPort(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			port := redundancy.NewStandbyPort(platform.ComponentKafka, 9093)
+			port := failover.NewStandbyPort(platform.ComponentKafka, 9093)
 			tolerance := &checks.Check{ID: "kafka.tolerance", Clusters: true, Probes: []checks.AnyProbe{port.Probe}}
 
 			scope := checkstest.Scope(nodes...)
@@ -75,7 +75,7 @@ func TestStandbyPort(t *testing.T) {
 			if test.wantObstacle != "" {
 				want = []checks.Status{checks.Warn, checks.Skip}
 			}
-			obstacle, _ := redundancy.FirstObstacle(clusters[0])
+			obstacle, _ := failover.FirstObstacle(clusters[0])
 			require.Equal(t, test.wantObstacle, obstacle.String())
 			require.Equal(t, want, []checks.Status{findings[0].Status, findings[1].Status})
 		})

@@ -1,4 +1,4 @@
-package redundancy
+package failover
 
 import "carbonio-check/checks"
 
@@ -43,9 +43,9 @@ func applyPathFaults(findings []checks.Finding, clusters []checks.Cluster, find 
 		}
 
 		if fault, found := faultsByVantage[promise.Vantage]; found {
-			*promise = warnOf(fault.ref, *promise, fault.basis, fault.reason).Got("%s", fault.got).WithRemedy(fault.remedy)
+			*promise = WarnOf(fault.ref, *promise, fault.basis, fault.reason).Got("%s", fault.got).WithRemedy(fault.remedy)
 		} else {
-			*promise = withdraw(*promise, obstacle)
+			*promise = Withdraw(*promise, obstacle)
 		}
 	}
 }

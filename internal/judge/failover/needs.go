@@ -1,8 +1,8 @@
-package redundancy
+package failover
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
 )
 
 // Needs declares what must work before a failover can rely on a cluster member. Any other failure is unrelated.
@@ -29,7 +29,7 @@ func (n Needs) Of(members []string) map[string][]checks.FindingRef {
 			refs = append(refs, checks.PortRef(node, port, "tcp"), checks.LocalPortRef(node, port))
 		}
 
-		refs = append(refs, judged.Ref("network.mtu", node), checks.HostsAgreementRef(node), checks.DataDiskRef(n.Data, node))
+		refs = append(refs, fault.Ref("network.mtu", node), checks.HostsAgreementRef(node), checks.DataDiskRef(n.Data, node))
 		requires[node] = append(refs, n.Shared...)
 	}
 	return requires

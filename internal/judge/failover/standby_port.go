@@ -1,4 +1,4 @@
-package redundancy
+package failover
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package connection
+package dial
 
 import "carbonio-check/checks/peer"
 

@@ -1,9 +1,9 @@
-package connection
+package fault
+
+// This file marks the failure of a service by what became of the connection to it.
 
 import (
-	"slices"
 	"strconv"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
@@ -16,10 +16,10 @@ import (
 // too. In every other case, a failure of the port explains the failure of the service.
 func MarkUnresponsive(failure checks.Finding, node string, contact peer.Contact, port int, otherPorts ...int) checks.Finding {
 	if contact.State == peer.Refused {
-		return MarkStopped(failure.CausedBy(BlockedPortRef(node, port)), node, append([]int{port}, otherPorts...)...)
+		return MarkStopped(failure.CausedBy(Blocked.OnPort(node, port).Ref()), node, append([]int{port}, otherPorts...)...)
 	}
 	if contact.State == peer.AcceptsButSilent {
-		failure = failure.WithAliases(SlowNodeRef(node))
+		failure = Slow.On(node).Mark(failure)
 	}
 	return MarkIfUnreachable(failure.CausedBy(checks.PortRef(node, port, "tcp")), node, contact)
 }
@@ -27,13 +27,9 @@ func MarkUnresponsive(failure checks.Finding, node string, contact peer.Contact,
 // MarkStopped returns the failure of a stopped service on the node as the cause of its closed ports.
 func MarkStopped(failure checks.Finding, node string, ports ...int) checks.Finding {
 	for _, port := range ports {
-		failure = failure.WithAliases(StoppedServiceRef(node, port))
+		failure = Stopped.OnPort(node, port).Mark(failure)
 	}
 	return failure
-}
-
-func isMarkedStopped(failure *checks.Finding) bool {
-	return slices.ContainsFunc(failure.Aliases, func(ref checks.FindingRef) bool { return strings.HasSuffix(ref.Target(), stoppedSuffix) })
 }
 
 // MarkIfUnreachable returns a failure about the node, marked as a broken connection if the probing node's packets did
@@ -50,7 +46,7 @@ func MarkIfUnreachable(failure checks.Finding, node string, contact peer.Contact
 // have found that port blocked, which is then the cause.
 func MarkBroken(failure checks.Finding, node, peer string, port int) checks.Finding {
 	if failure.Vantage == node {
-		failure = failure.CausedBy(BlockedPortRef(peer, port))
+		failure = failure.CausedBy(Blocked.OnPort(peer, port).Ref())
 	}
 	return failure.Between(node, peer)
 }

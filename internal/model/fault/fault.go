@@ -1,0 +1,104 @@
+// Package fault is the vocabulary in which judges tell each other, and the diagnosis, what they have found.
+//
+// Several checks can find that a service has stopped, and the check of a closed port cannot know which of them did. So
+// one judge marks its failure with a [Fault], and the other names the same fault as a possible cause:
+//
+//	failure = fault.Stopped.OnPort(node, 389).Mark(failure)
+//	closed = closed.CausedBy(fault.Stopped.OnPort(node, 389).Ref())
+package fault
+
+import (
+	"slices"
+	"strconv"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
+)
+
+// A Kind names a class of faults.
+type Kind mark.Kind
+
+// The faults of a node; see [Kind.On].
+const (
+	// Silent means that nothing returns from the node, for no known reason.
+	Silent Kind = "silent"
+	// Down means that the other nodes find the node silent. No finding has this mark: the diagnosis gives whoever names
+	// it the [WitnessedSilence] of each of those nodes as a cause.
+	Down Kind = "down"
+	// Slow means that a service on the node responds, or receives its data, too slowly.
+	Slow Kind = "slow"
+	// NoPathToConsul means that the node cannot reach a Consul server which other nodes reach.
+	NoPathToConsul Kind = "no path to Consul"
+	// NoWebAccess means that a firewall keeps the node from all web servers on the Internet, and not just from some.
+	NoWebAccess Kind = "no web access"
+	// NoWayOut means that a firewall blocks every connection to the Internet that the node has tried. That also explains
+	// a silent resolver or time server.
+	NoWayOut Kind = "no way out"
+	// WrongHostname means that the node must get another name before the installation. A hostname that only /etc/hosts
+	// or /etc/hostname gets wrong is not this fault.
+	WrongHostname Kind = "wrong hostname"
+	// HasZimbra means that Zimbra is installed on the node.
+	HasZimbra Kind = "has Zimbra"
+	// Ungrouped means that the inventory lists the host in no Carbonio group.
+	Ungrouped Kind = "ungrouped"
+	// SharedMachine means that the inventory leads to the node's machine under two names.
+	SharedMachine Kind = "shared machine"
+	// StoppedPatroni means that the node itself has found that its Patroni does not run.
+	StoppedPatroni Kind = "stopped Patroni"
+	// BehindNAT means that Postfix cannot deliver mail to the public address of the mailstore.
+	BehindNAT Kind = "behind NAT"
+	// DistrustsOwnNode means that the MTA refuses its users' mail because of mynetworks.
+	DistrustsOwnNode Kind = "distrusts an own node"
+)
+
+// The faults of a port; see [Kind.OnPort].
+const (
+	// Blocked means that packets do not reach the TCP port. A port whose service may have stopped is not blocked.
+	Blocked Kind = "blocked"
+	// Stopped means that the service which should listen on the port has stopped. It stands for both TCP and UDP.
+	Stopped Kind = "stopped"
+	// PartlyForwarded means that the node's HAProxy forwards the port to only some of the servers.
+	PartlyForwarded Kind = "partly forwarded"
+)
+
+// The faults of another part of a node; see [Kind.Of].
+const (
+	// Unhealthy means that Consul reports a service of the unit as critical. Every node can see that, whereas only the
+	// unit's own node sees the unit.
+	Unhealthy Kind = "unhealthy"
+	// BrokenPath means that the node cannot ping another one, although both are running.
+	BrokenPath Kind = "broken path"
+	// WitnessedSilence means that the node has found another one silent, which shows no sign of life to anybody.
+	WitnessedSilence Kind = "witnessed silence"
+)
+
+// A Fault is a fault of one kind in one place.
+type Fault mark.Fault
+
+// On returns the fault of a node.
+func (k Kind) On(node string) Fault { return k.Of("", node) }
+
+// OnPort returns the fault of a node's port.
+func (k Kind) OnPort(node string, port int) Fault { return k.Of(strconv.Itoa(port), node) }
+
+// Of returns the fault of a part of a node, such as a unit or its path to another node.
+func (k Kind) Of(part, node string) Fault { return Fault{Kind: mark.Kind(k), Node: node, Part: part} }
+
+// IsShownBy reports whether the finding is marked with a fault of this kind, in any place.
+func (k Kind) IsShownBy(finding *checks.Finding) bool {
+	return slices.ContainsFunc(finding.Marks.Faults, func(shown mark.Fault) bool { return Kind(shown.Kind) == k })
+}
+
+// Mark returns the finding, marked as showing the fault.
+func (f Fault) Mark(finding checks.Finding) checks.Finding {
+	finding.Marks.Faults = append(slices.Clip(finding.Marks.Faults), mark.Fault(f))
+	return finding
+}
+
+// IsShownBy reports whether the finding is marked with the fault.
+func (f Fault) IsShownBy(finding *checks.Finding) bool {
+	return slices.Contains(finding.Marks.Faults, mark.Fault(f))
+}
+
+// Ref returns a reference to the findings that are marked with the fault.
+func (f Fault) Ref() checks.FindingRef { return checks.FaultRef(mark.Fault(f)) }

@@ -1,0 +1,63 @@
+// Package mark defines what a judge can state about a finding beyond the promised fields of checks.Finding. A new fact
+// that a pass of the diagnosis or another module needs belongs here, and never in an alias, a target or the evidence.
+package mark
+
+import "slices"
+
+// A Set holds the marks of one finding.
+type Set struct {
+	// Faults are what the finding shows to be wrong, whichever check has found it; see the package fault.
+	Faults []Fault
+	Traits []Trait
+	// Obstacle is set on a finding that stands in place of a promise of redundancy.
+	Obstacle *Obstacle
+	// NodeLoss is set on a pass about the loss of a node, if something stops with that node or was not checked.
+	NodeLoss *NodeLoss
+}
+
+// A Kind names a class of faults. The package fault declares the values.
+type Kind string
+
+// A Fault is a fault of one kind on one node.
+type Fault struct {
+	Kind Kind
+	Node string
+	// Part is the port, the unit or the other node that the fault concerns, if its kind has one.
+	Part string
+}
+
+// A Trait is a property that a finding has or lacks.
+type Trait string
+
+const (
+	// EndsOtherUse marks a finding whose fix frees a machine for Carbonio, such as by stopping a web server. No other
+	// change is offered for a machine that has another use.
+	EndsOtherUse Trait = "ends another use"
+	// FromLatestAttempts marks a problem of mail that the latest attempts show, but the totals of the queue and of the
+	// log do not.
+	FromLatestAttempts Trait = "from the latest attempts"
+	// OfOriginatingFilter marks a problem of the port on which amavis takes the mail of the platform's own users.
+	OfOriginatingFilter Trait = "of the originating filter"
+	// MeetsSmallerMinimum marks a pass for a size that another edition or role could find too small.
+	MeetsSmallerMinimum Trait = "meets a smaller minimum"
+)
+
+// Add adds a trait. It leaves the copies of the finding as they are.
+func (s *Set) Add(trait Trait) { s.Traits = append(slices.Clip(s.Traits), trait) }
+
+// Has reports whether the finding has the trait.
+func (s *Set) Has(trait Trait) bool { return slices.Contains(s.Traits, trait) }
+
+// An Obstacle names the failure that refutes a promise of redundancy.
+type Obstacle struct {
+	Check, Target string
+	// IsReportedHere is set if the finding is a warning about the obstacle, because the run may lack the obstacle's
+	// check. Otherwise the finding is a withdrawn promise.
+	IsReportedHere bool
+}
+
+// A NodeLoss lists, in words, the services that the loss of a node concerns.
+type NodeLoss struct {
+	// Stops are the services that have no redundancy by design, and Unchecked those whose clusters were not checked.
+	Stops, Unchecked string
+}
