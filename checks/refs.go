@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
@@ -149,7 +150,7 @@ func InstallationRef(node string) FindingRef { return newRef(SystemInstallationI
 // ServerNameRef returns a reference to the failure that the node no longer has the name with which Carbonio was
 // installed. Other faults of the hostname do not match it, because they stop no service.
 func ServerNameRef(node string) FindingRef {
-	return newRef("system.hostname", ServiceTarget("server name", node))
+	return newRef(checkid.SystemHostname, ServiceTarget("server name", node))
 }
 
 // ClockOffsetRef returns a reference to the finding that the node's clock is right.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
@@ -101,46 +102,54 @@ func changesHeadline(report Report, changes []Change) string {
 		var count int
 		var breakdown string
 		if slices.Contains(currentChangeKinds, kind) {
-			entries := listChangedEntries(kind, changes, report.Findings)
-			count = countEntryFaults(entries)
+			entries := listChangedEntries(kind, changes, report)
+			count = len(entries)
 			if kind == ChangeNew {
 				breakdown = formatCountsBySection(entries)
 			}
 		} else {
-			// Results that were read from an earlier run's file lack the flag isSelfReported. countFaults needs the flag,
-			// so it is computed again.
-			markSelfReportedProblems(results)
-			count = countFaults(results, func(Result) bool { return true })
+			count = countEarlierEntries(results)
 		}
 		counts = append(counts, fmt.Sprintf("%d %s%s", count, kind, breakdown))
 	}
 	return nodes + ": " + strings.Join(counts, ", ")
 }
 
-// listChangedEntries returns the entries for the current problems that have a change of the given kind.
-func listChangedEntries(kind ChangeKind, changes []Change, results []Result) []*problemEntry {
+// listChangedEntries returns the report's entries that have a change of the given kind, each with only those problems.
+func listChangedEntries(kind ChangeKind, changes []Change, report Report) []*problemEntry {
 	hasChanged := map[string]bool{}
 	for _, change := range changesOfKind(changes, kind) {
 		hasChanged[change.Key()] = true
 	}
-	if len(hasChanged) == 0 {
-		return nil
-	}
-	return listEntries(results, func(result Result) bool { return hasChanged[result.Key()] })
-}
 
-// countEntryFaults returns the number of distinct faults in the entries' headlines. An incident is one fault.
-func countEntryFaults(entries []*problemEntry) int {
-	incidents := 0
-	var others []Result
-	for _, entry := range entries {
-		if entry.isIncident {
-			incidents++
-		} else {
-			others = append(others, entry.results()...)
+	results, incidents := report.Findings, report.overview().incidents
+	parts := incident.Select(incidents, func(member incident.Member) bool { return hasChanged[results[member.Finding].Key()] })
+
+	entries := newEntries(parts, results)
+	for i, part := range parts {
+		if !part.Head.IsPeerOfHead() {
+			head := incidents[part.Number-1].Head
+			entries[i].omittedHead = mergeIntoLines([]Result{results[head.Finding]})[0]
 		}
 	}
-	return incidents + countFaults(others, func(Result) bool { return true })
+	return entries
+}
+
+// countEarlierEntries returns how many entries the results had in an earlier run. Where that is not known, each distinct
+// fault counts.
+func countEarlierEntries(results []Result) int {
+	entries := map[string]bool{}
+	var others []Result
+	for _, result := range results {
+		if result.earlierEntry == "" {
+			others = append(others, result)
+		} else {
+			entries[result.earlierEntry] = true
+		}
+	}
+
+	markSelfReportedProblems(others) // A file does not store this mark.
+	return len(entries) + countFaults(others)
 }
 
 // formatCountsBySection returns a suffix such as " (16 problems, 10 warnings)", or "" if the entries are all in one
@@ -148,7 +157,7 @@ func countEntryFaults(entries []*problemEntry) int {
 func formatCountsBySection(entries []*problemEntry) string {
 	var counts []string
 	for _, section := range problemSections {
-		count := countEntryFaults(section.selectEntries(entries))
+		count := len(section.selectEntries(entries))
 		if count == 0 {
 			continue
 		}
@@ -181,14 +190,9 @@ func comparedRunSuffix(since time.Time, run RunInfo) string {
 
 // drawCurrentProblems draws the changes of one kind with their evidence and fixes, in sections such as "NEW: PROBLEMS".
 func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, report Report) {
-	overview := report.overview()
-	entries := listChangedEntries(kind, changes, report.Findings)
-	for _, entry := range entries {
-		entry.number = overview.entryOf(entry.headline()).number
-	}
-	slices.SortStableFunc(entries, func(a, b *problemEntry) int { return a.number - b.number })
-
-	for _, section := range problemSections {
+	entries := listChangedEntries(kind, changes, report)
+	for _, status := range []checks.Status{checks.Fail, checks.Unknown, checks.Warn} {
+		section := sectionOfStatus(status)
 		p.drawSection(string(kind)+": "+section.title, section.selectEntries(entries))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -87,7 +88,7 @@ func (d describer) checkmkText(overview *overview, subject *resultTotals) string
 func entriesOfSubject(entries []*problemEntry, subject string) []*problemEntry {
 	var selected []*problemEntry
 	for _, entry := range entries {
-		lines := xslices.Filter(entry.allLines(), func(line *entryLine) bool { return moduleNameOf(line.check) == subject })
+		lines := xslices.Filter(entry.allLines(), func(line *entryLine) bool { return checkid.SubjectOf(line.check) == subject })
 		if len(lines) > 0 {
 			selected = append(selected, &problemEntry{lines: lines})
 		}

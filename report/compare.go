@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -62,6 +63,9 @@ type Known struct {
 	// Given lists the optional inputs that the earlier run had, such as "inventory (-i)".
 	// A later run without them checks less, so it cannot show that the problem is fixed.
 	Given []string `json:"given,omitempty"`
+	// Entry is the same for the problems that shared an entry, so that they also count as one when they end. It decides
+	// nothing else, and is empty in the state of releases up to 0.5.0.
+	Entry string `json:"entry,omitempty"`
 	// BlockedInRun is the [Summary.Blocked] of the earlier run, and so the same for all its problems.
 	BlockedInRun int `json:"-"`
 }
@@ -75,11 +79,14 @@ func (r Report) KnownProblems() []Known {
 		}
 	}
 
+	overview := r.overview()
 	return xslices.Map(r.Problems(), func(problem Result) Known {
+		head := overview.entryOf(&problem).headline()
 		return Known{
 			Result:       problem,
 			Alone:        !hasPass[problem.checkAndNodeKey()],
 			Given:        r.Run.optionalInputNames(),
+			Entry:        strings.TrimSpace(head.ref().String() + " " + head.Vantage),
 			BlockedInRun: r.Summary.Blocked,
 		}
 	})
@@ -161,6 +168,10 @@ func listChanges(earlier []Known, current Report, predecessors map[string][]Know
 			changes = append(changes, Change{Kind: kind, Result: problem.Result, Reason: reason})
 		}
 	}
+
+	for i := range changes {
+		changes[i].earlierEntry = earlierByKey[changes[i].Key()].Entry
+	}
 	return changes
 }
 
@@ -176,7 +187,7 @@ func compareResults(earlier, current Result, nodes nodeNameSet) Change {
 		return Change{Kind: ChangeUnchecked, Result: earlier, Reason: current.Message}
 	case current.Status == checks.Pass:
 		return Change{Kind: ChangeFixed, Result: earlier}
-	case severityOf(current.Status) > severityOf(earlier.Status), current.isNewOutageSince(earlier.Stopped):
+	case judged.Severity(current.Status) > judged.Severity(earlier.Status), current.isNewOutageSince(earlier.Stopped):
 		return Change{Kind: ChangeNew, Result: current}
 	case current.Status != earlier.Status, current.hasChangedSince(earlier, nodes):
 		return Change{Kind: ChangeModified, Result: current}

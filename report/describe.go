@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -86,10 +87,10 @@ func (d describer) describeHeadline(entry *problemEntry, maxNames int) string {
 // The units that have the headline's error share one row.
 func (d describer) relatedRows(entry *problemEntry, maxNames int) []detailRow {
 	var rows []detailRow
-	for _, relation := range relations {
+	for _, relation := range incident.Relations {
 		lines := entry.linesRelatedAs(relation)
-		if relation == relationSameError && len(lines) > 0 {
-			rows = append(rows, detailRow{label: string(relation), text: d.listTargets(resultsOfLines(lines), maxNames)})
+		if relation == incident.SameError && len(lines) > 0 {
+			rows = append(rows, detailRow{label: relationLabels[relation], text: d.listTargets(resultsOfLines(lines), maxNames)})
 			continue
 		}
 
@@ -101,7 +102,7 @@ func (d describer) relatedRows(entry *problemEntry, maxNames int) []detailRow {
 			if causes := entry.otherCausesOf(line); len(causes) > 0 {
 				text += " (also caused by " + listWithAnd(causes, maxNames) + ")"
 			}
-			rows = append(rows, detailRow{label: string(relation), text: text})
+			rows = append(rows, detailRow{label: relationLabels[relation], text: text})
 		}
 	}
 	return rows
@@ -126,7 +127,7 @@ func (d describer) listTargets(results []Result, maxNames int) string {
 func (e *problemEntry) otherCausesOf(line *entryLine) []string {
 	var causes []string
 	for _, result := range line.results {
-		causes = append(causes, result.describeRootCauses()...)
+		causes = append(causes, result.rootCauses...)
 	}
 	if len(causes) == 0 {
 		return nil

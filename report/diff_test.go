@@ -125,5 +125,5 @@ func TestChangesOfTheFirstRun(t *testing.T) {
 	r := faultsScenario().report(Options{})
 	var b bytes.Buffer
 	require.NoError(t, WriteChanges(&b, r, time.Time{}, Compare(nil, r), terminal.Terminal{Width: terminal.DefaultWidth}))
-	assert.Contains(t, b.String(), "svc1.example.com: 23 new (20 problems, 2 warnings, 1 unknown)  (first run)\n")
+	assert.Contains(t, b.String(), "svc1.example.com: 8 new (5 problems, 2 warnings, 1 unknown)  (first run)\n")
 }

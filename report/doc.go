@@ -1,7 +1,7 @@
 // Package report presents the findings of a run, to people and to programs.
 //
-// Every output format draws the same [Report], and none of them decides a status or a verdict. A finding gets to
-// the screen in five steps.
+// Every output format draws the same [Report], and none of them decides a status, a cause or an order. The package
+// internal/diagnosis has done that. A finding gets to the screen in four steps.
 //
 // # Publish
 //
@@ -9,18 +9,13 @@
 // have come from a file or a server is sanitized. This happens once, so no format has to do it. The JSON format
 // is the Report itself, with the states of the subjects. See report.go, result.go and sanitize.go.
 //
-// # Mark local faults
-//
-// If fifteen nodes each find that their own clock is wrong, there are fifteen results but one fault. Such results
-// get the same faultKey, so that they count as one cause. See local_faults.go.
+// The diagnosis's incidents become [Report.Entries]. If a report has none that match its findings, because an earlier
+// release wrote it or a program assembled it, the diagnosis groups those findings. See incidents.go.
 //
 // # Collapse
 //
-// The formats for people sort the problems into sections: problems, warnings, and unknown. Within a section,
-// results that say the same thing are collapsed into an entryLine, and lines that need the same fix into a
-// problemEntry. The consequences that the runner attributed to a root cause are only counted under its entry.
-// See collapse.go. The problems of one incident, such as a failed unit with its ports and its log, share an entry
-// whatever their statuses are. See incident.go.
+// Each incident becomes a problemEntry, in which the results that say the same thing are collapsed into an entryLine.
+// The skipped consequences are only counted. See entry.go, collapse.go and local_faults.go.
 //
 // The entries, their counts and the state of each subject form the overview, which is computed once
 // and which all formats read. See overview.go and subject_state.go.

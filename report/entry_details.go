@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis"
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/words/english"
 )
 
@@ -14,7 +16,7 @@ import (
 func (d describer) detailRows(entry *problemEntry) []detailRow {
 	evidence := entry.sharedEvidence()
 	if entry.isConsequence() {
-		delete(evidence, evidenceCauses)
+		delete(evidence, diagnosis.CausesEvidence)
 	}
 
 	// The expected value of a custom check is the administrator's own description of it.
@@ -23,6 +25,9 @@ func (d describer) detailRows(entry *problemEntry) []detailRow {
 	}
 
 	var rows []detailRow
+	if head := entry.omittedHead; head != nil {
+		rows = append(rows, detailRow{label: "part of", text: head.check + "  " + d.describeLine(head, maxNamesInList)})
+	}
 	for _, cause := range entry.rootCauses {
 		rows = append(rows, detailRow{label: "cause", text: cause})
 	}
@@ -64,5 +69,5 @@ func (d describer) limitRows(rows []detailRow) []detailRow {
 	if len(rows) <= limit {
 		return rows
 	}
-	return append(rows[:limit], detailRow{label: string(relationSameUnit), text: english.AndMore(len(rows) - limit)})
+	return append(rows[:limit], detailRow{label: relationLabels[incident.Related], text: english.AndMore(len(rows) - limit)})
 }

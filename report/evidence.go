@@ -24,9 +24,6 @@ const (
 	evidenceAnswer = "answer"
 )
 
-// evidenceCauses is the key under which the runner lists the root causes of an outage that has several, one a line.
-const evidenceCauses = "causes"
-
 // comparedEvidenceKeys lists the evidence that is shown first, and even without --verbose.
 var comparedEvidenceKeys = []string{evidenceGot, evidenceWant, evidenceAnswer}
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -77,7 +78,7 @@ func (p *htmlPage) newHTMLEntry(entry *problemEntry) *htmlEntry {
 	results := entry.results()
 	sharedEvidence := entry.sharedEvidence()
 	if len(entry.rootCauses) > 1 {
-		sharedEvidence[evidenceCauses] = strings.Join(entry.rootCauses, "\n")
+		sharedEvidence[diagnosis.CausesEvidence] = strings.Join(entry.rootCauses, "\n")
 	}
 
 	prepared := &htmlEntry{

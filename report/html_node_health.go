@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
@@ -48,7 +49,7 @@ func (p *htmlPage) assignProblemsToNodes() {
 // A failure is also recorded for the other nodes that it affects.
 func (p *htmlPage) assignEntryToNodes(entry *htmlEntry) {
 	// A related result that is only unknown, or has a cause elsewhere, does not put its node at fault.
-	results := slices.Concat(entry.entry.resultsToFix(), resultsOfLines(entry.entry.linesRelatedAs(relationSameError)))
+	results := slices.Concat(entry.entry.resultsToFix(), resultsOfLines(entry.entry.linesRelatedAs(incident.SameError)))
 	results = xslices.Filter(results, func(result Result) bool { return result.CausedBy == nil })
 
 	isAssigned := map[string]bool{}

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -25,7 +27,7 @@ func (p *htmlPage) MemberCells(cluster Cluster) []tableCell {
 	return xslices.Map(cluster.Members, func(node string) tableCell {
 		cell := clusterMemberStatusCell(cluster, node)
 		cell.Text = strings.TrimSpace(p.ShortName(node) + " " + cell.Text)
-		if lag, ok := p.replicationLags[moduleAndNodeKey{moduleNameOf(cluster.Check), node}]; ok {
+		if lag, ok := p.replicationLags[moduleAndNodeKey{checkid.SubjectOf(cluster.Check), node}]; ok {
 			cell.Text += ", " + FormatAmount(lag.metric, lag.value) + " behind"
 		}
 		return cell
@@ -50,7 +52,7 @@ func clusterMemberStatusCell(cluster Cluster, node string) tableCell {
 // show that a failover would work, so the number is shown only if the cluster's own check agrees.
 func (p *htmlPage) ToleranceCell(cluster Cluster) tableCell {
 	contradicts := func(result Result) bool {
-		return result.Check == cluster.Check && severityOf(result.foldedStatus()) >= severityOf(checks.Unknown)
+		return result.Check == cluster.Check && judged.Severity(result.foldedStatus()) >= judged.Severity(checks.Unknown)
 	}
 
 	switch {

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
@@ -61,7 +62,7 @@ func outlineEntries(report Report) []string {
 	return xslices.Map(report.overview().entries(), func(entry *problemEntry) string {
 		outline := fmt.Sprintf("%s %s", entry.status, entry.lines[0].check)
 		for _, line := range entry.related {
-			outline += fmt.Sprintf(", %s %s", line.relation, line.check)
+			outline += fmt.Sprintf(", %s %s", relationLabels[line.relation], line.check)
 		}
 		return outline
 	})
@@ -157,9 +158,9 @@ func TestIncidents(t *testing.T) {
 			[]checks.Finding{disk, slapd, withRootCause(lookups, slapd)},
 			[]string{"fail services.units, outage mail.lookups", "fail storage.space"},
 		},
-		"an outage whose cause is waived comes after the problems that have a fix": {
-			[]checks.Finding{withRootCause(lookups, slapd), waived(slapd), disk},
-			[]string{"fail storage.space", "fail mail.lookups"},
+		"an outage hurts users even if its cause is waived": {
+			[]checks.Finding{disk, withRootCause(lookups, slapd), waived(slapd)},
+			[]string{"fail mail.lookups", "fail storage.space"},
 		},
 		"a warning whose declared cause has failed": {
 			[]checks.Finding{disk, newFinding(checks.Warn, "mail.queue", "queue", "it grows").CausedBy(refOf(disk))},
@@ -246,7 +247,7 @@ func TestEachProblemIsInOneEntry(t *testing.T) {
 		for _, entry := range report.overview().entries() {
 			for _, result := range entry.allResults() {
 				listed = append(listed, result.Key())
-				require.GreaterOrEqual(t, severityOf(entry.status), severityOf(result.Status))
+				require.GreaterOrEqual(t, judged.Severity(entry.status), judged.Severity(result.Status))
 			}
 		}
 		require.ElementsMatch(t, xslices.Map(report.Problems(), Result.Key), listed)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io"
 
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -29,6 +30,8 @@ func WriteJSON(w io.Writer, report Report) error {
 	for i := range findings {
 		findings[i] = jsonResult{&report.Findings[i], report.Findings[i].errorLines}
 	}
+
+	report.Entries = append([]incident.Incident{}, report.overview().incidents...)
 
 	document := struct {
 		Report

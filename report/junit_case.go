@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/similar"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -23,7 +24,7 @@ type testCaseResults struct {
 // It drops the line number from a target such as "/etc/hosts:2", so that editing the file does not rename the test.
 func testCaseName(result Result) Ref {
 	if result.checkDefinition().Lines {
-		return Ref{Check: result.Check, Target: withoutLineNumber(result.Target)}
+		return Ref{Check: result.Check, Target: similar.WithoutLineNumber(result.Target)}
 	}
 	return result.ref()
 }

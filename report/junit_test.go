@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/x/xslices"
 )
 
 // checkJUnit parses the report's JUnit XML, verifies its totals, and returns it.
@@ -50,8 +51,8 @@ func checkJUnit(t *testing.T, report Report) junitReport {
 	require.Equal(t, len(report.Findings), gathered, "a finding is in no case, or in two")
 
 	if !report.options.FailOnWarn {
-		causedOutages := countFaults(report.Findings, func(r Result) bool { return r.isOpenOutage() && r.CausedBy != nil })
-		require.Equal(t, report.Summary.Causes+causedOutages, total.Failures, "a failure is a cause or an outage")
+		failures := xslices.Filter(report.Problems(), func(r Result) bool { return r.Status == checks.Fail && (r.CausedBy == nil || r.Stopped) })
+		require.Equal(t, countFaults(failures), total.Failures, "a failure is a cause or an outage")
 	}
 
 	return got

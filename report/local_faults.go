@@ -1,85 +1,63 @@
 package report
 
-// This file recognises local faults: problems that several nodes each have on their own machine.
-//
-// Suppose that all fifteen nodes were installed from one image with too little disk space. Each reports
-// "svc1.example.com has 12 GB; it needs 50", with its own name and numbers. These results have fifteen different
-// targets and messages, but the administrator has one thing to fix. Because only the affected node reports each
-// of them, and the messages are the same apart from their values, they get the same faultKey. They then count as
-// one cause, and share one entry.
-//
-// Where such an entry would be too long, summarizeLocalFaults shows the first node as an example, followed by
-// "(similar on all 15 nodes)".
+// This file words local faults: problems that several nodes each have on their own machine. The package similar
+// recognises them. Where their entry would be too long,
+// summarizeLocalFaults shows the first node as an example, followed by "(similar on all 15 nodes)".
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
 
-	"carbonio-check/checks"
-	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/diagnosis/similar"
+	"carbonio-check/internal/x/xslices"
 )
 
-// A faultKey is the same for all results that describe one fault. Usually such results have the same check and target,
-// whichever nodes reported them.
-//
-// Several nodes may also each find the same fault on themselves, such as a full disk. The key then ignores the node's
-// name in the target, and the values in the message.
-type faultKey struct{ check, target, messageForm string }
-
-// lineNumberPattern matches the line number in a target such as "/etc/hosts:2".
-var lineNumberPattern = lazyregexp.New(`:\d+( |$)`)
-
-func withoutLineNumber(target string) string { return lineNumberPattern.ReplaceAllString(target, "$1") }
-
-func (r Result) faultKey() faultKey {
-	switch {
-	case r.isSelfReported:
-		return faultKey{r.Check, r.targetServiceOrPort(), r.messageForm}
-	case r.isAboutProbingNode() && r.hasFilePathTarget() && lineNumberPattern.MatchString(r.Target):
-		// The line number is dropped, because the same faulty line of a file may have a different number on each node.
-		return faultKey{r.Check, withoutLineNumber(r.Target), r.messageForm}
+// wording returns what the package similar compares of the result.
+func (r Result) wording() similar.Problem {
+	wording := similar.Problem{
+		Check:          r.Check,
+		Target:         r.Target,
+		Vantage:        r.Vantage,
+		Node:           r.nodeName(),
+		Status:         r.Status,
+		Message:        cmp.Or(r.Reason, r.Message),
+		Pattern:        r.Pattern,
+		Form:           r.messageForm,
+		Steps:          r.Steps,
+		SharesFiles:    r.moduleDefinition().SharedFiles,
+		IsSelfReported: r.isSelfReported,
 	}
-	return faultKey{r.Check, r.Target, ""}
+	if r.CausedBy != nil {
+		wording.Cause = r.CausedBy.findingRef()
+	}
+	return wording
 }
 
-// countFaults returns the number of distinct faults among the results for which include returns true.
-func countFaults(results []Result, include func(Result) bool) int {
-	faults := map[faultKey]bool{}
+// countFaults returns the number of distinct faults among the results.
+func countFaults(results []Result) int {
+	faults := map[similar.Fault]bool{}
 	for _, result := range results {
-		if include(result) {
-			faults[result.faultKey()] = true
-		}
+		faults[result.wording().Fault()] = true
 	}
 	return len(faults)
 }
 
-// markSelfReportedProblems sets isSelfReported on each problem that a node reports about itself. The flag stays false
-// if another node reports a problem for the same check and target.
+// markSelfReportedProblems sets isSelfReported on each problem; see [similar.MarkSelfReported].
 func markSelfReportedProblems(results []Result) {
-	reportedByOthers := map[Ref]bool{}
+	var problems []*Result
 	for i := range results {
-		result := &results[i]
-		if !result.hasProblemStatus() {
-			continue
-		}
-
-		if node := result.nodeName(); node != result.Vantage || node == "" {
-			reportedByOthers[result.ref()] = true
+		if results[i].hasProblemStatus() {
+			problems = append(problems, &results[i])
 		}
 	}
 
-	for i := range results {
-		result := &results[i]
-		result.isSelfReported = result.hasProblemStatus() && !reportedByOthers[result.ref()]
+	wordings := xslices.Map(problems, (*Result).wording)
+	similar.MarkSelfReported(wordings)
+	for i, problem := range problems {
+		problem.isSelfReported = wordings[i].IsSelfReported
 	}
-}
-
-// targetServiceOrPort returns the service or port that the result's target names, or "" if it names neither.
-// It is meant for a problem that a node reports about itself.
-func (r Result) targetServiceOrPort() string {
-	target := checks.ParseTargetName(r.Target)
-	return target.Service + target.Port
 }
 
 func (r Result) hasFilePathTarget() bool { return strings.HasPrefix(r.Target, "/") }
@@ -103,14 +81,14 @@ func (l *entryLine) isLocalFault() bool {
 // more than maxDetailedItems results, all of its message lines are replaced by one example line. The lines of other
 // faults are returned unchanged.
 func summarizeLocalFaults(lines []*entryLine) []*entryLine {
-	linesByFault := map[faultKey][]*entryLine{}
+	linesByFault := map[similar.Fault][]*entryLine{}
 	for _, line := range lines {
-		linesByFault[line.faultKey()] = append(linesByFault[line.faultKey()], line)
+		linesByFault[line.fault()] = append(linesByFault[line.fault()], line)
 	}
 
 	var summarized []*entryLine
 	for _, line := range lines {
-		sameFault := &problemEntry{lines: linesByFault[line.faultKey()]}
+		sameFault := &problemEntry{lines: linesByFault[line.fault()]}
 		switch {
 		case len(sameFault.lines) == 1 || !line.isLocalFault() || sameFault.resultCount() <= maxDetailedItems:
 			summarized = append(summarized, line)

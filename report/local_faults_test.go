@@ -74,7 +74,9 @@ func TestARemarkIsNotRepeatedForEachNode(t *testing.T) {
 }
 
 func TestDifferentMessagesAreDifferentCauses(t *testing.T) {
-	s := localFaultScenario(func(string) checks.Remedy { return nil })
+	s := localFaultScenario(func(node string) checks.Remedy { return remedyHere("set-clock " + node) })
+	assert.Equal(t, 1, s.report(Options{}).Summary.Causes)
+
 	s.findings[0].Message = checks.Textf("the clock stands still")
 	assert.Equal(t, 2, s.report(Options{}).Summary.Causes)
 }
@@ -115,8 +117,7 @@ func TestCauseOfAnOutageComesFirst(t *testing.T) {
 		{Check: "kafka.transactions", Status: checks.Fail, Stopped: true, CausedBy: &Ref{"zookeeper.mode", "svc3"}},
 	}
 
-	assert.Equal(t, "zookeeper.mode",
-		collapseResults(findings, checks.Fail, Result.isNotWaived)[0].lines[0].check)
+	assert.Equal(t, "zookeeper.mode", Report{Findings: findings}.overview().entries()[0].lines[0].check)
 }
 
 // The terminal wraps long commands, so even a short report may not fit on the screen.

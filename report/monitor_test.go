@@ -60,7 +60,7 @@ func TestMonitorsGetWholeLines(t *testing.T) {
 	nagios := render(t, WriteNagios, fixture.report(Options{}))
 	require.Less(t, len(nagios), 4096)
 	require.True(t, utf8.ValidString(nagios))
-	require.Contains(t, nagios, " | causes=40;;0 ")
+	require.Contains(t, nagios, " | causes=3;;0 ")
 	require.Less(t, len(NagiosErrorLine(errors.New(strings.Repeat("x|", 4000)))), 4096)
 
 	checkmk := render(t, WriteCheckmk, fixture.report(Options{}))

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
@@ -88,7 +89,7 @@ func (r Report) NagiosExitCode() int {
 func (d describer) describeWorstProblems(entries []*problemEntry) []string {
 	return xslices.Map(entries[:min(len(entries), maxMonitorProblems)], func(entry *problemEntry) string {
 		text := entry.lines[0].check + " " + d.describeHeadline(entry, 1)
-		if outages := entry.linesRelatedAs(relationOutage); len(outages) > 0 {
+		if outages := entry.linesRelatedAs(incident.Outage); len(outages) > 0 {
 			text += " (outage: " + outages[0].check + " " + d.describeLine(outages[0], 1) + ")"
 		}
 		return text

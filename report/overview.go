@@ -1,28 +1,28 @@
 package report
 
-// This file derives from a report's findings everything that more than one format shows, so that the formats agree.
+// This file prepares everything that more than one format shows, so that the formats agree.
 
 import (
-	"cmp"
 	"hash/maphash"
 	"slices"
 	"sync"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/incident"
 )
 
 // An overview holds the conclusions of a report. The formats share it, and must not modify it.
 type overview struct {
-	subjects []*resultTotals
+	incidents []incident.Incident
+	subjects  []*resultTotals
 	// sections holds the sections that have at least one problem, the most serious first.
 	sections []overviewSection
 	// waivedOutages do not count, but the reader must still learn that a service is down.
 	waivedOutages []*problemEntry
 	counts        entryCounts
 
-	// entriesByKey and entriesByRef map each listed result to its entry.
+	// entriesByKey maps each listed or blocked result to its entry.
 	entriesByKey map[string]*problemEntry
-	entriesByRef map[Ref]*problemEntry
 }
 
 // An overviewSection is a section of a report with its entries.
@@ -35,7 +35,7 @@ type overviewSection struct {
 type entryCounts struct {
 	// problems counts the failures that need a fix, which includes an outage that has no other cause.
 	problems int
-	// outages counts the outages by themselves, whichever entries list them. Those with one cause count once.
+	// outages counts the entries that have an outage.
 	outages           int
 	warnings, unknown int
 }
@@ -71,7 +71,7 @@ func digestOf(results []Result) uint64 {
 }
 
 // overview returns the report's conclusions. They are computed once for all formats, unless the report was not made by
-// [New].
+// [New] or [Read].
 func (r Report) overview() *overview {
 	if r.cache == nil {
 		return newOverview(r)
@@ -88,51 +88,47 @@ func (r Report) overview() *overview {
 }
 
 func newOverview(report Report) *overview {
-	results := report.Findings
-	entries := listEntries(results, Result.isNotWaived)
+	results, incidents := report.Findings, report.incidents()
+	entries := newEntries(incidents.Open, results)
 	o := &overview{
+		incidents:     incidents.Open,
 		subjects:      totalsBySubject(results, report.modules),
-		waivedOutages: collapseResults(results, checks.Fail, Result.isWaivedOutage),
-		counts:        entryCounts{outages: len(collapseResults(results, checks.Fail, Result.isOpenOutage))},
-		entriesByKey:  indexEntries(entries),
-		entriesByRef:  map[Ref]*problemEntry{},
+		sections:      splitIntoSections(entries),
+		waivedOutages: newEntries(incidents.AcceptedOutages, results),
+		counts:        countEntries(incidents.Open),
+		entriesByKey:  map[string]*problemEntry{},
 	}
 
-	for _, entry := range slices.Backward(entries) {
-		o.counts.add(entry)
-		for _, result := range entry.allResults() {
-			o.entriesByRef[result.ref()] = entry
+	for _, entry := range entries {
+		for _, result := range slices.Concat(entry.consequences, entry.allResults()) {
+			o.entriesByKey[result.Key()] = entry
 		}
 	}
-	o.arrangeSections(entries, report.Services)
 	return o
 }
 
-func (c *entryCounts) add(entry *problemEntry) {
-	switch {
-	case entry.isConsequence():
-	case entry.status == checks.Fail:
-		c.problems++
-	case entry.status == checks.Warn:
-		c.warnings++
-	default:
-		c.unknown++
+func countEntries(incidents []incident.Incident) entryCounts {
+	var counts entryCounts
+	for _, listed := range incidents {
+		if listed.Outage {
+			counts.outages++
+		}
+
+		switch {
+		case listed.IsConsequence():
+		case listed.Status == checks.Fail:
+			counts.problems++
+		case listed.Status == checks.Warn:
+			counts.warnings++
+		default:
+			counts.unknown++
+		}
 	}
+	return counts
 }
 
 // entryOf returns the entry that lists the result or its root cause, or nil if there is none, as for a waived result.
-func (o *overview) entryOf(result *Result) *problemEntry {
-	if entry := o.entriesByKey[result.Key()]; entry != nil {
-		return entry
-	}
-
-	cause := result.rootCause()
-	if cause == nil {
-		return nil
-	}
-	onSameNode := Result{Check: cause.Check, Target: cause.Target, Vantage: result.Vantage}
-	return cmp.Or(o.entriesByKey[onSameNode.Key()], o.entriesByRef[*cause])
-}
+func (o *overview) entryOf(result *Result) *problemEntry { return o.entriesByKey[result.Key()] }
 
 // entries returns the entries of all sections, the most serious first.
 func (o *overview) entries() []*problemEntry {

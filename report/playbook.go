@@ -149,11 +149,11 @@ func entriesInPlayOrder(results []Result) []*problemEntry {
 	}
 
 	entries := slices.Concat(
-		collapseResults(results, checks.Fail, Result.isNotWaived),
-		collapseResults(results, checks.Warn, Result.isNotWaived),
+		entriesByFix(results, checks.Fail, Result.isNotWaived),
+		entriesByFix(results, checks.Warn, Result.isNotWaived),
 	)
 	slices.SortStableFunc(entries, func(a, b *problemEntry) int { return rank(a) - rank(b) })
-	return append(entries, collapseResults(results, checks.Unknown, Result.isNotWaived)...)
+	return append(entries, entriesByFix(results, checks.Unknown, Result.isNotWaived)...)
 }
 
 // addProblem adds one problem to the playbook: a comment that describes it, and then the tasks and comments for its

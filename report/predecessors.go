@@ -16,6 +16,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
 )
 
 // isFromAnotherRelease reports whether the earlier problems were found by a release that may name other causes than the
@@ -172,7 +173,7 @@ func (c releaseComparison) predecessorsOf(incident []Result, former formerConseq
 	wasAsSerious := false
 	add := func(status checks.Status, earlier ...Known) {
 		for _, known := range earlier {
-			wasAsSerious = wasAsSerious || severityOf(status) >= severityOf(problem.Status)
+			wasAsSerious = wasAsSerious || judged.Severity(status) >= judged.Severity(problem.Status)
 			if !isListed[known.Key()] {
 				isListed[known.Key()] = true
 				predecessors = append(predecessors, known)

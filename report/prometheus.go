@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/userservice"
 )
 
@@ -107,7 +108,7 @@ func (w *prometheusWriter) writeCheckStatuses(results []Result) {
 		if result.Waived != nil {
 			status = checks.Skip
 		}
-		worstSeverities[result.Check] = max(worstSeverities[result.Check], severityOf(status))
+		worstSeverities[result.Check] = max(worstSeverities[result.Check], judged.Severity(status))
 	}
 
 	w.declareGauge("status",

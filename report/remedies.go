@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -24,7 +25,7 @@ func groupNodesByRemedy(results []Result, remedyKey func(checks.Remedy) string) 
 	var remedies []*remedyWithNodes
 	remediesByKey := map[string]*remedyWithNodes{}
 	for _, result := range results {
-		steps := nodeNeutralRemedy(result)
+		steps := result.wording().NeutralRemedy()
 		if len(steps) == 0 {
 			continue
 		}
@@ -50,17 +51,6 @@ func textKey(steps checks.Remedy) string {
 		fmt.Fprintf(&key, "%q %q %q %q %t\n", step.Summary, step.Node, step.Run, step.Advice, step.Here)
 	}
 	return key.String()
-}
-
-// nodeNeutralRemedy returns the result's remedy without the reporting node's name, so that the remedies of different
-// nodes can be compared. The steps that run on the reporting node get the flag Step.Here instead.
-func nodeNeutralRemedy(result Result) checks.Remedy {
-	steps := slices.Clone(result.Steps)
-	for i, step := range steps {
-		runsOnVantage := result.Vantage != "" && step.Node == result.Vantage
-		steps[i].Here = runsOnVantage && (step.Here || result.isSelfReported)
-	}
-	return steps.ForVantage("")
 }
 
 // distinctRemedies returns each remedy of the results once, addressed to the nodes that need it.
@@ -96,7 +86,7 @@ func (d describer) remediesOfEntry(entry *problemEntry) []checks.Remedy {
 	}
 
 	remedies := d.distinctRemedies(entry.resultsToFix())
-	if len(remedies) > 0 && len(entry.linesRelatedAs(relationSameError)) > 0 {
+	if len(remedies) > 0 && len(entry.linesRelatedAs(incident.SameError)) > 0 {
 		last := &remedies[len(remedies)-1]
 		*last = append(*last, checks.Step{Advice: "Do the same for the others that have this error."})
 	}

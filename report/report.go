@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/premise"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -24,12 +26,16 @@ type Report struct {
 	Summary  Summary         `json:"summary"`
 	// Services say whether mail and webmail work. There are none before the installation.
 	Services []serviceResult `json:"services,omitempty"`
-	Findings []Result        `json:"findings"`
+	// Entries are the incidents, in the order in which to fix them. A program that assembles or changes Findings need
+	// not set them: the formats notice if they do not match, and have the findings grouped again.
+	Entries  []incident.Incident `json:"entries,omitzero"`
+	Findings []Result            `json:"findings"`
 
-	options    Options
-	metricDocs map[string]string // the description of each measured metric, by name
-	modules    []*checks.Module  // the modules that were judged; nil for a report that was read from a file
-	cache      *overviewCache
+	acceptedOutages []incident.Incident
+	options         Options
+	metricDocs      map[string]string // the description of each measured metric, by name
+	modules         []*checks.Module  // the modules that were judged; nil for a report that was read from a file
+	cache           *overviewCache
 }
 
 // Options control what a report shows, and how its findings affect its exit code.
@@ -118,7 +124,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 	}
 
 	for i, finding := range judgement.Findings {
-		result := newResult(finding, modules[moduleNameOf(finding.Check.ID)])
+		result := newResult(finding, modules[checkid.SubjectOf(finding.Check.ID)])
 		if options.HideErrorLines {
 			result.errorLines = nil
 		}
@@ -130,8 +136,17 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 	}
 
 	markSelfReportedProblems(report.Findings)
-	report.Summary.Causes = countFaults(report.Findings, Result.isRootCause)
 	report.Services = newServiceResults(judgement.Services, report.Findings)
+
+	if judgement.Incidents.IsBoundTo(judgement.Findings) {
+		report.setIncidents(judgement.Incidents)
+	}
+	report.setIncidents(report.incidents())
+	report.Summary.Causes = countEntries(report.Entries).problems
+	for i, status := range judgement.Services {
+		report.Services[i].blameHead(status.Finding, report.Entries)
+	}
+
 	report.cache = &overviewCache{}
 	return report
 }
@@ -196,8 +211,8 @@ type Summary struct {
 	Fail    int `json:"fail"`
 	Skip    int `json:"skip"`
 	Unknown int `json:"unknown"`
-	// Causes counts the distinct root causes. A failure counts once, however many nodes reported it.
-	// A fault that several nodes each find on themselves also counts once.
+	// Causes counts the distinct root causes, which are the entries with the status fail. An outage whose cause is under
+	// maintenance does not count.
 	Causes int `json:"causes"`
 	// Blocked counts the findings that were skipped because of another failure.
 	Blocked int `json:"blocked"`

@@ -3,12 +3,15 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/diagnosis/similar"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
@@ -82,13 +85,16 @@ type Result struct {
 	// They are empty for a result that was read from a file.
 	group          checks.FindingRef
 	possibleCauses []checks.FindingRef
-	// units and explainsUnits are the fields of the same names in [checks.Finding].
-	units         []string
-	explainsUnits bool
-	// errorLines are the last errors of the finding's program, unless they are hidden. errorKey identifies the error
-	// even then. See error_lines.go.
+	// units is [checks.Finding.Units], and errorLines are the last errors of the finding's program, unless they are hidden.
+	units      []string
 	errorLines []string
-	errorKey   string
+	// declared is the finding of a problem or a consequence, in case the results must be grouped again. It is not
+	// sanitized, so no format may read it.
+	declared *checks.Finding
+	// rootCauses names all root causes of an outage. It is set only in an entry's copy of the result.
+	rootCauses []string
+	// earlierEntry is [Known.Entry]. It is set only in a [Change].
+	earlierEntry string
 
 	// isSelfReported is set for a problem that a node reports about itself, and that no other node reports.
 	// The function markSelfReportedProblems sets it.
@@ -130,6 +136,8 @@ type Ref struct {
 
 func newRef(ref checks.FindingRef) Ref { return Ref{Check: ref.Check(), Target: ref.Target()} }
 
+func (r Ref) findingRef() checks.FindingRef { return fault.Ref(r.Check, r.Target) }
+
 // String returns a text such as "network.ping mbox2.example.com".
 func (r Ref) String() string { return strings.TrimSpace(r.Check + " " + r.Target) }
 
@@ -150,7 +158,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 		Waivable:       finding.Stopped && finding.Waivable,
 		Passes:         finding.Passes,
 		Took:           finding.Took,
-		node:           nodeOf(finding),
+		node:           judged.NodeOf(&finding),
 		liveCheck:      finding.Check,
 		liveModule:     module,
 		checkTitle:     finding.Check.Title,
@@ -159,8 +167,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 		group:          finding.Whole,
 		possibleCauses: finding.Needs,
 		units:          xslices.Map(finding.Units, terminal.SanitizeLine),
-		explainsUnits:  finding.ExplainsUnits && len(finding.Units) > 0,
-		errorLines:     lastErrorLines(finding.ErrorLines),
+		errorLines:     xslices.Map(judged.LastErrorLines(&finding), terminal.SanitizeLine),
 	}
 
 	for name, text := range finding.Evidence {
@@ -176,32 +183,19 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	if result.hasProblemStatus() {
 		result.Fingerprint = computeFingerprint(finding)
 		result.FingerprintVersion = fingerprintVersion
-		result.Pattern = messageWithTargetPlaceholder(finding)
+		result.Pattern = similar.PatternOf(&finding)
 		result.messageForm = finding.Message.WithoutValues()
 	}
 	if waived := finding.Waived; waived != nil {
 		result.Waived = &Waived{Until: waived.Until.String(), Reason: waived.Reason, Node: waived.Node}
 	}
+	if result.hasProblemStatus() || finding.Cause != nil {
+		result.declared = new(finding)
+	}
 
-	result.errorKey = result.computeErrorKey()
 	result.setSources(finding)
 	result.setRootCause(finding)
 	return result.sanitized()
-}
-
-// nodeOf returns the node that a finding is about. A finding names two nodes only while their connection is broken. It
-// is then about the end that its target names, so that its JUnit suite does not depend on whether it passes.
-func nodeOf(finding checks.Finding) string {
-	if finding.Peer == "" {
-		return finding.Node
-	}
-
-	for _, end := range []string{finding.Node, finding.Peer} {
-		if finding.Check.Ref(finding.Target).IsAboutNode(end) {
-			return end
-		}
-	}
-	return ""
 }
 
 func (r *Result) setSources(finding checks.Finding) {
@@ -236,28 +230,9 @@ func (r *Result) setRootCause(finding checks.Finding) {
 	}
 }
 
-// messageWithTargetPlaceholder returns the value for Result.Pattern: the finding's text, with the target's name
-// replaced by [checks.MessagePlaceholder].
-func messageWithTargetPlaceholder(finding checks.Finding) string {
-	text := finding.Message
-	if finding.Reason.String() != "" {
-		text = finding.Reason
-	}
-
-	if pattern := text.WithoutName(finding.Target); pattern != text.String() {
-		return pattern
-	}
-	return ""
-}
-
 // Subject returns the module of the result's check, which is the part of its ID before the dot: "dns" for
 // "dns.forward".
-func (r Result) Subject() string { return moduleNameOf(r.Check) }
-
-func moduleNameOf(checkID string) string {
-	subject, _, _ := strings.Cut(checkID, ".")
-	return subject
-}
+func (r Result) Subject() string { return checkid.SubjectOf(r.Check) }
 
 // Key returns a string that identifies the finding across runs.
 // It consists of the check, target and probing node, and never depends on the message.
@@ -275,9 +250,7 @@ func (r Result) hasProblemStatus() bool { return r.Status != checks.Pass && r.St
 
 func (r Result) isNotWaived() bool { return r.Waived == nil }
 
-func (r Result) isOpenOutage() bool { return r.Stopped && r.Waived == nil }
-
-func (r Result) isWaivedOutage() bool { return r.Stopped && r.Waived != nil }
+func (r Result) isWaivedOutage() bool { return r.Stopped && r.Waived != nil && r.Status == checks.Fail }
 
 // isOnNodeUnderMaintenance reports whether the result is from or about a node under maintenance, as opposed to being
 // waived only because its cause is.
@@ -286,11 +259,6 @@ func (r Result) isOnNodeUnderMaintenance() bool {
 		return false
 	}
 	return r.Vantage == r.Waived.Node || r.nodeName() == r.Waived.Node
-}
-
-// isRootCause reports whether the result is a failure that is not waived and has no cause itself.
-func (r Result) isRootCause() bool {
-	return r.Status == checks.Fail && r.Waived == nil && r.CausedBy == nil
 }
 
 func (r Result) ref() Ref { return Ref{Check: r.Check, Target: r.Target} }
@@ -306,14 +274,6 @@ func (r Result) nodeName() string {
 
 // rootCause returns the finding of which this result is a consequence, or nil.
 func (r Result) rootCause() *Ref { return cmp.Or(r.BlockedBy, r.CausedBy) }
-
-// describeRootCauses returns all root causes of an outage that another failure explains, or nil.
-func (r Result) describeRootCauses() []string {
-	if r.CausedBy == nil {
-		return nil
-	}
-	return strings.Split(cmp.Or(r.Evidence[evidenceCauses], r.CausedBy.String()), "\n")
-}
 
 // causeOrSelf returns the finding under which the report lists the result's problem.
 func (r Result) causeOrSelf() Ref { return *cmp.Or(r.rootCause(), new(r.ref())) }
@@ -344,7 +304,7 @@ func (r Result) foldedStatus() checks.Status {
 
 // isFoldedProblem reports whether the result is a skip only because another finding explains it. It may be waived.
 func (r Result) isFoldedProblem() bool {
-	return r.BlockedBy != nil && r.Status == checks.Skip && severityOf(r.foldedStatus()) >= severityOf(checks.Warn)
+	return r.BlockedBy != nil && r.Status == checks.Skip && judged.Severity(r.foldedStatus()) >= judged.Severity(checks.Warn)
 }
 
 // beforeGrouping returns the result as it was before it was merged with similar findings into one. The connection
@@ -385,6 +345,3 @@ func (r Result) moduleDefinition() *checks.Module {
 	}
 	return lookUpStoredModuleTraits(r.Subject())
 }
-
-// severityOf returns the rank of a status, from 0 for a pass up to the highest for a failure.
-func severityOf(status checks.Status) int { return slices.Index(checks.Statuses, status) }

@@ -7,6 +7,9 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/incident"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
 )
@@ -144,4 +147,29 @@ func sanitizeEvidence(evidence map[string]string) map[string]string {
 		sanitized[terminal.SanitizeLine(name)] = terminal.SanitizeText(evidence[name])
 	}
 	return sanitized
+}
+
+// sanitizeIncidents returns a sanitized copy of the incidents, whose numbers and statuses follow from their content.
+func sanitizeIncidents(incidents []incident.Incident) []incident.Incident {
+	incidents = slices.Clone(incidents)
+	for i := range incidents {
+		listed := &incidents[i]
+		listed.Number = i + 1
+		listed.Head.Relation = ""
+		listed.SetProblems(sanitizeMember(listed.Head), xslices.Map(listed.Members, sanitizeMember))
+
+		listed.Services = xslices.Filter(listed.Services, func(service incident.Service) bool {
+			return slices.Contains(userservice.All, service.Name) && slices.Contains(userservice.States, service.State)
+		})
+	}
+	return incidents
+}
+
+func sanitizeMember(member incident.Member) incident.Member {
+	sanitizeInPlace(&member.Check, &member.Target, &member.Vantage)
+	member.Causes = slices.Clone(member.Causes)
+	for i := range member.Causes {
+		sanitizeInPlace(&member.Causes[i].Check, &member.Causes[i].Target)
+	}
+	return member
 }

@@ -1,66 +1,54 @@
 package report
 
-// This file puts the entries of a report into sections, in the order in which to fix them, and numbers them.
+// This file puts the entries of a report under the headings of its sections.
 
 import (
-	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/checklist"
-	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 )
 
-// arrangeSections fills in the sections, and numbers their entries.
-func (o *overview) arrangeSections(entries []*problemEntry, services []serviceResult) {
-	o.sortByHarmToUsers(entries, services)
-	others := xslices.Filter(entries, func(entry *problemEntry) bool { return !entry.isUpgradeStep() })
-
-	for _, section := range problemSections {
-		o.addSection(section, section.selectEntries(others))
-	}
-	slices.SortStableFunc(o.sections, func(a, b overviewSection) int { return severityOf(b.status) - severityOf(a.status) })
-
-	for _, stage := range checklist.Stages {
-		o.addSection(problemSection{string(stage) + " the upgrade", checks.Warn}, selectUpgradeSteps(entries, stage))
-	}
-	for i, entry := range o.entries() {
-		entry.number = i + 1
-	}
+// A problemSection is one of the categories into which reports sort their entries.
+type problemSection struct {
+	title  string
+	status checks.Status
 }
 
-func (o *overview) addSection(section problemSection, entries []*problemEntry) {
-	if len(entries) > 0 {
-		o.sections = append(o.sections, overviewSection{section, entries})
-	}
+// problemSections lists the sections in the order in which headlines count them.
+var problemSections = []problemSection{
+	{"Problems", checks.Fail},
+	{"Warnings", checks.Warn},
+	{"Unknown", checks.Unknown},
 }
 
-// sortByHarmToUsers puts the entries first that break the most services, then the other outages, and then those that
-// degrade a service or cast doubt on it. Ties keep their order.
-func (o *overview) sortByHarmToUsers(entries []*problemEntry, services []serviceResult) {
-	broken, touched := map[*problemEntry]int{}, map[*problemEntry]int{}
-	for _, service := range services {
-		entry := o.entryOfService(service)
-		touched[entry]++
-		if service.State == userservice.Broken {
-			broken[entry]++
-		}
-	}
+// selectEntries returns the entries that belong in the section.
+func (s problemSection) selectEntries(entries []*problemEntry) []*problemEntry {
+	return xslices.Filter(entries, func(entry *problemEntry) bool { return entry.status == s.status })
+}
 
-	involvesOutage := map[*problemEntry]bool{}
+// splitIntoSections starts a section wherever the status or the stage of an upgrade changes. It keeps the entries' order.
+func splitIntoSections(entries []*problemEntry) []overviewSection {
+	var sections []overviewSection
 	for _, entry := range entries {
-		involvesOutage[entry] = entry.involvesOutage()
+		if section := entry.section(); len(sections) == 0 || sections[len(sections)-1].problemSection != section {
+			sections = append(sections, overviewSection{problemSection: section})
+		}
+		last := &sections[len(sections)-1]
+		last.entries = append(last.entries, entry)
 	}
+	return sections
+}
 
-	slices.SortStableFunc(entries, func(a, b *problemEntry) int {
-		return cmp.Or(
-			compareBool(a.isConsequence(), b.isConsequence()),
-			cmp.Compare(broken[b], broken[a]),
-			compareBool(involvesOutage[b], involvesOutage[a]),
-			cmp.Compare(touched[b], touched[a]),
-		)
-	})
+func (e *problemEntry) section() problemSection {
+	if e.isUpgradeStep() {
+		return problemSection{string(e.headline().checklist.Stage) + " the upgrade", checks.Warn}
+	}
+	return sectionOfStatus(e.status)
+}
+
+func sectionOfStatus(status checks.Status) problemSection {
+	return problemSections[slices.IndexFunc(problemSections, func(section problemSection) bool { return section.status == status })]
 }
 
 // entryOfService returns the entry that explains the state of the service, or nil.
@@ -75,18 +63,6 @@ func (o *overview) entryOfService(service serviceResult) *problemEntry {
 func (o *overview) urgentEntries() []*problemEntry {
 	entries := o.entries()
 	return xslices.Filter(entries, func(entry *problemEntry) bool { return entry.status == entries[0].status })
-}
-
-// selectUpgradeSteps returns the steps of one stage, the dangerous ones first.
-func selectUpgradeSteps(entries []*problemEntry, stage checklist.Stage) []*problemEntry {
-	steps := xslices.Filter(entries, func(entry *problemEntry) bool {
-		return entry.isUpgradeStep() && entry.headline().checklist.Stage == stage
-	})
-	slices.SortStableFunc(steps, func(a, b *problemEntry) int {
-		first, second := a.headline().checklist, b.headline().checklist
-		return cmp.Or(compareBool(second.IsDangerous, first.IsDangerous), cmp.Compare(first.Position, second.Position))
-	})
-	return steps
 }
 
 // isUpgradeStep reports whether the entry is an item of the checklist, which has no room for related problems.

@@ -6,34 +6,75 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 )
 
-// Read decodes a JSON report, and returns its run, node names and findings. It sanitizes them, because the file may
-// come from anywhere. The parameter name is the file's name, for error messages.
+// Read decodes a JSON report, and returns its run, node names, findings and entries. It sanitizes them, because the
+// file may come from anywhere. The parameter name is the file's name, for error messages.
 func Read(name string, content []byte) (Report, error) {
-	var stored Report
-	if err := json.Unmarshal(content, &stored); err != nil {
-		return stored, fmt.Errorf("%s: %w", name, err)
+	var document struct {
+		Report
+		Findings []storedResult `json:"findings"`
 	}
+	if err := json.Unmarshal(content, &document); err != nil {
+		return document.Report, fmt.Errorf("%s: %w", name, err)
+	}
+	stored := document.Report
+
 	// The version is only validated. All known versions decode into the same type, because fields were only ever added.
 	if _, err := platform.ParseSchemaVersion(stored.Schema, Schema); err != nil {
 		return stored, fmt.Errorf("%s: %w", name, err)
 	}
 
-	for i, result := range stored.Findings {
-		stored.Findings[i] = result.UpgradeStored()
-	}
+	stored.Findings = xslices.Map(document.Findings, storedResult.upgrade)
 	markSelfReportedProblems(stored.Findings)
 
 	nodes := make([]Node, len(stored.Platform.Nodes))
 	for i, node := range stored.Platform.Nodes {
 		nodes[i].Name = terminal.SanitizeLine(node.Name)
 	}
-	return Report{Run: sanitizeRunInfo(stored.Run), Platform: Platform{Nodes: nodes}, Findings: stored.Findings}, nil
+
+	report := Report{Run: sanitizeRunInfo(stored.Run), Platform: Platform{Nodes: nodes}, Findings: stored.Findings, cache: &overviewCache{}}
+	report.setIncidents(stored.incidents())
+	return report, nil
+}
+
+// A storedResult is a result as the JSON format has it.
+type storedResult struct {
+	Result
+	ErrorLines []string `json:"error_lines"`
+}
+
+// upgrade returns the result in the form that this release uses. Its error lines serve only to group a report that has no
+// entries. Such a report does not name the units, but a unit that has error lines is usually the target.
+func (s storedResult) upgrade() Result {
+	result := s.UpgradeStored()
+	if len(s.ErrorLines) > 0 {
+		result.declared = &checks.Finding{ErrorLines: s.ErrorLines}
+		if unit := checks.ParseTargetName(result.Target).Service; unit != "" {
+			result.declared.Units = []string{unit}
+		}
+	}
+	return result
+}
+
+// storedCauses returns the root causes of an outage that has several, for a report that has no entries. The format of
+// release 0.5.0 has them only as evidence.
+func (r Result) storedCauses() []checks.FindingRef {
+	var causes []checks.FindingRef
+	for line := range strings.Lines(r.Evidence[diagnosis.CausesEvidence]) {
+		check, target, _ := strings.Cut(strings.TrimSpace(line), " ")
+		causes = append(causes, fault.Ref(check, target))
+	}
+	return causes
 }
 
 // UpgradeStored converts a result that was decoded from a file to the form that this release uses.
@@ -99,7 +140,17 @@ var moduleTraitsForStoredResults = map[string]*checks.Module{
 var checkTraitsForStoredResults = map[string]*checks.Check{
 	checks.NetworkGatewayID:  {Local: true},
 	checks.NetworkOutboundID: {Local: true},
-	"network.firewall":       {Local: true},
+	checkid.NetworkFirewall:  {Local: true},
+
+	checkid.SystemArch:     {FixFirst: true},
+	checkid.SystemHostname: {FixFirst: true},
+	checks.SystemOSID:      {FixFirst: true},
+
+	"directory.tolerance": {Clusters: true},
+	"kafka.tolerance":     {Clusters: true},
+	"mesh.tolerance":      {Clusters: true},
+	"postgres.tolerance":  {Clusters: true},
+	"zookeeper.tolerance": {Clusters: true},
 }
 
 var (

@@ -22,7 +22,10 @@ func TestStoredTraitsMatchTheCatalogue(t *testing.T) {
 		assert.Equal(t, module.UserNamesTargets, stored.UserNamesTargets, hint, module.Name)
 
 		for _, check := range module.Checks {
-			assert.Equal(t, check.Local, lookUpStoredCheckTraits(check.ID).Local, hint, check.ID)
+			stored := lookUpStoredCheckTraits(check.ID)
+			assert.Equal(t, check.Local, stored.Local, hint, check.ID)
+			assert.Equal(t, check.FixFirst, stored.FixFirst, hint, check.ID)
+			assert.Equal(t, check.Clusters, stored.Clusters, hint, check.ID)
 		}
 	}
 }

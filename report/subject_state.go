@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
@@ -137,12 +138,12 @@ func totalsBySubject(results []Result, modules []*checks.Module) []*resultTotals
 
 // includes reports whether the totals are those of the check, or of its subject.
 func (t *resultTotals) includes(checkID string) bool {
-	return t.Name == checkID || t.Name == moduleNameOf(checkID)
+	return t.Name == checkID || t.Name == checkid.SubjectOf(checkID)
 }
 
 func (t *resultTotals) addResult(result Result, maintenance maintenanceIndex) {
 	t.add(result)
-	t.hasWaivedFailure = t.hasWaivedFailure || result.Waived != nil && severityOf(result.Status) > severityOf(checks.Warn)
+	t.hasWaivedFailure = t.hasWaivedFailure || result.Waived != nil && judged.Severity(result.Status) > judged.Severity(checks.Warn)
 	if result.Status == checks.Skip && t.skipReason == "" {
 		t.skipReason = result.Message
 	}
@@ -193,7 +194,7 @@ func (t *resultTotals) addCause(cause Ref, own, counted checks.Status) {
 }
 
 func worseStatus(a, b checks.Status) checks.Status {
-	if severityOf(b) > severityOf(a) {
+	if judged.Severity(b) > judged.Severity(a) {
 		return b
 	}
 	return a

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
 )
 
 // A nodeAndPathIndex indexes a report's results by node and by network path.
@@ -133,7 +134,7 @@ func (s *nodeAndPathIndex) addPathResult(result Result) {
 }
 
 func (p *networkPathSummary) add(result Result) {
-	if severityOf(result.Status) > severityOf(p.worstStatus) {
+	if judged.Severity(result.Status) > judged.Severity(p.worstStatus) {
 		p.worstStatus = result.Status
 	}
 	p.rttSeconds = max(p.rttSeconds, result.Measured[rttMetric])

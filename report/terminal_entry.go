@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
@@ -116,12 +117,12 @@ func (p *terminalPage) drawRelatedInFull(entry *problemEntry) {
 
 	for _, line := range entry.related {
 		var remedies []checks.Remedy
-		if line.relation != relationCause && line.results[0].CausedBy == nil {
+		if line.relation != incident.Cause && line.results[0].CausedBy == nil {
 			remedies = p.distinctRemedies(line.results)
 		}
 
 		// The entry has only the targets of the lines with the same error.
-		if len(line.evidence) > 0 || len(remedies) > 0 || line.relation == relationSameError {
+		if len(line.evidence) > 0 || len(remedies) > 0 || line.relation == incident.SameError {
 			p.WriteParagraph(entryIndent, indent,
 				statusSymbol(line.results[0].Status), dimSpan(" "+line.check+"  "+p.lineText(line.entryLine)))
 			p.drawRows(indent, allEvidenceRows(line.evidence))

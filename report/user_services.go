@@ -4,11 +4,13 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/availability"
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
@@ -21,7 +23,7 @@ type serviceResult struct {
 	Evidence string              `json:"evidence"`
 	// LastSuccess is when the service was last seen to work, if it works or is degraded.
 	LastSuccess time.Time `json:"last_success,omitzero"`
-	// CausedBy is the root cause of the problem that decided the state, if a problem did.
+	// CausedBy is the most specific cause of the problem that decided the state, if a problem did.
 	CausedBy *Ref `json:"caused_by,omitempty"`
 	// Waived is set if that problem does not count towards the verdict.
 	Waived *Waived `json:"waived,omitempty"`
@@ -48,6 +50,28 @@ func newServiceResults(statuses []availability.Status, results []Result) []servi
 		}
 		return service
 	})
+}
+
+// blameHead names the head of the incident that has the given finding as the cause. If the present cause is a fault of the
+// head's own kind, such as another stopped unit, it stays, because the head does not explain it.
+func (s *serviceResult) blameHead(finding int, incidents []incident.Incident) {
+	isFinding := func(member incident.Member) bool { return member.Finding == finding }
+	isPeerAndCause := func(member incident.Member) bool { return member.IsPeerOfHead() && Ref(member.Ref) == *s.CausedBy }
+
+	for _, listed := range incidents {
+		hasFinding := slices.Contains(listed.Blocked, finding) || slices.ContainsFunc(listed.All(), isFinding)
+		if hasFinding && !listed.IsConsequence() && !slices.ContainsFunc(listed.Members, isPeerAndCause) {
+			s.CausedBy = new(Ref(listed.Head.Ref))
+		}
+	}
+}
+
+// isDecidedBy reports whether the result is the problem that decided the state. A file has only that problem's cause.
+func (s serviceResult) isDecidedBy(result Result) bool {
+	if s.problem != nil {
+		return result.ref() == s.problem.ref() && result.Vantage == s.problem.Vantage
+	}
+	return s.CausedBy != nil && result.ref() == *s.CausedBy && result.IsProblem()
 }
 
 // Title returns the service's name in words, such as "incoming mail".

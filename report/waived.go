@@ -43,7 +43,7 @@ func (s *waiverSection) collectLines(results []Result, listEveryNode bool) {
 	isCovered := func(result Result) bool { return result.Waived != nil && *result.Waived == s.waiver }
 
 	for _, status := range []checks.Status{checks.Fail, checks.Unknown, checks.Warn} {
-		for _, entry := range collapseResults(results, status, isCovered) {
+		for _, entry := range entriesByFix(results, status, isCovered) {
 			if !listEveryNode {
 				entry.lines = summarizeLocalFaults(entry.lines)
 			}

@@ -45,19 +45,14 @@
 // the judge returned nothing is unknown, never a pass. A judge that panics or breaks the contract produces a finding
 // that is marked as a defect. See judge.go and judge_gaps.go.
 //
-// # Waive
+// # Diagnose
 //
-// Waivers and maintenance windows from the configuration mark findings that do not count towards the verdict. A
-// waived finding keeps its status. See waive.go.
-//
-// # Root causes
-//
-// One dead node fails dozens of checks. The runner follows the dependencies between findings to the failure that
-// has no cause itself, and turns the others into skips that name this root cause. Likewise it reports a group
-// finding in place of its many members. See root_causes.go.
+// One dead node fails dozens of checks. [Judge] hands the judges' output to the package internal/diagnosis, which
+// applies the waivers, finds the root causes, and returns the findings with a ranked list of incidents. Collecting the
+// findings is one of its passes, for which it calls the runner back.
 //
 // # Verdict
 //
-// Finally the findings are sorted, counted into a [Coverage], and reduced to a [Verdict]. Package report presents
-// the resulting [Judgement]. See order.go, coverage.go and verdict.go.
+// Finally the findings are counted into a [Coverage], and reduced to a [Verdict]. Package report presents the resulting
+// [Judgement]. See coverage.go and verdict.go.
 package runner

@@ -1,6 +1,6 @@
 package runner
 
-// This file decides when the [checks.Module.GuardProbes] run. ownership.go acts on what they find.
+// This file decides when the [checks.Module.GuardProbes] run. The package fixguard acts on what they find.
 
 import (
 	"slices"

@@ -3,11 +3,11 @@ package runner
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/identity"
+	"carbonio-check/internal/diagnosis/fixguard"
 )
 
-// identifyNodes returns the identity of each node, from the facts that all modules have observed. It keeps those facts
-// in c.ownership.
-func (c *findingCollector) identifyNodes() map[string]checks.Identity {
+// identifyNodes returns the identity of each node, and the facts that all modules have observed about the nodes.
+func (c *findingCollector) identifyNodes() (map[string]checks.Identity, checks.Facts) {
 	facts := checks.Facts{}
 	for _, module := range c.suite.Modules() {
 		if module.AddFacts != nil {
@@ -16,9 +16,8 @@ func (c *findingCollector) identifyNodes() map[string]checks.Identity {
 	}
 
 	identities := identity.Resolve(c.run.Scope.Topology, facts)
-	c.ownership = ownership{c.run.Scope, facts}
-	c.ownership.forgetAddressesOfUsedMachines(identities)
-	return identities
+	fixguard.ForgetAddressesOfUsedMachines(c.run.Scope, facts, identities)
+	return identities, facts
 }
 
 // addFacts calls the module's AddFacts. A panic is reported as a defect.

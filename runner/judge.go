@@ -7,10 +7,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis"
 	"carbonio-check/internal/diagnosis/availability"
-	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/diagnosis/judged"
-	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/diagnosis/redundancy"
 	"carbonio-check/internal/x/xslices"
 )
@@ -26,59 +26,42 @@ type Judgement struct {
 	Services []availability.Status
 	// Modules are the modules that were judged. A report needs their traits, such as [checks.Module.Local].
 	Modules []*checks.Module
+	// Incidents become the entries of the report. Their content is not promised. A program that assembles or changes
+	// Findings need not set them, because the report then has the findings grouped again.
+	Incidents incident.Set
 }
 
 // Judge has each module judge its observations, and completes the findings. It skips the checks that do not
 // apply, reports a check without findings as unknown, withdraws promises of redundancy that a failure refutes, applies
-// waivers, attributes findings to root causes, and concludes whether mail and webmail work.
+// waivers, attributes findings to root causes, concludes whether mail and webmail work, and ranks the incidents.
 func Judge(suite checks.Suite, run MergedRun) Judgement {
 	c := newFindingCollector(suite, run)
 	c.run.Scope = c.run.Scope.WithSelectedChecks(run.Asked.Has)
-	c.run.Scope.Identities = c.identifyNodes()
-	outputs := c.runJudges()
-	c.explainConnections(outputs)
-	redundancy.Assess(c.run.Scope, outputs, failureVisibility{c})
+	identities, facts := c.identifyNodes()
+	c.run.Scope.Identities = identities
 
-	// Findings are large, so growing the slice step by step would spend much time on copying.
-	capacity := len(suite.Checks()) * len(run.Scope.Vantages)
-	for _, output := range outputs {
-		capacity += len(output.Findings)
-	}
-	c.findings = slices.Grow(c.findings, capacity)
-
-	for _, output := range outputs {
-		c.collectModuleFindings(output)
-	}
-
-	availability.Assess(c.run.Scope, c.findings)
-	waiverWarnings := c.applyWaivers()
-	waiveSymptoms(c.findings)
-	preinstall.BlameUnfitMachines(c.run.Scope, c.findings)
-	c.findings = preinstall.BlameUngroupedMachines(c.run.Scope, c.findings)
-	findings := attributeRootCauses(c.findings, checks.Waivers.Value(run.Scope))
-	attributeWithdrawnPromises(findings)
-	listCausesOfOutages(findings)
-	findings = c.combineRemedies(findings)
-	findings = append(findings, waiverWarnings...)
-	sortFindings(suite, findings)
-	run.Scope.FitRemedies(findings)
-	c.ownership.withholdForeignChanges(suite, findings)
-	decideAutomation(c.run.Scope, findings)
-
-	services := availability.Conclude(c.run.Scope, findings, run.Asked)
-	availability.MarkOutages(findings, services)
+	result := diagnosis.Diagnose(diagnosis.Run{
+		Collector: c,
+		Suite:     suite,
+		Scope:     c.run.Scope,
+		Selection: run.Asked,
+		Started:   run.Run.Started,
+		Facts:     facts,
+		Outputs:   c.runJudges(),
+	})
 
 	return Judgement{
-		Findings: findings,
-		Clusters: redundancy.WithoutObstructedMembers(c.clusters),
-		Coverage: countCoverage(suite, run, findings),
-		Verdict:  decideVerdict(run, findings),
-		Services: services,
-		Modules:  suite.Modules(),
+		Findings:  result.Findings,
+		Clusters:  result.Clusters,
+		Coverage:  countCoverage(suite, run, result.Findings),
+		Verdict:   decideVerdict(run, result.Findings),
+		Services:  result.Services,
+		Modules:   suite.Modules(),
+		Incidents: result.Incidents,
 	}
 }
 
-// A findingCollector gathers the findings of one run, module by module.
+// A findingCollector gathers the findings of one run, module by module. It implements [diagnosis.Collector].
 //
 // A large platform has as many observations and findings as it has pairs of nodes. No method may therefore
 // scan all of them once for each node.
@@ -91,7 +74,8 @@ type findingCollector struct {
 	vantages              []probingNode
 	// isVantage holds the names of the nodes that ran probes, and "", which stands for the whole platform.
 	isVantage map[string]bool
-	ownership ownership
+	// isNode holds the names of all known nodes.
+	isNode map[string]bool
 
 	findings []checks.Finding
 	clusters []checks.Cluster
@@ -108,6 +92,7 @@ func newFindingCollector(suite checks.Suite, run MergedRun) *findingCollector {
 		observationsBySubject: checks.GroupObservations(run.Observations, subjectKey),
 		observationsByOrigin:  map[moduleAndNode][]*checks.Observation{},
 		isVantage:             map[string]bool{"": true},
+		isNode:                judged.NodeNames(run.Scope),
 	}
 
 	for _, vantage := range run.Scope.Vantages {
@@ -177,14 +162,13 @@ func (c *findingCollector) runConclude(module *checks.Module, fromJudge []checks
 	return append(fromJudge, module.Conclude(c.scopeFor(module), findingsSoFar, slices.Clone(c.clusters))...)
 }
 
-// combineRemedies lets each module replace the remedies of its findings, and returns the findings.
-func (c *findingCollector) combineRemedies(findings []checks.Finding) []checks.Finding {
+func (c *findingCollector) CombineRemedies(findings []checks.Finding) (defects []checks.Finding) {
 	for _, module := range c.suite.Modules() {
 		if module.CombineRemedies != nil {
-			findings = append(findings, c.runCombineRemedies(module, findings)...)
+			defects = append(defects, c.runCombineRemedies(module, findings)...)
 		}
 	}
-	return findings
+	return defects
 }
 
 // runCombineRemedies calls the module's CombineRemedies function. It returns a defect finding if that panics.
@@ -198,18 +182,6 @@ func (c *findingCollector) runCombineRemedies(module *checks.Module, findings []
 	return nil
 }
 
-// explainConnections modifies the judges' outputs, so that an isolated node or a broken connection is one fault.
-// It must run before any module draws conclusions from the clusters.
-func (c *findingCollector) explainConnections(outputs []judged.Output) {
-	windows := c.activeMaintenance(c.run.Run.Started)
-	connection.Explain(connection.Run{
-		Scope:            c.run.Scope,
-		Outputs:          outputs,
-		IsSelected:       c.run.Asked.Has,
-		UnderMaintenance: xslices.Map(windows, func(window checks.Waived) string { return window.Node }),
-	})
-}
-
 // scopeFor returns the scope to pass to a module. An Ansible control node outside the platform is listed as a probing
 // node only if the module sets RunsAnywhere, because the probes of other modules do not run there.
 func (c *findingCollector) scopeFor(module *checks.Module) checks.Scope {
@@ -218,6 +190,21 @@ func (c *findingCollector) scopeFor(module *checks.Module) checks.Scope {
 		scope.Vantages = scope.PlatformVantages()
 	}
 	return scope
+}
+
+func (c *findingCollector) Collect(outputs []judged.Output, visibility redundancy.Visibility) ([]checks.Finding, []checks.Cluster) {
+	// Findings are large, so growing the slice step by step would spend much time on copying.
+	capacity := len(c.suite.Checks()) * len(c.vantages)
+	for _, output := range outputs {
+		capacity += len(output.Findings)
+	}
+	c.findings = slices.Grow(c.findings, capacity)
+
+	for _, output := range outputs {
+		c.collectModuleFindings(output)
+		c.collectBystanderWarnings(output, visibility)
+	}
+	return c.findings, c.clusters
 }
 
 // collectModuleFindings adds the clusters and findings of the module's selected checks.
@@ -246,7 +233,6 @@ func (c *findingCollector) collectModuleFindings(output judged.Output) {
 			c.collectCheckFindings(module, check, findingsByCheck[check])
 		}
 	}
-	c.collectBystanderWarnings(output)
 }
 
 func (c *findingCollector) collectClusters(module *checks.Module, clusters []checks.Cluster) {

@@ -13,7 +13,7 @@ import (
 
 // collectCheckFindings adds the judge's findings for one check. For each probing node without a finding, it adds one of
 // status Skip or Unknown. It drops the findings of nodes to which the check does not apply.
-func (c *findingCollector) collectCheckFindings(module *checks.Module, check *checks.Check, judged []*checks.Finding) {
+func (c *findingCollector) collectCheckFindings(module *checks.Module, check *checks.Check, fromJudge []*checks.Finding) {
 	skipReasons := map[string]string{}
 	onlyWarns := map[string]bool{}
 	for _, vantage := range c.vantages {
@@ -21,10 +21,9 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 		onlyWarns[vantage.Node] = vantage.mayNeed(check, c.run.Scope)
 	}
 
-	isNode := c.knownNodeNames()
 	hasFinding := map[string]bool{} // whether the check has a finding, by probing node
 	platformPassed := true          // whether all findings about the whole platform are passes
-	for _, finding := range judged {
+	for _, finding := range fromJudge {
 		if c.toolVersionPredatesCheck(finding.Vantage, check) {
 			continue
 		}
@@ -40,7 +39,7 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 			*finding = soleserver.AsWarning(*finding)
 		}
 		if skipReasons[finding.Vantage] == "" {
-			fillNode(finding, isNode)
+			judged.FillNode(finding, c.isNode)
 			c.findings = append(c.findings, withCheckDefaults(*finding))
 		}
 	}

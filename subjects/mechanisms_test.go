@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"testing"
 
+	"carbonio-check/checks"
+
 	"github.com/stretchr/testify/assert"
 )
 
@@ -36,7 +38,24 @@ func TestTheCoreKnowsNoCheckByName(t *testing.T) {
 			}
 			if pkg, ok := selector.X.(*ast.Ident); ok && pkg.Name == "checks" {
 				assert.NotRegexp(t, namesACheck, selector.Sel.Name, "%s names a check", name)
+			} else if ok && pkg.Name == "checkid" {
+				assert.Equal(t, "SubjectOf", selector.Sel.Name, "%s names a check", name)
 			}
+		}
+	}
+}
+
+// A pass that must know a check takes its ID from the same constant as the check itself.
+func TestTheDiagnosisNamesChecksByDeclaredValues(t *testing.T) {
+	suite := programSuite(t)
+	for name, file := range sourceFiles(t) {
+		if !isWithin(name, "internal/diagnosis") && !isWithin(name, "internal/model/fault") && !isWithin(name, "internal/judge") {
+			continue
+		}
+
+		for _, text := range stringLiterals(file) {
+			isPrefix := func(module *checks.Module) bool { return text == module.Name+"." }
+			assert.False(t, suite.Check(text) != nil || slices.ContainsFunc(suite.Modules(), isPrefix), "%s spells out %q", name, text)
 		}
 	}
 }

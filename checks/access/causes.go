@@ -5,6 +5,7 @@ package access
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/platform"
 )
@@ -33,7 +34,7 @@ func mailboxCauses(scope checks.Scope, ports ...int) []checks.FindingRef {
 			checks.UnitRef(mailboxUnit, node),
 			checks.DataDiskRef(checks.MariaDBData, node),
 			checks.DataDiskRef(checks.MailboxData, node),
-			fault.Ref("services.health", checks.ServiceTarget("carbonio-mailbox", node)),
+			fault.Ref(checkid.ServicesHealth, checks.ServiceTarget("carbonio-mailbox", node)),
 			checks.PingRef(node),
 		)
 		for _, port := range ports {
@@ -54,5 +55,5 @@ func ldapQueryCauses(scope checks.Scope, node string) []checks.FindingRef {
 
 // certificateCauses returns the findings that explain why a program cannot load a certificate and its key.
 func certificateCauses(path string) []checks.FindingRef {
-	return []checks.FindingRef{fault.Ref("certificate.pem", path), fault.Ref("certificate.key", path)}
+	return []checks.FindingRef{fault.Ref(checkid.CertificatePEM, path), fault.Ref(checkid.CertificateKey, path)}
 }

@@ -11,6 +11,7 @@ package certificate
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -85,7 +86,7 @@ var filesPerDirLimit = limits.Sentence("The certificate checks examine at most %
 	maxFilesPerDir)
 
 var pemCheck = &checks.Check{
-	ID:    "certificate.pem",
+	ID:    checkid.CertificatePEM,
 	Title: "Certificates and keys are in PEM format",
 	Why: "Carbonio's services read only valid PEM files, so a damaged file or another format prevents them from " +
 		"starting. Email programs and editors often damage PEM files by adding blank lines or indentation, or by " +
@@ -102,7 +103,7 @@ var pemCheck = &checks.Check{
 }
 
 var keyCheck = &checks.Check{
-	ID:    "certificate.key",
+	ID:    checkid.CertificateKey,
 	Title: "Each private key matches its certificate and is readable by the service that uses it",
 	Why: "A service does not start if its key does not match the certificate, has a passphrase, or is not " +
 		"readable. nginx and slapd run as the user zextras, so they cannot use a key that only root can read.",

@@ -13,7 +13,9 @@ import (
 )
 
 // fieldsNotSetByJudges are set by the runner, or copied from the observation.
-var fieldsNotSetByJudges = []string{"Finding.Cause", "Finding.Original", "Finding.Waived", "Finding.At", "Finding.Took"}
+var fieldsNotSetByJudges = []string{
+	"Finding.Cause", "Finding.Original", "Finding.Waived", "Finding.Effects.HasSpare", "Finding.At", "Finding.Took",
+}
 
 // If this test fails for a new field, print the field in render_full.go, and run the modules' tests with -update.
 func TestEveryFieldIsPrinted(t *testing.T) {

@@ -15,12 +15,13 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/platform"
 )
 
 // Module holds the clock checks and their judge.
 var Module = &checks.Module{
-	Name:     "clock",
+	Name:     checkid.Clock,
 	Checks:   catalogue,
 	Judge:    judge,
 	Settings: []checks.AnySetting{ntpServersSetting, warnOffsetSetting, failOffsetSetting},

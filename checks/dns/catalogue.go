@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -135,7 +136,7 @@ var hostsFileAgreementCheck = &checks.Check{
 }
 
 var reverseLookupCheck = &checks.Check{
-	ID:    "dns.reverse",
+	ID:    checkid.DNSReverse,
 	Title: "Every node's address has a PTR record with the node's name",
 	Why: "Many mail servers reject mail from an address without a matching PTR record. The platform's logs and " +
 		"services also use PTR records to identify other nodes. On a single server, only the public address counts. Behind " +
@@ -156,7 +157,7 @@ var reverseLookupCheck = &checks.Check{
 }
 
 var mxCheck = &checks.Check{
-	ID:    "dns.mx",
+	ID:    checkid.DNSMX,
 	Title: "The mail domain has an MX record that resolves to an address",
 	Why: "Other servers deliver the domain's mail only to the hosts in its valid MX records. When run manually, " +
 		"carbonio-bootstrap prints DNS ERROR and pauses if none of them is this server. Before a single server is installed, the check " +

@@ -11,11 +11,14 @@
 // (draft.go), which the same checks judge (plan.go). rewrite.go builds its command and the playbook's tasks.
 package hosts
 
-import "carbonio-check/checks"
+import (
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
+)
 
 // Module bundles the probes, the judge and the checks whose IDs start with "hosts.".
 var Module = &checks.Module{
-	Name:            "hosts",
+	Name:            checkid.Hosts,
 	Checks:          allChecks,
 	AddFacts:        addFacts,
 	Judge:           judge,

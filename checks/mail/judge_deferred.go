@@ -43,7 +43,7 @@ func (q queueJudge) findDeferralProblems() []mailProblem {
 	count := q.deferredCount()
 	if count > min(deferredWarnSetting.Value(q.scope), deferredFailSetting.Value(q.scope)) {
 		// The problem of a long queue quotes the most frequent reason, so it replaces a mere suspicion of a hop.
-		problems = slices.DeleteFunc(problems, func(problem mailProblem) bool { return problem.isNew && !problem.isFailure() })
+		problems = slices.DeleteFunc(problems, func(problem mailProblem) bool { return problem.isFromLatestAttempts && !problem.isFailure() })
 	}
 
 	explanation := q.findLoggedCauseOfLength()
@@ -52,7 +52,7 @@ func (q queueJudge) findDeferralProblems() []mailProblem {
 		problem := q.describeLongQueue(checks.Fail, deferredFailSetting)
 		if explanation.isFailure() {
 			explanation.text = checks.Textf("%s; the queue has %s", explanation.text, q.formatCount(count, "deferred message"))
-			explanation.isNew = false
+			explanation.isFromLatestAttempts = false
 			problem = explanation
 		}
 		return append(problems, problem)
@@ -326,7 +326,7 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 			hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
 		problem.causes = hop.causes(q.scope, q.mta)
 		problem.faults = hop.faults(q.scope)
-		problem.isNew = !isStalled
+		problem.isFromLatestAttempts = !isStalled
 
 		problem.effects = hop.effects(q.scope, q.mta, mailstores)
 		if logged.isFailure() {
@@ -340,7 +340,7 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 	case hasManyFailures, q.progress.Log.Path == "" && q.Progress != nil && q.hasMany(waiting.All):
 		// Without the details of the log, the hop may have been restarted or repaired since.
 		problem.causes = hop.causes(q.scope, q.mta)
-		problem.isNew = true
+		problem.isFromLatestAttempts = true
 		problem.text = checks.Textf("%s has deferred mail, and %s (%s)",
 			hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
 		return problem, true

@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/mark"
 )
 
 // judgeFilters returns a finding for each filter that Postfix uses on an MTA.
@@ -41,7 +42,9 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter]) [
 			if finding.Status != checks.Pass {
 				finding = finding.CausedBy(nodeUnitsRef(node))
 				finding.Units = []string{unit}
-				finding.IsSymptom = filter.port() == originatingFilterPort // Waivers for 0.4.0 know only amavis's other ports.
+				if filter.port() == originatingFilterPort {
+					finding.Marks.Add(mark.OfOriginatingFilter)
+				}
 			}
 			earlierPortsByUnit[unit] = append(earlierPortsByUnit[unit], filtersCheck.Ref(finding.Target))
 		}

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -120,7 +121,7 @@ func (q queueJudge) report(result checks.LocalResult[queueData], problems []mail
 	for _, problem := range problems {
 		finding = finding.CausedBy(problem.causes...)
 	}
-	finding.MayBeConsequence = finding.Status == checks.Warn && finding.IsSymptom
+	finding.MayBeConsequence = finding.Status == checks.Warn && finding.Marks.Has(mark.FromLatestAttempts)
 
 	if q.isPartial {
 		finding = finding.WithEvidence("listing", "%s", q.describeCut(result.ProbeError()))

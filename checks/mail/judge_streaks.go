@@ -81,7 +81,7 @@ func (j trafficJudge) isLong(streak failureStreak) bool {
 func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
 	problem := j.describeStreak(streak)
 	problem.status = checks.Warn
-	problem.isNew = !j.failsByCounts(streak)
+	problem.isFromLatestAttempts = !j.failsByCounts(streak)
 	reason := quoteReason(streak.Reason)
 
 	restart, wasRestarted := j.findRestart(streak)
@@ -126,7 +126,7 @@ func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
 	return problem
 }
 
-// failsByCounts reports whether the counts of the last hour alone show the streak's fault, as they did for 0.4.0.
+// failsByCounts reports whether the counts of the last hour alone show the streak's fault.
 func (j trafficJudge) failsByCounts(streak failureStreak) bool {
 	if streak.Route == routeFromOutside {
 		return j.Inbound.AcceptedMessages == 0 && j.Inbound.RefusedClients >= refusedClientsSetting.Value(j.scope)

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -24,8 +25,8 @@ type mailProblem struct {
 	causes  []checks.FindingRef
 	faults  []fault.Fault
 	effects []userservice.Effect
-	// isNew is set if release 0.4.0 did not always report the problem, so that no waiver was written for it.
-	isNew bool
+	// isFromLatestAttempts is set if the totals of the queue and of the log would not show the problem.
+	isFromLatestAttempts bool
 	// isUrgent is set for a warning that matters more than the others, such as the sign of a hijacked account.
 	isUrgent bool
 	// mayBeRepaired is set if something has changed since the last failure, and no attempt has shown the result.
@@ -95,9 +96,10 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 		finding = shown.Mark(finding)
 	}
 
-	finding.IsSymptom = xslices.All(problems, func(problem mailProblem) bool {
-		return problem.isNew || problem.status != finding.Status
-	})
+	decisive := xslices.Filter(problems, func(problem mailProblem) bool { return problem.status == finding.Status })
+	if xslices.All(decisive, func(problem mailProblem) bool { return problem.isFromLatestAttempts }) {
+		finding.Marks.Add(mark.FromLatestAttempts)
+	}
 	return finding
 }
 

@@ -2,6 +2,7 @@ package network
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -16,7 +17,7 @@ var allChecks = []*checks.Check{
 // Using the check variables there would be an initialization cycle, because they refer to the probe.
 const (
 	pathCheckID = "network.path"
-	mtuCheckID  = "network.mtu"
+	mtuCheckID  = checkid.NetworkMTU
 )
 
 var (
@@ -102,7 +103,7 @@ var portCheck = &checks.Check{
 }
 
 var firewallCheck = &checks.Check{
-	ID:    "network.firewall",
+	ID:    checkid.NetworkFirewall,
 	Title: "The node's firewall allows incoming mail and client connections",
 	Why: "If the firewall blocks these ports, no mail arrives and users cannot log in, although the server looks " +
 		"healthy. The ufw or firewalld rules must open SMTP, HTTPS, submission and IMAP to at least one machine " +
@@ -189,7 +190,7 @@ var outboundCheck = &checks.Check{
 }
 
 var interfaceCheck = &checks.Check{
-	ID:    "network.interface",
+	ID:    checkid.NetworkInterface,
 	Title: "The node's name resolves to a private address on one of its interfaces",
 	Why: "Consul does not start if the node's name resolves to a loopback address, or to an address that the node " +
 		"does not have. Traffic between nodes should use private addresses. A single server needs none.",

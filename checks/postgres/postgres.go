@@ -21,6 +21,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -539,7 +540,7 @@ var patroniUnitCheck = &checks.Check{
 }
 
 var haproxyCheck = &checks.Check{
-	ID:    "postgres.haproxy",
+	ID:    checkid.PostgresHAProxy,
 	Title: "HAProxy on this node is listening and forwards to the right servers",
 	Why: "Carbonio's services reach PostgreSQL and LDAP through the local HAProxy, so they fail if it is down or " +
 		"misconfigured. HAProxy's configuration must list all database and LDAP servers, and only the leader may receive " +

@@ -12,12 +12,13 @@ package replica
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/platform"
 )
 
 // Module holds the replica checks, their settings and their judge.
 var Module = &checks.Module{
-	Name:        "replica",
+	Name:        checkid.Replica,
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{targetMailstoreSetting, maxLagSetting, carbonio.LicenceWarnDaysSetting},
 	Judge:       judge,

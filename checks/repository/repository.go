@@ -21,12 +21,13 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/platform"
 )
 
 // Module holds the checks whose IDs begin with "repository.".
 var Module = &checks.Module{
-	Name:   "repository",
+	Name:   checkid.Repository,
 	Checks: catalogue,
 	Judge:  judge,
 	Local:  true,

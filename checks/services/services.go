@@ -11,6 +11,7 @@ package services
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -205,7 +206,7 @@ var startAtBootCheck = &checks.Check{
 }
 
 var healthCheck = &checks.Check{
-	ID:    "services.health",
+	ID:    checkid.ServicesHealth,
 	Title: "The services report that they and their dependencies are healthy",
 	Why: "Consul sends no requests to an unhealthy service, so its features are unavailable. Consul does not show " +
 		"the reason, so this check queries the service to find out which dependency is down. It sends the same " +

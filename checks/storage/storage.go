@@ -18,13 +18,14 @@ package storage
 import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/sizing"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 
 // Module holds the checks whose IDs begin with "storage.".
 var Module = &checks.Module{
-	Name:   "storage",
+	Name:   checkid.Storage,
 	Checks: catalogue,
 	Settings: []checks.AnySetting{
 		spaceFreeSetting, inodesFreeSetting, checks.SizingProfilesSetting, plannedUsersSetting, userQuotaSetting,
@@ -209,7 +210,7 @@ var tmpExecutableCheck = &checks.Check{
 }
 
 var diskErrorsCheck = &checks.Check{
-	ID:    "storage.errors",
+	ID:    checkid.StorageErrors,
 	Title: "The file systems work and have no errors, and no RAID array is missing a disk",
 	Why: "A failing disk stops the services that store data on it, and mail can be lost. The check fails if a file system " +
 		"hangs, returns an I/O error, or holds a service's data and is mounted read-only. It also reports the errors that " +
@@ -263,7 +264,7 @@ var freeInodesCheck = &checks.Check{
 }
 
 var diskSizeCheck = &checks.Check{
-	ID:    "storage.size",
+	ID:    checkid.StorageSize,
 	Title: "The disks are large enough for the node's components and users",
 	Why: "A disk that is too small fills up, which stops mail delivery. The required size is the number of users times " +
 		"their quota, plus space for the system. For example, 150 users with 5 GB each and 30 GB for the system need " +

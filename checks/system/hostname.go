@@ -10,11 +10,12 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/platform"
 )
 
 var hostnameCheck = &checks.Check{
-	ID:    "system.hostname",
+	ID:    checkid.SystemHostname,
 	Title: "The hostname is the node's fully qualified domain name",
 	Why: "A wrong hostname breaks the installation, because LDAP, Consul, Kafka and the certificates use it. " +
 		"From release 26.6, Carbonio's installer stops with \"FQDN MISMATCH\". After the installation, the " +

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
@@ -33,7 +34,7 @@ var osCheck = &checks.Check{
 }
 
 var archCheck = &checks.Check{
-	ID:     "system.arch",
+	ID:     checkid.SystemArch,
 	Title:  "The CPU architecture is x86_64",
 	Why:    "Carbonio's packages are available only for x86_64 (amd64).",
 	Manual: "uname -m",

@@ -10,12 +10,13 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 var occupiedPortsCheck = &checks.Check{
-	ID:    "system.ports",
+	ID:    checkid.SystemPorts,
 	Title: "The ports that the node's components need are free",
 	Why: "A service cannot start if another program uses its port. With Ansible, carbonio-bootstrap prints the " +
 		"conflict but continues the installation.",

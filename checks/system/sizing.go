@@ -7,13 +7,14 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/sizing"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 
 var cpuCheck = &checks.Check{
-	ID:    "system.cpu",
+	ID:    checkid.SystemCPU,
 	Title: "The node has enough CPUs for its components",
 	Why: "With too few CPUs, services start so slowly that their initial setup can time out. A single server " +
 		"needs 4 CPUs for Community Edition. For Advanced, it needed 8 in 2025.",
@@ -28,7 +29,7 @@ var cpuCheck = &checks.Check{
 }
 
 var memoryCheck = &checks.Check{
-	ID:    "system.memory",
+	ID:    checkid.SystemMemory,
 	Title: "The node has enough memory for its components",
 	Why: "With too little memory, services run slowly or are killed by the kernel. Up to 10 % less than the required " +
 		"size still passes, because the kernel reserves some memory. For example, a machine with 16 GB reports 15.6 " +

@@ -13,11 +13,12 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/checkid"
 )
 
 // Module holds the checks whose IDs begin with "system.".
 var Module = &checks.Module{
-	Name:   "system",
+	Name:   checkid.System,
 	Checks: catalogue,
 	Settings: []checks.AnySetting{
 		checks.SizingProfilesSetting, availableMemorySetting, memoryPressureSetting, ioPressureSetting, oomKillAgeSetting,

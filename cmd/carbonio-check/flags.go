@@ -231,9 +231,9 @@ func addStateDirFlag(cmd *cobra.Command, stateDir *string) {
 	cmd.Flags().StringVar(stateDir, "state", defaultStateDir, "Keep the results of earlier runs in `DIR`")
 }
 
-// addDebugFlag adds --debug to a command that runs probes. The flag is read by newCommandEnv.
+// addDebugFlag adds --debug to a command that runs probes or judges. The flag is read by newCommandEnv.
 func addDebugFlag(cmd *cobra.Command) {
-	cmd.Flags().Bool("debug", false, "Log each probe, command and connection to standard error")
+	cmd.Flags().Bool("debug", false, "Log each probe, command, connection and diagnosis step to standard error")
 }
 
 // addFleetRequestFlag adds the hidden flag --brief, with which the playbook runs a command on a node of a fleet.

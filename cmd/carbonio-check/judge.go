@@ -59,6 +59,7 @@ default thresholds apply unless you specify a configuration file with -c.`,
 	opts.read.FlagSettings = checks.Settings{}
 	addDomainFlag(cmd.Flags(), opts.read.FlagSettings)
 	addDeadlineFlag(cmd, &opts.deadline)
+	addDebugFlag(cmd)
 	help.GroupFlags(cmd.Flags(), "Evaluation")
 	addReportFlags(cmd, &opts.report)
 	return cmd

@@ -1,5 +1,5 @@
 // Package debuglog implements --debug. It installs the log/slog handler that writes the debug records of the
-// packages machine, runner and fleet, and it removes secrets from every value before it is written.
+// packages machine, runner, diagnosis and fleet, and it removes secrets from every value before it is written.
 //
 // Those packages already leave out everything that is likely to hold a secret, such as the output of commands and
 // the text of errors. The redaction here is a second safeguard, with the same two rules as that of observations:

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -136,50 +137,66 @@ var groupsWorstFirst = []changeGroup{
 	{label: "fixed in", kinds: []report.ChangeKind{report.ChangeFixed}},
 }
 
-func (g changeGroup) takes(change report.Change) bool {
-	return slices.Contains(g.kinds, change.Kind) && (g.status == "" || g.status == change.Status)
-}
-
 func (g changeGroup) describe(maxChecks int) string {
 	return g.label + " " + cmp.Or(english.ListUpTo(g.checkIDs, maxChecks), "a check of another release")
 }
 
 // groupChanges returns the groups that have changes, the worst first.
 func groupChanges(suite checks.Suite, result report.Report, changes []report.Change) []changeGroup {
-	// The IDs are taken from the suite, because those of past problems come from a file.
-	checkIDs := listCheckIDsCausesFirst(suite, result)
-
 	var groups []changeGroup
 	for _, group := range groupsWorstFirst {
-		hasChanged := map[string]bool{}
-		for _, change := range xslices.Filter(changes, group.takes) {
-			hasChanged[change.Check] = true
-		}
+		ofKinds := xslices.Filter(changes, func(change report.Change) bool { return slices.Contains(group.kinds, change.Kind) })
+		items := xslices.Filter(listNews(suite, result, ofKinds), func(item newsItem) bool {
+			return group.status == "" || group.status == item.status
+		})
 
-		if len(hasChanged) > 0 {
-			group.checkIDs = xslices.Filter(checkIDs, func(id string) bool { return hasChanged[id] })
+		for _, item := range items {
+			// The ID of a past problem comes from a file, so it may be any text.
+			if suite.Check(item.checkID) != nil && !slices.Contains(group.checkIDs, item.checkID) {
+				group.checkIDs = append(group.checkIDs, item.checkID)
+			}
+		}
+		if len(items) > 0 {
 			groups = append(groups, group)
 		}
 	}
 	return groups
 }
 
-// listCheckIDsCausesFirst returns the IDs of all checks, starting with those that explain the state of a service.
-func listCheckIDsCausesFirst(suite checks.Suite, result report.Report) []string {
-	isCause := map[string]bool{}
-	for _, service := range result.Services {
-		if service.CausedBy != nil {
-			isCause[service.CausedBy.Check] = true
+// A newsItem is a check that a message names, with the status of its entry.
+type newsItem struct {
+	checkID string
+	status  checks.Status
+}
+
+// listNews returns the headlines of the changed entries in the report's order, and then the changes that have no entry,
+// such as fixed problems, in the order of the catalogue.
+func listNews(suite checks.Suite, result report.Report, changes []report.Change) []newsItem {
+	hasChanged := map[string]bool{}
+	for _, change := range changes {
+		hasChanged[change.Key()] = true
+	}
+	keyOf := func(member incident.Member) string {
+		return report.Result{Check: member.Check, Target: member.Target, Vantage: member.Vantage}.Key()
+	}
+
+	var items []newsItem
+	hasEntry := map[string]bool{}
+	for _, entry := range incident.Select(result.Entries, func(member incident.Member) bool { return hasChanged[keyOf(member)] }) {
+		for i, member := range entry.All() {
+			hasEntry[keyOf(member)] = true
+			if i == 0 || member.Relation == incident.Similar {
+				items = append(items, newsItem{member.Check, entry.Status})
+			}
 		}
 	}
 
-	var causes, others []string
-	for _, check := range suite.Checks() {
-		if isCause[check.ID] {
-			causes = append(causes, check.ID)
-		} else {
-			others = append(others, check.ID)
-		}
+	positions := map[string]int{}
+	for i, check := range suite.Checks() {
+		positions[check.ID] = i
 	}
-	return append(causes, others...)
+	others := xslices.Filter(changes, func(change report.Change) bool { return !hasEntry[change.Key()] })
+	slices.SortStableFunc(others, func(a, b report.Change) int { return positions[a.Check] - positions[b.Check] })
+
+	return append(items, xslices.Map(others, func(change report.Change) newsItem { return newsItem{change.Check, change.Status} })...)
 }

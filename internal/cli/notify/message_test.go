@@ -2,6 +2,7 @@ package notify
 
 import (
 	"encoding/json"
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -29,6 +30,12 @@ func TestSubjectHasTheWorstNewsInOurOwnWords(t *testing.T) {
 	warning := newChange(report.ChangeNew, checks.Warn, "dns.dmarc")
 	disk := newChange(report.ChangeNew, checks.Fail, "storage.space")
 	unit := newChange(report.ChangeNew, checks.Fail, "services.units")
+	log := newChange(report.ChangeNew, checks.Warn, "services.logs")
+
+	member := func(change report.Change) string {
+		return fmt.Sprintf(`{"check": %q, "target": %q, "status": %q}`, change.Check, change.Target, change.Status)
+	}
+	explainedUnit := `{"entries": [{"head": ` + member(log) + `, "members": [` + member(unit) + `]}]}`
 
 	for want, test := range map[string]struct {
 		reportJSON string
@@ -43,9 +50,12 @@ func TestSubjectHasTheWorstNewsInOurOwnWords(t *testing.T) {
 		},
 		"webmail BROKEN; new problem in services.units, storage.space": {
 			`{"services": [{"name": "incoming-mail", "state": "degraded"},
-				{"name": "webmail", "state": "broken", "caused_by": {"check": "services.units"}}]}`,
+				{"name": "webmail", "state": "broken", "caused_by": {"check": "services.units"}}],
+			"entries": [{"head": ` + member(unit) + `}, {"head": ` + member(disk) + `}]}`,
 			[]report.Change{disk, unit},
 		},
+		"new problem in services.logs":  {explainedUnit, []report.Change{unit, log}},
+		"new problem in services.units": {explainedUnit, []report.Change{unit}},
 		"no longer checking a check of another release": {
 			`{}`, []report.Change{newChange(report.ChangeUnchecked, checks.Fail, foreignText)},
 		},

@@ -1,6 +1,6 @@
 // Package availability concludes from the findings of a run whether people can receive mail, send it, and log in.
 //
-// Judges say what their findings show about these services; see the package userservice. The runner then takes three
+// Judges say what their findings show about these services; see the package userservice. The diagnosis then takes three
 // steps. [Assess] adds the effects of stopped programs and lost nodes, and weighs each effect against the platform's
 // redundancy. Once waivers and root causes are known, [Conclude] gives each service its state, and [MarkOutages]
 // counts each broken service as an outage.
@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/userservice"
 )
 
@@ -36,7 +36,7 @@ type Selection interface {
 
 // Conclude returns the state of each service, or nil before the installation. A run of only some checks returns the
 // services about which its findings say something. [Assess] must have been called.
-func Conclude(scope checks.Scope, findings []checks.Finding, selection Selection) []Status {
+func Conclude(scope checks.Scope, g *graph.Graph, selection Selection) []Status {
 	isInstalled := func(vantage checks.Vantage) bool { return vantage.Phase == checks.Health }
 	if !slices.ContainsFunc(scope.PlatformVantages(), isInstalled) {
 		return nil
@@ -44,7 +44,7 @@ func Conclude(scope checks.Scope, findings []checks.Finding, selection Selection
 
 	var statuses []Status
 	for _, service := range userservice.All {
-		evidence := collectEvidence(service, findings)
+		evidence := collectEvidence(service, g)
 		if selection.IsAll() || !evidence.isEmpty() {
 			statuses = append(statuses, evidence.conclude(scope, selection))
 		}
@@ -52,10 +52,10 @@ func Conclude(scope checks.Scope, findings []checks.Finding, selection Selection
 	return statuses
 }
 
-// A sign is an effect, with the index of the finding that has it.
+// A sign is an effect, with the finding that has it.
 type sign struct {
 	userservice.Effect
-	finding int
+	finding *graph.Vertex
 }
 
 // serviceEvidence holds the most telling sign of each kind for one service. A field is nil if there is no such sign.
@@ -67,19 +67,19 @@ type serviceEvidence struct {
 	doubt, silence *sign
 }
 
-func collectEvidence(service userservice.Service, findings []checks.Finding) serviceEvidence {
+func collectEvidence(service userservice.Service, g *graph.Graph) serviceEvidence {
 	evidence := serviceEvidence{service: service}
 
 	// keepWorst prefers a problem that counts to a waived one, and then a cause to its consequences.
 	keepWorst := func(kept **sign, found sign) {
-		if *kept == nil || weight(&findings[found.finding]) > weight(&findings[(*kept).finding]) {
+		if *kept == nil || weight(found.finding) > weight((*kept).finding) {
 			*kept = &found
 		}
 	}
 
-	for i := range findings {
-		for _, effect := range findings[i].Effects {
-			found := sign{effect, i}
+	for _, finding := range g.Vertices {
+		for _, effect := range finding.Effects {
+			found := sign{effect, finding}
 			switch {
 			case effect.Service != service:
 			case effect.State == userservice.Broken:
@@ -90,7 +90,7 @@ func collectEvidence(service userservice.Service, findings []checks.Finding) ser
 				if evidence.success == nil || effect.At.After(evidence.success.At) {
 					evidence.success = &found
 				}
-			case isProblem(&findings[i]):
+			case finding.IsProblem():
 				keepWorst(&evidence.doubt, found)
 			case evidence.silence == nil:
 				evidence.silence = &found
@@ -101,12 +101,12 @@ func collectEvidence(service userservice.Service, findings []checks.Finding) ser
 }
 
 // weight returns how well a problem explains the state of a service.
-func weight(problem *checks.Finding) int {
+func weight(problem *graph.Vertex) int {
 	weight := 0
 	if problem.Waived == nil {
 		weight += 2
 	}
-	if problem.Cause == nil {
+	if problem.RootCause() == nil {
 		weight++
 	}
 	return weight
@@ -121,17 +121,17 @@ func (e serviceEvidence) conclude(scope checks.Scope, selection Selection) Statu
 	case e.broken != nil:
 		status.State = userservice.Broken
 		status.Evidence = e.broken.Evidence
-		status.Finding = e.broken.finding
+		status.Finding = e.broken.finding.Position
 	case e.degraded != nil:
 		status.State = userservice.Degraded
 		status.Evidence = e.degraded.Evidence
-		status.Finding = e.degraded.finding
+		status.Finding = e.degraded.finding.Position
 		if e.success != nil {
 			status.LastSuccess = e.success.At
 		}
 	case e.doubt != nil:
 		status.Evidence = e.doubt.Evidence
-		status.Finding = e.doubt.finding
+		status.Finding = e.doubt.finding.Position
 	case e.success == nil && e.silence != nil:
 		status.Evidence = e.silence.Evidence
 	case e.success == nil:
@@ -158,9 +158,4 @@ func explainMissingEvidence(scope checks.Scope, service userservice.Service) str
 		return "its checks have no result in this run"
 	}
 	return "no " + witness.name + " took part in this run; run carbonio-check fleet, or run on the " + witness.name
-}
-
-func isProblem(finding *checks.Finding) bool {
-	status := judged.OwnStatus(finding)
-	return status != checks.Pass && status != checks.Skip
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -44,10 +45,11 @@ func (s selection) IsAll() bool             { return len(s) == 0 }
 func (s selection) Has(checkID string) bool { return s.IsAll() || s[checkID] }
 
 func describe(scope checks.Scope, findings []checks.Finding, selected selection) map[userservice.Service]string {
-	Assess(scope, findings)
+	g := graph.New(findings)
+	Assess(scope, g)
 
 	descriptions := map[userservice.Service]string{}
-	for _, status := range Conclude(scope, findings, selected) {
+	for _, status := range Conclude(scope, g, selected) {
 		descriptions[status.Service] = string(status.State) + ": " + status.Evidence
 	}
 	return descriptions
@@ -174,13 +176,13 @@ func TestNoServicesBeforeTheInstallation(t *testing.T) {
 
 func TestRootCauseOfABrokenServiceIsItsOutage(t *testing.T) {
 	root := newFinding(checks.Fail, checks.FreeSpaceRef("/opt"))
-	symptom := newFinding(checks.Skip, otherRef, incoming.Broken("nothing is delivered"), webmail.Broken("the page fails"))
-	symptom.Original = &checks.OriginalVerdict{Status: checks.Fail}
-	symptom.Cause = new(checks.FreeSpaceRef("/opt"))
+	symptom := newFinding(checks.Fail, otherRef, incoming.Broken("nothing is delivered"), webmail.Broken("the page fails"))
 	degrading := newFinding(checks.Fail, checks.PingRef("mta9"), outgoing.Degraded("one provider refuses mail"))
 
 	findings := []checks.Finding{root, symptom, degrading}
-	MarkOutages(findings, Conclude(newScope("mta1"), findings, selection{}))
+	g := graph.New(findings)
+	g.Vertices[1].Link(graph.Declared, g.Vertices[0])
+	MarkOutages(g, Conclude(newScope("mta1"), g, selection{}))
 
 	isWaivableOutage := func(finding checks.Finding) bool { return finding.Stopped && finding.Waivable }
 	assert.Equal(t, []bool{true, false, false}, xslices.Map(findings, isWaivableOutage))

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/userservice"
 )
 
@@ -85,26 +85,22 @@ var parts = []part{
 }
 
 // addEffectsOfParts adds effects to the findings that report a problem with a part.
-func addEffectsOfParts(scope checks.Scope, findings []checks.Finding) {
-	index := newFindingIndex(findings)
-	if len(index.byRef) == 0 {
-		return
-	}
+func addEffectsOfParts(scope checks.Scope, g *graph.Graph) {
+	seen := collectSuccesses(g)
 
 	for _, part := range parts {
 		for _, node := range part.role.nodeNames(scope) {
-			instance := partOnNode{part, node, index}
+			instance := partOnNode{part, node, g, seen}
 			instance.addEffectsOfOwnFindings()
 			instance.addEffectsSeenByOthers()
 		}
 	}
 }
 
-// A findingIndex finds what a run knows about a part.
-type findingIndex struct {
-	// byRef holds the problems, and the passes of ports, by their references and aliases.
-	byRef      map[checks.FindingRef][]*checks.Finding
-	hasSuccess map[serviceOnNode]bool
+// successes holds what a run has seen to work.
+type successes struct {
+	ofPort    map[checks.FindingRef]bool
+	ofService map[serviceOnNode]bool
 }
 
 type serviceOnNode struct {
@@ -112,53 +108,41 @@ type serviceOnNode struct {
 	node    string
 }
 
-func newFindingIndex(findings []checks.Finding) findingIndex {
-	index := findingIndex{byRef: map[checks.FindingRef][]*checks.Finding{}, hasSuccess: map[serviceOnNode]bool{}}
-	for i := range findings {
-		finding := &findings[i]
-		if isProblem(finding) || finding.Check.ID == checks.ServicesPortsID {
-			for _, ref := range fault.NamesOf(finding) {
-				index.byRef[ref] = append(index.byRef[ref], finding)
-			}
+func collectSuccesses(g *graph.Graph) successes {
+	seen := successes{ofPort: map[checks.FindingRef]bool{}, ofService: map[serviceOnNode]bool{}}
+	for _, finding := range g.Vertices {
+		if finding.Status == checks.Pass && finding.Check.ID == checks.ServicesPortsID {
+			seen.ofPort[finding.Ref()] = true
 		}
 
 		for _, effect := range finding.Effects {
 			if effect.State == userservice.Works {
-				index.hasSuccess[serviceOnNode{effect.Service, effect.Node}] = true
+				seen.ofService[serviceOnNode{effect.Service, effect.Node}] = true
 			}
 		}
 	}
-	return index
-}
-
-func (x findingIndex) withStatus(ref checks.FindingRef, statuses ...checks.Status) []*checks.Finding {
-	var found []*checks.Finding
-	for _, finding := range x.byRef[ref] {
-		if slices.Contains(statuses, finding.Status) {
-			found = append(found, finding)
-		}
-	}
-	return found
+	return seen
 }
 
 // A partOnNode is a part as one node runs it.
 type partOnNode struct {
 	part
-	node  string
-	index findingIndex
+	node      string
+	graph     *graph.Graph
+	successes successes
 }
 
 // addEffectsOfOwnFindings handles what the node has found out about itself.
 func (p partOnNode) addEffectsOfOwnFindings() {
 	hasOpenPort := slices.ContainsFunc(p.ports, func(port int) bool {
-		return len(p.index.withStatus(checks.LocalPortRef(p.node, port), checks.Pass)) > 0
+		return p.successes.ofPort[checks.LocalPortRef(p.node, port)]
 	})
-	if p.index.hasSuccess[serviceOnNode{p.provenBy, p.node}] {
+	if p.successes.ofService[serviceOnNode{p.provenBy, p.node}] {
 		hasOpenPort = true
 		p.ports = nil
 	}
 
-	for _, unit := range p.index.withStatus(checks.UnitRef(p.unit, p.node), checks.Fail, checks.Unknown) {
+	for _, unit := range p.graph.Find(checks.UnitRef(p.unit, p.node), checks.Fail, checks.Unknown) {
 		switch {
 		case unit.Status == checks.Unknown:
 			p.doubt(unit, p.name+" is starting or stopping")
@@ -171,7 +155,7 @@ func (p partOnNode) addEffectsOfOwnFindings() {
 	}
 
 	for _, number := range p.ports {
-		for _, port := range p.index.withStatus(checks.LocalPortRef(p.node, number), checks.Fail, checks.Unknown) {
+		for _, port := range p.graph.Find(checks.LocalPortRef(p.node, number), checks.Fail, checks.Unknown) {
 			problem := p.name + " does not respond on port " + strconv.Itoa(number)
 			switch {
 			case port.Status == checks.Fail && hasOpenPort:
@@ -185,12 +169,12 @@ func (p partOnNode) addEffectsOfOwnFindings() {
 	}
 
 	if p.data != "" {
-		for _, disk := range p.index.withStatus(checks.DataDiskRef(p.data, p.node), checks.Fail) {
+		for _, disk := range p.graph.Find(checks.DataDiskRef(p.data, p.node), checks.Fail) {
 			p.doubt(disk, "the disk of "+p.name+" is full, missing or broken")
 		}
 	}
 	if p.role == ldapRole {
-		for _, server := range p.index.withStatus(checks.LDAPReachableRef(p.node), checks.Fail) {
+		for _, server := range p.graph.Find(checks.LDAPReachableRef(p.node), checks.Fail) {
 			p.doubt(server, "a connection to LDAP has failed")
 		}
 	}
@@ -199,7 +183,7 @@ func (p partOnNode) addEffectsOfOwnFindings() {
 // addEffectsSeenByOthers handles the connections to the node that have failed. A firewall may stop them for only one
 // client, so they prove less than the node's own findings.
 func (p partOnNode) addEffectsSeenByOthers() {
-	for _, ping := range p.index.withStatus(checks.PingRef(p.node), checks.Fail) {
+	for _, ping := range p.graph.Find(checks.PingRef(p.node), checks.Fail) {
 		if ping.Peer == "" && ping.Vantage != p.node && (ping.Stopped || len(ping.Needs) == 0) {
 			p.fail(ping, userservice.Broken, "the "+p.role.name+" "+p.node+" does not respond")
 		} else if ping.Peer == "" {
@@ -208,14 +192,14 @@ func (p partOnNode) addEffectsSeenByOthers() {
 	}
 
 	for _, number := range p.ports {
-		for _, port := range p.index.withStatus(checks.PortRef(p.node, number, "tcp"), checks.Fail) {
+		for _, port := range p.graph.Find(checks.PortRef(p.node, number, "tcp"), checks.Fail) {
 			p.doubt(port, p.name+" could not be reached on port "+strconv.Itoa(number))
 		}
 	}
 }
 
 // fail records that the finding breaks or degrades the services that need the part.
-func (p partOnNode) fail(finding *checks.Finding, state userservice.State, evidence string) {
+func (p partOnNode) fail(finding *graph.Vertex, state userservice.State, evidence string) {
 	for _, service := range p.breaks {
 		p.addEffect(finding, userservice.Effect{Service: service, State: state, Evidence: evidence})
 	}
@@ -225,12 +209,12 @@ func (p partOnNode) fail(finding *checks.Finding, state userservice.State, evide
 }
 
 // doubt records that the finding may affect the services that need the part.
-func (p partOnNode) doubt(finding *checks.Finding, evidence string) {
+func (p partOnNode) doubt(finding *graph.Vertex, evidence string) {
 	for _, service := range slices.Concat(p.breaks, p.mayAffect) {
 		p.addEffect(finding, service.MayBeAffectedBy("%s", evidence))
 	}
 }
 
-func (p partOnNode) addEffect(finding *checks.Finding, effect userservice.Effect) {
-	*finding = finding.Shows(effect.Through(p.role.components[0], p.node))
+func (p partOnNode) addEffect(finding *graph.Vertex, effect userservice.Effect) {
+	*finding.Finding = finding.Shows(effect.Through(p.role.components[0], p.node))
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -17,12 +18,11 @@ import (
 
 // Assess modifies the findings in place, so that their effects hold for the whole platform. It must be called before
 // waivers are applied.
-func Assess(scope checks.Scope, findings []checks.Finding) {
-	addEffectsOfParts(scope, findings)
+func Assess(scope checks.Scope, g *graph.Graph) {
+	addEffectsOfParts(scope, g)
 
-	lanes := collectLanes(scope, findings)
-	for i := range findings {
-		finding := &findings[i]
+	lanes := collectLanes(scope, g)
+	for _, finding := range g.Vertices {
 		if len(finding.Effects) == 0 {
 			continue
 		}
@@ -34,7 +34,11 @@ func Assess(scope checks.Scope, findings []checks.Finding) {
 			}
 		}
 		finding.Effects = effects
-		refuseWaiverOfNewOutage(finding)
+
+		// Any other failure that breaks a service can be planned, so it becomes an outage only after the waivers.
+		if finding.IsSymptom && breaksService(finding) {
+			*finding.Finding = finding.AsOutage()
+		}
 	}
 }
 
@@ -53,10 +57,10 @@ type lane struct {
 
 type lanes map[laneKey]*lane
 
-func collectLanes(scope checks.Scope, findings []checks.Finding) lanes {
+func collectLanes(scope checks.Scope, g *graph.Graph) lanes {
 	all := lanes{}
-	for i := range findings {
-		for _, effect := range findings[i].Effects {
+	for _, finding := range g.Vertices {
+		for _, effect := range finding.Effects {
 			key := laneKey{effect.Service, findRole(effect.Role)}
 			if key.role == nil {
 				continue
@@ -68,7 +72,7 @@ func collectLanes(scope checks.Scope, findings []checks.Finding) lanes {
 			if effect.State == userservice.Broken {
 				all[key].isDown[effect.Node] = true
 			}
-			if effect.State == userservice.Broken || isDoubt(&findings[i], effect) {
+			if effect.State == userservice.Broken || isDoubt(finding, effect) {
 				all[key].isInDoubt[effect.Node] = true
 			}
 		}
@@ -85,13 +89,13 @@ func (l *lane) areAll(condition map[string]bool) bool {
 }
 
 // isDoubt reports whether the effect says that the finding's problem may affect the service.
-func isDoubt(finding *checks.Finding, effect userservice.Effect) bool {
-	return effect.State == userservice.NotSeen && isProblem(finding)
+func isDoubt(finding *graph.Vertex, effect userservice.Effect) bool {
+	return effect.State == userservice.NotSeen && finding.IsProblem()
 }
 
 // weigh returns what an effect means for the platform. It returns false if that is nothing: a success through a node
 // that has had a problem since, or a doubt about one node while another is in order.
-func (all lanes) weigh(finding *checks.Finding, effect userservice.Effect) (userservice.Effect, bool) {
+func (all lanes) weigh(finding *graph.Vertex, effect userservice.Effect) (userservice.Effect, bool) {
 	lane := all[laneKey{effect.Service, findRole(effect.Role)}]
 	if lane == nil {
 		return effect, true
@@ -104,6 +108,7 @@ func (all lanes) weigh(finding *checks.Finding, effect userservice.Effect) (user
 		return effect, false
 	case effect.State == userservice.Broken && !lane.areAll(lane.isDown):
 		effect.State = userservice.Degraded
+		effect.HasSpare = !findRole(effect.Role).hasOwnUsers
 	}
 
 	if len(lane.nodes) > 1 {
@@ -116,13 +121,15 @@ func (all lanes) weigh(finding *checks.Finding, effect userservice.Effect) (user
 type role struct {
 	name       string
 	components []platform.Component
+	// hasOwnUsers is set if no node of the role serves the users of another.
+	hasOwnUsers bool
 }
 
 var (
-	ldapRole      = &role{"LDAP server", []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica}}
-	mailstoreRole = &role{"mailstore", []platform.Component{platform.ComponentMailstore}}
-	mtaRole       = &role{"MTA", []platform.Component{platform.ComponentMTA}}
-	proxyRole     = &role{"proxy", []platform.Component{platform.ComponentProxy}}
+	ldapRole      = &role{name: "LDAP server", components: []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica}}
+	mailstoreRole = &role{name: "mailstore", components: []platform.Component{platform.ComponentMailstore}, hasOwnUsers: true}
+	mtaRole       = &role{name: "MTA", components: []platform.Component{platform.ComponentMTA}}
+	proxyRole     = &role{name: "proxy", components: []platform.Component{platform.ComponentProxy}}
 )
 
 func (r *role) nodeNames(scope checks.Scope) []string {

@@ -1,9 +1,8 @@
 package connection
 
 import (
-	"strings"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -41,7 +40,6 @@ func listSymptoms(failures []*checks.Finding) checks.TextLines {
 // subjectsOf returns the distinct subjects of the findings' checks.
 func subjectsOf(findings []*checks.Finding) []string {
 	return xslices.SortedUnique(xslices.Map(findings, func(finding *checks.Finding) string {
-		subject, _, _ := strings.Cut(finding.Check.ID, ".")
-		return subject
+		return checkid.SubjectOf(finding.Check.ID)
 	}))
 }

@@ -1,10 +1,11 @@
-// Package judged holds what the steps between the judges and the root causes share: the output of a judge, and references
-// to its findings.
+// Package judged holds what the runner, the diagnosis and the report must read alike from the judges' output: a finding's
+// node, its own status, and the checks from which another is derived.
 package judged
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/fault"
 )
 
 // An Output is what the judge of one module returned.
@@ -22,10 +23,5 @@ func OwnStatus(finding *checks.Finding) checks.Status {
 	return finding.Status
 }
 
-// RootCauseOf returns the root cause of the finding, or the finding itself if it has none.
-func RootCauseOf(finding *checks.Finding) checks.FindingRef {
-	if finding.Cause != nil {
-		return *finding.Cause
-	}
-	return fault.RefOf(finding)
-}
+// Severity returns the rank of a status, from 0 for a pass up to the highest for a failure.
+func Severity(status checks.Status) int { return slices.Index(checks.Statuses, status) }

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 )
 
@@ -18,12 +19,12 @@ type essential struct {
 }
 
 var essentials = []essential{
-	{name: "CPUs", checkID: "system.cpu"},
-	{name: "memory", checkID: "system.memory"},
-	{name: "disk size", checkID: "storage.size"},
-	{name: "ports in use", checkID: "system.ports"},
-	{name: "MX", checkID: "dns.mx"},
-	{name: "PTR", checkID: "dns.reverse"},
+	{name: "CPUs", checkID: checkid.SystemCPU},
+	{name: "memory", checkID: checkid.SystemMemory},
+	{name: "disk size", checkID: checkid.StorageSize},
+	{name: "ports in use", checkID: checkid.SystemPorts},
+	{name: "MX", checkID: checkid.DNSMX},
+	{name: "PTR", checkID: checkid.DNSReverse},
 	{name: "port 25", checkID: checks.NetworkOutboundID, target: checks.OutboundSMTPRef().Target()},
 	{name: "repositories", checkID: checks.RepositoryDownloadID},
 }
@@ -102,7 +103,7 @@ func (e essential) explainOmission(scope checks.Scope, findings []*checks.Findin
 // isAboutWrongName reports whether the finding was judged for a hostname that must be replaced, or for its domain.
 func isAboutWrongName(finding *checks.Finding) bool {
 	wrongName := fault.WrongHostname.On(finding.Vantage).Ref()
-	return finding.Cause != nil && finding.Cause.Check() == "system.hostname" && slices.Contains(finding.Needs, wrongName)
+	return finding.Cause != nil && finding.Cause.Check() == checkid.SystemHostname && slices.Contains(finding.Needs, wrongName)
 }
 
 func reasonOf(finding *checks.Finding) string {

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -63,7 +64,7 @@ func TestBlameUnfitMachines(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			findings := append([]checks.Finding{test.finding}, test.others...)
-			BlameUnfitMachines(newScope(test.phase), findings)
+			BlameUnfitMachines(newScope(test.phase), graph.New(findings))
 
 			withoutNode := func(ref checks.FindingRef) string { return strings.TrimSuffix(ref.String(), " "+server) }
 			assert.ElementsMatch(t, test.want, xslices.Map(findings[0].Needs, withoutNode))

@@ -4,32 +4,35 @@ package preinstall
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 )
 
-const architectureID = "system.arch"
-
 // machineChecks lists the modules and checks that examine the machine itself, rather than its network or its domain.
-var machineChecks = []string{"hosts", "system", "storage", "repository", "clock", "network.firewall", "network.interface"}
+var machineChecks = []string{
+	checkid.Hosts, checkid.System, checkid.Storage, checkid.Repository, checkid.Clock, checkid.NetworkFirewall, checkid.NetworkInterface,
+}
 
 // hardwareChecks lists those of machineChecks whose result a reinstallation does not change.
-var hardwareChecks = []string{architectureID, "system.cpu", "system.memory", "storage.size", "storage.errors"}
+var hardwareChecks = []string{
+	checkid.SystemArch, checkid.SystemCPU, checkid.SystemMemory, checkid.StorageSize, checkid.StorageErrors,
+}
 
 // BlameUnfitMachines names further possible causes in the findings of each node that is not installed yet.
 //
 // Nothing on a machine matters if it runs Zimbra or has the wrong architecture, because Carbonio then needs another
 // machine. On an unsupported system only the hardware matters, because the rest is erased by the reinstallation.
-func BlameUnfitMachines(scope checks.Scope, findings []checks.Finding) {
-	causesByNode := findUnfitMachines(scope, findings)
+func BlameUnfitMachines(scope checks.Scope, g *graph.Graph) {
+	causesByNode := findUnfitMachines(scope, g)
 	if len(causesByNode) == 0 {
 		return
 	}
 
-	for i := range findings {
-		finding := &findings[i]
+	for _, v := range g.Vertices {
+		finding := v.Finding
 		if finding.Status == checks.Pass || !isListed(machineChecks, finding.Check) {
 			continue
 		}
@@ -48,22 +51,15 @@ func BlameUnfitMachines(scope checks.Scope, findings []checks.Finding) {
 
 // findUnfitMachines returns, by node, the failures that rule out an installation there, the weightiest first.
 // Zimbra comes first, because the advice to reinstall the system would destroy it.
-func findUnfitMachines(scope checks.Scope, findings []checks.Finding) map[string][]checks.FindingRef {
-	failed := map[checks.FindingRef]bool{}
-	for i := range findings {
-		if finding := &findings[i]; finding.Status == checks.Fail && finding.Waived == nil {
-			failed[fault.RefOf(finding)] = true
-			for _, alias := range fault.OtherNamesOf(finding) {
-				failed[alias] = true
-			}
-		}
-	}
+func findUnfitMachines(scope checks.Scope, g *graph.Graph) map[string][]checks.FindingRef {
+	isOpen := func(failure *graph.Vertex) bool { return !failure.IsWaived() }
 
 	causesByNode := map[string][]checks.FindingRef{}
 	for _, vantage := range scope.Vantages {
 		node := vantage.Node
-		for _, cause := range []checks.FindingRef{fault.HasZimbra.On(node).Ref(), fault.Ref(architectureID, node), checks.SupportedOSRef(node)} {
-			if failed[cause] && vantage.Phase == checks.Preinstall {
+		causes := []checks.FindingRef{fault.HasZimbra.On(node).Ref(), fault.Ref(checkid.SystemArch, node), checks.SupportedOSRef(node)}
+		for _, cause := range causes {
+			if slices.ContainsFunc(g.Find(cause, checks.Fail), isOpen) && vantage.Phase == checks.Preinstall {
 				causesByNode[node] = append(causesByNode[node], cause)
 			}
 		}
@@ -71,8 +67,7 @@ func findUnfitMachines(scope checks.Scope, findings []checks.Finding) map[string
 	return causesByNode
 }
 
-// isListed reports whether names has the check's ID or the name of its module.
+// isListed reports whether names has the check's ID or its subject.
 func isListed(names []string, check *checks.Check) bool {
-	module, _, _ := strings.Cut(check.ID, ".")
-	return slices.Contains(names, check.ID) || slices.Contains(names, module)
+	return slices.Contains(names, check.ID) || slices.Contains(names, checkid.SubjectOf(check.ID))
 }

@@ -4,32 +4,32 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/fault"
 )
 
-// BlameUngroupedMachines returns the findings, with one failure for each machine in no Carbonio group that fails a check.
+// BlameUngroupedMachines adds one failure for each machine in no Carbonio group that fails a check.
 // That failure is the cause of the machine's problems, because the remedy is to correct the inventory, and not to prepare
 // a backup server for Carbonio. The verdict stays as it is, because Carbonio's installer runs on every host.
-func BlameUngroupedMachines(scope checks.Scope, findings []checks.Finding) []checks.Finding {
+func BlameUngroupedMachines(scope checks.Scope, g *graph.Graph) {
 	for _, node := range scope.Topology.Nodes {
 		if len(node.Components) > 0 || scope.Topology.Inventory == nil || scope.Vantage(node.Name).Phase != checks.Preinstall {
 			continue
 		}
 
-		if failure, isUnprepared := blameUngroupedMachine(node.Name, findings); isUnprepared {
-			findings = append(findings, failure)
+		if failure, isUnprepared := blameUngroupedMachine(node.Name, g); isUnprepared {
+			g.Add(failure)
 		}
 	}
-	return findings
 }
 
 // blameUngroupedMachine returns the failure for one machine, and names it as a cause in the machine's findings.
 // It returns false if the machine has no open failure, or if the warning about it is not selected or is waived.
-func blameUngroupedMachine(node string, findings []checks.Finding) (checks.Finding, bool) {
+func blameUngroupedMachine(node string, g *graph.Graph) (checks.Finding, bool) {
 	var warning *checks.Finding
 	var problems []*checks.Finding
-	for i := range findings {
-		switch finding := &findings[i]; {
+	for _, v := range g.Vertices {
+		switch finding := v.Finding; {
 		case finding.Waived != nil, finding.Status == checks.Pass, finding.Status == checks.Skip:
 		case fault.Ungrouped.On(node).IsShownBy(finding):
 			warning = finding

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/read/haproxy"
@@ -25,7 +26,7 @@ const (
 // HAProxyRef returns a reference to the finding that HAProxy on a node forwards a port to the right servers. The module
 // postgres makes it, for PostgreSQL and for LDAP.
 func HAProxyRef(node string, port int) checks.FindingRef {
-	return fault.Ref("postgres.haproxy", net.JoinHostPort(node, strconv.Itoa(port)))
+	return fault.Ref(checkid.PostgresHAProxy, net.JoinHostPort(node, strconv.Itoa(port)))
 }
 
 // A Forwarding is the way from the clients' HAProxy to a cluster. A member cannot test it, but HAProxy tests it every few

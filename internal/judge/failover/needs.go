@@ -2,6 +2,7 @@ package failover
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 )
 
@@ -29,7 +30,7 @@ func (n Needs) Of(members []string) map[string][]checks.FindingRef {
 			refs = append(refs, checks.PortRef(node, port, "tcp"), checks.LocalPortRef(node, port))
 		}
 
-		refs = append(refs, fault.Ref("network.mtu", node), checks.HostsAgreementRef(node), checks.DataDiskRef(n.Data, node))
+		refs = append(refs, fault.Ref(checkid.NetworkMTU, node), checks.HostsAgreementRef(node), checks.DataDiskRef(n.Data, node))
 		requires[node] = append(refs, n.Shared...)
 	}
 	return requires

@@ -31,7 +31,6 @@ func Withdraw(promise checks.Finding, obstacle checks.FindingRef) checks.Finding
 func Withdrawn(check *checks.Check, basis checks.Basis, target string, obstacle checks.FindingRef) checks.Finding {
 	finding := check.Skip(basis, target, "redundancy is not confirmed because of %s", obstacle).CausedBy(obstacle)
 	finding.Marks.Obstacle = &mark.Obstacle{Check: obstacle.Check(), Target: obstacle.Target()}
-	finding.Original = &checks.OriginalVerdict{Status: checks.Unknown, Message: finding.Message}
 	return finding
 }
 

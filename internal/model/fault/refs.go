@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -29,7 +30,7 @@ func HasTimedOut(finding *checks.Finding) bool {
 
 // OwnHealthRef returns a reference to a node's own finding that one of its services is healthy.
 func OwnHealthRef(service, node string) checks.FindingRef {
-	return Ref("services.health", checks.ServiceTarget(service, node))
+	return Ref(checkid.ServicesHealth, checks.ServiceTarget(service, node))
 }
 
 // DownNodeRefs returns references to the failures that the other nodes cannot reach the node. They are the causes for a

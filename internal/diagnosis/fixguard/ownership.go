@@ -1,4 +1,4 @@
-package runner
+package fixguard
 
 // This file keeps fixes away from what is not ours to change: a machine that has another use, and a file that another
 // tool manages. It decides by facts and not by findings, so neither a selection nor a waiver changes its answer.
@@ -70,13 +70,14 @@ func (o ownership) objectToFiles(node string, step checks.Step) (objection, bool
 	return objection{}, false
 }
 
-// forgetAddressesOfUsedMachines keeps the other nodes of an inventory from getting the address of a machine that has
+// ForgetAddressesOfUsedMachines keeps the other nodes of an inventory from getting the address of a machine that has
 // another use. The name may move to a new machine, as in a migration, and their hosts files would still lead to the old one.
-func (o ownership) forgetAddressesOfUsedMachines(identities map[string]checks.Identity) {
-	if o.scope.Topology.Inventory == nil {
+func ForgetAddressesOfUsedMachines(scope checks.Scope, facts checks.Facts, identities map[string]checks.Identity) {
+	if scope.Topology.Inventory == nil {
 		return
 	}
 
+	o := ownership{scope, facts}
 	for node, identity := range identities {
 		if o.facts.About(node).OtherUse != "" && !o.isOutsideCarbonioGroups(node) && len(identities) > 1 {
 			identity.Address, identity.IsConfirmed = netip.Addr{}, false

@@ -1,4 +1,4 @@
-package runner
+package judged
 
 import (
 	"testing"
@@ -7,21 +7,6 @@ import (
 
 	"carbonio-check/checks"
 )
-
-func TestAWarningIsAConsequenceOnlyIfItMayBeOne(t *testing.T) {
-	const node = "mbox1.example.com"
-	cause, logs := &checks.Check{ID: "any.cause"}, &checks.Check{ID: "any.logs"}
-	needs := []checks.FindingRef{cause.Ref(node)}
-
-	findings := attributeRootCauses([]checks.Finding{
-		{Check: cause, Target: node, Vantage: node, Status: checks.Fail},
-		{Check: logs, Target: "no space", Vantage: node, Status: checks.Warn, Needs: needs, MayBeConsequence: true},
-		{Check: logs, Target: "other", Vantage: node, Status: checks.Warn, Needs: needs},
-	}, nil)
-
-	assert.Equal(t, checks.Skip, findings[1].Status)
-	assert.Equal(t, checks.Warn, findings[2].Status)
-}
 
 func TestTheNodeOfAFinding(t *testing.T) {
 	isNode := map[string]bool{"svc1": true, "svc2": true}
@@ -43,11 +28,11 @@ func TestTheNodeOfAFinding(t *testing.T) {
 	for _, test := range tests {
 		finding := test.finding
 		finding.Check = &checks.Check{ID: "any.check"}
-		fillNode(&finding, isNode)
+		FillNode(&finding, isNode)
 
 		assert.Equal(t, test.wantNode, finding.Node, finding.Target)
 		for node := range isNode {
-			assert.Equal(t, node == test.isAbout, isAboutNode(&finding, node), "%s is about %s", finding.Target, node)
+			assert.Equal(t, node == test.isAbout, IsAboutNode(&finding, node), "%s is about %s", finding.Target, node)
 		}
 	}
 }

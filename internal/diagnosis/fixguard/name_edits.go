@@ -1,4 +1,4 @@
-package runner
+package fixguard
 
 // This file keeps pasted commands from breaking a name that works. A withheld task is not enough, because the report
 // would still show the same change as a command.

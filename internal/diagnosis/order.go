@@ -1,21 +1,21 @@
-package runner
+package diagnosis
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/graph"
 )
 
 // sortFindings sorts the findings by check in catalogue order, then by target and probing node.
-func sortFindings(suite checks.Suite, findings []checks.Finding) {
+func (d *diagnosis) sortFindings() {
 	positions := map[*checks.Check]int{}
-	for i, check := range suite.Checks() {
+	for i, check := range d.Suite.Checks() {
 		positions[check] = i
 	}
 
-	slices.SortStableFunc(findings, func(a, b checks.Finding) int {
+	d.graph.Sort(func(a, b *graph.Vertex) int {
 		if a.Check != b.Check {
 			return cmp.Compare(positions[a.Check], positions[b.Check])
 		}

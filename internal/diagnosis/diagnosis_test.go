@@ -1,0 +1,142 @@
+package diagnosis
+
+import (
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/platform"
+)
+
+const node = "svc1"
+
+// A fixedCollector reports the given findings and clusters for a run of all checks.
+type fixedCollector struct {
+	findings []checks.Finding
+	clusters []checks.Cluster
+}
+
+func (c fixedCollector) Collect([]judged.Output, redundancy.Visibility) ([]checks.Finding, []checks.Cluster) {
+	return slices.Clone(c.findings), c.clusters
+}
+func (fixedCollector) CombineRemedies([]checks.Finding) []checks.Finding { return nil }
+func (fixedCollector) IsReported(checks.Finding) bool                    { return true }
+func (fixedCollector) IsSkipped(string) bool                             { return false }
+func (fixedCollector) IsAll() bool                                       { return true }
+func (fixedCollector) Has(string) bool                                   { return true }
+
+// newDiagnosis returns the diagnosis of an installed platform with two proxies and two mailstores, before the first
+// pass. Its suite is empty, so the order of the findings stands for that of the catalogue.
+func newDiagnosis(findings ...checks.Finding) *diagnosis {
+	roles := []platform.Component{platform.ComponentProxy, platform.ComponentMailstore}
+	scope := checks.Scope{
+		Vantages: []checks.Vantage{{Node: node, Phase: checks.Health}},
+		Topology: platform.Topology{Nodes: []platform.Node{{Name: node, Components: roles}, {Name: "svc2", Components: roles}}},
+	}
+	database := checks.Cluster{
+		Members:  []string{node, "svc2"},
+		Requires: map[string][]checks.FindingRef{node: {fault.Ref("db.paused", node)}},
+	}
+
+	collector := fixedCollector{findings, []checks.Cluster{database}}
+	return &diagnosis{
+		Run:      Run{Collector: collector, Selection: collector, Scope: scope},
+		moduleOf: func(*checks.Check) *checks.Module { return &checks.Module{} },
+	}
+}
+
+func diagnose(findings ...checks.Finding) Result {
+	d := newDiagnosis(findings...)
+	d.run(passes)
+	return d.result
+}
+
+func newFinding(status checks.Status, checkID string) checks.Finding {
+	return checks.Finding{Check: &checks.Check{ID: checkID}, Target: node, Vantage: node, Status: status, Message: checks.Textf("%s", checkID)}
+}
+
+func failure(checkID string, causes ...checks.Finding) checks.Finding {
+	finding := newFinding(checks.Fail, checkID)
+	for _, cause := range causes {
+		finding = finding.CausedBy(fault.RefOf(&cause))
+	}
+	return finding
+}
+
+func TestOnlyTheLastPassWritesSkipsAndCauses(t *testing.T) {
+	disk := failure("a.disk")
+	unit := failure("a.unit", disk)
+	d := newDiagnosis(disk, unit)
+
+	d.run(passes[:len(passes)-1])
+	assert.Equal(t, unit, *d.graph.Vertices[1].Finding)
+
+	d.run(passes[len(passes)-1:])
+	assert.Equal(t, checks.Skip, d.result.Findings[1].Status)
+	assert.Equal(t, new(fault.RefOf(&disk)), d.result.Findings[1].Cause)
+}
+
+func TestDebugLogShowsWhatEachPassChanged(t *testing.T) {
+	var log strings.Builder
+	defer slog.SetDefault(slog.Default())
+	slog.SetDefault(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug})))
+
+	disk := failure("a.disk")
+	unit := failure("a.unit", disk).Shows(userservice.Webmail.Broken("down"))
+	unit.Message, unit.ErrorLines = checks.Textf("wombat"), []string{"wombat"}
+	diagnose(disk, unit)
+
+	assert.Equal(t, len(passes), strings.Count(log.String(), "pass ended"))
+	assert.Contains(t, log.String(), `pass=waivers changes=0`)
+	assert.Regexp(t, `pass="root causes" of="a.unit svc1 from svc1" .*caused by a.disk svc1`, log.String())
+	assert.Regexp(t, `pass=rank of="a.disk svc1 from svc1" .*entry 1, which hurts users`, log.String())
+	assert.Regexp(t, `pass=publish of="a.unit svc1 from svc1" .*skip`, log.String())
+	assert.NotContains(t, log.String(), "wombat")
+}
+
+func TestWhatAWaiverCovers(t *testing.T) {
+	unit := failure("a.unit")
+	consequence := failure("a.page", unit).Shows(userservice.Webmail.Broken("down"))
+	symptom := consequence
+	symptom.IsSymptom = true
+	withTrait := func(trait mark.Trait) checks.Finding {
+		finding := consequence
+		finding.Marks.Add(trait)
+		return finding
+	}
+
+	isCovered := func(waivedCheck string, findings ...checks.Finding) bool {
+		waiver := checks.Waiver{Check: waivedCheck, Accept: checks.Fail}
+		require.NoError(t, waiver.Until.UnmarshalText([]byte("2999-01-01")))
+
+		d := newDiagnosis(findings...)
+		d.waivers = []checks.Waiver{waiver}
+		d.run(passes)
+		return d.result.Findings[0].Waived != nil
+	}
+
+	for name, test := range map[string]struct {
+		finding         checks.Finding
+		byName, byCause bool
+	}{
+		"a consequence":                   {consequence, true, false},
+		"a symptom that breaks a service": {symptom, false, true},
+		"an outage":                       {consequence.AsOutage(), false, false},
+		"an outage that can be planned":   {consequence.AsWaivableOutage(), true, false},
+		"the latest attempts":             {withTrait(mark.FromLatestAttempts), true, true},
+		"the originating filter":          {withTrait(mark.OfOriginatingFilter), true, true},
+	} {
+		assert.Equal(t, test.byName, isCovered("a.page", test.finding), name)
+		assert.Equal(t, test.byCause, isCovered("a.unit", test.finding, unit), name)
+	}
+}

@@ -1,0 +1,129 @@
+package diagnosis
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/availability"
+	"carbonio-check/internal/diagnosis/connection"
+	"carbonio-check/internal/diagnosis/fixguard"
+	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/x/xslices"
+)
+
+// A pass is one step of the diagnosis.
+type pass struct {
+	name string
+	run  func(*diagnosis)
+	// regroups is set if the pass also runs on published findings; see [Regroup]. Such a pass changes no finding.
+	regroups bool
+}
+
+// passes lists the steps in order. Each comment gives the reason for the place.
+var passes = []pass{
+	// First, because a node that is cut off sees outages that do not exist, and nothing may be concluded from them.
+	{name: "connections", run: (*diagnosis).explainConnections},
+	// Before collect, in which the order of restarts is concluded from the promises that still stand.
+	{name: "redundancy", run: func(d *diagnosis) { redundancy.Assess(d.Scope, d.Outputs, d) }},
+	// After the passes that need the checks that were not selected. It builds the graph for all others.
+	{name: "collect", run: (*diagnosis).collect},
+	// Before waivers, because a symptom that breaks a service is an outage, which no waiver can name.
+	{name: "effects", run: func(d *diagnosis) { availability.Assess(d.Scope, d.graph) }},
+
+	// Before any cause is sought, because a waived failure must hide nothing.
+	{name: "waivers", run: (*diagnosis).applyWaivers},
+	// After waivers, which it passes on.
+	{name: "symptoms", run: (*diagnosis).waiveSymptoms},
+	// After waivers, because an accepted machine is not unfit. Before root causes, because it names further causes.
+	{name: "preinstall", run: (*diagnosis).blameMachines},
+
+	// Once all possible causes are named.
+	{name: "root causes", run: (*diagnosis).linkRootCauses},
+	// After root causes, because a withdrawn promise takes that of its obstacle.
+	{name: "obstacles", run: (*diagnosis).linkObstacles},
+	// After root causes, of which it lists several for one finding.
+	{name: "contributors", run: (*diagnosis).linkContributors},
+
+	// After waivers and causes, because a combined fix leaves out what is accepted or explained.
+	{name: "combined fixes", run: (*diagnosis).combineFixes},
+	// After causes and combined fixes, which must not take such a warning for a fault of its check.
+	{name: "stale waivers", run: (*diagnosis).addWaiverWarnings},
+	// After the last pass that writes a fix.
+	{name: "safe fixes", run: (*diagnosis).guardFixes},
+	// After the last pass that adds a finding, because services and incidents refer to findings by position.
+	{name: "order", run: (*diagnosis).sortFindings},
+	// After waivers and causes, which decide the problem that a service names, and the one that is its outage.
+	{name: "services", run: (*diagnosis).concludeServices},
+
+	// After the fixes are final, because problems are compared by their fixes.
+	{name: "wordings", run: (*diagnosis).compareWordings, regroups: true},
+	// Before the heads are chosen, because a problem that follows from another heads nothing.
+	{name: "dependents", run: (*diagnosis).linkDependents, regroups: true},
+	// Before similar, because a shared unit or error says more than a shared wording.
+	{name: "units", run: (*diagnosis).linkUnits, regroups: true},
+	// For the problems that are left.
+	{name: "similar", run: (*diagnosis).linkSimilar, regroups: true},
+	// Once all edges exist.
+	{name: "incidents", run: (*diagnosis).gatherIncidents, regroups: true},
+	// After incidents, because each weighs as much as its worst member.
+	{name: "rank", run: (*diagnosis).rank, regroups: true},
+
+	// Last, so that no pass has to tell a judge's skip from a consequence.
+	{name: "publish", run: (*diagnosis).publish},
+}
+
+func (d *diagnosis) run(passes []pass) {
+	trace := startTrace(d)
+	for _, pass := range passes {
+		pass.run(d)
+		trace.logChanges(pass.name)
+	}
+}
+
+func (d *diagnosis) explainConnections() {
+	connection.Explain(connection.Run{
+		Scope:            d.Scope,
+		Outputs:          d.Outputs,
+		IsSelected:       d.Selection.Has,
+		UnderMaintenance: xslices.Map(d.maintenance, func(window checks.Waived) string { return window.Node }),
+	})
+}
+
+func (d *diagnosis) collect() {
+	findings, clusters := d.Collect(d.Outputs, d)
+	d.Outputs = nil
+	d.graph = graph.New(findings)
+	d.result.Clusters = redundancy.WithoutObstructedMembers(clusters)
+}
+
+func (d *diagnosis) blameMachines() {
+	preinstall.BlameUnfitMachines(d.Scope, d.graph)
+	preinstall.BlameUngroupedMachines(d.Scope, d.graph)
+}
+
+func (d *diagnosis) combineFixes() {
+	rewriteFixes(d.graph.Vertices, func(findings []checks.Finding) { d.graph.Add(d.CombineRemedies(findings)...) })
+}
+
+func (d *diagnosis) guardFixes() {
+	hasFix := func(v *graph.Vertex) bool { return len(v.Remedy) > 0 }
+	rewriteFixes(xslices.Filter(d.graph.Vertices, hasFix), func(findings []checks.Finding) {
+		d.Scope.FitRemedies(findings)
+		fixguard.Apply(d.Suite, d.Scope, d.Facts, findings)
+	})
+}
+
+// rewriteFixes shows rewrite a copy of the findings as they will be published, and keeps the remedies that it leaves.
+func rewriteFixes(vertices []*graph.Vertex, rewrite func([]checks.Finding)) {
+	findings := xslices.Map(vertices, published)
+	rewrite(findings)
+
+	for i, v := range vertices {
+		v.Remedy = findings[i].Remedy
+	}
+}
+
+func (d *diagnosis) concludeServices() {
+	d.result.Services = availability.Conclude(d.Scope, d.graph, d.Selection)
+	availability.MarkOutages(d.graph, d.result.Services)
+}

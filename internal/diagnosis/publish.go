@@ -1,0 +1,45 @@
+package diagnosis
+
+import (
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/x/xslices"
+)
+
+// CausesEvidence is the key of the evidence that lists the root causes of an outage that has several, one a line.
+// The released report format has it. Within the program, they travel as [incident.Member.Causes].
+const CausesEvidence = "causes"
+
+func (d *diagnosis) publish() { d.result.Findings = xslices.Map(d.graph.Vertices, published) }
+
+// published returns a copy of the finding, with its edges written into it.
+func published(v *graph.Vertex) checks.Finding {
+	finding := *v.Finding
+	if contributors := v.Contributors(); v.Stopped && len(contributors) > 1 {
+		names := xslices.Map(contributors, func(cause *graph.Vertex) string { return cause.Ref().String() })
+		finding = finding.WithEvidence(CausesEvidence, "%s", strings.Join(names, "\n"))
+	}
+
+	root := v.RootCause()
+	isGrouped := v.Follow(graph.Grouped) != nil
+	if root != nil || v.IsWithdrawn() {
+		finding.Original = &checks.OriginalVerdict{Status: v.OwnStatus(), Message: v.Message, Grouped: isGrouped}
+	}
+	if root != nil {
+		finding.Cause = new(root.Ref())
+	}
+	if isGrouped {
+		// The released report format has a member's own message under a key such as "fail".
+		finding = finding.WithEvidence(string(v.Status), "%s", v.Message)
+	}
+
+	if v.IsFolded && !v.IsWithdrawn() {
+		finding.Status = checks.Skip
+		finding.Message = checks.Textf("blocked by %s", root.Ref())
+		finding.Remedy = nil
+		finding.Sources = nil
+	}
+	return finding
+}

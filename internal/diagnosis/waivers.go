@@ -1,0 +1,134 @@
+package diagnosis
+
+import (
+	"slices"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/x/xslices"
+)
+
+// This file decides what does not count towards the verdict.
+//
+// The rule: a waiver covers the findings that it names, and the symptoms whose causes are all covered. A maintenance
+// window covers the findings from or about its node, and all their consequences. Neither covers an outage, unless an
+// administrator can plan it ([checks.Finding.Waivable]) or it is the symptom of a covered fault.
+
+// An exception is a departure from the rule.
+type exception int
+
+const (
+	// countsAsSymptom covers a problem with its causes, although a waiver can also name it.
+	countsAsSymptom exception = iota + 1
+	// keepsWaiver keeps the waiver of a pass from being reported as stale, which would fail a run with --fail-on warn.
+	keepsWaiver
+)
+
+// waiverExceptions lists what the waivers that were written for earlier releases need in order to keep their exit status.
+var waiverExceptions = map[mark.Trait]exception{
+	// Release 0.4.0 did not report these problems, so its waivers name only their causes.
+	mark.FromLatestAttempts:  countsAsSymptom,
+	mark.OfOriginatingFilter: countsAsSymptom,
+
+	// Earlier releases asked for the larger minimum, so there are waivers for sizes that now pass.
+	mark.MeetsSmallerMinimum: keepsWaiver,
+}
+
+func hasException(v *graph.Vertex, wanted exception) bool {
+	return slices.ContainsFunc(v.Marks.Traits, func(trait mark.Trait) bool { return waiverExceptions[trait] == wanted })
+}
+
+// isSymptom reports whether the finding is covered together with its causes.
+func isSymptom(v *graph.Vertex) bool { return v.IsSymptom || hasException(v, countsAsSymptom) }
+
+// hasOwnWaiver reports whether a waiver covers the finding, as opposed to a maintenance window.
+func hasOwnWaiver(v *graph.Vertex) bool { return v.IsWaived() && v.Waived.Node == "" }
+
+// activeMaintenance returns a record for each node that is under maintenance at the given time.
+func activeMaintenance(scope checks.Scope, now time.Time) []checks.Waived {
+	var active []checks.Waived
+	for _, node := range scope.Topology.Nodes {
+		for _, window := range checks.MaintenanceWindowsSetting.Value(scope) {
+			if window.AppliesTo(node.Name) && window.IsActive(now) {
+				active = append(active, checks.Waived{Until: window.Until, Reason: window.Reason, Node: node.Name})
+			}
+		}
+	}
+	return active
+}
+
+// applyWaivers marks the findings that a waiver or a maintenance window names. A waiver may match a finding and still
+// not cover it, for example because the waiver has expired. That reason is then appended to the finding's message.
+func (d *diagnosis) applyWaivers() {
+	isMatched := make([]bool, len(d.waivers))
+	for _, v := range d.listed() {
+		refusal := ""
+		for i, waiver := range d.waivers {
+			if !waiver.Matches(*v.Finding) {
+				continue
+			}
+			isMatched[i] = true
+			if reason := waiver.RefusalReason(*v.Finding, d.Started); reason != "" {
+				refusal = reason
+			} else {
+				v.Waived = &checks.Waived{Until: waiver.Until, Reason: waiver.Reason}
+			}
+		}
+
+		d.waiveForMaintenance(v)
+		if !v.IsWaived() && refusal != "" {
+			v.Message = checks.Textf("%s%s", v.Message, " ("+refusal+")")
+		}
+	}
+
+	for i, waiver := range d.waivers {
+		if warning, isStale := d.staleWaiverWarning(waiver, isMatched[i]); isStale {
+			d.waiverWarnings = append(d.waiverWarnings, warning)
+		}
+	}
+}
+
+func (d *diagnosis) waiveForMaintenance(v *graph.Vertex) {
+	if v.Stopped && !v.Waivable && !isSymptom(v) {
+		return
+	}
+
+	for _, window := range d.maintenance {
+		if v.Vantage == window.Node || judged.IsAboutNode(v.Finding, window.Node) {
+			v.Waived = &window
+		}
+	}
+}
+
+// waiveSymptoms waives each symptom whose failing causes are all waived. Whoever has accepted that nginx is stopped has
+// accepted that webmail does not respond.
+func (d *diagnosis) waiveSymptoms() {
+	symptoms := xslices.Filter(d.listed(), isSymptom)
+
+	// A symptom can be the cause of another one.
+	for isWaiving := true; isWaiving; {
+		isWaiving = false
+		for _, symptom := range symptoms {
+			causes := slices.Collect(d.graph.Explanations(symptom, symptom.Dependencies(), anyFailure))
+			if !symptom.IsWaived() && len(causes) > 0 && xslices.All(causes, (*graph.Vertex).IsWaived) {
+				symptom.Waived = causes[0].Waived
+				symptom.Stopped = false
+				isWaiving = true
+			}
+		}
+	}
+}
+
+// IsIgnored completes the [redundancy.Visibility] of a run.
+func (d *diagnosis) IsIgnored(ref checks.FindingRef, vantage string) bool {
+	failure := checks.Finding{Check: &checks.Check{ID: ref.Check()}, Target: ref.Target(), Vantage: vantage, Status: checks.Fail}
+
+	isWaived := slices.ContainsFunc(d.waivers, func(waiver checks.Waiver) bool {
+		return waiver.Matches(failure) && waiver.RefusalReason(failure, d.Started) == ""
+	})
+	isUnderMaintenance := slices.ContainsFunc(d.maintenance, func(window checks.Waived) bool { return ref.IsAboutNode(window.Node) })
+	return isWaived || isUnderMaintenance || d.IsSkipped(ref.Check())
+}

@@ -1,0 +1,41 @@
+// Package checkid declares the subjects and checks that the diagnosis or another module must know, apart from those that
+// the package checks exports. The module that owns a check takes its ID from here too, so none can be misspelt.
+package checkid
+
+import "strings"
+
+// The subjects.
+const (
+	Clock      = "clock"
+	Hosts      = "hosts"
+	Replica    = "replica"
+	Repository = "repository"
+	Storage    = "storage"
+	System     = "system"
+)
+
+// The checks.
+const (
+	CertificateKey   = "certificate.key"
+	CertificatePEM   = "certificate.pem"
+	DNSMX            = "dns.mx"
+	DNSReverse       = "dns.reverse"
+	NetworkFirewall  = "network.firewall"
+	NetworkInterface = "network.interface"
+	NetworkMTU       = "network.mtu"
+	PostgresHAProxy  = "postgres.haproxy"
+	ServicesHealth   = "services.health"
+	StorageErrors    = "storage.errors"
+	StorageSize      = "storage.size"
+	SystemArch       = "system.arch"
+	SystemCPU        = "system.cpu"
+	SystemHostname   = "system.hostname"
+	SystemMemory     = "system.memory"
+	SystemPorts      = "system.ports"
+)
+
+// SubjectOf returns the subject of a check: "dns" for "dns.forward".
+func SubjectOf(checkID string) string {
+	subject, _, _ := strings.Cut(checkID, ".")
+	return subject
+}
