@@ -35,10 +35,10 @@ func (fixedCollector) IsSkipped(string) bool                             { retur
 func (fixedCollector) IsAll() bool                                       { return true }
 func (fixedCollector) Has(string) bool                                   { return true }
 
-// newDiagnosis returns the diagnosis of an installed platform with two proxies and two mailstores, before the first
+// newDiagnosis returns the diagnosis of an installed platform with two MTAs, proxies and mailstores, before the first
 // pass. Its suite is empty, so the order of the findings stands for that of the catalogue.
 func newDiagnosis(findings ...checks.Finding) *diagnosis {
-	roles := []platform.Component{platform.ComponentProxy, platform.ComponentMailstore}
+	roles := []platform.Component{platform.ComponentMTA, platform.ComponentProxy, platform.ComponentMailstore}
 	scope := checks.Scope{
 		Vantages: []checks.Vantage{{Node: node, Phase: checks.Health}},
 		Topology: platform.Topology{Nodes: []platform.Node{{Name: node, Components: roles}, {Name: "svc2", Components: roles}}},

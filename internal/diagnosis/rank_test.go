@@ -21,15 +21,19 @@ func headsOf(findings ...checks.Finding) []string {
 // Each fault ranks before all later ones, whatever the order of the catalogue, and however many results those block.
 func TestRank(t *testing.T) {
 	webmail, incoming, clients := userservice.Webmail, userservice.IncomingMail, userservice.MailClients
+	stopped := func(checkID, unit string) checks.Finding {
+		return failure(checkID).WithAliases(checks.UnitRef(unit, node))
+	}
 	system := failure("a.system")
 	system.Check.FixFirst = true
 
 	faults := []checks.Finding{
 		failure("a.breaks-two").Shows(webmail.Broken(""), incoming.Broken("")),
 		failure("a.breaks-one").Shows(webmail.Broken(""), incoming.Degraded(""), clients.Degraded("")),
-		failure("a.one-mailstore").Shows(webmail.Broken("").Through(platform.ComponentMailstore, node)),
+		stopped("a.one-mailstore", "carbonio-appserver"),
+		failure("a.refuses-mail").Shows(incoming.Broken("").Through(platform.ComponentMTA, node)),
 		failure("a.quorum").AsOutage(),
-		failure("a.one-proxy").Shows(webmail.Broken("").Through(platform.ComponentProxy, node)),
+		stopped("a.one-proxy", "carbonio-nginx"),
 		failure("db.paused"),
 		failure("a.threat").Shows(webmail.MayBeAffectedBy("")),
 		system,

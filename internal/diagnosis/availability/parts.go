@@ -84,17 +84,20 @@ var parts = []part{
 	{program: mailboxSidecar, mayAffect: services{webmail}},
 }
 
-// addEffectsOfParts adds effects to the findings that report a problem with a part.
-func addEffectsOfParts(scope checks.Scope, g *graph.Graph) {
+// addEffectsOfParts adds effects to the findings that report a problem with a part. It returns where a service's
+// port takes no connections, so that its clients turn to another node.
+func addEffectsOfParts(scope checks.Scope, g *graph.Graph) map[laneNode]bool {
 	seen := collectSuccesses(g)
+	isClosed := map[laneNode]bool{}
 
 	for _, part := range parts {
 		for _, node := range part.role.nodeNames(scope) {
-			instance := partOnNode{part, node, g, seen}
+			instance := partOnNode{part, node, g, seen, isClosed}
 			instance.addEffectsOfOwnFindings()
 			instance.addEffectsSeenByOthers()
 		}
 	}
+	return isClosed
 }
 
 // successes holds what a run has seen to work.
@@ -130,6 +133,7 @@ type partOnNode struct {
 	node      string
 	graph     *graph.Graph
 	successes successes
+	isClosed  map[laneNode]bool
 }
 
 // addEffectsOfOwnFindings handles what the node has found out about itself.
@@ -202,6 +206,9 @@ func (p partOnNode) addEffectsSeenByOthers() {
 func (p partOnNode) fail(finding *graph.Vertex, state userservice.State, evidence string) {
 	for _, service := range p.breaks {
 		p.addEffect(finding, userservice.Effect{Service: service, State: state, Evidence: evidence})
+		if state == userservice.Broken && len(p.ports) > 0 {
+			p.isClosed[laneNode{laneKey{service, p.role}, p.node}] = true
+		}
 	}
 	for _, service := range p.mayAffect {
 		p.addEffect(finding, service.MayBeAffectedBy("%s", evidence))

@@ -19,7 +19,7 @@ import (
 // Assess modifies the findings in place, so that their effects hold for the whole platform. It must be called before
 // waivers are applied.
 func Assess(scope checks.Scope, g *graph.Graph) {
-	addEffectsOfParts(scope, g)
+	isClosed := addEffectsOfParts(scope, g)
 
 	lanes := collectLanes(scope, g)
 	for _, finding := range g.Vertices {
@@ -30,6 +30,7 @@ func Assess(scope checks.Scope, g *graph.Graph) {
 		var effects []userservice.Effect
 		for _, effect := range finding.Effects {
 			if effect, holds := lanes.weigh(finding, effect); holds {
+				effect.HasSpare = hasSpare(effect, isClosed)
 				effects = append(effects, effect)
 			}
 		}
@@ -46,6 +47,19 @@ func Assess(scope checks.Scope, g *graph.Graph) {
 type laneKey struct {
 	service userservice.Service
 	role    *role
+}
+
+// A laneNode is one node of a lane.
+type laneNode struct {
+	laneKey
+	node string
+}
+
+// hasSpare reports whether another node serves the users of a degraded service. That needs a closed port, because nobody
+// fails over from a server that responds, if only with a refusal or an error page.
+func hasSpare(effect userservice.Effect, isClosed map[laneNode]bool) bool {
+	role := findRole(effect.Role)
+	return effect.State == userservice.Degraded && isClosed[laneNode{laneKey{effect.Service, role}, effect.Node}] && !role.hasOwnUsers
 }
 
 // A lane records which nodes of a role cannot be relied on for a service.
@@ -108,7 +122,6 @@ func (all lanes) weigh(finding *graph.Vertex, effect userservice.Effect) (userse
 		return effect, false
 	case effect.State == userservice.Broken && !lane.areAll(lane.isDown):
 		effect.State = userservice.Degraded
-		effect.HasSpare = !findRole(effect.Role).hasOwnUsers
 	}
 
 	if len(lane.nodes) > 1 {

@@ -49,7 +49,7 @@ type Effect struct {
 	// Role and Node are set if the effect is limited to one of several nodes that can replace each other.
 	Role platform.Component
 	Node string
-	// HasSpare is set by the diagnosis on a degraded service whose users another node of the role can serve.
+	// HasSpare is set by the diagnosis on a degraded service whose users another node of the role serves instead.
 	HasSpare bool
 }
 
