@@ -72,7 +72,7 @@ func (t *Tally) Add(findings ...Finding) {
 		finding := &findings[i]
 		alreadyMerged := finding.Nodes > 0
 		if t.listAll || finding.Sums || alreadyMerged {
-			t.listed = append(t.listed, *finding)
+			t.list(finding)
 			continue
 		}
 
@@ -80,7 +80,7 @@ func (t *Tally) Add(findings ...Finding) {
 		switch count := t.listedCount[class]; {
 		case count < MaxListedFindings:
 			t.listedCount[class]++
-			t.listed = append(t.listed, *finding)
+			t.list(finding)
 		case count == MaxListedFindings:
 			t.listedCount[class]++
 			t.mergeEarlierFindings(class)
@@ -89,6 +89,15 @@ func (t *Tally) Add(findings ...Finding) {
 			t.mergeFinding(finding)
 		}
 	}
+}
+
+// list keeps a finding individually. Findings are large, and append would grow a long list by only a quarter each time,
+// which makes up a fifth of all that judging allocates.
+func (t *Tally) list(finding *Finding) {
+	if len(t.listed) == cap(t.listed) {
+		t.listed = slices.Grow(t.listed, len(t.listed))
+	}
+	t.listed = append(t.listed, *finding)
 }
 
 // CountPasses adds a number of passes to the check's total, without the cost of building a finding for each pass. It
