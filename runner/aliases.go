@@ -1,6 +1,10 @@
 package runner
 
-import "strings"
+import (
+	"strings"
+
+	"carbonio-check/internal/model/checkid"
+)
 
 // subjectByAlias maps the words that administrators try first to the subjects that they mean.
 var subjectByAlias = map[string]string{
@@ -25,7 +29,7 @@ func AliasOf(subject string) string {
 
 // resolveAlias returns the name of a subject or check with an alias replaced: "directory.csn" for "ldap.csn".
 func resolveAlias(name string) string {
-	alias := moduleNameOfCheck(name)
+	alias := checkid.SubjectOf(name)
 	if subject, isAlias := subjectByAlias[alias]; isAlias {
 		return subject + strings.TrimPrefix(name, alias)
 	}

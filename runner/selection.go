@@ -2,10 +2,10 @@ package runner
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -88,7 +88,7 @@ func (s Selection) IsAll() bool { return len(s.requested) == 0 }
 
 // HasOnlyModules reports whether every selected check belongs to one of the given modules.
 func (s Selection) HasOnlyModules(subjects ...string) bool {
-	isInSubjects := func(name string) bool { return slices.Contains(subjects, moduleNameOfCheck(name)) }
+	isInSubjects := func(name string) bool { return slices.Contains(subjects, checkid.SubjectOf(name)) }
 	return !s.IsAll() && xslices.All(s.requested, isInSubjects) && xslices.All(s.dependencies, isInSubjects)
 }
 
@@ -129,13 +129,7 @@ func (s Selection) union(other Selection) Selection {
 
 // namesIncludeCheck reports whether names contains the check's ID, such as "dns.forward", or its module's name, "dns".
 func namesIncludeCheck(names []string, checkID string) bool {
-	return slices.Contains(names, checkID) || slices.Contains(names, moduleNameOfCheck(checkID))
-}
-
-// moduleNameOfCheck returns the module name in a check ID: "dns" for "dns.forward".
-func moduleNameOfCheck(checkID string) string {
-	subject, _, _ := strings.Cut(checkID, ".")
-	return subject
+	return slices.Contains(names, checkID) || slices.Contains(names, checkid.SubjectOf(checkID))
 }
 
 func sortedUnion(a, b []string) []string {

@@ -1,6 +1,9 @@
 package runner
 
-import "carbonio-check/checks"
+import (
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
+)
 
 // A Verdict is the overall result of a run.
 type Verdict string
@@ -23,7 +26,7 @@ func decideVerdict(run MergedRun, findings []checks.Finding) Verdict {
 		case finding.Status == checks.Pass && finding.Check.Implicit:
 			// An implicit check runs without being selected, so its pass says nothing about what the user asked for.
 			// It counts only if the user selected nothing but the check's own module.
-			anyChecked = anyChecked || run.Asked.HasOnlyModules(moduleNameOfCheck(finding.Check.ID))
+			anyChecked = anyChecked || run.Asked.HasOnlyModules(checkid.SubjectOf(finding.Check.ID))
 		case finding.Waived != nil, finding.Status == checks.Pass, finding.Status == checks.Warn:
 			anyChecked = true
 		case finding.Status == checks.Skip && finding.Original != nil:
