@@ -52,7 +52,7 @@ type diagnosis struct {
 	Run
 	waivers     []checks.Waiver
 	maintenance []checks.Waived
-	// moduleOf returns the module of a check, or a stand-in with its traits.
+	// moduleOf returns the module of a check, a stand-in with its traits, or nil.
 	moduleOf func(*checks.Check) *checks.Module
 
 	// graph is nil until the findings are collected.

@@ -30,6 +30,7 @@ type trace struct {
 // A snapshot holds facts in a few words, by the finding or service that they are about.
 type snapshot map[string][]string
 
+//nolint:contextcheck // The diagnosis does no I/O, so it has no context.
 func startTrace(d *diagnosis) *trace {
 	if !slog.Default().Enabled(context.Background(), slog.LevelDebug) {
 		return &trace{}

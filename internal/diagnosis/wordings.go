@@ -3,6 +3,7 @@ package diagnosis
 import (
 	"cmp"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/similar"
@@ -34,7 +35,7 @@ func (d *diagnosis) wordingOf(v *graph.Vertex) similar.Problem {
 		Pattern:     similar.PatternOf(v.Finding),
 		Form:        v.Message.WithoutValues(),
 		Steps:       v.Remedy.ForVantage(v.Vantage),
-		SharesFiles: d.moduleOf(v.Check).SharedFiles,
+		SharesFiles: cmp.Or(d.moduleOf(v.Check), &checks.Module{}).SharedFiles,
 	}
 	if root := v.RootCause(); root != nil {
 		wording.Cause = root.Ref()

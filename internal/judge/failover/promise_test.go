@@ -12,9 +12,8 @@ import (
 )
 
 var (
-	lockTolerance     = &checks.Check{ID: "lock.tolerance", Clusters: true}
-	databaseTolerance = &checks.Check{ID: "db.tolerance", Clusters: true}
-	client            = checks.Inferred("client")
+	lockTolerance = &checks.Check{ID: "lock.tolerance", Clusters: true}
+	client        = checks.Inferred("client")
 )
 
 func TestSeenFrom(t *testing.T) {
