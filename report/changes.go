@@ -125,14 +125,9 @@ func listChangedEntries(kind ChangeKind, changes []Change, report Report) []*pro
 	results, incidents := report.Findings, report.overview().incidents
 	parts := incident.Select(incidents, func(member incident.Member) bool { return hasChanged[results[member.Finding].Key()] })
 
-	entries := newEntries(parts, results)
-	for i, part := range parts {
-		if !part.Head.IsPeerOfHead() {
-			head := incidents[part.Number-1].Head
-			entries[i].omittedHead = mergeIntoLines([]Result{results[head.Finding]})[0]
-		}
-	}
-	return entries
+	return xslices.Map(parts, func(part incident.Incident) *problemEntry {
+		return newPartialEntry(part, incidents[part.Number-1].Head, results)
+	})
 }
 
 // countEarlierEntries returns how many entries the results had in an earlier run. Where that is not known, each distinct

@@ -43,15 +43,32 @@ var relationLabels = map[incident.Relation]string{
 
 // newEntries returns an entry for each incident of the results.
 func newEntries(incidents []incident.Incident, results []Result) []*problemEntry {
-	return xslices.Map(incidents, func(source incident.Incident) *problemEntry {
-		entry := &problemEntry{number: source.Number, status: source.Status}
-		entry.addProblems(source.All(), results)
-		for _, i := range source.Blocked {
-			entry.consequences = append(entry.consequences, results[i])
-			entry.recordBlockedResult(results[i].Check)
-		}
-		return entry
-	})
+	return xslices.Map(incidents, func(source incident.Incident) *problemEntry { return newEntry(source, results) })
+}
+
+func newEntry(source incident.Incident, results []Result) *problemEntry {
+	entry := &problemEntry{number: source.Number, status: source.Status}
+	entry.addProblems(source.All(), results)
+	for _, i := range source.Blocked {
+		entry.consequences = append(entry.consequences, results[i])
+		entry.recordBlockedResult(results[i].Check)
+	}
+	return entry
+}
+
+// newPartialEntry returns the entry for some problems of the incident that has the given head; see [incident.Select].
+func newPartialEntry(part incident.Incident, head incident.Member, results []Result) *problemEntry {
+	isShown := map[Ref]bool{}
+	for _, member := range part.All() {
+		isShown[Ref(member.Ref)] = true
+	}
+	part.Blocked = xslices.Filter(part.Blocked, func(i int) bool { return isShown[results[i].causeOrSelf()] })
+
+	entry := newEntry(part, results)
+	if namesHeadAsCause := slices.Contains(part.Head.Causes, head.Ref); !namesHeadAsCause && !part.Head.IsPeerOfHead() {
+		entry.omittedHead = mergeIntoLines([]Result{results[head.Finding]})[0]
+	}
+	return entry
 }
 
 func (e *problemEntry) addProblems(members []incident.Member, results []Result) {

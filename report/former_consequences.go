@@ -63,7 +63,7 @@ func (c releaseComparison) inferConsequences() formerConsequences {
 
 // findDeclaredCause looks for an earlier problem that a current result names as its group or as a possible cause.
 func (c releaseComparison) findDeclaredCause(result Result) (formerConsequence, bool) {
-	for _, group := range slices.Concat(c.earlierByRef[newRef(result.group)], c.earlierByRef[result.ref()]) {
+	for _, group := range slices.Concat(c.earlierByRef[newRef(result.declarations().Whole)], c.earlierByRef[result.ref()]) {
 		// A group that was reported for the whole platform often has the check and target of its members.
 		if group.ref() != result.ref() || group.Vantage == "" {
 			return formerConsequence{cause: group.ref(), status: group.Status, wasMember: true}, true
@@ -74,7 +74,7 @@ func (c releaseComparison) findDeclaredCause(result Result) (formerConsequence, 
 		return formerConsequence{}, false // A warning is a consequence only within a group.
 	}
 
-	dependencies := slices.Clone(result.possibleCauses)
+	dependencies := slices.Clone(result.declarations().Needs)
 	for _, check := range result.checkDefinition().Needs {
 		dependencies = append(dependencies, check.Ref(result.Target))
 	}

@@ -88,11 +88,7 @@ func (r Report) regroup() incident.Set {
 
 // asFinding returns the result as a published finding. Its exported fields override what the judge declared.
 func (r Result) asFinding() checks.Finding {
-	var finding checks.Finding
-	if r.declared != nil {
-		finding = *r.declared
-	}
-
+	finding := r.declarations()
 	finding.Check = r.checkDefinition()
 	if finding.Check.ID != r.Check {
 		finding.Check = &checks.Check{ID: r.Check, Clusters: finding.Check.Clusters, FixFirst: finding.Check.FixFirst}

@@ -14,7 +14,7 @@ import (
 
 // A testCaseResults holds the results that make up one JUnit test case.
 type testCaseResults struct {
-	describer
+	*describer
 	name         Ref
 	results      []Result
 	consequences []Result // the results that a failure in this test case caused
@@ -50,7 +50,7 @@ func collectTestCases(report Report) []*testCaseResults {
 
 		name := testCaseName(result)
 		if casesByRef[name] == nil {
-			casesByRef[name] = &testCaseResults{describer: describer, name: name}
+			casesByRef[name] = &testCaseResults{describer: &describer, name: name}
 			cases = append(cases, casesByRef[name])
 		}
 		testCase := casesByRef[name]

@@ -1,8 +1,8 @@
 package report
 
 // This file words local faults: problems that several nodes each have on their own machine. The package similar
-// recognises them. Where their entry would be too long,
-// summarizeLocalFaults shows the first node as an example, followed by "(similar on all 15 nodes)".
+// recognises them. Where their entry would be too long, summarizeLocalFaults shows the first node as an example,
+// followed by "(similar on all 15 nodes)".
 
 import (
 	"cmp"

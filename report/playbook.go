@@ -21,7 +21,7 @@ import (
 var ErrNoInventory = errors.New("--output playbook needs an inventory; specify one with -i")
 
 // WritePlaybook writes the remedies as an Ansible playbook. The steps that a judge proposed with
-// [checks.Remedy.Automate] and that the runner accepted become tasks, and all other steps become comments.
+// [checks.Remedy.Automate] and that the diagnosis accepted become tasks, and all other steps become comments.
 func WritePlaybook(w io.Writer, report Report) error {
 	if len(report.Run.Inventories) == 0 {
 		return ErrNoInventory

@@ -81,15 +81,11 @@ type Result struct {
 	// ungrouped holds the original status and message of this finding, if it was merged with similar findings into one.
 	// Otherwise the field is nil.
 	ungrouped *ungroupedVerdict
-	// group and possibleCauses are what the judge declared for the finding, whether or not the run has such findings.
-	// They are empty for a result that was read from a file.
-	group          checks.FindingRef
-	possibleCauses []checks.FindingRef
 	// units is [checks.Finding.Units], and errorLines are the last errors of the finding's program, unless they are hidden.
 	units      []string
 	errorLines []string
-	// declared is the finding of a problem or a consequence, in case the results must be grouped again. It is not
-	// sanitized, so no format may read it.
+	// declared is the finding of a problem or a consequence. Read it through the method declarations. It is not
+	// sanitized, so no format may show it.
 	declared *checks.Finding
 	// rootCauses names all root causes of an outage. It is set only in an entry's copy of the result.
 	rootCauses []string
@@ -145,29 +141,27 @@ func (r Ref) String() string { return strings.TrimSpace(r.Check + " " + r.Target
 func newResult(finding checks.Finding, module *checks.Module) Result {
 	steps := finding.Remedy.ForVantage(finding.Vantage)
 	result := Result{
-		Check:          finding.Check.ID,
-		Target:         finding.Target,
-		Vantage:        finding.Vantage,
-		Status:         finding.Status,
-		Message:        finding.Message.String(),
-		Reason:         finding.Reason.String(),
-		Evidence:       map[string]string{},
-		Remedy:         steps.String(),
-		Steps:          steps,
-		Stopped:        finding.Stopped,
-		Waivable:       finding.Stopped && finding.Waivable,
-		Passes:         finding.Passes,
-		Took:           finding.Took,
-		node:           judged.NodeOf(&finding),
-		liveCheck:      finding.Check,
-		liveModule:     module,
-		checkTitle:     finding.Check.Title,
-		checklist:      finding.Checklist,
-		hasPremises:    len(finding.Premises) > 0,
-		group:          finding.Whole,
-		possibleCauses: finding.Needs,
-		units:          xslices.Map(finding.Units, terminal.SanitizeLine),
-		errorLines:     xslices.Map(judged.LastErrorLines(&finding), terminal.SanitizeLine),
+		Check:       finding.Check.ID,
+		Target:      finding.Target,
+		Vantage:     finding.Vantage,
+		Status:      finding.Status,
+		Message:     finding.Message.String(),
+		Reason:      finding.Reason.String(),
+		Evidence:    map[string]string{},
+		Remedy:      steps.String(),
+		Steps:       steps,
+		Stopped:     finding.Stopped,
+		Waivable:    finding.Stopped && finding.Waivable,
+		Passes:      finding.Passes,
+		Took:        finding.Took,
+		node:        judged.NodeOf(&finding),
+		liveCheck:   finding.Check,
+		liveModule:  module,
+		checkTitle:  finding.Check.Title,
+		checklist:   finding.Checklist,
+		hasPremises: len(finding.Premises) > 0,
+		units:       xslices.Map(finding.Units, terminal.SanitizeLine),
+		errorLines:  xslices.Map(judged.LastErrorLines(&finding), terminal.SanitizeLine),
 	}
 
 	for name, text := range finding.Evidence {
@@ -329,6 +323,15 @@ func (r Result) whyItMatters() string {
 		return sentence + "."
 	}
 	return why
+}
+
+// declarations returns what the judge declared for a problem or a consequence, such as its possible causes, whether or
+// not the run has such findings. A file stores next to nothing of that.
+func (r Result) declarations() checks.Finding {
+	if r.declared == nil {
+		return checks.Finding{}
+	}
+	return *r.declared
 }
 
 // checkDefinition returns the definition of the result's check.

@@ -3,6 +3,7 @@ package report
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
 
@@ -70,6 +72,24 @@ func TestOlderReportIsGroupedByItsErrorLinesAndCauses(t *testing.T) {
 
 	hostile := readEdited(t, report, `"causes":[{"check":"`, `"causes":[{"check":"\u001b[2J`)
 	assert.NotContains(t, renderChanges(t, nil, hostile), "\x1b")
+}
+
+// Whatever a file claims as its entries, each problem is listed once.
+func FuzzStoredEntries(f *testing.F) {
+	var seed bytes.Buffer
+	require.NoError(f, WriteJSON(&seed, explainedUnitReport()))
+	f.Add(seed.Bytes())
+
+	f.Fuzz(func(t *testing.T, content []byte) {
+		stored, err := Read("file", content)
+		if err != nil {
+			return
+		}
+
+		listed := slices.Concat(xslices.Map(stored.overview().entries(), (*problemEntry).allResults)...)
+		require.ElementsMatch(t, xslices.Map(stored.Problems(), Result.Key), xslices.Map(listed, Result.Key))
+		require.NotContains(t, renderChanges(t, nil, stored), "\x1b")
+	})
 }
 
 func renderChanges(t *testing.T, earlier []Known, report Report) string {

@@ -2,7 +2,7 @@ package report
 
 // This file decides the state of each subject and check.
 //
-// Suppose that an LDAP master is switched off. The runner turns the failure of directory.reachable into a skip, because
+// Suppose that an LDAP master is switched off. The diagnosis turns the failure of directory.reachable into a skip, because
 // network.ping explains it. The subject directory is then left with passes and skips, yet it would fail if it ran
 // alone. So a state comes from the statuses that the judges gave, and the subject is "affected" by network.ping.
 
@@ -226,7 +226,7 @@ func (x maintenanceIndex) countedStatus(consequence Result, isInRun func(checkID
 		return consequence.foldedStatus()
 	case consequence.Waived.Node == "", consequence.isOnNodeUnderMaintenance():
 		return checks.Skip
-	case slices.ContainsFunc(consequence.possibleCauses, connectsItToNode):
+	case slices.ContainsFunc(consequence.declarations().Needs, connectsItToNode):
 		return checks.Skip
 	}
 	return checks.Warn
