@@ -45,7 +45,7 @@ func TestScreensOfASingleServer(t *testing.T) {
 }
 
 func TestSlowScreensOfAPlatform(t *testing.T) {
-	assertScreen(t, "broken-platform", "demo --installed --broken", 202)
+	assertScreen(t, "broken-platform", "demo --installed --broken", 203)
 	assertScreen(t, "upgrade", "demo --upgrade", 120)
 }
 
