@@ -16,6 +16,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
+	"carbonio-check/subjects"
 )
 
 const node = "svc1"
@@ -139,4 +140,23 @@ func TestWhatAWaiverCovers(t *testing.T) {
 		assert.Equal(t, test.byName, isCovered("a.page", test.finding), name)
 		assert.Equal(t, test.byCause, isCovered("a.unit", test.finding, unit), name)
 	}
+}
+
+func TestWaiverForAFormerMinimumIsNotStale(t *testing.T) {
+	suite, err := subjects.Assemble()
+	require.NoError(t, err)
+
+	warnsOfWaiver := func(pass checks.Finding) bool {
+		d := newDiagnosis(pass)
+		d.Suite = suite
+		d.waivers = []checks.Waiver{{Check: pass.Check.ID, Vantage: node, Accept: checks.Fail}}
+		d.run(passes)
+		return len(d.result.Incidents.Open) > 0
+	}
+
+	memory := newFinding(checks.Pass, "system.memory")
+	assert.True(t, warnsOfWaiver(memory))
+
+	memory.Marks.Add(mark.MeetsSmallerMinimum)
+	assert.False(t, warnsOfWaiver(memory))
 }
