@@ -64,7 +64,7 @@ type Known struct {
 	// A later run without them checks less, so it cannot show that the problem is fixed.
 	Given []string `json:"given,omitempty"`
 	// Entry is the same for the problems that shared an entry, so that they also count as one when they end. It decides
-	// nothing else, and is empty in the state of releases up to 0.5.0.
+	// no kind of change, and is empty in the state of releases up to 0.5.0.
 	Entry string `json:"entry,omitempty"`
 	// BlockedInRun is the [Summary.Blocked] of the earlier run, and so the same for all its problems.
 	BlockedInRun int `json:"-"`
@@ -81,12 +81,11 @@ func (r Report) KnownProblems() []Known {
 
 	overview := r.overview()
 	return xslices.Map(r.Problems(), func(problem Result) Known {
-		head := overview.entryOf(&problem).headline()
 		return Known{
 			Result:       problem,
 			Alone:        !hasPass[problem.checkAndNodeKey()],
 			Given:        r.Run.optionalInputNames(),
-			Entry:        strings.TrimSpace(head.ref().String() + " " + head.Vantage),
+			Entry:        nameEntryAfter(overview.entryOf(&problem).headline()),
 			BlockedInRun: r.Summary.Blocked,
 		}
 	})
@@ -103,6 +102,14 @@ func (r RunInfo) optionalInputNames() []string {
 	}
 	return inputs
 }
+
+// nameEntryAfter returns the [Known.Entry] of the problems that have the given head.
+func nameEntryAfter(head *Result) string {
+	return strings.TrimSpace(head.ref().String() + " " + head.Vantage)
+}
+
+// WasHead reports whether the problem is known to have headed its entry in the earlier run.
+func (c Change) WasHead() bool { return c.earlierEntry == nameEntryAfter(&c.Result) }
 
 // Compare returns how the current report differs from an earlier run that had the given problems. An earlier problem
 // counts as unchanged if its check could not decide this time, because the result is unknown or another failure blocked

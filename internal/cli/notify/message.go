@@ -170,7 +170,7 @@ type newsItem struct {
 }
 
 // listNews returns the headlines of the changed entries in the report's order, and then the changes that have no entry,
-// such as fixed problems, in the order of the catalogue.
+// such as fixed problems: the former heads first, and otherwise in the order of the catalogue.
 func listNews(suite checks.Suite, result report.Report, changes []report.Change) []newsItem {
 	hasChanged := map[string]bool{}
 	for _, change := range changes {
@@ -198,5 +198,13 @@ func listNews(suite checks.Suite, result report.Report, changes []report.Change)
 	others := xslices.Filter(changes, func(change report.Change) bool { return !hasEntry[change.Key()] })
 	slices.SortStableFunc(others, func(a, b report.Change) int { return positions[a.Check] - positions[b.Check] })
 
-	return append(items, xslices.Map(others, func(change report.Change) newsItem { return newsItem{change.Check, change.Status} })...)
+	var formerMembers []newsItem
+	for _, change := range others {
+		if change.WasHead() {
+			items = append(items, newsItem{change.Check, change.Status})
+		} else {
+			formerMembers = append(formerMembers, newsItem{change.Check, change.Status})
+		}
+	}
+	return append(items, formerMembers...)
 }

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/report"
+	"carbonio-check/runner"
 	"carbonio-check/subjects"
 )
 
@@ -73,4 +74,22 @@ func TestOnlyAValidNodeNameIsShown(t *testing.T) {
 	assert.Equal(t, "mail", describeNodes([]string{"mail"}))
 	assert.Equal(t, "1 node", describeNodes([]string{foreignText}))
 	assert.Equal(t, "2 nodes", describeNodes([]string{"a.example.com", "b.example.com"}))
+}
+
+func TestRepairNamesTheFormerHeadFirst(t *testing.T) {
+	suite, err := subjects.Assemble()
+	require.NoError(t, err)
+
+	const node = "mail.example.com"
+	run := report.RunInfo{Vantages: []checks.Vantage{{Node: node}}}
+	reportWith := func(status checks.Status) report.Report {
+		unit := checks.Finding{Check: suite.Check("services.units"), Vantage: node, Status: status, Units: []string{"carbonio-nginx"}}
+		key := unit
+		key.Check, key.ExplainsUnits = suite.Check("certificate.key"), true
+		return report.New(run, nil, runner.Judgement{Findings: []checks.Finding{unit, key}}, report.Options{})
+	}
+
+	repaired := reportWith(checks.Pass)
+	message := NewChangesMessage(suite, repaired, report.Compare(reportWith(checks.Fail).KnownProblems(), repaired), "")
+	assert.Equal(t, "carbonio-check on mail.example.com: fixed in certificate.key, services.units", message.subject)
 }
