@@ -37,13 +37,18 @@ func (d describer) summarizeEntry(entry *problemEntry) string {
 	if first.similarNodes != nil {
 		text += " (similar on " + d.formatReportingNodes(first.similarNodes, maxNamesInSummary) + ")"
 	}
-	if len(lines) > 1 {
-		text += fmt.Sprintf(" (and %d similar)", len(lines)-1)
-	}
-	return strings.TrimSpace(entry.dangerMark() + " " + text)
+	return strings.TrimSpace(entry.dangerMark() + " " + text + similarSuffix(len(lines)-1))
 }
 
-// summarizeUndecidedChecks returns the reason for which the entry's checks are unknown.
+// similarSuffix returns the words for the messages that a summary leaves out, or "" if there are none.
+func similarSuffix(omitted int) string {
+	if omitted == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" (and %d similar)", omitted)
+}
+
+// summarizeUndecidedChecks returns the first reason for which the entry's checks are unknown, and counts the others.
 func (d describer) summarizeUndecidedChecks(entry *problemEntry) string {
 	ids := xslices.SortedUnique(xslices.Map(entry.lines, func(line *entryLine) string { return line.check }))
 	subject := fmt.Sprintf("%d checks", len(ids))
@@ -55,7 +60,9 @@ func (d describer) summarizeUndecidedChecks(entry *problemEntry) string {
 	if nodes := d.formatReportingNodes(vantages, maxNamesInSummary); nodes != "" {
 		subject += " on " + nodes
 	}
-	return "no result for " + subject + ", because " + entry.lines[0].message
+
+	reasons := xslices.SortedUnique(xslices.Map(entry.results(), func(result Result) string { return result.wording().Statement().Message }))
+	return "no result for " + subject + ", because " + entry.lines[0].message + similarSuffix(len(reasons)-1)
 }
 
 // summarizeFix returns the distinct sentences of a fix, without its commands and lists.

@@ -2,6 +2,7 @@ package report
 
 import (
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,4 +62,21 @@ func TestABriefLineIsCutButNeverEmpty(t *testing.T) {
 		report := scenario{run: newRun("svc1"), findings: findingList(newFinding(checks.Fail, "a.b", "", "%s", message))}.report(Options{})
 		assert.Contains(t, render(t, terminalWriter(terminal.Terminal{Brief: true}), report), want+"\nNOT READY")
 	}
+}
+
+func TestASummaryOfUnknownsCountsTheReasonsThatItLeavesOut(t *testing.T) {
+	untested := func(id, node string) checks.Finding {
+		return fakeCheck(id).CouldNotCheck(checks.Unobserved(fqdn("svc1")), fqdn(node), "%s was not tested", fqdn(node))
+	}
+	oneNode := findingList(untested("network.ping", "mbox1"), untested("network.mtu", "mbox1"))
+	twoNodes := slices.Concat(oneNode, findingList(untested("network.ping", "svc2"), untested("network.mtu", "svc2")))
+	summarize := func(findings []checks.Finding) string {
+		report := scenario{run: newRun("svc1"), findings: findings}.report(Options{})
+		require.Len(t, report.Entries, 1)
+		return newDescriber(report).summarizeEntry(report.overview().entries()[0])
+	}
+
+	const sentence = "no result for network.mtu and network.ping, because mbox1.example.com was not tested"
+	assert.Equal(t, sentence, summarize(oneNode))
+	assert.Equal(t, sentence+" (and 1 similar)", summarize(twoNodes))
 }
