@@ -144,7 +144,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 	report.setIncidents(report.incidents())
 	report.Summary.Causes = countEntries(report.Entries).problems
 	for i, status := range judgement.Services {
-		report.Services[i].blameHead(status.Finding, report.Entries)
+		report.Services[i].takeCauseFromIncident(status.Finding, report.Entries)
 	}
 
 	report.cache = &overviewCache{}

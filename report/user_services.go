@@ -52,17 +52,10 @@ func newServiceResults(statuses []availability.Status, results []Result) []servi
 	})
 }
 
-// blameHead names the head of the incident that has the given finding as the cause. If the present cause is a fault of the
-// head's own kind, such as another stopped unit, it stays, because the head does not explain it.
-func (s *serviceResult) blameHead(finding int, incidents []incident.Incident) {
-	isFinding := func(member incident.Member) bool { return member.Finding == finding }
-	isPeerAndCause := func(member incident.Member) bool { return member.IsPeerOfHead() && Ref(member.Ref) == *s.CausedBy }
-
-	for _, listed := range incidents {
-		hasFinding := slices.Contains(listed.Blocked, finding) || slices.ContainsFunc(listed.All(), isFinding)
-		if hasFinding && !listed.IsConsequence() && !slices.ContainsFunc(listed.Members, isPeerAndCause) {
-			s.CausedBy = new(Ref(listed.Head.Ref))
-		}
+// takeCauseFromIncident replaces the root cause of the given finding with the most specific cause that its incident has.
+func (s *serviceResult) takeCauseFromIncident(finding int, incidents []incident.Incident) {
+	if i := slices.IndexFunc(incidents, func(listed incident.Incident) bool { return listed.Has(finding) }); i >= 0 {
+		s.CausedBy = new(Ref(incidents[i].MostSpecificCause(incident.Ref(*s.CausedBy))))
 	}
 }
 

@@ -86,6 +86,21 @@ func (m Member) IsPeerOfHead() bool {
 // IsConsequence reports whether the incident is an outage whose cause has no incident, as during maintenance.
 func (i Incident) IsConsequence() bool { return len(i.Head.Causes) > 0 }
 
+// Has reports whether the finding with the given index is the head, a member or blocked.
+func (i Incident) Has(finding int) bool {
+	return slices.Contains(i.Blocked, finding) || slices.ContainsFunc(i.All(), func(member Member) bool { return member.Finding == finding })
+}
+
+// MostSpecificCause returns what to name in place of the root cause of one of the incident's findings. That is the head,
+// unless the head has a cause itself, or the root cause is of the head's own kind. One closed port does not explain another.
+func (i Incident) MostSpecificCause(root Ref) Ref {
+	isRootAndPeer := func(member Member) bool { return member.Ref == root && (member.IsPeerOfHead() || member.Check == i.Head.Check) }
+	if i.IsConsequence() || slices.ContainsFunc(i.Members, isRootAndPeer) {
+		return root
+	}
+	return i.Head.Ref
+}
+
 // SetProblems sets the head and the members, and what follows from them.
 func (i *Incident) SetProblems(head Member, members []Member) {
 	i.Head = head
