@@ -94,7 +94,9 @@ func (i Incident) Has(finding int) bool {
 // MostSpecificCause returns what to name in place of the root cause of one of the incident's findings. That is the head,
 // unless the head has a cause itself, or the root cause is of the head's own kind. One closed port does not explain another.
 func (i Incident) MostSpecificCause(root Ref) Ref {
-	isRootAndPeer := func(member Member) bool { return member.Ref == root && (member.IsPeerOfHead() || member.Check == i.Head.Check) }
+	isRootAndPeer := func(member Member) bool {
+		return member.Ref == root && (member.IsPeerOfHead() || member.Check == i.Head.Check)
+	}
 	if i.IsConsequence() || slices.ContainsFunc(i.Members, isRootAndPeer) {
 		return root
 	}
