@@ -102,7 +102,8 @@ func (r Result) asFinding() checks.Finding {
 		finding.Message, finding.Reason = checks.Textf("%s", r.Message), checks.Textf("%s", r.Reason)
 	}
 
-	finding.Waived, finding.Cause, finding.Marks.Obstacle = nil, nil, nil
+	finding.Waived, finding.Cause = nil, nil
+	finding.Marks.SetObstacle(nil)
 	if r.Waived != nil {
 		finding.Waived = &checks.Waived{Node: r.Waived.Node}
 	}

@@ -86,16 +86,16 @@ func renderFindingInFull(finding checks.Finding) string {
 }
 
 func (p *paragraph) addMarks(marks mark.Set) {
-	for _, fault := range marks.Faults {
+	for _, fault := range marks.Faults() {
 		p.add("fault", checks.FaultRef(fault).String())
 	}
-	for _, trait := range marks.Traits {
+	for _, trait := range marks.Traits() {
 		p.add("trait", string(trait))
 	}
-	if obstacle := marks.Obstacle; obstacle != nil {
+	if obstacle := marks.Obstacle(); obstacle != nil {
 		p.add("obstacle", obstacle.Check, obstacle.Target, textIf(obstacle.IsReportedHere, "reported here"))
 	}
-	if loss := marks.NodeLoss; loss != nil {
+	if loss := marks.NodeLoss(); loss != nil {
 		p.add("node loss stops", loss.Stops)
 		p.add("node loss may stop", loss.Unchecked)
 	}

@@ -349,7 +349,7 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 		"if %s%s fails, only services configured without redundancy (%s) will stop%s",
 		node, also, english.List(certain.stoppedServices()), asWhenHealthy).
 		WithEvidence("by design", "%s", certain)
-	pass.Marks.NodeLoss = &mark.NodeLoss{Stops: certain.String()}
+	pass.Marks.SetNodeLoss(mark.NodeLoss{Stops: certain.String()})
 	return pass
 }
 

@@ -83,9 +83,9 @@ func (p platformState) withUncheckedClusters(finding checks.Finding) checks.Find
 		return finding
 	}
 
-	loss := *cmp.Or(finding.Marks.NodeLoss, &mark.NodeLoss{})
+	loss := *cmp.Or(finding.Marks.NodeLoss(), &mark.NodeLoss{})
 	loss.Unchecked = unchecked
-	finding.Marks.NodeLoss = &loss
+	finding.Marks.SetNodeLoss(loss)
 
 	finding.Message = checks.Textf("%s; the effect on %s was not checked", finding.Message, unchecked)
 	return finding.WithEvidence("not checked", "%s", unchecked)

@@ -215,7 +215,7 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Fi
 
 	nonRedundantServices := func(node string) string {
 		for _, loss := range nodeLosses {
-			if lost := loss.Marks.NodeLoss; loss.Target == node && lost != nil {
+			if lost := loss.Marks.NodeLoss(); loss.Target == node && lost != nil {
 				return failover.DescribeNodeLoss(lost.Stops, lost.Unchecked)
 			}
 		}

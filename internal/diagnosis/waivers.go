@@ -38,7 +38,7 @@ var waiverExceptions = map[mark.Trait]exception{
 }
 
 func hasException(v *graph.Vertex, wanted exception) bool {
-	return slices.ContainsFunc(v.Marks.Traits, func(trait mark.Trait) bool { return waiverExceptions[trait] == wanted })
+	return slices.ContainsFunc(v.Marks.Traits(), func(trait mark.Trait) bool { return waiverExceptions[trait] == wanted })
 }
 
 // isSymptom reports whether the finding is covered together with its causes.

@@ -17,7 +17,7 @@ func WarnOf(obstacle checks.FindingRef, promise checks.Finding, basis checks.Bas
 
 // AsReportOf returns the warning, marked as reporting the obstacle. It gives way to the obstacle's own finding.
 func AsReportOf(obstacle checks.FindingRef, warning checks.Finding) checks.Finding {
-	warning.Marks.Obstacle = &mark.Obstacle{Check: obstacle.Check(), Target: obstacle.Target(), IsReportedHere: true}
+	warning.Marks.SetObstacle(&mark.Obstacle{Check: obstacle.Check(), Target: obstacle.Target(), IsReportedHere: true})
 	warning.MayBeConsequence = true
 	return warning.CausedBy(obstacle)
 }
@@ -30,13 +30,13 @@ func Withdraw(promise checks.Finding, obstacle checks.FindingRef) checks.Finding
 // Withdrawn returns the skip that stands in place of a pass that would promise redundancy.
 func Withdrawn(check *checks.Check, basis checks.Basis, target string, obstacle checks.FindingRef) checks.Finding {
 	finding := check.Skip(basis, target, "redundancy is not confirmed because of %s", obstacle).CausedBy(obstacle)
-	finding.Marks.Obstacle = &mark.Obstacle{Check: obstacle.Check(), Target: obstacle.Target()}
+	finding.Marks.SetObstacle(&mark.Obstacle{Check: obstacle.Check(), Target: obstacle.Target()})
 	return finding
 }
 
 // ReportedObstacle returns the obstacle of a warning that [AsReportOf] has marked, and whether it is such a warning.
 func ReportedObstacle(finding *checks.Finding) (checks.FindingRef, bool) {
-	if obstacle := finding.Marks.Obstacle; obstacle != nil && obstacle.IsReportedHere {
+	if obstacle := finding.Marks.Obstacle(); obstacle != nil && obstacle.IsReportedHere {
 		return fault.Ref(obstacle.Check, obstacle.Target), true
 	}
 	return checks.FindingRef{}, false
@@ -44,7 +44,7 @@ func ReportedObstacle(finding *checks.Finding) (checks.FindingRef, bool) {
 
 // ObstacleOf returns the obstacle of a finding that [Withdrawn] made, and whether it is such a finding.
 func ObstacleOf(finding *checks.Finding) (checks.FindingRef, bool) {
-	if obstacle := finding.Marks.Obstacle; obstacle != nil && !obstacle.IsReportedHere {
+	if obstacle := finding.Marks.Obstacle(); obstacle != nil && !obstacle.IsReportedHere {
 		return fault.Ref(obstacle.Check, obstacle.Target), true
 	}
 	return checks.FindingRef{}, false

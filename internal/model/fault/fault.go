@@ -86,18 +86,18 @@ func (k Kind) Of(part, node string) Fault { return Fault{Kind: mark.Kind(k), Nod
 
 // IsShownBy reports whether the finding is marked with a fault of this kind, in any place.
 func (k Kind) IsShownBy(finding *checks.Finding) bool {
-	return slices.ContainsFunc(finding.Marks.Faults, func(shown mark.Fault) bool { return Kind(shown.Kind) == k })
+	return slices.ContainsFunc(finding.Marks.Faults(), func(shown mark.Fault) bool { return Kind(shown.Kind) == k })
 }
 
 // Mark returns the finding, marked as showing the fault.
 func (f Fault) Mark(finding checks.Finding) checks.Finding {
-	finding.Marks.Faults = append(slices.Clip(finding.Marks.Faults), mark.Fault(f))
+	finding.Marks.AddFault(mark.Fault(f))
 	return finding
 }
 
 // IsShownBy reports whether the finding is marked with the fault.
 func (f Fault) IsShownBy(finding *checks.Finding) bool {
-	return slices.Contains(finding.Marks.Faults, mark.Fault(f))
+	return slices.Contains(finding.Marks.Faults(), mark.Fault(f))
 }
 
 // Ref returns a reference to the findings that are marked with the fault.

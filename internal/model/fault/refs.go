@@ -41,7 +41,7 @@ func DownNodeRefs(node string) []checks.FindingRef {
 
 // OtherNamesOf returns the references that match the finding apart from [RefOf]: its aliases and its faults.
 func OtherNamesOf(finding *checks.Finding) []checks.FindingRef {
-	return slices.Concat(finding.Aliases, xslices.Map(finding.Marks.Faults, checks.FaultRef))
+	return slices.Concat(finding.Aliases, xslices.Map(finding.Marks.Faults(), checks.FaultRef))
 }
 
 // NamesOf returns all references that match the finding.

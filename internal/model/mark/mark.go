@@ -2,19 +2,6 @@
 // that a pass of the diagnosis or another module needs belongs here, and never in an alias, a target or the evidence.
 package mark
 
-import "slices"
-
-// A Set holds the marks of one finding.
-type Set struct {
-	// Faults are what the finding shows to be wrong, whichever check has found it; see the package fault.
-	Faults []Fault
-	Traits []Trait
-	// Obstacle is set on a finding that stands in place of a promise of redundancy.
-	Obstacle *Obstacle
-	// NodeLoss is set on a pass about the loss of a node, if something stops with that node or was not checked.
-	NodeLoss *NodeLoss
-}
-
 // A Kind names a class of faults. The package fault declares the values.
 type Kind string
 
@@ -41,12 +28,6 @@ const (
 	// MeetsSmallerMinimum marks a pass for a size that another edition or role could find too small.
 	MeetsSmallerMinimum Trait = "meets a smaller minimum"
 )
-
-// Add adds a trait. It leaves the copies of the finding as they are.
-func (s *Set) Add(trait Trait) { s.Traits = append(slices.Clip(s.Traits), trait) }
-
-// Has reports whether the finding has the trait.
-func (s *Set) Has(trait Trait) bool { return slices.Contains(s.Traits, trait) }
 
 // An Obstacle names the failure that refutes a promise of redundancy.
 type Obstacle struct {

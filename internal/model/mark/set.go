@@ -1,0 +1,61 @@
+package mark
+
+import "slices"
+
+// A Set holds the marks of one finding. A change leaves the copies of the finding as they are.
+//
+// It is one pointer, because a large platform has millions of findings, and few of them have a mark.
+type Set struct{ shared *content }
+
+type content struct {
+	faults   []Fault
+	traits   []Trait
+	obstacle *Obstacle
+	nodeLoss *NodeLoss
+}
+
+func (s Set) read() content {
+	if s.shared == nil {
+		return content{}
+	}
+	return *s.shared
+}
+
+// detach gives the set a content of its own, and returns it for modification.
+func (s *Set) detach() *content {
+	s.shared = new(s.read())
+	return s.shared
+}
+
+// Faults returns what the finding shows to be wrong, whichever check has found it; see the package fault.
+func (s Set) Faults() []Fault { return s.read().faults }
+
+// AddFault adds a fault.
+func (s *Set) AddFault(fault Fault) {
+	c := s.detach()
+	c.faults = append(slices.Clip(c.faults), fault)
+}
+
+// Traits returns the finding's traits.
+func (s Set) Traits() []Trait { return s.read().traits }
+
+// Add adds a trait.
+func (s *Set) Add(trait Trait) {
+	c := s.detach()
+	c.traits = append(slices.Clip(c.traits), trait)
+}
+
+// Has reports whether the finding has the trait.
+func (s Set) Has(trait Trait) bool { return slices.Contains(s.Traits(), trait) }
+
+// Obstacle returns nil unless the finding stands in place of a promise of redundancy.
+func (s Set) Obstacle() *Obstacle { return s.read().obstacle }
+
+// SetObstacle sets the obstacle, or removes it if it is nil.
+func (s *Set) SetObstacle(obstacle *Obstacle) { s.detach().obstacle = obstacle }
+
+// NodeLoss returns nil unless the finding is a pass about the loss of a node.
+func (s Set) NodeLoss() *NodeLoss { return s.read().nodeLoss }
+
+// SetNodeLoss sets what stops with the node, or was not checked.
+func (s *Set) SetNodeLoss(loss NodeLoss) { s.detach().nodeLoss = &loss }
