@@ -102,25 +102,16 @@ func (d *diagnosis) blameMachines() {
 }
 
 func (d *diagnosis) combineFixes() {
-	rewriteFixes(d.graph.Vertices, func(findings []checks.Finding) { d.graph.Add(d.CombineRemedies(findings)...) })
+	var defects []checks.Finding
+	d.rewriteFixes(func(findings []checks.Finding) { defects = d.CombineRemedies(findings) })
+	d.graph.Add(defects...)
 }
 
 func (d *diagnosis) guardFixes() {
-	hasFix := func(v *graph.Vertex) bool { return len(v.Remedy) > 0 }
-	rewriteFixes(xslices.Filter(d.graph.Vertices, hasFix), func(findings []checks.Finding) {
+	d.rewriteFixes(func(findings []checks.Finding) {
 		d.Scope.FitRemedies(findings)
 		fixguard.Apply(d.Suite, d.Scope, d.Facts, findings)
 	})
-}
-
-// rewriteFixes shows rewrite a copy of the findings as they will be published, and keeps the remedies that it leaves.
-func rewriteFixes(vertices []*graph.Vertex, rewrite func([]checks.Finding)) {
-	findings := xslices.Map(vertices, published)
-	rewrite(findings)
-
-	for i, v := range vertices {
-		v.Remedy = findings[i].Remedy
-	}
 }
 
 func (d *diagnosis) concludeServices() {

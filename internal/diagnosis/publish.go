@@ -12,7 +12,31 @@ import (
 // The released report format has it. Within the program, they travel as [incident.Member.Causes].
 const CausesEvidence = "causes"
 
-func (d *diagnosis) publish() { d.result.Findings = xslices.Map(d.graph.Vertices, published) }
+func (d *diagnosis) publish() {
+	for _, v := range xslices.Filter(d.graph.Vertices, changesWhenPublished) {
+		*v.Finding = published(v)
+	}
+	d.result.Findings = d.graph.Findings
+}
+
+// rewriteFixes shows rewrite the findings as they will be published, which is what [checks.Module.CombineRemedies] is
+// promised. Afterwards they are the judges' findings again, with the remedies that rewrite has left.
+func (d *diagnosis) rewriteFixes(rewrite func([]checks.Finding)) {
+	originals := map[*graph.Vertex]checks.Finding{}
+	for _, v := range xslices.Filter(d.graph.Vertices, changesWhenPublished) {
+		originals[v] = *v.Finding
+		*v.Finding = published(v)
+	}
+
+	rewrite(d.graph.Findings)
+
+	for v, original := range originals {
+		original.Remedy = v.Remedy
+		*v.Finding = original
+	}
+}
+
+func changesWhenPublished(v *graph.Vertex) bool { return len(v.Edges) > 0 || v.IsWithdrawn() }
 
 // published returns a copy of the finding, with its edges written into it.
 func published(v *graph.Vertex) checks.Finding {

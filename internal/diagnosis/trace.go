@@ -76,15 +76,12 @@ func (d *diagnosis) takeSnapshot() snapshot {
 		s.add(draft.head, "heads an incident")
 		s.addIf(draft.Number > 0, draft.head, fmt.Sprintf("entry %d, which %s", draft.Number, draft.harm))
 	}
-	for i, finding := range d.result.Findings {
-		s.addIf(finding.Cause != nil, d.graph.Vertices[i], "published as "+string(finding.Status)+" with a cause")
-	}
 	return s
 }
 
 func (s snapshot) addFinding(v *graph.Vertex) {
 	// A finding without a check is a bug in a judge, which the runner reports.
-	if v.Check == nil || !v.IsProblem() {
+	if v.Check == nil || !v.IsProblem() && !v.IsFolded {
 		return
 	}
 
@@ -93,6 +90,7 @@ func (s snapshot) addFinding(v *graph.Vertex) {
 	s.addIf(v.Stopped, v, "outage")
 	s.addIf(v.IsWaived(), v, "waived")
 	s.addIf(v.IsFolded, v, "folded")
+	s.addIf(v.Cause != nil, v, "published with its cause")
 	s.addIf(v.Whole != checks.FindingRef{}, v, "may join "+v.Whole.String())
 	s.addIf(len(v.Remedy) > 0 && !v.IsFolded, v, fmt.Sprintf("fix %08x", crc32.ChecksumIEEE([]byte(v.Remedy.String()))))
 

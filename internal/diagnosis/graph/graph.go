@@ -14,8 +14,10 @@ import (
 
 // A Graph holds a vertex for each finding.
 type Graph struct {
-	// Vertices must be changed only through the methods of Graph.
+	// Each vertex points to the finding with the same index. Only the methods of Graph add, remove or move them. They do
+	// so in place, because a second copy of the findings of a thousand nodes would not fit the memory limit of judge.
 	Vertices []*Vertex
+	Findings []checks.Finding
 	// index holds the problems under each of their names. Ordinary findings come before groups.
 	index map[indexKey][]*Vertex
 }
@@ -25,18 +27,28 @@ type indexKey struct {
 	status checks.Status
 }
 
-// New returns a graph without edges. Its vertices point to the elements of findings.
+// New returns a graph without edges. It takes over the slice.
 func New(findings []checks.Finding) *Graph {
-	g := &Graph{index: map[indexKey][]*Vertex{}}
-	g.Add(findings...)
+	g := &Graph{Findings: findings, index: map[indexKey][]*Vertex{}}
+	g.addMissingVertices()
 	return g
 }
 
-// Add adds a vertex for each finding.
+// Add adds the findings, each with a vertex.
 func (g *Graph) Add(findings ...checks.Finding) {
-	added := make([]Vertex, len(findings))
-	for i := range findings {
-		added[i] = Vertex{Finding: &findings[i], Position: len(g.Vertices)}
+	capacity := cap(g.Findings)
+	g.Findings = append(g.Findings, findings...)
+	if hasMoved := cap(g.Findings) != capacity; hasMoved {
+		g.renumber()
+	}
+	g.addMissingVertices()
+}
+
+func (g *Graph) addMissingVertices() {
+	added := make([]Vertex, len(g.Findings)-len(g.Vertices))
+	for i := range added {
+		position := len(g.Vertices)
+		added[i] = Vertex{Finding: &g.Findings[position], Position: position}
 		g.Vertices = append(g.Vertices, &added[i])
 	}
 
@@ -71,18 +83,33 @@ func (g *Graph) Remove(isRemoved func(*Vertex) bool) {
 		g.index[key] = slices.DeleteFunc(vertices, isRemoved)
 	}
 	g.Vertices = slices.DeleteFunc(g.Vertices, isRemoved)
+
+	for i, v := range g.Vertices {
+		g.Findings[i] = *v.Finding
+	}
+	g.Findings = g.Findings[:len(g.Vertices)]
 	g.renumber()
 }
 
 // Sort sorts the vertices, and keeps the order of equal ones.
 func (g *Graph) Sort(compare func(a, b *Vertex) int) {
+	// occupants holds, for each index, the vertex whose finding is still there.
+	occupants := slices.Clone(g.Vertices)
 	slices.SortStableFunc(g.Vertices, compare)
+
+	for i, v := range g.Vertices {
+		from, displaced := v.Position, occupants[i]
+		g.Findings[i], g.Findings[from] = g.Findings[from], g.Findings[i]
+		occupants[from] = displaced
+		displaced.Position = from
+	}
 	g.renumber()
 }
 
+// renumber points each vertex to the finding with its index.
 func (g *Graph) renumber() {
 	for i, v := range g.Vertices {
-		v.Position = i
+		v.Finding, v.Position = &g.Findings[i], i
 	}
 }
 

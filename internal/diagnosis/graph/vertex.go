@@ -13,7 +13,7 @@ import (
 // A Vertex is a finding with what the diagnosis has concluded about it.
 type Vertex struct {
 	*checks.Finding
-	// Position is the index in [Graph.Vertices].
+	// Position is the index in [Graph.Vertices] and [Graph.Findings].
 	Position int
 	Edges    []Edge
 	// IsFolded is set if the finding will be published as a skip, because its root cause stands for it.
