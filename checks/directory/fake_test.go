@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -109,10 +110,14 @@ func (f *fakeServer) start(t *testing.T) string {
 	return address
 }
 
-// unusedAddress returns a free address. It avoids 127.0.0.1, where another test might take the port first.
+var fakeServerCount atomic.Uint32
+
+// unusedAddress returns a free port on a loopback address that no other server has. The port is free again until gldap
+// listens on it, so on a shared address a parallel test could get it too.
 func unusedAddress(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.89.0.1:0")
+	n := fakeServerCount.Add(1)
+	l, err := net.Listen("tcp", netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 89, byte(n >> 8), byte(n)}), 0).String())
 	require.NoError(t, err)
 	defer l.Close()
 	return l.Addr().String()
