@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/peer"
 	"carbonio-check/fixtures/fakeldap"
 )
 
@@ -149,5 +150,82 @@ func TestEntryCountNamesTheServerThatIsMissingEntries(t *testing.T) {
 		finding := state.judgeEntryCounts()
 		require.Contains(t, finding.Message.String(), message)
 		require.Contains(t, finding.Remedy.String(), "diff <(")
+	}
+}
+
+func TestContentsDoesNotBlameAServerForALoginThatRanOutOfTime(t *testing.T) {
+	silent := newProbeError("the server does not respond")
+	slowBind := masterContents{Name: "b", LoginError: newProbeError("login as cn=config failed"), LoginTimedOut: true}
+	refusedBind := masterContents{Name: "b", LoginError: newProbeError("invalid credentials")}
+
+	tests := map[string]struct {
+		masters []masterContents
+		contact peer.State // The result of directory.reachable for b, which may not have been selected.
+		status  checks.Status
+		text    string
+	}{
+		"slow connection":  {[]masterContents{{Name: "b", LoginError: silent}}, peer.Open, checks.Skip, "may be busy"},
+		"slow login":       {[]masterContents{slowBind}, peer.Open, checks.Skip, "may be busy"},
+		"wrong password":   {[]masterContents{{Name: "a", LoginError: silent}, refusedBind}, peer.Open, checks.Unknown, "invalid credentials"},
+		"silent server":    {[]masterContents{{Name: "b", LoginError: silent}}, peer.NoResponse, checks.Unknown, "does not respond"},
+		"no other contact": {[]masterContents{{Name: "b", LoginError: silent}}, "", checks.Unknown, "time for the login ran out"},
+	}
+
+	for name, test := range tests {
+		state := directoryState{directorySnapshot: directorySnapshot{
+			Members: newServerStates([]ldapServer{{Name: "a"}, {Name: "b"}}),
+		}}
+		state.Vantage = firstMaster
+		state.Members[0].LDAP.Contact.State = peer.Open
+		state.Members[1].LDAP.Contact.State = test.contact
+		if test.contact == "" {
+			state.Members = nil
+		}
+
+		target := checks.Target[contentsParams]{Name: directoryTarget}
+		observations := singleObservation(t, contentsProbe.Kind, target, contentsComparison{Masters: test.masters}, nil)
+		for result := range contentsProbe.Results(observations) {
+			finding := judgeContents(checks.Scope{}, result, []directoryState{state})
+			require.Equal(t, test.status, finding.Status, name)
+			require.Contains(t, finding.Message.String(), test.text, name)
+		}
+	}
+}
+
+// A slowConn delays the second write, which begins the TLS handshake.
+type slowConn struct {
+	net.Conn
+	delay  time.Duration
+	writes int
+}
+
+func (c *slowConn) Write(data []byte) (int, error) {
+	if c.writes++; c.writes == 2 {
+		time.Sleep(c.delay)
+	}
+	return c.Conn.Write(data)
+}
+
+func TestContentsWaitsLongerForAMasterThatHasResponded(t *testing.T) {
+	for delay, timesOut := range map[time.Duration]bool{10 * time.Second: false, 20 * time.Second: true} {
+		synctest.Test(t, func(t *testing.T) {
+			env := newTestPlatform(t)
+			certificate := env.ca.issue(t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), secondMaster, secondMaster)
+			env.host.Network = checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+				client, server := net.Pipe()
+				go fakeldap.Options{TLS: certificate, User: rootDN, Password: rootPassword}.ServeConn(server)
+				return &slowConn{Conn: client, delay: delay}, nil
+			}}
+
+			targets, err := contentsTargets(env.scope, env.host)
+			require.NoError(t, err)
+			ctx, cancel := context.WithTimeout(t.Context(), contentsProbe.Timeout)
+			defer cancel()
+
+			data, err := observeContents(ctx, env.host, targets[0])
+			require.NoError(t, err)
+			require.Equal(t, timesOut, data.Masters[1].hasLoginError(), data.Masters[1].LoginError)
+			require.Equal(t, timesOut, data.Masters[1].LoginTimedOut)
+		})
 	}
 }

@@ -420,6 +420,7 @@ var contentsCheck = &checks.Check{
 		limits.Sentence("The check is skipped if a master has more than %s entries, needs most of the check's %s to list "+
 			"them, or limits the search results of the login account. Then only directory.csn shows whether the servers "+
 			"have the same latest changes.", maxScannedEntries, contentsProbe.Timeout),
+		"It is also skipped if a busy node does not finish the login in time, while directory.reachable gets a response.",
 		"The fix that lists the differences between servers needs a valid certificate on each.",
 	},
 }

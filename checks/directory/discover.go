@@ -63,7 +63,7 @@ func ReadListing(ctx context.Context, host checks.Host, scope checks.Scope, node
 	if slices.Contains(node.ListedIn, platform.DiscoveredOnThisNode) {
 		params.LocalNode = node.Name
 	}
-	pool := newSessionPool(ctx, ctx, host, params)
+	pool := newSessionPool(ctx, host, params)
 	defer pool.closeAll()
 
 	server := pool.Members[0]

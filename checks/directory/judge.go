@@ -41,7 +41,7 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 	forwarding.Verify(scope, observations, findings, clusters)
 
 	for result := range contentsProbe.Results(observations) {
-		findings = append(findings, judgeContents(scope, result))
+		findings = append(findings, judgeContents(scope, result, states))
 	}
 	for result := range passwordsProbe.Results(observations) {
 		findings = append(findings, judgePasswords(scope, result, states))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -12,20 +13,19 @@ import (
 
 type contentsResult = checks.ProbeResult[contentsParams, contentsComparison]
 
+const notCompared = "only the latest changes were compared, not the entries, because "
+
 // judgeContents checks that all masters hold the same version of every entry. An incomplete comparison is skipped,
 // because it is normal for a very large or very busy directory, and directory.csn reports a master that is behind.
-func judgeContents(scope checks.Scope, result contentsResult) checks.Finding {
+func judgeContents(scope checks.Scope, result contentsResult, states []directoryState) checks.Finding {
 	comparison, ok := result.Data()
 	if !ok {
 		return contentsCheck.UnknownFromProbe(result, directoryTarget)
 	}
-	if master, failed := comparison.findMaster(masterContents.hasLoginError); failed {
-		return contentsCheck.Unknown(result, directoryTarget,
-			"the LDAP entries on %s could not be read because %s", master.Name, master.LoginError).
-			CausedBy(reachableCheck.Ref(master.Name))
+	if _, failed := comparison.findMaster(masterContents.hasLoginError); failed {
+		return judgeFailedLogins(result, comparison, states)
 	}
 
-	const notCompared = "only the latest changes were compared, not the entries, because "
 	minAge := result.Target.Ask.MinAge
 	cutShort, isCutShort := comparison.findMaster(masterContents.hasReadError)
 
@@ -54,6 +54,38 @@ func judgeContents(scope checks.Scope, result contentsResult) checks.Finding {
 	pass := contentsCheck.Pass(result, directoryTarget, "%s masters have the same version of %s",
 		checks.Amount(english.All(len(comparison.Masters))), formatEntryCount(comparison.Compared))
 	return withRecentEntries(pass, comparison, minAge)
+}
+
+// judgeFailedLogins returns the finding for a comparison that did not begin. Only directory.reachable decides whether
+// a server responds, because the runner repeats its probe after an overload, and does not repeat the comparison.
+func judgeFailedLogins(result contentsResult, comparison contentsComparison, states []directoryState) checks.Finding {
+	isResponding := func(master masterContents) cluster.Tristate {
+		for _, state := range states {
+			for _, server := range state.Members {
+				if state.Vantage == result.Vantage && server.Name == master.Name {
+					return server.isResponding()
+				}
+			}
+		}
+		return cluster.Unknown
+	}
+
+	master, found := comparison.findMaster(func(master masterContents) bool {
+		return master.hasLoginError() && (!master.hasLoginTimeout() || isResponding(master) != cluster.Yes)
+	})
+	if !found {
+		master, _ = comparison.findMaster(masterContents.hasLoginError)
+		return contentsCheck.Skip(result, directoryTarget,
+			notCompared+"the time for the login on %s ran out; that server responds, so a node may be busy", master.Name)
+	}
+
+	reason := master.LoginError
+	if master.hasLoginTimeout() && isResponding(master) == cluster.Unknown {
+		reason = newProbeError("the time for the login ran out")
+	}
+	return contentsCheck.Unknown(result, directoryTarget,
+		"the LDAP entries on %s could not be read because %s", master.Name, reason).
+		CausedBy(reachableCheck.Ref(master.Name))
 }
 
 // reportDifferingEntries returns the failure for entries that are missing or outdated on some master.

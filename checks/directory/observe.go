@@ -41,12 +41,11 @@ func observeServers(
 	if target.Ask.HasLocalLogin && target.Ask.Login.User == "" {
 		connectFraction = 0.5 // Connecting needs more time if zmlocalconfig must first be run to read the password.
 	}
-	connectCtx, cancel := checks.WithTimeFraction(ctx, connectFraction)
-	defer cancel()
 
-	pool := newSessionPool(ctx, connectCtx, host, target.Ask)
+	pool := newSessionPool(ctx, host, target.Ask)
 	defer pool.closeAll()
 	pool.TLSPolicy = readTLSPolicy(host)
+	defer pool.limitConnecting(ctx, connectFraction)()
 
 	var probes sync.WaitGroup
 	for _, server := range pool.Members {
@@ -88,18 +87,25 @@ type sessionPool struct {
 	connectCtx context.Context
 }
 
-func newSessionPool(sessionCtx, connectCtx context.Context, host checks.Host, params serversParams) *sessionPool {
+func newSessionPool(sessionCtx context.Context, host checks.Host, params serversParams) *sessionPool {
 	pool := &sessionPool{
 		host:       host,
 		localNode:  params.LocalNode,
 		loadLogin:  sync.OnceValues(func() (ldapCredentials, error) { return loadCredentials(host, params) }),
 		sessionCtx: sessionCtx,
-		connectCtx: connectCtx,
+		connectCtx: sessionCtx,
 	}
 	pool.roots, pool.CarbonioCAFiles = peer.TrustedRoots(host)
 	pool.deployedCertificates = readDeployedCertificates(host)
 	pool.Members = newServerStates(params.Servers)
 	return pool
+}
+
+// limitConnecting allows a fraction of the time that ctx has left for opening the sessions. Call it after all local
+// preparations, because loading the trusted CAs takes seconds on a busy node, and that time is not the servers'.
+func (p *sessionPool) limitConnecting(ctx context.Context, fraction float64) (cancel context.CancelFunc) {
+	p.connectCtx, cancel = checks.WithTimeFraction(ctx, fraction) //nolint:fatcontext // It is set once.
+	return cancel
 }
 
 func (p *sessionPool) closeAll() {

@@ -63,11 +63,10 @@ func observeCanary(ctx context.Context, host checks.Host, target checks.Target[s
 	deadline, _ := ctx.Deadline()
 	sessionCtx, cancelSessions := checks.CleanupContext(ctx, time.Until(deadline)+canaryCleanupGrace-time.Second)
 	defer cancelSessions()
-	connectCtx, cancelConnect := checks.WithTimeFraction(ctx, 0.25)
-	defer cancelConnect()
 
-	pool := newSessionPool(sessionCtx, connectCtx, host, target.Ask)
+	pool := newSessionPool(sessionCtx, host, target.Ask)
 	defer pool.closeAll()
+	defer pool.limitConnecting(ctx, 0.25)()
 	forEachConcurrently(pool.Members, func(_ int, server *serverState) {
 		defer recoverIntoProbeError(&server.LDAP.ProbeError)
 		if pool.connect(server) {

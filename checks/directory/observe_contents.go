@@ -69,6 +69,8 @@ type masterContents struct {
 	Name string `json:"node"`
 	// LoginError is the reason why the probe could not connect or log in.
 	LoginError checks.ProbeError `json:"no_login,omitzero"`
+	// LoginTimedOut is set if the time for connecting had run out when the login failed.
+	LoginTimedOut bool `json:"login_timed_out,omitempty"`
 	// ReadError is the reason why the master's entries were not read to the end.
 	ReadError checks.ProbeError `json:"cut_short,omitzero"`
 
@@ -123,13 +125,16 @@ func contentsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[content
 func observeContents(
 	ctx context.Context, host checks.Host, target checks.Target[contentsParams],
 ) (contentsComparison, error) {
-	connectCtx, cancelConnect := checks.WithTimeFraction(ctx, 0.15)
-	defer cancelConnect()
-	pool := newSessionPool(ctx, connectCtx, host, target.Ask.serversParams)
+	pool := newSessionPool(ctx, host, target.Ask.serversParams)
 	defer pool.closeAll()
 	if _, err := pool.loadLogin(); err != nil {
 		return contentsComparison{}, err
 	}
+
+	// A master that has responded once is alive, so it gets more time for the login than a silent one.
+	defer pool.limitConnecting(ctx, 0.15)()
+	loginCtx, cancelLogin := checks.WithTimeFraction(ctx, 0.5)
+	defer cancelLogin()
 
 	comparer := contentsComparer{masters: pool.Members}
 	comparer.Masters = make([]masterContents, len(pool.Members))
@@ -138,8 +143,10 @@ func observeContents(
 		defer recoverIntoProbeError(&result.LoginError)
 
 		result.Name = master.Name
+		master.onFirstResponse = func(session *ldapSession) { session.useDeadlineOf(loginCtx) }
 		pool.connect(master)
 		result.LoginError = cmp.Or(master.connectionError(), master.LoginError)
+		result.LoginTimedOut = result.hasLoginError() && hasExpired(pool.connectCtx)
 		if master.session != nil {
 			master.session.clearDeadline()
 		}
@@ -155,6 +162,17 @@ func observeContents(
 }
 
 func (m masterContents) hasLoginError() bool { return isProbeErrorSet(m.LoginError) }
+
+// hasLoginTimeout reports whether the login ran out of time. Older observations record that only in the error.
+func (m masterContents) hasLoginTimeout() bool {
+	return m.LoginTimedOut || m.LoginError == newProbeError("the server does not respond")
+}
+
+// hasExpired reports whether the deadline of ctx has passed. A socket can notice that before ctx does.
+func hasExpired(ctx context.Context) bool {
+	deadline, ok := ctx.Deadline()
+	return ok && !time.Now().Before(deadline)
+}
 
 func (m masterContents) hasReadError() bool { return isProbeErrorSet(m.ReadError) }
 

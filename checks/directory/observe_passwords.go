@@ -218,7 +218,7 @@ func hostsBehind(host checks.Host, urlHost string) []string {
 func tryPasswords(
 	ctx context.Context, host checks.Host, localNode string, master ldapServer, logins []storedLogin,
 ) (passwordData, error) {
-	pool := newSessionPool(ctx, ctx, host, serversParams{Servers: []ldapServer{master}, LocalNode: localNode})
+	pool := newSessionPool(ctx, host, serversParams{Servers: []ldapServer{master}, LocalNode: localNode})
 	defer pool.closeAll()
 
 	server := pool.Members[0]
