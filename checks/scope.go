@@ -113,6 +113,8 @@ type Vantage struct {
 	Edition Edition `json:"edition,omitempty"`
 	// Unprivileged is set if the probes are known to have run as a user other than root.
 	Unprivileged bool `json:"unprivileged,omitempty"`
+	// LDAPURL is the node's ldap_url, which lists the LDAP servers that its programs try. It is empty if it is unknown.
+	LDAPURL string `json:"ldap_url,omitempty"`
 }
 
 // Values of [Vantage.ReleaseFrom] for a release that is only assumed. Observations store them, so they must not change.

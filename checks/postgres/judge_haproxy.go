@@ -58,7 +58,9 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 			Got("no listener").
 			Want("haproxy").
 			WithRemedy(checks.Fixf("Validate HAProxy's configuration, start or reload HAProxy, and then read its log.").
-				RunHere("haproxy -c -f %s && systemctl reload-or-restart haproxy\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath))
+				RunHere("haproxy -c -f %s && systemctl reload-or-restart haproxy\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath)).
+			CausedBy(checks.UnitRef(haproxy.Unit, node))
+		failure = fault.MarkStopped(failure, node, port)
 		if loss := c.describeLossWithout(node, port, data); loss != "" {
 			return failure.WithEvidence("stops", "%s", loss).AsWaivableOutage()
 		}
@@ -68,11 +70,13 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 		remedy := checks.Fixf("Find the program that is using the port.").
 			InspectHere("ss -lntp 'sport = :%d'", port).
 			Then(checks.Fixf("Stop and disable that program's service, and then restart HAProxy."))
-		return haproxyCheck.Fail(result, target,
+		failure := haproxyCheck.Fail(result, target,
 			"port %s on %s is used by %s instead of HAProxy", strconv.Itoa(port), node, process).
 			Got("%s", process).
 			Want("haproxy").
 			WithRemedy(remedy)
+		failure.Units, failure.ExplainsUnits = []string{haproxy.Unit}, true
+		return failure
 	}
 
 	_, hasStatsListener := data.Ports[haproxy.StatsPort]

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
 )
@@ -90,8 +91,8 @@ func (n *nodeServices) servicesInNodeWideStop(down, running []serviceStatus) []s
 	if !n.provenance().IsComplete() {
 		return nil
 	}
-	if len(running) == 0 && len(down) > 1 {
-		return down
+	if own := withoutHAProxy(down); len(withoutHAProxy(running)) == 0 && len(own) > 1 {
+		return own
 	}
 
 	essential := xslices.Filter(n.services, serviceStatus.isEssential)
@@ -110,7 +111,7 @@ var unitsThatUseTheHostname = []string{ldapUnit, "carbonio-nginx", "carbonio-app
 // judgeNodeWideStop returns the one failure that explains all the services that are down together.
 func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.Finding {
 	format := "no mail services are running on %s (%d are down)"
-	if len(running) == 0 {
+	if len(withoutHAProxy(running)) == 0 {
 		format = "no Carbonio services are running on %s (%d units are down)"
 	}
 
@@ -177,6 +178,11 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		details = checks.Textf("%s", describeHeldPorts(held))
 	}
 
+	forwardedPorts := n.portsForwardedBy(service)
+	if len(forwardedPorts) > 0 {
+		details = checks.Textf("%s, so the node's services cannot reach %s", details, describeForwarded(forwardedPorts))
+	}
+
 	finding := newFinding(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
 		"%s on %s %s%s", service.unit, n.Node, service.problem, details).
 		Got("%s", service.reportedState).
@@ -186,6 +192,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		// Between two crashes, systemd reports the unit as running.
 		finding = finding.Got("%s, after repeated failures", service.reportedState).Want("running without failures")
 	}
+	finding = fault.MarkStopped(finding, n.Node, forwardedPorts...)
 	finding.Units = []string{service.unit}
 	finding.ExplainsUnits = len(held) > 0
 	finding.ErrorLines = service.errorLines.Shown()

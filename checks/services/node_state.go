@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -358,6 +359,10 @@ func (d unitsData) isServiceRequired(service serviceDescription) bool {
 	isDefinedInMesh := slices.ContainsFunc(d.MeshServices, func(name string) bool {
 		return service.unit == name || service.unit == name+"-sidecar"
 	})
+	if service.unit == haproxy.Unit {
+		// A disabled HAProxy that is configured only for PostgreSQL may have been replaced by another program.
+		return slices.Contains(d.ForwardedPorts, haproxy.LDAPPort)
+	}
 	return service.isMailService() && !service.optional || service.unit == meshAgentUnit || isDefinedInMesh
 }
 

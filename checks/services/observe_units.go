@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/internal/x/xslices"
 )
@@ -36,6 +37,8 @@ type unitsData struct {
 	// HasRunTemplates is set if configd runs the mail services in instances of template units, such as
 	// carbonio-run-exec@nginx. It does so from 26.12 on systems that use zmcontrol, which reports their state.
 	HasRunTemplates bool `json:"run_templates,omitempty"`
+	// ForwardedPorts are the ports on which the node's programs connect to its HAProxy. Units then includes HAProxy's.
+	ForwardedPorts []int `json:"forwarded_ports,omitempty"`
 }
 
 // findUnit returns the unit with the given name, and whether it exists.
@@ -71,18 +74,26 @@ func observeUnits(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 	if len(names) > maxUnits {
 		return unitsData{}, fmt.Errorf("there are more than %d Carbonio units", maxUnits)
 	}
-	units, err := systemd.ShowDetails(ctx, host, names...)
-	if err != nil {
-		return unitsData{Units: units}, err
+
+	definitions, definitionsErr := meshdef.Read(host)
+	meshServices := xslices.Map(definitions, func(service meshdef.Service) string { return service.Name })
+
+	forwardedPorts := findForwardedPorts(host, meshServices)
+	if len(forwardedPorts) > 0 {
+		names = append(names, haproxy.Unit+".service")
 	}
 
-	definitions, err := meshdef.Read(host)
+	units, err := systemd.ShowDetails(ctx, host, names...)
+	if err != nil {
+		return unitsData{Units: units, ForwardedPorts: forwardedPorts}, err
+	}
 	return unitsData{
 		Units:           units,
-		MeshServices:    xslices.Map(definitions, func(service meshdef.Service) string { return service.Name }),
+		MeshServices:    meshServices,
 		Init:            initScript,
 		HasRunTemplates: slices.Contains(files, "carbonio-run-exec@.service"),
-	}, err
+		ForwardedPorts:  forwardedPorts,
+	}, definitionsErr
 }
 
 // listUnitFiles returns the names of all unit files. A name may occur more than once.

@@ -151,7 +151,8 @@ var unitsCheck = &checks.Check{
 	Why: "The features that need this service are unavailable. A " +
 		"service that is still starting does not fail the check, because the mailbox takes minutes to start. A " +
 		"service that has stayed up clearly longer than between its failures gets a warning for ten minutes. A " +
-		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition.",
+		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition. " +
+		"HAProxy is required on a node that reaches LDAP or PostgreSQL through it.",
 	Manual: listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
 	Remedy: checks.Fixf("Find the units that are not running, and read their logs with journalctl.").
 		InspectHere(listUnitsCommand),

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/discovery"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/read/ldapurl"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
@@ -125,6 +126,10 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 	if vantage.Phase == checks.Health {
 		self, _ := topology.Node(vantage.Node)
 		vantage.Edition = discovery.Edition(ctx, b.host, self.Components)
+
+		// The error is ignored, because the URL only helps to find the cause of a failed query.
+		urls, _ := carbonio.LocalConfig(b.host, "ldap_url")
+		vantage.LDAPURL = ldapurl.Normalize(urls)
 	}
 
 	// An inventory, a control node and a mounted image are checked without root.
