@@ -25,9 +25,10 @@ func (s meshState) judgeMembers(witnesses []meshState) []checks.Finding {
 		return []checks.Finding{s.unknownForFailedRequest(membersCheck, s.Members.Err)}
 	}
 
-	findings := s.judgeFlapping()
+	losses := s.countLostConnections(witnesses)
+	findings := s.judgeFlapping(losses)
 	for _, node := range s.scope.Topology.Nodes {
-		findings = append(findings, s.judgeNodeMembership(node, witnesses))
+		findings = append(findings, s.judgeNodeMembership(node, losses, witnesses))
 	}
 
 	for _, member := range s.Members.Value {
@@ -76,14 +77,13 @@ func (s meshState) judgeMemberOutsideInventory(member gossipMember) checks.Findi
 
 // judgeNodeMembership returns a finding on whether a node's Consul member is alive without flapping, has the node's
 // address, and is a server or a client agent as expected.
-func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState) checks.Finding {
+func (s meshState) judgeNodeMembership(node platform.Node, losses map[string]int, witnesses []meshState) checks.Finding {
 	name := node.Name
 	member := s.preferredMemberOfNode(name)
 	if member.Name == "" {
 		return s.judgeAbsentNode(name)
 	}
 
-	failures, _ := s.journal.Data()
 	isAlive := member.Status == memberStatusAlive
 	addressProblem := s.describeWrongAddress(node, member)
 	addressIsHarmful := s.describeUnusableAddress(node, member) != "" ||
@@ -102,12 +102,12 @@ func (s meshState) judgeNodeMembership(node platform.Node, witnesses []meshState
 		finding := membersCheck.Fail(s, name, "Consul lists %s at %s, which is %s", name, member.Addr, addressProblem)
 		return withMemberAddressRemedy(finding, member).CausedBy(checks.HostsSelfRef(name))
 
-	case failures[member.Name] >= minFlappingFailures:
+	case losses[member.Name] >= minFlappingFailures:
 		remedy := checks.Fixf("Check whether port 8301/udp is blocked, the node is overloaded, or NAT is in use.").
 			InspectOn(name, grepRecentLogCommand+"E 'probe|refute'")
 		return membersCheck.Warn(s, name,
-			"%s lost its connection to Consul %s in the last hour", name, checks.Amount(english.Times(failures[member.Name]))).
-			Got("alive now, but marked as failed %d times", failures[member.Name]).
+			"%s lost its connection to Consul %s in the last hour", name, checks.Amount(english.Times(losses[member.Name]))).
+			Got("alive now, but marked as failed %d times", losses[member.Name]).
 			Want("no failures").
 			WithRemedy(remedy)
 
@@ -274,18 +274,17 @@ func (s meshState) describeUnusableAddress(node platform.Node, member gossipMemb
 
 // judgeFlapping returns a pass if no member is flapping, or unknown if the journal could not be read.
 // It returns nothing if a member is flapping, because judgeNodeMembership reports that for the member's node.
-func (s meshState) judgeFlapping() []checks.Finding {
+func (s meshState) judgeFlapping(losses map[string]int) []checks.Finding {
 	if s.journal.Vantage == "" {
 		return nil // The journal probe was not run.
 	}
 
-	failures, ok := s.journal.Data()
-	if !ok {
+	if _, ok := s.journal.Data(); !ok {
 		return []checks.Finding{membersCheck.Unknown(s, wholeMeshTargetName,
 			"could not check whether nodes keep losing their connection to Consul because %s", s.journal.ProbeError())}
 	}
 
-	for _, count := range failures {
+	for _, count := range losses {
 		if count >= minFlappingFailures {
 			return nil
 		}

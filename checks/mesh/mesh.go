@@ -211,6 +211,8 @@ var membersCheck = &checks.Check{
 	Limits: []string{
 		limits.Sentence("To find flapping nodes, the check reads at most the newest %s entries of the agent's journal.",
 			maxJournalEntries),
+		"If an agent loses at least half of the other members at once, the check takes that for a loss of the agent's own " +
+			"connection.",
 		"Consul lists a node as alive for some seconds after it has stopped. A run in that time reports a broken " +
 			"connection to it.",
 	},

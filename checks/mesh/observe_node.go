@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,10 +26,15 @@ func singleTargetFunc(name string) func(checks.Scope, checks.Host) ([]targetWith
 	}
 }
 
-// memberFailureCounts maps a member's name to the number of times that it failed within the last hour.
+// memberFailureCounts holds how often members failed within the last hour. A key has the names of the members that
+// failed together, separated by spaces. Observations of 0.5.0 and earlier count each member on its own.
 type memberFailureCounts map[string]int
 
 const maxJournalEntries = 3000
+
+// maxJointFailureGap is the longest time between two failures that can have one cause. An agent that is cut off
+// suspects the other members one by one, and gives each about half a minute.
+const maxJointFailureGap = time.Minute
 
 // codeJournalCut marks counts that cover less than the last hour.
 const codeJournalCut checks.ErrorCode = "journal-cut"
@@ -43,7 +49,7 @@ func (e journalCutError) Error() string {
 // ProbeErrorCode lets [checks.ClassifyError] keep the kind of the error.
 func (journalCutError) ProbeErrorCode() checks.ErrorCode { return codeJournalCut }
 
-var memberFailedPattern = lazyregexp.New(`serf\.lan: serf: EventMemberFailed: (\S+)`)
+var memberEventPattern = lazyregexp.New(`serf\.lan: serf: EventMember(Failed|Join): (\S+)`)
 
 // observeMemberFailures returns how often each Consul member failed in the last hour, according to the local agent's
 // log. If that hour is too long to read, it returns the counts of its newest part, and a journalCutError.
@@ -53,15 +59,41 @@ func observeMemberFailures(ctx context.Context, host checks.Host, _ targetWithou
 		return nil, err
 	}
 
-	failures := memberFailureCounts{}
-	for _, match := range memberFailedPattern.FindAllStringSubmatch(excerpt.Text(), -1) {
-		failures[match[1]]++
-	}
-
+	failures := countMemberFailures(excerpt.Entries)
 	if excerpt.IsCut {
 		return failures, journalCutError{excerpt.Covered(time.Now())}
 	}
 	return failures, nil
+}
+
+// countMemberFailures counts the failures in an agent's log. Members have failed together if they did so in quick
+// succession, and none came back in between.
+func countMemberFailures(entries []journal.Entry) memberFailureCounts {
+	failures := memberFailureCounts{}
+	var together []string
+	var lastFailure time.Time
+	endGroup := func() {
+		if len(together) > 0 {
+			failures[strings.Join(slices.Sorted(slices.Values(together)), " ")]++
+		}
+		together = nil
+	}
+
+	for _, entry := range entries {
+		for _, match := range memberEventPattern.FindAllStringSubmatch(entry.Text, -1) {
+			hasFailed, member := match[1] == "Failed", match[2]
+			if slices.Contains(together, member) || entry.At.Sub(lastFailure) > maxJointFailureGap {
+				endGroup()
+			}
+			if hasFailed {
+				together = append(together, member)
+				lastFailure = entry.At
+			}
+		}
+	}
+
+	endGroup()
+	return failures
 }
 
 // nodeIDConflict names the Consul member that has the same node ID as the local agent, if there is one.
