@@ -56,7 +56,22 @@ func (nodes instancesByNode) addErrorLines(findings []checks.Finding) {
 		if isAboutServer {
 			finding.ErrorLines = data.ErrorLines.Shown()
 		}
+
+		// The errors before a failed connection only say that the previous one has ended.
+		if i := slices.Index(finding.ErrorLines, data.lastConnectionError()); i > 0 && finding.Check == replicasCheck {
+			finding.ErrorLines = finding.ErrorLines[i:]
+		}
 	}
+}
+
+// lastConnectionError returns the newest logged reason why the replica could not connect to its leader, or "".
+func (d instancesData) lastConnectionError() string {
+	for _, line := range slices.Backward(d.ErrorLines.Shown()) {
+		if strings.Contains(line, "could not connect to the primary server") {
+			return line
+		}
+	}
+	return ""
 }
 
 // explainDownServer returns the failure of a PostgreSQL without Patroni, with its reason if the node knows it.

@@ -4,6 +4,8 @@ package postgres
 // the commits that a former leader has not replicated as soon as it manages that member again.
 
 import (
+	"strings"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
@@ -67,14 +69,44 @@ func (c clusterState) resumeFailoverRemedy() checks.Remedy {
 // rejoinReplicaRemedy returns the remedy for a replica that does not follow its leader. The last resort is only advice,
 // because nothing shows that the leader has all of the replica's data.
 func (c clusterState) rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
-	diagnose := showJournalAndDiskRemedy(replica.Node())
+	node := replica.Node()
+	diagnose := showJournalRemedy(node)
+	if replica.isPostgresDown() {
+		diagnose = showJournalAndDiskRemedy(node)
+	}
+
 	if c.isFromOtherCluster(replica) {
 		return diagnose.Then(otherDatabaseAdvice)
 	}
+	if advice, isRefused := c.refusedLoginRemedy(replica); isRefused {
+		return advice
+	}
 
 	return diagnose.Then(checks.Fixf("As a last resort, copy the leader's data again with patronictl reinit, which deletes "+
-		"the replica's data. Back up %s first, because it may hold commits that the leader lacks. Also make sure that the disk "+
-		"has enough space and that the leader accepts the replica's login (pg_hba.conf).", dataDir(replica.majorVersionOrSupported())))
+		"the replica's data. Back up %s first, because it may hold commits that the leader lacks. The copy fails unless the leader "+
+		"accepts the replica's login (password and pg_hba.conf).", dataDir(replica.majorVersionOrSupported())))
+}
+
+// refusedLoginRemedy returns the remedy for a running replica that has logged that the leader refuses its
+// login, and whether that is so. A new copy would not help, because it needs the same login.
+func (c clusterState) refusedLoginRemedy(replica clusterMember) (checks.Remedy, bool) {
+	node := replica.Node()
+	leader, hasLeader := c.soleLeader()
+	if !hasLeader || replica.isPostgresDown() {
+		return nil, false
+	}
+
+	switch logged := c.instances[node].lastConnectionError(); {
+	case strings.Contains(logged, "authentication failed"), strings.Contains(logged, "no password supplied"):
+		return checks.Fixf("Make the replication password on %s match the one that the leader %s expects, and reload "+
+			"Patroni. It is set under postgresql.authentication.replication in %s.", node, leader.Node(), patroniConfigPath).
+			Then(showJournalRemedy(node)), true
+	case strings.Contains(logged, "pg_hba.conf"):
+		return checks.Fixf("Allow replication from %s in pg_hba.conf on the leader. If %s has a list postgresql.pg_hba, "+
+			"change that list, because Patroni then writes the file.", node, patroniConfigPath).
+			InspectOn(leader.Node(), "%s", psql("-c 'TABLE pg_hba_file_rules'")), true
+	}
+	return nil, false
 }
 
 // reconcileForkRemedy returns the remedy for a replica that began the same timeline as its leader. Each may hold commits
