@@ -39,7 +39,7 @@ var ScenarioSetting = &Setting[string]{
 // Scenario returns the platform's scenario, from [ScenarioSetting] or else from the topology. A platform is HA if it
 // has Kafka, several database servers or several LDAP masters, because only the vendor's HA setup installs those.
 //
-// After a partial discovery the platform may be larger than it seems; see [Scope.IsSingleServer].
+// A failed discovery does not change the scenario, because the node's own files also show whether it has company.
 func (s Scope) Scenario() Scenario {
 	if configured := ScenarioSetting.Value(s); configured != "" {
 		return Scenario(configured)
@@ -47,18 +47,32 @@ func (s Scope) Scenario() Scenario {
 
 	count := func(component platform.Component) int { return len(s.Topology.NodesWith(component)) }
 	switch {
-	case countServers(s.Topology) <= 1:
+	case countServers(s.Topology) <= 1 && !hasUndiscoveredNodes(s.Topology):
 		return SingleServer
-	case count(platform.ComponentKafka) > 0, count(platform.ComponentDatabase) > 1, count(platform.ComponentDirectory) > 1:
+	case count(platform.ComponentKafka) > 0, count(platform.ComponentDatabase) > 1, count(platform.ComponentDirectory) > 1,
+		hasClusterGap(s.Topology):
 		return HA
 	}
 	return MultiServer
 }
 
-// IsSingleServer reports whether the platform is known to be a single server, so that redundancy need not be checked.
-// It is false if a partial discovery found only this node.
-func (s Scope) IsSingleServer() bool {
-	return s.Scenario() == SingleServer && (ScenarioSetting.Value(s) != "" || !s.Topology.IsPartlyDiscovered())
+// IsSingleServer reports whether the platform is a single server, so that redundancy need not be checked.
+func (s Scope) IsSingleServer() bool { return s.Scenario() == SingleServer }
+
+// hasUndiscoveredNodes reports whether a partial discovery that found only one node must have missed others.
+// Without LDAP or a mailstore, a node is no platform on its own.
+func hasUndiscoveredNodes(topology platform.Topology) bool {
+	lacks := func(component platform.Component) bool { return len(topology.NodesWith(component)) == 0 }
+
+	return topology.IsPartlyDiscovered() && (topology.Discovery.HasMeshPeers || hasClusterGap(topology) ||
+		lacks(platform.ComponentDirectory) || lacks(platform.ComponentMailstore))
+}
+
+// hasClusterGap reports whether a discovery found Patroni or Kafka, but not all of their members.
+func hasClusterGap(topology platform.Topology) bool {
+	return topology.Discovery != nil && slices.ContainsFunc(topology.Discovery.Gaps, func(gap platform.DiscoveryGap) bool {
+		return gap.Source == platform.DiscoveredInPatroni || gap.Source == platform.DiscoveredInKafka
+	})
 }
 
 // countServers returns the number of Carbonio servers. An inventory may also list other machines, such as a load

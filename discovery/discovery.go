@@ -149,9 +149,14 @@ func (d *discoverer) addMembers(
 
 // topology completes the discovery.
 func (d *discoverer) topology(ctx context.Context) platform.Topology {
-	// Without LDAP's list, the other hosts of this node's domain in /etc/hosts are the best guess.
+	// Without LDAP's list, the other hosts of this node's domain in /etc/hosts are the best guess. They must not turn a
+	// single server into a larger platform, because they may be any machines.
 	if !d.hasRead(platform.DiscoveredInLDAP) {
-		d.nodes.addNeighboursFromHostsFile()
+		d.result.HasMeshPeers = hasMeshPeers(d.host)
+		found := checks.Scope{Topology: platform.Topology{Nodes: d.nodes.nodes, Discovery: &d.result}, Settings: d.request.Settings}
+		if !found.IsSingleServer() {
+			d.nodes.addNeighboursFromHostsFile()
+		}
 	}
 
 	nodes := d.nodes.sorted(ctx)

@@ -479,3 +479,37 @@ func TestEdition(t *testing.T) {
 		assert.Equal(t, want, discovery.Edition(t.Context(), host, components), packageName)
 	}
 }
+
+func TestScenarioWhileLDAPIsDown(t *testing.T) {
+	const (
+		snapshotPath = "var/lib/service-discover/data/serf/local.snapshot"
+		self         = "alive: server-svc1 10.0.0.1:8301\nclock: 4\n"
+	)
+	everything := []platform.Component{platform.ComponentDirectory, platform.ComponentMailstore, platform.ComponentMTA}
+
+	tests := map[string]struct {
+		installed  []platform.Component
+		path, file string
+		want       checks.Scenario
+	}{
+		"single server":         {everything, snapshotPath, self, checks.SingleServer},
+		"renamed single server": {everything, snapshotPath, self + "alive: server-mail 10.0.0.1:8301\n", checks.SingleServer},
+		"no file of Consul":     {everything, "unused", "", checks.SingleServer},
+		"second mailstore":      {everything, snapshotPath, self + "alive: agent-mbox1 10.0.0.4:8301\n", checks.MultiServer},
+		"only LDAP":             {everything[:1], "unused", "", checks.MultiServer},
+		"Patroni is down too":   {everything, "etc/patroni/config.yml", "scope: carbonio-psql-cluster\n", checks.HA},
+	}
+
+	for name, test := range tests {
+		for _, hosts := range []string{hostsFile, "10.0.0.1 svc1.example.com\n"} {
+			p := newFakePlatform(t, "svc1.example.com", test.installed...)
+			p.request.Hosts = platform.ParseHosts(hosts)
+			p.setLocalConfig("ldap_master_url", "ldap://svc1.example.com:389")
+			p.files[test.path] = test.file
+			scope := checks.Scope{Topology: p.discover()}
+
+			assert.Equal(t, test.want, scope.Scenario(), name)
+			assert.Equal(t, test.want == checks.SingleServer, scope.IsSingleServer(), name)
+		}
+	}
+}

@@ -14,6 +14,8 @@ type Discovery struct {
 	// KnownComponents lists the components for which the sources name every node. For example, LDAP names every MTA,
 	// but does not record which nodes run Files. See [Topology.KnowsAllNodesWith].
 	KnownComponents []Component `json:"known_components,omitempty"`
+	// HasMeshPeers is set if LDAP could not be read, and this node's Consul agent remembers other members.
+	HasMeshPeers bool `json:"has_mesh_peers,omitempty"`
 
 	// MailDomains lists the domains that receive mail according to LDAP, starting with the default domain.
 	MailDomains []string `json:"mail_domains,omitempty"`

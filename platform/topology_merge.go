@@ -73,6 +73,7 @@ func mergeDiscoveries(finders []string, byNode map[string]Topology, merged Topol
 		}
 		result.Sources = union(result.Sources, discovery.Sources)
 		result.KnownComponents = union(result.KnownComponents, discovery.KnownComponents)
+		result.HasMeshPeers = result.HasMeshPeers || discovery.HasMeshPeers
 		result.WebmailHostname = cmp.Or(result.WebmailHostname, discovery.WebmailHostname)
 		if len(result.MailDomains) == 0 {
 			result.MailDomains = discovery.MailDomains

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -46,6 +47,9 @@ func describeTopologyOrigin(run RunInfo) string {
 	gaps := discovery.Gaps
 	if len(gaps) > maxGapsInHeader {
 		gaps = append(gaps[:maxGapsInHeader:maxGapsInHeader], english.AndMore(len(gaps)-maxGapsInHeader))
+	}
+	if run.Scenario == checks.SingleServer {
+		return "partial discovery, with no sign of other nodes (" + strings.Join(gaps, "; ") + ")"
 	}
 	return "partial discovery, so nodes may be missing and redundancy is unknown (" + strings.Join(gaps, "; ") + ")"
 }

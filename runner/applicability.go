@@ -36,7 +36,7 @@ func (v probingNode) skipReason(
 		return reason
 	}
 
-	if !appliesToScenario(check, scope) {
+	if len(check.Scenarios) > 0 && !slices.Contains(check.Scenarios, scope.Scenario()) {
 		return "not needed in the " + scope.Scenario().Title() + " scenario"
 	}
 
@@ -63,17 +63,6 @@ func (v probingNode) skipReason(
 func (v probingNode) mayNeed(check *checks.Check, scope checks.Scope) bool {
 	return len(check.Components) > 0 && check.Wants == nil && soleserver.MayBe(scope, v.Node) &&
 		soleserver.Node(v.Node).Has(check.Components...)
-}
-
-// appliesToScenario reports whether the check applies to the platform's scenario. A partial discovery that found only
-// one node may have missed others, so the checks for several servers then apply too, and report what is unknown.
-func appliesToScenario(check *checks.Check, scope checks.Scope) bool {
-	if len(check.Scenarios) == 0 || slices.Contains(check.Scenarios, scope.Scenario()) {
-		return true
-	}
-
-	mayHaveMissedNodes := scope.Scenario() == checks.SingleServer && !scope.IsSingleServer()
-	return mayHaveMissedNodes && slices.Contains(check.Scenarios, checks.MultiServer)
 }
 
 // phaseSkipReason returns why the check does not apply in the node's phase, such as before the installation.
