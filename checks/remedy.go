@@ -39,6 +39,8 @@ type Step struct {
 	// IdentifiesMachine is set if the commands only show which machine a node is. They need no caution that it may be
 	// the wrong one.
 	IdentifiesMachine bool `json:"-"`
+	// IsAside is set for advice on a rare case. The terminal shows it only with --verbose.
+	IsAside bool `json:"-"`
 	// Automation is set if the judge proposes the step for the generated playbook.
 	Automation *Automation `json:"-"`
 	// State is a shell command that prints what the step changes, such as "cat /etc/hosts". Only modules that were

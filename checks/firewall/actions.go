@@ -13,7 +13,7 @@ import (
 
 // OpenPorts lets the given sources, and nobody else, reach ports of a node.
 type OpenPorts struct {
-	// Firewall is the node's firewall. Use [State.OrUsualFor] if it may not have been observed.
+	// Firewall is the node's firewall. If it was not observed, the remedy only gives advice.
 	Firewall State
 	// Address is the address at which the sources reach the node. It selects firewalld's zone.
 	Address netip.Addr
@@ -29,6 +29,10 @@ func (a OpenPorts) Remedy() checks.Remedy {
 	switch {
 	case len(a.connections()) == 0:
 		return checks.Fixf("Open %s to the other nodes in the firewall.", ports)
+	case a.Firewall.Program == "":
+		return checks.Fixf("Open %s to the other nodes in the firewall that blocks them. Check the node's own rules, and "+
+			"then any network or cloud firewall.", ports).
+			Do(ShowRules{})
 	case a.Firewall.Program == None:
 		return checks.Fixf("Open %s to the other nodes in the firewall that blocks them. Neither ufw nor firewalld is "+
 			"active on the node, so check its nftables rules, and then any network or cloud firewall.", ports).
@@ -201,7 +205,7 @@ func (a OpenToEveryone) clientAddresses() []netip.Addr {
 
 // ClosePorts closes ports at one address of a node, to everybody but the given sources.
 type ClosePorts struct {
-	// Firewall is the node's firewall. Use [State.OrUsualFor] if it may not have been observed.
+	// Firewall is the node's firewall. If it was not observed, the remedy only gives advice.
 	Firewall State
 	Address  netip.Addr
 	// Except lists the nodes that use the address.
@@ -210,13 +214,13 @@ type ClosePorts struct {
 }
 
 // Remedy returns the action with its sentence, for the node that made the finding.
-// It returns advice instead if no firewall is active, or if the commands would lock out a node or a chosen source.
+// It returns advice instead if no firewall is active or known, or if the commands would lock out a node or a chosen source.
 func (a ClosePorts) Remedy() checks.Remedy {
 	switch {
 	case a.Firewall.Program == None:
 		return checks.Fixf("Block access to %s on %s in a firewall in front of the node. Neither ufw nor firewalld is "+
 			"active on the node. Before you enable either one, add rules that allow SSH, the client ports and traffic from the other nodes.", portTexts(a.Ports), a.Address)
-	case a.repeatsUFWRule(), a.overridesChosenSource(), slices.Contains(a.Except, netip.Addr{}):
+	case a.Firewall.Program == "", a.repeatsUFWRule(), a.overridesChosenSource(), slices.Contains(a.Except, netip.Addr{}):
 		return a.Advice()
 	}
 	return checks.Fixf("Block the internal ports on %s, unless a firewall in front of the node already blocks them. "+

@@ -184,6 +184,8 @@ func isInstalled(host checks.Host, path string) bool {
 
 // OrUsualFor returns s if the firewall was observed. Otherwise it returns a State that names the usual program of the
 // operating system.
+//
+// Deprecated: Pass the State unchanged. A fix should not name a program that the node may lack.
 func (s State) OrUsualFor(system checks.OS) State {
 	switch {
 	case s.Program != "":

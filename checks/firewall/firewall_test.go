@@ -148,9 +148,10 @@ func TestOpenPorts(t *testing.T) {
 	closing := Zone{Name: "public", IsDefault: true, Policy: Closed, Rules: []Rule{{Access: Closed, Priority: -5}}}
 
 	tests := map[string]State{
-		"ufw allow proto tcp from 10.0.0.12 to any port 25": State{}.OrUsualFor(checks.OS{ID: "ubuntu"}),
-		"--get-active-zones": State{}.OrUsualFor(checks.OS{ID: "rhel"}),
-		"ufw prepend allow":  {Program: UFW, Zones: []Zone{closing}},
+		"ufw allow proto tcp from 10.0.0.12 to any port 25": {Program: UFW},
+		"--get-active-zones":         {Program: Firewalld},
+		"Check the node's own rules": {},
+		"ufw prepend allow":          {Program: UFW, Zones: []Zone{closing}},
 		`firewall-cmd --permanent --zone=public --add-rich-rule="rule family=ipv4 source address=10.0.0.12 port port=25 ` +
 			`protocol=tcp accept"`: firewalld(public),
 		"priority=-6":       firewalld(closing),

@@ -96,14 +96,12 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 	case len(node.ListedIn) > 0:
 		finding = withRetirementHint(check.Fail(inferredFromAllNodes, node.Name, "%s is not responding to any node", node.Name).
 			WithRemedy(showNetwork(checks.Fixf("If the node is running, check its network configuration."))), node.Node)
-	case d.scope.Topology.Inventory == nil:
-		finding = check.Fail(inferredFromAllNodes, node.Name, "%s is not responding to any node", node.Name).
-			WithRemedy(showNetwork(checks.Fixf("Start %s. If it is running, check its network configuration.", node.Name)))
 	default:
-		finding = check.Fail(inferredFromAllNodes, node.Name, "%s is not responding to any node", node.Name).
-			WithRemedy(showNetwork(checks.Fixf(
-				"Start %s, or remove it from the inventory if it no longer exists. If the node is running, check its "+
-					"network configuration.", node.Name)))
+		remedy := showNetwork(checks.Fixf("Start %s. If it is running, check its network configuration.", node.Name))
+		if d.scope.Topology.Inventory != nil {
+			remedy = remedy.Then(asAside(checks.Fixf("If the node no longer exists, remove it from the inventory.")))
+		}
+		finding = check.Fail(inferredFromAllNodes, node.Name, "%s is not responding to any node", node.Name).WithRemedy(remedy)
 	}
 
 	if node.Address.IsValid() {

@@ -21,12 +21,3 @@ func observeFirewall(ctx context.Context, host checks.Host, _ checks.Target[chec
 	state, _ := firewall.Read(ctx, host)
 	return state, nil
 }
-
-// firewallOf returns the firewall of a node. If it was not observed, the result names the usual program for the node's
-// operating system, or else for that of the other node.
-func firewallOf(node *indexedNode, other checks.Vantage) firewall.State {
-	if node.vantage.OS.Family() == "" {
-		return node.firewall.OrUsualFor(other.OS)
-	}
-	return node.firewall.OrUsualFor(node.vantage.OS)
-}

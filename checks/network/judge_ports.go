@@ -252,8 +252,7 @@ func (p probedPort) judgeSilentUDP() checks.Finding {
 }
 
 // openFirewallRemedy returns a remedy that opens the port for the probing node. If a router rejected the connection,
-// the remedy is advice for that router. Otherwise it is a firewall command for the destination node, whose operating
-// system is assumed to match the probing node's if it is not known.
+// the remedy is advice for that router. Otherwise it is for the destination node's firewall.
 func (p probedPort) openFirewallRemedy() checks.Remedy {
 	if p.By.IsValid() && p.By.String() != p.triedAddress {
 		return checks.Fixf("In the firewall on %s, allow connections from %s to %s on %s.", p.from.icmpSenderName(p.By),
@@ -261,7 +260,7 @@ func (p probedPort) openFirewallRemedy() checks.Remedy {
 	}
 
 	remedy := firewall.OpenPorts{
-		Firewall: firewallOf(p.to, p.from.Vantage),
+		Firewall: p.to.firewall,
 		Address:  p.to.Address,
 		Sources:  []netip.Addr{p.from.self.Address},
 		Ports:    []firewall.PortRange{portRangeOf(*p.spec)},

@@ -179,7 +179,7 @@ func (d *networkDiagnosis) openFirewallRemedy(node *indexedNode, sources []netip
 	var remedy checks.Remedy
 	if ports := blocked.portsToOpen(); len(ports) > 0 {
 		remedy = firewall.OpenPorts{
-			Firewall: firewallOf(node, d.scope.Self()),
+			Firewall: node.firewall,
 			Address:  node.Address,
 			Sources:  sources,
 			Ports:    ports,

@@ -20,6 +20,21 @@ func withRetirementHint(finding checks.Finding, node platform.Node) checks.Findi
 	finding.Message = checks.Textf("%s; the node is either down, or retired but still listed in %s",
 		finding.Message, english.List(sources))
 
-	return finding.WithRemedy(checks.Fixf("Start %s, unless other nodes still reach it. If the node is no longer in use, make sure that no account or service depends "+
-		"on it, and remove it from %s.", node.Name, sources).Then(finding.Remedy))
+	start := checks.Fixf("Start %s, unless other nodes still reach it.", node.Name)
+	remove := checks.Fixf("If the node is no longer in use, make sure that no account or service depends on it, and "+
+		"remove it from %s.", sources)
+
+	// A node that still has an address has far more often just gone down than been retired.
+	if node.Address.IsValid() {
+		remove = asAside(remove)
+	}
+	return finding.WithRemedy(start.Then(remove, finding.Remedy))
+}
+
+// asAside marks the steps as advice on a rare case.
+func asAside(remedy checks.Remedy) checks.Remedy {
+	for i := range remedy {
+		remedy[i].IsAside = true
+	}
+	return remedy
 }

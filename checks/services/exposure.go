@@ -197,7 +197,7 @@ func closePortsRemedy(scope checks.Scope, node string, data publicPortsData, int
 		}
 
 		action := firewall.ClosePorts{
-			Firewall: data.Firewall.OrUsualFor(scope.Vantage(node).OS),
+			Firewall: data.Firewall,
 			Address:  address,
 			Ports:    xslices.Map(exposed, exposedPort.portRange),
 		}

@@ -193,15 +193,14 @@ func (s logSource) describe() string {
 	return "the " + s.Unit + " journal"
 }
 
-// openPortRemedy returns the commands that open a port of a node to the other nodes.
+// openPortRemedy returns the advice to open a port of a node to the other nodes.
 func openPortRemedy(scope checks.Scope, node string, port firewall.PortRange) checks.Remedy {
 	others := xslices.Filter(scope.Topology.Nodes, func(other platform.Node) bool { return other.Name != node })
 
 	return firewall.OpenPorts{
-		Firewall: firewall.State{}.OrUsualFor(scope.Vantage(node).OS),
-		Address:  scope.Node(node).Address,
-		Sources:  xslices.Map(others, func(other platform.Node) netip.Addr { return other.Address }),
-		Ports:    []firewall.PortRange{port},
+		Address: scope.Node(node).Address,
+		Sources: xslices.Map(others, func(other platform.Node) netip.Addr { return other.Address }),
+		Ports:   []firewall.PortRange{port},
 	}.Remedy()
 }
 
