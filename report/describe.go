@@ -9,7 +9,6 @@ import (
 	"unicode"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -217,37 +216,6 @@ func (e *problemEntry) blockedCheckIDs() []string {
 
 	slices.SortStableFunc(others, func(a, b blockedCheckCount) int { return cmp.Compare(b.count, a.count) })
 	return xslices.Map(others, func(blocked blockedCheckCount) string { return blocked.check })
-}
-
-// describeRisks returns what the problem means for the clusters that have lost their redundancy through it, such as
-// "PostgreSQL will stop if svc1 fails". It returns one sentence for each cluster, although nodes may word it differently.
-// A single server has no redundancy to lose.
-func (d describer) describeRisks(e *problemEntry) []string {
-	if d.run.Scenario == checks.SingleServer {
-		return nil
-	}
-
-	var risks []string
-	isDescribed := map[Ref]bool{}
-	for _, consequence := range e.consequences {
-		isAtRisk := consequence.OwnStatus == checks.Fail || consequence.OwnStatus == checks.Warn
-		if consequence.ownMessage != "" && isAtRisk && !isDescribed[consequence.ref()] {
-			isDescribed[consequence.ref()] = true
-			risks = append(risks, consequence.ownMessage)
-		}
-	}
-
-	var unconfirmed []string
-	for _, consequence := range e.consequences {
-		if consequence.ownMessage != "" && !isDescribed[consequence.ref()] {
-			isDescribed[consequence.ref()] = true
-			unconfirmed = append(unconfirmed, cluster.DisplayName(consequence.Subject()))
-		}
-	}
-	if len(unconfirmed) > 0 {
-		risks = append(risks, "a failover is not assured for "+listWithAnd(unconfirmed, len(unconfirmed)))
-	}
-	return risks
 }
 
 // describeWaivedOutages returns a sentence for each waived outage, which says that a service is down all the same.

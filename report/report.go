@@ -77,6 +77,8 @@ type RunInfo struct {
 	Discovery *DiscoveryInfo `json:"discovery,omitempty"`
 	// Notes warn the reader about the report's inputs, such as a truncated observations file.
 	Notes []string `json:"notes,omitempty"`
+	// SkipNotes lists those of Notes that give the reason for a skip in the configuration. The terminal counts them.
+	SkipNotes []string `json:"-"`
 	// Unexamined lists important things that no check can verify, and that the verdict therefore does not cover.
 	Unexamined []string `json:"unexamined,omitempty"`
 	// Premises are the mail domain, the public name and the public address against which the checks were judged.
@@ -136,6 +138,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 	}
 
 	markSelfReportedProblems(report.Findings)
+	markBorrowedObstacles(report.Findings, judgement.Findings, judgement.Clusters)
 	report.Services = newServiceResults(judgement.Services, report.Findings)
 
 	if judgement.Incidents.IsBoundTo(judgement.Findings) {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
@@ -65,7 +66,7 @@ func (p *terminalPage) drawEnding(report Report, files []string) {
 
 	urgent := report.overview().urgentEntries()
 	shown := min(len(urgent), maxPreviewItems)
-	e := ending{entries: urgent[:shown], omitted: len(urgent) - shown, rowsPerEntry: 2, rowsPerRemark: 3, files: files}
+	e := ending{entries: previewEntries(urgent), omitted: len(urgent) - shown, rowsPerEntry: 2, rowsPerRemark: 3, files: files}
 
 	if shown > 0 && !p.isFirstEntryOnScreen(p.measureEnding(report, e)) {
 		e.showsAdvice, e.showsCommands = true, true
@@ -81,6 +82,21 @@ func (p *terminalPage) drawEnding(report Report, files []string) {
 		}
 	}
 	p.drawEndingAs(report, e)
+}
+
+// previewEntries returns the entries that the ending has room for. Of many warnings, the last place goes to one about
+// what the next failure would stop, because no other warning tells the reader to leave the remaining nodes alone.
+func previewEntries(urgent []*problemEntry) []*problemEntry {
+	preview := slices.Clone(urgent[:min(len(urgent), maxPreviewItems)])
+
+	i := slices.IndexFunc(urgent, func(entry *problemEntry) bool {
+		check := entry.headline().liveCheck
+		return entry.status == checks.Warn && !entry.isUpgradeStep() && check != nil && judged.IsDerived(check)
+	})
+	if i >= len(preview) {
+		preview[len(preview)-1] = urgent[i]
+	}
+	return preview
 }
 
 // isFirstEntryOnScreen reports whether the first entry can still be seen once further rows have been drawn.
@@ -128,7 +144,11 @@ func (p *terminalPage) drawStartHere(e ending) {
 
 	title := []terminal.Span{boldSpan("START HERE")}
 	if e.omitted > 0 {
-		title = append(title, dimSpan(fmt.Sprintf(" (the first %d of %d)", len(e.entries), len(e.entries)+e.omitted)))
+		count := fmt.Sprintf("%d of %d", len(e.entries), len(e.entries)+e.omitted)
+		if e.entries[len(e.entries)-1].number == len(e.entries) {
+			count = "the first " + count
+		}
+		title = append(title, dimSpan(" ("+count+")"))
 	}
 	p.WriteParagraph(0, 2, title...)
 
@@ -147,7 +167,7 @@ func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {
 		p.drawClippedRow(errorLinesLabel, logged[0])
 	}
 
-	remedies := p.remediesOfEntry(entry)
+	remedies := p.remediesOnScreen(entry)
 	blocks := p.arrangeFix(remedies)
 	lines := slices.Concat(xslices.Map(blocks, func(block fixtext.Block) []string { return block.Lines })...)
 	if mayShowCommands && len(lines) <= maxFirstFixLines {

@@ -68,7 +68,7 @@ func (p *terminalPage) drawUpgradeStep(entry *problemEntry) {
 	for _, line := range entry.lines[1:] {
 		p.WriteParagraph(entryIndent, entryIndent, plainSpan(p.lineText(line)))
 	}
-	p.drawFix(entryIndent, "[ ]", p.remediesOfEntry(entry))
+	p.drawFix(entryIndent, "[ ]", p.remediesOnScreen(entry))
 }
 
 // drawEntry draws a problem with its targets, evidence and fix.
@@ -105,7 +105,7 @@ func (p *terminalPage) drawEntry(entry *problemEntry) {
 	}
 
 	p.drawRows(entryIndent, p.detailRows(entry))
-	p.drawFix(entryIndent, "fix", p.shownEdits.showOnce(entry.number, p.remediesOfEntry(entry)))
+	p.drawFix(entryIndent, "fix", p.shownEdits.showOnce(entry.number, p.remediesOnScreen(entry)))
 	if p.isVerbose {
 		p.drawRelatedInFull(entry)
 	}
@@ -234,4 +234,11 @@ func (p *terminalPage) drawFixBlock(indent int, label string, block fixtext.Bloc
 	for _, line := range block.Lines {
 		p.WriteLine(commandIndent, commandSpan(line))
 	}
+}
+
+// remediesOnScreen returns the entry's remedies. Only a verbose page has their advice on rare cases.
+func (p *terminalPage) remediesOnScreen(entry *problemEntry) []checks.Remedy {
+	return xslices.Map(p.remediesOfEntry(entry), func(remedy checks.Remedy) checks.Remedy {
+		return xslices.Filter(remedy, func(step checks.Step) bool { return !step.IsAside || p.isVerbose })
+	})
 }

@@ -151,9 +151,15 @@ func (p *terminalPage) drawNotes() {
 			"CARBONIO_CHECK_CONFIG")
 	}
 
-	for i, note := range p.run.Notes {
+	notes := p.run.Notes
+	if skips := p.run.SkipNotes; len(skips) > 1 && !p.isVerbose {
+		notes = xslices.Filter(notes, func(note string) bool { return !slices.Contains(skips, note) })
+		p.drawNote(fmt.Sprintf("the configuration skips %d checks or subjects; --verbose shows why", len(skips)))
+	}
+
+	for i, note := range notes {
 		if i == p.limit(maxNamesInList) {
-			p.drawOmittedCount(2, len(p.run.Notes)-i)
+			p.drawOmittedCount(2, len(notes)-i)
 			return
 		}
 		p.drawNote(note)

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
 )
 
@@ -146,6 +147,37 @@ func (o *overview) explainService(service serviceResult) string {
 	return service.Evidence
 }
 
+// servicesOnScreen returns the services that get a line. If neither an MTA nor a proxy took part in the run, one line
+// stands for all services about which nothing is known.
+func (p *terminalPage) servicesOnScreen(report Report) []serviceResult {
+	isUnseen := func(service serviceResult) bool {
+		return service.State == userservice.NotSeen && service.CausedBy == nil
+	}
+	seen := slices.DeleteFunc(slices.Clone(report.Services), isUnseen)
+	if p.isVerbose || len(report.Services)-len(seen) < 2 || report.hasVantageWith(platform.ComponentMTA, platform.ComponentProxy) {
+		return report.Services
+	}
+
+	summary := serviceResult{
+		Name:     "mail, webmail",
+		State:    userservice.NotSeen,
+		Evidence: "no MTA or proxy took part; run carbonio-check fleet",
+	}
+	if len(seen) > 0 {
+		summary.Name = "the others"
+	}
+	return append(seen, summary)
+}
+
+// hasVantageWith reports whether a node with one of the components ran probes.
+func (r Report) hasVantageWith(components ...platform.Component) bool {
+	return slices.ContainsFunc(r.Platform.Nodes, func(node Node) bool {
+		isNode := func(vantage checks.Vantage) bool { return vantage.Node == node.Name }
+		isInstalled := func(component platform.Component) bool { return slices.Contains(node.Components, component.Title()) }
+		return slices.ContainsFunc(components, isInstalled) && slices.ContainsFunc(r.Run.Vantages, isNode)
+	})
+}
+
 // drawServices draws a line of up to maxRows rows for each service.
 func (p *terminalPage) drawServices(report Report, maxRows int) {
 	const (
@@ -155,7 +187,7 @@ func (p *terminalPage) drawServices(report Report, maxRows int) {
 	)
 
 	overview := report.overview()
-	for _, service := range report.Services {
+	for _, service := range p.servicesOnScreen(report) {
 		symbol := statusSymbol(service.Status())
 		p.drawClipped(maxRows, min(evidenceStart, p.Width()*2/5), overview.explainService(service),
 			spaced(spaced(symbol)),

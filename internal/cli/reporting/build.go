@@ -32,9 +32,10 @@ func explainConfiguredSkips(suite checks.Suite, record runner.MergedRun, header 
 	reasons := config.SkipReasons(scope)
 	for _, name := range header.Skipped {
 		if reason, isConfigured := reasons[name]; isConfigured {
-			header.Notes = append(header.Notes, name+" is "+reason)
+			header.SkipNotes = append(header.SkipNotes, name+" is "+reason)
 		}
 	}
+	header.Notes = append(header.Notes, header.SkipNotes...)
 
 	// Of a skipped subject, only the checks count that the run would otherwise have included.
 	requested, _ := runner.Select(suite, record.Asked.RequestedNames()) // After an unknown name, all checks count.
