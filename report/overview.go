@@ -15,6 +15,8 @@ import (
 type overview struct {
 	incidents []incident.Incident
 	subjects  []*resultTotals
+	// screenSubjects is like subjects, for the terminal.
+	screenSubjects []*resultTotals
 	// sections holds the sections that have at least one problem, the most serious first.
 	sections []overviewSection
 	// waivedOutages do not count, but the reader must still learn that a service is down.
@@ -92,11 +94,16 @@ func newOverview(report Report) *overview {
 	entries := newEntries(incidents.Open, results)
 	o := &overview{
 		incidents:     incidents.Open,
-		subjects:      totalsBySubject(results, report.modules),
+		subjects:      totalsBySubject(results, report.modules, Result.Subject),
 		sections:      splitIntoSections(entries),
 		waivedOutages: newEntries(incidents.AcceptedOutages, results),
 		counts:        countEntries(incidents.Open),
 		entriesByKey:  map[string]*problemEntry{},
+	}
+
+	o.screenSubjects = o.subjects
+	if slices.ContainsFunc(results, func(result Result) bool { return result.screenSubject != "" }) {
+		o.screenSubjects = totalsBySubject(results, report.modules, subjectOnScreen)
 	}
 
 	for _, entry := range entries {
@@ -141,5 +148,5 @@ func (o *overview) entries() []*problemEntry {
 
 // hasAffectedSubject reports whether any subject has the mark for "affected by another problem".
 func (o *overview) hasAffectedSubject() bool {
-	return slices.ContainsFunc(o.subjects, func(subject *resultTotals) bool { return subject.State() == stateAffected })
+	return slices.ContainsFunc(o.screenSubjects, func(subject *resultTotals) bool { return subject.State() == stateAffected })
 }

@@ -86,6 +86,8 @@ type Result struct {
 	// units is [checks.Finding.Units], and errorLines are the last errors of the finding's program, unless they are hidden.
 	units      []string
 	errorLines []string
+	// screenSubject is the subject under which the screen counts the result, or "" for that of its check.
+	screenSubject string
 	// declared is the finding of a problem or a consequence. Read it through the method declarations. It is not
 	// sanitized, so no format may show it.
 	declared *checks.Finding
@@ -189,6 +191,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 		result.declared = new(finding)
 	}
 
+	result.screenSubject = finding.Marks.Subject()
 	result.setSources(finding)
 	result.setRootCause(finding)
 	return result.sanitized()

@@ -7,6 +7,7 @@ package report
 // alone. So a state comes from the statuses that the judges gave, and the subject is "affected" by network.ping.
 
 import (
+	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
@@ -99,7 +100,7 @@ func (t *resultTotals) CauseNames() string {
 }
 
 // totalsBySubject returns the totals of each subject (such as dns), in the order in which the subjects first appear.
-func totalsBySubject(results []Result, modules []*checks.Module) []*resultTotals {
+func totalsBySubject(results []Result, modules []*checks.Module, subjectOf func(Result) string) []*resultTotals {
 	totalsByName := map[string]*resultTotals{}
 	findOrAdd := func(name string, siblings *[]*resultTotals) *resultTotals {
 		if totalsByName[name] == nil {
@@ -112,7 +113,7 @@ func totalsBySubject(results []Result, modules []*checks.Module) []*resultTotals
 	var subjects []*resultTotals
 	maintenance := newMaintenanceIndex(results)
 	for _, result := range results {
-		subject := findOrAdd(result.Subject(), &subjects)
+		subject := findOrAdd(subjectOf(result), &subjects)
 		subject.addResult(result, maintenance)
 
 		check := findOrAdd(result.Check, &subject.Checks)
@@ -135,6 +136,9 @@ func totalsBySubject(results []Result, modules []*checks.Module) []*resultTotals
 	}
 	return subjects
 }
+
+// subjectOnScreen returns the subject under which people look for the result. Programs rely on [Result.Subject].
+func subjectOnScreen(result Result) string { return cmp.Or(result.screenSubject, result.Subject()) }
 
 // includes reports whether the totals are those of the check, or of its subject.
 func (t *resultTotals) includes(checkID string) bool {

@@ -180,7 +180,7 @@ func (p *terminalPage) drawSubjects(overview *overview) {
 
 	var cells [][]terminal.Span
 	var inapplicable []string
-	for _, subject := range overview.subjects {
+	for _, subject := range overview.screenSubjects {
 		if state := subject.State(); state == stateInapplicable {
 			inapplicable = append(inapplicable, subject.Name)
 		} else {
@@ -202,7 +202,7 @@ func (p *terminalPage) drawSubjects(overview *overview) {
 
 // drawTroubledSubjects draws the subjects that have not passed as running text, and counts the others if they are many.
 func (p *terminalPage) drawTroubledSubjects(overview *overview) {
-	passed := xslices.Filter(overview.subjects, func(subject *resultTotals) bool { return subject.State() == statePassed })
+	passed := xslices.Filter(overview.screenSubjects, func(subject *resultTotals) bool { return subject.State() == statePassed })
 	countsPassed := len(passed) > maxNamesInSummary
 
 	var spans []terminal.Span
@@ -210,7 +210,7 @@ func (p *terminalPage) drawTroubledSubjects(overview *overview) {
 		symbol := state.symbol()
 		spans = append(spans, terminal.Span{Text: "  " + symbol.Text + " " + text, Style: symbol.Style, Whole: true})
 	}
-	for _, subject := range overview.subjects {
+	for _, subject := range overview.screenSubjects {
 		if state := subject.State(); state != stateInapplicable && (state != statePassed || !countsPassed) {
 			add(state, subject.Name)
 		}

@@ -4,7 +4,7 @@ package access
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/platform"
@@ -24,33 +24,15 @@ func listenerCauses(scope checks.Scope, node, unit string, port int) []checks.Fi
 	return append(causes, fault.OwnAddressCauses(scope, node)...)
 }
 
-// mailboxCauses returns the findings that explain why a proxy gets no good response from ports of a mailbox.
-func mailboxCauses(scope checks.Scope, ports ...int) []checks.FindingRef {
-	var causes []checks.FindingRef
+// mailboxAddresses returns the ports on every mailstore, because a proxy does not show which one it has tried.
+func mailboxAddresses(scope checks.Scope, ports ...int) []checks.FindingRef {
+	var addresses []checks.FindingRef
 	for _, mailstore := range scope.Topology.NodesWith(platform.ComponentMailstore) {
-		node := mailstore.Name
-		causes = append(causes,
-			checks.UnitRef("carbonio-appserver-db", node),
-			checks.UnitRef(mailboxUnit, node),
-			checks.DataDiskRef(checks.MariaDBData, node),
-			checks.DataDiskRef(checks.MailboxData, node),
-			fault.Ref(checkid.ServicesHealth, checks.ServiceTarget("carbonio-mailbox", node)),
-			checks.PingRef(node),
-		)
 		for _, port := range ports {
-			causes = append(causes, checks.LocalPortRef(node, port), checks.PortRef(node, port, "tcp"))
+			addresses = append(addresses, address.Port(mailstore.Name, port))
 		}
 	}
-	return append(causes, cluster.SoleLDAPServerRefs(scope)...)
-}
-
-// ldapQueryCauses returns the findings that explain why "carbonio prov -l" fails on a node.
-func ldapQueryCauses(scope checks.Scope, node string) []checks.FindingRef {
-	var causes []checks.FindingRef
-	for _, server := range scope.Topology.NodesWith(platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
-		causes = append(causes, checks.LDAPReachableRef(server.Name), checks.UnitRef("carbonio-openldap", server.Name))
-	}
-	return append(causes, checks.DirectoryPasswordsRef(node), checks.ServerNameRef(node), checks.InstallationRef(node))
+	return addresses
 }
 
 // certificateCauses returns the findings that explain why a program cannot load a certificate and its key.

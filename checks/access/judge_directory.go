@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -25,7 +26,7 @@ func judgeDirectories(scope checks.Scope, observations checks.Observations) []ch
 
 		switch {
 		case !result.Proof().IsComplete():
-			findings = append(findings, directoryCheck.UnknownFromProbe(result, node).CausedBy(ldapQueryCauses(scope, node)...))
+			findings = append(findings, directoryCheck.UnknownFromProbe(result, node).CausedBy(address.LDAP(node)))
 			continue
 		case data.Untested > 0:
 			findings = append(findings, directoryCheck.Skip(result, node,

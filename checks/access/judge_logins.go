@@ -45,7 +45,7 @@ func warnOfLoginErrors(scope checks.Scope, result loginsResult, protocol clientP
 	finding := clientsCheck.Warn(result, result.Target.Name, "the last %d IMAP logins failed because nginx could not reach a mailstore", count).
 		WithRemedy(checks.Fixf("Look in nginx's error log for the server that it could not reach.").
 			InspectHere("grep -E 'error|crit' %s | tail -n 5", nginxLogPath)).
-		CausedBy(mailboxCauses(scope, routeLookupPort, mailboxIMAPPort, mailboxIMAPSPort)...)
+		CausedBy(mailboxAddresses(scope, routeLookupPort, mailboxIMAPPort, mailboxIMAPSPort)...)
 	if protocol == submission {
 		finding = clientsCheck.Warn(result, result.Target.Name, "the last %d submission logins failed because Postfix could not reach saslauthd", count).
 			WithRemedy(checks.Fixf("Check that saslauthd is running, and that the user postfix may use its socket.").

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -85,7 +85,7 @@ func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
 	case undecided >= 0:
 		return clientsCheck.Unknown(result, target, "%s, which may be intended; the settings could not be read because %s",
 			faulty[undecided].describe(), *faulty[undecided].SettingsError).
-			CausedBy(ldapQueryCauses(scope, node)...)
+			CausedBy(address.LDAP(node))
 	}
 
 	effect := userservice.MailClients.Broken("%s offers no login over TLS", protocol)
@@ -102,8 +102,7 @@ func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
 		CausedBy(certificateCauses(info.certificatePath)...).
 		Shows(effect.Through(info.component, node))
 	if protocol == submission && faulty[0].FailedStep == stepTLS {
-		finding = finding.CausedBy(checks.UnitRef(saslauthdUnit, node), checks.LocalPortRef(node, int(info.tlsPort))).
-			CausedBy(cluster.SoleLDAPServerRefs(scope)...)
+		finding = finding.CausedBy(checks.UnitRef(saslauthdUnit, node), address.Program(node, int(info.tlsPort)), address.LDAP(node))
 	}
 	finding.Units = []string{info.unit}
 	return finding

@@ -64,7 +64,7 @@ func (j webmailJudge) judge() checks.Finding {
 			Got("%s", mailbox.formatStatus()).
 			Want("HTTP 200").
 			WithRemedy(upstreamRemedy).
-			CausedBy(mailboxCauses(j.scope, mailboxHTTPPort)...).
+			CausedBy(mailboxAddresses(j.scope, mailboxHTTPPort)...).
 			Shows(j.through(userservice.Webmail.NotSeen("no mailbox answers its health path; try it in a browser")))
 		finding.MayBeConsequence = true
 		finding.ErrorLines = mailbox.ErrorLines.Shown()
@@ -200,7 +200,7 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 
 	finding.ErrorLines = mailbox.ErrorLines.Shown()
 	return finding.Want("HTTP 200 from %s", mailboxPath).
-		CausedBy(mailboxCauses(j.scope, mailboxHTTPPort)...).
+		CausedBy(mailboxAddresses(j.scope, mailboxHTTPPort)...).
 		CausedBy(checks.UnitRef(nginxUnit, j.node), checks.LocalPortRef(j.node, int(j.data.Endpoint.Address.Port())))
 }
 

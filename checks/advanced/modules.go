@@ -15,7 +15,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/platform"
+	"carbonio-check/internal/model/address"
 )
 
 // appserverStartupTime is how long after the start of carbonio-appserver its modules may still be loading.
@@ -214,7 +214,7 @@ func judgeModules(scope checks.Scope, result checks.LocalResult[modulesData]) []
 	case data.Unreachable:
 		finding := modulesCheck.Fail(result, node, "Carbonio Advanced is not responding on %s", node).
 			Got("Unable to communicate with server")
-		return []checks.Finding{finding.CausedBy(startupCauses(scope, node)...)}
+		return []checks.Finding{finding.CausedBy(startupCauses(node)...)}
 	}
 
 	findings := []checks.Finding{modulesCheck.Pass(result, node, "Carbonio Advanced is responding on %s", node)}
@@ -230,15 +230,12 @@ func judgeModules(scope checks.Scope, result checks.LocalResult[modulesData]) []
 }
 
 // startupCauses returns references to the findings that can explain why modules have not started on a mailstore.
-func startupCauses(scope checks.Scope, node string) []checks.FindingRef {
-	causes := []checks.FindingRef{checks.PostgresLeaderRef()}
-	if databases := scope.Topology.NodesWith(platform.ComponentDatabase); len(databases) == 1 {
-		causes = append(causes, checks.PostgresServerRef(databases[0].Name))
-	}
-
+func startupCauses(node string) []checks.FindingRef {
 	// Where zmcontrol starts the services, services.units reports Carbonio Advanced as if it were a unit.
-	return append(causes,
-		checks.MeshAgentRef(node), checks.UnitRef(carbonio.AppserverUnit, node), checks.UnitRef("Carbonio Advanced", node))
+	return []checks.FindingRef{
+		address.PostgreSQL(node), checks.MeshAgentRef(node),
+		checks.UnitRef(carbonio.AppserverUnit, node), checks.UnitRef("Carbonio Advanced", node),
+	}
 }
 
 // judgeStoppedModule returns a failure for a stopped module only if it is licensed and in use.
@@ -278,5 +275,5 @@ func judgeStoppedModule(
 		finding = finding.WithRemedy(checks.Fixf("Start the %s module, unless it was stopped on purpose.", module.Name).
 			RunOn(node, "%s", fix.AsZextras("carbonio %s doStartService module", description.subcommand)))
 	}
-	return finding.CausedBy(startupCauses(scope, node)...)
+	return finding.CausedBy(startupCauses(node)...)
 }

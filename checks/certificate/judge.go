@@ -123,7 +123,8 @@ func judgeFiles(scope checks.Scope, result certFilesResult, issuers map[string]b
 		case check == chainCheck:
 			findings = append(findings, judgeChain(result, data))
 		case check == hostnamesCheck:
-			findings = append(findings, judgeHostnames(scope, result, certFile, data.Leaf))
+			// A certificate that belongs to another key is usually the wrong file.
+			findings = append(findings, judgeHostnames(scope, result, certFile, data.Leaf).CausedBy(data.mismatchRefs(certFile)...))
 		}
 	}
 	return findings
@@ -353,6 +354,7 @@ func judgeServedCertificate(
 	service := result.Target.Ask.Use
 
 	var expected checks.TextLines
+	var mismatches []checks.FindingRef
 	someUnreadable := false
 	canReload := true
 	for _, file := range deployed {
@@ -367,6 +369,7 @@ func judgeServedCertificate(
 		case data.Leaf.Fingerprint == presented.Fingerprint:
 			return servedCertificateCheck.Pass(result, socket, "%s presents the certificate in %s", socket, file.Target.Name)
 		default:
+			mismatches = append(mismatches, data.mismatchRefs(file.Target.Name)...)
 			canReload = canReload && data.isUsableAt(file.At)
 			expected = append(expected,
 				checks.Textf("%s, valid until %s", file.Target.Name, formatDate(data.Leaf.NotAfter)))
@@ -384,9 +387,17 @@ func judgeServedCertificate(
 		Shows(effectsOfExpiredPort(scope, result, presented, deployed)...)
 	if !canReload {
 		// The service still works with the old certificate. It would not start, or be refused, with the new files.
-		return finding
+		return finding.CausedBy(mismatches...)
 	}
 	return finding.WithRemedy(reloadRemedy(service, scope.Vantage(result.Vantage).OS))
+}
+
+// mismatchRefs returns the finding on the key, if that was read and does not belong to the file's first certificate.
+func (d certFilesData) mismatchRefs(certFile string) []checks.FindingRef {
+	if d.KeyFormat != formatPEM || d.KeyOwner == 1 {
+		return nil
+	}
+	return []checks.FindingRef{keyCheck.Ref(certFile)}
 }
 
 // isUsableAt reports whether a service could start with the files, and clients would accept the certificate.

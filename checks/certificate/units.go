@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/fault"
 )
 
 // unitsByService maps a service that presents certificates to its systemd unit.
@@ -40,8 +41,8 @@ func findServicesWithoutTLS(observations checks.Observations) map[serviceOnNode]
 		case data.Contact.State == peer.ConnectionBroken:
 			withoutTLS[service] = true
 		case service.service == purposeMTA:
-			// Postfix starts even with unusable files, and then refuses TLS.
-			withoutTLS[service] = withoutTLS[service] || data.NoTLS
+			// Postfix starts even with unusable files. It then refuses STARTTLS, and hangs up on port 465.
+			withoutTLS[service] = withoutTLS[service] || data.NoTLS || data.Contact.State == peer.HungUp
 		case data.Contact.State == peer.Refused:
 			withoutTLS[service] = true
 		}
@@ -61,6 +62,7 @@ func asCauseOfService(finding checks.Finding, service certPurpose) checks.Findin
 		return finding
 	}
 
+	finding = fault.NoCertificate.Of(unit, finding.Vantage).Mark(finding)
 	finding.Units = []string{unit}
 	finding.ExplainsUnits = true
 	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).

@@ -92,6 +92,7 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	for _, trait := range marks.Traits() {
 		p.add("trait", string(trait))
 	}
+	p.add("shown under", marks.Subject())
 	if obstacle := marks.Obstacle(); obstacle != nil {
 		p.add("obstacle", obstacle.Check, obstacle.Target, textIf(obstacle.IsReportedHere, "reported here"))
 	}

@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/address"
 )
 
 // A Member is one node's instance of a clustered service.
@@ -67,7 +68,8 @@ func CausedByMembers[M Member](finding checks.Finding, check *checks.Check, memb
 // UnknownWithoutInventory returns the finding for a cluster whose members are not all known. That is the case if there
 // is no inventory, and the discovery was turned off or could not read the cluster's configuration.
 func UnknownWithoutInventory(check *checks.Check, basis checks.Basis, target, service string) checks.Finding {
-	return check.Unknown(basis, target, "an inventory is needed to determine which nodes run %s", service)
+	finding := check.Unknown(basis, target, "an inventory is needed to determine which nodes run %s", service)
+	return finding.CausedBy(address.Discovery(finding.Vantage))
 }
 
 // ClearRefutedOutages removes the outage mark from each finding whose service demonstrably works. A service works if

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 )
 
@@ -48,15 +49,15 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 			CausedBy(checks.AddressRefs(node)...).
 			WithRemedy(remedy)
 	case loginUnreachable:
-		remedy := inspectSSHServerRemedy(node)
-		if outcome.isSilence() {
-			remedy = silentNodeRemedy(node, params)
-		}
-		return sshCheck.Fail(result, node, "the control node cannot connect to %s over SSH", node).
+		finding := sshCheck.Fail(result, node, "the control node cannot connect to %s over SSH", node).
 			Got("%s", outcome.Message).
-			CausedBy(checks.PortRef(node, port, "tcp"), checks.PingRef(node)).
-			CausedBy(outcome.downNodeRefs(node)...).
-			WithRemedy(remedy)
+			CausedBy(address.Port(node, port))
+		if outcome.isSilence() {
+			return finding.CausedBy(fault.DownNodeRefs(node)...).WithRemedy(silentNodeRemedy(node, params))
+		}
+
+		finding.Units = []string{address.SSHUnit}
+		return finding.WithRemedy(inspectSSHServerRemedy(node))
 	case loginDisconnected:
 		return sshCheck.Fail(result, node, "the SSH server on %s closed the connection", node).
 			Got("%s", outcome.Message).

@@ -114,7 +114,7 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 		"-e ansible_pipelining=true -m ping -vvv")
 	return finding.
 		CausedBy(fault.DownNodeRefs(node)...).
-		CausedBy(checks.HostsEntryRef(node), fault.SharedMachine.On(node).Ref()).
+		CausedBy(checks.HostsEntryRef(node), fault.SharedMachine.On(node).Ref(), sshCheck.Ref(node)).
 		WithRemedy(remedy)
 }
 

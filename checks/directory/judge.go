@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -112,8 +113,8 @@ func (d directoryState) judgeReplication() []checks.Finding {
 func unknownServerList(scope checks.Scope, check *checks.Check, basis checks.Basis, target string) checks.Finding {
 	isLDAPGap := func(gap platform.DiscoveryGap) bool { return gap.Source == platform.DiscoveredInLDAP }
 	if discovery := scope.Topology.Discovery; discovery != nil && slices.ContainsFunc(discovery.Gaps, isLDAPGap) {
-		return check.Unknown(basis, target, "the list of LDAP servers is unknown, because LDAP could not be read").
-			CausedBy(cluster.SoleLDAPServerRefs(scope)...)
+		finding := check.Unknown(basis, target, "the list of LDAP servers is unknown, because LDAP could not be read")
+		return finding.CausedBy(address.LDAP(finding.Vantage))
 	}
 	return cluster.UnknownWithoutInventory(check, basis, target, "an LDAP server")
 }

@@ -8,6 +8,8 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 )
@@ -27,8 +29,7 @@ func judgePasswords(scope checks.Scope, result passwordsResult, states []directo
 	if !ok {
 		finding := passwordsCheck.UnknownFromProbe(result, node)
 		for _, master := range cluster.NodeNames(result.Target.Ask.Masters) {
-			finding = finding.CausedBy(
-				reachableCheck.Ref(master), checks.PortRef(master, ldapPort, "tcp"), checks.PingRef(master))
+			finding = finding.CausedBy(address.Port(master, ldapPort))
 		}
 		if result.ProbeError().Code == codeUnauthenticatedServer {
 			finding = finding.WithRemedy(authenticateRemedy(node, result.Target.Ask.Masters))
@@ -64,6 +65,9 @@ func judgePasswords(scope checks.Scope, result passwordsResult, states []directo
 		"LDAP rejects the %s stored on %s, so %s", english.List(data.Refused), node, account.impact).
 		Got("invalid credentials (error 49) from %s", data.Master).
 		Want("a successful login")
+	if slices.Contains(data.Refused, adminPasswordKey) {
+		finding = fault.LockedOutOfLDAP.On(node).Mark(finding)
+	}
 
 	// A separate directory has passwords of its own, so those of the node may well be the right ones.
 	for _, state := range states {
@@ -76,6 +80,10 @@ func judgePasswords(scope checks.Scope, result passwordsResult, states []directo
 	switch isOnlyMaster := slices.Equal(cluster.NodeNames(result.Target.Ask.Masters), []string{node}); {
 	case isOnlyMaster && scope.IsSingleServer():
 		return finding.WithRemedy(resetPasswordsAdvice(data.Refused))
+	case isOnlyMaster && len(scope.Topology.Nodes) == 1:
+		// A rejected password also keeps the discovery from reading LDAP's list of nodes.
+		return finding.WithRemedy(resetPasswordsAdvice(data.Refused).
+			Then(checks.Fixf("If other nodes do use it, copy the passwords from one on which this check passes instead.")))
 	case isOnlyMaster:
 		return finding.WithRemedy(setPasswordsRemedy(lookUpOnOtherNode, data.Refused...))
 	}
@@ -85,7 +93,7 @@ func judgePasswords(scope checks.Scope, result passwordsResult, states []directo
 // zmldappasswdOptions maps the key of each password to the option with which zmldappasswd sets it.
 // Source: ldappasswd.pl in carbonio-core-utils.
 var zmldappasswdOptions = map[string]shell.Command{
-	"zimbra_ldap_password":      {},
+	adminPasswordKey:            {},
 	"ldap_replication_password": shell.Commandf("-l"),
 	"ldap_postfix_password":     shell.Commandf("-p"),
 	"ldap_amavis_password":      shell.Commandf("-a"),

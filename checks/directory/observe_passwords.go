@@ -33,11 +33,14 @@ type serviceAccount struct {
 	isMinor bool
 }
 
+// adminPasswordKey names the password with which the mailbox and Carbonio's commands log in.
+const adminPasswordKey = "zimbra_ldap_password"
+
 // serviceAccounts lists the accounts that carbonio-bootstrap tries when it sets up a node (setup.pl),
 // most important first.
 var serviceAccounts = []serviceAccount{
 	{
-		passwordKey: "zimbra_ldap_password",
+		passwordKey: adminPasswordKey,
 		dn:          "uid=zimbra,cn=admins,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentAny},
 		impact:      "the node's services and its Consul agent will fail at their next start",

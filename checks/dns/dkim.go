@@ -16,8 +16,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -240,7 +240,7 @@ func judgeDKIM(scope checks.Scope, result dkimResult, strictAlignment bool) chec
 
 	switch {
 	case !ok || result.ProbeError() != checks.ProbeError{}:
-		return dkimCheck.UnknownFromProbe(result, domain).CausedBy(cluster.SoleLDAPServerRefs(scope)...)
+		return dkimCheck.UnknownFromProbe(result, domain).CausedBy(address.LDAP(result.Vantage))
 
 	case data.Selector == "":
 		createKey := checks.Fixf("Create a DKIM key, and publish the TXT record that this command prints in DNS.").

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/words/english"
 )
@@ -95,7 +96,7 @@ func judgeAllBackendsReached(basis checks.Provenance, target string, port int, d
 			target, english.List(backends.reached), english.List(backends.down)).
 			WithRemedy(showListenerRemedy(backends.down[0], port))
 		for _, backend := range backends.down {
-			finding = finding.CausedBy(checks.PingRef(backend), checks.PortRef(backend, port, "tcp"))
+			finding = finding.CausedBy(address.Port(backend, port))
 		}
 		return finding
 	}

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/words/english"
@@ -159,7 +160,7 @@ func serviceDownFailure(result serviceResult, service publicService, data servic
 
 	backends := data.backendNames()
 	for _, backend := range backends {
-		finding = finding.CausedBy(checks.PortRef(backend, service.port, "tcp"), checks.PingRef(backend))
+		finding = finding.CausedBy(address.Port(backend, service.port))
 	}
 	return finding.WithRemedy(showListenerRemedy(backends[0], service.port))
 }

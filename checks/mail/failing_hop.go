@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xnetip"
@@ -84,11 +85,7 @@ func (h failingHop) causes(scope checks.Scope, mta string) []checks.FindingRef {
 	switch h.role {
 	case roleMailstore:
 		if node != "" {
-			causes = append(causes, checks.DataDiskRef(checks.MailboxData, node), checks.DataDiskRef(checks.MariaDBData, node))
-			for _, unit := range mailstoreUnits {
-				causes = append(causes, checks.UnitRef(unit, node))
-			}
-			causes = append(causes, checks.LocalPortRef(node, lmtpPort), ldapLookupsCheck.Ref(mta))
+			causes = append(causes, address.Program(node, lmtpPort), ldapLookupsCheck.Ref(mta))
 		}
 	case roleRelay:
 		if h.Reply.Code == 0 {
@@ -111,7 +108,7 @@ func (h failingHop) connectionCauses(scope checks.Scope, mta string) []checks.Fi
 		return nil
 	}
 	if node := findNode(scope, hop).Name; node != "" {
-		causes := []checks.FindingRef{checks.PortRef(node, hop.Port, "tcp"), checks.PingRef(node)}
+		causes := []checks.FindingRef{address.Port(node, hop.Port)}
 		if hop.Address.IsValid() && hop.Address != scope.Node(node).Address {
 			causes = append(causes, checks.DNSForwardRef(node))
 		}

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
@@ -62,7 +63,7 @@ func judgeAcceptance(
 	case data.Command == commandConnect:
 		finding = acceptanceCheck.Fail(result, mta, "the MTA on %s %s", endpoint, data.Contact).
 			Want("an SMTP greeting").
-			CausedBy(checks.LocalPortRef(mta, smtpPort), checks.PortRef(mta, smtpPort, "tcp"))
+			CausedBy(address.Port(mta, smtpPort))
 		finding.Units = []string{postfixDaemon.unit}
 	case data.State == peer.AcceptsButSilent:
 		finding = acceptanceCheck.Fail(result, mta, "Postfix on %s is not accepting mail (no reply to %s within %s)",

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/words/amount"
 )
 
@@ -30,7 +31,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 		return antivirusCheck.Unknown(result, mta,
 			"port %s is closed, but the virus scanner may be disabled; its setting could not be read because %s",
 			strconv.Itoa(clamdPort), clamd.EnabledErr).
-			CausedBy(checks.UnitRef(clamdDaemon.unit, mta), checks.UnitRef(ldapUnit, mta), nodeUnitsRef(mta))
+			CausedBy(checks.UnitRef(clamdDaemon.unit, mta), address.LDAP(mta), nodeUnitsRef(mta))
 	case clamd.State != peer.Open:
 		finding := antivirusCheck.Fail(result, mta, "the virus scanner %s", clamd.Contact).
 			Want("PONG").

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/errortext"
@@ -48,7 +49,7 @@ func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData])
 		return mailFlowCheck.UnknownFromProbe(result, mta).WithEvidence("message", "%s", messageID)
 	case delivery.ID == "":
 		return mailFlowCheck.Fail(result, mta, "the test message was not sent because %s %s", mta, delivery.Contact).
-			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta)).
+			CausedBy(address.Port(mta, smtpPort)).
 			Shows(incomingMail.brokenAt(mta, "the MTA does not respond")...)
 
 	case cleanupFailed:

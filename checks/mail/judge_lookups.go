@@ -9,10 +9,10 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform"
 )
 
 const (
@@ -29,19 +29,10 @@ func (d ldapLookupData) hasFault() bool { return d.QueryFailed || len(d.MissingF
 // judgeLDAPLookup returns a failure, marked as an outage, if Postfix cannot query LDAP or does not find what is there.
 func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupData]) checks.Finding {
 	mta := result.Target.Name
-
-	var ldapCauses []checks.FindingRef
-	for _, server := range scope.Topology.NodesWith(platform.ComponentDirectory) {
-		ldapCauses = append(ldapCauses,
-			checks.LDAPReachableRef(server.Name),
-			checks.PortRef(server.Name, ldapPort, "tcp"),
-			checks.PingRef(server.Name))
-	}
-
 	data, ok := result.Data()
 	switch {
 	case !ok:
-		return ldapLookupsCheck.UnknownFromProbe(result, mta).CausedBy(ldapCauses...)
+		return ldapLookupsCheck.UnknownFromProbe(result, mta).CausedBy(address.LDAP(mta))
 	case len(data.ClosedPaths) > 0:
 		return judgeClosedTables(result, scope.Vantage(mta).OS, mta, data)
 	case data.QueryFailed:
@@ -51,8 +42,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			Got("%s: query error", table).
 			Want("a successful query").
 			WithRemedy(failedQueryRemedy(table)).
-			CausedBy(checks.DirectoryPasswordsRef(mta)).
-			CausedBy(ldapCauses...).
+			CausedBy(checks.DirectoryPasswordsRef(mta), address.LDAP(mta)).
 			Shows(allSessions.brokenAt(mta, "Postfix cannot query LDAP")...).
 			AsOutage()
 	case len(data.MissingFrom) > 0:
@@ -65,19 +55,18 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			WithRemedy(checks.Fixf("Find the tables of these parameters, and fix the error that Postfix logs for them.").
 				InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.FailedIn)).
 				InspectHere("grep -E 'postfix/.*warning:' %s | tail", mailLogPath)).
-			CausedBy(ldapCauses...).
+			CausedBy(address.LDAP(mta)).
 			Shows(incomingMail.brokenAt(mta, "Postfix cannot look up recipients")...)
 	case data.HasNoTables:
 		return ldapLookupsCheck.Skip(result, mta, "Postfix uses no LDAP table")
 	case data.RecipientErr != checks.ProbeError{}:
 		return ldapLookupsCheck.Unknown(result, mta,
 			"Postfix can query LDAP, but no account could be chosen to test its lookups because %s", data.RecipientErr).
-			CausedBy(checks.DirectoryPasswordsRef(mta)).
-			CausedBy(ldapCauses...)
+			CausedBy(address.LDAP(mta))
 	case data.LookupErr != checks.ProbeError{}:
 		return ldapLookupsCheck.Unknown(result, mta,
 			"Postfix can query LDAP, but its lookup of a recipient in %s could not be tested because %s", data.Domain, data.LookupErr).
-			CausedBy(ldapCauses...)
+			CausedBy(address.LDAP(mta))
 	case slices.Equal(data.FoundIn, []string{domainsParameter, mailboxesParameter, transportParameter}):
 		return ldapLookupsCheck.Pass(result, mta, "Postfix finds the domain %s, a mailbox in it and its mailstore", data.Domain)
 	case slices.Contains(data.FoundIn, domainsParameter):

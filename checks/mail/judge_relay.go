@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -143,8 +144,7 @@ func judgeOpenRelayAttempt(
 	case !ok:
 		return openRelayCheck.UnknownFromProbe(result, mta)
 	case attempt.State != peer.Open:
-		return openRelayCheck.Unknown(result, mta, "%s %s", mta, attempt.Contact).
-			CausedBy(checks.PortRef(mta, smtpPort, "tcp"), checks.PingRef(mta))
+		return openRelayCheck.Unknown(result, mta, "%s %s", mta, attempt.Contact).CausedBy(address.Port(mta, smtpPort))
 
 	case attempt.Accepted && mynetworks.includesClient(attempt.Source) == cluster.No && len(mynetworks.Networks) > 0:
 		remedy := checks.Fixf("Add reject_unauth_destination to smtpd_relay_restrictions. This command shows the current value.").

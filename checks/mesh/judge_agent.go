@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -160,8 +161,7 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 			continue
 		}
 
-		finding = finding.CausedBy(
-			checks.PingRef(node), checks.PortRef(node, serverRPCPort, "tcp"), checks.PortRef(node, gossipPort, "tcp"))
+		finding = finding.CausedBy(address.Port(node, serverRPCPort), address.Port(node, gossipPort))
 		if member := s.preferredMemberOfNode(node); member.Name != "" {
 			lines = append(lines, node+": "+formatMemberStatus(member.Status))
 		}

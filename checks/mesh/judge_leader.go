@@ -91,6 +91,13 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 		// The other servers may have a leader that only this node cannot reach.
 		finding = finding.CausedBy(fault.NoPathToConsul.On(s.Vantage).Ref())
 	}
+
+	// A server that is cut off from the leader keeps calling elections, which can depose every leader.
+	for _, server := range s.servers {
+		if server.Node() != s.Vantage {
+			finding = finding.CausedBy(fault.NoPathToConsul.On(server.Node()).Ref())
+		}
+	}
 	return finding
 }
 

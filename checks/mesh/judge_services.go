@@ -9,7 +9,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -157,10 +159,10 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	}
 	if instance.service == "carbonio-mailbox" {
 		const mailboxHTTPPort = 8080
-		finding = finding.CausedBy(checks.LocalPortRef(instance.node, mailboxHTTPPort))
+		finding = finding.CausedBy(address.Program(instance.node, mailboxHTTPPort))
 	}
 	if instance.isDatabase() {
-		finding = finding.CausedBy(checks.PostgresServerRef(instance.node), checks.PostgresLeaderRef())
+		finding = finding.CausedBy(address.Program(instance.node, haproxy.PostgresPort), checks.PostgresLeaderRef())
 	}
 	if instance.service == patroniServiceName {
 		// Patroni returns 503 for a few seconds during every failover, so this is only a warning.

@@ -8,8 +8,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -53,7 +53,7 @@ func judgeLDAPServerEntry(scope checks.Scope, result checks.ProbeResult[consulDa
 	node := result.Target.Name
 	enabled, ok := result.Data()
 	if !ok {
-		return ldapServerEntryCheck.UnknownFromProbe(result, node).CausedBy(cluster.SoleLDAPServerRefs(scope)...)
+		return ldapServerEntryCheck.UnknownFromProbe(result, node).CausedBy(address.LDAP(node))
 	}
 
 	isAgent := result.Target.Ask.Agent

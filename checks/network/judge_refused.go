@@ -10,9 +10,12 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
+
+const sshPortNumber = 22
 
 // A portAtAddress is a port at the address at which its node was probed.
 type portAtAddress struct {
@@ -52,6 +55,13 @@ func (p probedPort) judgeRefused() checks.Finding {
 	finding := portCheck.Fail(p.basis, p.target,
 		"%s (%s) is refusing connections; either the service is down or a firewall is blocking it", p.target, p.spec.Purpose).
 		WithRemedy(p.closedPortRemedy(units))
+
+	// The ports of one program are one incident, even if no other check can see that it has stopped.
+	finding.Units = xslices.Map(units, unitName)
+	if p.number == sshPortNumber {
+		finding.Units = []string{address.SSHUnit}
+	}
+
 	if p.isOwnerRunning(units) {
 		finding = portCheck.Fail(p.basis, p.target,
 			"%s (%s) is refusing connections, although %s responds on another port",

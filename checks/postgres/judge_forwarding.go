@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -162,7 +163,7 @@ func (c clusterState) judgeUnansweredClient(
 		Got("%s", client.describe()).
 		Want("a request for the password").
 		WithRemedy(remedy).
-		CausedBy(leaderCheck.Ref(clusterTarget), serverCheck.Ref(server), checks.PortRef(server, postgresPort, "tcp"))
+		CausedBy(leaderCheck.Ref(clusterTarget), address.Port(server, postgresPort))
 }
 
 // describe returns why the client did not get in.
@@ -287,7 +288,7 @@ func (c clusterState) findFailoverPathProblem(
 		finding = haproxyCheck.Warn(result, target,
 			"HAProxy on %s would not follow a failover to %s because its health check does not reach Patroni",
 			node, standby.node).
-			CausedBy(memberListAgreementCheck.Ref(standby.node), checks.PortRef(standby.node, patroniPort, "tcp"), checks.PingRef(standby.node))
+			CausedBy(memberListAgreementCheck.Ref(standby.node), address.Port(standby.node, patroniPort))
 		finding.MayBeConsequence = true
 	}
 

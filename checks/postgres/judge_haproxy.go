@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -9,6 +10,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/words/errortext"
@@ -46,6 +49,22 @@ func skippedHAProxyFinding(scope checks.Scope, vantage string) checks.Finding {
 // judgeHAProxyPort checks that HAProxy listens on one port and forwards it to the right servers.
 func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Finding {
 	node := result.Target.Name
+	finding := c.judgeListenerAndBackends(result, port)
+
+	// Any other failure keeps clients out.
+	isOnlyReduced := fault.PartlyForwarded.IsShownBy(&finding)
+	if finding.Status == checks.Fail && !isOnlyReduced && !fault.Stopped.IsShownBy(&finding) {
+		finding = fault.NotForwarded.OnPort(node, port).Mark(finding)
+	}
+
+	if port == ldapPort || !slices.Contains(expectedHAProxyPorts(c.scope, node), postgresPort) {
+		finding.Marks.SetSubject(checkid.SubjectOf(checks.DirectoryReachableID))
+	}
+	return finding
+}
+
+func (c clusterState) judgeListenerAndBackends(result haproxyResult, port int) checks.Finding {
+	node := result.Target.Name
 	target := joinHostPort(node, port)
 	data, ok := result.Data()
 	if !ok {
@@ -54,7 +73,8 @@ func (c clusterState) judgeHAProxyPort(result haproxyResult, port int) checks.Fi
 
 	process, hasListener := data.Ports[port]
 	if !hasListener {
-		failure := haproxyCheck.Fail(result, target, "HAProxy is not listening on port %s on %s", strconv.Itoa(port), node).
+		failure := haproxyCheck.Fail(result, target, "HAProxy is not listening on port %s (%s) on %s",
+			strconv.Itoa(port), cmp.Or(haproxy.ServiceOn(port), "statistics"), node).
 			Got("no listener").
 			Want("haproxy").
 			WithRemedy(checks.Fixf("Validate HAProxy's configuration, start or reload HAProxy, and then read its log.").
@@ -258,11 +278,11 @@ func judgeLDAPRouting(result haproxyResult, target string, backends []haproxyBac
 	if len(down) < len(backends) {
 		finding = haproxyCheck.Fail(result, target,
 			"HAProxy has marked %s as down, so LDAP redundancy is reduced", formatNodes(down))
+		finding = fault.PartlyForwarded.OnPort(finding.Vantage, ldapPort).Mark(finding)
 	}
 
 	for _, backend := range down {
-		finding = finding.CausedBy(checks.PortRef(backend.node, ldapPort, "tcp"), checks.PingRef(backend.node))
-		finding = finding.CausedBy(fault.Stopped.OnPort(backend.node, ldapPort).Ref())
+		finding = finding.CausedBy(address.Port(backend.node, ldapPort))
 	}
 	return finding.Want("all LDAP servers marked as up")
 }

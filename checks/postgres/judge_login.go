@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -117,14 +118,13 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 	switch {
 	case !hasData:
 		return connectionsCheck.UnknownFromProbe(result, node).
-			CausedBy(memberListAgreementCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp"), serverCheck.Ref(node))
+			CausedBy(memberListAgreementCheck.Ref(node), address.Port(node, postgresPort))
 	case data.SocketError != "":
 		return connectionsCheck.Skip(result, node,
 			"logins.postgres is not configured, and the user postgres cannot log in through the socket: %s", data.SocketError)
 	case data.Contact.State != "":
 		return connectionsCheck.Unknown(result, node, "PostgreSQL on %s %s", node, data.Contact).
-			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), checks.PortRef(node, postgresPort, "tcp")).
-			CausedBy(serverCheck.Ref(node), checks.PingRef(node))
+			CausedBy(memberListAgreementCheck.Ref(node), replicasCheck.Ref(node), address.Port(node, postgresPort))
 	case data.UnverifiedReason != "":
 		return connectionsCheck.Unknown(result, node,
 			"the login was not sent to %s because the server's identity could not be verified: %s",

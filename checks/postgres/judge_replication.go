@@ -93,10 +93,10 @@ func warnOfReplicaInTransition(replica clusterMember) checks.Finding {
 }
 
 // markPossibleDemotion returns the warning that a PostgreSQL is changing its state, as a possible consequence of the
-// node's isolation. Patroni restarts a leader as a replica when it cannot renew the lock.
+// node's isolation, or of Consul's outage. Patroni restarts a leader as a replica when it cannot renew the lock.
 func markPossibleDemotion(warning checks.Finding, node string) checks.Finding {
 	warning.MayBeConsequence = true
-	return warning.CausedBy(checks.PingRef(node))
+	return warning.CausedBy(checks.PingRef(node), leaderLockCheck.Ref(node))
 }
 
 // judgeStreaming checks that a running replica is on the leader's timeline and streams from it, and then judges its

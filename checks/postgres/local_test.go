@@ -20,7 +20,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/read/haproxy"
 )
 
@@ -231,11 +231,7 @@ func TestJudgeHAProxy(t *testing.T) {
 			}
 
 			if name == "a directory down" {
-				require.Equal(t, []checks.FindingRef{
-					checks.PortRef("svc2.example.com", ldapPort, "tcp"),
-					checks.PingRef("svc2.example.com"),
-					fault.Stopped.OnPort("svc2.example.com", ldapPort).Ref(),
-				}, got[1].Needs)
+				require.Equal(t, []checks.FindingRef{address.Port("svc2.example.com", ldapPort)}, got[1].Needs)
 			}
 		})
 	}
@@ -280,7 +276,7 @@ func TestHAProxyInterrupted(t *testing.T) {
 
 	const unseen = "unknown not checked because the run was interrupted"
 	require.Equal(t, map[string]string{
-		node + ":5432": "fail HAProxy is not listening on port 5432 on " + node, // The listeners were read before the interrupt.
+		node + ":5432": "fail HAProxy is not listening on port 5432 (PostgreSQL) on " + node, // The listeners were read before the interrupt.
 		node + ":389":  unseen,
 		node + ":7000": unseen,
 	}, outcomes)

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -38,8 +39,7 @@ func judgeBrokers(scope checks.Scope, result brokersResult) []checks.Finding {
 		}
 
 		if i := slices.IndexFunc(kafkaNodes, broker.isOnNode); i >= 0 {
-			node := kafkaNodes[i].Name
-			finding = finding.CausedBy(checks.PortRef(node, kafkaPort, "tcp"), checks.KafkaBrokerRef(node))
+			finding = finding.CausedBy(address.Port(kafkaNodes[i].Name, kafkaPort))
 		}
 		findings = append(findings, finding)
 	}

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/platform"
 )
@@ -74,7 +75,7 @@ func TestHealthOfEachService(t *testing.T) {
 	for state, want := range tests {
 		found, got := runHealthCheck(t, scope, state)
 		if assert.Regexp(t, "^"+want+"$", got, state) && strings.Contains(state, "database") {
-			assert.Contains(t, found[0].Needs, checks.PostgresLeaderRef(), state)
+			assert.Contains(t, found[0].Needs, address.PostgreSQL("a"), state)
 		}
 	}
 
@@ -105,7 +106,7 @@ func TestTasksOnQuarkusIsProbedForReadiness(t *testing.T) {
 	found, got := run(`ready 200 {"status":"UP"`, `ready 503 {"status":"DOWN"`, `check","status":"UP"`,
 		`check","status":"DOWN"`)
 	assert.Regexp(t, "^fail .* it cannot use its database dependency$", got)
-	assert.Contains(t, found[0].Needs, checks.PostgresLeaderRef())
+	assert.Contains(t, found[0].Needs, address.PostgreSQL("a"))
 }
 
 func TestChatsNeedNoVideoServerThatWasNotPlanned(t *testing.T) {

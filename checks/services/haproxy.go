@@ -10,8 +10,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/ldapurl"
 	"carbonio-check/internal/read/haproxy"
-	"carbonio-check/internal/read/ldapurl"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )

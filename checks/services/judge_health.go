@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -89,7 +90,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			service, node, describeUnavailable(requiredDown)).
 			Got("%s: down", strings.Join(requiredDown, ", ")).
 			Want("all required dependencies are up").
-			CausedBy(nodes.dependencyFailureCauses(scope, requiredDown)...).
+			CausedBy(nodes.dependencyFailureCauses(node, requiredDown)...).
 			WithRemedy(inspectDependencies)
 
 	case reply.Status >= http.StatusInternalServerError && strings.HasSuffix(url, authReadyPath):
@@ -101,7 +102,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			Got("%s", status).
 			Want("HTTP 200").
 			CausedBy(unitRef).
-			CausedBy(databaseCauses(scope)...).
+			CausedBy(address.PostgreSQL(node)).
 			WithRemedy(remedy).
 			Shows(userservice.Webmail.Broken("the Auth module is not ready").Through(platform.ComponentMailstore, node))
 
@@ -238,11 +239,11 @@ func (r healthReply) downDependencies(scope checks.Scope) (required, optional []
 
 // dependencyFailureCauses returns the findings that would explain why the dependencies are down: PostgreSQL
 // for a database, and otherwise the dependency's unit on every node that has it.
-func (nodes servicesByNode) dependencyFailureCauses(scope checks.Scope, dependencies []string) []checks.FindingRef {
+func (nodes servicesByNode) dependencyFailureCauses(client string, dependencies []string) []checks.FindingRef {
 	var causes []checks.FindingRef
 	for _, dependency := range dependencies {
 		if strings.Contains(strings.ToLower(dependency), "database") {
-			causes = append(causes, databaseCauses(scope)...)
+			causes = append(causes, address.PostgreSQL(client))
 			continue
 		}
 
@@ -255,16 +256,6 @@ func (nodes servicesByNode) dependencyFailureCauses(scope checks.Scope, dependen
 				causes = append(causes, checks.UnitRef(unit, node))
 			}
 		}
-	}
-	return causes
-}
-
-// databaseCauses returns the findings that would explain why a service reaches no database: a cluster without a leader,
-// or the only database server being down.
-func databaseCauses(scope checks.Scope) []checks.FindingRef {
-	causes := []checks.FindingRef{checks.PostgresLeaderRef()}
-	if servers := scope.Topology.NodesWith(platform.ComponentDatabase); len(servers) == 1 {
-		causes = append(causes, checks.PostgresServerRef(servers[0].Name))
 	}
 	return causes
 }

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -120,11 +120,11 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 		finding = finding.WithRemedy(openPortRemedy(j.scope, node, signature.blockedPort).Then(signature.remedy))
 	}
 	if signature.needsDatabase {
-		finding = finding.CausedBy(databaseCauses(j.scope)...)
+		finding = finding.CausedBy(address.PostgreSQL(node))
 	}
 	if signature.needsLDAP {
-		finding = finding.CausedBy(cluster.SoleLDAPServerRefs(j.scope)...)
-		finding.MayBeConsequence = len(finding.Needs) > 0
+		finding = finding.CausedBy(address.LDAP(node))
+		finding.MayBeConsequence = true
 	}
 	if signature.needsDataDisk {
 		finding = finding.CausedBy(dataDiskRefs(signature.log.Unit, node)...)

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/platform"
 )
@@ -61,7 +61,7 @@ func skipIfPortDisabled(
 		return portsCheck.Unknown(result, finding.Target,
 			"%s, but the port may be disabled in LDAP, which could not be read because %s", finding.Message, ldapResult.ProbeError()).
 			CausedBy(finding.Needs...).
-			CausedBy(cluster.SoleLDAPServerRefs(scope)...)
+			CausedBy(address.LDAP(result.Vantage))
 	}
 	return finding
 }
@@ -114,7 +114,8 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	default:
 		finding = portsCheck.Fail(result, target, "%s (%s) %s", target, protocol.Name, contact).
 			Got("%s", contact).
-			CausedBy(causes...)
+			CausedBy(causes...).
+			CausedBy(fault.NoCertificate.Of(unit, result.Vantage).Ref())
 	}
 
 	if contact.State != peer.WrongProtocol {

@@ -73,14 +73,17 @@ func (d *diagnosis) findListedRoot(v *graph.Vertex) *graph.Vertex {
 
 // findDeclaredCause returns the listed problem behind a cause that the judge of a warning or an unknown has named, or nil.
 func (d *diagnosis) findDeclaredCause(v *graph.Vertex) *graph.Vertex {
-	wanted := checks.Fail
-	if v.Status == checks.Unknown {
-		wanted = checks.Unknown
+	canExplain := func(cause *graph.Vertex) bool {
+		if v.Status == checks.Unknown {
+			return cause.Status == checks.Unknown
+		}
+		// An unknown that is folded stands for a failure.
+		return cause.Status == checks.Fail || v.MayBeConsequence && cause.IsFolded
 	}
 
 	for _, ref := range v.Needs {
-		for _, cause := range d.graph.Find(ref, wanted) {
-			if cause == v || cause.Vantage != v.Vantage || cause.IsWaived() != v.IsWaived() {
+		for _, cause := range d.graph.Find(ref, checks.Fail, checks.Unknown) {
+			if cause == v || !canExplain(cause) || cause.Vantage != v.Vantage || cause.IsWaived() != v.IsWaived() {
 				continue
 			}
 			if listed := d.findListedAs(cause.RootCauseOrSelf(), v); listed != nil {

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/internal/diagnosis/connection"
 	"carbonio-check/internal/diagnosis/fixguard"
 	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/diagnosis/owners"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/diagnosis/redundancy"
 	"carbonio-check/internal/x/xslices"
@@ -21,7 +22,9 @@ type pass struct {
 
 // passes lists the steps in order. Each comment gives the reason for the place.
 var passes = []pass{
-	// First, because a node that is cut off sees outages that do not exist, and nothing may be concluded from them.
+	// First, because all other passes read the possible causes.
+	{name: "addresses", run: func(d *diagnosis) { owners.Resolve(d.Scope, d.Outputs) }},
+	// Early, because a node that is cut off sees outages that do not exist, and nothing may be concluded from them.
 	{name: "connections", run: (*diagnosis).explainConnections},
 	// Before collect, in which the order of restarts is concluded from the promises that still stand.
 	{name: "redundancy", run: func(d *diagnosis) { redundancy.Assess(d.Scope, d.Outputs, d) }},

@@ -17,7 +17,7 @@ import (
 	"carbonio-check/discovery"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/judge/soleserver"
-	"carbonio-check/internal/read/ldapurl"
+	"carbonio-check/internal/model/ldapurl"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/machine"
 	"carbonio-check/platform"

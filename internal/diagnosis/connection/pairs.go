@@ -18,6 +18,9 @@ import (
 // service alone may have a reason of its own that no probe can see, such as a wrong password.
 const minBrokenServices = 2
 
+// consulServerPort carries Raft, and the agents' requests to the servers.
+const consulServerPort = 8300
+
 // explainBrokenPairs gives the failures between two running nodes one cause. That is the failed ping, if one of the two
 // nodes tried to ping the other. Otherwise it is a new group, which the function returns.
 func (r Run) explainBrokenPairs(evidence runEvidence) []checks.Finding {
@@ -31,8 +34,12 @@ func (r Run) explainBrokenPairs(evidence runEvidence) []checks.Finding {
 		var pings, serviceFailures []*checks.Finding
 		for _, failure := range evidence.failuresByPair[pair] {
 			switch {
-			case !r.IsSelected(failure.Check.ID), failure.Check.ID == checks.NetworkPortID:
+			case !r.IsSelected(failure.Check.ID):
+			case failure.Check.ID == checks.NetworkPortID:
 				// A blocked port has a more precise fix than any that this function could give.
+				if fault.Blocked.OnPort(failure.Node, consulServerPort).IsShownBy(failure) {
+					*failure = fault.NoPathToConsul.On(failure.Vantage).Mark(*failure)
+				}
 			case failure.Check.ID == checks.NetworkPingID:
 				pings = append(pings, failure)
 			default:

@@ -45,6 +45,8 @@ const (
 	SharedMachine Kind = "shared machine"
 	// StoppedPatroni means that the node itself has found that its Patroni does not run.
 	StoppedPatroni Kind = "stopped Patroni"
+	// LockedOutOfLDAP means that LDAP rejects the password with which the node's services and commands log in.
+	LockedOutOfLDAP Kind = "locked out of LDAP"
 	// BehindNAT means that Postfix cannot deliver mail to the public address of the mailstore.
 	BehindNAT Kind = "behind NAT"
 	// DistrustsOwnNode means that the MTA refuses its users' mail because of mynetworks.
@@ -57,6 +59,8 @@ const (
 	Blocked Kind = "blocked"
 	// Stopped means that the service which should listen on the port has stopped. It stands for both TCP and UDP.
 	Stopped Kind = "stopped"
+	// NotForwarded means that something listens on the port of the node's HAProxy, but clients reach no server through it.
+	NotForwarded Kind = "not forwarded"
 	// PartlyForwarded means that the node's HAProxy forwards the port to only some of the servers.
 	PartlyForwarded Kind = "partly forwarded"
 )
@@ -66,6 +70,8 @@ const (
 	// Unhealthy means that Consul reports a service of the unit as critical. Every node can see that, whereas only the
 	// unit's own node sees the unit.
 	Unhealthy Kind = "unhealthy"
+	// NoCertificate means that the unit cannot load its certificate, and so serves no TLS client.
+	NoCertificate Kind = "no certificate"
 	// BrokenPath means that the node cannot ping another one, although both are running.
 	BrokenPath Kind = "broken path"
 	// WitnessedSilence means that the node has found another one silent, which shows no sign of life to anybody.

@@ -12,6 +12,7 @@ type content struct {
 	traits   []Trait
 	obstacle *Obstacle
 	nodeLoss *NodeLoss
+	subject  string
 }
 
 func (s Set) read() content {
@@ -59,3 +60,9 @@ func (s Set) NodeLoss() *NodeLoss { return s.read().nodeLoss }
 
 // SetNodeLoss sets what stops with the node, or was not checked.
 func (s *Set) SetNodeLoss(loss NodeLoss) { s.detach().nodeLoss = &loss }
+
+// Subject returns the subject under which the screen counts the finding, or "" for that of its check.
+func (s Set) Subject() string { return s.read().subject }
+
+// SetSubject sets the subject of a finding whose check has a promised ID that names another.
+func (s *Set) SetSubject(subject string) { s.detach().subject = subject }

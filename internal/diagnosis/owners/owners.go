@@ -1,0 +1,130 @@
+// Package owners replaces the addresses that failed probes have named with the findings on whatever owns or blocks them.
+//
+// Suppose that Postfix on edge1 cannot query LDAP. Its judge names only "LDAP of edge1". The node's ldap_url leads to
+// localhost:389, which belongs to HAProxy, and HAProxy leads to port 389 on both masters, which belongs to slapd. So the
+// possible causes are edge1's HAProxy and its password, and for each master its unit, its port and its node.
+//
+// The causes of an address are in the order of the fix: the program first, then the way to it, then what it needs.
+package owners
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/platform"
+)
+
+const (
+	mailboxUnit     = "carbonio-appserver"
+	ldapPort        = 389
+	postgresPort    = 5432
+	kafkaPort       = 9092
+	consulAgentPort = 8500
+)
+
+// serverRefs holds, by port, the finding of the module that speaks the server's own protocol.
+var serverRefs = map[int]func(node string) checks.FindingRef{
+	ldapPort:        checks.LDAPReachableRef,
+	postgresPort:    checks.PostgresServerRef,
+	kafkaPort:       checks.KafkaBrokerRef,
+	consulAgentPort: checks.MeshAgentRef,
+}
+
+// A resolver finds the possible causes behind the addresses of one run.
+type resolver struct {
+	scope   checks.Scope
+	outputs []judged.Output
+	// failures holds the names of all failures. It is nil until it is needed.
+	failures map[checks.FindingRef]bool
+}
+
+// Resolve modifies the findings of the outputs, so that none has an address among its possible causes.
+func Resolve(scope checks.Scope, outputs []judged.Output) {
+	r := &resolver{scope: scope, outputs: outputs}
+	isAddress := func(ref checks.FindingRef) bool {
+		_, ok := address.Parse(ref)
+		return ok
+	}
+
+	for _, output := range outputs {
+		for i := range output.Findings {
+			if finding := &output.Findings[i]; slices.ContainsFunc(finding.Needs, isAddress) {
+				finding.Needs = r.resolve(finding.Needs, finding.Vantage)
+			}
+		}
+	}
+}
+
+// resolve returns the causes with each address replaced. The vantage is the node that has connected.
+func (r *resolver) resolve(causes []checks.FindingRef, vantage string) []checks.FindingRef {
+	var resolved []checks.FindingRef
+	for _, cause := range causes {
+		switch to, _ := address.Parse(cause); to.Kind {
+		case address.OfPort:
+			resolved = slices.Concat(resolved, r.connection(vantage, to.Node, to.Port), r.needsOfProgram(to.Node, to.Port))
+		case address.OfProgram:
+			resolved = slices.Concat(resolved, r.program(to.Node, to.Port), r.needsOfProgram(to.Node, to.Port))
+		case address.OfLDAP:
+			resolved = append(resolved, r.ldap(to.Node)...)
+		case address.OfPostgreSQL:
+			resolved = append(resolved, r.postgres(to.Node)...)
+		case address.OfDiscovery:
+			resolved = append(resolved, r.discovery(to.Node)...)
+		default:
+			resolved = append(resolved, cause)
+		}
+	}
+	return resolved
+}
+
+// connection returns what can keep a client from a port of a node.
+func (r *resolver) connection(client, node string, port int) []checks.FindingRef {
+	if client == node {
+		return r.program(node, port)
+	}
+	return append(r.program(node, port), checks.PortRef(node, port, "tcp"), checks.PingRef(node))
+}
+
+// program returns the findings on the program that should serve a port.
+func (r *resolver) program(node string, port int) []checks.FindingRef {
+	refs := r.unitRefs(node, port)
+	if serverRef := serverRefs[port]; serverRef != nil {
+		refs = append(refs, serverRef(node))
+	}
+	if r.isMailbox(node, port) {
+		refs = append(refs, fault.OwnHealthRef("carbonio-mailbox", node))
+	}
+	return append(refs, fault.Stopped.OnPort(node, port).Ref(), fault.NotForwarded.OnPort(node, port).Ref(), checks.LocalPortRef(node, port))
+}
+
+// unitRefs returns the finding on the unit that owns a TCP port of the node, if that is one of Carbonio's.
+func (r *resolver) unitRefs(node string, number int) []checks.FindingRef {
+	ports := r.scope.Node(node).ListeningPorts(r.scope.Vantage(node).Release)
+	i := slices.IndexFunc(ports, func(port platform.Port) bool { return port.Number == number && port.Protocol == "tcp" })
+	if i < 0 {
+		return nil
+	}
+	return checks.PortOwnerRefs(node, ports[i])
+}
+
+func (r *resolver) isMailbox(node string, port int) bool {
+	return slices.Contains(r.unitRefs(node, port), checks.UnitRef(mailboxUnit, node))
+}
+
+// needsOfProgram returns what makes a program fail its clients although it listens. Only the mailbox does so in a way
+// that its clients cannot tell from a fault of its own.
+func (r *resolver) needsOfProgram(node string, port int) []checks.FindingRef {
+	if !r.isMailbox(node, port) {
+		return nil
+	}
+
+	refs := []checks.FindingRef{
+		checks.UnitRef("carbonio-appserver-db", node),
+		checks.DataDiskRef(checks.MariaDBData, node),
+		checks.DataDiskRef(checks.MailboxData, node),
+	}
+	return append(refs, r.ldap(node)...)
+}

@@ -1,0 +1,120 @@
+package owners
+
+// This file follows the addresses behind which several servers stand in for each other.
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/ldapurl"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+// ldap returns what can keep the node's programs from querying LDAP.
+func (r *resolver) ldap(node string) []checks.FindingRef {
+	// Only an HAProxy that the node uses has these faults.
+	var refs []checks.FindingRef
+	if !isLDAPServer(r.scope.Node(node)) {
+		refs = r.program(node, ldapPort)
+	}
+	refs = append(refs, fault.LockedOutOfLDAP.On(node).Ref())
+
+	servers := r.ldapServersOf(node)
+	refs = append(refs, r.ifAllFail(servers, func(server string) []checks.FindingRef {
+		return r.connection(node, server, ldapPort)
+	})...)
+
+	// A client may wait for a silent server until it gives up, and never try the next.
+	if len(servers) > 1 && servers[0] != node {
+		refs = append(refs, fault.Blocked.OnPort(servers[0], ldapPort).Ref(), checks.PingRef(servers[0]))
+	}
+	return append(refs, checks.ServerNameRef(node), checks.InstallationRef(node))
+}
+
+// discovery returns what has kept the node from reading LDAP's list of nodes, or nil if it has read it, or did not try.
+func (r *resolver) discovery(node string) []checks.FindingRef {
+	isLDAPGap := func(gap platform.DiscoveryGap) bool { return gap.Source == platform.DiscoveredInLDAP }
+	if discovery := r.scope.Topology.Discovery; discovery == nil || !slices.ContainsFunc(discovery.Gaps, isLDAPGap) {
+		return nil
+	}
+	return r.ldap(node)
+}
+
+// ldapServersOf returns the nodes to which the node's ldap_url leads, in its order. Behind HAProxy or another balancer,
+// and if the URL is unknown, these are the masters.
+func (r *resolver) ldapServersOf(node string) []string {
+	masters := platform.NodeNames(r.scope.Topology.NodesWith(platform.ComponentDirectory))
+
+	var servers []string
+	for _, server := range ldapurl.Parse(r.scope.Vantage(node).LDAPURL) {
+		ip, err := netip.ParseAddr(server.Host)
+		i := slices.IndexFunc(r.scope.Topology.Nodes, func(other platform.Node) bool {
+			isNamed := strings.EqualFold(other.Name, server.Host) || err == nil && other.Address == ip
+			return isLDAPServer(other) && (isNamed || server.IsLocal() && other.Name == node)
+		})
+		if i < 0 {
+			return masters
+		}
+		servers = append(servers, r.scope.Topology.Nodes[i].Name)
+	}
+
+	if len(servers) == 0 {
+		return masters
+	}
+	return servers
+}
+
+func isLDAPServer(node platform.Node) bool {
+	return node.Has(platform.ComponentDirectory, platform.ComponentDirectoryReplica)
+}
+
+// postgres returns what can keep the node's services from their databases. The mesh passes their connections to port
+// 5432 on a database connector, where PostgreSQL itself or HAProxy listens.
+func (r *resolver) postgres(node string) []checks.FindingRef {
+	listener := func(node string) []checks.FindingRef { return r.program(node, postgresPort) }
+
+	refs := []checks.FindingRef{checks.PostgresLeaderRef()}
+	if servers := r.scope.Topology.NodesWith(platform.ComponentDatabase); len(servers) == 1 {
+		refs = append(refs, listener(servers[0].Name)...)
+	}
+	if r.scope.Node(node).Has(platform.ComponentDBConnector) {
+		return append(refs, listener(node)...)
+	}
+	return append(refs, r.ifAllFail(platform.NodeNames(r.scope.Topology.NodesWith(platform.ComponentDBConnector)), listener)...)
+}
+
+// ifAllFail returns the possible causes of all servers, or nil if one of them has no failure, and so could have served.
+func (r *resolver) ifAllFail(servers []string, causesOf func(server string) []checks.FindingRef) []checks.FindingRef {
+	causes := xslices.Map(servers, causesOf)
+
+	// The only server needs no failure yet, because a later pass may add one.
+	hasFailure := func(refs []checks.FindingRef) bool { return slices.ContainsFunc(refs, r.hasFailed) }
+	if len(servers) > 1 && !xslices.All(causes, hasFailure) {
+		return nil
+	}
+	return slices.Concat(causes...)
+}
+
+// hasFailed reports whether any probing node has found the failure.
+func (r *resolver) hasFailed(ref checks.FindingRef) bool {
+	if r.failures != nil {
+		return r.failures[ref]
+	}
+
+	r.failures = map[checks.FindingRef]bool{}
+	for _, output := range r.outputs {
+		for i := range output.Findings {
+			// A finding without a check is a bug in a judge, which the runner reports.
+			if finding := &output.Findings[i]; finding.Status == checks.Fail && finding.Check != nil {
+				for _, name := range fault.NamesOf(finding) {
+					r.failures[name] = true
+				}
+			}
+		}
+	}
+	return r.failures[ref]
+}
