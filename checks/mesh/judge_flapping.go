@@ -8,7 +8,7 @@ import (
 )
 
 // countLostConnections returns how often each member lost its connection to the mesh, by the member's name. It rests on
-// the probing node's journal, but leaves out another member if most of the other nodes never saw it fail.
+// the probing node's journal, but leaves out another member if none of several other nodes saw it fail.
 func (s meshState) countLostConnections(witnesses []meshState) map[string]int {
 	losses := s.attributeFailures()
 
@@ -21,8 +21,8 @@ func (s meshState) countLostConnections(witnesses []meshState) map[string]int {
 		others := xslices.Filter(witnesses, func(other meshState) bool {
 			return other.Vantage != s.Vantage && other.Vantage != node && other.journal.Proof().IsComplete()
 		})
-		unaware := xslices.Filter(others, func(other meshState) bool { return !other.hasLoggedFailureOf(member) })
-		if len(unaware) > 1 && 2*len(unaware) > len(others) {
+		isConfirmed := slices.ContainsFunc(others, func(other meshState) bool { return other.hasLoggedFailureOf(member) })
+		if len(others) > 1 && !isConfirmed {
 			delete(losses, member)
 		}
 	}
