@@ -108,6 +108,13 @@ func (p *sessionPool) limitConnecting(ctx context.Context, fraction float64) (ca
 	return cancel
 }
 
+// isConnectingOver reports whether the time for opening sessions has run out. It reads the clock, because a socket can
+// notice its deadline before the context does.
+func (p *sessionPool) isConnectingOver() bool {
+	deadline, ok := p.connectCtx.Deadline()
+	return ok && !time.Now().Before(deadline)
+}
+
 func (p *sessionPool) closeAll() {
 	for _, server := range p.Members {
 		if server.session != nil {

@@ -146,7 +146,7 @@ func observeContents(
 		master.onFirstResponse = func(session *ldapSession) { session.useDeadlineOf(loginCtx) }
 		pool.connect(master)
 		result.LoginError = cmp.Or(master.connectionError(), master.LoginError)
-		result.LoginTimedOut = result.hasLoginError() && hasExpired(pool.connectCtx)
+		result.LoginTimedOut = result.hasLoginError() && pool.isConnectingOver()
 		if master.session != nil {
 			master.session.clearDeadline()
 		}
@@ -166,12 +166,6 @@ func (m masterContents) hasLoginError() bool { return isProbeErrorSet(m.LoginErr
 // hasLoginTimeout reports whether the login ran out of time. Older observations record that only in the error.
 func (m masterContents) hasLoginTimeout() bool {
 	return m.LoginTimedOut || m.LoginError == newProbeError("the server does not respond")
-}
-
-// hasExpired reports whether the deadline of ctx has passed. A socket can notice that before ctx does.
-func hasExpired(ctx context.Context) bool {
-	deadline, ok := ctx.Deadline()
-	return ok && !time.Now().Before(deadline)
 }
 
 func (m masterContents) hasReadError() bool { return isProbeErrorSet(m.ReadError) }
