@@ -138,6 +138,7 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 	}
 
 	markSelfReportedProblems(report.Findings)
+	markPromisesOfOtherNodes(report.Findings)
 	markBorrowedObstacles(report.Findings, judgement.Findings, judgement.Clusters)
 	report.Services = newServiceResults(judgement.Services, report.Findings)
 

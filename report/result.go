@@ -75,8 +75,8 @@ type Result struct {
 	// ownMessage is the message that a consequence had originally. It is set only for a check of a cluster's failure
 	// tolerance.
 	ownMessage string
-	// hasBorrowedObstacle is set for a promise that was withdrawn only for a fault of another cluster.
-	hasBorrowedObstacle bool
+	// showsNoRisk is set for a promise that is missing although the fault does not concern its cluster.
+	showsNoRisk bool
 	// messageForm is a problem's message without the values that were formatted into it.
 	// See [checks.Text.WithoutValues].
 	messageForm string

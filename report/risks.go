@@ -36,7 +36,7 @@ func (d describer) describeRisks(e *problemEntry) []string {
 
 	var unconfirmed []string
 	for _, consequence := range consequences {
-		if !isDescribed[consequence.ref()] && !consequence.hasBorrowedObstacle {
+		if !isDescribed[consequence.ref()] && !consequence.showsNoRisk {
 			isDescribed[consequence.ref()] = true
 			unconfirmed = append(unconfirmed, cluster.DisplayName(consequence.Subject()))
 		}
@@ -60,6 +60,20 @@ func (e *problemEntry) isRiskStatedBy(consequence Result) bool {
 	}
 	isObstacle := func(result Result) bool { return result.ref() == Ref{Check: obstacle.Check, Target: obstacle.Target} }
 	return !slices.ContainsFunc(e.allResults(), isObstacle) && !slices.ContainsFunc(e.consequences, isObstacle)
+}
+
+// markPromisesOfOtherNodes marks the promises that one node could not check, but that another node has made.
+func markPromisesOfOtherNodes(results []Result) {
+	isPromised := map[Ref]bool{}
+	for i := range results {
+		if result := &results[i]; result.Status == checks.Pass && result.liveCheck.Clusters {
+			isPromised[result.ref()] = true
+		}
+	}
+
+	for i := range results {
+		results[i].showsNoRisk = results[i].OwnStatus == checks.Unknown && isPromised[results[i].ref()]
+	}
 }
 
 // markBorrowedObstacles marks the promises that were withdrawn only for a broken link of another cluster. The diagnosis
@@ -93,7 +107,8 @@ func markBorrowedObstacles(results []Result, findings []checks.Finding, clusters
 
 	for i := range findings {
 		if obstacle := findings[i].Marks.Obstacle(); obstacle != nil && !isConcerned[findings[i].Check] {
-			_, results[i].hasBorrowedObstacle = namesOfLink[fault.Ref(obstacle.Check, obstacle.Target)]
+			_, isLink := namesOfLink[fault.Ref(obstacle.Check, obstacle.Target)]
+			results[i].showsNoRisk = results[i].showsNoRisk || isLink
 		}
 	}
 }

@@ -88,3 +88,15 @@ func TestRiskDoesNotRepeatTheProblem(t *testing.T) {
 
 	assert.Regexp(t, `risk +a failover is not assured for Consul and PostgreSQL\n`, renderOnScreen(t, s))
 }
+
+func TestClusterThatAnotherNodeConfirmsIsNotAtRisk(t *testing.T) {
+	cause := newFinding(checks.Fail, "services.units", "agent", "the agent is stopped")
+	unchecked := newBlocked("mesh.tolerance", "mesh", cause.Check.ID, cause.Target)
+	unchecked.Original = &checks.OriginalVerdict{Status: checks.Unknown, Message: checks.Textf("no agent")}
+
+	s := scenario{run: newRun("svc1", "svc2"), findings: []checks.Finding{cause, unchecked}}
+	assert.Contains(t, renderOnScreen(t, s), "not assured for Consul")
+
+	s.add(withVantage("svc2", newFinding(checks.Pass, "mesh.tolerance", "mesh", "it can lose a member")))
+	assert.NotContains(t, renderOnScreen(t, s), "not assured")
+}
