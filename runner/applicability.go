@@ -36,8 +36,8 @@ func (v probingNode) skipReason(
 		return reason
 	}
 
-	if len(check.Scenarios) > 0 && !slices.Contains(check.Scenarios, scope.Scenario()) {
-		return "not needed in the " + scope.Scenario().Title() + " scenario"
+	if reason := scenarioSkipReason(check, scope); reason != "" && !isSkippedByTarget(check, scope) {
+		return reason
 	}
 
 	hasInventory := scope.Topology.Inventory != nil
@@ -63,6 +63,21 @@ func (v probingNode) skipReason(
 func (v probingNode) mayNeed(check *checks.Check, scope checks.Scope) bool {
 	return len(check.Components) > 0 && check.Wants == nil && soleserver.MayBe(scope, v.Node) &&
 		soleserver.Node(v.Node).Has(check.Components...)
+}
+
+// scenarioSkipReason returns why the check does not apply to the platform's scenario, or "" if it applies.
+func scenarioSkipReason(check *checks.Check, scope checks.Scope) string {
+	if len(check.Scenarios) == 0 || slices.Contains(check.Scenarios, scope.Scenario()) {
+		return ""
+	}
+	return "not needed in the " + scope.Scenario().Title() + " scenario"
+}
+
+// isSkippedByTarget reports whether a check for several servers is judged, and each of its findings then skipped.
+// Releases have written these findings for a single server with a partial discovery, and their JUnit names are promised.
+func isSkippedByTarget(check *checks.Check, scope checks.Scope) bool {
+	return scope.IsSingleServer() && scope.Topology.IsPartlyDiscovered() && checks.ScenarioSetting.Value(scope) == "" &&
+		slices.Contains(check.Scenarios, checks.MultiServer) && !slices.Contains(check.Scenarios, checks.SingleServer)
 }
 
 // phaseSkipReason returns why the check does not apply in the node's phase, such as before the installation.

@@ -20,6 +20,7 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 		skipReasons[vantage.Node] = c.skipReason(module, check, vantage)
 		onlyWarns[vantage.Node] = vantage.mayNeed(check, c.run.Scope)
 	}
+	skipsEachTarget := isSkippedByTarget(check, c.run.Scope)
 
 	hasFinding := map[string]bool{} // whether the check has a finding, by probing node
 	platformPassed := true          // whether all findings about the whole platform are passes
@@ -37,6 +38,9 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 		}
 		if onlyWarns[finding.Vantage] {
 			*finding = soleserver.AsWarning(*finding)
+		}
+		if skipsEachTarget {
+			*finding = check.Skip(checks.Inferred(finding.Vantage), finding.Target, "%s", scenarioSkipReason(check, c.run.Scope))
 		}
 		if skipReasons[finding.Vantage] == "" {
 			judged.FillNode(finding, c.isNode)
