@@ -85,6 +85,7 @@ func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
 	case undecided >= 0:
 		return clientsCheck.Unknown(result, target, "%s, which may be intended; the settings could not be read because %s",
 			faulty[undecided].describe(), *faulty[undecided].SettingsError).
+			CausedBy(certificateCauses(protocols[protocol].certificatePath)...).
 			CausedBy(address.LDAP(node))
 	}
 

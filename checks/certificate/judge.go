@@ -41,6 +41,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		}
 	}
 
+	for _, files := range filesByNode {
+		linkMismatchedCopies(findings, files)
+	}
+
 	for result := range portProbe.Results(observations) {
 		for _, finding := range judgePort(scope, result, filesByNode[result.Vantage]) {
 			if finding.Status == checks.Fail || finding.Status == checks.Unknown {
@@ -121,9 +125,8 @@ func judgeFiles(scope checks.Scope, result certFilesResult, issuers map[string]b
 		case check == keyCheck:
 			findings = append(findings, judgeKey(result, data))
 		case check == chainCheck:
-			findings = append(findings, judgeChain(result, data))
+			findings = append(findings, judgeChain(result, data).CausedBy(data.mismatchRefs(certFile)...))
 		case check == hostnamesCheck:
-			// A certificate that belongs to another key is usually the wrong file.
 			findings = append(findings, judgeHostnames(scope, result, certFile, data.Leaf).CausedBy(data.mismatchRefs(certFile)...))
 		}
 	}
@@ -393,6 +396,7 @@ func judgeServedCertificate(
 }
 
 // mismatchRefs returns the finding on the key, if that was read and does not belong to the file's first certificate.
+// The file is then usually the wrong one, which explains its names and its chain too.
 func (d certFilesData) mismatchRefs(certFile string) []checks.FindingRef {
 	if d.KeyFormat != formatPEM || d.KeyOwner == 1 {
 		return nil

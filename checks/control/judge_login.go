@@ -57,7 +57,7 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 		}
 
 		finding.Units = []string{address.SSHUnit}
-		return finding.WithRemedy(inspectSSHServerRemedy(node))
+		return fault.MarkStopped(finding, node, port).WithRemedy(inspectSSHServerRemedy(node))
 	case loginDisconnected:
 		return sshCheck.Fail(result, node, "the SSH server on %s closed the connection", node).
 			Got("%s", outcome.Message).

@@ -187,11 +187,14 @@ func (c clusterState) judgeVoters() checks.Finding {
 			Got("%s", checks.JoinTexts(problems, "; ")).
 			Want("a fetch within %v", maxVoterFetchAge).
 			WithRemedy(c.controllerConnectivityRemedy(brokersOnNodes(c.Members, laggingNodes)))
-		if running := brokersOnNodes(c.responding, laggingNodes); len(running) == 1 {
+		running := brokersOnNodes(c.responding, laggingNodes)
+		if len(running) == 1 {
 			finding = c.markCutOffFromController(finding, running[0].Node())
 		}
-		if lost := brokersOnNodes(c.lost, laggingNodes); len(lost) == len(laggingNodes) {
-			return cluster.CausedByMembers(finding, brokersCheck, lost)
+
+		// The other brokers may still list one as alive that has just stopped responding.
+		if len(running) == 0 || len(brokersOnNodes(c.lost, laggingNodes)) == len(laggingNodes) {
+			return cluster.CausedByMembers(finding, brokersCheck, brokersOnNodes(c.Members, laggingNodes))
 		}
 		return finding
 	}

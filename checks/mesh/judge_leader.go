@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -87,16 +88,18 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 		finding = cluster.CausedByMembers(finding, membersCheck, working.No)
 		finding = cluster.CausedByMembers(finding, agentCheck, working.Unseen)
 	}
-	if len(xslices.Filter(s.possibleVoters(), s.isAliveServer)) >= s.quorum() {
-		// The other servers may have a leader that only this node cannot reach.
-		finding = finding.CausedBy(fault.NoPathToConsul.On(s.Vantage).Ref())
-	}
 
-	// A server that is cut off from the leader keeps calling elections, which can depose every leader.
+	// Gossip takes a while to notice a stopped server, and never notices a broken link between two. Such a link makes one
+	// of them call elections, which can depose every leader.
 	for _, server := range s.servers {
+		finding = finding.CausedBy(address.Program(server.Node(), serverRPCPort))
 		if server.Node() != s.Vantage {
 			finding = finding.CausedBy(fault.NoPathToConsul.On(server.Node()).Ref())
 		}
+	}
+	if len(xslices.Filter(s.possibleVoters(), s.isAliveServer)) >= s.quorum() {
+		// The other servers may have a leader that only this node cannot reach.
+		finding = finding.CausedBy(fault.NoPathToConsul.On(s.Vantage).Ref())
 	}
 	return finding
 }

@@ -157,7 +157,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	if _, isKnown := s.scope.Topology.Node(instance.node); !isKnown && len(s.scope.Topology.Nodes) == 1 {
 		finding = finding.CausedBy(checks.ServerNameRef(s.Vantage))
 	}
-	if instance.service == "carbonio-mailbox" {
+	if unit == checks.UnitOfMeshService("carbonio-mailbox") {
 		const mailboxHTTPPort = 8080
 		finding = finding.CausedBy(address.Program(instance.node, mailboxHTTPPort))
 	}
@@ -173,7 +173,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 				Want("passing").
 				WithRemedy(finding.Remedy)
 		}
-		finding = finding.CausedBy(checks.PatroniRefs(instance.node)...)
+		finding = fault.Unhealthy.Of(string(checks.PostgresData), instance.node).Mark(finding).CausedBy(checks.PatroniRefs(instance.node)...)
 	}
 
 	service, isSidecar := strings.CutSuffix(instance.service, sidecarSuffix)

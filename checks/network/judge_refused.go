@@ -15,8 +15,6 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-const sshPortNumber = 22
-
 // A portAtAddress is a port at the address at which its node was probed.
 type portAtAddress struct {
 	address string
@@ -58,7 +56,7 @@ func (p probedPort) judgeRefused() checks.Finding {
 
 	// The ports of one program are one incident, even if no other check can see that it has stopped.
 	finding.Units = xslices.Map(units, unitName)
-	if p.number == sshPortNumber {
+	if p.number == address.SSHPort {
 		finding.Units = []string{address.SSHUnit}
 	}
 
@@ -67,6 +65,11 @@ func (p probedPort) judgeRefused() checks.Finding {
 			"%s (%s) is refusing connections, although %s responds on another port",
 			p.target, p.spec.Purpose, unitName(units[0])).
 			WithRemedy(p.listenerOrFirewallRemedy())
+	}
+
+	// While LDAP cannot be read, any host in /etc/hosts is taken for a node, although it may run no Carbonio.
+	if p.from.scope.Topology.Discovery != nil && len(p.to.Components)+len(p.to.ListedIn) == 0 {
+		finding = finding.CausedBy(address.Discovery(p.from.Node))
 	}
 
 	unhealthyRef := func(unit checks.FindingRef) checks.FindingRef {

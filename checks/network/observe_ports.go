@@ -27,11 +27,11 @@ const (
 // expectedGreetings maps each port on which the server speaks first to the start of its greeting. On any other port,
 // the probe only learns that something listens. Other modules test the protocols of LDAP, HTTP, PostgreSQL and Consul.
 var expectedGreetings = map[int]string{
-	sshPortNumber: peer.SSHGreeting,
-	25:            peer.SMTPGreeting,
-	7025:          peer.LMTPGreeting,
-	7110:          peer.POP3Greeting,
-	7143:          peer.IMAPGreeting,
+	22:   peer.SSHGreeting,
+	25:   peer.SMTPGreeting,
+	7025: peer.LMTPGreeting,
+	7110: peer.POP3Greeting,
+	7143: peer.IMAPGreeting,
 }
 
 // portTargets returns the other nodes, each with the ports that this node must reach on it.

@@ -57,7 +57,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 	case member.Cluster == nil:
 		return memberListAgreementCheck.Unknown(member, node,
 			"the Patroni member list could not be read from %s because %s", node, member.ClusterError).
-			CausedBy(leaderLockCheck.Ref(node))
+			CausedBy(leaderLockCheck.Ref(node), checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node))
 	}
 	return memberListAgreementCheck.Pass(member, node, "Patroni on %s is a member of %s", node, status.Patroni.Scope).
 		WithEvidence("version", "Patroni %s", status.Patroni.Version)
@@ -97,7 +97,9 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 func (c clusterState) judgeMemberListAgreement() checks.Finding {
 	reporters := c.membersThatListedCluster()
 	if len(reporters) == 0 {
-		return c.addLostDCSCauses(c.Unknown(memberListAgreementCheck, "no Patroni node returned the member list"))
+		// Patroni reads the list from Consul.
+		return c.addLostDCSCauses(c.Unknown(memberListAgreementCheck, "no Patroni node returned the member list")).
+			CausedBy(checks.MeshLeaderRef("mesh"))
 	}
 
 	distinctListings := map[string]bool{}
@@ -200,6 +202,8 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 		failure = leaderLockCheck.Fail(member, node,
 			"Patroni on %s is reading stale Consul data that lists the replica %s as the leader", node, staleHolder).
 			CausedBy(checks.MeshLeaderRef("mesh"))
+		// A replica that replaces a lost leader takes the lock some seconds before it is promoted.
+		failure = cluster.CausedByMembers(failure, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus))
 	case c.hasLostDCS(member):
 		failure = leaderLockCheck.Fail(member, node, "Patroni on %s cannot reach Consul, which stores the leader lock", node).
 			CausedBy(checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node), checks.MeshMemberRef(node)).

@@ -259,7 +259,8 @@ func (c clusterState) judgeFailureTolerance(
 			"redundancy is unknown because PostgreSQL is known to be working only on %s%s",
 			listNames(service.Able), c.missingStatusSuffix()).
 			Got("%s", evidence)
-		return cluster.CausedByMembers(c.addLostDCSCauses(finding), replicasCheck, c.Members)
+		return cluster.CausedByMembers(c.addLostDCSCauses(finding), replicasCheck, c.Members).
+			CausedBy(memberListAgreementCheck.Ref(clusterTarget))
 	case service.Needs > 1:
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"PostgreSQL writes will hang if %s fails, because synchronous_mode_strict is on",

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/address"
 )
 
 // judge returns the findings of all replica checks.
@@ -190,7 +191,7 @@ func judgeNotificationRecipients(result checks.LocalResult[int]) checks.Finding 
 	target := result.Target.Name
 	count, ok := result.Data()
 	if !ok {
-		return notificationsCheck.UnknownFromProbe(result, target)
+		return notificationsCheck.UnknownFromProbe(result, target).CausedBy(address.LDAP(result.Vantage))
 	}
 
 	if count == 0 {

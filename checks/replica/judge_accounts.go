@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -34,7 +35,7 @@ func judgeAccounts(result accountsResult) checks.Finding {
 	mailstore := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
-		return accountReplicasCheck.UnknownFromProbe(result, mailstore).CausedBy(replicationServiceCheck.Ref(mailstore))
+		return accountReplicasCheck.UnknownFromProbe(result, mailstore).CausedBy(replicationServiceCheck.Ref(mailstore), address.LDAP(result.Vantage))
 	}
 
 	broken, brokenSummary := data.countProblems(
@@ -137,7 +138,7 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 	mailstore := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
-		return orphanedReplicasCheck.UnknownFromProbe(result, mailstore).CausedBy(replicationServiceCheck.Ref(mailstore))
+		return orphanedReplicasCheck.UnknownFromProbe(result, mailstore).CausedBy(replicationServiceCheck.Ref(mailstore), address.LDAP(result.Vantage))
 	}
 
 	count, summary := data.countProblems(problemUnknownDestination, problemAccountGone)

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -182,7 +183,7 @@ func expectedNodeNames(scope checks.Scope) (names []string, unreachableRefs []ch
 	for _, node := range scope.Topology.Nodes {
 		if len(node.Components) > 0 && !slices.Contains(vantages, node.Name) && !pernode.IsExcluded(scope, node.Name) {
 			names = append(names, node.Name)
-			unreachableRefs = append(unreachableRefs, checks.PingRef(node.Name))
+			unreachableRefs = append(unreachableRefs, address.SSH(node.Name))
 		}
 	}
 	return names, unreachableRefs

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -99,7 +100,7 @@ func (r redundantComponent) judgeUnprobedNodes(scope checks.Scope, results []con
 			reasons = append(reasons, node.Name+": not checked")
 		}
 		names = append(names, node.Name)
-		causes = append(causes, checks.PingRef(node.Name))
+		causes = append(causes, address.SSH(node.Name))
 	}
 
 	finding := configConsistencyCheck.Unknown(checks.Combine(results...).PlatformWide(), r.findingTarget(),

@@ -194,7 +194,8 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	}
 	finding = fault.MarkStopped(finding, n.Node, forwardedPorts...)
 	finding.Units = []string{service.unit}
-	finding.ExplainsUnits = len(held) > 0
+	// The stop of a minor service is only a warning, but it explains the failure of its port.
+	finding.ExplainsUnits = len(held) > 0 || service.minor && !service.hasFailed()
 	finding.ErrorLines = service.errorLines.Shown()
 	if service.impact != "" {
 		finding = finding.WithEvidence("stops", "%s", service.impact)

@@ -80,7 +80,7 @@ func observeUnits(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 
 	forwardedPorts := findForwardedPorts(host, meshServices)
 	if len(forwardedPorts) > 0 {
-		names = append(names, haproxy.Unit+".service")
+		names = xslices.SortedUnique(append(names, haproxy.Unit+".service"))
 	}
 
 	units, err := systemd.ShowDetails(ctx, host, names...)

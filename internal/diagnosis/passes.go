@@ -6,6 +6,7 @@ import (
 	"carbonio-check/internal/diagnosis/connection"
 	"carbonio-check/internal/diagnosis/fixguard"
 	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/owners"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/diagnosis/redundancy"
@@ -95,6 +96,9 @@ func (d *diagnosis) explainConnections() {
 func (d *diagnosis) collect() {
 	findings, clusters := d.Collect(d.Outputs, d)
 	d.Outputs = nil
+
+	// The modules' conclusions may name addresses too.
+	owners.Resolve(d.Scope, []judged.Output{{Findings: findings}})
 	d.graph = graph.New(findings)
 	d.result.Clusters = redundancy.WithoutObstructedMembers(clusters)
 }

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -52,21 +53,23 @@ func Resolve(scope checks.Scope, outputs []judged.Output) {
 	for _, output := range outputs {
 		for i := range output.Findings {
 			if finding := &output.Findings[i]; slices.ContainsFunc(finding.Needs, isAddress) {
-				finding.Needs = r.resolve(finding.Needs, finding.Vantage)
+				finding.Needs = r.resolve(finding)
 			}
 		}
 	}
 }
 
-// resolve returns the causes with each address replaced. The vantage is the node that has connected.
-func (r *resolver) resolve(causes []checks.FindingRef, vantage string) []checks.FindingRef {
-	var resolved []checks.FindingRef
-	for _, cause := range causes {
+// resolve returns the finding's possible causes, with each address replaced.
+func (r *resolver) resolve(finding *checks.Finding) []checks.FindingRef {
+	var resolved, healthChecks []checks.FindingRef
+	for _, cause := range finding.Needs {
 		switch to, _ := address.Parse(cause); to.Kind {
 		case address.OfPort:
-			resolved = slices.Concat(resolved, r.connection(vantage, to.Node, to.Port), r.needsOfProgram(to.Node, to.Port))
+			resolved = slices.Concat(resolved, r.connection(finding.Vantage, to.Node, to.Port), r.needsOfProgram(to.Node, to.Port))
+			healthChecks = append(healthChecks, r.healthChecks(to.Node, to.Port)...)
 		case address.OfProgram:
 			resolved = slices.Concat(resolved, r.program(to.Node, to.Port), r.needsOfProgram(to.Node, to.Port))
+			healthChecks = append(healthChecks, r.healthChecks(to.Node, to.Port)...)
 		case address.OfLDAP:
 			resolved = append(resolved, r.ldap(to.Node)...)
 		case address.OfPostgreSQL:
@@ -77,7 +80,19 @@ func (r *resolver) resolve(causes []checks.FindingRef, vantage string) []checks.
 			resolved = append(resolved, cause)
 		}
 	}
-	return resolved
+
+	// Consul's health checks come last, because they give no reason. Those of one unit must not explain each other.
+	if fault.Unhealthy.IsShownBy(finding) {
+		return resolved
+	}
+	return append(resolved, healthChecks...)
+}
+
+// healthChecks returns Consul's verdict on the unit that owns a port. It is all that other nodes see of that unit.
+func (r *resolver) healthChecks(node string, port int) []checks.FindingRef {
+	return xslices.Map(r.unitRefs(node, port), func(unit checks.FindingRef) checks.FindingRef {
+		return fault.Unhealthy.Of(checks.ParseTargetName(unit.Target()).Service, node).Ref()
+	})
 }
 
 // connection returns what can keep a client from a port of a node.

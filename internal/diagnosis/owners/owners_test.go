@@ -70,7 +70,7 @@ func TestWhatOwnsOrBlocksAnAddress(t *testing.T) {
 		},
 		"the network does not explain a reply": {
 			address:   address.Program("mbox2", 7025),
-			causes:    refs{mailbox, fault.LockedOutOfLDAP.On("mbox2").Ref()},
+			causes:    refs{mailbox, fault.LockedOutOfLDAP.On("mbox2").Ref(), fault.Unhealthy.Of("carbonio-appserver", "mbox2").Ref()},
 			unrelated: refs{firewall, checks.PingRef("mbox2")},
 		},
 		"nor a connection to the node itself": {
@@ -125,6 +125,15 @@ func TestAnAddressKeepsItsPlaceAmongTheCauses(t *testing.T) {
 
 	got := explain(haScope(), refs{first, address.Port("edge1", 25), last}, refs{last, unit, first})
 	assert.Equal(t, refs{first, unit, last}, got)
+}
+
+func TestTheHealthChecksOfOneUnitDoNotExplainEachOther(t *testing.T) {
+	unhealthy := fault.Unhealthy.Of("carbonio-appserver", "mbox2")
+	critical := (&checks.Check{ID: "any.check"}).Fail(checks.Inferred("edge1"), "mailbox", "is critical")
+	findings := []checks.Finding{unhealthy.Mark(critical).CausedBy(address.Program("mbox2", 8080))}
+
+	Resolve(haScope(), []judged.Output{{Findings: findings}})
+	assert.NotContains(t, findings[0].Needs, unhealthy.Ref())
 }
 
 func TestLDAPExplainsMissingNodesOnlyIfTheDiscoveryCouldNotReadIt(t *testing.T) {

@@ -39,7 +39,7 @@ func WarnBystander(output judged.Output, report checks.Cluster, visibility Visib
 		if visibility.IsIgnored(checks.PingRef(member), report.Vantage) {
 			return checks.Finding{}, false
 		}
-		warning = warning.CausedBy(checks.PingRef(member), checks.MeshMemberRef(member))
+		warning = warning.CausedBy(checks.PingRef(member), checks.MeshMemberRef(member), fault.Unhealthy.Of(report.Service, member).Ref())
 	}
 	return warning, true
 }

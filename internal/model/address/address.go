@@ -14,8 +14,12 @@ import (
 	"carbonio-check/internal/model/mark"
 )
 
-// SSHUnit stands for the SSH server in [checks.Finding.Units], whatever the node's system calls it.
-const SSHUnit = "sshd"
+const (
+	// SSHUnit stands for the SSH server in [checks.Finding.Units], whatever the node's system calls it.
+	SSHUnit = "sshd"
+	// SSHPort is its usual port.
+	SSHPort = 22
+)
 
 // A Kind says how much of the way to a server an address includes.
 type Kind mark.Kind
@@ -45,6 +49,9 @@ func Port(node string, port int) checks.FindingRef { return Address{OfPort, node
 // Program is like [Port] if the network cannot be at fault, because the program has replied, or because the connection
 // was made on its own node.
 func Program(node string, port int) checks.FindingRef { return Address{OfProgram, node, port}.ref() }
+
+// SSH returns the address through which a node's observations are collected, for a finding that lacks them.
+func SSH(node string) checks.FindingRef { return Port(node, SSHPort) }
 
 // LDAP returns the address at which the node's programs query LDAP.
 func LDAP(node string) checks.FindingRef { return Address{Kind: OfLDAP, Node: node}.ref() }

@@ -68,7 +68,7 @@ const (
 // The faults of another part of a node; see [Kind.Of].
 const (
 	// Unhealthy means that Consul reports a service of the unit as critical. Every node can see that, whereas only the
-	// unit's own node sees the unit.
+	// unit's own node sees the unit. For a member of a cluster, the part may also be the cluster's service.
 	Unhealthy Kind = "unhealthy"
 	// NoCertificate means that the unit cannot load its certificate, and so serves no TLS client.
 	NoCertificate Kind = "no certificate"
