@@ -101,6 +101,9 @@ type Check struct {
 	// From lists the IDs of the checks whose findings [Module.Conclude] reads for this check.
 	// Selecting this check also selects them.
 	From []string
+	// Consults lists the IDs of further checks that run with this one. Unless they are selected themselves, their findings
+	// are only evidence for the diagnosis: they are not reported, and do not count towards the verdict.
+	Consults []string
 	// Wants is a setting that only the user can supply and without which there is nothing to probe,
 	// such as a bucket or --canary. If it is not set, the check is skipped as not configured.
 	Wants AnySetting

@@ -19,9 +19,11 @@ import (
 
 // A serviceResult is the state of a service in its published form.
 type serviceResult struct {
-	Name     userservice.Service `json:"name"`
-	State    userservice.State   `json:"state"`
-	Evidence string              `json:"evidence"`
+	Name  userservice.Service `json:"name"`
+	State userservice.State   `json:"state"`
+	// Impact tells whether the users of a degraded service notice.
+	Impact   userservice.Impact `json:"impact,omitempty"`
+	Evidence string             `json:"evidence"`
 	// LastSuccess is when the service was last seen to work, if it works or is degraded.
 	LastSuccess time.Time `json:"last_success,omitzero"`
 	// CausedBy is the most specific cause of the problem that decided the state, if a problem did.
@@ -39,6 +41,7 @@ func newServiceResults(statuses []availability.Status, results []Result) []servi
 		service := serviceResult{
 			Name:        status.Service,
 			State:       status.State,
+			Impact:      status.Impact,
 			Evidence:    terminal.SanitizeLine(status.Evidence),
 			LastSuccess: status.LastSuccess.UTC().Truncate(time.Second),
 		}
@@ -69,7 +72,7 @@ func (s serviceResult) isDecidedBy(result Result) bool {
 }
 
 // Title returns the service's name in words, such as "incoming mail".
-func (s serviceResult) Title() string { return strings.ReplaceAll(string(s.Name), "-", " ") }
+func (s serviceResult) Title() string { return s.Name.Title() }
 
 // StateWords returns the state in words, such as "not seen".
 func (s serviceResult) StateWords() string { return strings.ReplaceAll(string(s.State), "-", " ") }

@@ -35,8 +35,9 @@ type Judgement struct {
 // apply, reports a check without findings as unknown, withdraws promises of redundancy that a failure refutes, applies
 // waivers, attributes findings to root causes, concludes whether mail and webmail work, and ranks the incidents.
 func Judge(suite checks.Suite, run MergedRun) Judgement {
+	run.Asked = run.Asked.withConsulted(suite)
 	c := newFindingCollector(suite, run)
-	c.run.Scope = c.run.Scope.WithSelectedChecks(run.Asked.Has)
+	c.run.Scope = c.run.Scope.WithSelectedChecks(run.Asked.examines)
 	identities, facts := c.identifyNodes()
 	c.run.Scope.Identities = identities
 
@@ -128,11 +129,11 @@ func (c *findingCollector) runJudges() []judged.Output {
 	return outputs
 }
 
-// runJudge calls the module's Judge, if it has one and any of its checks is selected.
+// runJudge calls the module's Judge, if it has one and any of its checks is selected or consulted.
 // A panic makes all of the module's checks unknown.
 func (c *findingCollector) runJudge(module *checks.Module) (output judged.Output) {
-	isSelected := func(check *checks.Check) bool { return c.run.Asked.Has(check.ID) }
-	if module.Judge == nil || !slices.ContainsFunc(module.Checks, isSelected) {
+	isExamined := func(check *checks.Check) bool { return c.run.Asked.examines(check.ID) }
+	if module.Judge == nil || !slices.ContainsFunc(module.Checks, isExamined) {
 		return judged.Output{}
 	}
 
@@ -192,7 +193,13 @@ func (c *findingCollector) scopeFor(module *checks.Module) checks.Scope {
 	return scope
 }
 
-func (c *findingCollector) Collect(outputs []judged.Output, visibility redundancy.Visibility) ([]checks.Finding, []checks.Cluster) {
+func (c *findingCollector) Collect(
+	outputs []judged.Output, visibility redundancy.Visibility, inputs checks.Inputs,
+) ([]checks.Finding, []checks.Cluster) {
+	// The inputs refer to the outputs, whose memory must be freed afterwards.
+	defer func(ofCommand checks.Inputs) { c.run.Scope.Inputs = ofCommand }(c.run.Scope.Inputs)
+	c.run.Scope.Inputs = inputs
+
 	// Findings are large, so growing the slice step by step would spend much time on copying.
 	capacity := len(c.suite.Checks()) * len(c.vantages)
 	for _, output := range outputs {

@@ -156,7 +156,7 @@ func NewPlan(
 	ctx context.Context, suite checks.Suite, selection Selection, scope checks.Scope, host checks.Host,
 	timeout time.Duration,
 ) Plan {
-	scope = scope.WithSelectedChecks(selection.Has)
+	scope = scope.WithSelectedChecks(selection.examines)
 	timerDelays := timerdelay.Start()
 	defer timerDelays.Stop()
 

@@ -41,7 +41,7 @@ func (s Selection) ForRetry(checkIDs []string) Selection {
 
 // runsProbesOf reports whether the probes of the check are to be run.
 func (s Selection) runsProbesOf(checkID string) bool {
-	return s.Has(checkID) && (s.retried == nil || slices.Contains(s.retried, checkID))
+	return s.examines(checkID) && (s.retried == nil || slices.Contains(s.retried, checkID))
 }
 
 // ApplyRetry replaces the observations of each retried probe by those of the retry.

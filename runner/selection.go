@@ -13,6 +13,7 @@ import (
 type Selection struct {
 	requested    []string // the module names and check IDs that the user gave
 	dependencies []string // the IDs of the checks whose findings the requested checks are derived from
+	consulted    []string // the IDs of the checks that run only as evidence for the selected ones
 	skipped      []string // the module names and check IDs that are excluded, even if requested
 	retried      []string // during a retry, the IDs of the only checks whose probes run
 	runsAnywhere bool     // whether all selected checks also work on a machine outside the platform
@@ -33,7 +34,13 @@ func Select(suite checks.Suite, names []string) (Selection, error) {
 	selection := Selection{requested: names}
 	selection.dependencies = judged.InputsOf(suite.Modules(), selection.Has)
 	selection.runsAnywhere = selection.HasOnlyModules(listOffPlatformModules(suite)...)
-	return selection, nil
+	return selection.withConsulted(suite), nil
+}
+
+// withConsulted returns the selection with the checks that its checks consult. Observation files do not store them.
+func (s Selection) withConsulted(suite checks.Suite) Selection {
+	s.consulted = judged.ConsultedBy(suite.Modules(), s.Has)
+	return s
 }
 
 // resolveModuleAndCheckNames translates aliases, and the module names and check IDs of earlier releases, to the current
@@ -99,6 +106,11 @@ func (s Selection) RunsAnywhere() bool { return s.runsAnywhere }
 // derived from its findings.
 func (s Selection) Has(checkID string) bool {
 	return s.IsRequested(checkID) || slices.Contains(s.dependencies, checkID) && !namesIncludeCheck(s.skipped, checkID)
+}
+
+// examines reports whether the check is probed and judged, because it is selected or consulted.
+func (s Selection) examines(checkID string) bool {
+	return s.Has(checkID) || slices.Contains(s.consulted, checkID) && !namesIncludeCheck(s.skipped, checkID)
 }
 
 // IsRequested reports whether the user requested the check. It is false for a check that is selected only because

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -93,7 +94,7 @@ func installedNodeWith(scope checks.Scope, components ...platform.Component) (pl
 }
 
 var webmailCheck = &checks.Check{
-	ID:    "access.webmail",
+	ID:    checkid.AccessWebmail,
 	Title: "Each proxy serves the login page and reaches a mailbox",
 	Why: "Nobody can use webmail through a proxy that does not serve the login page or cannot reach a mailbox. The " +
 		"check requests both from the proxy's own address, with the public name, and follows no redirect. It is skipped " +

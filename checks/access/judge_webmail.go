@@ -172,7 +172,9 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 
 	// nginx returns these statuses after it has tried every mailstore. Any other result may be that of only one.
 	isGatewayError := mailbox.Status == http.StatusBadGateway || mailbox.Status == http.StatusGatewayTimeout
-	affect := userservice.Webmail.Broken
+	affect := func(format string, args ...any) userservice.Effect {
+		return j.through(userservice.Webmail.Broken(format, args...))
+	}
 	if !isGatewayError && len(j.scope.Topology.NodesWith(platform.ComponentMailstore)) > 1 {
 		affect = userservice.Webmail.Degraded
 	}
@@ -183,19 +185,19 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 		finding = webmailCheck.Fail(j.result, j.node, "webmail returns %s because nginx cannot reach a mailstore", mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).
 			WithRemedy(upstreamRemedy).
-			Shows(j.through(affect("the proxy reaches no mailbox (%s)", mailbox.formatStatus())))
+			Shows(affect("the proxy reaches no mailbox (%s)", mailbox.formatStatus()))
 		finding.Units = []string{nginxUnit}
 	case mailbox.Status == 0:
 		finding = webmailCheck.Fail(j.result, j.node, "the mailstore is not responding to webmail requests").
 			Got("%s", mailbox.Contact).
 			WithRemedy(upstreamRemedy).
-			Shows(j.through(affect("the mailbox does not answer through the proxy")))
+			Shows(affect("the mailbox does not answer through the proxy"))
 	default:
 		finding = webmailCheck.Fail(j.result, j.node, "a webmail request to the mailstore returned %s", mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).
 			WithRemedy(checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log on the mailstores.").
 				InspectHere("tail -n 20 %s", nginxLogPath)).
-			Shows(j.through(affect("the mailbox returns %s", mailbox.formatStatus())))
+			Shows(affect("the mailbox returns %s", mailbox.formatStatus()))
 	}
 
 	finding.ErrorLines = mailbox.ErrorLines.Shown()

@@ -96,14 +96,15 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	if obstacle := marks.Obstacle(); obstacle != nil {
 		p.add("obstacle", obstacle.Check, obstacle.Target, textIf(obstacle.IsReportedHere, "reported here"))
 	}
-	if loss := marks.NodeLoss(); loss != nil {
-		p.add("node loss stops", loss.Stops)
-		p.add("node loss may stop", loss.Unchecked)
+	if layout := marks.Layout(); layout != nil && layout.Entrance != nil {
+		p.add("preferred entrance", layout.Entrance.Preferred...)
+		p.add("standby entrance", layout.Entrance.Standbys...)
 	}
 }
 
 func (p *paragraph) addEffect(effect userservice.Effect) {
 	p.add("effect", string(effect.Service), string(effect.State), effect.Evidence, string(effect.Role), effect.Node,
+		textIf(effect.TurnsClientsAway, "turns clients away"),
 		textIf(!effect.At.IsZero(), effect.At.UTC().Format(time.RFC3339)))
 }
 
@@ -114,6 +115,7 @@ func (p *paragraph) addStep(label string, step checks.Step) {
 		textIf(step.ReadOnly, "read-only"),
 		textIf(step.Repeatable, "repeatable"),
 		textIf(step.IsText, "text"),
+		textIf(step.IsAside, "aside"),
 		textIf(step.IdentifiesMachine, "identifies the machine"),
 		textIf(len(step.Writes()) > 0, "writes "+strings.Join(step.Writes(), " ")),
 		step.State,

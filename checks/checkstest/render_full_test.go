@@ -14,7 +14,7 @@ import (
 
 // fieldsNotSetByJudges are set by the runner, or copied from the observation.
 var fieldsNotSetByJudges = []string{
-	"Finding.Cause", "Finding.Original", "Finding.Waived", "Finding.Effects.HasSpare", "Finding.At", "Finding.Took",
+	"Finding.Cause", "Finding.Original", "Finding.Waived", "Finding.Effects.Impact", "Finding.At", "Finding.Took",
 }
 
 // If this test fails for a new field, print the field in render_full.go, and run the modules' tests with -update.

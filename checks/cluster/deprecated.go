@@ -1,8 +1,12 @@
-// This file keeps the names of release 0.3.0 working. Nothing in the project uses them.
+// This file keeps the names of earlier releases working. Nothing in the project uses them.
 
 package cluster
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"carbonio-check/checks"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -71,6 +75,30 @@ func Stops(nodes, turn []platform.Node, design func(node string) string) string 
 	return DescribeRestartImpact(nodes, turn, design)
 }
 
+// DescribeRestartImpact returns a comma-separated list of what is unavailable while the nodes in batch restart. The
+// list names the mailboxes on those nodes, and the components that no node outside the batch has. The callback
+// stopsByDesign can add one more service for each restarting node.
+//
+// Deprecated: It counts the listed nodes, whether or not they work. The check resilience.order has the safe answer.
+func DescribeRestartImpact(nodes, batch []platform.Node, stopsByDesign func(node string) string) string {
+	var stopped []string
+	for _, node := range batch {
+		if node.Has(platform.ComponentMailstore) {
+			stopped = append(stopped, "access to the mailboxes on "+node.Name)
+		}
+		if service := stopsByDesign(node.Name); service != "" && !slices.Contains(stopped, service) {
+			stopped = append(stopped, service)
+		}
+	}
+
+	for _, info := range platform.Components {
+		if LeavesNoNodeWith(nodes, batch, info.Component) {
+			stopped = append(stopped, info.Name)
+		}
+	}
+	return cmp.Or(strings.Join(stopped, ", "), "nothing stops")
+}
+
 // Deprecated: Use [LeavesNoNodeWith].
 func Without(nodes, turn []platform.Node, c platform.Component) bool {
 	return LeavesNoNodeWith(nodes, turn, c)
@@ -81,3 +109,21 @@ func Minus(a, b []string) []string { return Difference(a, b) }
 
 // Deprecated: Those is an ordinary slice filter; use [slices.DeleteFunc] on a copy.
 func Those[M any](members []M, holds func(M) bool) []M { return xslices.Filter(members, holds) }
+
+// SoleLDAPServerRefs returns the finding that explains why Carbonio's tools cannot read LDAP, if only one LDAP server is
+// known. With several servers it returns nil, because the tools then use another one.
+//
+// Deprecated: The diagnosis finds the cause from the node's ldap_url.
+func SoleLDAPServerRefs(scope checks.Scope) []checks.FindingRef {
+	var refs []checks.FindingRef
+	for _, node := range scope.Topology.Nodes {
+		if node.Has(platform.ComponentDirectory, platform.ComponentDirectoryReplica) {
+			refs = append(refs, checks.LDAPReachableRef(node.Name))
+		}
+	}
+
+	if len(refs) != 1 {
+		return nil
+	}
+	return refs
+}

@@ -216,7 +216,7 @@ func (v probingNode) judgeMX(domain string) checks.Finding {
 	if v.isBeforeServerInstallation() {
 		return v.judgeDestination(domain, answer, basis, valid)
 	}
-	return valid
+	return v.withMailEntrance(valid, domain, answer)
 }
 
 const notInInternalZoneReason = "the internal zone of %s has no %s record, and public DNS was not seen"

@@ -32,7 +32,7 @@ func (v probingNode) judgePublicNames() []checks.Finding {
 	case v.topology.Discovery != nil && isInPrivateDomain(webmail):
 		return append(findings, webmailNameCheck.Skip(unobserved, webmail, "%s is for internal use only", webmail))
 	}
-	return append(findings, v.judgePublicName(webmail))
+	return append(findings, v.withWebEntrance(v.judgePublicName(webmail), webmail))
 }
 
 // judgePublicName judges whether a name for users resolves to public addresses.

@@ -214,6 +214,9 @@ func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Fin
 		finding = cluster.CausedByMembers(finding.WithRemedy(remedy), resolversCheck, v.upstreamResolvers())
 		finding = v.withNoUpstreamCause(finding)
 	}
+	if xslices.All(v.effectiveResolvers(), func(other resolverState) bool { return other.responds == cluster.No }) {
+		finding = fault.NoResolver.On(v.Vantage).Mark(finding)
+	}
 	if v.conf.UsesDefault {
 		finding = finding.CausedBy(resolversCheck.Ref(resolvConfPath))
 	}

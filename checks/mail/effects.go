@@ -29,6 +29,15 @@ func (s mailServices) brokenAt(mta, evidence string) []userservice.Effect {
 	})
 }
 
+// refusedAt is like brokenAt for an MTA that refuses with a temporary error, after which a mail server tries the next MX.
+func (s mailServices) refusedAt(mta, evidence string) []userservice.Effect {
+	effects := s.brokenAt(mta, evidence)
+	for i := range effects {
+		effects[i].TurnsClientsAway = effects[i].Service == userservice.IncomingMail
+	}
+	return effects
+}
+
 // degraded returns the effects that a part of such mail fails.
 func (s mailServices) degraded(evidence string) []userservice.Effect {
 	return xslices.Map(s, func(service userservice.Service) userservice.Effect { return service.Degraded("%s", evidence) })
@@ -64,9 +73,10 @@ func servicesOfFilter(port int, hasOriginatingFilter bool) mailServices {
 }
 
 // mailstoreEffects returns the effects of a mailstore that accepts no mail, when so many of them fail.
-func mailstoreEffects(scope checks.Scope, mta string, failing int) []userservice.Effect {
+func mailstoreEffects(scope checks.Scope, mta, mailstore string, failing int) []userservice.Effect {
 	if failing < len(scope.Topology.NodesWith(platform.ComponentMailstore)) {
-		return incomingMail.degraded("one of the mailstores accepts no mail")
+		effect := userservice.IncomingMail.Degraded("a mailstore accepts no mail")
+		return []userservice.Effect{effect.Through(platform.ComponentMailstore, mailstore)}
 	}
 	return incomingMail.brokenAt(mta, "the mailstore accepts no mail")
 }

@@ -57,7 +57,7 @@ func (h failingHop) faults(scope checks.Scope) []fault.Fault {
 func (h failingHop) effects(scope checks.Scope, mta string, failingMailstores int) []userservice.Effect {
 	switch h.role {
 	case roleMailstore:
-		return mailstoreEffects(scope, mta, failingMailstores)
+		return mailstoreEffects(scope, mta, findNode(scope, h.Hop).Name, failingMailstores)
 	case roleMailstoreRoute:
 		return incomingMail.brokenAt(mta, "mail reaches no mailstore")
 	case roleFilter:

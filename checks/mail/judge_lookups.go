@@ -43,7 +43,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			Want("a successful query").
 			WithRemedy(failedQueryRemedy(table)).
 			CausedBy(checks.DirectoryPasswordsRef(mta), address.LDAP(mta)).
-			Shows(allSessions.brokenAt(mta, "Postfix cannot query LDAP")...).
+			Shows(allSessions.refusedAt(mta, "Postfix cannot query LDAP")...).
 			AsOutage()
 	case len(data.MissingFrom) > 0:
 		return judgeMissingRecipient(result, scope.Vantage(mta).OS, mta, data)
@@ -90,7 +90,7 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 	if data.QueryFailed {
 		finding = ldapLookupsCheck.Fail(basis, mta,
 			"Postfix on %s is refusing mail because the %s user cannot read the LDAP tables", mta, data.MailOwner).
-			Shows(allSessions.brokenAt(mta, "Postfix cannot read its LDAP tables")...).
+			Shows(allSessions.refusedAt(mta, "Postfix cannot read its LDAP tables")...).
 			AsOutage()
 	}
 

@@ -53,7 +53,7 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData], traffi
 		finding := judgeBrokenSpool(result, scope.Vantage(mta).OS, mta, data)
 		finding.Units = []string{postfixDaemon.unit}
 		finding.ExplainsUnits = !data.ListingCrashed
-		return finding.Shows(allSessions.brokenAt(mta, "Postfix cannot use its queue")...), queueVerdict{}
+		return finding.Shows(allSessions.refusedAt(mta, "Postfix cannot use its queue")...), queueVerdict{}
 	}
 
 	queue := queueJudge{

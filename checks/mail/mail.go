@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/internal/x/xslices"
@@ -267,7 +268,7 @@ var deferredMessagesMetric = &checks.Metric{
 }
 
 var acceptanceCheck = &checks.Check{
-	ID:    "mail.accepts",
+	ID:    checkid.MailAccepts,
 	Title: "The MTA accepts mail from its own node",
 	Why: "If Postfix refuses mail, users receive no messages, even though the service is running. " +
 		"The check connects to port 25 on the MTA's own address and specifies a sender and a recipient, but sends no message. " +
@@ -388,7 +389,7 @@ var queueCheck = &checks.Check{
 }
 
 var ldapLookupsCheck = &checks.Check{
-	ID:    "mail.lookups",
+	ID:    checkid.MailLookups,
 	Title: "Postfix can query LDAP",
 	Why: "Postfix looks up every recipient in LDAP, so it accepts no mail while the lookups fail. " +
 		"Postfix keeps running and its queue is empty, but each sender gets \"451 Temporary lookup failure\" and gives up " +
@@ -414,7 +415,7 @@ var ldapLookupsCheck = &checks.Check{
 }
 
 var filtersCheck = &checks.Check{
-	ID:    "mail.filters",
+	ID:    checkid.MailFilters,
 	Title: "The mail filters respond",
 	Why: "While amavis, OpenDKIM or a milter does not respond, mail waits in the queue or is refused. " +
 		"Each filter can be disabled, so only the filters with a TCP port in the Postfix configuration are tested. " +

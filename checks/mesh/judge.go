@@ -66,7 +66,7 @@ func (s meshState) judgeMesh(witnesses []meshState, servers checks.Cluster) []ch
 		s.judgeAdminToken(),
 		s.judgeFailureTolerance(servers),
 	}
-	return slices.Concat(findings, s.judgeMembers(witnesses), s.judgeReplication(), s.judgeServices())
+	return slices.Concat(findings, s.judgeMembers(witnesses), s.judgeReplication(), s.markHealthyInstances(s.judgeServices()))
 }
 
 // unknownForFailedRequest returns the unknown finding for a check whose request failed, usually because the agent could

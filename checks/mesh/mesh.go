@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -252,7 +253,7 @@ var autopilotCheck = &checks.Check{
 }
 
 var serviceHealthCheck = &checks.Check{
-	ID:     "mesh.services",
+	ID:     checkid.MeshServices,
 	Title:  "No Consul health check is critical",
 	Why:    "Consul sends no traffic to such a service, even if it is running.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/health/state/critical",

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -32,6 +33,14 @@ var problemDescriptions = map[replicaProblem]string{
 // A missing replica is only a warning, because the licence limits the number of replicated accounts, so some accounts
 // may have no replica on purpose.
 func judgeAccounts(result accountsResult) checks.Finding {
+	finding := judgeReplicasOfAccounts(result)
+	if data, _ := result.Data(); data.Replicated > 0 {
+		finding.Marks.Add(mark.HasReplicatedAccounts)
+	}
+	return finding
+}
+
+func judgeReplicasOfAccounts(result accountsResult) checks.Finding {
 	mailstore := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
@@ -57,7 +66,9 @@ func judgeAccounts(result accountsResult) checks.Finding {
 			"could not check which accounts have no replica because the LDAP search failed (%s)", errortext.Clause(data.LDAPError)).
 			WithAnswerSample(data.LDAPSample)
 	case data.Accounts == 0:
-		return accountReplicasCheck.Pass(result, mailstore, "there are no accounts on %s", mailstore)
+		finding = accountReplicasCheck.Pass(result, mailstore, "there are no accounts on %s", mailstore)
+		finding.Marks.Add(mark.HasNoAccounts)
+		return finding
 	case data.Replicated == 0:
 		finding = accountReplicasCheck.Fail(result, mailstore,
 			"no mailbox on %s has a replica, so %s will be unavailable if this mailstore fails",

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -131,7 +132,10 @@ func observeAccounts(ctx context.Context, host checks.Host, target checks.Target
 
 	statuses, err := fetchAccountStatuses(ctx, host, params.Command, "mailHost", mailstore)
 	ldapSearch.Wait()
-	if err != nil {
+
+	// LDAP alone can show that a mailstore has no accounts. That matters most while its mailbox service is down.
+	hasNoAccounts := ldapErr == nil && maps.Equal(inLDAP, exempt)
+	if err != nil && (!hasNoAccounts || checks.ClassifyError(err).Code == checks.CodeNotInEdition) {
 		return accountsData{}, err
 	}
 

@@ -153,7 +153,7 @@ var replicationServiceCheck = &checks.Check{
 }
 
 var accountReplicasCheck = &checks.Check{
-	ID:    "replica.accounts",
+	ID:    checkid.ReplicaAccounts,
 	Title: "Each account on this mailstore has an up-to-date replica",
 	Why: "If the mailstore fails, users whose accounts have no replica cannot access their mail until it is restored. An account whose " +
 		"replica is paused, disconnected or behind loses its latest changes.",

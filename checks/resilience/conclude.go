@@ -2,26 +2,20 @@ package resilience
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/failover"
+	"carbonio-check/internal/judge/impact"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/mark"
-	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 // platformTarget is the name that a finding shows in place of a node name if it is about the whole platform.
 const platformTarget = "platform"
-
-// maxClusterMembers limits the size of a cluster whose failures are simulated. It is far above the size of any real
-// cluster. Simulating the loss of each member would take too long for the thousands of members that an observation file
-// can name.
-const maxClusterMembers = 200
 
 // A platformState holds the clustered services of the platform and the findings of their modules.
 type platformState struct {
@@ -31,28 +25,23 @@ type platformState struct {
 	reportedClusters []checks.Cluster
 	// moduleFindings holds the findings of the other modules in this run.
 	moduleFindings []checks.Finding
-	// alreadyStopped lists the services that have certainly stopped. They would be down even if all of the cluster
-	// members that could not be checked were working.
-	alreadyStopped    nodeLossImpact
-	uncheckedClusters []uncheckedCluster
-	provenance        checks.Provenance
-	scope             checks.Scope
+	// model is the platform as it is, and designed the same platform with every member up.
+	model, designed impact.Model
+	// now lists what has certainly stopped, and down the MTAs, proxies, mailstores and LDAP servers that are down.
+	now        impact.Stops
+	down       []impact.DownMember
+	provenance checks.Provenance
+	scope      checks.Scope
 }
 
 // concludeResilience returns a finding about the services that have already stopped, one for the loss of each node,
 // and the restart order.
 func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
 	conclusions := concludeFromClusters(scope, findings, clusters)
-	mayBeSingleServer := scope.Scenario() == checks.SingleServer && lacksLDAP(scope, findings)
 
 	for i, conclusion := range conclusions {
-		switch {
-		case conclusion.Status != checks.Skip && mayBeSingleServer:
-			// The checks apply only because the discovery could not rule out other nodes. LDAP's own finding says so.
-			conclusions[i] = conclusion.Check.Skip(checks.Inferred(conclusion.Vantage), conclusion.Target,
-				"only one node is known while LDAP cannot be read")
-		case conclusion.Status == checks.Unknown && scope.Topology.Discovery != nil && conclusion.Vantage != "":
-			// A renamed machine is also discovered under its old name, as if it were a second node.
+		// A renamed machine is also discovered under its old name, as if it were a second node.
+		if conclusion.Status == checks.Unknown && scope.Topology.Discovery != nil && conclusion.Vantage != "" {
 			conclusions[i] = conclusion.CausedBy(checks.ServerNameRef(conclusion.Vantage))
 		}
 	}
@@ -63,7 +52,7 @@ func concludeResilience(scope checks.Scope, findings []checks.Finding, clusters 
 func concludeFromClusters(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
 	clusters = slices.Concat(clusters, placeholdersForMissingClusters(scope, findings, clusters))
 	clusters = xslices.Filter(clusters, func(c checks.Cluster) bool { return len(c.Members) > 0 })
-	clusters = xslices.Map(clusters, withDisplayNames)
+	clusters = xslices.Map(clusters, impact.WithDisplayNames)
 	if len(clusters) == 0 && scope.Topology.IsPartlyDiscovered() {
 		return []checks.Finding{unknownWithoutAllNodes(checks.Inferred(""))}
 	}
@@ -79,28 +68,31 @@ func concludeFromClusters(scope checks.Scope, findings []checks.Finding, cluster
 	})
 
 	provenance := checks.Inferred(soleProbingNode(clusters))
-	if slices.ContainsFunc(clusters, func(c checks.Cluster) bool { return len(c.Members) > maxClusterMembers }) {
+	if slices.ContainsFunc(clusters, func(c checks.Cluster) bool { return len(c.Members) > impact.MaxClusterMembers }) {
 		const reason = "a cluster is too large to analyze (more than %d members)"
 		return []checks.Finding{
-			failureToleranceCheck.CouldNotCheck(provenance, platformTarget, reason, maxClusterMembers),
-			restartOrderCheck.Skip(provenance, platformTarget, reason, maxClusterMembers),
+			failureToleranceCheck.CouldNotCheck(provenance, platformTarget, reason, impact.MaxClusterMembers),
+			restartOrderCheck.Skip(provenance, platformTarget, reason, impact.MaxClusterMembers),
 		}
 	}
 
-	services := serviceSet(cluster.Merge(clusters))
+	model := impact.For(scope, findings, clusters)
+	now := model.Without()
 	state := platformState{
-		services:          services,
-		reportedClusters:  clusters,
-		moduleFindings:    findings,
-		alreadyStopped:    services.withUncheckedMembersWorking().impactOfLosing(),
-		uncheckedClusters: findUncheckedClusters(scope, services),
-		provenance:        provenance,
-		scope:             scope,
+		services:         model.Clusters(),
+		reportedClusters: clusters,
+		moduleFindings:   findings,
+		model:            model,
+		designed:         model.AsDesigned(),
+		now:              now.Stops(),
+		down:             now.DownMembers(),
+		provenance:       provenance,
+		scope:            scope,
 	}
 
 	conclusions := []checks.Finding{state.judgeRunningServices()}
-	for _, node := range services.possiblyWorkingNodes() {
-		conclusions = append(conclusions, state.withUncheckedClusters(state.judgeNodeLoss(node)))
+	for _, node := range state.nodesToLose() {
+		conclusions = append(conclusions, state.judgeNodeLoss(node))
 	}
 	if !scope.Topology.IsMembershipKnown() && !scope.IsSingleServer() {
 		conclusions = limitToKnownNodes(conclusions, provenance)
@@ -113,22 +105,6 @@ func concludeFromClusters(scope checks.Scope, findings []checks.Finding, cluster
 		}
 	}
 	return conclusions
-}
-
-// lacksLDAP reports whether the only known LDAP server has failed, or could not be checked.
-func lacksLDAP(scope checks.Scope, findings []checks.Finding) bool {
-	servers := cluster.SoleLDAPServerRefs(scope)
-	return slices.ContainsFunc(findings, func(finding checks.Finding) bool {
-		isUnusable := finding.Status == checks.Fail || finding.Status == checks.Unknown
-		return isUnusable && slices.Contains(servers, finding.Check.Ref(finding.Target))
-	})
-}
-
-// withDisplayNames returns a copy of the cluster in which the services have the names that messages use.
-func withDisplayNames(c checks.Cluster) checks.Cluster {
-	c.Service = cluster.DisplayName(c.Service)
-	c.Rests = xslices.Map(c.Rests, cluster.DisplayName)
-	return c
 }
 
 // limitToKnownNodes returns the conclusions for a platform that may have more nodes and clusters than were checked.
@@ -210,29 +186,48 @@ func moduleName(check *checks.Check) string {
 // judgeRunningServices checks that no service has stopped. The evidence shows how many nodes each service can lose.
 func (p platformState) judgeRunningServices() checks.Finding {
 	// Once a service has stopped, it does not matter which of its members could take over.
-	stopped := p.alreadyStopped.stoppedServices()
+	stopped := p.now.Clusters.All()
 	mayWork := xslices.Filter(p.services, func(service checks.Cluster) bool { return !slices.Contains(stopped, service.Service) })
 	unchecked := serviceSet(mayWork).describeUncheckedNodes()
+	unreported := xslices.Filter(p.down, func(member impact.DownMember) bool { return !p.model.IsKnownToUser(member.Faults) })
 
 	var finding checks.Finding
 	switch {
-	case !p.alreadyStopped.isEmpty():
+	case !p.now.Clusters.IsEmpty():
 		finding = p.reportStoppedServices()
 	case len(unchecked) > 0:
 		finding = failureToleranceCheck.Unknown(p.provenance, platformTarget,
 			"some nodes could not be checked, so a cluster outage cannot be ruled out")
 		finding = p.addCausesOfUncheckedMembers(finding, p.reportedClusters)
+	case len(unreported) > 0:
+		finding = p.warnOfDownMembers(unreported)
 	default:
 		finding = failureToleranceCheck.Pass(p.provenance, platformTarget, "none of the checked clusters has stopped")
 	}
 
-	if failed := p.services.describeFailedNodes(); len(failed) > 0 {
+	if failed := p.describeFailedNodes(); len(failed) > 0 {
 		finding = finding.WithEvidence("down", "%s", strings.Join(failed, "\n"))
 	}
 	if len(unchecked) > 0 {
 		finding = finding.WithEvidence("not seen", "%s", strings.Join(unchecked, "\n"))
 	}
 	return finding.Got("%s", p.services.describeTolerances(stopped))
+}
+
+// warnOfDownMembers returns the warning about the members that only a consulted check has found down.
+func (p platformState) warnOfDownMembers(members []impact.DownMember) checks.Finding {
+	var problems checks.TextLines
+	remedy := checks.Fixf("Run the checks that explain this, and fix the problems before you stop any node.")
+	for _, member := range members {
+		problems = append(problems, checks.Textf("%s", member.Describe()))
+
+		failure := member.Faults[0].Finding
+		remedy = remedy.InspectOn(failure.Vantage, "carbonio-check %s", checkid.SubjectOf(failure.Check.ID))
+	}
+
+	finding := failureToleranceCheck.Warn(p.provenance, platformTarget, "%s", checks.JoinTexts(problems, "; ")).WithRemedy(remedy)
+	finding.Marks.Add(mark.SparesClusters)
+	return finding
 }
 
 // addCausesOfUncheckedMembers returns the finding with causes added.
@@ -264,11 +259,11 @@ func (p platformState) addCausesOfUncheckedMembers(finding checks.Finding, clust
 // because another service that it needs has stopped. No module reports that case, so this finding is then marked as an
 // outage.
 func (p platformState) reportStoppedServices() checks.Finding {
-	finding := failureToleranceCheck.Fail(p.provenance, platformTarget, "an outage is affecting %s", p.alreadyStopped.describe())
+	finding := failureToleranceCheck.Fail(p.provenance, platformTarget, "an outage is affecting %s", p.now.Clusters.Describe())
 
 	moduleWarned := false
 	for _, service := range p.reportedClusters {
-		if !slices.Contains(p.alreadyStopped.direct, service.Service) {
+		if !slices.Contains(p.now.Clusters.Direct, service.Service) {
 			continue
 		}
 		for _, cause := range p.moduleFindings {
@@ -284,123 +279,11 @@ func (p platformState) reportStoppedServices() checks.Finding {
 		}
 	}
 
-	if len(p.alreadyStopped.indirect) > 0 {
+	if len(p.now.Clusters.Indirect) > 0 {
 		return finding.AsOutage()
 	}
 	if moduleWarned && len(finding.Needs) == 0 {
 		finding.Status = checks.Warn
 	}
 	return finding
-}
-
-// judgeNodeLoss checks which services would stop if the node were lost now.
-//
-// It warns if the loss is certain to stop a service that would survive the same loss on a fully healthy platform.
-// Otherwise the result is unknown if a cluster on the node was not fully checked. A service that would stop even on a
-// healthy platform stops by design, and does not prevent a pass. For example, Carbonio's Kafka transactions always
-// require both of their two replicas.
-func (p platformState) judgeNodeLoss(node string) checks.Finding {
-	certain := p.services.withUncheckedMembersWorking().impactOfLosing(node).excluding(p.alreadyStopped)
-	byDesign := p.services.withAllMembersWorking().impactOfLosing(node)
-
-	var also, asWhenHealthy string
-	if len(p.services.describeFailedNodes()) > 0 {
-		also = " also"
-		asWhenHealthy = ", as on a healthy platform"
-	}
-
-	if !certain.excluding(byDesign).isEmpty() {
-		finding := failureToleranceCheck.Warn(p.provenance, node,
-			"if %s%s fails, %s will stop working", node, also, certain.describe()).
-			Got("stops %s", certain).
-			Want("stops %s, as on a healthy platform", cmp.Or(byDesign.String(), "nothing"))
-		return p.addRepairRemedy(finding)
-	}
-
-	if partlyChecked := p.services.partlyCheckedServicesOn(node); len(partlyChecked) > 0 {
-		finding := failureToleranceCheck.Unknown(p.provenance, node,
-			"the impact of losing %s is unknown because some %s nodes could not be checked",
-			node, english.List(partlyChecked)).
-			WithEvidence("not seen", "%s", strings.Join(p.services.describeUncheckedNodes(), "\n")).
-			CausedBy(failureToleranceCheck.Ref(platformTarget))
-		clusters := xslices.Filter(p.reportedClusters, func(c checks.Cluster) bool {
-			return slices.Contains(partlyChecked, c.Service)
-		})
-		return p.addCausesOfUncheckedMembers(finding, clusters)
-	}
-
-	if obstacle, ok := p.services.withMember(node).firstObstacle(); ok {
-		return failover.Withdrawn(failureToleranceCheck, p.provenance, node, obstacle)
-	}
-
-	if certain.isEmpty() {
-		noCluster := "none of the checked clusters"
-		if !p.alreadyStopped.isEmpty() || p.hasOutage() {
-			noCluster = "no additional clusters"
-		}
-		return failureToleranceCheck.Pass(p.provenance, node, "if %s%s fails, %s will stop", node, also, noCluster).
-			WithEvidence("looked at", "%s", strings.Join(p.services.servicesOn(node), ", "))
-	}
-
-	if failure, ok := failover.FindFailedTolerance(p.findingsAbout(certain.direct)); ok {
-		return failover.Withdrawn(failureToleranceCheck, p.provenance, node, failure)
-	}
-	pass := failureToleranceCheck.Pass(p.provenance, node,
-		"if %s%s fails, only services configured without redundancy (%s) will stop%s",
-		node, also, english.List(certain.stoppedServices()), asWhenHealthy).
-		WithEvidence("by design", "%s", certain)
-	pass.Marks.SetNodeLoss(mark.NodeLoss{Stops: certain.String()})
-	return pass
-}
-
-// hasOutage reports whether a cluster's module has found an outage, which may also lie on the clients' path.
-func (p platformState) hasOutage() bool {
-	return slices.ContainsFunc(p.moduleFindings, func(finding checks.Finding) bool {
-		return finding.Stopped && p.services.hasModule(moduleName(finding.Check))
-	})
-}
-
-// findingsAbout returns the findings of the tolerance checks that report the named services.
-func (p platformState) findingsAbout(services []string) []checks.Finding {
-	return xslices.Filter(p.moduleFindings, func(finding checks.Finding) bool {
-		return slices.ContainsFunc(p.services, func(service checks.Cluster) bool {
-			return service.Check == finding.Check && slices.Contains(services, service.Service)
-		})
-	})
-}
-
-// addRepairRemedy returns the finding with the failed nodes as evidence, and with the advice to repair them first.
-// If no node has failed, it returns the finding unchanged.
-//
-// The advice is the same for the loss of every node, so that a report shows these findings as one entry.
-func (p platformState) addRepairRemedy(finding checks.Finding) checks.Finding {
-	failed := p.services.describeFailedNodes()
-	if len(failed) == 0 {
-		return finding
-	}
-
-	// A module that does not apply to the probing node would only skip its checks there.
-	modulesByNode := map[string][]string{}
-	for _, service := range p.services {
-		if len(failedMembers(service)) > 0 {
-			node := p.nodeToCheckFrom(service)
-			modulesByNode[node] = append(modulesByNode[node], moduleName(service.Check))
-		}
-	}
-
-	remedy := checks.Fixf("Before you do any maintenance, fix the problems that keep these members from taking over: %s.", failed)
-	for _, node := range slices.Sorted(maps.Keys(modulesByNode)) {
-		remedy = remedy.InspectOn(node, "carbonio-check %s", xslices.SortedUnique(modulesByNode[node]))
-	}
-	return finding.WithEvidence("down", "%s", strings.Join(failed, "\n")).WithRemedy(remedy)
-}
-
-// nodeToCheckFrom returns a working member of the service, or "" if its checks apply to one of the probing nodes.
-func (p platformState) nodeToCheckFrom(service checks.Cluster) string {
-	components := service.Check.Components
-	applies := func(vantage checks.Vantage) bool { return p.scope.Node(vantage.Node).Has(components...) }
-	if len(components) == 0 || len(service.Able) == 0 || slices.ContainsFunc(p.scope.Vantages, applies) {
-		return ""
-	}
-	return service.Able[0]
 }

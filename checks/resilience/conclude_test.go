@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/judge/impact"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -97,7 +98,7 @@ func TestRemedyNamesTheFailedMembers(t *testing.T) {
 
 func TestClusterOfTheMaximumSizeIsJudged(t *testing.T) {
 	var members []string
-	for i := range maxClusterMembers {
+	for i := range impact.MaxClusterMembers {
 		members = append(members, fmt.Sprint("node", i))
 	}
 
@@ -113,7 +114,7 @@ func TestTwoOfThreeNodesWithAComponentRestartTogether(t *testing.T) {
 		checkstest.Node("mta3", "", platform.ComponentMTA),
 	}
 
-	rounds := serviceSet{}.planRestartRounds(nodes)
+	rounds := platformState{model: impact.For(checks.Scope{Topology: platform.Topology{Nodes: nodes}}, nil, nil)}.planRestartRounds(nodes)
 	require.Equal(t, [][]string{{"mta1", "mta2"}, {"mta3"}}, xslices.Map(rounds, platform.NodeNames))
 }
 

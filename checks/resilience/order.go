@@ -8,12 +8,14 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/failover"
+	"carbonio-check/internal/judge/impact"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 // judgeRestartOrder returns a finding that lists groups of nodes to restart one group after another, and the services
-// that stop while each group is down. It skips the check unless every cluster is known to be healthy.
+// that stop while each group is down. It skips the check unless every cluster is known to be healthy. An MTA, a proxy or
+// a mailstore that is down leaves an order, whose steps then say what stops.
 func (p platformState) judgeRestartOrder() checks.Finding {
 	topology := p.scope.Topology
 	if !topology.IsMembershipKnown() {
@@ -40,16 +42,12 @@ func (p platformState) judgeRestartOrder() checks.Finding {
 	nodes, unknownComponents := keepKnownComponents(topology)
 	rounds := slices.Collect(slices.Chunk(nodes, 1))
 	if len(unknownComponents) == 0 {
-		rounds = p.services.planRestartRounds(nodes)
-	}
-	describeLoss := func(node string) string {
-		return failover.DescribeNodeLoss(p.services.impactOfLosing(node).String(), p.uncheckedClustersOn(node))
+		rounds = p.planRestartRounds(nodes)
 	}
 
 	var lines []string
-	for i, round := range rounds {
-		impact := cluster.DescribeRestartImpact(nodes, round, describeLoss)
-		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(platform.NodeNames(round), ", "), impact))
+	for i, round := range p.withRepairsFirst(rounds) {
+		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(platform.NodeNames(round), ", "), p.model.DescribeRestart(nodes, round)))
 	}
 
 	finding := restartOrderCheck.Pass(p.provenance, platformTarget,
@@ -79,36 +77,60 @@ func keepKnownComponents(topology platform.Topology) (nodes []platform.Node, unk
 	return nodes, unknownComponents
 }
 
-// planRestartRounds returns groups of nodes that can be down together. Each node joins the first group that it fits.
-func (s serviceSet) planRestartRounds(nodes []platform.Node) [][]platform.Node {
-	var rounds [][]platform.Node
-	for _, node := range nodes {
-		i := slices.IndexFunc(rounds, func(round []platform.Node) bool {
-			return s.canRestartTogether(nodes, append(slices.Clip(round), node))
-		})
-		if i < 0 {
-			rounds = append(rounds, []platform.Node{node})
+// withRepairsFirst returns the rounds, starting with those that have a member that is down. If the restart repairs that
+// member, the later rounds have their spare again.
+func (p platformState) withRepairsFirst(rounds [][]platform.Node) [][]platform.Node {
+	var first, later [][]platform.Node
+	for _, round := range rounds {
+		if slices.ContainsFunc(round, func(node platform.Node) bool { return p.isDown(node.Name) }) {
+			first = append(first, round)
 		} else {
-			rounds[i] = append(rounds[i], node)
+			later = append(later, round)
 		}
 	}
-	return rounds
+	return append(first, later...)
 }
 
-// canRestartTogether reports whether the given group of nodes (the argument round) can be down at the same time. Losing
-// them together must not stop more services than losing each of them separately. Every component that runs on several
-// nodes must also keep at least one node.
-func (s serviceSet) canRestartTogether(allNodes, round []platform.Node) bool {
-	for _, info := range platform.Components {
-		holders := xslices.Filter(round, func(node platform.Node) bool { return node.Has(info.Component) })
-		if len(holders) > 1 && cluster.LeavesNoNodeWith(allNodes, round, info.Component) {
+// A restartRound is a group of nodes, with what stops if each of them restarts alone.
+type restartRound struct {
+	nodes      []platform.Node
+	separately impact.Stops
+}
+
+// planRestartRounds returns groups of nodes that can be down together. Each node joins the first group that it fits.
+func (p platformState) planRestartRounds(nodes []platform.Node) [][]platform.Node {
+	var rounds []restartRound
+	for _, node := range nodes {
+		alone := p.model.Without(node.Name).Stops()
+		joined := func(round restartRound) restartRound {
+			return restartRound{append(slices.Clip(round.nodes), node), round.separately.With(alone)}
+		}
+
+		if i := slices.IndexFunc(rounds, func(round restartRound) bool { return p.canRestartTogether(nodes, joined(round)) }); i >= 0 {
+			rounds[i] = joined(rounds[i])
+		} else {
+			rounds = append(rounds, joined(restartRound{}))
+		}
+	}
+	return xslices.Map(rounds, func(round restartRound) []platform.Node { return round.nodes })
+}
+
+// canRestartTogether reports whether the last node of the round can be down with the others. Losing them together must
+// not stop more than losing each of them separately. Every component that runs on several nodes must keep at least one,
+// and no mailstore restarts with one that may hold its replicas.
+func (p platformState) canRestartTogether(allNodes []platform.Node, round restartRound) bool {
+	others, node := round.nodes[:len(round.nodes)-1], round.nodes[len(round.nodes)-1]
+	if slices.ContainsFunc(others, func(other platform.Node) bool { return p.model.MustRestartApart(node, other) }) {
+		return false
+	}
+
+	for _, component := range node.Components {
+		isShared := slices.ContainsFunc(others, func(other platform.Node) bool { return other.Has(component) })
+		if isShared && cluster.LeavesNoNodeWith(allNodes, round.nodes, component) {
 			return false
 		}
 	}
 
-	extraImpact := s.impactOfLosing(platform.NodeNames(round)...)
-	for _, node := range round {
-		extraImpact = extraImpact.excluding(s.impactOfLosing(node.Name))
-	}
-	return extraImpact.isEmpty()
+	extra := p.model.Without(platform.NodeNames(round.nodes)...).Stops().Excluding(round.separately)
+	return extra.IsEmpty() && len(extra.Possibly)+len(extra.WithUnseenSpare) == 0
 }

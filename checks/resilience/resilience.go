@@ -1,18 +1,18 @@
 // Package resilience reports which services stop if one more node is lost, and in which order nodes can be restarted.
 //
-// It has no probes. The other modules each return a [checks.Cluster] for every service that several nodes run, and
-// this package combines them, so that the effect of the next failure is reported once and not by every module.
-// Start reading at concludeResilience in conclude.go. services.go simulates the loss of nodes, and order.go plans
-// the restarts.
+// It has no probes. It asks the model of the platform, the package impact, what stops without each node, so that the
+// effect of the next failure is reported once and not by every module. Start reading at concludeResilience in
+// conclude.go. node_loss.go judges the loss of one node, and order.go plans the restarts.
 package resilience
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/impact"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
 
-// Module holds the resilience checks, which are derived from the clusters of the other modules.
+// Module holds the resilience checks, which are derived from the clusters and findings of the other modules.
 var Module = &checks.Module{
 	Name:         "resilience",
 	Checks:       []*checks.Check{failureToleranceCheck, restartOrderCheck},
@@ -28,7 +28,8 @@ var failureToleranceCheck = &checks.Check{
 	ID:    "resilience.tolerance",
 	Title: "The platform can tolerate the loss of a node as well as a healthy platform can",
 	Why: "The clusters share nodes and depend on each other, so losing one more node can stop several services at once. " +
-		"For example, PostgreSQL needs Consul to elect its leader. This risk can exist even if every cluster is currently working.",
+		"For example, PostgreSQL needs Consul to elect its leader, and mail needs the last working MTA. This risk can exist even " +
+		"if everything is currently working.",
 	Manual: "carbonio-check kafka postgres directory mesh     # then combine the results for each node",
 	Remedy: checks.Fixf("Repair the cluster members that are down or behind before you restart or shut down this node.").
 		Inspect("carbonio-check kafka postgres directory mesh"),
@@ -38,8 +39,9 @@ var failureToleranceCheck = &checks.Check{
 	},
 	Phases:    []checks.Phase{checks.Health},
 	Scenarios: severalServers,
+	Consults:  impact.EvidenceChecks,
 	Limits: []string{
-		limits.Sentence("The result is unknown if a cluster has more than %s members.", maxClusterMembers),
+		limits.Sentence("The result is unknown if a cluster has more than %s members.", impact.MaxClusterMembers),
 		limits.OwnConnections,
 		limits.Spares,
 	},
@@ -57,9 +59,10 @@ var restartOrderCheck = &checks.Check{
 	Sources:   []platform.Source{platform.SourceManualScenarioHA},
 	Phases:    []checks.Phase{checks.Health},
 	Scenarios: severalServers,
+	Consults:  impact.EvidenceChecks,
 	Plan:      true,
 	Limits: []string{
-		limits.Sentence("The check is skipped if a cluster has more than %s members.", maxClusterMembers),
+		limits.Sentence("The check is skipped if a cluster has more than %s members.", impact.MaxClusterMembers),
 		limits.OwnConnections,
 	},
 }

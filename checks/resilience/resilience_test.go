@@ -12,6 +12,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judge/impact"
+	"carbonio-check/internal/judge/impact/impacttest"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -96,32 +99,36 @@ func TestImpactOfLosingANode(t *testing.T) {
 		{nil, svc2, "Kafka transactions"},
 		{nil, svc3, "Kafka transactions"},
 		{nil, "mbox1.example.com", ""},
-		{[]string{svc1}, svc2, "Kafka, PostgreSQL, PostgreSQL failover, directory, mesh"},
-		{[]string{svc1}, svc3, "Kafka, mesh, and therefore PostgreSQL failover"},
-		{[]string{svc3}, svc1, "Kafka, mesh, and therefore PostgreSQL failover"},
-		{[]string{svc2, svc3}, svc1, "PostgreSQL, directory"}, // The other services had already stopped.
+		{[]string{svc1}, svc2, "Kafka, PostgreSQL, PostgreSQL failover, LDAP, Consul"},
+		{[]string{svc1}, svc3, "Kafka, Consul, and therefore PostgreSQL failover"},
+		{[]string{svc3}, svc1, "Kafka, Consul, and therefore PostgreSQL failover"},
+		{[]string{svc2, svc3}, svc1, "PostgreSQL, LDAP"}, // The other services had already stopped.
 	}
 
 	for _, test := range tests {
-		services := mergeClusters(referenceClusters(test.down...))
-		assert.Equal(t, test.want, services.impactOfLosing(test.lostNode).excluding(services.impactOfLosing()).String(),
+		model := modelOf(referenceClusters(test.down...))
+		assert.Equal(t, test.want, model.Without(test.lostNode).Stops().Excluding(model.Without().Stops()).String(),
 			"%v down, %s lost", test.down, test.lostNode)
 	}
 }
 
 func mergeClusters(clusters []checks.Cluster) serviceSet { return cluster.Merge(clusters) }
 
+func modelOf(clusters []checks.Cluster) impact.Model {
+	return impact.For(checks.Scope{}, nil, clusters)
+}
+
 // An outage spreads along dependencies in any order. Cycles and unknown services do not make it loop.
 func TestDependenciesStopTransitively(t *testing.T) {
-	p := mergeClusters([]checks.Cluster{
-		{Service: "c", Members: []string{"n3"}, Able: []string{"n3"}, Needs: 1, Rests: []string{"b"}},
-		{Service: "b", Members: []string{"n2"}, Able: []string{"n2"}, Needs: 1, Rests: []string{"a", "c"}},
-		{Service: "a", Members: []string{"n1"}, Able: []string{"n1"}, Needs: 1, Rests: []string{"nobody"}},
+	p := modelOf([]checks.Cluster{
+		{Check: meshTolerance, Service: "c", Members: []string{"n3"}, Able: []string{"n3"}, Needs: 1, Rests: []string{"b"}},
+		{Check: meshTolerance, Service: "b", Members: []string{"n2"}, Able: []string{"n2"}, Needs: 1, Rests: []string{"a", "c"}},
+		{Check: meshTolerance, Service: "a", Members: []string{"n1"}, Able: []string{"n1"}, Needs: 1, Rests: []string{"nobody"}},
 	})
 
-	assert.Equal(t, "a, and therefore b, c", p.impactOfLosing("n1").String())
-	assert.Equal(t, "c, and therefore b", p.impactOfLosing("n3").String())
-	assert.True(t, p.impactOfLosing().isEmpty())
+	assert.Equal(t, "a, and therefore b, c", p.Without("n1").Clusters.String())
+	assert.Equal(t, "c, and therefore b", p.Without("n3").Clusters.String())
+	assert.True(t, p.Without().Clusters.IsEmpty())
 }
 
 func TestMargins(t *testing.T) {
@@ -176,16 +183,19 @@ func TestOrder(t *testing.T) {
 		},
 	}}
 
+	running := xslices.Map(scope.Topology.Nodes, func(node platform.Node) checks.Finding {
+		return impacttest.Finding(checks.Pass, fault.Ref(checks.ServicesUnitsID, node.Name), node.Name)
+	})
 	orderFinding := func(clusters []checks.Cluster) checks.Finding {
-		findings := concludeResilience(scope, nil, clusters)
+		findings := concludeResilience(scope, running, clusters)
 		return findings[len(findings)-1]
 	}
 
 	require.Equal(t, strings.Join([]string{
 		"1. svc1.example.com, mbox1.example.com, mta1.example.com, docs1.example.com: Kafka transactions, " +
-			"access to the mailboxes on mbox1.example.com, Docs",
+			"access to the mailboxes on mbox1.example.com, Docs; assumes that a balancer takes the users off mta1.example.com",
 		"2. svc2.example.com, mbox2.example.com, mta2.example.com: Kafka transactions, " +
-			"access to the mailboxes on mbox2.example.com",
+			"access to the mailboxes on mbox2.example.com; assumes that a balancer takes the users off mta2.example.com",
 		"3. svc3.example.com: Kafka transactions",
 	}, "\n"), orderFinding(referenceClusters()).Evidence["seen"].String())
 
@@ -390,8 +400,9 @@ func FuzzLose(f *testing.F) {
 	f.Add("ab", "", -1, "", "s0")
 
 	f.Fuzz(func(t *testing.T, members, alive string, needs int, together, dependencies string) {
-		services := mergeClusters([]checks.Cluster{
+		clusters := []checks.Cluster{
 			{
+				Check:   meshTolerance,
 				Service: "s0",
 				Members: strings.Split(members, ""),
 				Able:    strings.Split(alive, ""),
@@ -399,18 +410,20 @@ func FuzzLose(f *testing.F) {
 				Rests:   []string{"s1"},
 			},
 			{
+				Check:    meshTolerance,
 				Service:  "s1",
 				Members:  strings.Split(members, ""),
 				Together: [][]string{strings.Split(together, "")},
 				Least:    needs,
 				Rests:    strings.Split(dependencies, ","),
 			},
-		})
+		}
+		model, services := modelOf(clusters), mergeClusters(clusters)
 
-		baseline := services.impactOfLosing()
+		baseline := model.Without().Stops()
 		for _, n := range services.possiblyWorkingNodes() {
-			afterLoss := services.impactOfLosing(n)
-			require.True(t, baseline.excluding(afterLoss).isEmpty(), "losing %q starts something", n)
+			afterLoss := model.Without(n).Stops()
+			require.True(t, baseline.Excluding(afterLoss).IsEmpty(), "losing %q starts something", n)
 		}
 
 		require.Len(t, services.describeTolerances(nil), 2)
@@ -419,7 +432,7 @@ func FuzzLose(f *testing.F) {
 
 func TestClusterOfThousandsIsRefused(t *testing.T) {
 	clusters := clustersWithUnobserved("mesh")
-	for i := range maxClusterMembers {
+	for i := range impact.MaxClusterMembers {
 		clusters[0].Members = append(slices.Clip(clusters[0].Members), fmt.Sprint("node", i))
 	}
 

@@ -9,7 +9,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/failover"
-	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -84,97 +83,6 @@ func (s serviceSet) firstObstacle() (checks.FindingRef, bool) {
 func (s serviceSet) partlyCheckedServicesOn(node string) []string {
 	partlyChecked := xslices.Filter(s, func(service checks.Cluster) bool { return len(service.Unseen) > 0 })
 	return serviceSet(partlyChecked).servicesOn(node)
-}
-
-// withUncheckedMembersWorking returns a copy of the services in which every unchecked member counts as working.
-func (s serviceSet) withUncheckedMembersWorking() serviceSet {
-	optimistic := slices.Clone(s)
-	for i, service := range optimistic {
-		optimistic[i].Able = cluster.Union(service.Able, service.Unseen)
-	}
-	return optimistic
-}
-
-// withAllMembersWorking returns a copy of the services as they were designed, with every member working.
-//
-// A service may list sets of nodes that hold copies of the same data, such as the replicas of a Kafka partition. The
-// copy keeps only the sets of full size, which is the size of the service's largest set and at least two. A smaller set
-// has lost replicas, and its original members are unknown.
-func (s serviceSet) withAllMembersWorking() serviceSet {
-	healthy := slices.Clone(s)
-	for i, service := range healthy {
-		fullSize := 2
-		for _, replicas := range service.Together {
-			fullSize = max(fullSize, len(replicas))
-		}
-
-		healthy[i].Able = service.Members
-		healthy[i].Together = xslices.Filter(service.Together, func(replicas []string) bool {
-			return len(replicas) == fullSize
-		})
-	}
-	return healthy
-}
-
-// A nodeLossImpact lists the services that stop when some nodes are lost.
-type nodeLossImpact struct {
-	// direct holds the services that stop because they have too few members left.
-	direct []string
-	// indirect holds the services that stop because they depend on a stopped service.
-	indirect []string
-}
-
-func (i nodeLossImpact) isEmpty() bool { return len(i.direct)+len(i.indirect) == 0 }
-
-func (i nodeLossImpact) stoppedServices() []string { return slices.Concat(i.direct, i.indirect) }
-
-// String returns a list such as "Kafka, Consul, and therefore PostgreSQL".
-func (i nodeLossImpact) String() string {
-	text := strings.Join(i.direct, ", ")
-	if len(i.indirect) > 0 {
-		text += ", and therefore " + strings.Join(i.indirect, ", ")
-	}
-	return text
-}
-
-// describe returns the services as part of a sentence, such as "Kafka and Consul (and therefore PostgreSQL)".
-func (i nodeLossImpact) describe() string {
-	if len(i.direct) == 0 || len(i.indirect) == 0 {
-		return english.List(i.stoppedServices())
-	}
-	return english.List(i.direct) + " (and therefore " + english.List(i.indirect) + ")"
-}
-
-// excluding returns a copy of the impact without the services that the other impact also lists.
-func (i nodeLossImpact) excluding(other nodeLossImpact) nodeLossImpact {
-	excluded := other.stoppedServices()
-	return nodeLossImpact{
-		direct:   cluster.Difference(i.direct, excluded),
-		indirect: cluster.Difference(i.indirect, excluded),
-	}
-}
-
-// impactOfLosing returns the services that are stopped once the nodes are lost.
-// Without arguments it returns the services that have already stopped.
-func (s serviceSet) impactOfLosing(nodes ...string) nodeLossImpact {
-	var impact nodeLossImpact
-	for _, service := range s {
-		if spare, _ := cluster.FailureTolerance(service, nodes...); spare < 0 {
-			impact.direct = append(impact.direct, service.Service)
-		}
-	}
-
-	isStopped := func(name string) bool { return slices.Contains(impact.stoppedServices(), name) }
-	for changed := true; changed; {
-		changed = false
-		for _, service := range s {
-			if !isStopped(service.Service) && slices.ContainsFunc(service.Rests, isStopped) {
-				impact.indirect = append(impact.indirect, service.Service)
-				changed = true
-			}
-		}
-	}
-	return impact
 }
 
 // describeTolerances returns one line for each service with the number of nodes that it can lose.

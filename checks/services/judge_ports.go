@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
 
@@ -118,6 +119,9 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 			CausedBy(fault.NoCertificate.Of(unit, result.Vantage).Ref())
 	}
 
+	if slices.Contains([]peer.State{peer.WrongProtocol, peer.AcceptsButSilent, peer.HungUp}, contact.State) {
+		finding.Marks.Add(mark.TakesConnections)
+	}
 	if contact.State != peer.WrongProtocol {
 		finding = finding.CausedBy(dataDiskRefsOfUnits(causes, result.Vantage)...)
 	}

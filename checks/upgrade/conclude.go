@@ -6,15 +6,16 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/failover"
+	"carbonio-check/internal/judge/impact"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 // concludeRestartReadiness returns the findings on whether the platform can bear the upgrade's restarts.
 // It derives them from the findings of other modules, and returns nil if no upgrade is planned.
-func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, _ []checks.Cluster) []checks.Finding {
+func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, clusters []checks.Cluster) []checks.Finding {
 	if scope.Upgrade.IsZero() {
 		return nil
 	}
@@ -26,7 +27,7 @@ func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, _ [
 	// What stops with a single server is known without any check, so only a problem counts there.
 	nodeLosses = xslices.Filter(nodeLosses, func(loss checks.Finding) bool {
 		_, isWithdrawn := failover.ObstacleOf(&loss)
-		return isWithdrawn || loss.Status != checks.Skip && (loss.Status != checks.Unknown || !isSingleServer(scope))
+		return isWithdrawn || loss.Status != checks.Skip && (loss.Status != checks.Unknown || !scope.IsSingleServer())
 	})
 
 	conclusions := judgeClustersSettled(findingsOfChecks(findings, checks.ClusterTransitionCheckIDs...))
@@ -35,20 +36,15 @@ func concludeRestartReadiness(scope checks.Scope, findings []checks.Finding, _ [
 			conclusions = append(conclusions, judgeNodeRestart(loss, conclusions))
 		}
 	}
-	if len(conclusions) == 0 && isSingleServer(scope) {
+	if len(conclusions) == 0 && scope.IsSingleServer() {
 		conclusions = append(conclusions,
 			clustersSettledCheck.Skip(checks.Inferred(""), clustersTarget, "a single server has no clusters"))
 	}
-	return append(conclusions, judgeMaintenanceWindow(scope, nodeLosses, findings))
+	return append(conclusions, judgeMaintenanceWindow(scope, nodeLosses, findings, clusters))
 }
 
 // clustersTarget is the target of the finding about all clusters together.
 const clustersTarget = "clusters"
-
-// isSingleServer reports whether the platform is known to have only one node.
-func isSingleServer(scope checks.Scope) bool {
-	return scope.Scenario() == checks.SingleServer && !scope.Topology.IsPartlyDiscovered()
-}
 
 func findingsOfChecks(findings []checks.Finding, checkIDs ...string) []checks.Finding {
 	return xslices.Filter(findings, func(f checks.Finding) bool { return slices.Contains(checkIDs, f.Check.ID) })
@@ -123,6 +119,11 @@ func judgeNodeRestart(loss checks.Finding, earlier []checks.Finding) checks.Find
 		return clustersSettledCheck.Unknown(basis, node, "%s", loss.Message).CausedBy(loss.Check.Ref(node))
 	}
 
+	// The playbook restarts all MTAs and all proxies at once, so it does not need a spare one.
+	if loss.Marks.Has(mark.SparesClusters) {
+		return clustersSettledCheck.Pass(basis, node, "no cluster keeps %s from being restarted, but %s", node, loss.Message)
+	}
+
 	finding := clustersSettledCheck.Fail(basis, node, "%s cannot be restarted now; %s", node, loss.Message).
 		WithRemedy(loss.Remedy)
 	for _, other := range earlier {
@@ -187,8 +188,8 @@ func planRestartBatches(nodes []platform.Node) [][]platform.Node {
 
 // judgeMaintenanceWindow returns a finding whose evidence lists the order of the restarts, and the services that stop
 // with each. There is no order unless every node can be restarted.
-func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Finding) checks.Finding {
-	if isSingleServer(scope) {
+func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Finding, clusters []checks.Cluster) checks.Finding {
+	if scope.IsSingleServer() {
 		return maintenanceWindowCheck.Pass(checks.Inferred(""), allNodesTargetName,
 			"this is a single server, so all services will be down during the upgrade")
 	}
@@ -203,7 +204,7 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Fi
 		if obstacle, ok := failover.ObstacleOf(&loss); ok {
 			return failover.Withdrawn(maintenanceWindowCheck, basis, allNodesTargetName, obstacle)
 		}
-		if loss.Status != checks.Pass {
+		if loss.Status != checks.Pass && !loss.Marks.Has(mark.SparesClusters) {
 			return maintenanceWindowCheck.Skip(basis, allNodesTargetName,
 				"no restart order can be determined until the clusters are repaired")
 		}
@@ -213,19 +214,12 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Fi
 		return failover.Withdrawn(maintenanceWindowCheck, basis, allNodesTargetName, failure)
 	}
 
-	nonRedundantServices := func(node string) string {
-		for _, loss := range nodeLosses {
-			if lost := loss.Marks.NodeLoss(); loss.Target == node && lost != nil {
-				return failover.DescribeNodeLoss(lost.Stops, lost.Unchecked)
-			}
-		}
-		return ""
-	}
+	model := impact.For(scope, findings, clusters)
 
 	var lines []string
 	for i, batch := range planRestartBatches(scope.Topology.Nodes) {
-		impact := cluster.DescribeRestartImpact(scope.Topology.Nodes, batch, nonRedundantServices)
-		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(platform.NodeNames(batch), " and "), impact))
+		stops := model.DescribeRestart(scope.Topology.Nodes, batch)
+		lines = append(lines, fmt.Sprintf("%d. %s: %s", i+1, strings.Join(platform.NodeNames(batch), " and "), stops))
 	}
 
 	return maintenanceWindowCheck.Pass(basis, allNodesTargetName, "the restart order and the impact of each restart are known").

@@ -1,16 +1,20 @@
 package upgrade
 
 import (
+	"slices"
 	"testing"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 // These stand in for the checks of other modules, whose findings concludeRestartReadiness reads.
 var (
 	toleranceStub   = &checks.Check{ID: checks.ResilienceToleranceID}
+	unitsStub       = &checks.Check{ID: checks.ServicesUnitsID}
 	meshPendingStub = &checks.Check{ID: "mesh.pending"}
 	replicasStub    = &checks.Check{ID: "postgres.replicas"}
 	connectionsStub = &checks.Check{ID: "postgres.connections"}
@@ -38,12 +42,24 @@ func TestConclude(t *testing.T) {
 		meshPendingStub.Pass(basis, "svc1.example.com", "nothing is pending"),
 		connectionsStub.Warn(basis, "svc1.example.com", "90 of 100 connections are used"),
 	}
+	for _, node := range nodes {
+		healthy = append(healthy, unitsStub.Pass(basis, node.Name, "all units are running"))
+	}
+
+	servers := platform.NodeNames(nodes[:2])
+	clusters := xslices.Map([]string{"directory", "mesh", "postgres"}, func(subject string) checks.Cluster {
+		return checks.Cluster{Check: &checks.Check{ID: subject + ".tolerance"}, Service: subject, Members: servers, Able: servers, Needs: 1}
+	})
+
+	lastProxy := toleranceStub.Warn(basis, "proxy1.example.com", "if proxy1.example.com also fails, webmail will stop working")
+	lastProxy.Marks.Add(mark.SparesClusters)
 
 	risk := toleranceStub.Warn(basis, "svc2.example.com", "if svc2.example.com also fails, Consul will stop working")
 	risk.Remedy = checks.Fixf("Bring back svc1.example.com.")
 
 	tests := map[string][]checks.Finding{
-		"at-rest": healthy,
+		"at-rest":               healthy,
+		"without-a-spare-proxy": append(slices.Clip(healthy), lastProxy),
 		"in-motion": append(healthy[:3:3],
 			replicasStub.Warn(basis, "svc2.example.com", "svc2.example.com is 4 s behind and catching up"), risk),
 		"broken": append(healthy[:3:3],
@@ -58,7 +74,7 @@ func TestConclude(t *testing.T) {
 	for name, findings := range tests {
 		t.Run(name, func(t *testing.T) {
 			scope := checks.Scope{Upgrade: platform.Newest, Topology: platform.Topology{Nodes: nodes}}
-			got := concludeRestartReadiness(scope, findings, nil)
+			got := concludeRestartReadiness(scope, findings, clusters)
 			checkstest.RequireValidFindings(t, Module, got, nil)
 			checkstest.Golden(t, "testdata/"+name+".golden", checkstest.RenderInFull(got))
 		})

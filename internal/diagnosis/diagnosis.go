@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/redundancy"
 	"carbonio-check/internal/diagnosis/similar"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -30,7 +31,8 @@ type Run struct {
 // A Collector knows which checks apply to which node, and calls the modules. The runner implements it.
 type Collector interface {
 	// Collect returns the findings and clusters of the selected checks, with the modules' conclusions and without gaps.
-	Collect(outputs []judged.Output, visibility redundancy.Visibility) ([]checks.Finding, []checks.Cluster)
+	// The modules find the inputs in their scope when they conclude.
+	Collect(outputs []judged.Output, visibility redundancy.Visibility, inputs checks.Inputs) ([]checks.Finding, []checks.Cluster)
 	// CombineRemedies lets the modules replace the remedies of the findings. It returns a finding for each that panics.
 	CombineRemedies(findings []checks.Finding) (defects []checks.Finding)
 	// IsReported reports whether Collect will keep the failure.
@@ -54,6 +56,9 @@ type diagnosis struct {
 	maintenance []checks.Waived
 	// moduleOf returns the module of a check, a stand-in with its traits, or nil.
 	moduleOf func(*checks.Check) *checks.Module
+
+	// worstEffects also cover the checks that were only consulted.
+	worstEffects map[userservice.Service]userservice.Effect
 
 	// graph is nil until the findings are collected.
 	graph          *graph.Graph

@@ -21,14 +21,11 @@ import (
 
 const node = "svc1"
 
-// A fixedCollector reports the given findings and clusters for a run of all checks.
-type fixedCollector struct {
-	findings []checks.Finding
-	clusters []checks.Cluster
-}
+// A fixedCollector reports the findings of the first output, and the given clusters, for a run of all checks.
+type fixedCollector struct{ clusters []checks.Cluster }
 
-func (c fixedCollector) Collect([]judged.Output, redundancy.Visibility) ([]checks.Finding, []checks.Cluster) {
-	return slices.Clone(c.findings), c.clusters
+func (c fixedCollector) Collect(outputs []judged.Output, _ redundancy.Visibility, _ checks.Inputs) ([]checks.Finding, []checks.Cluster) {
+	return outputs[0].Findings, c.clusters
 }
 func (fixedCollector) CombineRemedies([]checks.Finding) []checks.Finding { return nil }
 func (fixedCollector) IsReported(checks.Finding) bool                    { return true }
@@ -49,9 +46,15 @@ func newDiagnosis(findings ...checks.Finding) *diagnosis {
 		Requires: map[string][]checks.FindingRef{node: {fault.Ref("db.paused", node)}},
 	}
 
-	collector := fixedCollector{findings, []checks.Cluster{database}}
+	spareIsUp := checks.Finding{Check: &checks.Check{ID: checks.ServicesUnitsID}, Target: "svc2", Vantage: "svc2", Status: checks.Pass}
+	outputs := []judged.Output{
+		{Module: &checks.Module{}, Findings: slices.Clone(findings)},
+		{Module: &checks.Module{}, Findings: []checks.Finding{spareIsUp}},
+	}
+
+	collector := fixedCollector{[]checks.Cluster{database}}
 	return &diagnosis{
-		Run:      Run{Collector: collector, Selection: collector, Scope: scope},
+		Run:      Run{Collector: collector, Selection: collector, Scope: scope, Outputs: outputs},
 		moduleOf: func(*checks.Check) *checks.Module { return &checks.Module{} },
 	}
 }

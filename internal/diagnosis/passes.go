@@ -10,6 +10,8 @@ import (
 	"carbonio-check/internal/diagnosis/owners"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/judge/impact"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -29,10 +31,11 @@ var passes = []pass{
 	{name: "connections", run: (*diagnosis).explainConnections},
 	// Before collect, in which the order of restarts is concluded from the promises that still stand.
 	{name: "redundancy", run: func(d *diagnosis) { redundancy.Assess(d.Scope, d.Outputs, d) }},
+	// Before collect, whose modules ask the model what would stop. Before waivers, because a symptom that breaks a service
+	// is an outage, which no waiver can name.
+	{name: "effects", run: (*diagnosis).modelPlatform},
 	// After the passes that need the checks that were not selected. It builds the graph for all others.
 	{name: "collect", run: (*diagnosis).collect},
-	// Before waivers, because a symptom that breaks a service is an outage, which no waiver can name.
-	{name: "effects", run: func(d *diagnosis) { availability.Assess(d.Scope, d.graph) }},
 
 	// Before any cause is sought, because a waived failure must hide nothing.
 	{name: "waivers", run: (*diagnosis).applyWaivers},
@@ -93,9 +96,27 @@ func (d *diagnosis) explainConnections() {
 	})
 }
 
+func (d *diagnosis) modelPlatform() {
+	if !availability.IsInstalled(d.Scope) {
+		return
+	}
+
+	var clusters []checks.Cluster
+	for _, output := range d.Outputs {
+		clusters = append(clusters, output.Clusters...)
+	}
+
+	model := impact.New(d.Scope, judged.Findings(d.Outputs), clusters)
+	d.worstEffects = availability.Assess(model, judged.Findings(d.Outputs))
+	impact.Input.Set(&d.Scope.Inputs, model.WithVisibility(func(failure *checks.Finding) bool {
+		return d.IsReported(*failure) || d.IsIgnored(fault.RefOf(failure), failure.Vantage)
+	}))
+}
+
 func (d *diagnosis) collect() {
-	findings, clusters := d.Collect(d.Outputs, d)
+	findings, clusters := d.Collect(d.Outputs, d, d.Scope.Inputs)
 	d.Outputs = nil
+	d.Scope.Inputs = checks.Inputs{} // The model refers to the outputs, whose memory is needed.
 
 	// The modules' conclusions may name addresses too.
 	owners.Resolve(d.Scope, []judged.Output{{Findings: findings}})
@@ -122,6 +143,6 @@ func (d *diagnosis) guardFixes() {
 }
 
 func (d *diagnosis) concludeServices() {
-	d.result.Services = availability.Conclude(d.Scope, d.graph, d.Selection)
+	d.result.Services = availability.Conclude(d.Scope, d.graph, d.Selection, d.worstEffects)
 	availability.MarkOutages(d.graph, d.result.Services)
 }

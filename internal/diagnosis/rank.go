@@ -32,7 +32,7 @@ func (h harm) String() string {
 
 func harmOfEffect(effect userservice.Effect) harm {
 	switch {
-	case effect.HasSpare:
+	case effect.Impact == userservice.OnRedundancy:
 		return costsRedundancy
 	case effect.State == userservice.Broken, effect.State == userservice.Degraded:
 		return hurtsUsers

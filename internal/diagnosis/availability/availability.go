@@ -1,20 +1,22 @@
 // Package availability concludes from the findings of a run whether people can receive mail, send it, and log in.
 //
 // Judges say what their findings show about these services; see the package userservice. The diagnosis then takes three
-// steps. [Assess] adds the effects of stopped programs and lost nodes, and weighs each effect against the platform's
-// redundancy. Once waivers and root causes are known, [Conclude] gives each service its state, and [MarkOutages]
+// steps. [Assess] gives the findings the effects that follow from the model of the platform; see the package
+// impact. Once waivers and root causes are known, [Conclude] gives each service its state, and [MarkOutages]
 // counts each broken service as an outage.
 //
 // A state never changes the verdict. Only a failure can break a service, and that failure decides the exit status.
 package availability
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/platform"
 )
 
 // A Status is the state of one service.
@@ -22,6 +24,8 @@ type Status struct {
 	Service  userservice.Service
 	State    userservice.State
 	Evidence string
+	// Impact is set only if the state is Degraded.
+	Impact userservice.Impact
 	// LastSuccess is when the service was last seen to work. It is set only if the state is Works or Degraded.
 	LastSuccess time.Time
 	// Finding is the index of the problem that decided the state, or -1 if no problem did.
@@ -35,21 +39,32 @@ type Selection interface {
 }
 
 // Conclude returns the state of each service, or nil before the installation. A run of only some checks returns the
-// services about which its findings say something. [Assess] must have been called.
-func Conclude(scope checks.Scope, g *graph.Graph, selection Selection) []Status {
-	isInstalled := func(vantage checks.Vantage) bool { return vantage.Phase == checks.Health }
-	if !slices.ContainsFunc(scope.PlatformVantages(), isInstalled) {
+// services about which its findings say something. The argument worst is the result of [Assess].
+func Conclude(scope checks.Scope, g *graph.Graph, selection Selection, worst map[userservice.Service]userservice.Effect) []Status {
+	if !IsInstalled(scope) {
 		return nil
 	}
 
 	var statuses []Status
 	for _, service := range userservice.All {
 		evidence := collectEvidence(service, g)
-		if selection.IsAll() || !evidence.isEmpty() {
-			statuses = append(statuses, evidence.conclude(scope, selection))
+		if !selection.IsAll() && evidence.isEmpty() {
+			continue
 		}
+
+		status := evidence.conclude(scope, selection)
+		if harm, isHarmed := worst[service]; isHarmed && status.State == userservice.Works {
+			// The problem was found by a check that was only consulted, so the report has no entry for it.
+			status = Status{Service: service, State: userservice.NotSeen, Evidence: harm.Evidence, Finding: -1}
+		}
+		statuses = append(statuses, status)
 	}
 	return statuses
+}
+
+// IsInstalled reports whether Carbonio is installed on any of the probing nodes.
+func IsInstalled(scope checks.Scope) bool {
+	return slices.ContainsFunc(scope.PlatformVantages(), func(vantage checks.Vantage) bool { return vantage.Phase == checks.Health })
 }
 
 // A sign is an effect, with the finding that has it.
@@ -60,9 +75,10 @@ type sign struct {
 
 // serviceEvidence holds the most telling sign of each kind for one service. A field is nil if there is no such sign.
 type serviceEvidence struct {
-	service          userservice.Service
-	broken, degraded *sign
-	success          *sign
+	service userservice.Service
+	// degraded affects users, and lostSpare does not.
+	broken, degraded, lostSpare *sign
+	success                     *sign
 	// doubt is a problem that may affect the service, and silence is a check that has no evidence.
 	doubt, silence *sign
 }
@@ -70,9 +86,8 @@ type serviceEvidence struct {
 func collectEvidence(service userservice.Service, g *graph.Graph) serviceEvidence {
 	evidence := serviceEvidence{service: service}
 
-	// keepWorst prefers a problem that counts to a waived one, and then a cause to its consequences.
 	keepWorst := func(kept **sign, found sign) {
-		if *kept == nil || weight(found.finding) > weight((*kept).finding) {
+		if *kept == nil || found.weight() > (*kept).weight() {
 			*kept = &found
 		}
 	}
@@ -84,6 +99,8 @@ func collectEvidence(service userservice.Service, g *graph.Graph) serviceEvidenc
 			case effect.Service != service:
 			case effect.State == userservice.Broken:
 				keepWorst(&evidence.broken, found)
+			case effect.Impact == userservice.OnRedundancy:
+				keepWorst(&evidence.lostSpare, found)
 			case effect.State == userservice.Degraded:
 				keepWorst(&evidence.degraded, found)
 			case effect.State == userservice.Works:
@@ -100,13 +117,17 @@ func collectEvidence(service userservice.Service, g *graph.Graph) serviceEvidenc
 	return evidence
 }
 
-// weight returns how well a problem explains the state of a service.
-func weight(problem *graph.Vertex) int {
+// weight returns how well the sign of a problem explains the state of a service. It prefers one that says whose users are
+// affected, then a problem that counts to a waived one, and then a cause to its consequences.
+func (s sign) weight() int {
 	weight := 0
-	if problem.Waived == nil {
+	if s.Impact == userservice.OnUsers && s.Node != "" {
+		weight += 4
+	}
+	if !s.finding.IsWaived() {
 		weight += 2
 	}
-	if problem.RootCause() == nil {
+	if s.finding.RootCause() == nil {
 		weight++
 	}
 	return weight
@@ -122,10 +143,12 @@ func (e serviceEvidence) conclude(scope checks.Scope, selection Selection) Statu
 		status.State = userservice.Broken
 		status.Evidence = e.broken.Evidence
 		status.Finding = e.broken.finding.Position
-	case e.degraded != nil:
+	case e.degraded != nil, e.lostSpare != nil && e.doubt == nil:
+		degraded := cmp.Or(e.degraded, e.lostSpare)
 		status.State = userservice.Degraded
-		status.Evidence = e.degraded.Evidence
-		status.Finding = e.degraded.finding.Position
+		status.Impact = degraded.Impact
+		status.Evidence = degraded.Evidence
+		status.Finding = degraded.finding.Position
 		if e.success != nil {
 			status.LastSuccess = e.success.At
 		}
@@ -148,14 +171,14 @@ func (e serviceEvidence) conclude(scope checks.Scope, selection Selection) Statu
 
 // explainMissingEvidence returns why no finding says anything about the service.
 func explainMissingEvidence(scope checks.Scope, service userservice.Service) string {
-	witness := proxyRole
+	witness, component := "proxy", platform.ComponentProxy
 	if service == userservice.IncomingMail || service == userservice.OutgoingMail {
-		witness = mtaRole
+		witness, component = "MTA", platform.ComponentMTA
 	}
 
-	isWitness := func(vantage checks.Vantage) bool { return scope.Node(vantage.Node).Has(witness.components...) }
+	isWitness := func(vantage checks.Vantage) bool { return scope.Node(vantage.Node).Has(component) }
 	if slices.ContainsFunc(scope.Vantages, isWitness) {
 		return "its checks have no result in this run"
 	}
-	return "no " + witness.name + " took part in this run; run carbonio-check fleet, or run on the " + witness.name
+	return "no " + witness + " took part in this run; run carbonio-check fleet, or run on the " + witness
 }

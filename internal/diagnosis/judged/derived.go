@@ -31,3 +31,16 @@ func InputsOf(modules []*checks.Module, isSelected func(checkID string) bool) []
 	}
 	return inputs
 }
+
+// ConsultedBy returns the IDs that the selected checks list in Check.Consults.
+func ConsultedBy(modules []*checks.Module, isSelected func(checkID string) bool) []string {
+	var consulted []string
+	for _, module := range modules {
+		for _, check := range module.Checks {
+			if isSelected(check.ID) {
+				consulted = append(consulted, check.Consults...)
+			}
+		}
+	}
+	return consulted
+}

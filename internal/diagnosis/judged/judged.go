@@ -3,6 +3,7 @@
 package judged
 
 import (
+	"iter"
 	"slices"
 
 	"carbonio-check/checks"
@@ -13,6 +14,20 @@ type Output struct {
 	Module   *checks.Module
 	Findings []checks.Finding
 	Clusters []checks.Cluster
+}
+
+// Findings yields the findings of all outputs, for modification. It leaves out a finding without a check, which is a bug
+// in a judge that the runner reports.
+func Findings(outputs []Output) iter.Seq[*checks.Finding] {
+	return func(yield func(*checks.Finding) bool) {
+		for _, output := range outputs {
+			for i := range output.Findings {
+				if finding := &output.Findings[i]; finding.Check != nil && !yield(finding) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // OwnStatus returns the status that the judge gave the finding, before it was attributed to a cause.

@@ -3,7 +3,6 @@ package failover
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
@@ -83,13 +82,4 @@ func SeenFrom(scope checks.Scope, promise checks.Finding) checks.Finding {
 			len(vantages), len(scope.Topology.Nodes), promise.Message)
 	}
 	return promise
-}
-
-// DescribeNodeLoss returns what stops with a node in an order of restarts: the services that certainly stop, and those
-// that were not checked. Either may be "".
-func DescribeNodeLoss(stopped, unchecked string) string {
-	if unchecked == "" {
-		return stopped
-	}
-	return strings.TrimPrefix(stopped+", possibly "+unchecked+" (not checked)", ", ")
 }

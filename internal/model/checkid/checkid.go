@@ -7,6 +7,7 @@ import "strings"
 // The subjects.
 const (
 	Clock      = "clock"
+	Directory  = "directory"
 	Hosts      = "hosts"
 	Replica    = "replica"
 	Repository = "repository"
@@ -16,14 +17,20 @@ const (
 
 // The checks.
 const (
+	AccessWebmail    = "access.webmail"
 	CertificateKey   = "certificate.key"
 	CertificatePEM   = "certificate.pem"
 	DNSMX            = "dns.mx"
 	DNSReverse       = "dns.reverse"
+	MailAccepts      = "mail.accepts"
+	MailFilters      = "mail.filters"
+	MailLookups      = "mail.lookups"
+	MeshServices     = "mesh.services"
 	NetworkFirewall  = "network.firewall"
 	NetworkInterface = "network.interface"
 	NetworkMTU       = "network.mtu"
 	PostgresHAProxy  = "postgres.haproxy"
+	ReplicaAccounts  = "replica.accounts"
 	ServicesHealth   = "services.health"
 	StorageErrors    = "storage.errors"
 	StorageSize      = "storage.size"

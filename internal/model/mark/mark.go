@@ -25,6 +25,10 @@ const (
 	FromLatestAttempts Trait = "from the latest attempts"
 	// OfOriginatingFilter marks a problem of the port on which amavis takes the mail of the platform's own users.
 	OfOriginatingFilter Trait = "of the originating filter"
+	// TakesConnections marks the failure of a port that is open, so that a balancer goes on sending clients to it.
+	TakesConnections Trait = "takes connections"
+	// SparesClusters marks a warning about the loss of a node that would stop an MTA's or a proxy's service, but no cluster.
+	SparesClusters Trait = "spares the clusters"
 	// MeetsSmallerMinimum marks a pass for a size that another edition or role could find too small.
 	MeetsSmallerMinimum Trait = "meets a smaller minimum"
 )
@@ -35,10 +39,4 @@ type Obstacle struct {
 	// IsReportedHere is set if the finding is a warning about the obstacle, because the run may lack the obstacle's
 	// check. Otherwise the finding is a withdrawn promise.
 	IsReportedHere bool
-}
-
-// A NodeLoss lists, in words, the services that the loss of a node concerns.
-type NodeLoss struct {
-	// Stops are the services that have no redundancy by design, and Unchecked those whose clusters were not checked.
-	Stops, Unchecked string
 }

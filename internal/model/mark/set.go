@@ -11,8 +11,8 @@ type content struct {
 	faults   []Fault
 	traits   []Trait
 	obstacle *Obstacle
-	nodeLoss *NodeLoss
 	subject  string
+	layout   *Layout
 }
 
 func (s Set) read() content {
@@ -55,11 +55,11 @@ func (s Set) Obstacle() *Obstacle { return s.read().obstacle }
 // SetObstacle sets the obstacle, or removes it if it is nil.
 func (s *Set) SetObstacle(obstacle *Obstacle) { s.detach().obstacle = obstacle }
 
-// NodeLoss returns nil unless the finding is a pass about the loss of a node.
-func (s Set) NodeLoss() *NodeLoss { return s.read().nodeLoss }
+// Layout returns nil unless the finding shows something about the members of a role.
+func (s Set) Layout() *Layout { return s.read().layout }
 
-// SetNodeLoss sets what stops with the node, or was not checked.
-func (s *Set) SetNodeLoss(loss NodeLoss) { s.detach().nodeLoss = &loss }
+// SetLayout sets what the finding shows about the members of a role.
+func (s *Set) SetLayout(layout Layout) { s.detach().layout = &layout }
 
 // Subject returns the subject under which the screen counts the finding, or "" for that of its check.
 func (s Set) Subject() string { return s.read().subject }

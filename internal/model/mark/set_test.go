@@ -19,17 +19,17 @@ func TestAChangeLeavesTheCopiesAsTheyAre(t *testing.T) {
 	first.AddFault(mark.Fault{Node: "first"})
 	first.Add(mark.EndsOtherUse)
 	first.SetObstacle(&mark.Obstacle{Check: "network.port"})
-	first.SetNodeLoss(mark.NodeLoss{Stops: "Files"})
+	first.SetLayout(mark.Layout{HealthyInstances: []mark.Instance{{Node: "a"}}})
 	second.AddFault(mark.Fault{Node: "second"})
 	second.Add(mark.FromLatestAttempts)
 
 	assert.Equal(t, "first", first.Faults()[3].Node)
 	assert.True(t, first.Has(mark.EndsOtherUse))
 	assert.Equal(t, "network.port", first.Obstacle().Check)
-	assert.Equal(t, "Files", first.NodeLoss().Stops)
+	assert.Len(t, first.Layout().HealthyInstances, 1)
 
 	assert.Len(t, original.Faults(), 3)
 	assert.Len(t, original.Traits(), 3)
 	assert.Nil(t, original.Obstacle())
-	assert.Nil(t, original.NodeLoss())
+	assert.Nil(t, original.Layout())
 }

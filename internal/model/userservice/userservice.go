@@ -4,6 +4,8 @@ package userservice
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"carbonio-check/platform"
@@ -23,19 +25,36 @@ const (
 // All lists the services in the order in which reports show them.
 var All = []Service{IncomingMail, OutgoingMail, Webmail, MailClients}
 
+// Title returns the service's name in words, such as "incoming mail".
+func (s Service) Title() string { return strings.ReplaceAll(string(s), "-", " ") }
+
 // A State says whether a service works.
 type State string
 
 // The states.
 const (
 	Works    State = "works"    // there is positive evidence, and nothing that the service needs has failed
-	Degraded State = "degraded" // a redundant node, one domain or one provider is affected
+	Degraded State = "degraded" // some users are affected, or a spare is lost; see [Impact]
 	Broken   State = "broken"   // users cannot use the service
 	NotSeen  State = "not-seen" // there is no evidence either way
 )
 
 // States lists the states from best to worst.
 var States = []State{Works, NotSeen, Degraded, Broken}
+
+// IsWorseThan reports whether the state comes after the other in [States].
+func (s State) IsWorseThan(other State) bool {
+	return slices.Index(States, s) > slices.Index(States, other)
+}
+
+// An Impact tells the two meanings of Degraded apart. The values are those in JSON.
+type Impact string
+
+// The impacts.
+const (
+	OnUsers      Impact = "users"      // the service fails for some users, or may do so
+	OnRedundancy Impact = "redundancy" // users notice nothing, because another node serves them
+)
 
 // An Effect is what one finding shows about one service.
 type Effect struct {
@@ -49,8 +68,10 @@ type Effect struct {
 	// Role and Node are set if the effect is limited to one of several nodes that can replace each other.
 	Role platform.Component
 	Node string
-	// HasSpare is set by the diagnosis on a degraded service whose users another node of the role serves instead.
-	HasSpare bool
+	// TurnsClientsAway is set if the node refuses the service in a way that makes its clients try another node.
+	TurnsClientsAway bool
+	// Impact is set by the diagnosis if the state is Degraded.
+	Impact Impact
 }
 
 // Works returns the effect that the service was seen to work at the given time.
@@ -84,8 +105,11 @@ func (e Effect) Through(role platform.Component, node string) Effect {
 
 // MayBeAffectedBy returns the effect of a problem that does not prove a fault of the service, but rules out Works.
 func (s Service) MayBeAffectedBy(format string, args ...any) Effect {
-	return s.NotSeen("%s, which may affect it", fmt.Sprintf(format, args...))
+	return s.NotSeen("%s", AsDoubt(fmt.Sprintf(format, args...)))
 }
+
+// AsDoubt returns the evidence of [Service.MayBeAffectedBy] for a problem.
+func AsDoubt(problem string) string { return problem + ", which may affect it" }
 
 // OnPublicPort returns the service that people reach on a TCP port. It returns false for any other port.
 func OnPublicPort(port int) (Service, bool) {

@@ -4,6 +4,7 @@ package xslices
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 )
 
@@ -41,4 +42,15 @@ func SortedUnique[T cmp.Ordered](elements []T) []T {
 	sorted := slices.Clone(elements)
 	slices.Sort(sorted)
 	return slices.Compact(sorted)
+}
+
+// Pointers yields a pointer to each element.
+func Pointers[T any](elements []T) iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		for i := range elements {
+			if !yield(&elements[i]) {
+				return
+			}
+		}
+	}
 }

@@ -1,0 +1,121 @@
+package resilience
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/judge/impact"
+	"carbonio-check/internal/judge/impact/impacttest"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
+)
+
+// concludeOn returns the findings for a platform whose only cluster is Consul, on a node of its own.
+func concludeOn(p *impacttest.Platform) []checks.Finding {
+	consul := checks.Cluster{Check: meshTolerance, Service: "mesh", Members: []string{"mesh1"}, Able: []string{"mesh1"}, Needs: 1}
+	return concludeResilience(p.Scope, p.Findings, []checks.Cluster{consul})
+}
+
+func TestPlanSaysWhatStops(t *testing.T) {
+	const (
+		first         = "ldap1, mbox1, edge1: access to the mailboxes on mbox1"
+		second        = "ldap2, mbox2, edge2: access to the mailboxes on mbox2"
+		unseen        = ", possibly incoming mail, outgoing mail, webmail and mail clients (no spare was seen)"
+		uncheckedLDAP = ", possibly LDAP (not checked)"
+		balance       = "; assumes that a balancer takes the users off "
+	)
+	healthy := impacttest.New
+
+	for name, test := range map[string]struct {
+		platform *impacttest.Platform
+		want     []string
+	}{
+		"healthy": {healthy(), []string{first + balance + "edge1", second + balance + "edge2"}},
+		"the spare proxy is stopped": {
+			healthy().Stop("carbonio-nginx", "edge2"),
+			[]string{second + balance + "edge2", first + ", webmail, mail clients" + balance + "edge1"},
+		},
+		"the spare is off": {
+			healthy().SwitchOff("edge2"),
+			[]string{second, first + ", incoming mail, outgoing mail, webmail, mail clients"},
+		},
+		"the spare cannot reach LDAP": {
+			healthy().Mark(fault.Stopped.OnPort("edge2", 389)),
+			[]string{second + balance + "edge2", first + ", incoming mail, outgoing mail, mail clients" + balance + "edge1"},
+		},
+		"the spare was not seen": {
+			healthy().Hide("edge2"),
+			[]string{first + unseen, second + balance + "edge2"},
+		},
+		"only edge1 has an MX record": {
+			healthy().SetMX("edge1"),
+			[]string{first + ", incoming mail" + balance + "edge1", second + balance + "edge2"},
+		},
+		"an LDAP server was not seen": {
+			healthy().Hide("ldap2"),
+			[]string{first + unseen + balance + "edge1", second + balance + "edge2"},
+		},
+		"ldap2 is a replica": {
+			healthy().MakeLDAPReplica(),
+			[]string{
+				"ldap1, mbox1, edge1: LDAP writes, access to the mailboxes on mbox1, Directory Server" + balance + "edge1",
+				second + ", Directory Replica" + balance + "edge2",
+			},
+		},
+	} {
+		findings := concludeOn(test.platform)
+		want := "1. " + test.want[0] + "\n2. " + test.want[1]
+		plan := findings[len(findings)-1].Evidence["seen"].String()
+		assert.Equal(t, want, strings.ReplaceAll(plan, uncheckedLDAP, ""), name)
+	}
+}
+
+func TestReplicasNeverRestartWithTheirSource(t *testing.T) {
+	roundsOf := func(p *impacttest.Platform) string {
+		third := p.Scope.Topology.Nodes[2]
+		third.Name = "mbox3"
+		p.Scope.Topology.Nodes = append(p.Scope.Topology.Nodes[2:4], third)
+		p.Add(impacttest.Finding(checks.Pass, fault.Ref(checks.ServicesUnitsID, "mbox3"), "mbox3"))
+
+		findings := concludeOn(p)
+		return findings[len(findings)-1].Evidence["seen"].String()
+	}
+
+	assert.Contains(t, roundsOf(impacttest.New()), "1. mbox1, mbox2: ")
+	assert.Contains(t, roundsOf(impacttest.New().SetAccounts("mbox2", mark.HasNoAccounts)), "2. mbox2: nothing stops")
+	assert.Contains(t, roundsOf(impacttest.New().SetAccounts("mbox1", mark.HasReplicatedAccounts)), "2. mbox2, mbox3: ")
+}
+
+func warningsOf(findings []checks.Finding) string {
+	var warnings []string
+	for _, finding := range findings {
+		if finding.Status != checks.Pass {
+			warnings = append(warnings, string(finding.Status)+": "+finding.Message.String())
+		}
+	}
+	return strings.Join(warnings, "\n")
+}
+
+func TestWarningsOfTheNextFailure(t *testing.T) {
+	healthy := impacttest.New
+	for want, p := range map[string]*impacttest.Platform{
+		"warn: if edge1 also fails, webmail and mail clients will stop working":                                     healthy().Stop("carbonio-nginx", "edge2"),
+		"warn: if edge2 also fails, incoming mail, outgoing mail and mail clients will stop working":                healthy().Stop("carbonio-postfix", "edge1"),
+		"warn: if ldap2 also fails, incoming mail, outgoing mail, webmail, mail clients and LDAP will stop working": healthy().SwitchOff("ldap1"),
+
+		// The users of mbox1 depend on it on a healthy platform too, and an unseen spare may well be up.
+		"": healthy().SwitchOff("mbox2").Hide("edge2"),
+	} {
+		assert.Equal(t, want, warningsOf(concludeOn(p)))
+	}
+}
+
+func TestConsultedFailureIsAWarning(t *testing.T) {
+	p := impacttest.New().Stop("carbonio-appserver", "mbox2")
+	impact.Input.Set(&p.Scope.Inputs, p.Model().WithVisibility(func(*checks.Finding) bool { return false }))
+
+	assert.Equal(t, "warn: the mailbox service is down on mbox2", warningsOf(concludeOn(p)))
+}

@@ -1,0 +1,180 @@
+package availability
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/judge/impact/impacttest"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+func statusesOf(p *impacttest.Platform) []Status {
+	worst := Assess(p.Model(), xslices.Pointers(p.Findings))
+	return Conclude(p.Scope, graph.New(p.Findings), selection{}, worst)
+}
+
+func TestServicesOfAPlatform(t *testing.T) {
+	const postfix, nginx, mailbox, slapd = "carbonio-postfix", "carbonio-nginx", "carbonio-appserver", "carbonio-openldap"
+	healthy, finding := impacttest.New, impacttest.Finding
+
+	stuckMail := func(mta string) checks.Finding {
+		return finding(checks.Fail, fault.Ref(checkid.MailFilters, mta), mta).Shows(incoming.Broken("mail is stuck").Through(platform.ComponentMTA, mta))
+	}
+	healthyInConsul := finding(checks.Pass, fault.Ref(checkid.MeshServices, "mesh"), "edge1")
+	healthyInConsul.Marks.SetLayout(mark.Layout{HealthyInstances: []mark.Instance{{Service: "carbonio-proxy", Node: "edge2"}}})
+	unhealthyMailbox := fault.Unhealthy.Of(mailbox, "mbox2").
+		Mark(finding(checks.Fail, fault.Ref(checkid.MeshServices, "carbonio-mailbox on mbox2"), "edge1"))
+	hungPort := finding(checks.Fail, checks.LocalPortRef("edge1", 25), "edge1")
+	hungPort.Marks.Add(mark.TakesConnections)
+
+	// The states are those of incoming mail, outgoing mail, webmail and mail clients. An impact stands for "degraded".
+	for name, test := range map[string]struct {
+		platform *impacttest.Platform
+		states   string
+		// evidence is that of the first service that does not work.
+		evidence string
+	}{
+		"healthy": {healthy(), "works works works works", ""},
+		"one proxy is stopped": {
+			healthy().Stop(nginx, "edge1"), "works works redundancy redundancy",
+			"users notice nothing, but there is no spare, because nginx is down on edge1",
+		},
+		"an unseen proxy is no spare": {
+			healthy().Stop(nginx, "edge1").Hide("edge2"), "works works users users",
+			"may affect the users of edge1, because nginx is down and no other proxy was seen to work",
+		},
+		"Consul has seen the other proxy": {
+			healthy().Stop(nginx, "edge1").Hide("edge2").Add(healthyInConsul), "works works redundancy redundancy",
+			"users notice nothing, but there is no spare, because nginx is down on edge1",
+		},
+		"a spare is off": {healthy().SwitchOff("edge2"), "works works works works", ""},
+		"the last MTA is stopped": {
+			healthy().Stop(postfix, "edge1").SwitchOff("edge2"), "broken broken works broken", "edge1: Postfix is down",
+		},
+		"nobody leaves a port that is open": {
+			healthy().Add(hungPort), "users users works works", "affects the users of edge1, because Postfix does not respond on port 25",
+		},
+		"the only MX is stopped": {
+			healthy().SetMX("edge1").Stop(postfix, "edge1"), "broken redundancy works redundancy", "edge1: Postfix is down",
+		},
+		"the first MX keeps the mail": {
+			healthy().SetMX("edge1", "edge2").Add(stuckMail("edge1")), "users works works works", "affects the users of edge1, because mail is stuck",
+		},
+		"the second MX would keep the mail": {
+			healthy().SetMX("edge1", "edge2").Add(stuckMail("edge2")), "redundancy works works works",
+			"users notice nothing, but there is no spare, because mail is stuck on edge2",
+		},
+
+		"one mailstore is stopped": {
+			healthy().Stop(mailbox, "mbox2"), "users works users users", "affects the users of mbox2, because the mailbox service is down",
+		},
+		"one mailstore is off": {
+			healthy().SwitchOff("mbox2"), "users works users users", "affects the users of mbox2, because the mailstore does not respond",
+		},
+		"only Consul has seen its fault": {
+			healthy().Hide("mbox2").Add(unhealthyMailbox), "users works users users",
+			"affects the users of mbox2, because the mailbox service fails its health check in Consul",
+		},
+		"the mailstore itself knows better": {healthy().Add(unhealthyMailbox), "works works works works", ""},
+		"both mailstores are lost": {
+			healthy().Stop(mailbox, "mbox1").SwitchOff("mbox2"), "broken not-seen broken broken", "mbox1: the mailbox service is down",
+		},
+		"a mailstore with only replicas is stopped": {
+			healthy().SetAccounts("mbox2", mark.HasNoAccounts).Stop(mailbox, "mbox2"), "redundancy works redundancy redundancy",
+			"users notice nothing, but there is no spare, because the mailbox service is down on mbox2",
+		},
+		"its source is stopped": {
+			healthy().SetAccounts("mbox2", mark.HasNoAccounts).Stop(mailbox, "mbox1"), "broken works broken broken",
+			"mbox1: the mailbox service is down",
+		},
+		"an MTA cannot deliver to one mailstore": {
+			healthy().Block("edge1", "mbox2", 7025), "users works works works", "affects the users of mbox2, because edge1 cannot connect to mbox2",
+		},
+		"only the second MX cannot":        {healthy().SetMX("edge1", "edge2").Block("edge2", "mbox2", 7025), "works works works works", ""},
+		"a node that is no MTA cannot":     {healthy().Block("mbox1", "mbox2", 7025), "works works works works", ""},
+		"one route lookup is out of reach": {healthy().Block("edge1", "mbox2", 7072), "works works works works", ""},
+
+		"one LDAP master is stopped": {
+			healthy().Stop(slapd, "ldap1"), "redundancy redundancy redundancy redundancy",
+			"users notice nothing, but there is no spare, because LDAP is down on ldap1",
+		},
+		"the other one refuses connections": {
+			healthy().Stop(slapd, "ldap1").Hide("ldap2").Add(finding(checks.Fail, checks.PortRef("ldap2", 389, "tcp"), "ldap1")),
+			"broken broken broken broken", "ldap1: LDAP is down",
+		},
+		"only a replica is left": {
+			healthy().MakeLDAPReplica().Stop(slapd, "ldap1"), "redundancy redundancy users redundancy",
+			"users notice nothing, but there is no spare, because LDAP is down on ldap1",
+		},
+		"a mailstore knows only the stopped master": {
+			healthy().SetLDAPURL("mbox1", "ldap://ldap1:389").Stop(slapd, "ldap1"), "users redundancy users users",
+			"affects the users of mbox1, because LDAP is down on ldap1",
+		},
+		"a mailstore reaches neither master": {
+			healthy().Block("mbox1", "ldap1", 389).Block("mbox1", "ldap2", 389), "users works users users",
+			"affects the users of mbox1, because mbox1 cannot connect to ldap1",
+		},
+		"HAProxy is stopped on a mailstore": {
+			healthy().Mark(fault.Stopped.OnPort("mbox2", 389)), "users works users users",
+			"affects the users of mbox2, because the HAProxy that leads to LDAP is down",
+		},
+		"HAProxy is stopped on an MTA": {
+			healthy().Mark(fault.Stopped.OnPort("edge1", 389)), "works users works users",
+			"affects the users of edge1, because the HAProxy that leads to LDAP is down",
+		},
+		"LDAP rejects a mailstore's password": {
+			healthy().Mark(fault.LockedOutOfLDAP.On("mbox1")), "not-seen works not-seen not-seen",
+			"mbox1: LDAP rejects the mailbox's password, which may affect it",
+		},
+		"no MTA has a resolver": {
+			healthy().Mark(fault.NoResolver.On("edge1")).Mark(fault.NoResolver.On("edge2")), "broken broken works works",
+			"edge1: no DNS resolver responds",
+		},
+	} {
+		statuses := statusesOf(test.platform)
+		states := xslices.Map(statuses, func(status Status) string { return cmp.Or(string(status.Impact), string(status.State)) })
+		assert.Equal(t, test.states, strings.Join(states, " "), name)
+
+		if troubled := xslices.Filter(statuses, func(status Status) bool { return status.Finding >= 0 }); len(troubled) > 0 {
+			assert.Equal(t, test.evidence, troubled[0].Evidence, name)
+		}
+	}
+}
+
+func TestNodeThatReachesNobodyClaimsNothing(t *testing.T) {
+	others := []string{"ldap1", "ldap2", "mbox1", "mbox2", "edge2"}
+	p := impacttest.New().Hide(others...).Add(impacttest.Finding(checks.Fail, checks.PingRef("edge1"), "edge1"))
+	for _, node := range others {
+		p.SwitchOff(node).Block("edge1", node, 389, 7025)
+	}
+
+	for _, status := range statusesOf(p) {
+		assert.Equal(t, "not-seen", string(status.State), status.Service)
+	}
+}
+
+func TestOnlyAdvancedLogsInThroughTheMesh(t *testing.T) {
+	for edition, want := range map[checks.Edition]string{checks.EditionCommunity: "works", checks.EditionAdvanced: "not-seen"} {
+		p := impacttest.New().Stop("service-discover", "edge1").Stop("service-discover", "edge2")
+		p.Scope.Vantages[0].Edition = edition
+		assert.Equal(t, want, string(statusesOf(p)[2].State), edition)
+	}
+}
+
+// A check that was only consulted has no entry in the report, to which the service's line could refer.
+func TestNoServiceWorksBesideAFailureThatIsNotReported(t *testing.T) {
+	p := impacttest.New().Block("edge1", "mbox2", 7025)
+	worst := Assess(p.Model(), xslices.Pointers(p.Findings))
+	reported := p.Findings[:len(p.Findings)-1]
+
+	assert.Equal(t, "not-seen", string(Conclude(p.Scope, graph.New(reported), selection{}, worst)[0].State))
+}

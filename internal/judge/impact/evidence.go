@@ -1,0 +1,158 @@
+package impact
+
+import (
+	"iter"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/userservice"
+)
+
+// EvidenceChecks lists the checks that show whether an MTA, a proxy or a mailstore is up.
+var EvidenceChecks = []string{
+	checks.NetworkPingID, checks.NetworkPortID, checks.DNSResolversID, checkid.DNSMX, checks.DNSPublicID,
+	checks.ServicesUnitsID, checks.ServicesPortsID, checks.CertificateExpiryID, checks.DirectoryPasswordsID,
+	checkid.MeshServices, checkid.PostgresHAProxy, checkid.MailAccepts, checkid.MailLookups, checkid.MailFilters,
+	checkid.AccessWebmail, checkid.ReplicaAccounts,
+}
+
+// evidence is an index of the findings of a run.
+type evidence struct {
+	// problems holds the failures and unknown results under each of their names.
+	problems map[checks.FindingRef][]*checks.Finding
+	// passed holds the ports, nodes and units that were found in order, and the nodes that respond to something else
+	// than a ping.
+	passed map[checks.FindingRef]bool
+	// withEffects holds the findings whose judges have said what they mean for a service.
+	withEffects []*checks.Finding
+	// outages holds the failures that say that something has stopped.
+	outages []*checks.Finding
+
+	// isProbing holds the nodes that ran probes, and hasCheckedItself those that have checked their own programs.
+	isProbing, hasCheckedItself map[string]bool
+	// worksThrough holds where a service was seen to work.
+	worksThrough map[serviceOnNode]bool
+	// isHealthyInConsul holds the instances of services whose health checks pass.
+	isHealthyInConsul map[mark.Instance]bool
+
+	// entrances holds where DNS leads the clients of a service.
+	entrances map[userservice.Service][]mark.Entrance
+	// hasNoAccounts and hasReplicatedAccounts hold mailstores.
+	hasNoAccounts, hasReplicatedAccounts map[string]bool
+}
+
+type serviceOnNode struct {
+	service userservice.Service
+	node    string
+}
+
+func collectEvidence(scope checks.Scope, findings iter.Seq[*checks.Finding]) *evidence {
+	e := &evidence{
+		problems:              map[checks.FindingRef][]*checks.Finding{},
+		passed:                map[checks.FindingRef]bool{},
+		isProbing:             map[string]bool{},
+		hasCheckedItself:      map[string]bool{},
+		worksThrough:          map[serviceOnNode]bool{},
+		isHealthyInConsul:     map[mark.Instance]bool{},
+		entrances:             map[userservice.Service][]mark.Entrance{},
+		hasNoAccounts:         map[string]bool{},
+		hasReplicatedAccounts: map[string]bool{},
+	}
+	for _, vantage := range scope.Vantages {
+		e.isProbing[vantage.Node] = true
+	}
+
+	for finding := range findings {
+		e.addStatus(finding)
+		e.addEffects(finding)
+		e.addMarks(finding)
+	}
+	return e
+}
+
+func (e *evidence) addStatus(finding *checks.Finding) {
+	id, status := finding.Check.ID, finding.Status
+
+	if status == checks.Fail || status == checks.Unknown {
+		for _, name := range fault.NamesOf(finding) {
+			e.problems[name] = append(e.problems[name], finding)
+		}
+	}
+	if finding.Stopped {
+		e.outages = append(e.outages, finding)
+	}
+
+	switch id {
+	case checks.ServicesUnitsID, checks.ServicesPortsID:
+		if status == checks.Pass || status == checks.Fail {
+			e.hasCheckedItself[finding.Vantage] = true
+		}
+		fallthrough
+	case checks.NetworkPortID, checks.NetworkPingID, checks.DirectoryReachableID:
+		if status == checks.Pass || status == checks.Warn && id == checks.NetworkPingID {
+			e.passed[fault.RefOf(finding)] = true
+		}
+	}
+}
+
+func (e *evidence) addEffects(finding *checks.Finding) {
+	if len(finding.Effects) > 0 {
+		e.withEffects = append(e.withEffects, finding)
+	}
+	for _, effect := range finding.Effects {
+		if effect.State == userservice.Works {
+			e.worksThrough[serviceOnNode{effect.Service, effect.Node}] = true
+		}
+	}
+}
+
+func (e *evidence) addMarks(finding *checks.Finding) {
+	if finding.Marks.Has(mark.HasNoAccounts) {
+		e.hasNoAccounts[finding.Target] = true
+	}
+	if finding.Marks.Has(mark.HasReplicatedAccounts) {
+		e.hasReplicatedAccounts[finding.Target] = true
+	}
+
+	layout := finding.Marks.Layout()
+	if layout == nil {
+		return
+	}
+	for _, instance := range layout.HealthyInstances {
+		e.isHealthyInConsul[instance] = true
+	}
+	if entrance := layout.Entrance; entrance != nil {
+		e.entrances[entrance.Service] = append(e.entrances[entrance.Service], *entrance)
+	}
+}
+
+// failures returns the failures that have the name.
+func (e *evidence) failures(name checks.FindingRef) []*checks.Finding {
+	return slices.DeleteFunc(slices.Clone(e.problems[name]), func(finding *checks.Finding) bool { return finding.Status != checks.Fail })
+}
+
+// isIsolated reports whether the probing node reaches no other node. It then claims nothing about the others.
+func (e *evidence) isIsolated(vantage string) bool {
+	return slices.ContainsFunc(e.problems[checks.PingRef(vantage)], func(finding *checks.Finding) bool {
+		isSummaryOfAll := finding.Vantage == "" && finding.Peer == "" && e.isProbing[vantage]
+		return finding.Status == checks.Fail && (finding.Vantage == vantage || isSummaryOfAll)
+	})
+}
+
+// hasOtherCause reports whether one of the possible causes of a failure has failed too, such as a wrong address.
+func (e *evidence) hasOtherCause(failure *checks.Finding) bool {
+	return slices.ContainsFunc(failure.Needs, func(cause checks.FindingRef) bool {
+		return slices.ContainsFunc(e.failures(cause), func(other *checks.Finding) bool {
+			return other != failure && other.Check.ID != checks.NetworkPingID && (other.Vantage == "" || other.Vantage == failure.Vantage)
+		})
+	})
+}
+
+// isReachable reports whether any other node reaches the node. The passes of a large platform are only counted, so a node
+// that ran probes is reachable unless it is isolated.
+func (e *evidence) isReachable(node string) bool {
+	return e.passed[checks.PingRef(node)] || e.isProbing[node] && !e.isIsolated(node)
+}

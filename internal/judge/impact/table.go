@@ -1,0 +1,197 @@
+package impact
+
+// This file says what needs what. The modules that check units, ports and disks need not know what those are for.
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/platform"
+)
+
+type services = []userservice.Service
+
+const (
+	incoming = userservice.IncomingMail
+	outgoing = userservice.OutgoingMail
+	webmail  = userservice.Webmail
+	clients  = userservice.MailClients
+)
+
+// A Role is a task that several nodes can share. The third kind of role, a cluster, brings its own rule; see
+// [checks.Cluster].
+type Role struct {
+	// Name fits into "no other MTA".
+	Name       string
+	components []platform.Component
+	// hasOwnUsers is set if no member serves the users of another. Otherwise any member that the clients are configured
+	// to reach suffices.
+	hasOwnUsers bool
+	// facesUsers is set if the clients are outside the platform, so that DNS or a balancer leads them to a member. The
+	// platform's own programs leave a member that fails, but those clients only one that turns them away.
+	facesUsers bool
+}
+
+// FacesUsers reports whether users connect to the role's members themselves.
+func (r *Role) FacesUsers() bool { return r.facesUsers }
+
+var (
+	mta       = &Role{Name: "MTA", components: []platform.Component{platform.ComponentMTA}, facesUsers: true}
+	proxy     = &Role{Name: "proxy", components: []platform.Component{platform.ComponentProxy}, facesUsers: true}
+	mailstore = &Role{Name: "mailstore", components: []platform.Component{platform.ComponentMailstore}, hasOwnUsers: true}
+	ldap      = &Role{Name: "LDAP server", components: []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica}}
+
+	// loginServer is a mailstore as nginx and saslauthd use it. Each has a list of mailstores, and any of them finds or
+	// authenticates any user (carbonio-proxy: nginx.conf.zmlookup.template; carbonio-core: saslauthd.conf.in).
+	loginServer = &Role{Name: "mailstore", components: []platform.Component{platform.ComponentMailstore}}
+)
+
+// roles lists the roles in the order in which they explain a service's state.
+var roles = []*Role{ldap, mailstore, loginServer, mta, proxy}
+
+// A program runs as one systemd unit.
+type program struct {
+	name, unit string
+	// consulService is the service whose health check in Consul tests the program, if there is one.
+	consulService string
+}
+
+var (
+	slapd     = program{name: "LDAP", unit: "carbonio-openldap"}
+	mariaDB   = program{name: "the mailbox database", unit: "carbonio-appserver-db"}
+	mailbox   = program{name: "the mailbox service", unit: "carbonio-appserver", consulService: "carbonio-mailbox"}
+	postfix   = program{name: "Postfix", unit: "carbonio-postfix", consulService: "carbonio-mta"}
+	saslauthd = program{name: "the login service for sending mail", unit: "carbonio-saslauthd"}
+	amavis    = program{name: "amavis", unit: "carbonio-mailthreat"}
+	openDKIM  = program{name: "OpenDKIM", unit: "carbonio-opendkim"}
+	nginx     = program{name: "nginx", unit: "carbonio-nginx", consulService: "carbonio-proxy"}
+
+	consulAgent    = program{name: "the proxy's Consul agent", unit: "service-discover"}
+	proxySidecar   = program{name: "the proxy's sidecar", unit: "carbonio-proxy-sidecar"}
+	mailboxSidecar = program{name: "the mailbox's sidecar", unit: "carbonio-mailbox-sidecar"}
+
+	// Consul's check of a database connector connects to HAProxy (carbonio-mailbox-db.hcl).
+	haProxy = program{name: "HAProxy", consulService: "carbonio-mailbox-db"}
+)
+
+// A job is something that a program does on each member of a role.
+type job struct {
+	role *Role
+	program
+	// ports are the TCP ports of the job. One of them is enough.
+	ports []int
+	// callers are the programs of other roles that connect to those ports.
+	callers []caller
+	// provenBy is a service whose own check finds the program's port. If it succeeds, the usual ports do not matter.
+	provenBy userservice.Service
+	// data is what the program keeps on disk, if anything.
+	data checks.DataStore
+	// breaks lists the services that fail without the job, and mayAffect those that depend on it only in some cases.
+	breaks, mayAffect services
+	// appliesTo is nil if every platform has the job.
+	appliesTo func(checks.Scope) bool
+}
+
+func mayBeAdvanced(scope checks.Scope) bool { return scope.Edition() != checks.EditionCommunity }
+
+func isHA(scope checks.Scope) bool { return scope.Scenario() == checks.HA }
+
+// A caller is a role that needs something for some of its services.
+type caller struct {
+	role     *Role
+	services services
+}
+
+const ldapPort = 389
+
+// ldapCallers lists who queries LDAP for each message or login (carbonio-mta: postfix_main.cf; carbonio-mailbox:
+// LdapProvisioning.java). A running nginx does not; it gets its routes from a mailstore.
+var ldapCallers = []caller{
+	{mta, services{incoming, outgoing, clients}},
+	{mailstore, services{incoming, webmail, clients}},
+}
+
+// jobs lists what the services need. The ports are those of the manual's port table; see the package platform.
+var jobs = []job{
+	{role: ldap, program: slapd, ports: []int{ldapPort}, callers: ldapCallers, data: checks.LDAPData, breaks: userservice.All},
+
+	{role: mailstore, program: mariaDB, data: checks.MariaDBData, breaks: services{incoming, webmail, clients}},
+	{role: mailstore, program: mailbox, data: checks.MailboxData, mayAffect: services{incoming, webmail, clients}},
+	{role: mailstore, program: mailbox, ports: []int{7025}, callers: []caller{{mta, services{incoming}}}, breaks: services{incoming}},
+	{role: mailstore, program: mailbox, ports: []int{8080}, callers: []caller{{proxy, services{webmail}}}, breaks: services{webmail}},
+	{role: mailstore, program: mailbox, ports: []int{7143, 7993}, callers: []caller{{proxy, services{clients}}}, breaks: services{clients}},
+	// Only the node itself can tell whether its LDAP goes through HAProxy too; see needs.
+	{role: mailstore, program: haProxy, mayAffect: services{incoming, webmail, clients}, appliesTo: isHA},
+
+	// Port 7072 has the route lookup, and 7073 the logins for saslauthd.
+	{
+		role: loginServer, program: mailbox, ports: []int{7072}, callers: []caller{{proxy, services{clients}}},
+		breaks: services{clients}, mayAffect: services{webmail},
+	},
+	{role: loginServer, program: mailbox, ports: []int{7073}, callers: []caller{{mta, services{clients}}}, breaks: services{clients}},
+	// Without any mailstore nobody can log in to send mail, but Postfix still sends what it has, and what applications submit.
+	{role: loginServer, program: mariaDB, data: checks.MariaDBData, mayAffect: services{outgoing}},
+	{role: loginServer, program: mailbox, ports: []int{8080}, data: checks.MailboxData, mayAffect: services{outgoing}},
+
+	{role: mta, program: postfix, ports: []int{25}, data: checks.MailQueueData, breaks: services{incoming, outgoing}},
+	{role: mta, program: postfix, ports: []int{587, 465}, breaks: services{clients}},
+	{role: mta, program: saslauthd, breaks: services{clients}},
+	// Only the module mail knows whether Postfix uses a filter, and for which mail.
+	{role: mta, program: amavis, mayAffect: services{incoming, outgoing}},
+	{role: mta, program: openDKIM, mayAffect: services{outgoing}},
+
+	{role: proxy, program: nginx, ports: []int{443}, provenBy: webmail, breaks: services{webmail}},
+	{role: proxy, program: nginx, ports: []int{993, 143}, breaks: services{clients}},
+
+	// The login page is a file, but /zx/login, /zx/auth and /services go through the service mesh (carbonio-proxy:
+	// nginx.conf.web.https.default.template, carbonio-proxy.hcl). The Community Edition logs in without them
+	// (carbonio-login-ui: zimbra-form.jsx), and a sidecar keeps its last routes, so no fault of the mesh proves an outage.
+	{role: proxy, program: proxySidecar, mayAffect: services{webmail}},
+	{role: proxy, program: consulAgent, mayAffect: services{webmail}, appliesTo: mayBeAdvanced},
+	{role: mailstore, program: mailboxSidecar, mayAffect: services{webmail}},
+}
+
+// A need is something on its own node that a program needs on its way.
+type need struct {
+	callers []caller
+	// fault returns the fault of a node that lacks it.
+	fault    func(node string) fault.Fault
+	severity severity
+	evidence string
+}
+
+var needs = []need{
+	// The HA playbook sets ldap_url to localhost, where HAProxy listens (install_haproxy.yml).
+	{
+		callers:  ldapCallers,
+		fault:    func(node string) fault.Fault { return fault.Stopped.OnPort(node, ldapPort) },
+		severity: lacksLDAP,
+		evidence: "the HAProxy that leads to LDAP is down",
+	},
+	{
+		callers:  ldapCallers,
+		fault:    func(node string) fault.Fault { return fault.NotForwarded.OnPort(node, ldapPort) },
+		severity: lacksLDAP,
+		evidence: "HAProxy reaches no LDAP server",
+	},
+	// Postfix looks up the MX of each recipient, and the name of each client, sender and mailstore (carbonio-mta:
+	// postfix_main.cf).
+	{
+		callers:  []caller{{mta, services{incoming, outgoing}}},
+		fault:    fault.NoResolver.On,
+		severity: failing,
+		evidence: "no DNS resolver responds",
+	},
+	// A running mailbox keeps its connections, so a refused password does not prove an outage. The check mail.lookups tries
+	// Postfix's own password.
+	{
+		callers:  []caller{{mailstore, services{incoming, webmail, clients}}, {loginServer, services{outgoing}}},
+		fault:    fault.LockedOutOfLDAP.On,
+		severity: doubtful,
+		evidence: "LDAP rejects the mailbox's password",
+	},
+}
+
+// clustersOfAdvancedLogin lists the subjects of the clusters without which Advanced's web login may fail. It goes through
+// the mesh, to a module that keeps its data in PostgreSQL (carbonio-mailbox: carbonio-mailbox.hcl, upstream mailbox-db).
+var clustersOfAdvancedLogin = []string{"mesh", "postgres"}
