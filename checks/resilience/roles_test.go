@@ -111,6 +111,8 @@ func TestWarningsOfTheNextFailure(t *testing.T) {
 	} {
 		assert.Equal(t, want, warningsOf(concludeOn(p)))
 	}
+
+	assert.Empty(t, warningsOf(concludeOn(healthy().SwitchOff("ldap1").SwitchOff("ldap2"))), "all has stopped already")
 }
 
 func TestConsultedFailureIsAWarning(t *testing.T) {

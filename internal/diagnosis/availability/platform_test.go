@@ -86,7 +86,11 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"the mailstore itself knows better": {healthy().Add(unhealthyMailbox), "works works works works", ""},
 		"both mailstores are lost": {
-			healthy().Stop(mailbox, "mbox1").SwitchOff("mbox2"), "broken not-seen broken broken", "mbox1: the mailbox service is down",
+			healthy().Stop(mailbox, "mbox1").SwitchOff("mbox2"), "broken broken broken broken", "mbox1: the mailbox service is down",
+		},
+		"the users of one mailstore have no way to send": {
+			healthy().Stop(mailbox, "mbox2").Stop("carbonio-saslauthd", "edge1"), "users users users users",
+			"affects the users of mbox2, because the mailbox service is down",
 		},
 		"a mailstore with only replicas is stopped": {
 			healthy().SetAccounts("mbox2", mark.HasNoAccounts).Stop(mailbox, "mbox2"), "redundancy works redundancy redundancy",
@@ -154,7 +158,7 @@ func TestNodeThatReachesNobodyClaimsNothing(t *testing.T) {
 	others := []string{"ldap1", "ldap2", "mbox1", "mbox2", "edge2"}
 	p := impacttest.New().Hide(others...).Add(impacttest.Finding(checks.Fail, checks.PingRef("edge1"), "edge1"))
 	for _, node := range others {
-		p.SwitchOff(node).Block("edge1", node, 389, 7025)
+		p.Add(impacttest.Finding(checks.Fail, checks.PingRef(node), "edge1").Between(node, "edge1")).Block("edge1", node, 389, 7025)
 	}
 
 	for _, status := range statusesOf(p) {

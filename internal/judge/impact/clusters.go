@@ -159,7 +159,11 @@ func (m Model) addLDAP(impact *Impact, s situation) {
 		}
 	}
 
-	if !m.hasClusterOf(checkid.Directory) && len(s.gone) > 0 {
+	// What has stopped already is the outage of the findings that show it.
+	isLostWithNodes := anyUsed(l, func(server *member) bool {
+		return s.isGone[server.node] && !server.severity.isDown() && (stopped == ldapReads || isMaster(server))
+	})
+	if isLostWithNodes && !m.hasClusterOf(checkid.Directory) {
 		impact.Clusters.Direct = slices.Insert(impact.Clusters.Direct, 0, stopped)
 	}
 }

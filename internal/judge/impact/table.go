@@ -109,6 +109,7 @@ const ldapPort = 389
 var ldapCallers = []caller{
 	{mta, services{incoming, outgoing, clients}},
 	{mailstore, services{incoming, webmail, clients}},
+	{loginServer, services{clients}},
 }
 
 // jobs lists what the services need. The ports are those of the manual's port table; see the package platform.

@@ -82,6 +82,7 @@ func (m Model) Without(nodes ...string) Impact {
 		}
 	}
 
+	impact.Harms = append(impact.Harms, harmsOfSenders(impact.Harms)...)
 	impact.Harms = append(impact.Harms, m.harmsOfClusters(impact.Clusters)...)
 	m.addLDAP(&impact, s)
 	return impact
@@ -275,6 +276,32 @@ func (s *situation) isCutFromAll(server *member) bool {
 	callers := server.cuts[0].caller.lane
 	serves := func(m *member) bool { return s.hasClients(place{m, callers}) }
 	return anyUsed(callers, serves) && !anyUsed(callers, func(m *member) bool { return serves(m) && !isCut[m] })
+}
+
+// harmsOfSenders returns the harms to outgoing mail for the users who can send neither from webmail nor from a mail client.
+// If all users depend on one node, the jobs decide, because the server may still send for applications.
+func harmsOfSenders(harms []Harm) []Harm {
+	ofSubmission := xslices.Filter(harms, func(harm Harm) bool {
+		return harm.Service == clients && harm.Extent >= ItsUsers && (harm.Role == mta || harm.Role == loginServer)
+	})
+	ofWebmail := xslices.Filter(harms, func(harm Harm) bool {
+		return harm.Service == webmail && harm.Extent >= ItsUsers && harm.Members > 1 && harm.Role != ldap
+	})
+	if len(ofSubmission) == 0 || len(ofWebmail) == 0 {
+		return nil
+	}
+
+	// The way that fails for fewer users says who cannot send.
+	isForEveryone := func(harm Harm) bool { return harm.Extent == Everyone }
+	narrower := ofWebmail
+	if slices.ContainsFunc(ofWebmail, isForEveryone) && !slices.ContainsFunc(ofSubmission, isForEveryone) {
+		narrower = ofSubmission
+	}
+
+	for i := range narrower {
+		narrower[i].Service = outgoing
+	}
+	return narrower
 }
 
 // appendDoubts appends a harm for the doubts about a member, if there are any.

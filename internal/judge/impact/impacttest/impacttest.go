@@ -78,10 +78,9 @@ func (p *Platform) Hide(nodes ...string) *Platform {
 	return p
 }
 
-// SwitchOff hides the node, and adds that the first probing node gets no response from it.
+// SwitchOff hides the node, and adds that the control node gets no response from it.
 func (p *Platform) SwitchOff(node string) *Platform {
-	witness := p.Hide(node).Scope.Vantages[0].Node
-	return p.Add(Finding(checks.Fail, checks.PingRef(node), witness).Between(node, witness))
+	return p.Hide(node).Add(Finding(checks.Fail, checks.PingRef(node), "control").Between(node, "control"))
 }
 
 // Block adds that a firewall drops the packets from the client to the server's ports.
