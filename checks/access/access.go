@@ -163,8 +163,8 @@ var clientComponents = []platform.Component{platform.ComponentProxy, platform.Co
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	findings := slices.Concat(
 		judgeWebmail(scope, observations),
-		judgeDirectories(scope, observations),
-		judgeOffers(scope, observations),
+		judgeDirectories(observations),
+		judgeOffers(observations),
 		judgeLogins(scope, observations),
 	)
 

@@ -18,7 +18,7 @@ const maxNamedServers = 3
 
 type directoryResult = checks.ProbeResult[checks.NoParams, directoryData]
 
-func judgeDirectories(scope checks.Scope, observations checks.Observations) []checks.Finding {
+func judgeDirectories(observations checks.Observations) []checks.Finding {
 	var findings []checks.Finding
 	for result := range directoryProbe.Results(observations) {
 		data, _ := result.Data()

@@ -56,15 +56,15 @@ func describeFaults(ports []portOffer) string {
 	return "authentication is not offered on " + english.Named("port", numbers)
 }
 
-func judgeOffers(scope checks.Scope, observations checks.Observations) []checks.Finding {
+func judgeOffers(observations checks.Observations) []checks.Finding {
 	var findings []checks.Finding
 	for result := range offersProbe.Results(observations) {
-		findings = append(findings, judgeOffer(scope, result))
+		findings = append(findings, judgeOffer(result))
 	}
 	return findings
 }
 
-func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
+func judgeOffer(result offersResult) checks.Finding {
 	data, _ := result.Data()
 	target, node, protocol := result.Target.Name, result.Vantage, result.Target.Ask.Protocol
 

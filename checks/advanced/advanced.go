@@ -73,7 +73,7 @@ var licenceCheck = &checks.Check{
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	for result := range modulesProbe.Results(observations) {
-		findings = append(findings, judgeModules(scope, result)...)
+		findings = append(findings, judgeModules(result)...)
 	}
 	for result := range licenceProbe.Results(observations) {
 		findings = append(findings, judgeLicence(scope, result))

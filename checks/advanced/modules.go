@@ -201,7 +201,7 @@ func isAppserverStarting(ctx context.Context, host checks.Host) bool {
 }
 
 // judgeModules returns a finding on whether Carbonio Advanced responds, and one for each module.
-func judgeModules(scope checks.Scope, result checks.LocalResult[modulesData]) []checks.Finding {
+func judgeModules(result checks.LocalResult[modulesData]) []checks.Finding {
 	node := result.Target.Name
 	data, ok := result.Data()
 
@@ -223,7 +223,7 @@ func judgeModules(scope checks.Scope, result checks.LocalResult[modulesData]) []
 			findings = append(findings,
 				modulesCheck.Pass(result, checks.ServiceTarget(module.Name, node), "the %s module is running", module.Name))
 		} else {
-			findings = append(findings, judgeStoppedModule(scope, result, module, data.LicenceError))
+			findings = append(findings, judgeStoppedModule(result, module, data.LicenceError))
 		}
 	}
 	return findings
@@ -240,7 +240,7 @@ func startupCauses(node string) []checks.FindingRef {
 
 // judgeStoppedModule returns a failure for a stopped module only if it is licensed and in use.
 func judgeStoppedModule(
-	scope checks.Scope, result checks.LocalResult[modulesData], module moduleState, licenceErr checks.ProbeError,
+	result checks.LocalResult[modulesData], module moduleState, licenceErr checks.ProbeError,
 ) checks.Finding {
 	node := result.Target.Name
 	target := checks.ServiceTarget(module.Name, node)

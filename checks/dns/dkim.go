@@ -234,7 +234,7 @@ func judgeDKIMWithoutDomain(scope checks.Scope, setup mailSetup) []checks.Findin
 
 // judgeDKIM judges the DKIM key of the mail domain as one MTA observed it.
 // strictAlignment is set if the domain's DMARC record requires signatures with exactly the domain's name.
-func judgeDKIM(scope checks.Scope, result dkimResult, strictAlignment bool) checks.Finding {
+func judgeDKIM(result dkimResult, strictAlignment bool) checks.Finding {
 	data, ok := result.Data()
 	domain := result.Target.Ask.Domain
 

@@ -38,7 +38,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	tally.Add(judgeDKIMWithoutDomain(scope, setup)...)
 	for result := range dkimProbe.Results(observations) {
 		strictAlignment := findProbingNode(vantages, result.Vantage).requiresStrictDKIM(result.Target.Ask.Domain)
-		tally.Add(judgeDKIM(scope, result, strictAlignment))
+		tally.Add(judgeDKIM(result, strictAlignment))
 	}
 	for result := range outgoingMailProbe.Results(observations) {
 		seesInternalZone := findProbingNode(vantages, result.Vantage).seesInternalZone(result.Target.Ask.Domain)

@@ -34,7 +34,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeCertificate(scope, result))
 	}
 	for result := range ldapProbe.Results(observations) {
-		finding := judgeLDAPServerEntry(scope, result)
+		finding := judgeLDAPServerEntry(result)
 
 		// An agent that runs reads its LDAP entry only at its next start.
 		isStopped := func(s meshState) bool { return s.Vantage == result.Vantage && s.Contact.State == peer.Refused }

@@ -49,7 +49,7 @@ func observeEnabledServices(ctx context.Context, host checks.Host, _ checks.Targ
 
 // judgeLDAPServerEntry returns a failure if a node's LDAP entry is wrong.
 // The entry must list the service service-discover if the node runs a mesh server, and must not list it otherwise.
-func judgeLDAPServerEntry(scope checks.Scope, result checks.ProbeResult[consulDaemonMode, []string]) checks.Finding {
+func judgeLDAPServerEntry(result checks.ProbeResult[consulDaemonMode, []string]) checks.Finding {
 	node := result.Target.Name
 	enabled, ok := result.Data()
 	if !ok {

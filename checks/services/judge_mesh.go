@@ -15,7 +15,9 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 
 	switch {
 	case !result.Proof().IsComplete():
-		return []checks.Finding{meshRegistrationCheck.UnknownFromProbe(result, node).CausedBy(checks.MeshAgentRef(node))}
+		// The agent waits for the servers to check the token.
+		finding := meshRegistrationCheck.UnknownFromProbe(result, node)
+		return []checks.Finding{finding.CausedBy(checks.MeshAgentRef(node), checks.MeshLeaderRef("mesh"))}
 	case data.State == peer.Refused:
 		finding := meshRegistrationCheck.Unknown(result, node, "the Consul agent on %s is not running", node)
 		return []checks.Finding{finding.CausedBy(checks.MeshAgentRef(node))}

@@ -35,7 +35,7 @@ func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.O
 		if program != "" {
 			finding = finding.WithEvidence("program", "%s", program)
 		}
-		findings = append(findings, skipIfPortDisabled(scope, finding, result, disabledByNode[result.Vantage]))
+		findings = append(findings, skipIfPortDisabled(finding, result, disabledByNode[result.Vantage]))
 	}
 	for result := range meshPortProbe.Results(observations) {
 		findings = append(findings, nodes.judgePort(scope, result, "", hung))
@@ -46,7 +46,7 @@ func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.O
 // skipIfPortDisabled turns the failure for a closed port into a skip if a setting in LDAP disables that port. If such a
 // setting may exist but LDAP was not read, the finding becomes unknown. Any other finding is returned unchanged.
 func skipIfPortDisabled(
-	scope checks.Scope, finding checks.Finding, result portResult, ldapResult disabledPortsResult,
+	finding checks.Finding, result portResult, ldapResult disabledPortsResult,
 ) checks.Finding {
 	contact, _ := result.Data()
 	if finding.Status != checks.Fail || contact.State != peer.Refused {

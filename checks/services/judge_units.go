@@ -35,6 +35,10 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 		} else if n.isOutage(service) {
 			finding = finding.AsWaivableOutage()
 		}
+
+		// The stop of a minor service is only a warning, but it explains the failure of its port.
+		isStoppedAlone := len(downTogether) == 0 && service.stoppedTarget == "" && !service.hasFailed()
+		finding.ExplainsUnits = finding.ExplainsUnits || service.minor && isStoppedAlone
 		findings = append(findings, finding)
 	}
 
@@ -194,8 +198,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	}
 	finding = fault.MarkStopped(finding, n.Node, forwardedPorts...)
 	finding.Units = []string{service.unit}
-	// The stop of a minor service is only a warning, but it explains the failure of its port.
-	finding.ExplainsUnits = len(held) > 0 || service.minor && !service.hasFailed()
+	finding.ExplainsUnits = len(held) > 0
 	finding.ErrorLines = service.errorLines.Shown()
 	if service.impact != "" {
 		finding = finding.WithEvidence("stops", "%s", service.impact)
