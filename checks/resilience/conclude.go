@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/judge/impact"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
@@ -54,7 +55,7 @@ func concludeFromClusters(scope checks.Scope, findings []checks.Finding, cluster
 	clusters = xslices.Filter(clusters, func(c checks.Cluster) bool { return len(c.Members) > 0 })
 	clusters = xslices.Map(clusters, impact.WithDisplayNames)
 	if len(clusters) == 0 && scope.Topology.IsPartlyDiscovered() {
-		return []checks.Finding{unknownWithoutAllNodes(checks.Inferred(""))}
+		return []checks.Finding{unknownWithoutAllNodes(scope, checks.Inferred(""))}
 	}
 	if len(clusters) == 0 {
 		return nil
@@ -95,7 +96,7 @@ func concludeFromClusters(scope checks.Scope, findings []checks.Finding, cluster
 		conclusions = append(conclusions, state.judgeNodeLoss(node))
 	}
 	if !scope.Topology.IsMembershipKnown() && !scope.IsSingleServer() {
-		conclusions = limitToKnownNodes(conclusions, provenance)
+		conclusions = limitToKnownNodes(scope, conclusions, provenance)
 	}
 	conclusions = append(conclusions, state.judgeRestartOrder())
 
@@ -109,12 +110,12 @@ func concludeFromClusters(scope checks.Scope, findings []checks.Finding, cluster
 
 // limitToKnownNodes returns the conclusions for a platform that may have more nodes and clusters than were checked.
 // A problem stays a problem, but nothing can pass.
-func limitToKnownNodes(conclusions []checks.Finding, provenance checks.Provenance) []checks.Finding {
+func limitToKnownNodes(scope checks.Scope, conclusions []checks.Finding, provenance checks.Provenance) []checks.Finding {
 	for i, finding := range conclusions {
 		switch {
 		case finding.Status != checks.Pass:
 		case finding.Target == platformTarget:
-			conclusions[i] = unknownWithoutAllNodes(provenance)
+			conclusions[i] = unknownWithoutAllNodes(scope, provenance)
 			conclusions[i].Evidence = finding.Evidence
 		default:
 			conclusions[i] = failureToleranceCheck.Unknown(provenance, finding.Target,
@@ -125,9 +126,13 @@ func limitToKnownNodes(conclusions []checks.Finding, provenance checks.Provenanc
 	return conclusions
 }
 
-func unknownWithoutAllNodes(provenance checks.Provenance) checks.Finding {
-	return failureToleranceCheck.Unknown(provenance, platformTarget,
+func unknownWithoutAllNodes(scope checks.Scope, provenance checks.Provenance) checks.Finding {
+	finding := failureToleranceCheck.Unknown(provenance, platformTarget,
 		"no inventory (-i) was given, so some nodes and clusters may not have been checked")
+	for _, vantage := range scope.Vantages {
+		finding = finding.CausedBy(address.Discovery(vantage.Node))
+	}
+	return finding
 }
 
 // soleProbingNode returns the node that observed all the clusters, or "" if several nodes did.

@@ -3,9 +3,7 @@ package owners
 // This file follows the addresses behind which several servers stand in for each other.
 
 import (
-	"net/netip"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
@@ -47,25 +45,10 @@ func (r *resolver) discovery(node string) []checks.FindingRef {
 // ldapServersOf returns the nodes to which the node's ldap_url leads, in its order. Behind HAProxy or another balancer,
 // and if the URL is unknown, these are the masters.
 func (r *resolver) ldapServersOf(node string) []string {
-	masters := platform.NodeNames(r.scope.Topology.NodesWith(platform.ComponentDirectory))
-
-	var servers []string
-	for _, server := range ldapurl.Parse(r.scope.Vantage(node).LDAPURL) {
-		ip, err := netip.ParseAddr(server.Host)
-		i := slices.IndexFunc(r.scope.Topology.Nodes, func(other platform.Node) bool {
-			isNamed := strings.EqualFold(other.Name, server.Host) || err == nil && other.Address == ip
-			return isLDAPServer(other) && (isNamed || server.IsLocal() && other.Name == node)
-		})
-		if i < 0 {
-			return masters
-		}
-		servers = append(servers, r.scope.Topology.Nodes[i].Name)
+	if servers := ldapurl.Nodes(r.scope.Topology, node, r.scope.Vantage(node).LDAPURL); servers != nil {
+		return servers
 	}
-
-	if len(servers) == 0 {
-		return masters
-	}
-	return servers
+	return platform.NodeNames(r.scope.Topology.NodesWith(platform.ComponentDirectory))
 }
 
 func isLDAPServer(node platform.Node) bool {
