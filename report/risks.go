@@ -34,6 +34,11 @@ func (d describer) describeRisks(e *problemEntry) []string {
 		}
 	}
 
+	// A headline that stands in place of a promise says that redundancy is not confirmed, and why.
+	if e.headline().declarations().Marks.Obstacle() != nil {
+		return risks
+	}
+
 	var unconfirmed []string
 	for _, consequence := range consequences {
 		if !isDescribed[consequence.ref()] && !consequence.showsNoRisk {

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/failover"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 )
 
@@ -32,11 +33,38 @@ func Assess(scope checks.Scope, modules []judged.Output, visibility Visibility) 
 		recordObstacles(modules, s)
 	}
 
-	for _, module := range modules {
-		for i := range module.Findings {
-			if finding := &module.Findings[i]; finding.Check != nil && finding.Check.Clusters {
-				*finding = assessPromise(scope, *finding, obstacles[finding.Check], visibility)
-			}
+	var promises []*checks.Finding
+	for finding := range judged.Findings(modules) {
+		if finding.Check.Clusters {
+			*finding = assessPromise(scope, *finding, obstacles[finding.Check], visibility)
+			promises = append(promises, finding)
+		}
+	}
+	warnOnce(promises, visibility)
+}
+
+// warnOnce leaves each probing node one warning about an obstacle, if possible that of the obstacle's own cluster, and
+// withdraws the other promises.
+func warnOnce(promises []*checks.Finding, visibility Visibility) {
+	type sighting struct {
+		obstacle checks.FindingRef
+		vantage  string
+	}
+
+	warnings := map[sighting][]*checks.Finding{}
+	for _, promise := range promises {
+		if obstacle, isWarning := failover.ReportedObstacle(promise); isWarning && visibility.IsReported(*promise) {
+			key := sighting{obstacle, promise.Vantage}
+			warnings[key] = append(warnings[key], promise)
+		}
+	}
+
+	for key, alike := range warnings {
+		kept := max(0, slices.IndexFunc(alike, func(warning *checks.Finding) bool {
+			return checkid.SubjectOf(warning.Check.ID) == checkid.SubjectOf(key.obstacle.Check())
+		}))
+		for _, warning := range slices.Delete(alike, kept, kept+1) {
+			*warning = failover.Withdraw(*warning, key.obstacle)
 		}
 	}
 }
