@@ -37,7 +37,7 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	byDesign := p.designed.Without(node).Stops()
 
 	// With the last working mailstore, the services stop only for its own users, as they always would.
-	if !p.model.HasUsersApartFrom(slices.Concat(p.now.Mailboxes, byDesign.Mailboxes)) {
+	if !p.model.ServesOthersThan(p.now.With(byDesign)) {
 		byDesign = byDesign.With(impact.Stops{Services: stops.Services})
 	}
 

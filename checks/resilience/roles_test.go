@@ -50,6 +50,10 @@ func TestPlanSaysWhatStops(t *testing.T) {
 			healthy().Hide("edge2"),
 			[]string{first + unseen, second + balance + "edge2"},
 		},
+		"mbox2 only gets no mail": {
+			healthy().Block("edge1", "mbox2", 7025),
+			[]string{second + balance + "edge2", first + balance + "edge1"},
+		},
 		"only edge1 has an MX record": {
 			healthy().SetMX("edge1"),
 			[]string{first + ", incoming mail" + balance + "edge1", second + balance + "edge2"},

@@ -187,11 +187,3 @@ func (m *Model) addNeeds() {
 		}
 	}
 }
-
-// MustRestartApart reports whether one of the nodes may hold the replicas of the other's mailboxes.
-func (m Model) MustRestartApart(a, b platform.Node) bool {
-	mayHoldReplicasOf := func(holder, source platform.Node) bool {
-		return m.evidence.hasReplicatedAccounts[source.Name] || m.evidence.hasNoAccounts[holder.Name] && !m.evidence.hasNoAccounts[source.Name]
-	}
-	return a.Has(mailstore.components...) && b.Has(mailstore.components...) && (mayHoldReplicasOf(a, b) || mayHoldReplicasOf(b, a))
-}

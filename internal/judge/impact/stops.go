@@ -4,6 +4,7 @@ package impact
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,18 +18,26 @@ import (
 // Stops lists what stops, by the names that messages use.
 type Stops struct {
 	Clusters ClusterOutage
-	// Mailboxes holds the mailstores whose users lose a service, and Services what all users or those of a node lose.
-	Mailboxes, Services []string
+	// Services holds what all users lose, or those of an MTA or a proxy.
+	Services []string
 	// Possibly holds the services that may be affected, WithUnseenSpare those that depend on a member which nobody has
 	// seen, and Unchecked the clusters that nobody has checked.
 	Possibly, WithUnseenSpare, Unchecked []string
-	// Balanced holds the nodes whose users only a balancer leads to another one.
-	Balanced []string
+
+	// mailboxes holds the services that the users of each mailstore lose.
+	mailboxes map[serviceOnNode]bool
+	// balanced holds the nodes whose users only a balancer leads to another one.
+	balanced map[string]bool
 }
 
 // Stops returns the impact in words.
 func (i Impact) Stops() Stops {
-	stops := Stops{Clusters: i.Clusters, Unchecked: cluster.Difference(i.Unchecked, i.Clusters.All())}
+	stops := Stops{
+		Clusters:  i.Clusters,
+		Unchecked: cluster.Difference(i.Unchecked, i.Clusters.All()),
+		mailboxes: map[serviceOnNode]bool{},
+		balanced:  map[string]bool{},
+	}
 
 	for _, service := range userservice.All {
 		harms := xslices.Filter(i.Harms, func(harm Harm) bool { return harm.Service == service })
@@ -40,8 +49,10 @@ func (i Impact) Stops() Stops {
 
 		for _, harm := range harms {
 			switch {
+			case harm.hasOwnUsers() && service == outgoing:
+				// These users have lost their webmail too.
 			case harm.Extent >= ItsUsers && harm.hasOwnUsers() && (!harm.isCutOff || !isBrokenByOtherRole):
-				stops.Mailboxes = appendOnce(stops.Mailboxes, harm.Node)
+				stops.mailboxes[serviceOnNode{service, harm.Node}] = true
 			case isBroken:
 			case harm.Extent == ItsUsers:
 				stops.Services = appendOnce(stops.Services, service.Title()+" through "+harm.Node)
@@ -50,7 +61,7 @@ func (i Impact) Stops() Stops {
 			case harm.Extent == Doubt && !harm.hasOwnUsers():
 				stops.Possibly = appendOnce(stops.Possibly, service.Title())
 			case harm.AssumesBalancer && len(harm.Faults) == 0:
-				stops.Balanced = appendOnce(stops.Balanced, harm.Node)
+				stops.balanced[harm.Node] = true
 			}
 		}
 	}
@@ -70,41 +81,51 @@ func appendOnce(names []string, name string) []string {
 
 // Excluding returns what stops apart from what the other lists too.
 func (s Stops) Excluding(other Stops) Stops {
+	mailboxes := maps.Clone(s.mailboxes)
+	maps.DeleteFunc(mailboxes, func(loss serviceOnNode, _ bool) bool { return other.mailboxes[loss] })
+
 	return Stops{
 		Clusters:        s.Clusters.excluding(other.Clusters),
-		Mailboxes:       cluster.Difference(s.Mailboxes, other.Mailboxes),
 		Services:        cluster.Difference(s.Services, other.Services),
 		Possibly:        cluster.Difference(s.Possibly, slices.Concat(other.Possibly, other.Services)),
 		WithUnseenSpare: cluster.Difference(s.WithUnseenSpare, slices.Concat(other.WithUnseenSpare, other.Services)),
 		Unchecked:       cluster.Difference(s.Unchecked, other.Unchecked),
-		Balanced:        s.Balanced,
+		mailboxes:       mailboxes,
+		balanced:        s.balanced,
 	}
 }
 
 // With returns what stops in either.
 func (s Stops) With(other Stops) Stops {
 	other = other.Excluding(s)
+	mailboxes := map[serviceOnNode]bool{}
+	maps.Copy(mailboxes, s.mailboxes)
+	maps.Copy(mailboxes, other.mailboxes)
+
 	return Stops{
 		Clusters: ClusterOutage{
 			Direct:   slices.Concat(s.Clusters.Direct, other.Clusters.Direct),
 			Indirect: slices.Concat(s.Clusters.Indirect, other.Clusters.Indirect),
 		},
-		Mailboxes:       slices.Concat(s.Mailboxes, other.Mailboxes),
 		Services:        slices.Concat(s.Services, other.Services),
 		Possibly:        slices.Concat(s.Possibly, other.Possibly),
 		WithUnseenSpare: slices.Concat(s.WithUnseenSpare, other.WithUnseenSpare),
+		mailboxes:       mailboxes,
 	}
 }
 
 // IsEmpty reports whether nothing is certain to stop.
-func (s Stops) IsEmpty() bool { return s.Clusters.IsEmpty() && len(s.Mailboxes)+len(s.Services) == 0 }
+func (s Stops) IsEmpty() bool { return s.Clusters.IsEmpty() && len(s.mailboxes)+len(s.Services) == 0 }
 
 // Names returns all that is certain to stop.
 func (s Stops) Names() []string { return slices.Concat(s.Clusters.All(), s.namesForUsers()) }
 
 func (s Stops) namesForUsers() []string {
-	mailboxes := xslices.Map(s.Mailboxes, func(node string) string { return "access to the mailboxes on " + node })
-	return slices.Concat(mailboxes, s.Services)
+	var mailboxes []string
+	for loss := range s.mailboxes {
+		mailboxes = append(mailboxes, "access to the mailboxes on "+loss.node)
+	}
+	return slices.Concat(xslices.SortedUnique(mailboxes), s.Services)
 }
 
 // String returns what is certain to stop, such as "Consul, and therefore PostgreSQL, webmail".
@@ -144,66 +165,8 @@ func (m Model) DescribeRestart(nodes, batch []platform.Node) string {
 	}
 
 	text := cmp.Or(strings.Join(slices.DeleteFunc(parts, isEmpty), ", "), "nothing stops")
-	if len(stops.Balanced) > 0 {
-		text += "; assumes that a balancer takes the users off " + english.List(stops.Balanced)
+	if len(stops.balanced) > 0 {
+		text += "; assumes that a balancer takes the users off " + english.List(slices.Sorted(maps.Keys(stops.balanced)))
 	}
 	return text
-}
-
-// Nodes returns the members of all roles that may still do any of their jobs, sorted.
-func (m Model) Nodes() []string {
-	var nodes []string
-	for _, l := range m.lanes {
-		for _, member := range l.members {
-			if l.breaksService && !member.severity.isDown() {
-				nodes = append(nodes, member.node)
-			}
-		}
-	}
-	return xslices.SortedUnique(nodes)
-}
-
-// HasUsersApartFrom reports whether a mailstore other than the given ones has users, or none is known.
-func (m Model) HasUsersApartFrom(mailstores []string) bool {
-	l := m.lane(incoming, mailstore)
-	return len(l.members) == 0 || anyUsed(l, func(other *member) bool { return !slices.Contains(mailstores, other.node) })
-}
-
-// A DownMember is a node that is down in some of its roles.
-type DownMember struct {
-	Node   string
-	Roles  []string
-	Faults []Fault
-}
-
-// DownMembers returns the nodes that are down in any role, in the order of their names.
-func (i Impact) DownMembers() []DownMember {
-	var down []DownMember
-	indexOf := map[string]int{}
-
-	for _, harm := range i.Harms {
-		if harm.Extent == Doubt || len(harm.Faults) == 0 {
-			continue
-		}
-		if _, isListed := indexOf[harm.Node]; !isListed {
-			indexOf[harm.Node] = len(down)
-			down = append(down, DownMember{Node: harm.Node})
-		}
-
-		member := &down[indexOf[harm.Node]]
-		member.Roles = appendOnce(member.Roles, harm.Role.Name)
-		member.Faults = append(member.Faults, harm.Faults...)
-	}
-
-	slices.SortFunc(down, func(a, b DownMember) int { return cmp.Compare(a.Node, b.Node) })
-	return down
-}
-
-// Describe returns a sentence about the member's first fault, such as "nginx is down on edge2.example.com".
-func (d DownMember) Describe() string {
-	fault := d.Faults[0]
-	if strings.Contains(fault.Evidence, fault.Node) {
-		return fault.Evidence
-	}
-	return fault.Evidence + " on " + fault.Node
 }
