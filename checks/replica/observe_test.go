@@ -265,6 +265,11 @@ func TestObserveAccounts(t *testing.T) {
 			addresses: ann,
 			want:      `carbonio MailReplica getAccountStatus returned an available replica without the field "sequence"`,
 		},
+		"no accounts, while the mailbox is down": {
+			first:     "Unable to communicate with server",
+			addresses: "spam.x1@example.com",
+			want:      `{"replicated":0}`,
+		},
 		"an unknown output format": {
 			first:     withReplicas(`{"destination":"mbox2.example.com"}`),
 			addresses: ann,
