@@ -100,11 +100,8 @@ func concludeFromClusters(scope checks.Scope, findings []checks.Finding, cluster
 	}
 	conclusions = append(conclusions, state.judgeRestartOrder())
 
-	for i, conclusion := range conclusions {
-		if conclusion.Status == checks.Pass {
-			conclusions[i] = failover.SeenFrom(scope, conclusion)
-		}
-	}
+	isPass := func(conclusion *checks.Finding) bool { return conclusion.Status == checks.Pass }
+	failover.SeenFrom(scope, xslices.Filter(slices.Collect(xslices.Pointers(conclusions)), isPass)...)
 	return conclusions
 }
 

@@ -91,6 +91,9 @@ func (p platformState) withRepairsFirst(rounds [][]platform.Node) [][]platform.N
 	return append(first, later...)
 }
 
+// maxRoundSize limits the nodes that restart together, because each candidate is simulated with all the others.
+const maxRoundSize = 25
+
 // A restartRound is a group of nodes, with what stops if each of them restarts alone.
 type restartRound struct {
 	nodes      []platform.Node
@@ -105,8 +108,11 @@ func (p platformState) planRestartRounds(nodes []platform.Node) [][]platform.Nod
 		joined := func(round restartRound) restartRound {
 			return restartRound{append(slices.Clip(round.nodes), node), round.separately.With(alone)}
 		}
+		fits := func(round restartRound) bool {
+			return len(round.nodes) < maxRoundSize && p.canRestartTogether(nodes, joined(round))
+		}
 
-		if i := slices.IndexFunc(rounds, func(round restartRound) bool { return p.canRestartTogether(nodes, joined(round)) }); i >= 0 {
+		if i := slices.IndexFunc(rounds, fits); i >= 0 {
 			rounds[i] = joined(rounds[i])
 		} else {
 			rounds = append(rounds, joined(restartRound{}))

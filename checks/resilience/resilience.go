@@ -63,6 +63,7 @@ var restartOrderCheck = &checks.Check{
 	Plan:      true,
 	Limits: []string{
 		limits.Sentence("The check is skipped if a cluster has more than %s members.", impact.MaxClusterMembers),
+		limits.Sentence("A round has at most %s nodes.", maxRoundSize),
 		limits.OwnConnections,
 	},
 }

@@ -1,6 +1,7 @@
 package resilience
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -124,4 +125,25 @@ func TestConsultedFailureIsAWarning(t *testing.T) {
 	impact.Input.Set(&p.Scope.Inputs, p.Model().WithVisibility(func(*checks.Finding) bool { return false }))
 
 	assert.Equal(t, "warn: the mailbox service is down on mbox2", warningsOf(concludeOn(p)))
+}
+
+// BenchmarkConclude takes away each node of a platform with equally many mailstores and edge nodes, and plans the restarts.
+func BenchmarkConclude(b *testing.B) {
+	for _, size := range []int{100, 1000} {
+		p := impacttest.New()
+		for i := len(p.Scope.Topology.Nodes); i < size; i++ {
+			node := p.Scope.Topology.Nodes[2+i%4]
+			node.Name = fmt.Sprint("node", i)
+
+			p.Scope.Topology.Nodes = append(p.Scope.Topology.Nodes, node)
+			p.Scope.Vantages = append(p.Scope.Vantages, checks.Vantage{Node: node.Name, Phase: checks.Health, LDAPURL: "ldap://ldap1"})
+			p.Add(impacttest.Finding(checks.Pass, fault.Ref(checks.ServicesUnitsID, node.Name), node.Name))
+		}
+
+		b.Run(fmt.Sprint(size), func(b *testing.B) {
+			for b.Loop() {
+				concludeOn(p)
+			}
+		})
+	}
 }

@@ -133,7 +133,9 @@ func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.
 	case isPathWarning:
 		return finding
 	}
-	return failover.SeenFrom(scope, finding)
+
+	failover.SeenFrom(scope, &finding)
+	return finding
 }
 
 // warnOfObstacle returns a warning in place of a promise, for an obstacle that no other finding of the run reports.

@@ -68,18 +68,19 @@ func FirstObstacle(c checks.Cluster) (checks.FindingRef, bool) {
 	return c.Obstacles[slices.Min(slices.Collect(maps.Keys(c.Obstacles)))], true
 }
 
-// SeenFrom returns a promise that says from where it was seen, unless every node took part in the run. A node sees only
-// its own paths to the members.
-func SeenFrom(scope checks.Scope, promise checks.Finding) checks.Finding {
+// SeenFrom modifies the promises so that they say from where they were seen, unless every node took part in the run. A
+// node sees only its own paths to the members.
+func SeenFrom(scope checks.Scope, promises ...*checks.Finding) {
 	vantages := scope.PlatformVantages()
 
-	switch {
-	case len(vantages) == 0 || len(vantages) >= len(scope.Topology.Nodes):
-	case len(vantages) == 1:
-		promise.Message = checks.Textf("as seen from %s, %s", vantages[0].Node, promise.Message)
-	default:
-		promise.Message = checks.Textf("as seen from %d of %d nodes, %s",
-			len(vantages), len(scope.Topology.Nodes), promise.Message)
+	for _, promise := range promises {
+		switch {
+		case len(vantages) == 0 || len(vantages) >= len(scope.Topology.Nodes):
+		case len(vantages) == 1:
+			promise.Message = checks.Textf("as seen from %s, %s", vantages[0].Node, promise.Message)
+		default:
+			promise.Message = checks.Textf("as seen from %d of %d nodes, %s",
+				len(vantages), len(scope.Topology.Nodes), promise.Message)
+		}
 	}
-	return promise
 }

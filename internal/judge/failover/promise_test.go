@@ -22,6 +22,8 @@ func TestSeenFrom(t *testing.T) {
 
 	for i, want := range []string{"as seen from a, it holds", "as seen from 2 of 3 nodes, it holds", "it holds"} {
 		scope.Vantages = slices.Clone(vantages[:i+1])
-		require.Equal(t, want, failover.SeenFrom(scope, lockTolerance.Pass(client, "lock", "it holds")).Message.String())
+		promise := lockTolerance.Pass(client, "lock", "it holds")
+		failover.SeenFrom(scope, &promise)
+		require.Equal(t, want, promise.Message.String())
 	}
 }
