@@ -88,6 +88,10 @@ func TestServicesOfAPlatform(t *testing.T) {
 		"both mailstores are lost": {
 			healthy().Stop(mailbox, "mbox1").SwitchOff("mbox2"), "broken broken broken broken", "mbox1: the mailbox service is down",
 		},
+		"a login needs no mailbox database": {
+			healthy().Stop("carbonio-appserver-db", "mbox1").SwitchOff("mbox2"), "broken works broken broken",
+			"mbox1: the mailbox database is down",
+		},
 		"the users of one mailstore have no way to send": {
 			healthy().Stop(mailbox, "mbox2").Stop("carbonio-saslauthd", "edge1"), "users users users users",
 			"affects the users of mbox2, because the mailbox service is down",

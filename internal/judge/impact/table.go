@@ -131,7 +131,6 @@ var jobs = []job{
 	},
 	{role: loginServer, program: mailbox, ports: []int{7073}, callers: []caller{{mta, services{clients}}}, breaks: services{clients}},
 	// Without any mailstore nobody can log in to send mail, but Postfix still sends what it has, and what applications submit.
-	{role: loginServer, program: mariaDB, data: checks.MariaDBData, mayAffect: services{outgoing}},
 	{role: loginServer, program: mailbox, ports: []int{8080}, data: checks.MailboxData, mayAffect: services{outgoing}},
 
 	{role: mta, program: postfix, ports: []int{25}, data: checks.MailQueueData, breaks: services{incoming, outgoing}},
