@@ -36,10 +36,8 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	stops := p.model.Without(node).Stops().Excluding(p.now)
 	byDesign := p.designed.Without(node).Stops()
 
-	// With the last working mailstore, the services stop only for its own users, as they always would.
-	if !p.model.ServesOthersThan(p.now.With(byDesign)) {
-		byDesign = byDesign.With(impact.Stops{Services: stops.Services})
-	}
+	// With the last working mailstore, a service stops only for that mailstore's users, as it always would.
+	byDesign = byDesign.With(p.model.ServicesWithoutUsers(p.now.With(byDesign)).Excluding(p.now))
 
 	condition, asWhenHealthy := "if "+node+" fails", ""
 	if len(p.describeFailedNodes()) > 0 {

@@ -118,6 +118,8 @@ func TestWarningsOfTheNextFailure(t *testing.T) {
 	}
 
 	assert.Empty(t, warningsOf(concludeOn(healthy().SwitchOff("ldap1").SwitchOff("ldap2"))), "all has stopped already")
+	assert.Empty(t, warningsOf(concludeOn(healthy().Block("edge1", "mbox2", 8080).Block("edge2", "mbox2", 8080))),
+		"only the users of mbox1 still have webmail")
 }
 
 func TestConsultedFailureIsAWarning(t *testing.T) {

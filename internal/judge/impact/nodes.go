@@ -25,14 +25,17 @@ func (m Model) Nodes() []string {
 	return xslices.SortedUnique(nodes)
 }
 
-// ServesOthersThan reports whether any mailstore has users who keep a service despite the stops, or no mailstore is known.
-func (m Model) ServesOthersThan(stops Stops) bool {
+// ServicesWithoutUsers returns the services that the users of every mailstore lose in the stops.
+func (m Model) ServicesWithoutUsers(stops Stops) Stops {
 	l := m.lane(incoming, mailstore)
-	return len(l.members) == 0 || anyUsed(l, func(other *member) bool {
-		return !xslices.All(services{incoming, webmail, clients}, func(service userservice.Service) bool {
-			return stops.mailboxes[serviceOnNode{service, other.node}]
-		})
+	isLostToAll := func(service userservice.Service) bool {
+		return len(l.members) > 0 && !anyUsed(l, func(other *member) bool { return !stops.mailboxes[serviceOnNode{service, other.node}] })
+	}
+
+	lost := xslices.Filter(userservice.All, func(service userservice.Service) bool {
+		return isLostToAll(service) || service == outgoing && isLostToAll(webmail) && isLostToAll(clients)
 	})
+	return Stops{Services: xslices.Map(lost, userservice.Service.Title)}
 }
 
 // MustRestartApart reports whether one of the nodes may hold the replicas of the other's mailboxes.
