@@ -112,6 +112,9 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 		finding := failureToleranceCheck.Fail(d, directoryTarget,
 			"no LDAP master is accepting changes, so the directory is read-only")
 		return d.markOutageIfNoneServes(finding, xslices.Filter(d.serversFromAllVantages, (*serverState).isMaster))
+	case hasSpareReader == cluster.No && d.countUsableFromAnyNode() > 1:
+		return failureToleranceCheck.Fail(d, directoryTarget,
+			"%s can use only one LDAP server, although other nodes can use more", d.Vantage)
 	case hasSpareReader == cluster.No:
 		return failureToleranceCheck.Fail(d, directoryTarget,
 			"only one LDAP server is usable, and losing it would stop Carbonio")
@@ -137,6 +140,11 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 	return failureToleranceCheck.Pass(d, directoryTarget,
 		"LDAP can lose %d of its %d servers and stays writable as long as one of the %d masters is up",
 		spare, len(d.Members), len(writers.Yes))
+}
+
+// countUsableFromAnyNode returns the number of servers that any probing node could use for reads.
+func (d directoryState) countUsableFromAnyNode() int {
+	return len(xslices.SortedUnique(cluster.NodeNames(cluster.Poll(d.serversFromAllVantages, d.canServeReads).Yes)))
 }
 
 // markOutageIfNoneServes marks the finding as an outage if none of the given LDAP servers can serve reads. Otherwise it

@@ -34,6 +34,8 @@ var passes = []pass{
 	// Before collect, whose modules ask the model what would stop. Before waivers, because a symptom that breaks a service
 	// is an outage, which no waiver can name.
 	{name: "effects", run: (*diagnosis).modelPlatform},
+	// Last before collect, so that the passes above see only the causes that the judges have named.
+	{name: "bridges", run: (*diagnosis).bridgeUnselectedCauses},
 	// After the passes that need the checks that were not selected. It builds the graph for all others.
 	{name: "collect", run: (*diagnosis).collect},
 
