@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
@@ -165,10 +166,13 @@ func (p probedPort) judgeMissingGreeting() checks.Finding {
 
 	showListener := checks.Fixf("Find out which program listens on port %d, and whether it has stopped responding.", p.number).
 		InspectOn(p.to.Name, "ss -ltnp 'sport = :%d'", p.number)
-	return portCheck.Warn(p.basis, p.target, "%s (%s) %s", p.target, p.spec.Purpose, behaviour).
+	finding := portCheck.Warn(p.basis, p.target, "%s (%s) %s", p.target, p.spec.Purpose, behaviour).
 		Got("%s", cmp.Or(p.Words, "no greeting")).
 		Want("a greeting that begins with %s", expectedGreetings[p.number]).
-		WithRemedy(showListener)
+		WithRemedy(showListener).
+		CausedBy(address.Program(p.to.Name, p.number))
+	finding.MayBeConsequence = true
+	return finding
 }
 
 // judgeUnreachable judges a port that the packets did not reach, because of a firewall, a route or a dead node.
