@@ -81,9 +81,16 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData], traffi
 	if !queue.isPartial {
 		finding = finding.WithMeasurement(deferredMessagesMetric, float64(data.deferredCount()))
 	}
+	if slices.ContainsFunc(queue.progress.Groups, queue.isDeferredAfterLastOutgoing) {
+		finding.Marks.Add(mark.DeferredOutgoingMail)
+	}
 
 	isForOwnHop := func(group deferralGroup) bool { return queue.roleOf(group) != roleOutside }
 	return finding, queueVerdict{problems: problems, holdsMailForOwnHops: slices.ContainsFunc(queue.progress.Groups, isForOwnHop)}
+}
+
+func (q queueJudge) isDeferredAfterLastOutgoing(group deferralGroup) bool {
+	return q.roleOf(group) == roleOutside && !q.lastOutgoing.IsZero() && group.LastDeferral.After(q.lastOutgoing)
 }
 
 func judgeBrokenSpool(basis checks.Basis, system checks.OS, mta string, data queueData) checks.Finding {

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
 )
@@ -57,6 +58,9 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 				finding = finding.WithRemedy(finding.Remedy.Then(checks.Fixf(
 					"Only %s needs this service. If you are installing a different edition, set \"edition\" in the configuration file.",
 					service.Edition.Title())))
+			}
+			if finding.Status == checks.Fail && service.Port == smtpPort {
+				finding = fault.NoWayForMail.On(vantage.Node).Mark(finding)
 			}
 			if !slices.ContainsFunc(findings, func(other checks.Finding) bool { return other.Target == finding.Target }) {
 				findings = append(findings, finding)

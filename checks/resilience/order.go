@@ -54,6 +54,9 @@ func (p platformState) judgeRestartOrder() checks.Finding {
 		"the nodes can be restarted in %s; check that the platform is healthy before each round",
 		checks.CountOf(len(rounds), "round")).
 		Got("%s", strings.Join(lines, "\n"))
+	if failed := p.describeFailedNodes(); len(failed) > 0 {
+		finding.Message = checks.Textf("%s; the steps assume no repair of %s", finding.Message, strings.Join(failed, ", "))
+	}
 	if len(unknownComponents) > 0 {
 		return finding.WithEvidence("not considered", "%s; these may also stop, but their nodes are unknown without an inventory (-i)",
 			strings.Join(unknownComponents, ", "))

@@ -88,7 +88,7 @@ func TestStateOfWebmail(t *testing.T) {
 		},
 		"the page loads, but nobody can log in": {
 			problems: []checks.Finding{fail(checks.LocalPortRef("ldap1", 389)), fail(checks.LocalPortRef("ldap2", 389))},
-			want:     "broken: ldap1: LDAP does not respond on port 389",
+			want:     "broken: LDAP does not respond on port 389 on ldap1, and no other LDAP server takes over",
 		},
 		"a success through a proxy that is restarting does not count": {
 			problems: []checks.Finding{newFinding(checks.Unknown, nginx("proxy2"))},

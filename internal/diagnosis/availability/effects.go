@@ -125,6 +125,9 @@ func effectOf(harm impact.Harm, fault impact.Fault, affected affectedUsers) (use
 		if fault.IsPartial() {
 			return degraded(userservice.OnUsers, "affects some users, because %s", reason), true
 		}
+		if harm.Members > 1 && harm.Role.IsShared() {
+			return service.Broken("%s, and no other %s takes over", reason, harm.Role.Name), true
+		}
 		return service.Broken("%s", evidence), true
 	case impact.ItsUsers:
 		if affected.soleNode == fault.Node {

@@ -58,13 +58,13 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"a spare is off": {healthy().SwitchOff("edge2"), "works works works works", ""},
 		"the last MTA is stopped": {
-			healthy().Stop(postfix, "edge1").SwitchOff("edge2"), "broken broken works broken", "edge1: Postfix is down",
+			healthy().Stop(postfix, "edge1").SwitchOff("edge2"), "broken broken works broken", "Postfix is down on edge1, and no other MTA takes over",
 		},
 		"nobody leaves a port that is open": {
 			healthy().Add(hungPort), "users users works works", "affects the users of edge1, because Postfix does not respond on port 25",
 		},
 		"the only MX is stopped": {
-			healthy().SetMX("edge1").Stop(postfix, "edge1"), "broken redundancy works redundancy", "edge1: Postfix is down",
+			healthy().SetMX("edge1").Stop(postfix, "edge1"), "broken redundancy works redundancy", "Postfix is down on edge1, and no other MTA takes over",
 		},
 		"the first MX keeps the mail": {
 			healthy().SetMX("edge1", "edge2").Add(stuckMail("edge1")), "users works works works", "affects the users of edge1, because mail is stuck",
@@ -117,7 +117,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"the other one refuses connections": {
 			healthy().Stop(slapd, "ldap1").Hide("ldap2").Add(finding(checks.Fail, checks.PortRef("ldap2", 389, "tcp"), "ldap1")),
-			"broken broken broken broken", "ldap1: LDAP is down",
+			"broken broken broken broken", "LDAP is down on ldap1, and no other LDAP server takes over",
 		},
 		"only a replica is left": {
 			healthy().MakeLDAPReplica().Stop(slapd, "ldap1"), "redundancy redundancy users redundancy",
@@ -145,7 +145,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"no MTA has a resolver": {
 			healthy().Mark(fault.NoResolver.On("edge1")).Mark(fault.NoResolver.On("edge2")), "broken broken works works",
-			"edge1: no DNS resolver responds",
+			"no DNS resolver responds on edge1, and no other MTA takes over",
 		},
 	} {
 		statuses := statusesOf(test.platform)

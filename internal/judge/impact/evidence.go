@@ -40,8 +40,13 @@ type evidence struct {
 
 	// entrances holds where DNS leads the clients of a service.
 	entrances map[userservice.Service][]mark.Entrance
-	// hasNoAccounts and hasReplicatedAccounts hold mailstores.
-	hasNoAccounts, hasReplicatedAccounts map[string]bool
+	// traits holds the traits of the findings, with their targets.
+	traits map[traitOfTarget]bool
+}
+
+type traitOfTarget struct {
+	trait  mark.Trait
+	target string
 }
 
 type serviceOnNode struct {
@@ -51,15 +56,14 @@ type serviceOnNode struct {
 
 func collectEvidence(scope checks.Scope, findings iter.Seq[*checks.Finding]) *evidence {
 	e := &evidence{
-		problems:              map[checks.FindingRef][]*checks.Finding{},
-		passed:                map[checks.FindingRef]bool{},
-		isProbing:             map[string]bool{},
-		hasCheckedItself:      map[string]bool{},
-		worksThrough:          map[serviceOnNode]bool{},
-		isHealthyInConsul:     map[mark.Instance]bool{},
-		entrances:             map[userservice.Service][]mark.Entrance{},
-		hasNoAccounts:         map[string]bool{},
-		hasReplicatedAccounts: map[string]bool{},
+		problems:          map[checks.FindingRef][]*checks.Finding{},
+		passed:            map[checks.FindingRef]bool{},
+		isProbing:         map[string]bool{},
+		hasCheckedItself:  map[string]bool{},
+		worksThrough:      map[serviceOnNode]bool{},
+		isHealthyInConsul: map[mark.Instance]bool{},
+		entrances:         map[userservice.Service][]mark.Entrance{},
+		traits:            map[traitOfTarget]bool{},
 	}
 	for _, vantage := range scope.Vantages {
 		e.isProbing[vantage.Node] = true
@@ -110,11 +114,8 @@ func (e *evidence) addEffects(finding *checks.Finding) {
 }
 
 func (e *evidence) addMarks(finding *checks.Finding) {
-	if finding.Marks.Has(mark.HasNoAccounts) {
-		e.hasNoAccounts[finding.Target] = true
-	}
-	if finding.Marks.Has(mark.HasReplicatedAccounts) {
-		e.hasReplicatedAccounts[finding.Target] = true
+	for _, trait := range finding.Marks.Traits() {
+		e.traits[traitOfTarget{trait, finding.Target}] = true
 	}
 
 	layout := finding.Marks.Layout()
@@ -127,6 +128,11 @@ func (e *evidence) addMarks(finding *checks.Finding) {
 	if entrance := layout.Entrance; entrance != nil {
 		e.entrances[entrance.Service] = append(e.entrances[entrance.Service], *entrance)
 	}
+}
+
+// has reports whether a finding on the node has the trait.
+func (e *evidence) has(trait mark.Trait, node string) bool {
+	return e.traits[traitOfTarget{trait, node}]
 }
 
 // failures returns the failures that have the name.

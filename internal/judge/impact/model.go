@@ -114,9 +114,9 @@ func (m *Model) newLane(service userservice.Service, role *Role, nodes []string)
 	switch {
 	case role.facesUsers:
 		m.applyEntrances(l)
-	case role.hasOwnUsers && !xslices.All(nodes, func(node string) bool { return m.evidence.hasNoAccounts[node] }):
+	case role.hasOwnUsers && !xslices.All(nodes, func(node string) bool { return m.evidence.has(mark.HasNoAccounts, node) }):
 		for _, member := range l.members {
-			member.isUnused = m.evidence.hasNoAccounts[member.node]
+			member.isUnused = m.evidence.has(mark.HasNoAccounts, member.node)
 		}
 	}
 	return l
@@ -176,6 +176,10 @@ func (m *Model) addNeeds() {
 		for _, node := range m.scope.Topology.Nodes {
 			// On an LDAP server, the port that HAProxy has elsewhere is the server's own.
 			if need.severity == lacksLDAP && node.Has(ldap.components...) {
+				continue
+			}
+
+			if need.confirmedBy != "" && !m.evidence.has(need.confirmedBy, node.Name) {
 				continue
 			}
 

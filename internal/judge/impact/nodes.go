@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -41,7 +42,8 @@ func (m Model) ServicesWithoutUsers(stops Stops) Stops {
 // MustRestartApart reports whether one of the nodes may hold the replicas of the other's mailboxes.
 func (m Model) MustRestartApart(a, b platform.Node) bool {
 	mayHoldReplicasOf := func(holder, source platform.Node) bool {
-		return m.evidence.hasReplicatedAccounts[source.Name] || m.evidence.hasNoAccounts[holder.Name] && !m.evidence.hasNoAccounts[source.Name]
+		return m.evidence.has(mark.HasReplicatedAccounts, source.Name) ||
+			m.evidence.has(mark.HasNoAccounts, holder.Name) && !m.evidence.has(mark.HasNoAccounts, source.Name)
 	}
 	return a.Has(mailstore.components...) && b.Has(mailstore.components...) && (mayHoldReplicasOf(a, b) || mayHoldReplicasOf(b, a))
 }

@@ -5,6 +5,7 @@ package impact
 import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
@@ -31,6 +32,9 @@ type Role struct {
 	// platform's own programs leave a member that fails, but those clients only one that turns them away.
 	facesUsers bool
 }
+
+// IsShared reports whether one member can take over the clients of another.
+func (r *Role) IsShared() bool { return !r.hasOwnUsers }
 
 // FacesUsers reports whether users connect to the role's members themselves.
 func (r *Role) FacesUsers() bool { return r.facesUsers }
@@ -155,9 +159,11 @@ var jobs = []job{
 type need struct {
 	callers []caller
 	// fault returns the fault of a node that lacks it.
-	fault    func(node string) fault.Fault
-	severity severity
-	evidence string
+	fault func(node string) fault.Fault
+	// confirmedBy is a trait that one of the node's findings must have too, if it is set.
+	confirmedBy mark.Trait
+	severity    severity
+	evidence    string
 }
 
 var needs = []need{
@@ -181,6 +187,14 @@ var needs = []need{
 		fault:    fault.NoResolver.On,
 		severity: failing,
 		evidence: "no DNS resolver responds",
+	},
+	// One server that cannot be reached proves nothing, and neither does one deferred message.
+	{
+		callers:     []caller{{mta, services{outgoing}}},
+		fault:       fault.NoWayForMail.On,
+		confirmedBy: mark.DeferredOutgoingMail,
+		severity:    doubtful,
+		evidence:    "a connection to port 25 fails and the latest message was deferred",
 	},
 	// A running mailbox keeps its connections, so a refused password does not prove an outage. The check mail.lookups tries
 	// Postfix's own password.

@@ -34,6 +34,8 @@ const (
 	// NoWayOut means that a firewall blocks every connection to the Internet that the node has tried. That also explains
 	// a silent resolver or time server.
 	NoWayOut Kind = "no way out"
+	// NoWayForMail means that the node cannot connect to port 25 of a server on the Internet.
+	NoWayForMail Kind = "no way for mail"
 	// NoResolver means that none of the node's DNS resolvers responds.
 	NoResolver Kind = "no resolver"
 	// WrongHostname means that the node must get another name before the installation. A hostname that only /etc/hosts

@@ -25,6 +25,8 @@ const (
 	FromLatestAttempts Trait = "from the latest attempts"
 	// OfOriginatingFilter marks a problem of the port on which amavis takes the mail of the platform's own users.
 	OfOriginatingFilter Trait = "of the originating filter"
+	// DeferredOutgoingMail marks the queue of an MTA that has deferred mail for the Internet, and has sent none since.
+	DeferredOutgoingMail Trait = "has deferred outgoing mail"
 	// TakesConnections marks the failure of a port that is open, so that a balancer goes on sending clients to it.
 	TakesConnections Trait = "takes connections"
 	// SparesClusters marks a warning about the loss of a node that would stop an MTA's or a proxy's service, but no cluster.
