@@ -27,7 +27,6 @@ type Model struct {
 // New returns the model of a run. The clusters are the reports of all probing nodes.
 func New(scope checks.Scope, findings iter.Seq[*checks.Finding], clusters []checks.Cluster) Model {
 	m := newIntactModel(scope, collectEvidence(scope, findings))
-	m.addJudgedEffects()
 	for _, job := range jobs {
 		if job.appliesTo != nil && !job.appliesTo(scope) {
 			continue
@@ -37,6 +36,9 @@ func New(scope checks.Scope, findings iter.Seq[*checks.Finding], clusters []chec
 		}
 	}
 	m.addNeeds()
+	// Symptoms come last, because a member's first fault stands for all.
+	m.addJudgedEffects()
+
 	m.addRoutes()
 	return m.WithClusters(clusters)
 }
