@@ -101,10 +101,7 @@ func newOverview(report Report) *overview {
 		entriesByKey:  map[string]*problemEntry{},
 	}
 
-	o.screenSubjects = o.subjects
-	if slices.ContainsFunc(results, func(result Result) bool { return result.screenSubject != "" }) {
-		o.screenSubjects = totalsBySubject(results, report.modules, subjectOnScreen)
-	}
+	o.screenSubjects = totalsOnScreen(results, report.modules, o.subjects)
 
 	for _, entry := range entries {
 		for _, result := range slices.Concat(entry.consequences, entry.allResults()) {

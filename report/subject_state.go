@@ -137,8 +137,27 @@ func totalsBySubject(results []Result, modules []*checks.Module, subjectOf func(
 	return subjects
 }
 
-// subjectOnScreen returns the subject under which people look for the result. Programs rely on [Result.Subject].
-func subjectOnScreen(result Result) string { return cmp.Or(result.screenSubject, result.Subject()) }
+// totalsOnScreen returns the totals with each result under the subject in which people look for it. A subject that has
+// other results too keeps its ordinary totals, so that it is green only if it would pass alone.
+func totalsOnScreen(results []Result, modules []*checks.Module, ordinary []*resultTotals) []*resultTotals {
+	hasGivenResults := map[string]bool{}
+	for i := range results {
+		if result := &results[i]; result.screenSubject != "" {
+			hasGivenResults[result.Subject()] = true
+		}
+	}
+	if len(hasGivenResults) == 0 {
+		return ordinary
+	}
+
+	onScreen := totalsBySubject(results, modules, func(result Result) string { return cmp.Or(result.screenSubject, result.Subject()) })
+	for i, subject := range onScreen {
+		if hasGivenResults[subject.Name] && subject.Applies() {
+			onScreen[i] = ordinary[slices.IndexFunc(ordinary, func(other *resultTotals) bool { return other.Name == subject.Name })]
+		}
+	}
+	return onScreen
+}
 
 // includes reports whether the totals are those of the check, or of its subject.
 func (t *resultTotals) includes(checkID string) bool {
