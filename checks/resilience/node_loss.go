@@ -45,6 +45,11 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 	}
 
 	if extra := stops.Excluding(byDesign); !extra.IsEmpty() {
+		// Beside a whole cluster or service, the users of one node are a detail.
+		if !extra.Clusters.IsEmpty() || len(extra.Services) > 0 {
+			stops.Partly = nil
+		}
+
 		finding := failureToleranceCheck.Warn(p.provenance, node, "%s, %s will stop working", condition, stops.Describe()).
 			Got("stops %s", stops).
 			Want("stops %s, as on a healthy platform", cmp.Or(byDesign.String(), "nothing"))

@@ -18,8 +18,8 @@ import (
 // Stops lists what stops, by the names that messages use.
 type Stops struct {
 	Clusters ClusterOutage
-	// Services holds what all users lose, or those of an MTA or a proxy.
-	Services []string
+	// Services holds what all users lose, and Partly what those of one MTA or proxy lose.
+	Services, Partly []string
 	// Possibly holds the services that may be affected, WithUnseenSpare those that depend on a member which nobody has
 	// seen, and Unchecked the clusters that nobody has checked.
 	Possibly, WithUnseenSpare, Unchecked []string
@@ -55,7 +55,7 @@ func (i Impact) Stops() Stops {
 				stops.mailboxes[serviceOnNode{service, harm.Node}] = true
 			case isBroken:
 			case harm.Extent == ItsUsers:
-				stops.Services = appendOnce(stops.Services, service.Title()+" through "+harm.Node)
+				stops.Partly = appendOnce(stops.Partly, service.Title()+" through "+harm.Node)
 			case harm.Extent == UnseenSpare:
 				stops.WithUnseenSpare = appendOnce(stops.WithUnseenSpare, service.Title())
 			case harm.Extent == Doubt && !harm.hasOwnUsers():
@@ -87,6 +87,7 @@ func (s Stops) Excluding(other Stops) Stops {
 	return Stops{
 		Clusters:        s.Clusters.excluding(other.Clusters),
 		Services:        cluster.Difference(s.Services, other.Services),
+		Partly:          cluster.Difference(s.Partly, other.Partly),
 		Possibly:        cluster.Difference(s.Possibly, slices.Concat(other.Possibly, other.Services)),
 		WithUnseenSpare: cluster.Difference(s.WithUnseenSpare, slices.Concat(other.WithUnseenSpare, other.Services)),
 		Unchecked:       cluster.Difference(s.Unchecked, other.Unchecked),
@@ -108,6 +109,7 @@ func (s Stops) With(other Stops) Stops {
 			Indirect: slices.Concat(s.Clusters.Indirect, other.Clusters.Indirect),
 		},
 		Services:        slices.Concat(s.Services, other.Services),
+		Partly:          slices.Concat(s.Partly, other.Partly),
 		Possibly:        slices.Concat(s.Possibly, other.Possibly),
 		WithUnseenSpare: slices.Concat(s.WithUnseenSpare, other.WithUnseenSpare),
 		mailboxes:       mailboxes,
@@ -115,7 +117,9 @@ func (s Stops) With(other Stops) Stops {
 }
 
 // IsEmpty reports whether nothing is certain to stop.
-func (s Stops) IsEmpty() bool { return s.Clusters.IsEmpty() && len(s.mailboxes)+len(s.Services) == 0 }
+func (s Stops) IsEmpty() bool {
+	return s.Clusters.IsEmpty() && len(s.mailboxes)+len(s.Services)+len(s.Partly) == 0
+}
 
 // Names returns all that is certain to stop.
 func (s Stops) Names() []string { return slices.Concat(s.Clusters.All(), s.namesForUsers()) }
@@ -125,7 +129,7 @@ func (s Stops) namesForUsers() []string {
 	for loss := range s.mailboxes {
 		mailboxes = append(mailboxes, "access to the mailboxes on "+loss.node)
 	}
-	return slices.Concat(xslices.SortedUnique(mailboxes), s.Services)
+	return slices.Concat(xslices.SortedUnique(mailboxes), s.Services, s.Partly)
 }
 
 // String returns what is certain to stop, such as "Consul, and therefore PostgreSQL, webmail".
