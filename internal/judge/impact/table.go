@@ -74,7 +74,8 @@ var (
 	proxySidecar   = program{name: "the proxy's sidecar", unit: "carbonio-proxy-sidecar"}
 	mailboxSidecar = program{name: "the mailbox's sidecar", unit: "carbonio-mailbox-sidecar"}
 
-	// Consul's check of a database connector connects to HAProxy (carbonio-mailbox-db.hcl).
+	// Consul's check of a database connector connects to 127.0.0.1:5432, where HAProxy listens (carbonio-files-db:
+	// carbonio-files-db.hcl). The mailbox's connector is not public, and is assumed to do the same.
 	haProxy = program{name: "HAProxy", consulService: "carbonio-mailbox-db"}
 )
 
