@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/probe/timerdelay"
 	"carbonio-check/internal/secrets"
@@ -144,11 +145,11 @@ func Observe(
 	ctx = silence.WithPatience(ctx, max(o.options.Timeout, DefaultTimeout))
 
 	o.host = carbonio.WithAnswerCache(host)
-	attempts := o.runPlan(ctx, plan)
+	attempts := o.runPlan(provisioning.WithCache(ctx), plan)
 
 	// A retry needs fresh answers, because the overload may have spoiled the first ones.
 	o.host = carbonio.WithAnswerCache(host)
-	o.retryOverloaded(ctx, plan, attempts)
+	o.retryOverloaded(provisioning.WithCache(ctx), plan, attempts)
 
 	observations := slices.Grow(slices.Clone(plan.failures), len(attempts))
 	for _, attempt := range attempts {

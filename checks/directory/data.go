@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/x/xslices"
 )
@@ -86,9 +87,9 @@ type serverState struct {
 	Descriptors descriptorUsage `json:"descriptors,omitzero"`
 
 	// session is the open LDAP connection. It is set only while the probe runs, and only if the connection succeeded.
-	session *ldapSession
+	session *ldapclient.Session
 	// onFirstResponse, which may be nil, is called when port 389 has accepted the request for StartTLS.
-	onFirstResponse func(*ldapSession)
+	onFirstResponse func(*ldapclient.Session)
 	// socketErr is the reason why the socket of the probing node's own server was not used.
 	socketErr error
 }
@@ -112,20 +113,6 @@ func (s *serverState) connectionError() checks.ProbeError {
 		return newProbeError("the server " + s.LDAP.Contact.String())
 	}
 	return checks.ProbeError{}
-}
-
-// certificateFault returns the problem with one of the server's certificates, or "" if there is none.
-// Like libldap, it accepts a matching common name if the certificate has no other names.
-func (s ldapServer) certificateFault(certificate *peer.Certificate, at time.Time) peer.CertificateFault {
-	if certificate == nil {
-		return ""
-	}
-
-	fault := certificate.Fault(at)
-	if fault == peer.NameMismatch && certificate.HasOnlyCommonName(s.Name) {
-		return ""
-	}
-	return fault
 }
 
 // entryCount returns the number of LDAP entries on the server. It leaves out the root entry (the one with the empty DN)

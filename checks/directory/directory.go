@@ -18,6 +18,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -51,7 +52,7 @@ var allChecks = []*checks.Check{
 const directoryTarget = "directory"
 
 const (
-	ldapPort  = 389
+	ldapPort  = ldapclient.Port
 	ldapsPort = 636
 )
 
@@ -140,7 +141,6 @@ var (
 const needsRootReason = "the LDAP login is read from Carbonio's local configuration"
 
 // serversProbe reads all LDAP servers in one probe, because they can only be compared at the same moment.
-// Its timeout leaves room for zmlocalconfig, which starts a JVM.
 var serversProbe = &checks.Probe[serversParams, directorySnapshot]{
 	Kind:    "servers",
 	Root:    needsRootReason,
@@ -161,7 +161,7 @@ var contentsProbe = &checks.Probe[contentsParams, contentsComparison]{
 
 // replicationToolsProbe runs Carbonio's replication tools.
 // Its timeout allows three runs of zmreplchk and one of zmldapmmrtool.
-var replicationToolsProbe = &checks.Probe[checks.NoParams, replicationToolsData]{
+var replicationToolsProbe = &checks.Probe[toolsParams, replicationToolsData]{
 	Kind:    "tools",
 	Root:    checks.RootForCarbonioCommands,
 	Timeout: 40 * time.Second,

@@ -92,7 +92,7 @@ func TestTargets(t *testing.T) {
 
 	tools, err := replicationToolsTargets(env.scope, env.host)
 	require.NoError(t, err)
-	require.Equal(t, []checks.Target[checks.NoParams]{{Name: firstMaster, Node: firstMaster}}, tools)
+	require.Equal(t, []checks.Target[toolsParams]{{Name: firstMaster, Node: firstMaster}}, tools)
 
 	canaries, err := canaryTargets(env.scope, env.host)
 	require.NoError(t, err)

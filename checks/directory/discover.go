@@ -7,20 +7,16 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
-	"github.com/go-ldap/ldap/v3"
-
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/platform"
 )
 
 const (
-	// carbonioUserDN is the login that every node has, for reading Carbonio's own entries.
-	carbonioUserDN = "uid=zimbra,cn=admins,cn=zimbra"
-
 	// maxListedServers limits the entries below cn=servers. A platform with more is not discovered.
 	maxListedServers = 5000
 	// maxListedDomains limits the domains that are read. A provider may host many thousands.
@@ -54,72 +50,56 @@ type ListedServer struct {
 // it has authenticated. A node that is listed in [platform.DiscoveredOnThisNode] is reached through its socket.
 // The errors quote nothing that the server sent after it got the password.
 func ReadListing(ctx context.Context, host checks.Host, scope checks.Scope, node platform.Node) (Listing, error) {
-	login, err := loadListingCredentials(host, scope)
+	logins, err := loadListingLogins(host, scope)
 	if err != nil {
 		return Listing{}, err
 	}
 
-	params := serversParams{Servers: []ldapServer{{Name: node.Name, Address: node.Address}}}
-	if slices.Contains(node.ListedIn, platform.DiscoveredOnThisNode) {
-		params.LocalNode = node.Name
-	}
-	pool := newSessionPool(ctx, host, params)
-	defer pool.closeAll()
-
-	server := pool.Members[0]
-	if err := pool.connectAuthenticated(server); err != nil {
+	session, err := ldapclient.DialAuthenticated(ctx, host, ldapclient.Server{
+		Name:    node.Name,
+		Address: netip.AddrPortFrom(node.Address, ldapPort),
+		IsLocal: slices.Contains(node.ListedIn, platform.DiscoveredOnThisNode),
+	})
+	if err != nil {
 		return Listing{}, err
 	}
+	defer session.Close()
 
-	if err := server.session.conn.Bind(login.user, login.password); err != nil {
-		return Listing{}, fmt.Errorf("login as %s failed: %s", login.user, describeResultCode(err))
+	if err := session.LogIn(logins); err != nil {
+		return Listing{}, err
 	}
-	return server.session.readListing()
+	return readListing(session)
 }
 
-func loadListingCredentials(host checks.Host, scope checks.Scope) (ldapCredentials, error) {
-	if login := loginSetting.Value(scope); login.User != "" {
-		return loadCredentials(host, serversParams{Login: login})
+func loadListingLogins(host checks.Host, scope checks.Scope) ([]ldapclient.Login, error) {
+	setting := loginSetting.Value(scope)
+	if setting.User == "" {
+		return ldapclient.ReadingLogins(host)
 	}
 
-	password, err := carbonio.LocalConfig(host, "zimbra_ldap_password")
-	if password != "" || err != nil {
-		return ldapCredentials{user: carbonioUserDN, password: password}, err
-	}
-	if login, err := loadRootCredentials(host); err == nil {
-		return login, nil
-	}
-	return ldapCredentials{}, errors.New("the local configuration has no zimbra_ldap_password")
+	login, err := loadCredentials(host, serversParams{Login: setting})
+	return []ldapclient.Login{login}, err
 }
 
-// describeResultCode returns the name of the result code in err, without the text that the server added.
-func describeResultCode(err error) string {
-	if name := ldap.LDAPResultCodeMap[serverResultCode(err)]; name != "" && isServerRefusal(err) {
-		return name
-	}
-	return "no valid response"
-}
-
-func (s *ldapSession) readListing() (Listing, error) {
+func readListing(s *ldapclient.Session) (Listing, error) {
 	var listing Listing
 	var err error
-	if listing.Servers, err = s.readServers(); err != nil {
+	if listing.Servers, err = readServers(s); err != nil {
 		return Listing{}, err
 	}
-	if listing.Domains, err = s.readMailDomains(domainFilter); err != nil {
+	if listing.Domains, err = readMailDomains(s, domainFilter); err != nil {
 		return Listing{}, err
 	}
 
-	result, err := s.conn.Search(newSearchRequest("cn=config,cn=zimbra", ldap.ScopeBaseObject, anyEntryFilter,
-		"zimbraDefaultDomainName", "zimbraPublicServiceHostname"))
-	if isNoSuchObject(err) {
+	entries, err := s.Search(ldapclient.EntryAt("cn=config,cn=zimbra", "zimbraDefaultDomainName", "zimbraPublicServiceHostname"))
+	if ldapclient.IsNoSuchObject(err) {
 		return listing, nil
 	}
 	if err != nil {
-		return Listing{}, fmt.Errorf("the global configuration cannot be read: %s", describeResultCode(err))
+		return Listing{}, fmt.Errorf("the global configuration cannot be read: %s", ldapclient.DescribeResultCode(err))
 	}
 
-	for _, entry := range result.Entries {
+	for _, entry := range entries {
 		listing.DefaultDomain = entry.GetEqualFoldAttributeValue("zimbraDefaultDomainName")
 		listing.PublicHostname = entry.GetEqualFoldAttributeValue("zimbraPublicServiceHostname")
 	}
@@ -129,8 +109,8 @@ func (s *ldapSession) readListing() (Listing, error) {
 	}
 
 	// The default domain need not be among the first that the server returns.
-	defaultDomain, err := s.readMailDomains(
-		"(&" + domainFilter + "(zimbraDomainName=" + ldap.EscapeFilter(listing.DefaultDomain) + "))")
+	defaultDomain, err := readMailDomains(s,
+		"(&"+domainFilter+"(zimbraDomainName="+ldapclient.EscapeFilter(listing.DefaultDomain)+"))")
 	if err != nil {
 		return Listing{}, err
 	}
@@ -139,22 +119,23 @@ func (s *ldapSession) readListing() (Listing, error) {
 }
 
 // readServers returns the entries below cn=servers. Every Carbonio has at least one, so an empty result is an error.
-func (s *ldapSession) readServers() ([]ListedServer, error) {
-	request := newSearchRequest("cn=servers,cn=zimbra", ldap.ScopeSingleLevel, anyEntryFilter,
-		"cn", "zimbraServiceHostname", "zimbraServiceEnabled")
-	request.SizeLimit = maxListedServers
-	request.EnforceSizeLimit = true
+func readServers(s *ldapclient.Session) ([]ListedServer, error) {
+	query := ldapclient.Children("cn=servers,cn=zimbra", ldapclient.AnyEntry, "cn", "zimbraServiceHostname", "zimbraServiceEnabled")
+	query.MaxResults = maxListedServers
 
-	result, err := s.conn.Search(request)
+	entries, err := s.Search(query)
 	if err != nil {
-		return nil, fmt.Errorf("the server entries cannot be read: %s", describeResultCode(err))
+		return nil, fmt.Errorf("the server entries cannot be read: %s", ldapclient.DescribeResultCode(err))
 	}
-	if len(result.Entries) == 0 {
+	if len(entries) > maxListedServers {
+		return nil, errors.New("the server has sent more entries than were requested")
+	}
+	if len(entries) == 0 {
 		return nil, errors.New("this login cannot read any server entry")
 	}
 
 	var servers []ListedServer
-	for _, entry := range result.Entries {
+	for _, entry := range entries {
 		name := entry.GetEqualFoldAttributeValue("zimbraServiceHostname")
 		if name == "" {
 			name = entry.GetEqualFoldAttributeValue("cn")
@@ -168,18 +149,17 @@ func (s *ldapSession) readServers() ([]ListedServer, error) {
 }
 
 // readMailDomains returns the domains that match the filter and accept mail, including alias domains.
-func (s *ldapSession) readMailDomains(filter string) ([]string, error) {
-	request := newSearchRequest("", ldap.ScopeWholeSubtree, filter,
-		"zimbraDomainName", "zimbraDomainStatus", "zimbraMailStatus")
-	request.SizeLimit = maxListedDomains
+func readMailDomains(s *ldapclient.Session, filter string) ([]string, error) {
+	query := ldapclient.Subtree("", filter, "zimbraDomainName", "zimbraDomainStatus", "zimbraMailStatus")
+	query.MaxResults = maxListedDomains
 
-	result, err := s.conn.Search(request)
-	if err != nil && !ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) && !isNoSuchObject(err) {
-		return nil, fmt.Errorf("the domain entries cannot be read: %s", describeResultCode(err))
+	entries, err := s.Search(query)
+	if err != nil && !ldapclient.IsCut(err) && !ldapclient.IsNoSuchObject(err) {
+		return nil, fmt.Errorf("the domain entries cannot be read: %s", ldapclient.DescribeResultCode(err))
 	}
 
 	var domains []string
-	for _, entry := range result.Entries {
+	for _, entry := range entries {
 		name := entry.GetEqualFoldAttributeValue("zimbraDomainName")
 		isClosed := slices.Contains([]string{"closed", "shutdown"}, entry.GetEqualFoldAttributeValue("zimbraDomainStatus"))
 		if name != "" && !isClosed && entry.GetEqualFoldAttributeValue("zimbraMailStatus") != "disabled" {

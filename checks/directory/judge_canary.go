@@ -4,19 +4,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-ldap/ldap/v3"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
 
 type canaryResult = checks.ProbeResult[serversParams, []canaryWrite]
-
-// writeRefusalCodes lists the LDAP result codes which mean that a server accepts no writes from any client
-// (RFC 4511, appendix A). All other codes are about the login or the entry.
-var writeRefusalCodes = []uint16{ldap.LDAPResultReferral, ldap.LDAPResultUnwillingToPerform, ldap.LDAPResultOther}
 
 // judgeCanary returns one finding for each master on which a test entry was to be written.
 func judgeCanary(scope checks.Scope, result canaryResult, isServerListComplete bool) []checks.Finding {
@@ -47,7 +42,7 @@ func judgeCanaryWrite(result canaryResult, write canaryWrite) checks.Finding {
 			WithRemedy(deleteCanaryRemedy(write))
 	case isProbeErrorSet(result.ProbeError()):
 		return canaryCheck.UnknownFromProbe(result, node)
-	case slices.Contains(writeRefusalCodes, write.ResultCode):
+	case ldapclient.RefusesAllWrites(write.ResultCode):
 		return canaryCheck.Fail(result, node, "%s rejected the test entry", node).
 			Got("%s", write.WriteError).
 			Want("a successful write").

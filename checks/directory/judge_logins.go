@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -75,8 +76,8 @@ func authenticateRemedy(node string, servers []ldapServer) checks.Remedy {
 	for _, server := range servers {
 		switch {
 		case server.Name == node:
-			remedy = checks.Fixf("Make sure that slapd runs as %s and listens on %s, and check again.", slapdUser, socketPath).
-				InspectOn(node, "ss -xlp src %s", socketPath)
+			remedy = checks.Fixf("Make sure that slapd runs as %s and listens on %s, and check again.", ldapclient.ServerUser, ldapclient.SocketPath).
+				InspectOn(node, "ss -xlp src %s", ldapclient.SocketPath)
 		case server.Unconfirmed:
 			unconfirmed = append(unconfirmed, server.Name)
 		default:

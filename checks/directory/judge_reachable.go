@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/probe/ldapclient"
 )
 
 // slapdUnit is the systemd unit of the LDAP server.
@@ -81,7 +82,7 @@ func (d directoryState) unknownTLSPolicy(server *serverState) checks.Finding {
 // findCertificateProblem returns the finding for a fault of the certificate that matters, and whether there is one.
 // A certificate that is not valid now is always reported, and any other fault only if TLS may be required.
 func (d directoryState) findCertificateProblem(server *serverState, certificate *peer.Certificate) (checks.Finding, bool) {
-	flaw := server.certificateFault(certificate, d.At)
+	flaw := ldapclient.CertificateFault(certificate, server.Name, d.At)
 	if flaw == "" {
 		return checks.Finding{}, false
 	}

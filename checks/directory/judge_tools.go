@@ -10,7 +10,7 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-type replicationToolsResult = checks.ProbeResult[checks.NoParams, replicationToolsData]
+type replicationToolsResult = checks.ProbeResult[toolsParams, replicationToolsData]
 
 // A finding about one of Carbonio's replication tools shows the tool's name in place of a node name.
 const (

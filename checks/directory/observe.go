@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"bytes"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -12,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
@@ -39,7 +39,7 @@ func observeServers(
 	// replicating.
 	connectFraction := 0.45
 	if target.Ask.HasLocalLogin && target.Ask.Login.User == "" {
-		connectFraction = 0.5 // Connecting needs more time if zmlocalconfig must first be run to read the password.
+		connectFraction = 0.5 // Connecting needs more time if the password must first be read.
 	}
 
 	pool := newSessionPool(ctx, host, target.Ask)
@@ -79,7 +79,7 @@ type sessionPool struct {
 	// deployedCertificates holds the probing node's own certificates, in DER form.
 	deployedCertificates [][]byte
 	// loadLogin returns the LDAP login. It reads the password only once, when the first server needs it.
-	loadLogin func() (ldapCredentials, error)
+	loadLogin func() (ldapclient.Login, error)
 
 	// All LDAP sessions are closed when sessionCtx ends.
 	sessionCtx context.Context
@@ -91,12 +91,12 @@ func newSessionPool(sessionCtx context.Context, host checks.Host, params servers
 	pool := &sessionPool{
 		host:       host,
 		localNode:  params.LocalNode,
-		loadLogin:  sync.OnceValues(func() (ldapCredentials, error) { return loadCredentials(host, params) }),
+		loadLogin:  sync.OnceValues(func() (ldapclient.Login, error) { return loadCredentials(host, params) }),
 		sessionCtx: sessionCtx,
 		connectCtx: sessionCtx,
 	}
 	pool.roots, pool.CarbonioCAFiles = peer.TrustedRoots(host)
-	pool.deployedCertificates = readDeployedCertificates(host)
+	pool.deployedCertificates = ldapclient.DeployedCertificates(host)
 	pool.Members = newServerStates(params.Servers)
 	return pool
 }
@@ -118,13 +118,13 @@ func (p *sessionPool) isConnectingOver() bool {
 func (p *sessionPool) closeAll() {
 	for _, server := range p.Members {
 		if server.session != nil {
-			server.session.close()
+			server.session.Close()
 		}
 	}
 }
 
 // dial returns a session with one port of the server, or nil if the connection fails. It stores the outcome in result.
-func (p *sessionPool) dial(network checks.Network, server *serverState, port uint16, result *portResult) *ldapSession {
+func (p *sessionPool) dial(network checks.Network, server *serverState, port uint16, result *portResult) *ldapclient.Session {
 	if !server.Address.IsValid() {
 		result.setConnectionResult(peer.Contact{}, checks.ErrNoAddress)
 		return nil
@@ -136,8 +136,8 @@ func (p *sessionPool) dial(network checks.Network, server *serverState, port uin
 		return nil
 	}
 
-	session := newLDAPSession(p.sessionCtx, conn)
-	session.useDeadlineOf(p.connectCtx)
+	session := ldapclient.NewSession(p.sessionCtx, conn)
+	session.UseDeadlineOf(p.connectCtx)
 	return session
 }
 
@@ -159,21 +159,19 @@ func (p *sessionPool) connectToPort(network checks.Network, server *serverState)
 		return false
 	}
 
-	certificate, err := session.startClientWithStartTLS(server.Name, p.roots, server.onFirstResponse)
+	certificate, err := session.StartWithStartTLS(server.Name, p.roots, server.onFirstResponse)
 	server.LDAP.Certificate = certificate
 	if err != nil {
 		server.StartTLSError = err.Error()
-		if !isServerRefusal(err) {
-			server.LDAP.setConnectionResult(session.classifyConnectionError(err))
-			session.close()
+		if !ldapclient.IsRefusal(err) {
+			server.LDAP.setConnectionResult(session.ClassifyConnectionError(err))
+			session.Close()
 			return false
 		}
 	}
 
 	server.session = session
-	server.HasDeployedCertificate = slices.ContainsFunc(p.deployedCertificates, func(deployed []byte) bool {
-		return bytes.Equal(deployed, session.peerCertificate)
-	})
+	server.HasDeployedCertificate = session.PresentsOneOf(p.deployedCertificates)
 	return true
 }
 
@@ -186,9 +184,9 @@ func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
 	slowServerCtx, cancel := checks.WithTimeFraction(ctx, 0.8)
 	defer cancel()
 	start := time.Now()
-	server.onFirstResponse = func(session *ldapSession) {
+	server.onFirstResponse = func(session *ldapclient.Session) {
 		if time.Since(start) > responsetime.MemberLimit {
-			session.useDeadlineOf(slowServerCtx)
+			session.UseDeadlineOf(slowServerCtx)
 		}
 	}
 
@@ -206,7 +204,7 @@ func (p *sessionPool) probeLDAP(ctx context.Context, server *serverState) {
 	server.readStartTime()
 
 	// The session must stay usable while the probe waits for slower servers.
-	server.session.useDeadlineOf(ctx)
+	server.session.UseDeadlineOf(ctx)
 }
 
 // bindAnonymously sends the cheapest request over a new connection, as HAProxy's health check does.
@@ -217,11 +215,11 @@ func (s ldapServer) bindAnonymously(ctx context.Context, network checks.Network)
 		return err
 	}
 
-	session := newLDAPSession(ctx, conn)
-	defer session.close()
-	session.startClient(session.socket, false)
+	session := ldapclient.NewSession(ctx, conn)
+	defer session.Close()
+	session.StartUnencrypted()
 
-	if err := session.conn.UnauthenticatedBind(""); !isServerRefusal(err) {
+	if err := session.BindAnonymously(); !ldapclient.IsRefusal(err) {
 		return err
 	}
 	return nil
@@ -234,11 +232,11 @@ func (p *sessionPool) probeLDAPS(server *serverState) {
 	if session == nil {
 		return
 	}
-	defer session.close()
+	defer session.Close()
 
-	_, certificate, err := session.handshakeTLS(server.Name, p.roots)
+	_, certificate, err := session.HandshakeTLS(server.Name, p.roots)
 	server.LDAPS.Certificate = certificate
-	server.LDAPS.setConnectionResult(session.classifyConnectionError(err))
+	server.LDAPS.setConnectionResult(session.ClassifyConnectionError(err))
 }
 
 // rereadUntilConverged reads the LDAP servers again and again until replication has caught up, for up to
@@ -262,7 +260,7 @@ func (p *sessionPool) rereadUntilConverged(ctx context.Context) {
 				return
 			}
 			defer recoverIntoProbeError(&server.LDAP.ProbeError)
-			server.session.useDeadlineOf(ctx)
+			server.session.UseDeadlineOf(ctx)
 			server.readReplicationState()
 		})
 	}

@@ -9,10 +9,9 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
-
-	"github.com/go-ldap/ldap/v3"
 )
 
 const (
@@ -70,8 +69,8 @@ func observeCanary(ctx context.Context, host checks.Host, target checks.Target[s
 	forEachConcurrently(pool.Members, func(_ int, server *serverState) {
 		defer recoverIntoProbeError(&server.LDAP.ProbeError)
 		if pool.connect(server) {
-			server.session.useDeadlineOf(sessionCtx)
-			server.session.conn.SetTimeout(canaryRequestTimeout)
+			server.session.UseDeadlineOf(sessionCtx)
+			server.session.SetRequestTimeout(canaryRequestTimeout)
 		}
 	})
 
@@ -108,12 +107,12 @@ func (w *canaryWrite) testReplication(ctx context.Context, master *serverState, 
 	w.DN = "cn=" + name + "," + canaryParentDN
 	defer w.deleteEntry(master, others)
 
-	err := master.session.addEntry(w.DN, name, "written by carbonio-check to test replication; it may be deleted")
+	err := master.session.AddEntry(w.DN, name, "written by carbonio-check to test replication; it may be deleted")
 	if err != nil {
-		w.WriteError = master.session.toProbeError(err)
-		w.ResultCode = serverResultCode(err)
+		w.WriteError = master.session.ToProbeError(err)
+		w.ResultCode = ldapclient.ResultCode(err)
 		// If the server refused the write, there is no test entry to delete. After any other error the entry may exist.
-		if isServerRefusal(err) {
+		if ldapclient.IsRefusal(err) {
 			w.DN = ""
 		}
 		return
@@ -126,7 +125,7 @@ func (w *canaryWrite) testReplication(ctx context.Context, master *serverState, 
 	defer cancel()
 
 	w.Arrivals = make([]canaryArrival, len(others))
-	masterID := master.session.readWriterServerID(w.DN)
+	masterID := readWriterServerID(master.session, w.DN)
 	forEachConcurrently(others, func(i int, server *serverState) {
 		w.Arrivals[i].waitForEntry(ctx, server, w.DN, masterID)
 	})
@@ -144,11 +143,11 @@ func (a *canaryArrival) waitForEntry(ctx context.Context, server *serverState, d
 	}
 
 	start := time.Now()
-	initialCSN := server.session.readLastCSN(masterID)
+	initialCSN := readLastCSN(server.session, masterID)
 	for {
-		exists, err := server.session.entryExists(dn)
+		exists, err := server.session.EntryExists(dn)
 		if err != nil {
-			a.QueryError = server.session.toProbeError(err)
+			a.QueryError = server.session.ToProbeError(err)
 			return
 		}
 		if exists {
@@ -157,7 +156,7 @@ func (a *canaryArrival) waitForEntry(ctx context.Context, server *serverState, d
 		}
 
 		if !xtime.Sleep(ctx, canaryPollInterval) {
-			a.ReceivedOthers = initialCSN != "" && server.session.readLastCSN(masterID) > initialCSN
+			a.ReceivedOthers = initialCSN != "" && readLastCSN(server.session, masterID) > initialCSN
 			return
 		}
 	}
@@ -168,24 +167,24 @@ func (w *canaryWrite) deleteEntry(master *serverState, others []*serverState) {
 	if w.DN == "" {
 		return
 	}
-	err := master.session.deleteEntry(w.DN)
-	if err == nil || isNoSuchObject(err) {
+	err := master.session.DeleteEntry(w.DN)
+	if err == nil || ldapclient.IsNoSuchObject(err) {
 		return
 	}
 
 	// Try to delete the entry on the other masters.
 	// There, "no such object" does not count as deleted, because the entry may still arrive by replication.
 	for _, server := range others {
-		if server.User != "" && server.isMaster() && server.session.deleteEntry(w.DN) == nil {
+		if server.User != "" && server.isMaster() && server.session.DeleteEntry(w.DN) == nil {
 			return
 		}
 	}
-	w.CleanupError = master.session.toProbeError(err)
+	w.CleanupError = master.session.ToProbeError(err)
 }
 
 // readWriterServerID returns the ID of the server that last changed the entry, or "" if that is unknown.
-func (s *ldapSession) readWriterServerID(dn string) string {
-	entries, _ := s.search(dn, ldap.ScopeBaseObject, anyEntryFilter, "entryCSN")
+func readWriterServerID(s *ldapclient.Session, dn string) string {
+	entries, _ := s.Read(ldapclient.EntryAt(dn, "entryCSN"))
 	for _, entry := range entries {
 		if serverID := csnServerID(entry.GetAttributeValue("entryCSN")); serverID != "" {
 			return serverID
@@ -195,8 +194,8 @@ func (s *ldapSession) readWriterServerID(dn string) string {
 }
 
 // readLastCSN returns the last CSN with the given server ID that this server has, or "" if there is none.
-func (s *ldapSession) readLastCSN(serverID string) string {
-	csns, _ := s.readCSNs()
+func readLastCSN(s *ldapclient.Session, serverID string) string {
+	csns, _ := readCSNs(s)
 	for _, csn := range csns {
 		if serverID != "" && csnServerID(csn) == serverID {
 			return csn

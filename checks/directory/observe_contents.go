@@ -12,9 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-ldap/ldap/v3"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
 	"carbonio-check/platform"
@@ -33,7 +32,7 @@ const (
 	maxScannedEntries = 500_000
 	// maxRereadEntries limits how many differing entries are read again.
 	maxRereadEntries = 1_000
-	// rereadBatchSize is the number of entries that one search reads again. It is below maxSearchResults.
+	// rereadBatchSize is the number of entries that one search reads again. It is below ldapclient.DefaultMaxResults.
 	rereadBatchSize = 50
 	// rereadDelay lets a change reach the database, which may happen just after it has appeared in contextCSN.
 	rereadDelay = 500 * time.Millisecond
@@ -143,12 +142,12 @@ func observeContents(
 		defer recoverIntoProbeError(&result.LoginError)
 
 		result.Name = master.Name
-		master.onFirstResponse = func(session *ldapSession) { session.useDeadlineOf(loginCtx) }
+		master.onFirstResponse = func(session *ldapclient.Session) { session.UseDeadlineOf(loginCtx) }
 		pool.connect(master)
 		result.LoginError = cmp.Or(master.connectionError(), master.LoginError)
 		result.LoginTimedOut = result.hasLoginError() && pool.isConnectingOver()
 		if master.session != nil {
-			master.session.clearDeadline()
+			master.session.ClearDeadline()
 		}
 	})
 
@@ -190,8 +189,8 @@ func (c *contentsComparer) compare(ctx context.Context, cutoff time.Time) {
 	defer cancelScan()
 
 	scans := make([][]entryVersion, len(c.masters))
-	scanned := c.readEachMaster(scanCtx, func(i int, session *ldapSession) (err error) {
-		scans[i], err = session.scanEntries()
+	scanned := c.readEachMaster(scanCtx, func(i int, session *ldapclient.Session) (err error) {
+		scans[i], err = scanEntries(session)
 		c.Masters[i].Scanned = len(scans[i])
 		return err
 	})
@@ -218,18 +217,18 @@ func (c *contentsComparer) compare(ctx context.Context, cutoff time.Time) {
 }
 
 // readEachMaster calls read for all masters at once, records their errors, and reports whether all calls succeeded.
-func (c *contentsComparer) readEachMaster(ctx context.Context, read func(i int, session *ldapSession) error) bool {
+func (c *contentsComparer) readEachMaster(ctx context.Context, read func(i int, session *ldapclient.Session) error) bool {
 	forEachConcurrently(c.masters, func(i int, master *serverState) {
 		defer recoverIntoProbeError(&c.Masters[i].ReadError)
 
-		master.session.useDeadlineOf(ctx)
+		master.session.UseDeadlineOf(ctx)
 		err := read(i, master.session)
 		if scanErr, ok := errors.AsType[scanError](err); ok {
 			c.Masters[i].ReadError = newProbeError(string(scanErr))
 		} else if err != nil {
-			c.Masters[i].ReadError = master.session.toProbeError(err)
+			c.Masters[i].ReadError = master.session.ToProbeError(err)
 		}
-		master.session.clearDeadline()
+		master.session.ClearDeadline()
 	})
 
 	_, failed := c.findMaster(masterContents.hasReadError)
@@ -295,12 +294,12 @@ func (c *contentsComparer) waitForReplication(ctx context.Context) bool {
 		return master.hasReadableCSNs() && len(master.Last.CSNs) > 0 &&
 			len(snapshot.findGaps(master, snapshot.newestCSNsAtFirstRead())) == 0
 	}
-	readCSNs := func(i int, session *ldapSession) error {
+	readCSNs := func(i int, session *ldapclient.Session) error {
 		reading := &replicationReading{}
-		reading.CSNs, reading.CSNError = session.readCSNs()
+		reading.CSNs, reading.CSNError = readCSNs(session)
 		c.masters[i].First = cmp.Or(c.masters[i].First, reading)
 		c.masters[i].Last = reading
-		return session.connectionErr
+		return session.ConnectionErr
 	}
 
 	for c.readEachMaster(ctx, readCSNs) {
@@ -318,8 +317,8 @@ func (c *contentsComparer) waitForReplication(ctx context.Context) bool {
 // It reports whether all masters could be read.
 func (c *contentsComparer) confirmDifferences(ctx context.Context, entries []differingEntry) bool {
 	current := make([]map[entryUUID]namedEntry, len(c.masters))
-	ok := c.readEachMaster(ctx, func(i int, session *ldapSession) (err error) {
-		current[i], err = session.readEntries(entries)
+	ok := c.readEachMaster(ctx, func(i int, session *ldapclient.Session) (err error) {
+		current[i], err = readEntries(session, entries)
 		return err
 	})
 
@@ -347,9 +346,9 @@ func (c *contentsComparer) confirmDifferences(ctx context.Context, entries []dif
 // equal, so they are counted apart.
 func (c *contentsComparer) countDifference(ctx context.Context, entry differingEntry, dn string) bool {
 	hasOtherUUID := make([]bool, len(c.masters))
-	ok := c.readEachMaster(ctx, func(i int, session *ldapSession) (err error) {
+	ok := c.readEachMaster(ctx, func(i int, session *ldapclient.Session) (err error) {
 		if entry.versions[i] == (entryVersion{}) {
-			hasOtherUUID[i], err = session.entryExists(dn)
+			hasOtherUUID[i], err = session.EntryExists(dn)
 		}
 		return err
 	})
@@ -385,21 +384,16 @@ type scanError string
 func (e scanError) Error() string { return string(e) }
 
 // scanEntries returns the versions of all entries, sorted by UUID. After an error it returns those read so far.
-func (s *ldapSession) scanEntries() ([]entryVersion, error) {
-	paging := ldap.NewControlPaging(scanPageSize)
-	request := newSearchRequest("", ldap.ScopeWholeSubtree, "(entryUUID=*)", "entryUUID", "entryCSN")
-	request.SizeLimit = 0
-	request.Controls = []ldap.Control{paging}
+func scanEntries(s *ldapclient.Session) ([]entryVersion, error) {
+	query := ldapclient.Subtree("", "(entryUUID=*)", "entryUUID", "entryCSN")
 
 	var versions []entryVersion
-	for {
-		s.socket.RenewLimit()
-		page, err := s.conn.Search(request)
+	for page, err := range s.SearchPages(query, scanPageSize) {
 		if err != nil {
 			return versions, err
 		}
 
-		for _, entry := range xslices.Filter(page.Entries, isComparedEntry) {
+		for _, entry := range xslices.Filter(page, isComparedEntry) {
 			version, ok := parseEntryVersion(entry)
 			if !ok {
 				return versions, scanError("an entry has no readable entryUUID or entryCSN")
@@ -409,12 +403,6 @@ func (s *ldapSession) scanEntries() ([]entryVersion, error) {
 		if len(versions) > maxScannedEntries {
 			return versions, scanError(fmt.Sprintf("at most %d entries are compared", maxScannedEntries))
 		}
-
-		next, _ := ldap.FindControl(page.Controls, ldap.ControlTypePaging).(*ldap.ControlPaging)
-		if next == nil || len(next.Cookie) == 0 {
-			break
-		}
-		paging.SetCookie(next.Cookie)
 	}
 
 	slices.SortFunc(versions, func(a, b entryVersion) int { return a.uuid.compare(b.uuid) })
@@ -423,11 +411,11 @@ func (s *ldapSession) scanEntries() ([]entryVersion, error) {
 
 // isComparedEntry reports whether an entry should be the same on all masters. Each server has its own root entry, and
 // may keep a test entry of the option --canary.
-func isComparedEntry(entry *ldap.Entry) bool {
+func isComparedEntry(entry *ldapclient.Entry) bool {
 	return entry.DN != "" && !canaryDNPattern.MatchString(entry.DN)
 }
 
-func parseEntryUUID(entry *ldap.Entry) (entryUUID, bool) {
+func parseEntryUUID(entry *ldapclient.Entry) (entryUUID, bool) {
 	uuid, err := hex.DecodeString(strings.ReplaceAll(entry.GetAttributeValue("entryUUID"), "-", ""))
 	if err != nil || len(uuid) != len(entryUUID{}) {
 		return entryUUID{}, false
@@ -435,7 +423,7 @@ func parseEntryUUID(entry *ldap.Entry) (entryUUID, bool) {
 	return entryUUID(uuid), true
 }
 
-func parseEntryVersion(entry *ldap.Entry) (entryVersion, bool) {
+func parseEntryVersion(entry *ldapclient.Entry) (entryVersion, bool) {
 	uuid, hasUUID := parseEntryUUID(entry)
 	csn := entry.GetAttributeValue("entryCSN")
 	if !hasUUID || csn == "" {
@@ -457,18 +445,18 @@ type namedEntry struct {
 }
 
 // readEntries returns the server's current versions of the entries. An entry that the server is missing is left out.
-func (s *ldapSession) readEntries(entries []differingEntry) (map[entryUUID]namedEntry, error) {
+func readEntries(s *ldapclient.Session, entries []differingEntry) (map[entryUUID]namedEntry, error) {
 	terms := xslices.Map(entries, func(entry differingEntry) string { return "(entryUUID=" + entry.uuid.String() + ")" })
 	filter := "(|" + strings.Join(terms, "") + ")"
 
-	s.socket.RenewLimit()
-	result, err := s.conn.Search(newSearchRequest("", ldap.ScopeWholeSubtree, filter, "entryUUID", "entryCSN"))
+	s.RenewSizeLimit()
+	found, err := s.Search(ldapclient.Subtree("", filter, "entryUUID", "entryCSN"))
 	if err != nil {
 		return nil, err
 	}
 
 	current := map[entryUUID]namedEntry{}
-	for _, entry := range result.Entries {
+	for _, entry := range found {
 		if version, ok := parseEntryVersion(entry); ok {
 			current[version.uuid] = namedEntry{entryVersion: version, dn: entry.DN}
 		}

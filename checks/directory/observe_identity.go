@@ -6,13 +6,12 @@ import (
 	"context"
 	"slices"
 
-	"github.com/go-ldap/ldap/v3"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/x/xslices"
 )
 
-// An accountCount counts a server's accounts, up to maxSearchResults. It holds nothing about any account.
+// An accountCount counts a server's accounts, up to ldapclient.DefaultMaxResults. It holds nothing about any account.
 type accountCount struct {
 	// All includes the accounts that Carbonio's installer creates, and Users does not.
 	All   int `json:"all"`
@@ -23,8 +22,8 @@ type accountCount struct {
 
 // readDirectoryID returns the entryUUID of cn=zimbra, or "" if it cannot be read. The installer creates that entry once,
 // and replication, exports and imports all keep its entryUUID.
-func (s *ldapSession) readDirectoryID() string {
-	entries, _ := s.search("cn=zimbra", ldap.ScopeBaseObject, anyEntryFilter, "entryUUID")
+func readDirectoryID(s *ldapclient.Session) string {
+	entries, _ := s.Read(ldapclient.EntryAt("cn=zimbra", "entryUUID"))
 	if len(entries) == 0 {
 		return ""
 	}
@@ -51,9 +50,9 @@ func (p *sessionPool) countAccountsUnlessOneDirectory(ctx context.Context) {
 		}
 		defer recoverIntoProbeError(&server.LDAP.ProbeError)
 
-		server.session.useDeadlineOf(countCtx)
-		server.Accounts = server.session.countAccounts()
-		server.session.useDeadlineOf(ctx)
+		server.session.UseDeadlineOf(countCtx)
+		server.Accounts = countAccounts(server.session)
+		server.session.UseDeadlineOf(ctx)
 	})
 }
 
@@ -61,22 +60,22 @@ func (p *sessionPool) countAccountsUnlessOneDirectory(ctx context.Context) {
 //
 // The installer's accounts are not excluded by the filter. If the server's schema lacked one of the attributes, such a
 // filter would match nothing, and a directory that is in use would look unused.
-func (s *ldapSession) countAccounts() *accountCount {
-	result, err := s.conn.Search(newSearchRequest("", ldap.ScopeWholeSubtree, "(objectClass=zimbraAccount)",
+func countAccounts(s *ldapclient.Session) *accountCount {
+	accounts, err := s.Search(ldapclient.Subtree("", "(objectClass=zimbraAccount)",
 		"uid", "zimbraIsAdminAccount", "zimbraIsSystemAccount", "zimbraIsSystemResource"))
-	isCut := ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded)
+	isCut := ldapclient.IsCut(err)
 	if err != nil && !isCut {
 		return nil
 	}
 
-	all := len(result.Entries)
-	return &accountCount{All: all, Users: all - len(xslices.Filter(result.Entries, isInstallerAccount)), IsCut: isCut}
+	all := len(accounts)
+	return &accountCount{All: all, Users: all - len(xslices.Filter(accounts, isInstallerAccount)), IsCut: isCut}
 }
 
 // isInstallerAccount reports whether a new installation has such an account: the administrator, or a system account for
 // spam, ham, the virus quarantine or the address list. Sources: setup.pl in carbonio-core-utils, and
 // CreateGalSyncAccount.java in carbonio-mailbox.
-func isInstallerAccount(entry *ldap.Entry) bool {
+func isInstallerAccount(entry *ldapclient.Entry) bool {
 	hasFlag := func(name string) bool { return entry.GetAttributeValue(name) == "TRUE" }
 	hasAdminName := slices.Contains([]string{"zextras", "admin"}, entry.GetAttributeValue("uid"))
 

@@ -10,11 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/go-ldap/ldap/v3"
-
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/platform"
 )
@@ -98,7 +96,7 @@ type passwordData struct {
 
 // A storedLogin is an LDAP login, and the key under which its password is stored.
 type storedLogin struct {
-	ldapCredentials
+	ldapclient.Login
 	key string
 }
 
@@ -113,7 +111,7 @@ func observePasswords(ctx context.Context, host checks.Host, target checks.Targe
 	consulCtx, cancel := checks.WithTimeFraction(ctx, 0.2)
 	login, consulErr := readUserManagementLogin(consulCtx, host)
 	cancel()
-	if login.password != "" {
+	if login.Password != "" {
 		logins = append(logins, storedLogin{login, userManagementPasswordKey})
 	}
 	if len(logins) == 0 {
@@ -150,7 +148,7 @@ func observePasswords(ctx context.Context, host checks.Host, target checks.Targe
 
 		// A server that got no password is named first, because no other check reports it.
 		err = fmt.Errorf("%s: %w", master.Name, err)
-		if firstErr == nil || isUnauthenticatedServer(err) && !isUnauthenticatedServer(firstErr) {
+		if firstErr == nil || ldapclient.IsUnauthenticated(err) && !ldapclient.IsUnauthenticated(firstErr) {
 			firstErr = err
 		}
 	}
@@ -170,7 +168,7 @@ func readLocalLogins(host checks.Host, node platform.Node) ([]storedLogin, error
 			return nil, err
 		}
 		if password != "" {
-			logins = append(logins, storedLogin{ldapCredentials{account.dn, password}, account.passwordKey})
+			logins = append(logins, storedLogin{ldapclient.Login{account.dn, password}, account.passwordKey})
 		}
 	}
 	return logins, nil
@@ -183,7 +181,7 @@ func readConfiguredMasters(ctx context.Context, host checks.Host) []ldapServer {
 
 	var masters []ldapServer
 	for ldapURL := range strings.FieldsSeq(urls) {
-		for _, name := range hostsBehind(host, ldapURLHost(ldapURL)) {
+		for _, name := range ldapclient.HostsBehind(host, ldapURLHost(ldapURL)) {
 			master := ldapServer{Name: name}
 			if addresses, err := host.Network.Lookup(ctx, name); err == nil && len(addresses) > 0 {
 				master.Address = addresses[0]
@@ -194,51 +192,26 @@ func readConfiguredMasters(ctx context.Context, host checks.Host) []ldapServer {
 	return masters
 }
 
-// hostsBehind returns the LDAP servers that the host of an LDAP URL stands for. The HA playbook sets it to localhost,
-// where HAProxy forwards to the masters. No certificate is valid for localhost, so the masters are contacted directly.
-func hostsBehind(host checks.Host, urlHost string) []string {
-	address, _ := netip.ParseAddr(urlHost) // A name gives the zero address.
-	if !strings.EqualFold(urlHost, "localhost") && !address.IsLoopback() {
-		return []string{urlHost}
-	}
-
-	// The error is ignored, because a node without HAProxy has no such file.
-	config, _ := host.ReadFile(cluster.HAProxyConfigPath)
-
-	var names []string
-	for _, server := range cluster.ParseHAProxyServers(config) {
-		if server.Port == ldapPort {
-			names = append(names, server.Host)
-		}
-	}
-	if len(names) == 0 {
-		return []string{urlHost}
-	}
-	return names
-}
-
 // tryPasswords logs in to one master with each password, and returns which ones the master accepted.
 func tryPasswords(
 	ctx context.Context, host checks.Host, localNode string, master ldapServer, logins []storedLogin,
 ) (passwordData, error) {
-	pool := newSessionPool(ctx, host, serversParams{Servers: []ldapServer{master}, LocalNode: localNode})
-	defer pool.closeAll()
-
-	server := pool.Members[0]
-	if err := pool.connectAuthenticated(server); err != nil {
+	session, err := ldapclient.DialAuthenticated(ctx, host, master.endpoint(localNode))
+	if err != nil {
 		return passwordData{}, err
 	}
+	defer session.Close()
 
-	data := passwordData{Master: server.Name}
+	data := passwordData{Master: master.Name}
 	for _, login := range logins {
-		err := server.session.conn.Bind(login.user, login.password)
+		err := session.Bind(login.Login)
 
 		// The server returns "invalid credentials" for a wrong password and also for an unknown user.
 		switch {
 		case err == nil:
 			data.Accepted = append(data.Accepted, login.key)
-		case serverResultCode(err) != ldap.LDAPResultInvalidCredentials:
-			return passwordData{}, fmt.Errorf("login as %s failed: %s", login.user, server.session.toProbeError(err))
+		case !ldapclient.IsWrongLogin(err):
+			return passwordData{}, fmt.Errorf("login as %s failed: %s", login.User, session.ToProbeError(err))
 		case login.key == userManagementPasswordKey:
 			data.UserManagementRefused = true
 		default:

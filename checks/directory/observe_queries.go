@@ -6,9 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-ldap/ldap/v3"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -26,13 +25,13 @@ func (s *serverState) readReplicationState() {
 	session := s.session
 	reading := &replicationReading{At: time.Now().UTC()}
 
-	reading.CSNs, reading.CSNError = session.readCSNs()
-	if session.connectionErr != nil && s.First == nil {
-		s.LDAP.setConnectionResult(session.classifyConnectionError(session.connectionErr))
+	reading.CSNs, reading.CSNError = readCSNs(session)
+	if session.ConnectionErr != nil && s.First == nil {
+		s.LDAP.setConnectionResult(session.ClassifyConnectionError(session.ConnectionErr))
 	}
 
 	if s.User != "" {
-		reading.DirectoryID = session.readDirectoryID()
+		reading.DirectoryID = readDirectoryID(session)
 	}
 
 	reading.readMonitor(session)
@@ -41,21 +40,21 @@ func (s *serverState) readReplicationState() {
 
 		// Read the change sequence numbers (CSNs) again. If they differ from the first read, changes arrived while the
 		// entries were counted, and the count is unreliable.
-		csnsAfterCount, _ := session.readCSNs()
+		csnsAfterCount, _ := readCSNs(session)
 		reading.Busy = !slices.Equal(csnsAfterCount, reading.CSNs)
 	}
 
 	if s.First == nil {
 		s.First, s.Last = reading, reading
-	} else if session.connectionErr == nil && !isProbeErrorSet(reading.CSNError) {
+	} else if session.ConnectionErr == nil && !isProbeErrorSet(reading.CSNError) {
 		s.Last = reading
 	}
 }
 
 // readCSNs returns the values of contextCSN. Carbonio's suffix is empty, so they are in the root DSE.
 // The attribute is operational, so the server returns it only if it is requested by name.
-func (s *ldapSession) readCSNs() ([]string, checks.ProbeError) {
-	entries, probeErr := s.search("", ldap.ScopeBaseObject, anyEntryFilter, "contextCSN")
+func readCSNs(s *ldapclient.Session) ([]string, checks.ProbeError) {
+	entries, probeErr := s.Read(ldapclient.EntryAt("", "contextCSN"))
 	if len(entries) == 0 {
 		return nil, probeErr
 	}
@@ -64,12 +63,12 @@ func (s *ldapSession) readCSNs() ([]string, checks.ProbeError) {
 
 // readMonitor reads the replication links, the entry count and the database sizes from cn=monitor. The search starts
 // below cn=Monitor, because Carbonio lets its administrators read that entry's children but not the entry itself.
-func (r *replicationReading) readMonitor(session *ldapSession) {
-	entries, probeErr := session.search("cn=Databases,cn=Monitor", ldap.ScopeWholeSubtree,
+func (r *replicationReading) readMonitor(session *ldapclient.Session) {
+	entries, probeErr := session.Read(ldapclient.Subtree("cn=Databases,cn=Monitor",
 		"(|(objectClass=olmSyncReplInstance)(olmMDBEntries=*))",
 		"olmSRProviderURIList", "olmSRConnection", "olmSRSyncPhase",
 		"olmSRLastContact", "olmSRNextConnect", "olmSRLastConnect",
-		"olmMDBEntries", "namingContexts", "olmMDBPagesMax", "olmMDBPagesUsed", "olmMDBPagesFree", "readOnly")
+		"olmMDBEntries", "namingContexts", "olmMDBPagesMax", "olmMDBPagesUsed", "olmMDBPagesFree", "readOnly"))
 	r.MonitorError = probeErr
 
 	for _, entry := range entries {
@@ -100,7 +99,7 @@ func (r *replicationReading) readMonitor(session *ldapSession) {
 
 // parseReplicationLink returns the link that an entry of cn=monitor describes.
 // If the entry does not describe a link, the result's Provider field is empty.
-func parseReplicationLink(entry *ldap.Entry) replicationLink {
+func parseReplicationLink(entry *ldapclient.Entry) replicationLink {
 	link := replicationLink{
 		Provider:    entry.GetAttributeValue("olmSRProviderURIList"),
 		Connected:   entry.GetAttributeValue("olmSRConnection") != "",
@@ -115,7 +114,7 @@ func parseReplicationLink(entry *ldap.Entry) replicationLink {
 }
 
 // parsePageCount returns the attribute's value as a number, or 0 if it is missing, invalid or negative.
-func parsePageCount(entry *ldap.Entry, attribute string) int64 {
+func parsePageCount(entry *ldapclient.Entry, attribute string) int64 {
 	count, err := strconv.ParseInt(entry.GetAttributeValue(attribute), 10, 64)
 	if err != nil {
 		return 0
@@ -126,10 +125,10 @@ func parsePageCount(entry *ldap.Entry, attribute string) int64 {
 // subtractCanaryEntries subtracts the test entries that the option --canary wrote from the server's entry count. A test
 // entry can stay behind on a server that catches up from two masters at once, because the server may receive the
 // deletion before the addition. The server's count then differs from the others', although no data was lost.
-func (r *replicationReading) subtractCanaryEntries(session *ldapSession) {
-	canaries, _ := session.search(canaryParentDN, ldap.ScopeSingleLevel, "(cn="+canaryNamePrefix+"*)", "cn")
+func (r *replicationReading) subtractCanaryEntries(session *ldapclient.Session) {
+	canaries, _ := session.Read(ldapclient.Children(canaryParentDN, "(cn="+canaryNamePrefix+"*)", "cn"))
 
-	r.Canaries = truncateValueList(xslices.Map(canaries, func(entry *ldap.Entry) string { return entry.DN }))
+	r.Canaries = truncateValueList(xslices.Map(canaries, func(entry *ldapclient.Entry) string { return entry.DN }))
 	*r.Entries -= int64(len(canaries))
 }
 
@@ -140,7 +139,7 @@ func (s *serverState) readStartTime() {
 		return
 	}
 
-	entries, _ := s.session.search("cn=Start,cn=Time,cn=Monitor", ldap.ScopeBaseObject, anyEntryFilter, "monitorTimestamp")
+	entries, _ := s.session.Read(ldapclient.EntryAt("cn=Start,cn=Time,cn=Monitor", "monitorTimestamp"))
 	for _, entry := range entries {
 		s.StartTime = entry.GetAttributeValue("monitorTimestamp")
 	}
@@ -154,20 +153,19 @@ func (s *serverState) readGlueEntries() {
 		return
 	}
 
-	// The server hides glue entries unless the request has the ManageDsaIT control.
-	request := newSearchRequest("", ldap.ScopeWholeSubtree, "(|(entryDN=)(objectClass=glue))", "entryDN", "contextCSN")
-	request.Controls = []ldap.Control{ldap.NewControlManageDsaIT(true)}
-	result, err := s.session.conn.Search(request)
-	if err != nil && !ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) {
+	query := ldapclient.Subtree("", "(|(entryDN=)(objectClass=glue))", "entryDN", "contextCSN")
+	query.IncludesGlue = true
+	entries, err := s.session.Search(query)
+	if err != nil && !ldapclient.IsCut(err) {
 		return
 	}
 	// Only the root DN may read everything. For any other login, an empty result may mean that entries are hidden.
-	if s.User != rootDN && len(result.Entries) == 0 {
+	if s.User != rootDN && len(entries) == 0 {
 		return
 	}
 
 	storesRoot := false
-	for _, entry := range result.Entries {
+	for _, entry := range entries {
 		if entry.DN == "" {
 			storesRoot = isStoredRootEntry(entry)
 		} else {
@@ -183,9 +181,9 @@ func (s *serverState) readGlueEntries() {
 // A server that fetched its entries by replication stores this entry to hold its CSNs. A server that was loaded from a
 // file stores none until its first checkpoint, and slapd generates one for each search (back-mdb/id2entry.c). Only the
 // order of the attributes tells the two apart: a stored contextCSN comes before entryDN, and a generated one after it.
-func isStoredRootEntry(entry *ldap.Entry) bool {
+func isStoredRootEntry(entry *ldapclient.Entry) bool {
 	position := func(name string) int {
-		return slices.IndexFunc(entry.Attributes, func(a *ldap.EntryAttribute) bool { return a.Name == name })
+		return slices.IndexFunc(entry.Attributes, func(a *ldapclient.Attribute) bool { return a.Name == name })
 	}
 
 	csnPosition := position("contextCSN")
@@ -200,9 +198,9 @@ func (s *serverState) readConfig() {
 		return
 	}
 
-	entries, probeErr := s.session.search("cn=config", ldap.ScopeWholeSubtree,
+	entries, probeErr := s.session.Read(ldapclient.Subtree("cn=config",
 		"(|(objectClass=olcGlobal)(olcSyncrepl=*)(olcReadOnly=TRUE)(olcRestrict=*))",
-		"olcServerID", "olcSyncrepl", "olcMirrorMode", "olcMultiProvider", "olcReadOnly", "olcRestrict", "olcSuffix")
+		"olcServerID", "olcSyncrepl", "olcMirrorMode", "olcMultiProvider", "olcReadOnly", "olcRestrict", "olcSuffix"))
 	if isProbeErrorSet(probeErr) {
 		s.ConfigError = probeErr
 		return
@@ -232,7 +230,7 @@ var restrictableWriteOperations = []string{"all", "write", "add", "delete", "mod
 
 // parseWriteRestrictions returns the settings in an entry of cn=config that prevent changes to Carbonio's data.
 // Such settings can be on the whole server, on the frontend, or on the database with the empty suffix.
-func parseWriteRestrictions(entry *ldap.Entry) []writeRestriction {
+func parseWriteRestrictions(entry *ldapclient.Entry) []writeRestriction {
 	dn := strings.ToLower(entry.DN)
 	isServerWide := dn == "cn=config" || dn == "olcdatabase={-1}frontend,cn=config"
 	if !isServerWide && !slices.Contains(entry.GetAttributeValues("olcSuffix"), "") {

@@ -16,6 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/platform"
 )
 
@@ -340,11 +341,11 @@ func TestFlood(t *testing.T) {
 
 	env.serve(t, 1, env.healthyServer(t, 1, nil))
 	_, findings := env.observeBeforeDeadline(t, generousTimeout)
-	require.Contains(t, checkstest.RenderFindings(findings), "seen: "+errTooMuchData.Error())
+	require.Contains(t, checkstest.RenderFindings(findings), "seen: "+ldapclient.ErrTooMuchData.Error())
 
 	const underWay = 32 << 20 // The socket buffers of both ends hold at most this much.
 	require.Eventually(t, func() bool { return sent.Load() > 0 }, 10*time.Second, time.Millisecond)
-	require.Less(t, sent.Load(), int64(maxConnectionBytes+underWay))
+	require.Less(t, sent.Load(), int64(ldapclient.MaxConnectionBytes+underWay))
 }
 
 // observeBeforeDeadline calls observeAndJudge and requires it to return before the timeout.

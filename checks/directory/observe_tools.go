@@ -25,6 +25,12 @@ const (
 	replchkRetryDelay = 2 * time.Second
 )
 
+// toolsParams says which tools need not run. Each starts JVMs, and the judge would not read its output.
+type toolsParams struct {
+	SkipsReplchk bool `json:"-"`
+	SkipsMMRTool bool `json:"-"`
+}
+
 // replicationToolsData holds the output of Carbonio's own replication tools.
 type replicationToolsData struct {
 	// Replchk is the output of the last run of zmreplchk.
@@ -71,12 +77,20 @@ type mmrToolReport struct {
 
 // observeReplicationTools runs zmldapmmrtool and zmreplchk at the same time, and returns their parsed output.
 func observeReplicationTools(
-	ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams],
+	ctx context.Context, host checks.Host, target checks.Target[toolsParams],
 ) (replicationToolsData, error) {
+	// These errors are shown only if the observation is judged with an inventory that has more servers.
 	var data replicationToolsData
+	data.Replchk.RunError = newProbeError("only one LDAP server was known")
+	data.MMRTool.RunError = newProbeError("only one LDAP master was known")
+
 	var tools sync.WaitGroup
-	tools.Go(func() { data.MMRTool = runReplicationTool(ctx, host, parseMMRTool, zmldapmmrtoolPath, "-q") })
-	tools.Go(func() { data.Replchk, data.FirstReplchk = runReplchkUntilInSync(ctx, host) })
+	if !target.Ask.SkipsMMRTool {
+		tools.Go(func() { data.MMRTool = runReplicationTool(ctx, host, parseMMRTool, zmldapmmrtoolPath, "-q") })
+	}
+	if !target.Ask.SkipsReplchk {
+		tools.Go(func() { data.Replchk, data.FirstReplchk = runReplchkUntilInSync(ctx, host) })
+	}
 	tools.Wait()
 	return data, nil
 }

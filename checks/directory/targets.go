@@ -106,13 +106,21 @@ func canaryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[server
 
 // replicationToolsTargets lists the nodes on which the probe runs Carbonio's replication tools. That is the local node
 // if an LDAP master is installed on it, and no node otherwise.
-func replicationToolsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[checks.NoParams], error) {
+func replicationToolsTargets(scope checks.Scope, host checks.Host) ([]checks.Target[toolsParams], error) {
 	if !isInstalledLocally(scope, platform.ComponentDirectory) {
 		return nil, nil
 	}
 
+	// A server that replicates has peers, even if the topology lacks them. The tools then show that it is incomplete.
+	var params toolsParams
+	if providers, _ := ReadSyncreplProviders(host); len(providers) == 0 {
+		servers := listLDAPServers(scope.Topology)
+		params.SkipsReplchk = len(servers) < 2
+		params.SkipsMMRTool = len(xslices.Filter(servers, ldapServer.isMaster)) < 2
+	}
+
 	node := scope.Node(scope.Self().Node).Name
-	return []checks.Target[checks.NoParams]{{Name: node, Node: node}}, nil
+	return []checks.Target[toolsParams]{{Name: node, Node: node, Ask: params}}, nil
 }
 
 // passwordTargets lists what the password probe examines: a single item for the local node. The item names the LDAP

@@ -136,7 +136,7 @@ func TestTools(t *testing.T) {
 			}
 
 			findings := judgeObservation(t, l.scope, replicationToolsProbe,
-				checks.Target[checks.NoParams]{Name: firstMaster}, data, nil)
+				checks.Target[toolsParams]{Name: firstMaster}, data, nil)
 			require.Equal(t, test.want, problemStatuses(findings), checkstest.RenderFindings(findings))
 		})
 	}
@@ -193,7 +193,7 @@ func TestToolsInMotion(t *testing.T) {
 
 			require.Equal(t, test.want,
 				problemStatuses(judgeObservation(t, l.scope, replicationToolsProbe,
-					checks.Target[checks.NoParams]{Name: firstMaster}, data, nil)))
+					checks.Target[toolsParams]{Name: firstMaster}, data, nil)))
 		})
 	}
 }
@@ -213,7 +213,7 @@ func TestToolsRun(t *testing.T) {
 	}
 
 	observeStatuses := func() map[string]checks.Status {
-		var target checks.Target[checks.NoParams]
+		var target checks.Target[toolsParams]
 		data, err := observeReplicationTools(t.Context(), env.host, target)
 		require.NoError(t, err)
 		return problemStatuses(judgeObservation(t, env.scope, replicationToolsProbe, target, data, nil))

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/ldapclient"
 )
 
 const (
@@ -26,14 +27,14 @@ const (
 
 // readUserManagementLogin returns the login that the service reads from the local Consul agent, with the service's own
 // token. It returns the zero value if the node has no service with such a login.
-func readUserManagementLogin(ctx context.Context, host checks.Host) (ldapCredentials, error) {
+func readUserManagementLogin(ctx context.Context, host checks.Host) (ldapclient.Login, error) {
 	if exists, err := host.Exists(userManagementScriptPath); !exists {
-		return ldapCredentials{}, err
+		return ldapclient.Login{}, err
 	}
 
 	token, err := host.ReadFile(userManagementTokenPath)
 	if err != nil {
-		return ldapCredentials{}, err
+		return ldapclient.Login{}, err
 	}
 	token = strings.TrimSpace(token)
 	host.RegisterSecret(token)
@@ -43,15 +44,15 @@ func readUserManagementLogin(ctx context.Context, host checks.Host) (ldapCredent
 
 	user, err := readConsulValue(ctx, client, token, userManagementUserKey)
 	if err != nil {
-		return ldapCredentials{}, err
+		return ldapclient.Login{}, err
 	}
 	password, err := readConsulValue(ctx, client, token, userManagementPasswordKey)
 	if err != nil {
-		return ldapCredentials{}, err
+		return ldapclient.Login{}, err
 	}
 
 	host.RegisterSecret(password)
-	return ldapCredentials{user: user, password: password}, nil
+	return ldapclient.Login{User: user, Password: password}, nil
 }
 
 func readConsulValue(ctx context.Context, client *peer.HTTPClient, token, key string) (string, error) {

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/fakeldap"
+	"carbonio-check/internal/probe/ldapclient"
 )
 
 // The keys, paths and the account are those of package/carbonio-user-management-ldap-credentials in
@@ -58,7 +59,7 @@ func TestUserManagementPassword(t *testing.T) {
 			env.listenAddresses["127.0.0.1:8500"] = consul.Listener.Addr().String()
 			env.listenAddresses["10.0.0.1:389"] = checkstest.Serve(t, fakeldap.Options{
 				TLS:      env.certificateFor(t, firstMaster),
-				Accounts: map[string]string{carbonioUserDN: "of-today", account: "of-today"},
+				Accounts: map[string]string{ldapclient.AdminDN: "of-today", account: "of-today"},
 			}.ServeConn)
 			env.setLocalConfig("zimbra_ldap_password", "of-today")
 			env.writeFile("/etc/carbonio/user-management/service-discover/token", "of-the-service\n")

@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/rsa"
@@ -15,9 +16,9 @@ import (
 	"golang.org/x/net/publicsuffix"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -68,12 +69,8 @@ func observeDKIM(ctx context.Context, host checks.Host, target checks.Target[dki
 	params := target.Ask
 	data := dkimData{Selector: params.Selector, Domain: params.Domain, FromSetting: params.Selector != ""}
 	if !data.FromSetting {
-		output, err := carbonio.Run(ctx, host,
-			"prov", "-l", "gd", params.Domain, "DKIMSelector", "DKIMDomain", "DKIMPublicKey")
-		if err != nil {
-			return dkimData{}, err
-		}
-		if data, err = parseProvDKIM(output, params.Domain); err != nil || data.Selector == "" {
+		var err error
+		if data, err = readDKIMKey(ctx, host, params.Domain); err != nil || data.Selector == "" {
 			return data, err
 		}
 	}
@@ -98,43 +95,40 @@ func observeDKIM(ctx context.Context, host checks.Host, target checks.Target[dki
 	return data, nil
 }
 
-var (
-	provDKIMAttributePattern = lazyregexp.New(`(?m)^(DKIMSelector|DKIMDomain):[ \t]*(\S+)[ \t]*$`)
-	provDKIMPublicKeyPattern = lazyregexp.New(`(?s)\nDKIMPublicKey:(.*?)(?:\n[A-Za-z]+:|\n\n|$)`)
-	quotedStringPattern      = lazyregexp.New(`"([^"]*)"`)
-)
+var quotedStringPattern = lazyregexp.New(`"([^"]*)"`)
 
 // maxDKIMKeyLength limits the base64 form of a DKIM public key, in characters.
 const maxDKIMKeyLength = 4096
 
-// parseProvDKIM returns the DKIM attributes in the output of `carbonio prov gd`.
-// That command prints the public key as a zone file record, split into several quoted strings.
-func parseProvDKIM(output, domain string) (dkimData, error) {
-	if !strings.Contains("\n"+output, "\n# name ") {
-		return dkimData{}, errors.New("carbonio prov gd did not return the domain")
+// readDKIMKey returns the domain's DKIM attributes in LDAP. The selector is empty if the domain has no key.
+func readDKIMKey(ctx context.Context, host checks.Host, name string) (dkimData, error) {
+	snapshot, err := provisioning.Read(ctx, host)
+	if err != nil {
+		return dkimData{}, err
+	}
+	domain, exists := snapshot.Domain(name)
+	if !exists {
+		return dkimData{}, fmt.Errorf("LDAP has no domain %s", name)
 	}
 
-	data := dkimData{Domain: domain}
-	for _, match := range provDKIMAttributePattern.FindAllStringSubmatch(output, -1) {
-		if match[1] == "DKIMSelector" {
-			data.Selector = match[2]
-		} else {
-			data.Domain = match[2]
-		}
+	data := dkimData{
+		Selector:  domain.Value(provisioning.DKIMSelector),
+		Domain:    cmp.Or(domain.Value(provisioning.DKIMDomain), name),
+		PublicKey: parseZoneFileKey(domain.Value(provisioning.DKIMPublicKey)),
 	}
-
-	if match := provDKIMPublicKeyPattern.FindStringSubmatch("\n" + output); match != nil {
-		var record strings.Builder
-		for _, quoted := range quotedStringPattern.FindAllStringSubmatch(match[1], -1) {
-			record.WriteString(quoted[1])
-		}
-		data.PublicKey = parseTagList(record.String())["p"]
-	}
-
 	if len(data.Selector)+len(data.Domain) > maxDomainLength || len(data.PublicKey) > maxDKIMKeyLength {
-		return dkimData{}, errors.New("carbonio prov gd returned a key that is too long")
+		return dkimData{}, errors.New("the DKIM key in LDAP is too long")
 	}
 	return data, nil
+}
+
+// parseZoneFileKey returns the public key in a record of a zone file, which splits it into several quoted strings.
+func parseZoneFileKey(zoneRecord string) string {
+	var record strings.Builder
+	for _, quoted := range quotedStringPattern.FindAllStringSubmatch(zoneRecord, -1) {
+		record.WriteString(quoted[1])
+	}
+	return parseTagList(record.String())["p"]
 }
 
 // parseTagList returns the tags of a DKIM or DMARC record, with all white space removed from the values (RFC 6376 §3.2).

@@ -14,6 +14,8 @@ import (
 	"carbonio-check/checks/dns"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakedns"
+	"carbonio-check/fixtures/provisioningtest"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/platform"
 )
 
@@ -22,13 +24,21 @@ const (
 	signingKey = "MIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8AMIIBCgKCAQEAvHhU4Bcg6MeBHxqEQ/TciyjXimxATxhFjEkc2f/5L9rz89OWxyKoLE1ajZ0OufxsBOAb7lLsIFbRTYZY174j4Ov3CF6Q+vOdCBzN3GLTw6zqPM+03OFdebwCcBrp607VZPDylpqINKgY1vlwfzrrsfhnfTjp" +
 		"+WRzjibngXE0qDIujTQh883fU3vIydis1kh/l2ILMTH+VvFCGXOeKNnNJObBsqFIa+Q3WBQdUkWboaJDVBnuCAwgPPnIZ2XesxugURcUiHaJcin0p+//rrit+BeI7tnAxK7XvgUBMoRTaaGKttvinWM/q3bohk+Z2zdGzn7taLa0YMw0VaZ1DXg2GQIDAQAB"
 	shortKey = "MFwwDQYJKoZIhvcNAQEBBQADSwAwSAJBAK6psM6aAY+MfayIjBKnT2kvRP9iPysoHAIzRcR5QK4p3reHy+9T6dhgibu7NaTUnPCexcjkuqW6KGd8yNcZB9kCAwEAAQ=="
-	provLine = "carbonio prov -l gd example.com DKIMSelector DKIMDomain DKIMPublicKey"
 )
 
-// provOutput returns the output of `carbonio prov gd` for a domain with a DKIM key.
-func provOutput(d, selector string) string {
-	return carbonio.Output("prov/domain-with-key", "SIGNER", d, "SELECTOR", selector, "KEY1", signingKey[:200], "KEY2",
-		signingKey[200:])
+type ldapDomains = map[string]provisioningtest.Values
+
+// domainSignedAs returns example.com with a DKIM key for the signing domain. The record has the form that prov prints.
+func domainSignedAs(signer string) ldapDomains {
+	output := carbonio.Output("prov/domain-with-key", "SELECTOR", "s1", "KEY1", signingKey[:200], "KEY2", signingKey[200:])
+	_, record, _ := strings.Cut(output, "DKIMPublicKey: ")
+	record, _, _ = strings.Cut(record, "\nDKIMSelector")
+
+	return ldapDomains{"example.com": {
+		provisioning.DKIMDomain:    {signer},
+		provisioning.DKIMSelector:  {"s1"},
+		provisioning.DKIMPublicKey: {record},
+	}}
 }
 
 func dkimRecord(record string) fakedns.Answer {
@@ -41,11 +51,12 @@ func splitDKIMRecord(tags, p string) fakedns.Answer {
 
 func TestDKIM(t *testing.T) {
 	tests := map[string]struct {
-		provText string
-		setting  string // This is the value of the setting dkim_selector.
-		zone     map[string]fakedns.Answer
-		status   checks.Status
-		message  string
+		domains   ldapDomains
+		lacksLDAP bool
+		setting   string // This is the value of the setting dkim_selector.
+		zone      map[string]fakedns.Answer
+		status    checks.Status
+		message   string
 	}{
 		"right": {
 			zone: map[string]fakedns.Answer{
@@ -147,33 +158,33 @@ func TestDKIM(t *testing.T) {
 			message: "could not be looked up",
 		},
 		"no key at all": {
-			provText: carbonio.Output("prov/domain"),
-			status:   checks.Warn,
-			message:  "has no DKIM key",
+			domains: ldapDomains{"example.com": nil},
+			status:  checks.Warn,
+			message: "has no DKIM key",
 		},
 		"another domain": {
-			provText: provOutput("example.net", "s1"),
-			status:   checks.Warn,
-			message:  "is signed with the domain example.net",
+			domains: domainSignedAs("example.net"),
+			status:  checks.Warn,
+			message: "is signed with the domain example.net",
 		},
-		"the domain above": {provText: provOutput("com", "s1"), status: checks.Warn, message: "is signed with the domain com"},
+		"the domain above": {domains: domainSignedAs("com"), status: checks.Warn, message: "is signed with the domain com"},
 		"below, relaxed": {
-			provText: provOutput("mail.example.com", "s1"),
-			zone:     map[string]fakedns.Answer{"s1._domainkey.mail.example.com": splitDKIMRecord("", signingKey)},
-			status:   checks.Pass,
+			domains: domainSignedAs("mail.example.com"),
+			zone:    map[string]fakedns.Answer{"s1._domainkey.mail.example.com": splitDKIMRecord("", signingKey)},
+			status:  checks.Pass,
 		},
 		"below, strict": {
-			provText: provOutput("mail.example.com", "s1"),
-			zone:     map[string]fakedns.Answer{"_dmarc.example.com": records(`TXT "v=DMARC1; p=none; adkim=s"`)},
-			status:   checks.Warn,
-			message:  "DMARC ignores",
+			domains: domainSignedAs("mail.example.com"),
+			zone:    map[string]fakedns.Answer{"_dmarc.example.com": records(`TXT "v=DMARC1; p=none; adkim=s"`)},
+			status:  checks.Warn,
+			message: "DMARC ignores",
 		},
-		"prov prints something": {
-			provText: "ERROR: service.FAILURE\n",
-			status:   checks.Unknown,
-			message:  "did not return the domain",
+		"LDAP lacks the domain": {
+			domains: ldapDomains{"example.org": nil},
+			status:  checks.Unknown,
+			message: "LDAP has no domain example.com",
 		},
-		"no prov": {provText: "-", status: checks.Unknown, message: "not checked because"},
+		"no LDAP": {lacksLDAP: true, status: checks.Unknown, message: "not checked because"},
 	}
 
 	for name, test := range tests {
@@ -192,13 +203,14 @@ func TestDKIM(t *testing.T) {
 				}),
 				Machine: checkstest.FakeMachine{},
 				Network: fakeResolvers(t, onOneResolver(healthyZone(test.zone))),
-				Zextras: checkstest.FakeCommands(map[string]string{
-					provLine: cmp.Or(test.provText, provOutput("example.com", "s1")),
-				}),
+				Zextras: checkstest.FakeCommands(nil),
 			}
 
-			if test.provText == "-" {
-				host.Run = checkstest.FakeCommands(nil)
+			if test.domains == nil {
+				test.domains = domainSignedAs("example.com")
+			}
+			if !test.lacksLDAP {
+				host = provisioningtest.Serve(host, scope.Self().Node, provisioningtest.Directory{Domains: test.domains})
 			}
 
 			for _, finding := range checkstest.ObserveAndJudge(t, dns.Module, scope, host) {

@@ -296,12 +296,8 @@ func TestSlowSPFIsBounded(t *testing.T) {
 func FuzzSigning(f *testing.F) {
 	f.Add(carbonio.Output("prov/domain-with-key"), "v=DKIM1; k=rsa; p=AA==")
 
-	f.Fuzz(func(t *testing.T, prov, record string) {
-		s, err := parseProvDKIM(prov, "example.com")
-		if err == nil {
-			require.LessOrEqual(t, len(s.recordName()), maxDomainLength+len("._domainkey."))
-		}
-		require.NotContains(t, findDKIMProblem(record, s.PublicKey), "\n")
+	f.Fuzz(func(t *testing.T, zoneRecord, record string) {
+		require.NotContains(t, findDKIMProblem(record, parseZoneFileKey(zoneRecord)), "\n")
 	})
 }
 

@@ -29,6 +29,20 @@ func WithPatience(ctx context.Context, patience time.Duration) context.Context {
 // A Test reports whether a peer has stayed silent for at least the given time. It must return when ctx ends.
 type Test func(ctx context.Context, patience time.Duration) bool
 
+// Until returns a test that finds a peer silent unless the channel is closed in time. It suits work that starts with a
+// simple request of its own.
+func Until(hasResponded <-chan struct{}) Test {
+	return func(ctx context.Context, patience time.Duration) bool {
+		select {
+		case <-time.After(patience):
+			return true
+		case <-hasResponded:
+		case <-ctx.Done():
+		}
+		return false
+	}
+}
+
 // Watch returns a context that expires, as if at its deadline, when the test finds the peer silent.
 // The caller must call stop after its work. That function reports whether the context has expired for this reason.
 func Watch(ctx context.Context, isSilent Test) (watched context.Context, stop func() bool) {

@@ -1,0 +1,128 @@
+package provisioning
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/probe/ldapclient"
+	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/x/race"
+)
+
+const (
+	// headStart is how long a server may take before the next one is tried too.
+	headStart = 200 * time.Millisecond
+	// maxServers limits the servers that are tried.
+	maxServers = 16
+)
+
+// errNoServer means that localconfig.xml names no server with which this program can speak, so only prov can.
+var errNoServer = errors.New("ldap_url has no ldap:// URL")
+
+// A candidate is an LDAP server whose name is not resolved yet.
+type candidate struct {
+	name    string
+	port    uint16
+	isLocal bool
+}
+
+// readFromLDAP returns the snapshot of the first server that delivers one. If all fail, and one of them only did not
+// prove its identity, it returns that error.
+func readFromLDAP(ctx context.Context, host checks.Host, serverName string) (*Snapshot, error) {
+	candidates := listCandidates(host, serverName)
+	if len(candidates) == 0 {
+		return nil, errNoServer
+	}
+	logins, err := ldapclient.ReadingLogins(host)
+	if err != nil {
+		return nil, err
+	}
+
+	snapshot, errs := race.FirstSuccess(ctx, candidates, headStart, func(ctx context.Context, server candidate) (*Snapshot, error) {
+		return server.read(ctx, host, logins, serverName)
+	})
+	if errs == nil {
+		return snapshot, nil
+	}
+
+	i := max(0, slices.IndexFunc(errs, ldapclient.IsUnauthenticated))
+	return nil, fmt.Errorf("%s: %w", candidates[i].name, errs[i])
+}
+
+// listCandidates returns this node's own server, if it runs one, and then those that Carbonio's programs use here.
+func listCandidates(host checks.Host, serverName string) []candidate {
+	var candidates []candidate
+	if hasSocket, _ := host.Exists(ldapclient.SocketPath); hasSocket {
+		candidates = append(candidates, candidate{name: serverName, port: ldapclient.Port, isLocal: true})
+	}
+
+	urls, _ := carbonio.LocalConfig(host, "ldap_url") // The caller has just read the same file.
+	for field := range strings.FieldsSeq(urls) {
+		parsed, err := url.Parse(field)
+		if err != nil || parsed.Scheme != "ldap" {
+			continue
+		}
+		port, _ := strconv.ParseUint(parsed.Port(), 10, 16) // A URL without a port gives 0.
+
+		for _, name := range ldapclient.HostsBehind(host, parsed.Hostname()) {
+			if !slices.ContainsFunc(candidates, func(other candidate) bool { return strings.EqualFold(other.name, name) }) {
+				candidates = append(candidates, candidate{name: name, port: cmp.Or(uint16(port), ldapclient.Port)})
+			}
+		}
+	}
+	return candidates[:min(len(candidates), maxServers)]
+}
+
+func (c candidate) read(ctx context.Context, host checks.Host, logins []ldapclient.Login, serverName string) (*Snapshot, error) {
+	// A frozen server would otherwise hold up every probe for the long time that prov may take.
+	hasLoggedIn := make(chan struct{})
+	ctx, stop := silence.Watch(ctx, silence.Until(hasLoggedIn))
+	defer stop()
+
+	session, err := c.dial(ctx, host)
+	if err != nil {
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	defer session.Close()
+
+	if err := session.LogIn(logins); err != nil {
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	close(hasLoggedIn)
+
+	snapshot, err := readSnapshot(session, serverName)
+	if err != nil {
+		return nil, cmp.Or(ctx.Err(), err)
+	}
+	return snapshot, nil
+}
+
+func (c candidate) dial(ctx context.Context, host checks.Host) (*ldapclient.Session, error) {
+	server := ldapclient.Server{Name: c.name, IsLocal: c.isLocal}
+
+	// The socket needs no address, so a resolver that does not respond must not delay it.
+	if c.isLocal {
+		if session, err := ldapclient.DialAuthenticated(ctx, host, server); err == nil {
+			return session, nil
+		}
+	}
+
+	addresses, err := host.Network.Lookup(ctx, c.name)
+	if err != nil || len(addresses) == 0 {
+		return nil, cmp.Or(err, checks.ErrNoAddress)
+	}
+
+	server.IsLocal = false
+	server.Address = netip.AddrPortFrom(addresses[0], c.port)
+	return ldapclient.DialAuthenticated(ctx, host, server)
+}
