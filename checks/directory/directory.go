@@ -53,7 +53,7 @@ const directoryTarget = "directory"
 
 const (
 	ldapPort  = ldapclient.Port
-	ldapsPort = 636
+	ldapsPort = ldapclient.TLSPort
 )
 
 var loginSetting = checks.LoginSetting("logins.directory",

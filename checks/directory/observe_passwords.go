@@ -168,7 +168,7 @@ func readLocalLogins(host checks.Host, node platform.Node) ([]storedLogin, error
 			return nil, err
 		}
 		if password != "" {
-			logins = append(logins, storedLogin{ldapclient.Login{account.dn, password}, account.passwordKey})
+			logins = append(logins, storedLogin{ldapclient.Login{User: account.dn, Password: password}, account.passwordKey})
 		}
 	}
 	return logins, nil

@@ -25,10 +25,9 @@ const (
 	replchkRetryDelay = 2 * time.Second
 )
 
-// toolsParams says which tools need not run. Each starts JVMs, and the judge would not read its output.
 type toolsParams struct {
-	SkipsReplchk bool `json:"-"`
-	SkipsMMRTool bool `json:"-"`
+	// IsOnlyServer is set if nothing is replicated. The judge then ignores the tools, and zmreplchk starts five JVMs.
+	IsOnlyServer bool `json:"-"`
 }
 
 // replicationToolsData holds the output of Carbonio's own replication tools.
@@ -79,18 +78,17 @@ type mmrToolReport struct {
 func observeReplicationTools(
 	ctx context.Context, host checks.Host, target checks.Target[toolsParams],
 ) (replicationToolsData, error) {
-	// These errors are shown only if the observation is judged with an inventory that has more servers.
 	var data replicationToolsData
-	data.Replchk.RunError = newProbeError("only one LDAP server was known")
-	data.MMRTool.RunError = newProbeError("only one LDAP master was known")
+	if target.Ask.IsOnlyServer {
+		// This error is shown only if the observation is judged with an inventory that has more servers.
+		data.Replchk.RunError = newProbeError("only one LDAP server was known")
+		data.MMRTool.RunError = data.Replchk.RunError
+		return data, nil
+	}
 
 	var tools sync.WaitGroup
-	if !target.Ask.SkipsMMRTool {
-		tools.Go(func() { data.MMRTool = runReplicationTool(ctx, host, parseMMRTool, zmldapmmrtoolPath, "-q") })
-	}
-	if !target.Ask.SkipsReplchk {
-		tools.Go(func() { data.Replchk, data.FirstReplchk = runReplchkUntilInSync(ctx, host) })
-	}
+	tools.Go(func() { data.MMRTool = runReplicationTool(ctx, host, parseMMRTool, zmldapmmrtoolPath, "-q") })
+	tools.Go(func() { data.Replchk, data.FirstReplchk = runReplchkUntilInSync(ctx, host) })
 	tools.Wait()
 	return data, nil
 }

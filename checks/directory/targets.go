@@ -112,12 +112,8 @@ func replicationToolsTargets(scope checks.Scope, host checks.Host) ([]checks.Tar
 	}
 
 	// A server that replicates has peers, even if the topology lacks them. The tools then show that it is incomplete.
-	var params toolsParams
-	if providers, _ := ReadSyncreplProviders(host); len(providers) == 0 {
-		servers := listLDAPServers(scope.Topology)
-		params.SkipsReplchk = len(servers) < 2
-		params.SkipsMMRTool = len(xslices.Filter(servers, ldapServer.isMaster)) < 2
-	}
+	providers, _ := ReadSyncreplProviders(host) // Only root may read the files, and the tools need root too.
+	params := toolsParams{IsOnlyServer: len(listLDAPServers(scope.Topology)) < 2 && len(providers) == 0}
 
 	node := scope.Node(scope.Self().Node).Name
 	return []checks.Target[toolsParams]{{Name: node, Node: node, Ask: params}}, nil

@@ -38,7 +38,7 @@ var Module = &checks.Module{
 }
 
 // mtaProbeTimeout is the deadline of the probes that run Carbonio's commands on an MTA.
-// It is long because `carbonio prov` starts a JVM, which takes seconds.
+// It is long because reading LDAP may need `carbonio prov`, which takes seconds.
 const mtaProbeTimeout = 30 * time.Second
 
 var (

@@ -19,10 +19,6 @@ func platformMayReplicate(scope checks.Scope) bool {
 		return false
 	}
 
-	if scope.Edition() == checks.EditionCommunity {
-		return false
-	}
-
 	topology := scope.Topology
 	if topology.KnowsAllNodesWith(platform.ComponentMailstore) && len(topology.NodesWith(platform.ComponentMailstore)) < 2 {
 		return false

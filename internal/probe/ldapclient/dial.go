@@ -14,14 +14,20 @@ import (
 	"carbonio-check/checks/peer"
 )
 
-// Port is the port of LDAP, with or without StartTLS.
-const Port = 389
+const (
+	// Port is the usual port of LDAP, with or without StartTLS.
+	Port = 389
+	// TLSPort is the usual port of ldaps://.
+	TLSPort = 636
+)
 
 // A Server is an LDAP server to which a password may be sent once it has proved its identity.
 type Server struct {
 	// Name is the name that its certificate should have.
 	Name    string
 	Address netip.AddrPort
+	// UsesLDAPS is set if the port speaks TLS from the start.
+	UsesLDAPS bool
 	// IsLocal is set for this node's own server, which is reached through its socket if possible.
 	IsLocal bool
 	// IsUnconfirmed is set if the server must get no password through its port; see platform.Node.MayReceiveLogins.
@@ -55,7 +61,12 @@ func DialAuthenticated(ctx context.Context, host checks.Host, server Server) (*S
 
 	session := NewSession(ctx, conn)
 	session.UseDeadlineOf(ctx)
-	if proof.Certificate, err = session.StartWithStartTLS(server.Name, roots, nil); err != nil && !IsRefusal(err) {
+	if server.UsesLDAPS {
+		proof.Certificate, err = session.startWithTLS(server.Name, roots)
+	} else {
+		proof.Certificate, err = session.StartWithStartTLS(server.Name, roots, nil)
+	}
+	if err != nil && !IsRefusal(err) {
 		defer session.Close()
 		return nil, describeFailure(session.ClassifyConnectionError(err))
 	}

@@ -26,14 +26,14 @@ const (
 	maxServers = 16
 )
 
-// errNoServer means that localconfig.xml names no server with which this program can speak, so only prov can.
-var errNoServer = errors.New("ldap_url has no ldap:// URL")
+// errNoServer means that localconfig.xml names no LDAP server, so only prov can know one.
+var errNoServer = errors.New("ldap_url is empty")
 
 // A candidate is an LDAP server whose name is not resolved yet.
 type candidate struct {
-	name    string
-	port    uint16
-	isLocal bool
+	name               string
+	port               uint16
+	usesLDAPS, isLocal bool
 }
 
 // readFromLDAP returns the snapshot of the first server that delivers one. If all fail, and one of them only did not
@@ -61,22 +61,28 @@ func readFromLDAP(ctx context.Context, host checks.Host, serverName string) (*Sn
 
 // listCandidates returns this node's own server, if it runs one, and then those that Carbonio's programs use here.
 func listCandidates(host checks.Host, serverName string) []candidate {
+	urls, _ := carbonio.LocalConfig(host, "ldap_url") // The caller has just read the same file.
+
 	var candidates []candidate
-	if hasSocket, _ := host.Exists(ldapclient.SocketPath); hasSocket {
+	if hasSocket, _ := host.Exists(ldapclient.SocketPath); hasSocket || strings.Contains(urls, "ldapi:") {
 		candidates = append(candidates, candidate{name: serverName, port: ldapclient.Port, isLocal: true})
 	}
 
-	urls, _ := carbonio.LocalConfig(host, "ldap_url") // The caller has just read the same file.
+	defaultPorts := map[string]uint16{"ldap": ldapclient.Port, "ldaps": ldapclient.TLSPort}
 	for field := range strings.FieldsSeq(urls) {
 		parsed, err := url.Parse(field)
-		if err != nil || parsed.Scheme != "ldap" {
+		if err != nil || defaultPorts[parsed.Scheme] == 0 {
 			continue
 		}
 		port, _ := strconv.ParseUint(parsed.Port(), 10, 16) // A URL without a port gives 0.
 
-		for _, name := range ldapclient.HostsBehind(host, parsed.Hostname()) {
-			if !slices.ContainsFunc(candidates, func(other candidate) bool { return strings.EqualFold(other.name, name) }) {
-				candidates = append(candidates, candidate{name: name, port: cmp.Or(uint16(port), ldapclient.Port)})
+		server := candidate{port: cmp.Or(uint16(port), defaultPorts[parsed.Scheme]), usesLDAPS: parsed.Scheme == "ldaps"}
+		for _, server.name = range ldapclient.HostsBehind(host, parsed.Hostname()) {
+			server.isLocal = len(candidates) > 0 && candidates[0].isLocal && strings.EqualFold(server.name, serverName)
+			if server.isLocal {
+				candidates[0] = server // The URL names the port to use if the socket fails.
+			} else {
+				candidates = append(candidates, server)
 			}
 		}
 	}
@@ -108,7 +114,7 @@ func (c candidate) read(ctx context.Context, host checks.Host, logins []ldapclie
 }
 
 func (c candidate) dial(ctx context.Context, host checks.Host) (*ldapclient.Session, error) {
-	server := ldapclient.Server{Name: c.name, IsLocal: c.isLocal}
+	server := ldapclient.Server{Name: c.name, UsesLDAPS: c.usesLDAPS, IsLocal: c.isLocal}
 
 	// The socket needs no address, so a resolver that does not respond must not delay it.
 	if c.isLocal {
