@@ -70,7 +70,14 @@ type handshakeFunc func(context.Context, net.Conn) (peer.Contact, error)
 func dialAndHandshake(
 	ctx context.Context, dial dialFunc, protocol, address string, handshake handshakeFunc,
 ) (peer.Contact, error) {
-	ctx, cancel := context.WithTimeout(ctx, daemonReplyTimeout)
+	return dialAndHandshakeWithin(ctx, daemonReplyTimeout, dial, protocol, address, handshake)
+}
+
+// dialAndHandshakeWithin is like dialAndHandshake with another time limit.
+func dialAndHandshakeWithin(
+	ctx context.Context, timeout time.Duration, dial dialFunc, protocol, address string, handshake handshakeFunc,
+) (peer.Contact, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	conn, err := dial(ctx, protocol, address)

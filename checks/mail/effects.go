@@ -80,3 +80,16 @@ func mailstoreEffects(scope checks.Scope, mta, mailstore string, failing int) []
 	}
 	return incomingMail.brokenAt(mta, "the mailstore accepts no mail")
 }
+
+// deliveryBrokenAt returns the effect that the users of a mailstore receive no mail.
+func deliveryBrokenAt(mailstore, evidence string) userservice.Effect {
+	return userservice.IncomingMail.Broken("%s", evidence).Through(platform.ComponentMailstore, mailstore)
+}
+
+// webmailCannotSend returns the effects that the users of a mailstore can send mail only with a mail client.
+func webmailCannotSend(mailstore, evidence string) []userservice.Effect {
+	return []userservice.Effect{
+		userservice.Webmail.Broken("%s", evidence).Through(platform.ComponentMailstore, mailstore),
+		userservice.OutgoingMail.Degraded("webmail on %s cannot send", mailstore),
+	}
+}

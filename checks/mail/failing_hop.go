@@ -15,7 +15,7 @@ import (
 	"carbonio-check/internal/x/xnetip"
 )
 
-const mailboxLogPath = "/opt/zextras/log/mailbox.log"
+const mailboxErrorsCommand = "grep -E -A 2 ' (WARN|ERROR|FATAL) ' /opt/zextras/log/mailbox.log | tail -n 30"
 
 // failingHop is a mailstore, filter, relay host or Postfix transport that accepts no mail.
 type failingHop struct {
@@ -85,7 +85,10 @@ func (h failingHop) causes(scope checks.Scope, mta string) []checks.FindingRef {
 	switch h.role {
 	case roleMailstore:
 		if node != "" {
-			causes = append(causes, address.Program(node, lmtpPort), ldapLookupsCheck.Ref(mta))
+			causes = append(causes, address.Program(node, lmtpPort), ldapLookupsCheck.Ref(mta), mailstoreCheck.Ref(lmtpTarget(node)))
+		}
+		if node != "" && h.Step != stepConnect {
+			causes = append(causes, mailstoreCheck.Ref(storeTarget(node)))
 		}
 	case roleRelay:
 		if h.Reply.Code == 0 {
@@ -167,7 +170,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 			remedy = checks.Fixf("Make sure that the mailstore %s runs, and that no firewall blocks its port. %s", hop.endpoint(), outlook)
 		}
 		if node := findNode(scope, hop).Name; node != "" {
-			return remedy.InspectOn(node, "grep -E -A 2 ' (WARN|ERROR|FATAL) ' %s | tail -n 30", mailboxLogPath)
+			return remedy.InspectOn(node, mailboxErrorsCommand)
 		}
 		return remedy
 	case roleFilter:

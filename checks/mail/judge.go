@@ -49,6 +49,18 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range filtersProbe.Results(observations) {
 		findings = append(findings, judgeFilters(scope, result)...)
 	}
+	for result := range contentFilterProbe.Results(observations) {
+		findings = append(findings, judgeContentFilter(result)...)
+	}
+	for result := range storeProbe.Results(observations) {
+		findings = append(findings, judgeStore(result))
+	}
+	for result := range lmtpProbe.Results(observations) {
+		findings = append(findings, judgeLMTP(result))
+	}
+	for result := range webmailSMTPProbe.Results(observations) {
+		findings = append(findings, judgeWebmailSMTP(scope, result)...)
+	}
 	for result := range unixSocketProbe.Results(observations) {
 		findings = append(findings, judgeUnixSocket(scope, result))
 	}

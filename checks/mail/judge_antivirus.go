@@ -33,7 +33,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 			strconv.Itoa(clamdPort), clamd.EnabledErr).
 			CausedBy(checks.UnitRef(clamdDaemon.unit, mta), address.LDAP(mta), nodeUnitsRef(mta))
 	case clamd.State != peer.Open:
-		finding := antivirusCheck.Fail(result, mta, "the virus scanner %s", clamd.Contact).
+		finding := antivirusCheck.Fail(result, mta, "the virus scanner %s, so mail may be delivered unscanned", clamd.Contact).
 			Want("PONG").
 			WithRemedy(clamdDaemon.restartRemedy(scope.Vantage(mta).OS).InspectHere(clamdLogCommand))
 		finding.Units = []string{clamdDaemon.unit}

@@ -71,6 +71,9 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 		return ldapLookupsCheck.Pass(result, mta, "Postfix finds the domain %s, a mailbox in it and its mailstore", data.Domain)
 	case slices.Contains(data.FoundIn, domainsParameter):
 		return ldapLookupsCheck.Pass(result, mta, "Postfix finds the domain %s", data.Domain)
+	case data.MailOwner != "" && data.Domain == "":
+		// Release 0.4 recorded neither field.
+		return ldapLookupsCheck.Pass(result, mta, "Postfix can query LDAP, but the check found no open domain in which to look up a recipient")
 	}
 	return ldapLookupsCheck.Pass(result, mta, "Postfix can query LDAP")
 }

@@ -86,7 +86,7 @@ func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
 
 	restart, wasRestarted := j.findRestart(streak)
 	switch {
-	case wasRestarted && streak.Store.ClosedDir == "":
+	case wasRestarted:
 		ending := checks.Textf(" (%s)", reason)
 		if j.now.Sub(restart) < j.gracePeriod() {
 			problem.status = checks.Skip
@@ -221,10 +221,6 @@ func (j trafficJudge) describeStreak(streak failureStreak) mailProblem {
 		causes:  hop.causes(j.scope, j.mta),
 		faults:  hop.faults(j.scope),
 		effects: j.effectsOfStreak(streak),
-	}
-	if dir := streak.Store.ClosedDir; dir != "" {
-		problem.text = checks.Textf("%s, because the user zextras cannot write to %s", problem.text, dir)
-		problem.remedy = closedStoreRemedy(j.mta, streak.Store)
 	}
 	if streak.Route == routeHosted {
 		domains := "the platform's domains"

@@ -1,27 +1,17 @@
 package mail
 
-// This file finds a domain and an account that Postfix must know. It reads them with "carbonio prov -l", which logs in
-// to LDAP as the administrator, so the answer does not depend on Postfix's own LDAP account or tables.
+// This file finds a domain and an account that Postfix and the mailstores must know. They are read with the login of
+// LDAP's administrator, so the answer does not depend on Postfix's own LDAP account or tables.
 
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/x/xslices"
-)
-
-const (
-	// systemAccountFilter matches the enabled accounts that Carbonio has created for itself, such as the virus
-	// quarantine. It includes every condition of the filters in Postfix's tables (mtainit.sh in carbonio-core-utils).
-	systemAccountFilter = "(&(zimbraIsSystemAccount=TRUE)(zimbraAccountStatus=active)(zimbraMailStatus=enabled)" +
-		"(zimbraMailDeliveryAddress=*)(zimbraMailTransport=*))"
-	// maxCandidateDomains limits the domains of system accounts that are read, because each one starts a JVM.
-	maxCandidateDomains = 2
+	"carbonio-check/internal/probe/provisioning"
 )
 
 // knownRecipient is a local domain that receives mail according to LDAP, and an enabled system account in it.
@@ -32,97 +22,39 @@ type knownRecipient struct {
 	account string
 }
 
-// findKnownRecipient returns a system account with its domain. Without such an account, it returns the default domain.
+// findKnownRecipient returns a system account with its domain. Without such an account, it returns only a domain.
 func findKnownRecipient(ctx context.Context, host checks.Host) (knownRecipient, error) {
-	accounts, err := listSystemAccounts(ctx, host)
-	if errors.Is(err, carbonio.ErrCommandMissing) {
+	settings, err := provisioning.Read(ctx, host)
+	if errors.Is(err, fs.ErrNotExist) {
 		return knownRecipient{}, nil
 	}
 	if err != nil {
 		return knownRecipient{}, err
 	}
 
-	var tried []string
-	for _, account := range accounts {
-		domain := domainOf(account)
-		if slices.Contains(tried, domain) || len(tried) == maxCandidateDomains {
-			continue
-		}
-		tried = append(tried, domain)
-
-		isLocal, err := isLocalMailDomain(ctx, host, domain)
-		if err != nil {
-			return knownRecipient{}, err
-		}
-		if isLocal {
-			return knownRecipient{domain: domain, account: account}, nil
-		}
+	if accounts := listSystemAccounts(settings, isLocalMailDomain); len(accounts) > 0 {
+		return knownRecipient{domain: domainOf(accounts[0].Address), account: accounts[0].Address}, nil
 	}
-
-	answer, err := queryLDAP(ctx, host, "gcf", "zimbraDefaultDomainName")
-	domain := findAttribute(answer.Output, "zimbraDefaultDomainName")
-	if err != nil || domain == "" {
-		return knownRecipient{}, err
+	if i := slices.IndexFunc(settings.Domains, isLocalMailDomain); i >= 0 {
+		return knownRecipient{domain: settings.Domains[i].Name}, nil
 	}
-	if isLocal, err := isLocalMailDomain(ctx, host, domain); !isLocal {
-		return knownRecipient{}, err
-	}
-	return knownRecipient{domain: domain}, nil
+	return knownRecipient{}, nil
 }
 
-// listSystemAccounts returns the sorted addresses of the enabled system accounts.
-func listSystemAccounts(ctx context.Context, host checks.Host) ([]string, error) {
-	answer, err := queryLDAP(ctx, host, "sa", systemAccountFilter)
-	if err != nil {
-		return nil, err
-	}
-
-	accounts := strings.Fields(answer.Output)
-	if !xslices.All(accounts, func(account string) bool { return strings.Contains(account, "@") }) {
-		return nil, answer.Unexpected("returned something other than a list of accounts")
-	}
-	return xslices.SortedUnique(xslices.Filter(accounts, isPlainKey)), nil
+// listSystemAccounts returns the enabled system accounts whose domain is suitable, starting with the virus quarantine.
+func listSystemAccounts(settings *provisioning.Snapshot, isSuitable func(provisioning.Domain) bool) []provisioning.Account {
+	return slices.DeleteFunc(slices.Clone(settings.SystemAccounts), func(account provisioning.Account) bool {
+		domain, exists := settings.Domain(domainOf(account.Address))
+		return !exists || !isSuitable(domain) || !isPlainKey(account.Address)
+	})
 }
 
-// isLocalMailDomain reports whether LDAP has the domain as one with its own mailboxes, and with mail enabled.
-func isLocalMailDomain(ctx context.Context, host checks.Host, domain string) (bool, error) {
-	if !isPlainKey(domain) {
-		return false, nil
-	}
-
-	answer, err := queryLDAP(ctx, host, "gd", domain, "zimbraDomainType", "zimbraMailStatus", "zimbraDomainStatus")
-	if answer.Exit != nil && strings.Contains(answer.Exit.Stderr, "NO_SUCH_DOMAIN") {
-		return false, nil
-	}
-	if err != nil {
-		return false, err
-	}
-
-	status := findAttribute(answer.Output, "zimbraDomainStatus")
-	return findAttribute(answer.Output, "zimbraDomainType") == "local" &&
-		findAttribute(answer.Output, "zimbraMailStatus") == "enabled" &&
-		status != "closed" && status != "shutdown", nil
+// isLocalMailDomain reports whether the domain has its own mailboxes, and has mail enabled.
+func isLocalMailDomain(domain provisioning.Domain) bool {
+	return domain.Has(provisioning.DomainType, "local") && domain.Has(provisioning.MailStatus, "enabled") &&
+		domain.Status() != provisioning.Closed && domain.Status() != provisioning.Shutdown && isPlainKey(domain.Name)
 }
 
 // isPlainKey reports whether a name is spelled alike in Carbonio's output, in LDAP and in SMTP, and cannot be taken
 // for an option. An internationalized domain is not: Carbonio prints it in Unicode, and stores it in ASCII.
 func isPlainKey(name string) bool { return shell.IsPlain(name) }
-
-// queryLDAP runs "carbonio prov -l ARGS". An exit status other than 0 is an error.
-func queryLDAP(ctx context.Context, host checks.Host, args ...string) (carbonio.Answer, error) {
-	answer, err := carbonio.Query(ctx, host, append([]string{"prov", "-l"}, args...)...)
-	if answer.Exit != nil {
-		return answer, answer.Exit
-	}
-	return answer, err
-}
-
-// findAttribute returns the first value of an attribute in the output of "carbonio prov", in lower case.
-func findAttribute(output, name string) string {
-	for line := range strings.Lines(output) {
-		if value, found := strings.CutPrefix(line, name+":"); found {
-			return strings.ToLower(strings.TrimSpace(value))
-		}
-	}
-	return ""
-}

@@ -21,6 +21,8 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
 	recorded "carbonio-check/fixtures/carbonio"
+	"carbonio-check/fixtures/provisioningtest"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
 )
@@ -37,10 +39,9 @@ type lookupMTA struct {
 	parameters map[string]string
 	// keysByTable holds what Postfix's LDAP account finds in each table.
 	keysByTable map[string][]string
-	// prov holds the output of "carbonio prov -l" by its subcommand, or by "gd DOMAIN".
-	prov map[string]string
+	directory   provisioningtest.Directory
 
-	isRoot, isLDAPDown, hasACL, isPostmapUntrusted bool
+	isRoot, isLDAPDown, isAdminLoginDown, hasACL, isPostmapUntrusted bool
 	// errorsByKey holds the standard error of postmap for the keys whose query ends with an error.
 	errorsByKey map[string]string
 	// postmapUsers collects the users who have queried an LDAP table.
@@ -56,7 +57,10 @@ func newLookupMTA() *lookupMTA {
 		}),
 		parameters:  map[string]string{"mail_owner": "postfix"},
 		keysByTable: map[string][]string{"vmd": {"example.com"}, "vmm": {spamAccount}, "transport": {spamAccount}},
-		prov:        map[string]string{"sa": spamAccount + "\n", "gcf": "zimbraDefaultDomainName: example.com\n"},
+		directory: provisioningtest.Directory{
+			Domains:  map[string]provisioningtest.Values{},
+			Accounts: map[string]provisioningtest.Values{spamAccount: provisioningtest.SystemAccount("mbox1.example.com")},
+		},
 	}
 	m.setDomain("example.com", "local", "enabled")
 
@@ -74,7 +78,7 @@ func (m *lookupMTA) setTable(name string, gid uint32, mode fs.FileMode) {
 }
 
 func (m *lookupMTA) setDomain(name, kind, mailStatus string) {
-	m.prov["gd "+name] = recorded.Output("prov/domain-status", "example.com", name, "local", kind, "enabled", mailStatus)
+	m.directory.Domains[name] = provisioningtest.Values{provisioning.DomainType: {kind}, provisioning.MailStatus: {mailStatus}}
 }
 
 func (m *lookupMTA) canRead(user, path string) bool {
@@ -103,13 +107,6 @@ func (m *lookupMTA) commandAs(user string) checks.Command {
 			return output, nil
 		case name == carbonio.PostconfPath:
 			return "", nil
-		case name == "carbonio":
-			for _, key := range []string{args[2], args[2] + " " + args[3]} {
-				if output, found := m.prov[key]; found {
-					return output, nil
-				}
-			}
-			failure.Stderr = "ERROR: service.FAILURE"
 		}
 		return "", failure
 	}
@@ -133,8 +130,11 @@ func (m *lookupMTA) queryTable(user, key, table string) error {
 	return &checks.ExitError{Name: postmapPath, Code: 1, Stderr: "postmap: warning: main.cf, line 9: overriding earlier entry"}
 }
 
-func (m *lookupMTA) host() checks.Host {
-	return checks.Host{
+func (m *lookupMTA) host() checks.Host { return m.hostWith(checkstest.FakeNetwork{}) }
+
+func (m *lookupMTA) hostWith(network checks.Network) checks.Host {
+	host := provisioningtest.Serve(checks.Host{
+		Network: network,
 		Files:   m.files,
 		Zextras: m.commandAs("zextras"),
 		Plugin:  m.commandAs,
@@ -142,7 +142,14 @@ func (m *lookupMTA) host() checks.Host {
 			Name:  "mta1.example.com",
 			Links: []checks.Interface{{Addresses: []netip.Prefix{netip.MustParsePrefix("10.0.0.21/24")}}},
 		},
+	}, "mta1.example.com", m.directory)
+
+	if m.isAdminLoginDown {
+		host.Network = checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+			return nil, syscall.ECONNREFUSED
+		}}
 	}
+	return host
 }
 
 // guardedChange returns the command that sets a file's group and mode, as a rendered finding has it.
@@ -211,15 +218,21 @@ func TestLookups(t *testing.T) {
 			func(m *lookupMTA) { m.parameters["virtual_mailbox_domains"] = "/etc/domains" }, checks.Pass, "can query LDAP",
 		},
 
-		"no system account is enabled": {func(m *lookupMTA) { m.prov["sa"] = "" }, checks.Pass, "finds the domain example.com\n"},
+		"no system account is enabled": {func(m *lookupMTA) { clear(m.directory.Accounts) }, checks.Pass, "finds the domain example.com\n"},
 		"no system account, and Postfix may read nothing": {
-			func(m *lookupMTA) { m.prov["sa"] = ""; clear(m.keysByTable) }, checks.Fail, "cannot find the domain",
+			func(m *lookupMTA) { clear(m.directory.Accounts); clear(m.keysByTable) }, checks.Fail, "cannot find the domain",
 		},
-		"no default domain":                 {func(m *lookupMTA) { m.prov["gcf"] = "" }, checks.Pass, findsAll},
-		"neither an account nor any domain": {func(m *lookupMTA) { m.prov["sa"], m.prov["gcf"] = "", "" }, checks.Pass, "can query LDAP"},
+		"the only domain is closed": {
+			func(m *lookupMTA) {
+				m.directory.Domains["example.com"][provisioning.DomainStatus] = []string{"closed"}
+				clear(m.keysByTable)
+			},
+			checks.Pass, "found no open domain",
+		},
+		"neither an account nor any domain": {func(m *lookupMTA) { m.directory = provisioningtest.Directory{} }, checks.Pass, "can query LDAP"},
 		"the default domain is an alias": {
 			func(m *lookupMTA) {
-				m.prov["sa"] = ""
+				clear(m.directory.Accounts)
 				m.setDomain("example.com", "alias", "enabled")
 				clear(m.keysByTable)
 			},
@@ -230,16 +243,19 @@ func TestLookups(t *testing.T) {
 		},
 		"the first system account is in a disabled domain": {
 			func(m *lookupMTA) {
-				m.prov["sa"] += "galsync@old.example\n"
+				m.directory.Accounts["galsync@old.example"] = m.directory.Accounts[spamAccount]
 				m.setDomain("old.example", "local", "disabled")
 			},
 			checks.Pass, findsAll,
 		},
 		"a system account has an internationalized domain": {
-			func(m *lookupMTA) { m.prov["sa"] += "galsync@münchen.example\n" }, checks.Pass, findsAll,
+			func(m *lookupMTA) {
+				m.directory.Accounts["galsync@münchen.example"] = m.directory.Accounts[spamAccount]
+				m.setDomain("münchen.example", "local", "enabled")
+			},
+			checks.Pass, findsAll,
 		},
-		"the administrator's login fails": {func(m *lookupMTA) { clear(m.prov) }, checks.Unknown, "service.FAILURE"},
-		"the answer is unexpected":        {func(m *lookupMTA) { m.prov["sa"] = "usage: sa" }, checks.Unknown, "list of accounts"},
+		"the administrator's login fails": {func(m *lookupMTA) { m.isAdminLoginDown = true }, checks.Unknown, "LDAP cannot be read"},
 	}
 
 	for name, test := range tests {
@@ -274,11 +290,9 @@ func (m *lookupMTA) hostThatRefuses(t *testing.T, reply string) checks.Host {
 		_, _ = io.Copy(io.Discard, conn)
 	})
 
-	host := m.host()
-	host.Network = checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
+	return m.hostWith(checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, network, server)
-	}}
-	return host
+	}})
 }
 
 func TestAnUnknownRecipientFailsOnlyIfLDAPHasIt(t *testing.T) {
@@ -289,7 +303,7 @@ func TestAnUnknownRecipientFailsOnlyIfLDAPHasIt(t *testing.T) {
 	assert.Equal(t, checks.Fail, finding.Status)
 	assert.NotContains(t, checkstest.RenderFindings([]checks.Finding{finding}), spamAccount)
 
-	mta.prov["sa"] = ""
+	clear(mta.directory.Accounts)
 	assert.Equal(t, checks.Skip, findingOnMTA(t, acceptanceCheck, mta.hostThatRefuses(t, reply)).Status)
 }
 

@@ -2,6 +2,7 @@
 //
 // Each MTA probes itself: whether it accepts mail, its queues, its log, its LDAP lookups, its filters and policy
 // services, its virus scanner and its DNS blocklists.
+// Each mailstore probes its message store, its LMTP server and the SMTP server of its webmail.
 // MTAs and mailstores also probe their Unix sockets, and every node tries to relay through the other MTAs.
 // With --mail-flow, an MTA sends a test message through each MTA and removes it again over IMAP.
 //
@@ -45,6 +46,7 @@ var allChecks = []*checks.Check{
 	ldapLookupsCheck,
 	filtersCheck,
 	policyServicesCheck,
+	mailstoreCheck,
 	unixSocketsCheck,
 	antivirusCheck,
 	openRelayCheck,
@@ -238,6 +240,41 @@ var (
 		Targets: localMTATargets(""),
 		Observe: observeFilters,
 	}
+	contentFilterProbe = &checks.LocalProbe[contentFilterData]{
+		Kind:     "content-filter",
+		Root:     checks.RootForCarbonioCommands,
+		Timeout:  checks.CarbonioCommandTimeout,
+		Optional: true,
+		Targets:  localMTATargets(""),
+		Observe:  observeContentFilter,
+		Certain:  checks.AlwaysConclusive[contentFilterData],
+	}
+	storeProbe = &checks.LocalProbe[storeData]{
+		Kind:    "store",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: localMailstoreTargets,
+		Observe: observeStore,
+		Certain: checks.AlwaysConclusive[storeData],
+	}
+	lmtpProbe = &checks.LocalProbe[lmtpData]{
+		Kind:    "lmtp",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: localMailstoreTargets,
+		Observe: observeLMTP,
+		Certain: func(data lmtpData) bool { return data.State == peer.Open },
+	}
+	webmailSMTPProbe = &checks.LocalProbe[[]smtpRoute]{
+		Kind:    "webmail-smtp",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: localMailstoreTargets,
+		Observe: observeWebmailSMTP,
+		Certain: func(routes []smtpRoute) bool {
+			return xslices.All(routes, func(route smtpRoute) bool { return xslices.All(route.Servers, smtpServer.responds) })
+		},
+	}
 	unixSocketProbe = &checks.LocalProbe[unixSocketData]{
 		Kind:    "socket",
 		Root:    "the configuration files and sockets of ClamAV and MariaDB are opened",
@@ -394,7 +431,7 @@ var ldapLookupsCheck = &checks.Check{
 	Why: "Postfix looks up every recipient in LDAP, so it accepts no mail while the lookups fail. " +
 		"Postfix keeps running and its queue is empty, but each sender gets \"451 Temporary lookup failure\" and gives up " +
 		"after a few days. The check queries each LDAP table as Postfix's own user. The domain, mailbox and transport " +
-		"tables must return a system account and its domain, which \"carbonio prov -l\" confirms with another LDAP login. " +
+		"tables must return a system account and its domain, which the check confirms with another LDAP login. " +
 		"Without root, the check queries as zextras, and compares the owner and mode of each table with Postfix's user.",
 	Manual: fix.AsUser(defaultMailOwner, "%s -q example.com %s", postmapPath, domainLookupTable).String() +
 		"     # with your domain; prints the domain",
@@ -409,8 +446,8 @@ var ldapLookupsCheck = &checks.Check{
 	Limits: []string{
 		"Even as root, the check queries as zextras if another user could replace postmap. Without root, the result " +
 			"is unknown for a table that Postfix seems unable to read.",
-		"If LDAP has no enabled system account, only the default domain is looked up. If that is not a local domain " +
-			"with mail enabled, the check tests only that queries succeed. Internationalized domains are not looked up.",
+		"If LDAP has no enabled system account, only one domain is looked up. If no local domain has mail enabled, " +
+			"the check tests only that queries succeed.",
 	},
 }
 
@@ -419,7 +456,8 @@ var filtersCheck = &checks.Check{
 	Title: "The mail filters respond",
 	Why: "While amavis, OpenDKIM or a milter does not respond, mail waits in the queue or is refused. " +
 		"Each filter can be disabled, so only the filters with a TCP port in the Postfix configuration are tested. " +
-		"That includes the filters that a FILTER action in an access table names.",
+		"That includes the filters that a FILTER action in an access table names. " +
+		"The check warns if content_filter is empty although LDAP enables amavis with its spam or virus scan.",
 	Manual: fix.AsZextras("%s -n; %[1]s -P", carbonio.PostconfPath).String() +
 		" | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
 	Remedy: checks.Fixf("Find out which program listens on the filter's port, and read the filter's log.").
@@ -427,14 +465,44 @@ var filtersCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("MTA"),
 		platform.SourceMTARepo.WithDetail("postfix_master.cf.in"),
+		platform.SourceCoreUtilsRepo.WithDetail("configd.cf"),
 	},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
-	Probes:     []checks.AnyProbe{filtersProbe},
+	Probes:     []checks.AnyProbe{filtersProbe, contentFilterProbe},
 	Limits: []string{
 		"FILTER actions are found only in the files that main.cf names as tables, not in LDAP or SQL tables, or in " +
 			"restrictions that are only in master.cf.",
 		limits.Sentence("At most %s filters are tested.", maxFilters),
+	},
+}
+
+var mailstoreCheck = &checks.Check{
+	ID:    "mail.mailstore",
+	Title: "The mailstore can receive, save and send mail",
+	Why: "A mailbox that cannot save or send messages still reports that it is healthy, while its users get or send no mail. " +
+		"The check tests whether the user zextras can write to the message store. It names a system account as a recipient " +
+		"to the LMTP server, and greets the SMTP servers through which webmail sends. It sends no message.",
+	Manual: "su - zextras -c 'test -w " + storeDir + "/incoming && test -w " + storeDir + "/0 && echo writable'\n" +
+		"nc mbox1.example.com 7025     # wait for 220, then type: LHLO me, MAIL FROM:<>, RCPT TO:<ann@example.com>, QUIT\n" +
+		"su - zextras -c 'carbonio prov gs $(zmhostname) zimbraSmtpHostname zimbraSmtpPort'\n" +
+		"nc 127.78.0.7 20025     # with that host and port; wait for 220",
+	Remedy: checks.Fixf("Fix the error shown in the mailbox log.").InspectHere(mailboxErrorsCommand),
+	Sources: []platform.Source{
+		platform.SourceMailboxRepo.WithDetail("Volume.java, ZimbraLmtpBackend.java, JMSession.java"),
+	},
+	Phases:     healthPhaseList,
+	Components: []platform.Component{platform.ComponentMailstore},
+	Probes:     []checks.AnyProbe{storeProbe, lmtpProbe, webmailSMTPProbe},
+	Limits: []string{
+		"The store is tested in " + storeDir + ", down to the directories of the mailboxes with an ID below 4096. " +
+			"Another primary volume is not tested. If you have one, and zextras may not write to the default volume, " +
+			"Community Edition needs a waiver.",
+		"If the run's own sandbox makes the store read-only, as carbonio-check.service does below /home, only the " +
+			"owners and modes are examined.",
+		"If no system account is active in an active domain, the LMTP session ends before the recipient.",
+		limits.Sentence("At most %s combinations of zimbraSmtpHostname and zimbraSmtpPort are tested, each with up to %s "+
+			"hosts. A server that greets and then refuses the mail is not noticed.", maxSMTPRoutes, maxSMTPHosts),
 	},
 }
 
@@ -460,13 +528,15 @@ var unixSocketsCheck = &checks.Check{
 var antivirusCheck = &checks.Check{
 	ID:    "mail.antivirus",
 	Title: "The virus scanner responds, and its signatures are current",
-	Why: "Without a working scanner and current signatures, mail is delayed or viruses reach the users. " +
+	Why: "Without a working scanner and current signatures, viruses reach the users. " +
+		"Carbonio's amavis does not hold mail back if no scanner works, but delivers it unscanned. " +
 		"A scanner with old signatures looks healthy, but misses new viruses.",
 	Manual: "echo PING | nc 127.0.0.1 3310\necho VERSION | nc 127.0.0.1 3310\ntail /opt/zextras/log/freshclam.log",
 	Remedy: checks.Fixf("Read the virus scanner's log.").InspectHere(clamdLogCommand),
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("ClamAV"),
 		platform.SourceClamAVDocs,
+		platform.SourceCoreRepo.WithDetail("amavisd.conf.in"),
 		platform.SourcePolicy.WithDetail("the age"),
 	},
 	Phases:     healthPhaseList,

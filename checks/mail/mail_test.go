@@ -20,6 +20,8 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
+	"carbonio-check/fixtures/provisioningtest"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/platform"
 )
 
@@ -253,17 +255,10 @@ func TestObserveScanner(t *testing.T) {
 	web := checkstest.Serve(t, replyAndClose("HTTP/1.1 400 Bad Request\r\n"))
 	closed := closedAddress(t)
 
-	services := func(name string) map[string]string {
-		return map[string]string{
-			"carbonio prov -l gs mta1.example.com zimbraServiceEnabled": carbonio.Output("prov/mesh-agent", "svc1",
-				"mta1", "stats", name),
-		}
-	}
-
 	tests := map[string]struct {
 		address  string
 		programs []checks.Process
-		commands map[string]string
+		service  string // service is the one that LDAP enables. Without it, the node has no LDAP.
 		want     string
 	}{
 		"responds": {
@@ -277,14 +272,14 @@ func TestObserveScanner(t *testing.T) {
 			want:     "refused  0001-01-01 running:true disabled:false unasked:",
 		},
 		"is down": {
-			address:  closed,
-			commands: services("antivirus"),
-			want:     "refused  0001-01-01 running:false disabled:false unasked:",
+			address: closed,
+			service: "antivirus",
+			want:    "refused  0001-01-01 running:false disabled:false unasked:",
 		},
 		"is disabled": {
-			address:  closed,
-			commands: services("mta"),
-			want:     "refused  0001-01-01 running:false disabled:true unasked:",
+			address: closed,
+			service: "mta",
+			want:    "refused  0001-01-01 running:false disabled:true unasked:",
 		},
 		"LDAP cannot be queried": {
 			address: closed,
@@ -300,7 +295,11 @@ func TestObserveScanner(t *testing.T) {
 			}),
 			Machine: checkstest.FakeMachine{Programs: test.programs},
 			Network: checkstest.FakeNetwork{},
-			Zextras: checkstest.FakeCommands(test.commands),
+			Zextras: checkstest.FakeCommands(nil),
+		}
+		if test.service != "" {
+			servers := map[string]provisioningtest.Values{"mta1.example.com": {provisioning.ServiceEnabled: {test.service}}}
+			host = provisioningtest.Serve(host, "mta1.example.com", provisioningtest.Directory{Servers: servers})
 		}
 
 		got, err := observeAntivirus(t.Context(), host, checks.Target[checks.NoParams]{Address: test.address})

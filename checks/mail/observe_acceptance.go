@@ -52,20 +52,16 @@ func observeAcceptance(ctx context.Context, host checks.Host, target targetWitho
 		return acceptanceData{ProxyProtocol: usesProxy}, err
 	}
 
-	ownAddresses, err := listOwnAddresses(host)
-	if err != nil || len(ownAddresses) == 0 {
+	address, err := chooseOwnAddress(host, target)
+	if !address.IsValid() {
 		return acceptanceData{}, err
-	}
-	address := ownAddresses[0]
-	if known, err := netip.ParseAddrPort(target.Address); err == nil && slices.Contains(ownAddresses, known.Addr()) {
-		address = known.Addr()
 	}
 
 	mailbox := findKnownAccount(ctx, host)
 	data, err := offerMessage(ctx, host, address, mailbox)
 	if data.State == peer.Refused {
 		// The parameter inet_interfaces may bind Postfix to another of the node's addresses.
-		if other, found := findOtherSMTPAddress(ctx, host, address); found {
+		if other, found := findOtherListeningAddress(ctx, host, smtpPort, address); found {
 			data, err = offerMessage(ctx, host, other, mailbox)
 		}
 	}
@@ -113,11 +109,25 @@ func listOwnAddresses(host checks.Host) ([]netip.Addr, error) {
 	return addresses, err
 }
 
-// findOtherSMTPAddress returns a non-loopback address on which port 25 listens, other than the one that was tried.
-func findOtherSMTPAddress(ctx context.Context, host checks.Host, tried netip.Addr) (netip.Addr, bool) {
+// chooseOwnAddress returns the target's address if the node has it, or else its first one. It returns the zero value if
+// the node has only loopback addresses.
+func chooseOwnAddress(host checks.Host, target targetWithoutParams) (netip.Addr, error) {
+	ownAddresses, err := listOwnAddresses(host)
+	if err != nil || len(ownAddresses) == 0 {
+		return netip.Addr{}, err
+	}
+
+	if known, err := netip.ParseAddrPort(target.Address); err == nil && slices.Contains(ownAddresses, known.Addr()) {
+		return known.Addr(), nil
+	}
+	return ownAddresses[0], nil
+}
+
+// findOtherListeningAddress returns a non-loopback address on which a TCP port listens, other than the one that was tried.
+func findOtherListeningAddress(ctx context.Context, host checks.Host, port int, tried netip.Addr) (netip.Addr, bool) {
 	listeners, _ := host.Machine.Listeners(ctx) // Without the list, the refused connection is the result.
 	for _, listener := range listeners {
-		if listener.Protocol == "tcp" && listener.Port == smtpPort &&
+		if listener.Protocol == "tcp" && listener.Port == port &&
 			listener.Address.IsGlobalUnicast() && listener.Address != tried {
 			return listener.Address, true
 		}

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/provisioning"
 )
 
 const maxClamdReplyBytes = 1 << 10
@@ -95,7 +95,7 @@ func (c *clamdData) diagnoseClosedPort(ctx context.Context, host checks.Host) {
 		return
 	}
 
-	enabled, err := carbonio.EnabledServices(ctx, host)
+	settings, err := provisioning.Read(ctx, host)
 	c.EnabledErr = checks.ClassifyError(err)
-	c.Disabled = err == nil && !slices.Contains(enabled, "antivirus")
+	c.Disabled = err == nil && !settings.Server.Has(provisioning.ServiceEnabled, "antivirus")
 }

@@ -31,7 +31,7 @@ const (
 
 const ldapUnit = "carbonio-openldap"
 
-var mailstoreUnits = []string{"carbonio-appserver", "carbonio-appserver-db"}
+var mailstoreUnits = []string{mailboxDaemon.unit, "carbonio-appserver-db"}
 
 // findLatestOutcomes returns the last successes in a trace, and the failures since then.
 func findLatestOutcomes(ctx context.Context, host checks.Host, trace *mailTrace) *latestOutcomes {
@@ -186,8 +186,8 @@ func dropUnconfirmedConnections(ctx context.Context, network checks.Network, fai
 	})
 }
 
-// findSignsOfRepair records when the failed server was restarted, whether it sends a greeting again, and the state of
-// its store.
+// findSignsOfRepair records when the failed server was restarted, whether it sends a greeting again, and when its
+// store was changed.
 func (s *failureStreak) findSignsOfRepair(ctx context.Context, host checks.Host) {
 	if s.Hop.Address.IsValid() && s.Hop.Port != 0 && s.lacksGreeting(s.Reason) {
 		// The error is ignored, because a test without a result shows no repair.
@@ -199,7 +199,7 @@ func (s *failureStreak) findSignsOfRepair(ctx context.Context, host checks.Host)
 	if s.Hop.Address.IsLoopback() || slices.Contains(ownAddresses, s.Hop.Address) {
 		s.Restarted = findLastStart(ctx, host, s.units())
 		if s.Route == routeMailstore && s.Step == stepMessage && s.Reply.Code != 0 {
-			s.Store = readStoreState(host)
+			s.Store = findStoreChange(host)
 		}
 	}
 }

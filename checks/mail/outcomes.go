@@ -85,7 +85,7 @@ type failureStreak struct {
 	// Restarted is when the hop's own service last started, if it runs on this node.
 	Restarted time.Time `json:"restarted,omitzero"`
 	// Store is set for a mailstore on this node that replies with an error.
-	Store storeState `json:"store,omitzero"`
+	Store storeChange `json:"store,omitzero"`
 	// Retest is the outcome of a new connection to a hop that gave Postfix no greeting.
 	Retest peer.Contact `json:"retest,omitzero"`
 }

@@ -16,10 +16,15 @@ import (
 // maxSMTPReplyBytes limits the total size of an MTA's replies on one connection.
 const maxSMTPReplyBytes = 64 << 10
 
-// newSMTPClient returns a client that has read the greeting. It fails after maxSMTPReplyBytes, because a reply may have
-// any number of lines, and net/smtp keeps them all in memory.
+// limitReplies returns a connection that fails after maxSMTPReplyBytes, because a reply may have any number of lines,
+// and net/textproto keeps them all in memory.
+func limitReplies(conn net.Conn) net.Conn {
+	return dial.Limit(conn, maxSMTPReplyBytes, textproto.ProtocolError("the replies are too long"))
+}
+
+// newSMTPClient returns a client that has read the greeting.
 func newSMTPClient(conn net.Conn) (*smtp.Client, error) {
-	return smtp.NewClient(dial.Limit(conn, maxSMTPReplyBytes, textproto.ProtocolError("the replies are too long")), "")
+	return smtp.NewClient(limitReplies(conn), "")
 }
 
 // sendEnvelope sends EHLO, MAIL and RCPT, and returns a client that is ready for DATA.

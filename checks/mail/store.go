@@ -1,13 +1,20 @@
 package mail
 
-// This file looks at the message store of a mailstore on the MTA's own node. The mailstore's reply is the same for every
-// fault, and the most common one, a restore that has left the files to root, shows in the store's directories.
+// This file tests whether the mailbox can write to its message store. Neither its health page nor its reply to RCPT
+// shows that, and a restore often leaves the files to root.
 
 import (
+	"context"
+	"errors"
 	"io/fs"
+	"path"
+	"slices"
+	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/read/procfs"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/x/xslices"
 )
@@ -17,52 +24,236 @@ const (
 	storeUser = "zextras"
 )
 
-// writtenStoreDirs are the directories in which the mailbox creates files for a new message (Volume.java in
-// carbonio-mailbox). It needs to write to the store itself only to create them.
-var writtenStoreDirs = []string{storeDir + "/incoming", storeDir + "/0"}
+// The mailbox writes each new message to incomingDir, and then links it into the user's directory in mailboxesDir.
+// It needs to write to the volume's root only to create these two (Volume.java in carbonio-mailbox).
+const (
+	incomingDir  = "incoming"
+	mailboxesDir = "0"
+)
 
-// storeState is what the directories of the message store show.
-type storeState struct {
-	// ClosedDir is the first directory to which the mailbox cannot write, if there is one.
-	ClosedDir string `json:"closed_dir,omitempty"`
-	// Target is where the path of the store leads. It is set with ClosedDir.
-	Target permissions.Target `json:"target,omitzero"`
-	// Changed is when the owner or the mode of the store was last set.
+// storeData is what the directories of the primary volume show. It is the zero value if there is no such directory.
+type storeData struct {
+	Root string `json:"root,omitempty"`
+	// IsUnreachable is set if Root is a link that leads nowhere, or lies below a directory that zextras cannot enter.
+	IsUnreachable bool `json:"is_unreachable,omitempty"`
+	// Closed holds the directories in or below which zextras cannot write.
+	Closed []permissions.Target `json:"closed,omitempty"`
+	// IsPartlyClosed is set if that affects only some mailboxes.
+	IsPartlyClosed bool `json:"is_partly_closed,omitempty"`
+	// ReadOnlyMount is the mount point of a read-only file system that holds one of the closed directories.
+	ReadOnlyMount string `json:"read_only_mount,omitempty"`
+}
+
+func (d storeData) isWritable() bool { return d.Root != "" && !d.IsUnreachable && len(d.Closed) == 0 }
+
+func observeStore(ctx context.Context, host checks.Host, _ targetWithoutParams) (storeData, error) {
+	data, err := examineVolume(ctx, host, storeDir)
+	if err != nil || data.isWritable() || carbonio.InstalledEdition(host) != checks.EditionAdvanced {
+		return data, err
+	}
+
+	// Advanced often keeps its mail elsewhere. The query starts a JVM, so it is made only before an alarm.
+	root, err := findPrimaryVolume(ctx, host)
+	switch {
+	case err != nil || root == storeDir:
+		return data, nil //nolint:nilerr // A mailbox with a closed store may be down, so the default volume is assumed.
+	case root == "":
+		return storeData{}, nil
+	}
+	return examineVolume(ctx, host, root)
+}
+
+// findPrimaryVolume returns the directory of the current primary volume of Carbonio Advanced, or "" if it is a bucket.
+func findPrimaryVolume(ctx context.Context, host checks.Host) (string, error) {
+	var volumes struct {
+		Primaries []struct {
+			IsCurrent bool
+			Path      string
+		}
+	}
+	if err := carbonio.RunJSON(ctx, host, &volumes, "powerstore", "getAllVolumes"); err != nil {
+		return "", err
+	}
+
+	for _, volume := range volumes.Primaries {
+		switch {
+		case volume.IsCurrent && path.IsAbs(volume.Path):
+			return path.Clean(volume.Path), nil
+		case volume.IsCurrent:
+			return "", nil
+		}
+	}
+	return storeDir, nil
+}
+
+func examineVolume(ctx context.Context, host checks.Host, root string) (storeData, error) {
+	incoming, mailboxes := path.Join(root, incomingDir), path.Join(root, mailboxesDir)
+
+	isOpen, err := testDirs(ctx, host, root, incoming, mailboxes)
+	if err != nil {
+		return storeData{}, err
+	}
+	if len(isOpen) == 0 {
+		if _, err := fs.Lstat(host.Files, root[1:]); errors.Is(err, fs.ErrNotExist) {
+			return storeData{}, nil
+		}
+		return storeData{Root: root, IsUnreachable: true}, nil
+	}
+
+	data := storeData{Root: root}
+	for _, dir := range []string{incoming, mailboxes} {
+		if _, exists := isOpen[dir]; !exists {
+			dir = root
+		}
+		data.addIfClosed(host, dir, isOpen)
+	}
+	return data, nil
+}
+
+// addIfClosed records a directory if zextras cannot write to it, or to one of the users' directories in it.
+func (d *storeData) addIfClosed(host checks.Host, dir string, isOpen map[string]bool) {
+	var users []string
+	for name := range isOpen {
+		base := path.Base(name)
+		if path.Dir(name) == dir && path.Base(dir) == mailboxesDir && base != "lost+found" && base[0] != '.' {
+			users = append(users, name)
+		}
+	}
+
+	closed := xslices.Filter(append(users, dir), func(name string) bool { return !isOpen[name] })
+	if len(closed) == 0 {
+		return
+	}
+
+	target := permissions.Observe(host.Files, dir).Or(dir)
+	if point := findReadOnlyMount(host, procfs.InitMountTable, target.Path); point != "" {
+		d.ReadOnlyMount = point
+	} else if findReadOnlyMount(host, procfs.OwnMountTable, target.Path) != "" {
+		// Only our own sandbox has made it read-only, as carbonio-check.service does with /home. So the modes must decide.
+		closed = findDirsClosedTo(host, storeUser, closed)
+	}
+	if len(closed) == 0 || slices.Contains(d.Closed, target) {
+		return
+	}
+
+	closedUsers := len(slices.DeleteFunc(closed, func(name string) bool { return name == dir }))
+	d.IsPartlyClosed = len(d.Closed) == 0 && closedUsers < len(users)
+	d.Closed = append(d.Closed, target)
+}
+
+// testDirs reports whether zextras can create files in each of the directories that exist, and in their subdirectories.
+// It asks the kernel as that user, because modes show neither access control lists nor the rules of a file server.
+func testDirs(ctx context.Context, host checks.Host, dirs ...string) (isOpen map[string]bool, err error) {
+	output, err := host.Zextras(ctx, "find", slices.Concat([]string{"-L"}, dirs, []string{
+		"-maxdepth", "1", "-type", "d", "(", "-writable", "-executable", "-printf", `+%p\0`, "-o", "-printf", `-%p\0`, ")",
+	})...)
+
+	// find fails if one of the directories is missing or closed, and still lists the others.
+	exit, hasFailed := errors.AsType[*checks.ExitError](err)
+	isExpected := hasFailed && (strings.Contains(exit.Stderr, "No such file") || strings.Contains(exit.Stderr, "Permission denied"))
+	if err != nil && !isExpected {
+		return nil, err
+	}
+	return parseTestedDirs(output), nil
+}
+
+// parseTestedDirs parses a list of paths, each of which follows a plus or a minus sign and ends with a zero byte.
+func parseTestedDirs(output string) (isOpen map[string]bool) {
+	isOpen = map[string]bool{}
+	for entry := range strings.SplitSeq(output, "\x00") {
+		if len(entry) > 1 {
+			isOpen[entry[1:]] = entry[0] == '+'
+		}
+	}
+	return isOpen
+}
+
+// findReadOnlyMount returns the mount point that holds a directory if the mount table has it as read-only, or else "".
+func findReadOnlyMount(host checks.Host, mountTable, dir string) string {
+	table, _ := host.ReadFile(mountTable) // storage.errors reports a table that cannot be read.
+
+	var holder procfs.Mount
+	for _, mount := range procfs.ParseMounts(table) {
+		if strings.HasPrefix(dir+"/", strings.TrimSuffix(mount.Point, "/")+"/") && len(mount.Point) >= len(holder.Point) {
+			holder = mount
+		}
+	}
+
+	options := slices.Concat(holder.Options, holder.FilesystemOptions)
+	if slices.Contains(options, "ro") || slices.Contains(options, "emergency_ro") {
+		return holder.Point
+	}
+	return ""
+}
+
+// storeChange is the sign that somebody has repaired the message store.
+type storeChange struct {
+	// Changed is when the owner or the mode of one of its directories was last set.
 	Changed time.Time `json:"changed,omitzero"`
 }
 
-func readStoreState(host checks.Host) storeState {
-	dirs := xslices.Filter(writtenStoreDirs, func(dir string) bool {
-		_, err := fs.Stat(host.Files, dir[1:])
-		return err == nil
-	})
-	if len(dirs) == 0 {
-		dirs = []string{storeDir}
-	}
-	if closed := findDirsClosedTo(host, storeUser, dirs); len(closed) > 0 {
-		return storeState{ClosedDir: closed[0], Target: permissions.Observe(host.Files, storeDir)}
-	}
+func findStoreChange(host checks.Host) storeChange {
+	var last storeChange
+	for _, dir := range []string{".", incomingDir, mailboxesDir} {
+		info, err := fs.Stat(host.Files, path.Join(storeDir[1:], dir))
+		if err != nil {
+			continue
+		}
 
-	info, err := fs.Stat(host.Files, storeDir[1:])
-	if err != nil {
-		return storeState{}
+		// A new file in the directory changes both times, and chown only the status.
+		if changed := statusChangeTime(info); changed.After(info.ModTime()) && changed.After(last.Changed) {
+			last.Changed = changed.UTC()
+		}
 	}
-
-	// A new file in the directory changes both times, and chown only the status.
-	if changed := statusChangeTime(info); changed.After(info.ModTime()) {
-		return storeState{Changed: changed.UTC()}
-	}
-	return storeState{}
+	return last
 }
 
-func closedStoreRemedy(node string, store storeState) checks.Remedy {
-	change := permissions.Change{
-		Targets:     []permissions.Target{store.Target.Or(storeDir)},
-		Owner:       storeUser,
-		Group:       storeUser,
-		Mode:        "u+rwX",
-		IsRecursive: true,
+// storeTarget returns the target of the finding on a mailstore's message store.
+func storeTarget(node string) string { return checks.ServiceTarget("message store", node) }
+
+// judgeStore returns a finding on whether the mailbox can write new messages.
+func judgeStore(result checks.LocalResult[storeData]) checks.Finding {
+	node := result.Target.Name
+	target := storeTarget(node)
+	data, ok := result.Data()
+
+	const consequence = "so no mail is delivered there and webmail cannot send"
+	closed := strings.Join(xslices.Map(data.Closed, func(dir permissions.Target) string { return dir.Path }), " and ")
+
+	var finding checks.Finding
+	switch {
+	case !ok:
+		return mailstoreCheck.UnknownFromProbe(result, target).CausedBy(checks.DataDiskRef(checks.MailboxData, node))
+	case data.Root == "":
+		return mailstoreCheck.Skip(result, target, "the primary volume is not in %s", storeDir)
+	case data.isWritable():
+		return mailstoreCheck.Pass(result, target, "the user zextras can write to %s", data.Root)
+	case data.IsUnreachable:
+		finding = mailstoreCheck.Fail(result, target, "the user zextras cannot reach %s on %s, %s", data.Root, node, consequence).
+			WithRemedy(checks.Fixf("Mount the disk to which this path leads, or let the user zextras enter each directory on it.").
+				InspectHere("namei -l %s", data.Root))
+	case data.ReadOnlyMount != "":
+		finding = mailstoreCheck.Fail(result, target, "the message store on %s is mounted read-only, %s", node, consequence).
+			WithRemedy(checks.Fixf("Look for a disk error in the kernel log. If there is none, mount %s read-write.", data.ReadOnlyMount).
+				InspectHere("findmnt %s\njournalctl -k -p err -n 20", data.ReadOnlyMount))
+	case data.IsPartlyClosed:
+		return mailstoreCheck.Warn(result, target, "the user zextras cannot write to some mailboxes in %s on %s", closed, node).
+			WithRemedy(closedStoreRemedy(data)).
+			Shows(incomingMail.degraded("some mailboxes cannot be written")...)
+	default:
+		finding = mailstoreCheck.Fail(result, target, "the user zextras cannot write to %s on %s, %s", closed, node, consequence).
+			WithRemedy(closedStoreRemedy(data))
 	}
-	return change.Remedy(checks.Fixf("Give the message store back to the user zextras. Postfix then retries the deferred mail.")).
-		OnNode(node)
+
+	const evidence = "the mailbox cannot save messages"
+	return finding.CausedBy(checks.DataDiskRef(checks.MailboxData, node)).
+		Shows(deliveryBrokenAt(node, evidence)).
+		Shows(webmailCannotSend(node, evidence+", so webmail cannot send")...)
+}
+
+func closedStoreRemedy(data storeData) checks.Remedy {
+	change := permissions.Change{Targets: data.Closed, Owner: storeUser, Group: storeUser, Mode: "u+rwX", IsRecursive: true}
+
+	return change.Remedy(checks.Fixf("Give the message store back to the user zextras, unless its disk is not mounted. " +
+		"For NFS, do that on the file server. Postfix then retries the deferred mail."))
 }

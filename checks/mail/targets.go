@@ -23,6 +23,15 @@ func localMTATargets(address string) func(checks.Scope, checks.Host) ([]targetWi
 	}
 }
 
+// localMailstoreTargets returns the local node with its LMTP address, if it is a mailstore.
+func localMailstoreTargets(scope checks.Scope, _ checks.Host) ([]targetWithoutParams, error) {
+	self := scope.Node(scope.Self().Node)
+	if !self.Has(platform.ComponentMailstore) {
+		return nil, nil
+	}
+	return []targetWithoutParams{{Name: self.Name, Node: self.Name, Address: self.AddressWithPort(lmtpPort)}}, nil
+}
+
 // acceptanceTargets returns the local node with its SMTP address, if it is an MTA.
 func acceptanceTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
 	return localMTATargets(scope.Node(scope.Self().Node).AddressWithPort(smtpPort))(scope, host)

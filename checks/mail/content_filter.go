@@ -1,0 +1,62 @@
+package mail
+
+// This file compares content_filter with LDAP. Carbonio's configd logs no error if it fails to write main.cf, and Postfix
+// then runs without the settings that LDAP holds.
+
+import (
+	"context"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/remedy/safecmd"
+)
+
+const contentFilterParameter = "content_filter"
+
+type contentFilterData struct {
+	// IsMissing is set if the parameter is empty although configd should have set it.
+	IsMissing bool `json:"is_missing,omitempty"`
+}
+
+func observeContentFilter(ctx context.Context, host checks.Host, _ targetWithoutParams) (contentFilterData, error) {
+	parameters, err := carbonio.PostfixParameters(ctx, host, contentFilterParameter)
+	if err != nil || parameters[contentFilterParameter] != "" {
+		return contentFilterData{}, err
+	}
+
+	settings, err := provisioning.Read(ctx, host)
+	if err != nil {
+		return contentFilterData{}, err
+	}
+
+	// With neither of the two scans, configd itself empties the parameter (configd.cf in carbonio-core-utils).
+	isEnabled := func(service string) bool { return settings.Server.Has(provisioning.ServiceEnabled, service) }
+	return contentFilterData{IsMissing: isEnabled("amavis") && (isEnabled("antivirus") || isEnabled("antispam"))}, nil
+}
+
+// judgeContentFilter returns a warning if the parameter is missing, and otherwise nothing.
+func judgeContentFilter(result checks.LocalResult[contentFilterData]) []checks.Finding {
+	if data, _ := result.Data(); !data.IsMissing {
+		return nil
+	}
+	mta := result.Target.Name
+
+	rewrite := safecmd.Chain(
+		safecmd.Backup("/opt/zextras/common/conf/main.cf"),
+		fix.AsZextras("/opt/zextras/libexec/configrewrite amavis mta"),
+		shell.Commandf("/opt/zextras/common/sbin/postfix reload"))
+	remedy := checks.Fixf("Make configd write Postfix's configuration again. That undoes manual changes of the settings "+
+		"that LDAP holds.").RunHere("%s", rewrite).
+		Then(checks.Fixf("If the parameter stays empty, find out why configd cannot run postconf.").
+			InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, contentFilterParameter)))
+
+	return []checks.Finding{
+		filtersCheck.Warn(result, checks.ServiceTarget(contentFilterParameter, mta),
+			"Postfix's content_filter on %s is empty although amavis is enabled, so mail may be delivered unscanned", mta).
+			Want("smtp-amavis:[127.0.0.1]:10024").
+			WithRemedy(remedy),
+	}
+}
