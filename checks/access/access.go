@@ -1,9 +1,10 @@
 // Package access checks that people can reach their mail: with a browser, and with a mail client.
 //
-// Each node probes itself, and no probe logs in. A proxy requests the login page and a path of the mailbox
-// (*_webmail.go). A mailstore connects to the outside directories that verify passwords (*_directory.go). Proxies and
-// MTAs read what IMAP and submission offer to a client (*_offers.go), and all three look for a recent login in their
-// logs (*_logins.go). This file declares the checks and probes.
+// No probe logs in. A proxy requests the pages of webmail from itself (*_webmail.go) and by the public name
+// (*_public.go), and queries the route lookup (*_routes.go). An MTA queries saslauthd (*_saslauthd.go), and a mailstore
+// connects to the outside directories that verify passwords (*_directory.go). Proxies and MTAs read what IMAP and
+// submission offer to a client (*_offers.go). All three read the status of the domains (*_domains.go), and look for a
+// recent login in their logs (*_logins.go). This file declares the checks and probes.
 package access
 
 import (
@@ -12,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -20,7 +22,7 @@ import (
 // Module holds the checks whose IDs start with "access.", and their judge.
 var Module = &checks.Module{
 	Name:   "access",
-	Checks: []*checks.Check{webmailCheck, directoryCheck, clientsCheck},
+	Checks: []*checks.Check{webmailCheck, directoryCheck, clientsCheck, domainsCheck},
 	Judge:  judge,
 	Local:  true,
 }
@@ -45,10 +47,46 @@ var (
 		Observe: observeWebmail,
 		Certain: webmailData.isCertain,
 	}
+	publicProbe = &checks.Probe[string, publicData]{
+		Kind:     "public",
+		Root:     checks.RootForCarbonioCommands,
+		Timeout:  checks.CarbonioCommandTimeout,
+		Optional: true,
+		Targets:  publicTargets,
+		Observe:  observePublicName,
+		Certain:  checks.AlwaysConclusive[publicData],
+	}
+	routesProbe = &checks.Probe[routesParams, routesData]{
+		Kind:     "routes",
+		Root:     checks.RootForCarbonioCommands,
+		Timeout:  checks.CarbonioCommandTimeout,
+		Optional: true,
+		Targets:  routesTargets,
+		Observe:  observeRoutes,
+		Certain:  routesData.isCertain,
+	}
+	saslauthdProbe = &checks.LocalProbe[saslauthdData]{
+		Kind:     "saslauthd",
+		Root:     "saslauthd's socket is opened as the user postfix",
+		Timeout:  saslauthdTimeout + replyTimeout,
+		Optional: true,
+		Targets:  localTargetsOn(platform.ComponentMTA),
+		Observe:  observeSaslauthd,
+		Certain:  saslauthdData.isCertain,
+	}
+	domainsProbe = &checks.LocalProbe[domainsData]{
+		Kind:     "domains",
+		Optional: true,
+		Root:     checks.RootForCarbonioCommands,
+		Timeout:  checks.CarbonioCommandTimeout,
+		Targets:  localTargetsOn(clientComponents...),
+		Observe:  observeDomains,
+		Certain:  checks.AlwaysConclusive[domainsData],
+	}
 	startupProbe = &checks.LocalProbe[[]string]{
 		Kind:     "startup",
 		Optional: true,
-		Targets:  localTargetsOn(platform.ComponentProxy, platform.ComponentMailstore),
+		Targets:  localTargetsOn(clientComponents...),
 		Observe:  observeStartingUnits,
 		Certain:  checks.AlwaysConclusive[[]string],
 	}
@@ -62,6 +100,7 @@ var (
 	}
 	offersProbe = &checks.Probe[offersParams, offersData]{
 		Kind:    "offers",
+		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: offersTargets,
 		Observe: observeOffers,
@@ -96,19 +135,25 @@ func installedNodeWith(scope checks.Scope, components ...platform.Component) (pl
 var webmailCheck = &checks.Check{
 	ID:    checkid.AccessWebmail,
 	Title: "Each proxy serves the login page and reaches a mailbox",
-	Why: "Nobody can use webmail through a proxy that does not serve the login page or cannot reach a mailbox. The " +
-		"check requests both from the proxy's own address, with the public name, and follows no redirect. It is skipped " +
-		"behind single sign-on, required client certificates or a rule of nginx, and while the mailbox is starting.",
+	Why: "Nobody can use webmail unless browsers can load its pages, and the proxy can reach a mailbox. The check " +
+		"requests the login page, the web client and a path of the mailbox from the proxy's own address, and follows no " +
+		"redirect. It is skipped behind single sign-on, required client certificates or a rule of nginx, and while the " +
+		"mailbox is starting. It also requests the login page by the public name. There, an expired certificate fails, " +
+		"and a server error or a certificate from a staging CA warns.",
 	Manual: "curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + loginPath + "\n" +
-		"curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + mailboxPath,
+		"curl -skI --connect-to ::PROXY: -b " + sessionCookie + " https://PUBLIC_NAME" + clientPath + "\n" +
+		"curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + mailboxPath + "\n" +
+		"curl -I https://PUBLIC_NAME" + loginPath,
 	Remedy:     checks.Fixf("Look for the reason in nginx's error log.").InspectHere("tail -n 20 %s", nginxLogPath),
 	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMailboxRepo},
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentProxy},
-	Probes:     []checks.AnyProbe{webmailProbe, startupProbe},
+	Probes:     []checks.AnyProbe{webmailProbe, publicProbe, startupProbe},
 	Limits: []string{
-		"The check does not log in, reads no page's content, and tests only the public name of the global " +
-			"configuration.",
+		"The check does not log in, loads no page's scripts, and tests only the public name of the global configuration.",
+		limits.Sentence("The proxy resolves the public name as any program does, so /etc/hosts comes before DNS. It tries "+
+			"at most %s addresses, and waits %s. No response, or another device's page, is no problem, because many "+
+			"routers do not loop back.", maxPublicAddresses, publicTimeout),
 		"It knows that a mailbox is starting only if that mailstore takes part in the run, and on Ubuntu 22.04 and " +
 			"RHEL 8 only while the init script runs.",
 	},
@@ -132,16 +177,16 @@ var directoryCheck = &checks.Check{
 			"search account. Kerberos and custom mechanisms are not tested.",
 		limits.Sentence("At most %s servers are tested, starting with those of the default domain.",
 			maxDirectoryServers),
-		limits.Sentence("With so many domains that Carbonio cannot list them within %s, the result is unknown.",
-			directoryProbe.Timeout),
 	},
 }
 
 var clientsCheck = &checks.Check{
 	ID:    "access.clients",
 	Title: "IMAP and submission offer TLS and a login to mail clients",
-	Why: "A mail client cannot fetch or send mail through a port that offers no TLS or no way to log in. The check " +
-		"never logs in. It looks for a successful login of the last hour in the logs, and the lack of one is no fault. " +
+	Why: "A mail client can fetch or send mail only if its port offers TLS and a login, and the services behind that login " +
+		"respond. The check " +
+		"never logs in. It queries the route lookup that nginx needs for IMAP, and saslauthd, which Postfix needs for " +
+		"submission. It looks for a successful login of the last hour in the logs, and the lack of one is no fault. " +
 		"It warns if the last three logins have met an error of the server.",
 	Manual: "printf 'a CAPABILITY\\nb LOGOUT\\n' | openssl s_client -quiet -crlf -starttls imap -connect PROXY:143\n" +
 		"printf 'EHLO client\\nQUIT\\n' | openssl s_client -quiet -crlf -starttls smtp -connect MTA:587",
@@ -149,11 +194,33 @@ var clientsCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMTARepo},
 	Phases:     []checks.Phase{checks.Health},
 	Components: clientComponents,
-	Probes:     []checks.AnyProbe{offersProbe, loginsProbe, startupProbe},
+	Probes:     []checks.AnyProbe{offersProbe, routesProbe, saslauthdProbe, loginsProbe, startupProbe},
 	Limits: []string{
 		"Submission is tested only on ports 587 and 465, and not behind the PROXY protocol.",
+		"A response from saslauthd does not show that it reaches a mailbox. Only the default class of service is read.",
+		limits.Sentence("At most %s route lookup handlers are queried.", maxLookupHandlers),
 		limits.Sentence("The check reads at most the last %s of nginx.log, audit.log and the mail log, and no rotated "+
 			"file. Postfix logs a login only when a message follows.", amount.BinarySize(maxLoginLogBytes)),
+	},
+}
+
+var domainsCheck = &checks.Check{
+	ID:    checkid.AccessDomains,
+	Title: "The domains with users are active",
+	Why: "Users cannot log in while their domain is not active, and unless it is only locked, they receive no mail. The " +
+		"check fails if no domain with users is active. Otherwise it warns only of the statuses maintenance and shutdown, " +
+		"which are meant to end. System and administrator accounts do not count as users.",
+	Manual:     "su - zextras -c 'carbonio prov -l gad -v zimbraDomainStatus'",
+	Remedy:     checks.Fixf("Find out why the domain is not active, and activate it when that reason has ended."),
+	Sources:    []platform.Source{platform.SourceMailboxRepo},
+	Phases:     []checks.Phase{checks.Health},
+	Components: clientComponents,
+	Probes:     []checks.AnyProbe{domainsProbe},
+	Limits: []string{
+		limits.Sentence("The check does not read the status of single accounts, and reports at most %s domains with each status.",
+			maxDomainsPerStatus),
+		limits.Sentence("Every domain counts as having users if LDAP can be read only through Carbonio's own command, and "+
+			"so do the domains beyond the first %s.", provisioning.MaxDomainsSearchedForUsers),
 	},
 }
 
@@ -161,16 +228,18 @@ var clientsCheck = &checks.Check{
 var clientComponents = []platform.Component{platform.ComponentProxy, platform.ComponentMTA, platform.ComponentMailstore}
 
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
-	findings := slices.Concat(
+	symptoms := slices.Concat(
 		judgeWebmail(scope, observations),
 		judgeDirectories(observations),
 		judgeOffers(observations),
+		judgeRoutes(scope, observations),
+		judgeSaslauthd(scope, observations),
 		judgeLogins(scope, observations),
 	)
 
-	// Every problem here is what users notice of a fault, which another check may have found.
-	for i := range findings {
-		findings[i].IsSymptom = findings[i].Status != checks.Pass && findings[i].Status != checks.Skip
+	// These problems are what users notice of a fault, which another check may have found.
+	for i := range symptoms {
+		symptoms[i].IsSymptom = symptoms[i].Status != checks.Pass && symptoms[i].Status != checks.Skip
 	}
-	return findings, nil
+	return slices.Concat(symptoms, judgePublicName(scope, observations), judgeDomains(observations)), nil
 }

@@ -20,7 +20,9 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
+	"carbonio-check/fixtures/provisioningtest"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/platform"
 )
 
@@ -31,8 +33,6 @@ func TestJudge(t *testing.T) { checkstest.RunCasesInFull(t, Module) }
 const (
 	nodeName   = "mail.example.com"
 	publicName = "webmail.example.com"
-
-	listDomainsCommand = "carbonio prov -l gad -v zimbraAuthMech zimbraAuthLdapURL zimbraDomainStatus zimbraDomainType"
 )
 
 var serverTLS = sync.OnceValue(func() *tls.Config {
@@ -41,12 +41,17 @@ var serverTLS = sync.OnceValue(func() *tls.Config {
 	return &tls.Config{Certificates: server.TLS.Certificates}
 })
 
+type ldapValues = provisioningtest.Values
+
 // A testServer is a healthy single server, which a test changes before it calls judge.
 type testServer struct {
 	files    fstest.MapFS
 	commands map[string]string
+	ldap     provisioningtest.Directory
 	// handlers maps a host and a port to the server there. Every other port is closed.
 	handlers map[string]func(net.Conn)
+	// publicAddresses are those of the public name.
+	publicAddresses []netip.Addr
 
 	mutex  sync.Mutex
 	dialed []string
@@ -54,13 +59,13 @@ type testServer struct {
 
 func newTestServer() *testServer {
 	s := &testServer{
-		files: checkstest.FakeFiles(map[string]string{
-			"opt/zextras/conf/nginx.conf":      carbonio.Output("conf/nginx.conf"),
-			"opt/zextras/conf/localconfig.xml": carbonio.Output("localconfig/one-key", "NAME", "zimbra_server_hostname", "VALUE", nodeName),
-		}),
-		commands: map[string]string{
-			listDomainsCommand: carbonio.Output("prov/domain-logins"),
-			"carbonio prov -l gcf zimbraDefaultDomainName": "zimbraDefaultDomainName: example.com\n",
+		files:    checkstest.FakeFiles(map[string]string{"opt/zextras/conf/nginx.conf": carbonio.Output("conf/nginx.conf")}),
+		commands: map[string]string{},
+		ldap: provisioningtest.Directory{
+			Global:   ldapValues{provisioning.DefaultDomainName: {"example.com"}},
+			Servers:  map[string]ldapValues{nodeName: {}},
+			Domains:  map[string]ldapValues{"example.com": {}},
+			Accounts: map[string]ldapValues{},
 		},
 		handlers: map[string]func(net.Conn){},
 	}
@@ -82,9 +87,8 @@ func (s *testServer) editNginx(t *testing.T, oldText, newText string) {
 }
 
 // setServerAttribute makes LDAP return a value for an attribute of the server.
-func (s *testServer) setServerAttribute(name, value string) {
-	command := "carbonio prov -l gs " + nodeName + " zimbraServiceEnabled " + name
-	s.commands[command] = carbonio.Output("prov/one-attribute", "NAME", name, "VALUE", value)
+func (s *testServer) setServerAttribute(name provisioning.Attribute, value string) {
+	s.ldap.Servers[nodeName][name] = []string{value}
 }
 
 func (s *testServer) writeLog(path, text string) {
@@ -111,15 +115,18 @@ func (s *testServer) host(t *testing.T) checks.Host {
 		return new(net.Dialer).DialContext(ctx, network, listeners[address])
 	}
 
-	return checks.Host{
+	lookup := func(context.Context, string) ([]netip.Addr, error) { return s.publicAddresses, nil }
+
+	host := checks.Host{
 		Files:   s.files,
 		Run:     checkstest.FakeCommands(s.commands),
 		Zextras: checkstest.FakeCommands(s.commands),
-		Network: checkstest.FakeNetwork{DialFunc: dial},
+		Network: checkstest.FakeNetwork{DialFunc: dial, LookupFunc: lookup},
 		Machine: checkstest.FakeMachine{Links: []checks.Interface{{Addresses: []netip.Prefix{
 			netip.MustParsePrefix("10.0.0.11/24"), netip.MustParsePrefix("10.0.0.12/24"),
 		}}}},
 	}
+	return provisioningtest.Serve(host, nodeName, s.ldap)
 }
 
 func singleServerScope() checks.Scope {

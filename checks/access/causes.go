@@ -10,12 +10,13 @@ import (
 	"carbonio-check/platform"
 )
 
-// These are the ports of the mailbox that nginx uses.
+// These are the ports of the mailbox that nginx and saslauthd use.
 const (
 	mailboxHTTPPort  = 8080
 	mailboxIMAPPort  = 7143
 	mailboxIMAPSPort = 7993
 	routeLookupPort  = 7072
+	mailboxLoginPort = 7073
 )
 
 // listenerCauses returns the findings that explain why a unit does not respond at the node's own address.

@@ -18,6 +18,8 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -161,17 +163,27 @@ func TestALoginProvesNothingWithoutBothProtocols(t *testing.T) {
 
 	onlyMTA := checkstest.Scope(checkstest.Node(nodeName, "10.0.0.11", platform.ComponentMTA))
 	findings := checkstest.ObserveAndJudge(t, Module, onlyMTA, server.host(t))
-	require.Len(t, findings, 2)
-	assert.Equal(t, []userservice.Effect{userservice.MailClients.NotSeen("IMAP runs on another node; use fleet")}, findings[1].Effects)
+	findings = xslices.Filter(findings, func(f checks.Finding) bool { return len(f.Effects) > 0 })
+	require.Len(t, findings, 1)
+	assert.Equal(t, []userservice.Effect{userservice.MailClients.NotSeen("IMAP runs on another node; use fleet")}, findings[0].Effects)
 
 	delete(server.handlers, ownAddress(143))
 	delete(server.handlers, ownAddress(993))
 	assert.Equal(t, "pass not-seen", summarize(server.judge(t, clientsCheck, "logins on "+nodeName), userservice.MailClients))
 }
 
+func TestIMAPThatIsOffByDefaultIsNamedWithoutAnyLogin(t *testing.T) {
+	server := newTestServer()
+	server.ldap.DefaultCOS = ldapValues{provisioning.ImapEnabled: {"FALSE"}}
+
+	finding := server.judge(t, clientsCheck, "logins on "+nodeName)
+	assert.Equal(t, "skip not-seen", summarize(finding, userservice.MailClients))
+	assert.Contains(t, finding.Effects[0].Evidence, "class of service")
+}
+
 func FuzzLogsAndListings(f *testing.F) {
 	f.Add("2026/01/01 12:00:00" + nginxLogin + "\nJan  1 12:00:00" + postfixLogin)
-	f.Add(domainWithDirectory("example.com", "ldap://[::1]:389 ldaps://dc"))
+	f.Add("ldap://[::1]:389 ldaps://dc")
 
 	f.Fuzz(func(t *testing.T, text string) {
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/log/nginx.log": text})}
@@ -180,6 +192,6 @@ func FuzzLogsAndListings(f *testing.F) {
 			require.NoError(t, err)
 		}
 		nginxLogMark(0).readErrorsFor(t.Context(), host, loginPath)
-		groupByDirectory(parseEntries(text), "example.com")
+		listDirectoryServers([]string{text})
 	})
 }

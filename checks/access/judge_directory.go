@@ -13,8 +13,8 @@ import (
 	"carbonio-check/platform"
 )
 
-// maxNamedServers limits the servers that a message names.
-const maxNamedServers = 3
+// maxListed limits the servers or domains that a message names.
+const maxListed = 3
 
 type directoryResult = checks.ProbeResult[checks.NoParams, directoryData]
 
@@ -53,7 +53,7 @@ func judgeDirectory(result directoryResult, directory outsideDirectory) checks.F
 	if len(down) == 0 {
 		return directoryCheck.Pass(result, directory.Domain, "the external directory of %s accepts connections", domains)
 	}
-	faults := english.ListUpTo(xslices.Map(down, directoryServer.describeFault), maxNamedServers)
+	faults := english.ListUpTo(xslices.Map(down, directoryServer.describeFault), maxListed)
 
 	finding := directoryCheck.Fail(result, directory.Domain,
 		"the users of %s cannot log in because their external directory is unreachable", domains)

@@ -18,6 +18,7 @@ type loginsResult = checks.ProbeResult[[]platform.Component, loginsData]
 // judgeLogins returns a finding on the last logins in the logs of each node. The lack of a login is no problem.
 func judgeLogins(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	doubt := findDoubt(observations)
+	isOff := isIMAPOffByDefault(observations)
 	isMailboxStarting := findStartingUnits(observations).hasMailbox(scope)
 
 	var findings []checks.Finding
@@ -31,7 +32,7 @@ func judgeLogins(scope checks.Scope, observations checks.Observations) []checks.
 		if failing >= 0 && !isMailboxStarting {
 			findings = append(findings, warnOfLoginErrors(scope, result, clientProtocols[failing]))
 		} else {
-			findings = append(findings, judgeLastLogin(result, doubt))
+			findings = append(findings, judgeLastLogin(result, doubt, isOff))
 		}
 	}
 	return findings
@@ -45,36 +46,51 @@ func warnOfLoginErrors(scope checks.Scope, result loginsResult, protocol clientP
 	finding := clientsCheck.Warn(result, result.Target.Name, "the last %d IMAP logins failed because nginx could not reach a mailstore", count).
 		WithRemedy(checks.Fixf("Look in nginx's error log for the server that it could not reach.").
 			InspectHere("grep -E 'error|crit' %s | tail -n 5", nginxLogPath)).
-		CausedBy(mailboxAddresses(scope, routeLookupPort, mailboxIMAPPort, mailboxIMAPSPort)...)
+		CausedBy(mailboxAddresses(scope, routeLookupPort, mailboxIMAPPort, mailboxIMAPSPort)...).
+		CausedBy(clientsCheck.Ref(routesTarget(node)))
 	if protocol == submission {
 		finding = clientsCheck.Warn(result, result.Target.Name, "the last %d submission logins failed because Postfix could not reach saslauthd", count).
 			WithRemedy(checks.Fixf("Check that saslauthd is running, and that the user postfix may use its socket.").
 				InspectHere("grep 'cannot connect to saslauthd' /var/log/carbonio.log | tail -n 1")).
-			CausedBy(checks.UnitRef(saslauthdUnit, node))
+			CausedBy(checks.UnitRef(saslauthdUnit, node), clientsCheck.Ref(saslauthdTarget(node)))
 	}
 
 	finding.MayBeConsequence = true
 	return finding.Shows(userservice.MailClients.NotSeen("the last %s logins met a server error; try it with a mail client", protocol))
 }
 
-func judgeLastLogin(result loginsResult, doubt string) checks.Finding {
+func judgeLastLogin(result loginsResult, doubt string, isIMAPOff bool) checks.Finding {
 	data, _ := result.Data()
 	target := result.Target.Name
 	protocol, at := data.lastSuccess()
 
+	var effect userservice.Effect
 	switch {
 	case !result.Proof().IsComplete():
 		return clientsCheck.UnknownFromProbe(result, target)
+	case isIMAPOff:
+		effect = userservice.MailClients.NotSeen("IMAP is switched off in the default class of service")
 	case at.IsZero():
-		return clientsCheck.Skip(result, target, "the logs show no login of a mail client in the last hour").
-			Shows(userservice.MailClients.NotSeen("no login in the last hour; log in with a mail client, and run the check again"))
+		effect = userservice.MailClients.NotSeen("no login in the last hour; log in with a mail client, and run the check again")
+	case doubt != "":
+		effect = userservice.MailClients.NotSeen("%s", doubt)
+	default:
+		effect = userservice.MailClients.Works(at, "last %s login %s ago", protocol, amount.Age(max(result.At.Sub(at), 0)))
 	}
 
-	effect := userservice.MailClients.Works(at, "last %s login %s ago", protocol, amount.Age(max(result.At.Sub(at), 0)))
-	if doubt != "" {
-		effect = userservice.MailClients.NotSeen("%s", doubt)
+	if at.IsZero() {
+		return clientsCheck.Skip(result, target, "the logs show no login of a mail client in the last hour").Shows(effect)
 	}
 	return clientsCheck.Pass(result, target, "a mail client has logged in within the last hour").Shows(effect)
+}
+
+func isIMAPOffByDefault(observations checks.Observations) bool {
+	for result := range offersProbe.Results(observations) {
+		if data, _ := result.Data(); data.IsOffByDefault {
+			return true
+		}
+	}
+	return false
 }
 
 func (d loginsData) lastSuccess() (protocol clientProtocol, at time.Time) {

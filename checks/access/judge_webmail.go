@@ -55,6 +55,8 @@ func (j webmailJudge) judge() checks.Finding {
 		return j.judgeLoginFailure()
 	case mailbox.isFailure():
 		return j.judgeMailboxFailure()
+	case j.data.Client.isFailure(), j.data.Client.isUnexplainedRefusal() && login.Status == http.StatusOK:
+		return j.judgeClientFailure()
 
 	case login.Status != http.StatusOK:
 		return j.skip(login.describeBarrier("the login page"))
@@ -148,14 +150,47 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 func loginPageRemedy(data webmailData) checks.Remedy {
 	switch data.Login.Status {
 	case http.StatusForbidden:
-		return permissions.Change{Targets: []permissions.Target{data.WebRoot.Or(webRoot)}, Mode: "a+rX", IsRecursive: true}.
-			Remedy(checks.Fixf("Make the web client's files readable, and check that the user zextras may enter every directory above them.")).
-			InspectHere("namei -l %s/login/index.html", webRoot)
+		return unreadablePageRemedy(data, loginFile)
 	case http.StatusNotFound:
 		return checks.Fixf("Check whether the login page is installed, and reinstall the package carbonio-login-ui if not.").
-			InspectHere("ls -l %s/login/index.html", webRoot)
+			InspectHere("ls -l %s", loginFile)
 	}
 	return webmailCheck.Remedy
+}
+
+func unreadablePageRemedy(data webmailData, file string) checks.Remedy {
+	return permissions.Change{Targets: []permissions.Target{data.WebRoot.Or(webRoot)}, Mode: "a+rX", IsRecursive: true}.
+		Remedy(checks.Fixf("Make the web client's files readable, and check that the user zextras may enter every directory above them.")).
+		InspectHere("namei -l %s", file)
+}
+
+// judgeClientFailure returns the finding for a proxy that does not serve the page that follows the login.
+func (j webmailJudge) judgeClientFailure() checks.Finding {
+	client := j.data.Client
+	if client.Status == 0 && j.isNginxStarting {
+		return j.skipWhileStarting("nginx")
+	}
+
+	remedy := checks.Fixf("Check whether the web client's files exist and are readable, and reinstall the package "+
+		"carbonio-shell-ui if they are missing.").
+		InspectHere("namei -l %s", clientFile)
+	result := "returns " + client.formatStatus()
+	switch client.Status {
+	case 0:
+		remedy = webmailCheck.Remedy
+		result = "does not load"
+	case http.StatusForbidden:
+		remedy = unreadablePageRemedy(j.data, clientFile)
+	}
+
+	finding := webmailCheck.Fail(j.result, j.node, "the web client %s, so users get no further than the login page", result).
+		Want("HTTP 200 from %s", clientPath).
+		WithRemedy(remedy).
+		CausedBy(checks.UnitRef(nginxUnit, j.node)).
+		Shows(j.through(userservice.Webmail.Broken("the web client %s", result)))
+	finding.Units = []string{nginxUnit}
+	finding.ErrorLines = client.ErrorLines.Shown()
+	return finding
 }
 
 var upstreamRemedy = checks.Fixf("Check that nginx's upstream servers are the mailstores, and that their names resolve to the "+

@@ -17,7 +17,9 @@ import (
 
 const (
 	// webRoot holds the login page and the web client. The Admin Panel has its own directory.
-	webRoot = "/opt/zextras/web"
+	webRoot    = "/opt/zextras/web"
+	loginFile  = webRoot + "/login/index.html"
+	clientFile = webRoot + "/iris/carbonio-shell-ui/current/index.html"
 	// statusHangUp makes nginx close the connection without a response.
 	statusHangUp = 444
 )
@@ -27,6 +29,8 @@ type nginxConfig struct {
 	servers []*nginxServer
 	// rules are those of the http block, which every server inherits.
 	rules []accessRule
+	// lookupHandlers are the URLs at which nginx looks up the mailstore of a user.
+	lookupHandlers []string
 }
 
 // An nginxServer is a server block for HTTP or for mail.
@@ -53,10 +57,10 @@ type accessRule struct {
 	location directive
 }
 
-func readNginxConfig(ctx context.Context, host checks.Host) (nginxConfig, error) {
+func readNginxConfig(ctx context.Context, host checks.Host, path string) (nginxConfig, error) {
 	var config nginxConfig
 	walker := nginxWalker{host: host, visit: config.add}
-	if err := walker.walkFile(ctx, nginxConfigPath, 0); err != nil {
+	if err := walker.walkFile(ctx, path, 0); err != nil {
 		return nginxConfig{}, err
 	}
 	return config, nil
@@ -64,6 +68,8 @@ func readNginxConfig(ctx context.Context, host checks.Host) (nginxConfig, error)
 
 func (c *nginxConfig) add(blocks []directive, current directive) {
 	switch {
+	case current.name() == "zm_lookup_handlers":
+		c.lookupHandlers = append(c.lookupHandlers, current[1:]...)
 	case len(blocks) == 0 || blocks[0].name() != "http" && blocks[0].name() != "mail":
 	case len(blocks) == 1 && current.name() == "server":
 		c.servers = append(c.servers, &nginxServer{})

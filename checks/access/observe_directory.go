@@ -11,9 +11,9 @@ import (
 	"sync"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -53,70 +53,32 @@ type directoryServer struct {
 
 // observeDirectories connects once to each server that verifies the passwords of a domain.
 func observeDirectories(ctx context.Context, host checks.Host, _ localTarget) (directoryData, error) {
-	// One command lists all domains, because each command starts a JVM.
-	output, err := queryLDAP(ctx, host, "gad", "-v", "zimbraAuthMech", "zimbraAuthLdapURL", "zimbraDomainStatus", "zimbraDomainType")
+	snapshot, err := provisioning.Read(ctx, host)
 	if err != nil {
 		return directoryData{}, err
 	}
-	domains := xslices.Filter(parseEntries(output), usesOutsideDirectory)
-	if len(domains) == 0 {
-		return directoryData{}, nil
-	}
 
-	output, err = queryLDAP(ctx, host, "gcf", "zimbraDefaultDomainName")
-	if err != nil {
-		return directoryData{}, err
-	}
-	_, defaultDomain, _ := strings.Cut(output, "zimbraDefaultDomainName:")
-
-	data := groupByDirectory(domains, strings.TrimSpace(defaultDomain))
+	domains := xslices.Filter(snapshot.Domains, usesOutsideDirectory)
+	data := groupByDirectory(domains, snapshot.Global.Value(provisioning.DefaultDomainName))
 	return data, data.connect(ctx, host.Network)
 }
 
-// queryLDAP returns the output of "carbonio prov -l ARGS". An exit status other than 0 is an error.
-func queryLDAP(ctx context.Context, host checks.Host, args ...string) (string, error) {
-	return carbonio.Run(ctx, host, append([]string{"prov", "-l"}, args...)...)
-}
-
-// An ldapEntry is an entry as "carbonio prov" prints it (ProvUtilDumper.java in carbonio-mailbox).
-type ldapEntry struct {
-	name       string
-	attributes map[string][]string
-}
-
-func parseEntries(output string) []ldapEntry {
-	var entries []ldapEntry
-	for line := range strings.Lines(output) {
-		line = strings.TrimSpace(line)
-		if name, ok := strings.CutPrefix(line, "# name "); ok {
-			entries = append(entries, ldapEntry{name: name, attributes: map[string][]string{}})
-		} else if name, value, ok := strings.Cut(line, ": "); ok && len(entries) > 0 {
-			attributes := entries[len(entries)-1].attributes
-			attributes[name] = append(attributes[name], value)
-		}
-	}
-	return entries
-}
-
-// value returns the first value of an attribute, or "" if it has none.
-func (e ldapEntry) value(attribute string) string { return cmp.Or(e.attributes[attribute]...) }
-
 // usesOutsideDirectory reports whether a domain has users who may log in, and whose passwords are verified elsewhere.
 // The mailbox uses its own passwords if zimbraAuthMech has any unknown value, even "AD" (AuthMechanism.java).
-func usesOutsideDirectory(domain ldapEntry) bool {
-	mechanism := domain.value("zimbraAuthMech")
+func usesOutsideDirectory(domain provisioning.Domain) bool {
+	mechanism := domain.Value(provisioning.AuthMech)
 	return (mechanism == "ldap" || mechanism == "ad") &&
-		cmp.Or(domain.value("zimbraDomainStatus"), "active") == "active" &&
-		domain.value("zimbraDomainType") != "alias" &&
-		len(listDirectoryServers(domain)) > 0
+		domain.Status() == provisioning.Active &&
+		!domain.IsAlias() &&
+		len(listDirectoryServers(domain.Values(provisioning.AuthLdapURL))) > 0
 }
 
 // listDirectoryServers returns the sorted hosts and ports in a domain's URLs. One value may hold several URLs.
-func listDirectoryServers(domain ldapEntry) []string {
+func listDirectoryServers(urls []string) []string {
 	defaultPorts := map[string]string{"ldap": "389", "ldaps": "636"}
 
 	var addresses []string
-	for word := range strings.FieldsSeq(strings.Join(domain.attributes["zimbraAuthLdapURL"], " ")) {
+	for word := range strings.FieldsSeq(strings.Join(urls, " ")) {
 		if server, err := url.Parse(word); err == nil && defaultPorts[server.Scheme] != "" && server.Hostname() != "" {
 			port := cmp.Or(server.Port(), defaultPorts[server.Scheme])
 			addresses = append(addresses, net.JoinHostPort(strings.ToLower(server.Hostname()), port))
@@ -126,22 +88,14 @@ func listDirectoryServers(domain ldapEntry) []string {
 }
 
 // groupByDirectory returns one directory for the domains that have the same servers.
-func groupByDirectory(domains []ldapEntry, defaultDomain string) directoryData {
-	sortKey := func(domain ldapEntry) string {
-		if strings.EqualFold(domain.name, defaultDomain) {
-			return ""
-		}
-		return domain.name
-	}
-	slices.SortFunc(domains, func(a, b ldapEntry) int { return cmp.Compare(sortKey(a), sortKey(b)) })
-
+func groupByDirectory(domains []provisioning.Domain, defaultDomain string) directoryData {
 	var data directoryData
 	directories := map[string]*outsideDirectory{}
 	var kept []*outsideDirectory
 	serverCount := 0
 
 	for _, domain := range domains {
-		addresses := listDirectoryServers(domain)
+		addresses := listDirectoryServers(domain.Values(provisioning.AuthLdapURL))
 		key := strings.Join(addresses, " ")
 		if known := directories[key]; known != nil {
 			known.OtherDomains++
@@ -149,8 +103,8 @@ func groupByDirectory(domains []ldapEntry, defaultDomain string) directoryData {
 		}
 
 		directories[key] = &outsideDirectory{
-			Domain:    domain.name,
-			IsDefault: strings.EqualFold(domain.name, defaultDomain),
+			Domain:    domain.Name,
+			IsDefault: strings.EqualFold(domain.Name, defaultDomain),
 			Servers:   xslices.Map(addresses, func(address string) directoryServer { return directoryServer{Address: address} }),
 		}
 		if serverCount += len(addresses); serverCount > maxDirectoryServers {

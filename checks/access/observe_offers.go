@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/platform"
 )
 
@@ -36,7 +37,10 @@ type protocolInfo struct {
 	switches map[offerStep]ldapSwitch
 }
 
-type ldapSwitch struct{ attribute, value string }
+type ldapSwitch struct {
+	attribute provisioning.Attribute
+	value     string
+}
 
 var protocols = map[clientProtocol]protocolInfo{
 	imap: {
@@ -45,7 +49,7 @@ var protocols = map[clientProtocol]protocolInfo{
 		certificatePath: nginxCertificatePath,
 		plainPort:       143,
 		tlsPort:         993,
-		switches:        map[offerStep]ldapSwitch{stepTLSOffer: {"zimbraReverseProxyImapStartTlsMode", "off"}},
+		switches:        map[offerStep]ldapSwitch{stepTLSOffer: {provisioning.ReverseProxyImapStartTLSMode, "off"}},
 	},
 	submission: {
 		component:       platform.ComponentMTA,
@@ -54,8 +58,8 @@ var protocols = map[clientProtocol]protocolInfo{
 		plainPort:       587,
 		tlsPort:         465,
 		switches: map[offerStep]ldapSwitch{
-			stepTLSOffer:   {"zimbraMtaTlsSecurityLevel", "none"},
-			stepLoginOffer: {"zimbraMtaSaslAuthEnable", "no"},
+			stepTLSOffer:   {provisioning.MtaTLSSecurityLevel, "none"},
+			stepLoginOffer: {provisioning.MtaSaslAuthEnable, "no"},
 		},
 	},
 }
@@ -79,6 +83,8 @@ type offersParams struct {
 type offersData struct {
 	// Ports is empty if nginx is configured without IMAP.
 	Ports []portOffer `json:",omitempty"`
+	// IsOffByDefault is set if the default class of service does not let its users log in with IMAP.
+	IsOffByDefault bool `json:",omitempty"`
 }
 
 func (d offersData) isCertain() bool {
@@ -138,6 +144,12 @@ func observeOffers(ctx context.Context, host checks.Host, target checks.Target[o
 		}
 		data.Ports = append(data.Ports, offer)
 	}
+
+	if params.Protocol == imap {
+		// The check access.domains reports that LDAP cannot be read.
+		snapshot, err := provisioning.Read(ctx, host)
+		data.IsOffByDefault = err == nil && snapshot.DefaultCOS.Has(provisioning.ImapEnabled, "FALSE")
+	}
 	return data, nil
 }
 
@@ -149,7 +161,7 @@ func listClientEndpoints(ctx context.Context, host checks.Host, params offersPar
 	}
 
 	if params.Protocol == imap {
-		if config, err := readNginxConfig(ctx, host); err == nil {
+		if config, err := readNginxConfig(ctx, host, nginxConfigPath); err == nil {
 			return config.findIMAP(own), nil
 		}
 	}
@@ -219,12 +231,9 @@ func findSwitch(ctx context.Context, host checks.Host, protocol clientProtocol, 
 		return "", nil
 	}
 
-	output, err := carbonio.ServerAttributes(ctx, host, setting.attribute)
-	isOff := slices.ContainsFunc(parseEntries(output), func(server ldapEntry) bool {
-		return server.value(setting.attribute) == setting.value
-	})
-	if !isOff {
+	snapshot, err := provisioning.Read(ctx, host)
+	if err != nil || !snapshot.Server.Has(setting.attribute, setting.value) {
 		return "", err
 	}
-	return setting.attribute, nil
+	return string(setting.attribute), nil
 }

@@ -1,7 +1,6 @@
 package access
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -10,7 +9,6 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -29,6 +27,9 @@ const (
 	startPath = "/"
 	// loginPath is served by nginx itself, from webRoot.
 	loginPath = "/static/login/"
+	// clientPath is the web client, which nginx serves itself to a browser with any value in sessionCookie, and redirects
+	// to the login otherwise. Without the client's files, try_files loops, and nginx returns 500.
+	clientPath = "/carbonio/"
 	// mailboxPath is passed to a mailbox, which returns 200 if it reaches its database, and 500 if not
 	// (HealthServlet.java in carbonio-mailbox).
 	mailboxPath = "/service/health/ready"
@@ -36,6 +37,8 @@ const (
 
 const (
 	httpsPort = 443
+	// sessionCookie holds no token. It is sent only for clientPath, so no mailbox sees it.
+	sessionCookie = "ZM_AUTH_TOKEN=none"
 	// mailboxTimeout leaves nginx the time to give up on one dead mailstore.
 	mailboxTimeout = 30 * time.Second
 )
@@ -54,16 +57,17 @@ type webmailData struct {
 	IsUnconfigured bool `json:",omitempty"`
 
 	Login webResponse
-	// WebRoot is set if the login page is forbidden.
+	// WebRoot is set if the login page or the web client is forbidden.
 	WebRoot permissions.Target `json:",omitzero"`
-	// Mailbox is zero if the request for the login page got no response.
+	// Client and Mailbox are zero if the request for the login page got no response.
+	Client  webResponse `json:",omitzero"`
 	Mailbox webResponse `json:",omitzero"`
 	// HasOutsideLogin is set if the start page sends browsers to another login page than Carbonio's.
 	HasOutsideLogin bool `json:",omitempty"`
 }
 
 func (d webmailData) isCertain() bool {
-	return !hasTimedOut(d.Login.Contact) && !hasTimedOut(d.Mailbox.Contact)
+	return !hasTimedOut(d.Login.Contact) && !hasTimedOut(d.Client.Contact) && !hasTimedOut(d.Mailbox.Contact)
 }
 
 // A webResponse is the result of one request.
@@ -75,6 +79,8 @@ type webResponse struct {
 	IsRestricted bool `json:",omitempty"`
 	// ErrorLines holds the last error that nginx has logged for a request that failed.
 	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	// Certificate is recorded only for the login page.
+	Certificate certificate `json:",omitzero"`
 
 	location *url.URL
 }
@@ -95,7 +101,7 @@ func publicNameOf(scope checks.Scope, proxy platform.Node) string {
 	return cmp.Or(name, proxy.Name)
 }
 
-// observeWebmail requests the login page, a path of the mailbox and the start page from the local nginx.
+// observeWebmail requests the login page, the web client, a path of the mailbox and the start page from the local nginx.
 func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[webmailParams]) (webmailData, error) {
 	own, err := listOwnAddresses(host, target.Ask.Address)
 	if err != nil {
@@ -103,7 +109,7 @@ func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[
 	}
 
 	site := website{host: host, name: target.Ask.PublicName}
-	site.config, err = readNginxConfig(ctx, host)
+	site.config, err = readNginxConfig(ctx, host, nginxConfigPath)
 	site.server, site.endpoint = site.config.findWebmail(site.name, own)
 
 	var data webmailData
@@ -120,7 +126,10 @@ func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[
 	if data.Login, err = site.get(ctx, loginPath, replyTimeout); err != nil || data.Login.State != peer.Open {
 		return data, err
 	}
-	if data.Login.Status == http.StatusForbidden {
+	if data.Client, err = site.get(ctx, clientPath, replyTimeout); err != nil {
+		return data, err
+	}
+	if data.Login.Status == http.StatusForbidden || data.Client.Status == http.StatusForbidden {
 		data.WebRoot = permissions.Observe(host.Files, webRoot)
 	}
 	if data.Mailbox, err = site.get(ctx, mailboxPath, mailboxTimeout); err != nil {
@@ -177,32 +186,20 @@ func (w website) get(ctx context.Context, path string, timeout time.Duration) (w
 
 // exchange sends the request, and records the status and the target of a redirect. It does not read the body.
 func (w website) exchange(conn net.Conn, path string, response *webResponse) error {
-	authority := w.name
-	if port := w.endpoint.Address.Port(); port != httpsPort {
-		authority = net.JoinHostPort(w.name, strconv.Itoa(int(port)))
+	request := newRequest(w.name, w.endpoint.Address.Port(), path)
+	if path == clientPath {
+		request.Header.Set("Cookie", sessionCookie)
 	}
 
-	request := &http.Request{
-		Method: http.MethodGet,
-		URL:    &url.URL{Path: path},
-		Host:   authority,
-		Header: http.Header{"User-Agent": {"carbonio-check"}, "Accept": {"*/*"}},
-		Close:  true,
-	}
-	if err := request.Write(conn); err != nil {
-		return err
-	}
-
-	reader := bufio.NewReader(conn)
-	if _, err := reader.Peek(1); err != nil {
-		return err
-	}
-	reply, err := http.ReadResponse(reader, request) //nolint:bodyclose // Closing would read the body. The caller closes the connection.
+	reply, err := sendRequest(conn, request) //nolint:bodyclose // See sendRequest.
 	if err != nil {
-		return unexpectedReplyError("web server")
+		return err
 	}
 
 	response.Status = reply.StatusCode
 	response.location, _ = reply.Location() // A response without a valid location is no redirect.
+	if path == loginPath {
+		response.Certificate = examineCertificate(conn, w.name)
+	}
 	return nil
 }

@@ -20,9 +20,10 @@ const (
 	restartLoopThreshold = 3
 )
 
-// observeStartingUnits returns which of nginx and the mailbox are being started or restarted on this node.
+// observeStartingUnits returns which of nginx, the mailbox and saslauthd are being started or restarted on this node.
 func observeStartingUnits(ctx context.Context, host checks.Host, _ localTarget) ([]string, error) {
-	units, err := systemd.ShowDetails(ctx, host, nginxUnit+".service", mailboxUnit+".service", initScriptUnit+".service")
+	units, err := systemd.ShowDetails(ctx, host,
+		nginxUnit+".service", mailboxUnit+".service", saslauthdUnit+".service", initScriptUnit+".service")
 
 	starting := []string{}
 	for _, unit := range units {
@@ -34,7 +35,7 @@ func observeStartingUnits(ctx context.Context, host checks.Host, _ localTarget) 
 		switch {
 		case isFailing || !isWarmingUp && !isInTransition:
 		case name == initScriptUnit:
-			return []string{nginxUnit, mailboxUnit}, err
+			return []string{nginxUnit, mailboxUnit, saslauthdUnit}, err
 		default:
 			starting = append(starting, name)
 		}

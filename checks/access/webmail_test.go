@@ -36,7 +36,9 @@ func servePlainPages(replies map[string]string) func(net.Conn) {
 			reply = "400 Bad Request"
 		case isSet && reply == "":
 			return
-		case !isSet && request.URL.Path == startPath:
+		case request.URL.Path != clientPath && request.Header.Get("Cookie") != "":
+			reply = "500 A Mailbox Got The Cookie"
+		case !isSet && request.URL.Path == startPath, request.URL.Path == clientPath && len(request.CookiesNamed("ZM_AUTH_TOKEN")) == 0:
 			reply = "307 Temporary Redirect\r\nLocation: https://" + request.Host + loginPath
 		case !isSet:
 			reply = "200 OK"
@@ -64,25 +66,29 @@ func TestWebmailResponses(t *testing.T) {
 		after, rule string
 		want        string
 	}{
-		"healthy":                          {want: "pass works"},
-		"wrong upstream":                   {replies: replies{mailboxPath: "502 Bad Gateway"}, want: "fail broken"},
-		"mailbox without database":         {replies: replies{mailboxPath: "500 Server Error"}, want: "fail broken"},
-		"unreadable login page":            {replies: replies{loginPath: "403 Forbidden"}, want: "fail broken"},
-		"missing login page":               {replies: replies{loginPath: "404 Not Found"}, want: "fail broken"},
-		"hangs up":                         {replies: replies{loginPath: ""}, want: "fail broken"},
-		"no HTTP":                          {replies: replies{loginPath: "nonsense"}, want: "fail broken"},
-		"another server as upstream":       {replies: replies{mailboxPath: "404 Not Found"}, want: "warn not-seen"},
-		"hidden health path":               {replies: replies{mailboxPath: "403 Forbidden"}, want: "skip not-seen"},
-		"client certificate":               {replies: replies{loginPath: "400 Bad Request", mailboxPath: "400 Bad Request"}, want: "skip not-seen"},
-		"basic authentication":             {replies: replies{loginPath: "401 Unauthorized"}, want: "skip not-seen"},
-		"redirect to an identity provider": {replies: replies{loginPath: "302 Found\r\nLocation: https://sso.example.com/"}, want: "skip not-seen"},
-		"custom login URL":                 {replies: replies{startPath: "307 Moved\r\nLocation: https://sso.example.com/"}, want: "skip not-seen"},
+		"healthy":                           {want: "pass works"},
+		"wrong upstream":                    {replies: replies{mailboxPath: "502 Bad Gateway"}, want: "fail broken"},
+		"mailbox without database":          {replies: replies{mailboxPath: "500 Server Error"}, want: "fail broken"},
+		"unreadable login page":             {replies: replies{loginPath: "403 Forbidden"}, want: "fail broken"},
+		"missing login page":                {replies: replies{loginPath: "404 Not Found"}, want: "fail broken"},
+		"missing web client":                {replies: replies{clientPath: "404 Not Found"}, want: "fail broken"},
+		"web client in a loop of try_files": {replies: replies{clientPath: "500 Server Error"}, want: "fail broken"},
+		"web client verifies the session":   {replies: replies{clientPath: "307 Moved\r\nLocation: " + loginPath}, want: "pass works"},
+		"hangs up":                          {replies: replies{loginPath: ""}, want: "fail broken"},
+		"no HTTP":                           {replies: replies{loginPath: "nonsense"}, want: "fail broken"},
+		"another server as upstream":        {replies: replies{mailboxPath: "404 Not Found"}, want: "warn not-seen"},
+		"hidden health path":                {replies: replies{mailboxPath: "403 Forbidden"}, want: "skip not-seen"},
+		"client certificate":                {replies: replies{loginPath: "400 Bad Request", mailboxPath: "400 Bad Request"}, want: "skip not-seen"},
+		"basic authentication":              {replies: replies{loginPath: "401 Unauthorized"}, want: "skip not-seen"},
+		"redirect to an identity provider":  {replies: replies{loginPath: "302 Found\r\nLocation: https://sso.example.com/"}, want: "skip not-seen"},
+		"custom login URL":                  {replies: replies{startPath: "307 Moved\r\nLocation: https://sso.example.com/"}, want: "skip not-seen"},
 		"single sign-on without a mailbox": {
 			replies: replies{loginPath: "302 Found\r\nLocation: https://sso.example.com/", mailboxPath: "502 Bad Gateway"},
 			want:    "fail broken",
 		},
 
 		"deny in the location":     {replies{loginPath: "403 Forbidden"}, staticLocation, "allow 192.0.2.0/24; deny all;", "skip not-seen"},
+		"deny of the web client":   {replies{clientPath: "403 Forbidden"}, serverName, "location /carbonio { deny all; }", "pass works"},
 		"deny in the server":       {replies{loginPath: "403 Forbidden"}, serverName, "deny all;", "skip not-seen"},
 		"deny for all servers":     {replies{loginPath: "403 Forbidden"}, "server_tokens off;", "deny all;", "skip not-seen"},
 		"return by country":        {replies{loginPath: "404 Not Found"}, serverName, "if ($foreign) { return 404; }", "skip not-seen"},
@@ -200,7 +206,7 @@ func TestOnlyAStartingMailboxExcusesABadGateway(t *testing.T) {
 			server.writeLog("proc/uptime", "864000.00 3300000.00\n")
 
 			command := "systemctl show --property=" + systemd.UnitDetailPropertyNames +
-				" carbonio-nginx.service carbonio-appserver.service carbonio.service"
+				" carbonio-nginx.service carbonio-appserver.service carbonio-saslauthd.service carbonio.service"
 			server.commands[command] = carbonio.WithUnitProperties(carbonio.RunningUnit(test.unit+".service", "carbonio.target"), test.properties...)
 
 			assert.Equal(t, test.want, server.judge(t, webmailCheck, nodeName).Status)
@@ -210,7 +216,7 @@ func TestOnlyAStartingMailboxExcusesABadGateway(t *testing.T) {
 
 func TestNginxConfigThatIncludesItselfIsAnError(t *testing.T) {
 	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/nginx.conf": "include nginx.*;"})}
-	_, err := readNginxConfig(t.Context(), host)
+	_, err := readNginxConfig(t.Context(), host, nginxConfigPath)
 	require.ErrorIs(t, err, errNginxConfigTooLarge)
 }
 
@@ -220,7 +226,7 @@ func FuzzNginxConfig(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, text string) {
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/conf/nginx.conf": text})}
-		config, _ := readNginxConfig(t.Context(), host)
+		config, _ := readNginxConfig(t.Context(), host, nginxConfigPath)
 
 		config.findIMAP(ownAddresses{})
 		if server, _ := config.findWebmail(publicName, ownAddresses{}); server != nil {

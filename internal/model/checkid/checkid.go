@@ -17,6 +17,7 @@ const (
 
 // The checks.
 const (
+	AccessDomains    = "access.domains"
 	AccessWebmail    = "access.webmail"
 	CertificateKey   = "certificate.key"
 	CertificatePEM   = "certificate.pem"

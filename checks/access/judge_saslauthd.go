@@ -1,0 +1,82 @@
+package access
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/platform"
+)
+
+func saslauthdTarget(node string) string { return checks.ServiceTarget("saslauthd", node) }
+
+func judgeSaslauthd(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	starting := findStartingUnits(observations)
+	isLoginOff := findMTAsWithoutLogin(observations)
+
+	var findings []checks.Finding
+	for result := range saslauthdProbe.Results(observations) {
+		data, _ := result.Data()
+		node := result.Vantage
+		target := saslauthdTarget(node)
+
+		var finding checks.Finding
+		switch {
+		case !result.Proof().IsComplete():
+			finding = clientsCheck.UnknownFromProbe(result, target)
+		case data.State == peer.Open:
+			finding = clientsCheck.Pass(result, target, "%s is responding", target)
+		case data.Socket == "", isLoginOff[node]:
+			finding = clientsCheck.Skip(result, target, "Postfix is not configured for logins through saslauthd")
+		case slices.Contains(starting[node], saslauthdUnit):
+			finding = clientsCheck.Skip(result, target, "saslauthd is still starting")
+		default:
+			finding = failForSaslauthd(scope, result)
+		}
+		findings = append(findings, finding)
+	}
+	return findings
+}
+
+// findMTAsWithoutLogin returns the MTAs on which a setting withholds the login, and no port offers one.
+func findMTAsWithoutLogin(observations checks.Observations) map[string]bool {
+	isSwitchedOff := func(port portOffer) bool { return port.SwitchedOffBy != "" }
+
+	mtas := map[string]bool{}
+	for result := range offersProbe.Results(observations) {
+		if data, _ := result.Data(); result.Target.Ask.Protocol == submission {
+			mtas[result.Vantage] = slices.ContainsFunc(data.Ports, isSwitchedOff) && !slices.ContainsFunc(data.Ports, portOffer.isComplete)
+		}
+	}
+	return mtas
+}
+
+func failForSaslauthd(scope checks.Scope, result checks.LocalResult[saslauthdData]) checks.Finding {
+	data, _ := result.Data()
+	node := result.Vantage
+
+	problem := data.String()
+	remedy := checks.Fixf("Restart saslauthd.").RunHere("systemctl restart %s", saslauthdUnit)
+	switch {
+	case data.IsForbidden:
+		problem = "has a socket that Postfix may not use"
+		remedy = checks.Fixf("Let the user postfix write to the socket, and enter every directory above it.").
+			InspectHere("namei -l %s", data.Socket)
+	case scope.Vantage(node).OS.UsesZmcontrol():
+		remedy = checks.Fixf("Restart saslauthd.").RunHere("%s", fix.AsZextras("zmsaslauthdctl restart"))
+	}
+
+	finding := clientsCheck.Fail(result, saslauthdTarget(node), "mail clients cannot log in to send mail because saslauthd %s", problem).
+		WithEvidence("socket", "%s", data.Socket).
+		WithRemedy(remedy).
+		CausedBy(checks.UnitRef(saslauthdUnit, node)).
+		Shows(userservice.MailClients.Broken("the login service for sending mail does not respond").Through(platform.ComponentMTA, node))
+	if hasTimedOut(data.Contact) {
+		// All processes of saslauthd may be waiting for a mailbox.
+		finding = finding.CausedBy(mailboxAddresses(scope, mailboxLoginPort)...)
+	}
+	finding.Units = []string{saslauthdUnit}
+	return finding
+}
