@@ -1,8 +1,8 @@
 // Package errorlines finds the lines in which a program has logged why it failed, whatever their wording.
 //
-// Logs also hold the data of users and strangers. So only the lines of a start and fatal lines are taken (select.go),
-// and they are returned without SQL, requests, mail addresses and the addresses of clients (clean.go). They have no
-// times and process IDs either, so that programs that fail for the same reason have equal lines.
+// Logs also hold the data of users and strangers. So only the lines of a start and fatal lines are taken (select.go,
+// repeated.go), and they are returned without SQL, requests, mail addresses and the addresses of clients (clean.go). They
+// have no times and process IDs either, so that programs that fail for the same reason have equal lines.
 package errorlines
 
 import (
@@ -67,13 +67,25 @@ type Source struct {
 
 // OfFailedRun reports whether the latest run of a unit that has ended was a failure, and returns that run's errors.
 func OfFailedRun(ctx context.Context, host checks.Host, source Source) (_ Lines, hasFailed bool) {
-	excerpt, _ := journal.Read(ctx, host, journal.Query{Unit: source.Unit, Period: SinceBoot(host), MaxEntries: maxJournalEntries})
-	ended := xslices.Filter(excerpt.Runs(), func(run journal.Run) bool { return !run.Ended.IsZero() })
-	if len(ended) == 0 || !ended[len(ended)-1].HasFailed {
+	run := LastEndedRun(ctx, host, source.Unit)
+	if !run.HasFailed {
 		return nil, false
 	}
-	run := ended[len(ended)-1]
+	return OfRun(ctx, host, source, run), true
+}
 
+// LastEndedRun returns the latest run of a unit that has ended, or the zero value if there is none.
+func LastEndedRun(ctx context.Context, host checks.Host, unit string) journal.Run {
+	excerpt, _ := journal.Read(ctx, host, journal.Query{Unit: unit, Period: SinceBoot(host), MaxEntries: maxJournalEntries})
+	ended := xslices.Filter(excerpt.Runs(), func(run journal.Run) bool { return !run.Ended.IsZero() })
+	if len(ended) == 0 {
+		return journal.Run{}
+	}
+	return ended[len(ended)-1]
+}
+
+// OfRun returns the errors of a run that has failed.
+func OfRun(ctx context.Context, host checks.Host, source Source, run journal.Run) Lines {
 	since, minSeverity := run.Began, severityUnmarked
 	if run.Began.IsZero() || !run.Ready.IsZero() && run.Ended.Sub(run.Ready) > maxStartDuration {
 		since, minSeverity = run.Ended.Add(-lastWordsPeriod), severityFatal
@@ -83,7 +95,7 @@ func OfFailedRun(ctx context.Context, host checks.Host, source Source) (_ Lines,
 	for _, file := range source.Files {
 		lines = append(lines, rankLines(file.readLines(ctx, host, since))...)
 	}
-	return pickMostSevere(ctx, host, append(lines, systemdReason(run)...), minSeverity), true
+	return pickMostSevere(ctx, host, append(lines, systemdReason(run)...), minSeverity)
 }
 
 // SinceBoot returns the period in which a unit's runs count, or 0 if it is unknown. "journalctl -b" is no substitute,
@@ -93,24 +105,30 @@ func SinceBoot(host checks.Host) time.Duration { return systemd.Uptime(host).Rou
 // RecentFatal returns the fatal lines that a program has logged in the given period. It serves for a program that is
 // running but does not work, and for one whose runs systemd does not know.
 func RecentFatal(ctx context.Context, host checks.Host, source Source, period time.Duration) Lines {
-	since := time.Now().Add(-period)
+	run, since := latestRun(ctx, host, source.Unit, period)
 
-	var lines []rankedLine
-	if source.Unit != "" {
-		excerpt, _ := journal.Read(ctx, host, journal.Query{Unit: source.Unit, Period: period, MaxEntries: maxJournalEntries})
-		if runs := excerpt.Runs(); len(runs) > 0 {
-			latest := runs[len(runs)-1]
-			lines = rankLines(programLines(latest.Entries, time.Time{}))
-			if latest.Began.After(since) {
-				since = latest.Began
-			}
-		}
-	}
-
+	lines := rankLines(programLines(run.Entries, time.Time{}))
 	for _, file := range source.Files {
 		lines = append(lines, rankLines(file.readLines(ctx, host, since))...)
 	}
 	return pickMostSevere(ctx, host, lines, severityFatal)
+}
+
+// latestRun returns the part of a unit's latest run that lies in the period, and when that part begins.
+func latestRun(ctx context.Context, host checks.Host, unit string, period time.Duration) (run journal.Run, since time.Time) {
+	since = time.Now().Add(-period)
+	if unit == "" {
+		return run, since
+	}
+
+	excerpt, _ := journal.Read(ctx, host, journal.Query{Unit: unit, Period: period, MaxEntries: maxJournalEntries})
+	if runs := excerpt.Runs(); len(runs) > 0 {
+		run = runs[len(runs)-1]
+	}
+	if run.Began.After(since) {
+		since = run.Began
+	}
+	return run, since
 }
 
 // Last returns the last of the lines that the caller has found to be errors.

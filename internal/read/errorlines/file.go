@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (
@@ -34,10 +35,17 @@ var (
 	syslogPrefixPattern = lazyregexp.New(`^(?:\d\S+|\w{3} [ \d]\d \S+) \S+ ([^\s:]+): ?`)
 	// postfixToolPattern matches the tags of the commands that people and checks run. They fail because Postfix is down.
 	postfixToolPattern = lazyregexp.New(`/(?:postqueue|postdrop|sendmail|postmap|postcat|postconf)\[`)
+	// launchPattern matches the notices that a JVM prints before it runs the program.
+	launchPattern = lazyregexp.New(`^(?:(?:NOTE: )?Picked up \w+_OPTIONS|OpenJDK .* VM warning|WARNING: Using incubator modules)`)
 )
 
 // readLines returns the program's lines that were written at or after since.
 func (f File) readLines(ctx context.Context, host checks.Host, since time.Time) []string {
+	return xslices.Map(f.readDatedLines(ctx, host, since), func(line datedLine) string { return line.text })
+}
+
+// readDatedLines is like readLines. In a file without times, each line continues an entry of an unknown time.
+func (f File) readDatedLines(ctx context.Context, host checks.Host, since time.Time) []datedLine {
 	tail, err := logtail.Open(ctx, host.Files, strings.TrimPrefix(f.Path, "/"), maxFileBytes)
 	if err != nil {
 		return nil
@@ -54,19 +62,56 @@ func (f File) readLines(ctx context.Context, host checks.Host, since time.Time) 
 		return nil
 	}
 
-	lines := keepLastPeriod(strings.Split(text, "\n"), period)
+	lines := dateLines(keepLastLaunch(keepLastPeriod(strings.Split(text, "\n"), period)), tail.Modified)
 	if f.Program == "" {
 		return lines
 	}
 
-	var own []string
+	var own []datedLine
 	for _, line := range lines {
-		prefix := syslogPrefixPattern.FindStringSubmatch(line)
+		prefix := syslogPrefixPattern.FindStringSubmatch(line.text)
 		if prefix != nil && strings.HasPrefix(prefix[1], f.Program) && !postfixToolPattern.MatchString(prefix[1]) {
-			own = append(own, line[len(prefix[0]):])
+			own = append(own, datedLine{text: line.text[len(prefix[0]):], at: line.at})
 		}
 	}
 	return own
+}
+
+// dateLines returns the lines with their times. The last entry was written when the file was modified, so the log's time
+// zone does not matter.
+func dateLines(lines []string, modified time.Time) []datedLine {
+	dated := make([]datedLine, len(lines))
+	var latest time.Time
+	for i, line := range lines {
+		at, isDated := parseWallTime(line)
+		if isDated {
+			latest = at
+		}
+		dated[i] = datedLine{text: line, at: latest, continuesEntry: !isDated}
+	}
+
+	for i := range dated {
+		dated[i].at = modified.Add(-latest.Sub(dated[i].at))
+	}
+	return dated
+}
+
+// keepLastLaunch returns the lines that the latest JVM has printed. Its output has no times, and each launch appends to it.
+func keepLastLaunch(lines []string) []string {
+	first, hasEnded := 0, false
+	for i, line := range lines {
+		// The main thread ends only once, so its second exception is that of another JVM.
+		isEnd := strings.HasPrefix(line, `Exception in thread "main" `)
+		switch {
+		case isEnd && hasEnded:
+			first = i
+		case isEnd:
+			hasEnded = true
+		case launchPattern.MatchString(line), treePattern.MatchString(line):
+			first, hasEnded = i+1, false
+		}
+	}
+	return lines[first:]
 }
 
 // keepLastPeriod returns the lines that are at most period older than the last one. The log's time zone does not matter.

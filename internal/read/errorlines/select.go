@@ -39,15 +39,23 @@ type rankedLine struct {
 var (
 	fatalPattern = lazyregexp.New(`^(?:\w+: )?\[?(?i:fatal|panic|emerg|alert|crit|critical)\b|` +
 		`^(?:Exception in thread |Terminating due to |Error occurred during initialization)`)
-	errorLevelPattern = lazyregexp.New(`^(?:\w+: )?\[?(?i:error|err|severe)\b`)
-	quietLevelPattern = lazyregexp.New(`^(?:\w+: )?\[?(?i:trace|debug|info|note|notice|warn|warning)\b`)
-	errorWordPattern  = lazyregexp.New(`(?i)error|exception|fail|cannot|can't|could not|couldn't|unable|denied|refus|` +
+	errorLevelPattern   = lazyregexp.New(`^(?:\w+: )?\[?(?i:error|err|severe)\b`)
+	quietLevelPattern   = lazyregexp.New(`^(?:\w+: )?\[?(?i:trace|debug|info|note|notice|warn|warning)\b`)
+	warningLevelPattern = lazyregexp.New(`^(?:\w+: )?\[?(?i:warn|warning)\b`)
+	errorWordPattern    = lazyregexp.New(`(?i)error|exception|fail|cannot|can't|could not|couldn't|unable|denied|refus|` +
 		`invalid|not found|no such|missing|bad |unknown|unrecognized|mismatch|corrupt|not permitted|already in use`)
 
 	// detailPattern matches the lines in which PostgreSQL explains an error.
 	detailPattern    = lazyregexp.New(`^(?:DETAIL|HINT):`)
 	exceptionPattern = lazyregexp.New(`^(?:Caused by: |(?:[a-z]\w*\.)*[\w$]+(?:Exception|Error)\b[\w$]*(?::|$))`)
 	framePattern     = lazyregexp.New(`^(?:at \S+\(|at \S+ \(|\.\.\. \d+ |File "|goroutine \d+ |/\S+\.go:\d+)`)
+
+	// treePattern matches a branch of the tree of its components that Jetty prints after each start. The names in it
+	// include those of error handlers and exceptions.
+	treePattern = lazyregexp.New(`^[| ]*\+[=~?>:@-] `)
+	// noisePattern matches the entries of a healthy program that look like errors. The mailbox's unit keeps it from writing
+	// its statistics (carbonio-mailbox: carbonio-appserver.service).
+	noisePattern = lazyregexp.New(`^WARN +perf - Exception in stats thread`)
 
 	// sessionPattern matches a line about one client's session: PostgreSQL's with a user or a statement, those with which
 	// it turns a client away, nginx's about a TLS handshake, and slapd's about an operation.
@@ -87,14 +95,16 @@ func systemdReason(run journal.Run) []rankedLine {
 // rankLines returns the lines of one log with their severities. Some depend on the entry that the line continues.
 func rankLines(lines []string) []rankedLine {
 	var ranked []rankedLine
-	entryLevel := severityUnmarked
+	entryLevel, isNoise := severityUnmarked, false
 	for _, line := range lines {
 		message := trimPrefixes(line)
 		level := severityOf(message)
 
 		switch {
 		case startsEntry(message):
-			entryLevel = level
+			entryLevel, isNoise = level, noisePattern.MatchString(message)
+		case isNoise:
+			level = severityNone
 		case detailPattern.MatchString(message):
 			level = entryLevel
 		case exceptionPattern.MatchString(message):
@@ -118,7 +128,7 @@ func startsEntry(message string) bool {
 
 func severityOf(message string) severity {
 	switch {
-	case message == "", framePattern.MatchString(message), sessionPattern.MatchString(message):
+	case message == "", framePattern.MatchString(message), treePattern.MatchString(message), sessionPattern.MatchString(message):
 		return severityNone
 	case fatalPattern.MatchString(message):
 		return severityFatal
