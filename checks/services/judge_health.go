@@ -238,7 +238,7 @@ func (r healthReply) downDependencies(scope checks.Scope) (required, optional []
 }
 
 // dependencyFailureCauses returns the findings that would explain why the dependencies are down: PostgreSQL
-// for a database, and otherwise the dependency's unit on every node that has it.
+// for a database, and otherwise the dependency's unit and its own health on every node that has it.
 func (nodes servicesByNode) dependencyFailureCauses(client string, dependencies []string) []checks.FindingRef {
 	var causes []checks.FindingRef
 	for _, dependency := range dependencies {
@@ -249,11 +249,11 @@ func (nodes servicesByNode) dependencyFailureCauses(client string, dependencies 
 
 		unit, ok := unitsByDependencyName[dependency]
 		if !ok {
-			unit = dependency
+			unit = checks.UnitOfMeshService(dependency)
 		}
 		for _, node := range slices.Sorted(maps.Keys(nodes)) {
 			if indexOfUnit(nodes[node].services, unit) >= 0 {
-				causes = append(causes, checks.UnitRef(unit, node))
+				causes = append(causes, checks.UnitRef(unit, node), healthCheck.Ref(checks.ServiceTarget(unit, node)))
 			}
 		}
 	}

@@ -2,11 +2,11 @@ package services
 
 import (
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
@@ -43,18 +43,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 	}
 
 	for _, service := range n.servicesInState(runStateInTransition) {
-		finding := unitsCheck.Unknown(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
-			"%s on %s %s; check again in a few minutes", service.unit, n.Node, service.problem).
-			CausedBy(n.blockingServiceRefs(service)...)
-		if slices.Contains(unitsThatUseTheHostname, service.unit) {
-			finding = finding.CausedBy(checks.ServerNameRef(n.Node))
-		}
-		if service.needsMeshAgent() {
-			finding = finding.CausedBy(checks.UnitRef(meshAgentUnit, n.Node))
-		}
-		finding.Units = []string{service.unit}
-		finding.ErrorLines = service.errorLines.Shown()
-		findings = append(findings, finding)
+		findings = append(findings, n.judgeTransition(service))
 	}
 
 	for _, service := range running {
@@ -68,6 +57,12 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 	if len(findings) == 0 || !n.provenance().IsComplete() {
 		findings = append(findings, unitsCheck.Pass(n.provenance(), n.Node,
 			"all required Carbonio services on %s are running (%s)", n.Node, checks.CountOf(len(running), "unit")))
+	}
+
+	for _, service := range running {
+		if service.justStarted {
+			findings = append(findings, n.judgeJustStarted(service))
+		}
 	}
 	return findings
 }
@@ -152,23 +147,6 @@ func (n *nodeServices) findFirstFailure(down []serviceStatus) (serviceStatus, bo
 	return serviceStatus{}, false
 }
 
-// blockingServiceRefs finds the services that are in a restart loop and may therefore keep the waiting service from
-// starting. It returns references to the findings on those services.
-func (n *nodeServices) blockingServiceRefs(waiting serviceStatus) []checks.FindingRef {
-	if waiting.problem != problemWaiting {
-		return nil
-	}
-
-	var blockers []checks.FindingRef
-	isTarget := path.Ext(waiting.unit) == ".target"
-	for _, other := range n.services {
-		if other.problem == problemRestartLoop && (isTarget || waiting.dependsOn(other.unit)) {
-			blockers = append(blockers, checks.UnitRef(other.unit, n.Node))
-		}
-	}
-	return blockers
-}
-
 // judgeDownService returns the failure or warning for one service that should run but does not.
 func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	newFinding := unitsCheck.Fail
@@ -187,8 +165,14 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		details = checks.Textf("%s, so the node's services cannot reach %s", details, describeForwarded(forwardedPorts))
 	}
 
+	problem := checks.Textf("%s%s", service.problem, details)
+	known, hasKnownError := findKnownError(service.unit, service.errorLines)
+	if hasKnownError {
+		problem = checks.Textf("cannot start because %s", known.meaning)
+	}
+
 	finding := newFinding(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
-		"%s on %s %s%s", service.unit, n.Node, service.problem, details).
+		"%s on %s %s", service.unit, n.Node, problem).
 		Got("%s", service.reportedState).
 		Want("running").
 		WithRemedy(n.startRemedy(service))
@@ -198,7 +182,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	}
 	finding = fault.MarkStopped(finding, n.Node, forwardedPorts...)
 	finding.Units = []string{service.unit}
-	finding.ExplainsUnits = len(held) > 0
+	finding.ExplainsUnits = len(held) > 0 || hasKnownError
 	finding.ErrorLines = service.errorLines.Shown()
 	if service.impact != "" {
 		finding = finding.WithEvidence("stops", "%s", service.impact)
@@ -219,6 +203,9 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	}
 	if service.requires != "" {
 		finding = finding.CausedBy(checks.UnitRef(service.requires, n.Node))
+	}
+	if service.unit == mailboxUnit && service.hasFailed() && !finding.ExplainsUnits {
+		finding = finding.CausedBy(address.LDAP(n.Node))
 	}
 	if service.stoppedTarget != "" {
 		finding = finding.CausedBy(checks.UnitRef(service.stoppedTarget, n.Node))

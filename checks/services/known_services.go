@@ -105,8 +105,10 @@ var serviceDescriptions = []serviceDescription{
 		zmcontrolNames: "antivirus",
 		programs:       []string{"clamd"},
 		ldapServices:   []string{"antivirus"},
-		impact:         "mail filtering, so mail waits in the queue",
-		requires:       "carbonio-configd",
+		// amavis passes a message on if no scanner works, unless $virus_scanners_failure_is_fatal is set. Carbonio does not
+		// set it (carbonio-amavis: amavisd.conf.in).
+		impact:   "virus scanning, so mail is delivered unscanned",
+		requires: "carbonio-configd",
 	},
 	{
 		unit:           "carbonio-opendkim",

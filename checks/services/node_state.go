@@ -31,14 +31,18 @@ const (
 // These phrases describe in messages why a service does not run. The judge also uses them as codes: a service's phrase
 // decides which remedy and which root cause are reported.
 const (
-	problemMasked       = "is masked"
-	problemFailed       = "has failed"
-	problemRestartLoop  = "keeps failing"
-	problemStopped      = "is stopped"
-	problemDisabled     = "is not running and is not enabled at boot"
-	problemNoMeshToken  = "did not start because it has no Consul token"
-	problemWaiting      = "is waiting to start"
-	problemAdvancedDown = "is not running, although the mailbox service is"
+	problemMasked        = "is masked"
+	problemFailed        = "has failed"
+	problemRestartLoop   = "keeps failing"
+	problemStopped       = "is stopped"
+	problemDisabled      = "is not running and is not enabled at boot"
+	problemNoMeshToken   = "did not start because it has no Consul token"
+	problemWaiting       = "is waiting to start"
+	problemStarting      = "is still starting"
+	problemStartingAgain = "is starting again after a failure"
+	problemRepeatsError  = "has not finished starting, and keeps logging the same error"
+	problemFailedStart   = "has failed to start, and systemd is trying again"
+	problemAdvancedDown  = "is not running, although the mailbox service is"
 )
 
 // A unit is in a restart loop if systemd has restarted it at least restartLoopThreshold times, most recently less than
@@ -63,7 +67,9 @@ type serviceStatus struct {
 	restartHistory checks.Text
 	// recoveredFor is the uptime of a running service that has left a restart loop, or 0.
 	recoveredFor time.Duration
-	// errorLines are the errors with which the service has ended.
+	// justStarted is set if the service runs, but for so short a time that Consul may not have noticed.
+	justStarted bool
+	// errorLines are the errors with which the service has ended, or the error that it repeats while it starts.
 	errorLines errorlines.Lines
 	// reportedState is the state in the words of systemd or zmcontrol.
 	reportedState string
@@ -76,9 +82,10 @@ type serviceStatus struct {
 // isFromZmcontrol reports whether zmcontrol reported the state. The service may then have no systemd unit.
 func (s serviceStatus) isFromZmcontrol() bool { return s.unitFile == "" }
 
-// hasFailed reports whether the service ended by itself, once or repeatedly.
+// hasFailed reports whether the service ended by itself, once or repeatedly, or is stuck in its start.
 func (s serviceStatus) hasFailed() bool {
-	return s.problem == problemFailed || s.problem == problemRestartLoop
+	return s.state == runStateDown &&
+		slices.Contains([]string{problemFailed, problemRestartLoop, problemFailedStart, problemRepeatsError}, s.problem)
 }
 
 // mayHaveCrashed reports whether a service that is down may have ended by itself. zmcontrol does not distinguish that
@@ -110,6 +117,8 @@ type nodeServices struct {
 	occupiedPortsByUnit map[checks.FindingRef][]occupiedPort
 	failures            failuresByUnit
 	storedErrors        errorsByUnit
+	// refusesHealthRequest holds the units on whose health endpoint nothing listens.
+	refusesHealthRequest map[checks.FindingRef]bool
 }
 
 // servicesByNode maps the name of each probed node to its state.
@@ -133,6 +142,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 	}
 
 	occupiedPorts := findOccupiedPorts(scope, observations)
+	refusesHealthRequest := findUnitsWithClosedHealthEndpoint(observations)
 
 	nodes := servicesByNode{}
 	for result := range unitsProbe.Results(observations) {
@@ -147,6 +157,8 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 			occupiedPortsByUnit: occupiedPorts,
 			failures:            failuresByNode[result.Vantage],
 			storedErrors:        errorsByNode[result.Vantage],
+
+			refusesHealthRequest: refusesHealthRequest,
 		}
 		node.collectServices(scope)
 		nodes[result.Vantage] = node
@@ -197,6 +209,7 @@ func (n *nodeServices) collectServices(scope checks.Scope) {
 		if service.problem == problemRestartLoop && hasLeftRestartLoop(unit, failure) {
 			service.state, service.problem, service.recoveredFor = runStateRunning, "", unit.For
 		}
+		n.classifyStart(&service, unit)
 		if service.state != runStateRunning && n.isSwitchedOff(unit.Name) {
 			service.state, service.problem = runStateNotNeeded, ""
 		}
@@ -335,7 +348,7 @@ func (d unitsData) classifyUnit(unit systemd.UnitDetails) (serviceRunState, stri
 	case isWaitingToStart(unit):
 		return runStateInTransition, problemWaiting
 	case unit.Active == "activating":
-		return runStateInTransition, "is still starting"
+		return runStateInTransition, problemStarting
 	case unit.Active == "deactivating":
 		return runStateInTransition, "is stopping"
 	case unit.Active != "inactive":

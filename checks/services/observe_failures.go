@@ -1,6 +1,6 @@
 package services
 
-// This file finds out how the services have failed that are down, or that systemd has restarted lately.
+// This file finds out how the services have failed that are down, still starting, or that systemd has restarted lately.
 
 import (
 	"context"
@@ -26,9 +26,14 @@ const (
 	fatalLinesPeriod = 15 * time.Minute
 )
 
-// unitFailure describes the latest run of a unit that has ended, which was a failure.
+// unitFailure describes the error that a starting unit repeats, or else the latest run of a unit that has ended, which was
+// a failure.
 type unitFailure struct {
 	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	// IsRepeated is set if the lines are an error that the current start repeats.
+	IsRepeated bool `json:",omitempty"`
+	// StopsStart is set if the start will not get past the repeated error, or if the failed run never became active.
+	StopsStart bool `json:",omitempty"`
 	// PortHolders are the listeners on the ports that the unit has reported to be in use.
 	PortHolders []checks.Listener `json:"port_holders,omitempty"`
 	// LongestUptime is how long the unit has stayed active at most in the latest runs of its restart loop.
@@ -70,7 +75,8 @@ func observeFailures(ctx context.Context, host checks.Host, target targetWithout
 		case !strings.HasSuffix(unit.Name, ".service"), unit.Name == initScriptUnit:
 		case service.hasFailed():
 			failed = append(failed, unit)
-		case service.problem == problemStopped && !service.isSidecar(), service.state == runStateInTransition && unit.Restarts > 0:
+		case service.problem == problemStopped && !service.isSidecar(), service.problem == problemStarting,
+			service.state == runStateInTransition && unit.Restarts > 0:
 			others = append(others, unit)
 		}
 	}
@@ -83,9 +89,8 @@ func observeFailures(ctx context.Context, host checks.Host, target targetWithout
 	failures := failuresByUnit{}
 	for _, unit := range units[:min(len(units), maxFailedJournals)] {
 		name := serviceForUnit(unit.Name).unit
-		lines, hasFailed := errorlines.OfFailedRun(ctx, host, errorSourceOfUnit(name))
-
-		failure := unitFailure{ErrorLines: lines, PortHolders: findListenersOn(ctx, host, lines.BusyPorts())}
+		failure, hasFailed := readFailure(ctx, host, unit)
+		failure.PortHolders = findListenersOn(ctx, host, failure.ErrorLines.BusyPorts())
 		if isInRestartLoop(unit) && unit.Active == "active" {
 			failure.LongestUptime = readLongestUptime(ctx, host, name)
 		}
@@ -94,6 +99,27 @@ func observeFailures(ctx context.Context, host checks.Host, target targetWithout
 		}
 	}
 	return failures, nil
+}
+
+// readFailure returns the errors of a unit, and whether it has any failure to show.
+func readFailure(ctx context.Context, host checks.Host, unit systemd.UnitDetails) (unitFailure, bool) {
+	source := errorSourceOfUnit(serviceForUnit(unit.Name).unit)
+
+	if isStarting := unit.Active == "activating" && !strings.HasPrefix(unit.Sub, "auto-restart"); isStarting {
+		if lines, duration := errorlines.Repeated(ctx, host, source); len(lines) > 0 {
+			_, isKnown := findKnownError(source.Unit, lines)
+			return unitFailure{ErrorLines: lines, IsRepeated: true, StopsStart: isKnown || duration >= maxRetryPeriod}, true
+		}
+		if unit.Restarts == 0 {
+			return unitFailure{}, false // Whoever has started the unit may have corrected its last failure.
+		}
+	}
+
+	run := errorlines.LastEndedRun(ctx, host, source.Unit)
+	if !run.HasFailed {
+		return unitFailure{}, false
+	}
+	return unitFailure{ErrorLines: errorlines.OfRun(ctx, host, source, run), StopsStart: !run.Began.IsZero() && run.Ready.IsZero()}, true
 }
 
 // readLongestUptime returns the value of [unitFailure.LongestUptime].

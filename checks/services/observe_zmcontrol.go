@@ -65,10 +65,14 @@ func observeZmcontrol(ctx context.Context, host checks.Host, _ targetWithoutPara
 	return nil, fmt.Errorf("zmcontrol status returned no services: %s", lastLine(output))
 }
 
-// readStoppedServiceErrors returns the fatal lines of a service that zmcontrol starts. Nothing restarts such a service,
-// so they may be hours old.
+// readStoppedServiceErrors returns the error that a service repeats while zmcontrol starts it, or else its fatal lines.
+// Nothing restarts such a service, so those may be hours old.
 func readStoppedServiceErrors(ctx context.Context, host checks.Host, unit string) errorlines.Lines {
 	files := errorFilesByUnit[unit]
+	if lines, _ := errorlines.Repeated(ctx, host, errorlines.Source{Files: files}); len(lines) > 0 {
+		return lines
+	}
+
 	if unit == mailboxUnit { // zmcontrol reports the mailbox and MariaDB as one service.
 		files = slices.Concat(files, errorFilesByUnit[mariaDBUnit])
 	}

@@ -45,7 +45,7 @@ func findOccupiedPorts(scope checks.Scope, observations checks.Observations) map
 func (n *nodeServices) occupiedPorts(service serviceStatus) []occupiedPort {
 	data, _ := n.units.Data()
 	unit, _ := data.findUnit(service.unitFile)
-	mayBeRunning := service.problem == problemRestartLoop && !strings.HasPrefix(unit.Sub, "auto-restart")
+	mayBeRunning := service.hasFailed() && service.problem != problemFailed && !strings.HasPrefix(unit.Sub, "auto-restart")
 
 	ports := n.occupiedPortsByUnit[checks.UnitRef(service.unit, n.Node)]
 	if mayBeRunning || !service.mayHaveCrashed() {

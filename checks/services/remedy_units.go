@@ -55,6 +55,12 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 			"a mailbox restart.").
 			InspectHere(grepModuleErrorsCommand)
 	}
+	if known, isKnown := findKnownError(unit, service.errorLines); isKnown {
+		if service.isFromZmcontrol() {
+			return known.remedy.Then(checks.Fixf("Then restart the mailbox.").RunHere("%s", fix.AsZextras("zmmailboxdctl restart")))
+		}
+		return known.remedy.Then(restartRemedy(unit))
+	}
 	if service.isFromZmcontrol() && unit != meshAgentUnit {
 		remedy := n.occupiedPortsRemedy(service)
 		if remedy == nil && n.wouldFailAgain(service) {

@@ -27,6 +27,8 @@ type pass struct {
 var passes = []pass{
 	// First, because all other passes read the possible causes.
 	{name: "addresses", run: func(d *diagnosis) { owners.Resolve(d.Scope, d.Outputs) }},
+	// Before any pass reads the units' states.
+	{name: "starts", run: (*diagnosis).dropCompletedStarts},
 	// Early, because a node that is cut off sees outages that do not exist, and nothing may be concluded from them.
 	{name: "connections", run: (*diagnosis).explainConnections},
 	// Before collect, in which the order of restarts is concluded from the promises that still stand.

@@ -18,7 +18,7 @@ import (
 //
 // A finding depends on the checks that Check.Needs lists for the same target, and on the findings that its judge
 // named with CausedBy. Only a failure can be a cause, and only a failure or an unknown can be a consequence. The
-// exception is a warning that sets MayBeConsequence, such as "no space left" in a log. An
+// exceptions are a unit in transition, and a warning that sets MayBeConsequence, such as "no space left" in a log. An
 // outage, such as a lost quorum, is never hidden: it names its root cause but stays a failure.
 //
 // Groups. Suppose that the /etc/hosts of svc1 lacks fourteen nodes. The judge returns a finding for each of them,
@@ -80,6 +80,9 @@ func linkConsequence(v, root *graph.Vertex, isGrouped bool) {
 		v.IsFolded = true
 		v.Stopped = false
 		v.Waived = root.Waived
+		if root.IsInTransition() {
+			v.Effects = xslices.Map(v.Effects, asDoubt)
+		}
 	case v.Waivable:
 		// Whoever accepts the cause of such an outage accepts the outage too.
 		v.Waived = cmp.Or(root.Waived, v.Waived)
@@ -152,7 +155,7 @@ func (s causeSearch) formGroup(group *graph.Vertex, candidates []*graph.Vertex, 
 func (s causeSearch) ruleOutWaivedRoots(roots rootCauses) bool {
 	anyRuledOut := false
 	for _, v := range s.graph.Vertices {
-		if v.Status == checks.Fail && hasOwnWaiver(v) && roots[v] == nil && !s.isRuledOut[v] {
+		if (v.Status == checks.Fail || v.IsInTransition()) && hasOwnWaiver(v) && roots[v] == nil && !s.isRuledOut[v] {
 			s.isRuledOut[v] = true
 			anyRuledOut = true
 		}

@@ -25,10 +25,12 @@ type unitKey struct {
 }
 
 func unitsOf(v *graph.Vertex) []unitKey {
-	return xslices.Map(v.Units, func(unit string) unitKey { return unitKey{unit, nodeOfUnits(v), v.IsWaived()} })
+	return xslices.Map(v.Units, func(unit string) unitKey { return unitKey{unit, nodeOfUnits(v.Finding), v.IsWaived()} })
 }
 
-func nodeOfUnits(v *graph.Vertex) string { return cmp.Or(judged.NodeOf(v.Finding), v.Vantage) }
+func nodeOfUnits(finding *checks.Finding) string {
+	return cmp.Or(judged.NodeOf(finding), finding.Vantage)
+}
 
 func explainsUnits(v *graph.Vertex) bool { return v.ExplainsUnits && len(v.Units) > 0 }
 
@@ -117,7 +119,7 @@ var occurrencePattern = lazyregexp.New(
 // errorKeyOf returns a text that is the same for problems with the same error, or "" without error lines.
 // It ignores the names of the problem's own units and node, and the order in which a restarting unit repeats its lines.
 func errorKeyOf(v *graph.Vertex) string {
-	ownNames := []string{nodeOfUnits(v)}
+	ownNames := []string{nodeOfUnits(v.Finding)}
 	for _, unit := range v.Units {
 		ownNames = append(ownNames, unit, strings.TrimSuffix(unit, "-sidecar"))
 	}

@@ -124,11 +124,12 @@ func (g *Graph) Find(ref checks.FindingRef, status checks.Status, others ...chec
 }
 
 // Explanations yields the failures that the dependencies of v match and that can explain v, in the order of the
-// dependencies. Only the failures for which counts returns true are considered.
+// dependencies. Only the failures for which counts returns true are considered. A unit in transition is like a failure.
 func (g *Graph) Explanations(v *Vertex, dependencies []checks.FindingRef, counts func(*Vertex) bool) iter.Seq[*Vertex] {
 	return func(yield func(*Vertex) bool) {
 		for _, dependency := range dependencies {
-			failures := g.Find(dependency, checks.Fail)
+			transitions := xslices.Filter(g.Find(dependency, checks.Unknown), (*Vertex).IsInTransition)
+			failures := append(slices.Clip(g.Find(dependency, checks.Fail)), transitions...)
 
 			// A finding that was merged from many nodes is explained only if at least as many nodes found the failure.
 			isWidespread := v.Vantage == "" && (v.Nodes == 0 || len(xslices.Filter(failures, counts)) >= v.Nodes)

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 )
 
 // A Vertex is a finding with what the diagnosis has concluded about it.
@@ -115,6 +116,9 @@ func (v *Vertex) IsProblem() bool {
 
 // IsListed reports whether the finding will be published as a failure, an unknown or a warning. It may be waived.
 func (v *Vertex) IsListed() bool { return v.IsProblem() && !v.IsFolded && !v.IsWithdrawn() }
+
+// IsInTransition reports whether the finding is about a unit that is starting or stopping.
+func (v *Vertex) IsInTransition() bool { return v.Marks.Has(mark.InTransition) }
 
 // IsWaived reports whether a waiver or a maintenance window covers the finding.
 func (v *Vertex) IsWaived() bool { return v.Waived != nil }

@@ -29,6 +29,10 @@ const (
 	DeferredOutgoingMail Trait = "has deferred outgoing mail"
 	// TakesConnections marks the failure of a port that is open, so that a balancer goes on sending clients to it.
 	TakesConnections Trait = "takes connections"
+	// InTransition marks the unknown state of a unit that is starting or stopping. It explains failures as if it were one.
+	InTransition Trait = "in transition"
+	// JustStarted marks a transition that is over, except that Consul may not have noticed. It is reported only if so.
+	JustStarted Trait = "just started"
 	// SparesClusters marks a warning about the loss of a node that would stop an MTA's or a proxy's service, but no cluster.
 	SparesClusters Trait = "spares the clusters"
 	// MeetsSmallerMinimum marks a pass for a size that another edition or role could find too small.

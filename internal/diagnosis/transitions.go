@@ -1,0 +1,67 @@
+package diagnosis
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/userservice"
+)
+
+// This file handles the units that are starting or stopping.
+//
+// Suppose that the mailbox is starting. Its unit is unknown, while Consul's checks fail and Postfix cannot deliver. The
+// unit is their root cause, as it would be if it had stopped, so the run has no failure and no broken service.
+
+// dropCompletedStarts removes the findings on units that have just started, unless Consul's checks of the unit fail and
+// nothing else explains why. A unit that has any other failure has been tried since its start.
+func (d *diagnosis) dropCompletedStarts() {
+	hasJustStarted := func(finding checks.Finding) bool { return finding.Marks.Has(mark.JustStarted) }
+	if !slices.ContainsFunc(d.Outputs, func(output judged.Output) bool { return slices.ContainsFunc(output.Findings, hasJustStarted) }) {
+		return
+	}
+
+	isCause := map[checks.FindingRef]bool{}
+	hasOtherFailure := map[checks.FindingRef]bool{}
+	for finding := range judged.Findings(d.Outputs) {
+		isStarting := finding.Marks.Has(mark.InTransition) && !hasJustStarted(*finding)
+		if finding.Status != checks.Fail && !isStarting {
+			continue
+		}
+
+		for _, name := range fault.NamesOf(finding) {
+			isCause[name] = true
+		}
+		for _, unit := range finding.Units {
+			if !fault.Unhealthy.IsShownBy(finding) {
+				hasOtherFailure[checks.UnitRef(unit, nodeOfUnits(finding))] = true
+			}
+		}
+	}
+
+	explainsConsul := map[checks.FindingRef]bool{}
+	for finding := range judged.Findings(d.Outputs) {
+		hasCause := slices.ContainsFunc(finding.Needs, func(cause checks.FindingRef) bool { return isCause[cause] })
+		if finding.Status == checks.Fail && fault.Unhealthy.IsShownBy(finding) && !hasCause {
+			for _, cause := range finding.Needs {
+				explainsConsul[cause] = !hasOtherFailure[cause]
+			}
+		}
+	}
+
+	for i := range d.Outputs {
+		d.Outputs[i].Findings = slices.DeleteFunc(d.Outputs[i].Findings, func(finding checks.Finding) bool {
+			return hasJustStarted(finding) && !explainsConsul[fault.RefOf(&finding)]
+		})
+	}
+}
+
+// asDoubt returns the effect of a failure that a transition explains. Only a fault breaks or degrades a service.
+func asDoubt(effect userservice.Effect) userservice.Effect {
+	if effect.State != userservice.Broken && effect.State != userservice.Degraded {
+		return effect
+	}
+	return effect.Service.MayBeAffectedBy("a service is starting or stopping")
+}
