@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -44,7 +44,11 @@ func ldapTargets(scope checks.Scope, host checks.Host) ([]checks.Target[consulDa
 
 // observeEnabledServices returns the values of zimbraServiceEnabled in the local node's LDAP entry.
 func observeEnabledServices(ctx context.Context, host checks.Host, _ checks.Target[consulDaemonMode]) ([]string, error) {
-	return carbonio.EnabledServices(ctx, host)
+	snapshot, err := provisioning.Read(ctx, host)
+	if err != nil {
+		return nil, err
+	}
+	return snapshot.Server.Values(provisioning.ServiceEnabled), nil
 }
 
 // judgeLDAPServerEntry returns a failure if a node's LDAP entry is wrong.

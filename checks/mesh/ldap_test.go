@@ -8,8 +8,18 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/fixtures/provisioningtest"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/platform"
 )
+
+// withEnabledServices returns the host as svc1.example.com, with the values of zimbraServiceEnabled in LDAP.
+func withEnabledServices(host checks.Host, services ...string) checks.Host {
+	const name = "svc1.example.com"
+	return provisioningtest.Serve(host, name, provisioningtest.Directory{
+		Servers: map[string]provisioningtest.Values{name: {provisioning.ServiceEnabled: services}},
+	})
+}
 
 // service-discover starts only if LDAP agrees with the role in its systemd unit.
 func TestLDAPMustMatchDaemonRole(t *testing.T) {
@@ -35,15 +45,10 @@ func TestLDAPMustMatchDaemonRole(t *testing.T) {
 			Files: checkstest.FakeFiles(map[string]string{
 				"lib/systemd/system/service-discover.service": carbonio.Output("service-discoverd/agent-unit", "agent",
 					test.unitRole),
-				"opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML("zimbra_server_hostname",
-					"svc1.example.com"),
-			}),
-			Zextras: checkstest.FakeCommands(map[string]string{
-				"carbonio prov -l gs svc1.example.com zimbraServiceEnabled": carbonio.Output(
-					"prov/mesh-" + test.ldapRole,
-				),
 			}),
 		}
+		enabled := map[string][]string{"agent": {"stats"}, "server": {"stats", "service-discover"}}
+		host = withEnabledServices(host, enabled[test.ldapRole]...)
 
 		findings, _ := judge(scope, checks.NewObservations(checkstest.Observe(t, module, scope, host)))
 		require.Len(t, findings, 1, test)

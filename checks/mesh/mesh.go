@@ -55,8 +55,6 @@ const (
 	agentTimeout = 12 * time.Second
 	// replicationTimeout is the time limit for watching the servers that are behind the leader.
 	replicationTimeout = stallDuration + requestTimeout
-	// ldapTimeout is the time limit for the LDAP probe. It is long because the query starts a JVM.
-	ldapTimeout = time.Minute
 )
 
 var meshTokenSetting = checks.SecretSetting("logins.mesh_token",
@@ -119,7 +117,7 @@ var (
 	ldapProbe = &checks.Probe[consulDaemonMode, []string]{
 		Kind:    "ldap",
 		Root:    checks.RootForCarbonioCommands,
-		Timeout: ldapTimeout,
+		Timeout: checks.CarbonioCommandTimeout,
 		Targets: ldapTargets,
 		Observe: observeEnabledServices,
 		Certain: checks.AlwaysConclusive[[]string],

@@ -8,13 +8,11 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
-	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/platform"
 )
 
 func TestObserveNode(t *testing.T) {
 	journal := "journalctl -u service-discover --since -1h -r -n 3000 -o short-iso -q --no-pager"
-	ldap := "carbonio prov -l gs svc1.example.com zimbraServiceEnabled"
 
 	host := checks.Host{
 		Machine: checkstest.FakeMachine{},
@@ -22,16 +20,11 @@ func TestObserveNode(t *testing.T) {
 			"etc/zextras/pending-setups.d/carbonio-files.sh":        "",
 			"etc/zextras/pending-setups.d/carbonio-tasks.sh.rpmnew": "",
 			"etc/zextras/pending-setups.d/done/carbonio-mta.sh":     "",
-			"opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML("zimbra_server_hostname",
-				"svc1.example.com"),
 		}),
 		Run: checkstest.FakeCommands(map[string]string{
 			journal: "2026-11-22T00:10:00.000Z [INFO]  agent.server.serf.lan: serf: EventMemberFailed: agent-mbox1-example-com 172.16.0.21\n" +
 				"2026-11-22T00:10:00.000Z [INFO]  agent.server.serf.wan: serf: EventMemberFailed: server-svc2-example-com.dc1 172.16.0.12\n" +
 				"2026-11-22T00:20:00.000Z [INFO]  agent.client.serf.lan: serf: EventMemberFailed: agent-mbox1-example-com 172.16.0.21\n",
-		}),
-		Zextras: checkstest.FakeCommands(map[string]string{
-			ldap: carbonio.Output("prov/mesh-server"),
 		}),
 	}
 
@@ -41,7 +34,7 @@ func TestObserveNode(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, memberFailureCounts{"agent-mbox1-example-com": 2}, failures)
 
-	got, err := observeOnlyTarget(t, ldapProbe, scope, host)
+	got, err := observeOnlyTarget(t, ldapProbe, scope, withEnabledServices(host, "stats", "service-discover"))
 	require.NoError(t, err)
 	require.Equal(t, []string{"stats", "service-discover"}, got)
 

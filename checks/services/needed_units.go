@@ -6,8 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/probe/provisioning"
 )
 
 // This file decides which units are switched off on purpose. systemd cannot tell, because Carbonio's units still want
@@ -22,23 +21,13 @@ func enabledServicesTargets(scope checks.Scope, host checks.Host) ([]targetWitho
 	return checks.ThisNode(scope, host)
 }
 
-// observeEnabledServices returns the values of zimbraServiceEnabled in the node's LDAP entry. The query starts a JVM,
-// so the result is empty unless a unit that LDAP can switch off is down or would not start at boot.
-func observeEnabledServices(ctx context.Context, host checks.Host, target targetWithoutParams) ([]string, error) {
-	data, err := observeUnits(ctx, host, target)
+// observeEnabledServices returns the values of zimbraServiceEnabled in the node's LDAP entry.
+func observeEnabledServices(ctx context.Context, host checks.Host, _ targetWithoutParams) ([]string, error) {
+	snapshot, err := provisioning.Read(ctx, host)
 	if err != nil {
 		return nil, err
 	}
-
-	mayBeSwitchedOff := func(unit systemd.UnitDetails) bool {
-		state, _ := data.classifyUnit(unit)
-		isAtFault := state == runStateDown || state == runStateRunning && !data.startsAtBoot(unit.Name)
-		return isAtFault && len(serviceForUnit(unit.Name).ldapServices) > 0
-	}
-	if !slices.ContainsFunc(data.Units, mayBeSwitchedOff) {
-		return []string{}, nil
-	}
-	return carbonio.EnabledServices(ctx, host)
+	return snapshot.Server.Values(provisioning.ServiceEnabled), nil
 }
 
 // isSwitchedOff reports whether the node does not need a unit, whatever state the unit is in. That is so if LDAP

@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"strings"
 	"testing"
-	"testing/fstest"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -13,6 +12,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/fixtures/provisioningtest"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/platform"
 )
@@ -36,16 +37,12 @@ func vendorNode(sample string, states map[string]string, enabledServices ...stri
 	}
 
 	host := hostWithUnits(definitions, units...)
-	host.Files.(fstest.MapFS)["opt/zextras/conf/localconfig.xml"] = &fstest.MapFile{
-		Data: []byte(carbonio.LocalConfigXML("zimbra_server_hostname", "a")),
+	if len(enabledServices) == 0 {
+		return host
 	}
-	host.Zextras = func(context.Context, string, ...string) (string, error) {
-		if len(enabledServices) == 0 {
-			return "", fs.ErrPermission
-		}
-		return carbonio.Output("prov/mesh-agent", "stats", strings.Join(enabledServices, "\nzimbraServiceEnabled: ")), nil
-	}
-	return host
+	return provisioningtest.Serve(host, "a", provisioningtest.Directory{
+		Servers: map[string]provisioningtest.Values{"a": {provisioning.ServiceEnabled: enabledServices}},
+	})
 }
 
 const (
@@ -114,10 +111,10 @@ func TestUnneededUnitsNeedNotStartAtBoot(t *testing.T) {
 	assert.Regexp(t, "^fail carbonio-mta-sidecar.service and carbonio-opendkim.service will not start", got)
 }
 
-func TestHealthyUnitsStartNoJVM(t *testing.T) {
-	host := vendorNode("mail-server-optimised", nil)
+func TestUnitsStartNoJVM(t *testing.T) {
+	host := vendorNode("mail-server", map[string]string{"carbonio-antivirus.service": stoppedUnitState}, "mta")
 	host.Zextras = func(context.Context, string, ...string) (string, error) {
-		t.Error("LDAP was queried")
+		t.Error("a command of Carbonio was run")
 		return "", fs.ErrPermission
 	}
 	runCheck(t, unitsCheck, checkstest.Scope(checkstest.Node("a", "", platform.ComponentMTA)), host)
