@@ -84,7 +84,7 @@ var portCheck = &checks.Check{
 	Remedy:  checks.Fixf("In every firewall between the nodes, allow access to the port from the other nodes only."),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceHAPlaybook},
 	// The ping probe is needed because a ping may show that a node is alive although none of its ports responds.
-	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe, firewallProbe, exportersProbe},
+	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe, firewallProbe, exportersProbe, movedPortsProbe},
 	Limits: []string{
 		"A firewall that rejects with a TCP reset looks like a stopped service. They are told apart only if another " +
 			"node of the run reaches the port, or the service accepts connections on another port. Otherwise the fix " +
@@ -94,6 +94,7 @@ var portCheck = &checks.Check{
 		"Another node's optional exporters are known only if it ran the checks too, with carbonio-check 0.5.0 or " +
 			"later. Otherwise a refused port 9256 or 9810 is skipped even if its exporter is installed, and a dropped one " +
 			"fails even if it is not.",
+		"Only default ports are tested. One that LDAP has moved is skipped if its node ran the checks too, and fails otherwise.",
 		"The syslog server is known only from an inventory.",
 		"The fix knows the firewalld zone only if the blocking node ran the checks too, as with fleet. Otherwise it " +
 			"changes the default zone, and says so.",
@@ -113,7 +114,7 @@ var firewallCheck = &checks.Check{
 	Remedy:     checks.Fixf("Open the client ports in the node's firewall."),
 	Sources:    []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Components: []platform.Component{platform.ComponentMTA, platform.ComponentProxy},
-	Probes:     []checks.AnyProbe{clientPortsProbe},
+	Probes:     []checks.AnyProbe{clientPortsProbe, movedPortsProbe},
 	Local:      true,
 	Limits: []string{
 		"The check reads ufw's configuration files, or queries firewalld 0.9 or later over D-Bus. It does not see " +

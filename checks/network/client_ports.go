@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/firewall"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -58,6 +59,9 @@ type clientPortsData struct {
 	Firewall  firewall.State `json:"firewall"`
 	// IPTables holds the kernel's rules, if they refuse what they do not list. They apply in addition to Firewall.
 	IPTables firewall.State `json:",omitzero"`
+
+	// moved holds the ports that LDAP has moved. The judge sets it.
+	moved movedports.Table
 }
 
 // clientPortsTargets returns this node, if it serves clients.
@@ -94,9 +98,10 @@ func observeClientPorts(ctx context.Context, host checks.Host, target checks.Tar
 
 // judgeClientPorts judges whether the node's own firewall lets any machine outside the platform reach each service.
 // It reads the rules, because a node's connection to itself passes its firewall whatever they say.
-func judgeClientPorts(scope checks.Scope, result clientPortsResult) checks.Finding {
+func judgeClientPorts(scope checks.Scope, result clientPortsResult, moved movedports.Table) checks.Finding {
 	target := result.Vantage
 	data, _ := result.Data()
+	data.moved = moved
 	isInstalled := scope.Vantage(target).Phase != checks.Preinstall
 
 	// Closed ports do not stop the installation, so rules that cannot be read leave no doubt about being ready for it.
@@ -167,7 +172,7 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 		portsByAccess[access] = append(portsByAccess[access], port)
 		if access == firewall.Closed {
 			closedServices = append(closedServices, service.name)
-			effect := service.serves.MayBeAffectedBy("%s blocks port %d", program, service.ports[0])
+			effect := service.serves.MayBeAffectedBy("%s blocks port %d", program, data.moved.Actual(service.ports[0]))
 			effects = append(effects, effect.Through(service.component, target))
 		}
 	}
@@ -207,10 +212,11 @@ func (d clientPortsData) widestAccess(service clientService, nodes []netip.Addr)
 	var widestPort firewall.PortRange
 	var widest firewall.Access
 	for _, number := range service.ports {
-		if !slices.Contains(d.Listening, number) {
+		// Nobody moves a port that is not in use.
+		if !slices.Contains(d.Listening, number) && d.moved[number] == 0 {
 			continue
 		}
-		port := firewall.PortRange{Protocol: protocolTCP, First: number}
+		port := firewall.PortRange{Protocol: protocolTCP, First: d.moved.Actual(number)}
 		access := d.Firewall.AccessFromOutside(port, nodes)
 		if slices.Index(narrowToWide, access) > slices.Index(narrowToWide, widest) {
 			widestPort, widest = port, access
@@ -222,7 +228,7 @@ func (d clientPortsData) widestAccess(service clientService, nodes []netip.Addr)
 // hasChoiceFor reports whether the firewall's rules show a decision about any port of a service.
 func (d clientPortsData) hasChoiceFor(service clientService, nodes []netip.Addr) bool {
 	return slices.ContainsFunc(service.ports, func(number int) bool {
-		return d.Firewall.HasChoiceFor(firewall.PortRange{Protocol: protocolTCP, First: number}, nodes)
+		return d.Firewall.HasChoiceFor(firewall.PortRange{Protocol: protocolTCP, First: d.moved.Actual(number)}, nodes)
 	})
 }
 

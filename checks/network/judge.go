@@ -53,7 +53,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		tally.Add(finding)
 	}
 	for result := range clientPortsProbe.Results(observations) {
-		tally.Add(judgeClientPorts(scope, result))
+		moved, _ := index.nodeNamedIgnoringCase(result.Vantage).movedPorts.Data()
+		tally.Add(judgeClientPorts(scope, result, moved))
 	}
 
 	findings := tally.Findings()

@@ -76,6 +76,9 @@ func (v *probingNode) judgePorts(result portsProbeResult) {
 		if probed.portResult != nil {
 			finding = fault.MarkIfUnreachable(finding, to.Name, probed.Contact)
 		}
+		if _, wasRead := to.movedPorts.Data(); !wasRead && slices.Contains(to.movedPorts.Target.Ask, port.number) && finding.Status == checks.Fail {
+			finding = finding.CausedBy(address.LDAP(to.Name)) // The port may have been moved.
+		}
 		if finding.Peer != "" && port.protocol == protocolTCP {
 			finding = fault.Blocked.OnPort(to.Name, port.number).Mark(finding)
 		}
@@ -130,6 +133,10 @@ func (p probedPort) judgePort(hasData bool) checks.Finding {
 		return portCheck.CouldNotCheck(p.basis, p.target, "%s", p.ProbeError).CausedBy(checks.PingRef(p.to.Name))
 	}
 
+	if moved, _ := p.to.movedPorts.Data(); moved[p.number] != 0 {
+		return portCheck.Skip(p.basis, p.target, "%s (%s) is not needed, because LDAP names port %d, which was not tested",
+			p.target, p.spec.Purpose, moved[p.number])
+	}
 	if format := p.from.portPassMessageFormat(p.portResult, p.spec, p.to); format != "" {
 		return portCheck.Pass(p.basis, p.target, format, p.target, p.spec.Purpose)
 	}

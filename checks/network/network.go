@@ -23,6 +23,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/platform"
 )
 
@@ -89,6 +90,7 @@ var (
 		Observe:  observeExporters,
 		Certain:  checks.AlwaysConclusive[exportersData],
 	}
+	movedPortsProbe = movedports.NewProbe()
 	// defaultRouteProbe runs after the other probes, because their traffic makes the kernel look for the gateway.
 	defaultRouteProbe = &checks.LocalProbe[defaultRouteData]{
 		Kind:    "default-route",

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
+	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/platform"
 )
 
@@ -43,6 +44,8 @@ type indexedNode struct {
 	firewall firewall.State
 	// exporters is nil if the node's packages are not known.
 	exporters *exportersData
+	// movedPorts is the zero value if the node ran no probes, or has no port that LDAP can move.
+	movedPorts checks.ProbeResult[[]int, movedports.Table]
 	// managementAddress is the node's address on a management network, if it has one. The node's ansible_host counts as
 	// such an address if the node's name resolves to a different address of the same machine.
 	managementAddress string
@@ -78,6 +81,9 @@ func newPlatformIndex(scope checks.Scope, observations checks.Observations) *pla
 	}
 	for result := range firewallProbe.Results(observations) {
 		p.nodeNamedIgnoringCase(result.Vantage).firewall, _ = result.Data()
+	}
+	for result := range movedPortsProbe.Results(observations) {
+		p.nodeNamedIgnoringCase(result.Vantage).movedPorts = result
 	}
 	for result := range exportersProbe.Results(observations) {
 		if data, ok := result.Data(); ok && result.ProbeError() == (checks.ProbeError{}) {

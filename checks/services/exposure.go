@@ -10,6 +10,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
+	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
@@ -36,7 +38,15 @@ type exposedPort struct {
 	Process  string `json:"process,omitempty"`
 	// Origin is the zero value if the process is unknown, and in observations of 0.4.0 and earlier.
 	Origin processOrigin `json:"origin,omitzero"`
+
+	// movedFrom is the default number of a port that LDAP has moved, or 0. The judge sets it.
+	movedFrom int
 }
+
+type movedPortsResult = checks.ProbeResult[[]int, movedports.Table]
+
+// defaultPort returns the number by which the tables know the port.
+func (p exposedPort) defaultPort() int { return cmp.Or(p.movedFrom, p.Port) }
 
 // observePublicPorts returns the public addresses of the node, and the ports that are bound to them or to all
 // addresses.
@@ -104,7 +114,7 @@ func readEphemeralPorts(host checks.Host) portInterval {
 
 // judgeExposedPorts returns a warning if a process of Carbonio listens on a public address, on a port that is not for
 // clients.
-func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPortsData]) checks.Finding {
+func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPortsData], movedResult movedPortsResult) checks.Finding {
 	node := result.Vantage
 	if !result.Proof().IsComplete() {
 		return exposedPortsCheck.UnknownFromProbe(result, node)
@@ -114,7 +124,23 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 		return exposedPortsCheck.Pass(result, node, "%s has no public address", node)
 	}
 
+	moved, _ := movedResult.Data()
+	data.Ports = xslices.Map(data.Ports, func(port exposedPort) exposedPort {
+		if port.Protocol == "tcp" {
+			port.movedFrom = moved.Default(port.Port)
+		}
+		return port
+	})
+
 	internal := slices.CompactFunc(xslices.Filter(data.Ports, data.isInternal), exposedPort.hasSamePort)
+
+	// A fix must not close what may be the port of webmail.
+	mayBeMoved := func(port exposedPort) bool {
+		return movedResult.ProbeError() != checks.ProbeError{} && port.Process == "nginx" && port.purpose() == ""
+	}
+	undecided := xslices.Filter(xslices.Filter(internal, mayBeMoved), data.isExposedAnywhere)
+	internal = slices.DeleteFunc(internal, mayBeMoved)
+
 	exposed := xslices.Filter(internal, data.isExposedAnywhere)
 	unidentified := xslices.Filter(xslices.Filter(data.Ports, data.isUnidentified), data.isExposedAnywhere)
 	addresses := strings.Join(xslices.Map(data.Public, netip.Addr.String), ", ")
@@ -124,6 +150,11 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 		return exposedPortsCheck.Unknown(result, node,
 			"could not identify what listens on %s on the public address of %s (this needs full root privileges)",
 			formatPorts(unidentified), node)
+	case len(exposed) == 0 && len(undecided) > 0:
+		return exposedPortsCheck.Unknown(result, node,
+			"nginx listens on %s on the public address of %s, and LDAP, which names the ports for clients, could not be read",
+			formatPorts(undecided), node).
+			CausedBy(address.LDAP(node))
 	case len(internal) == 0:
 		return exposedPortsCheck.Pass(result, node, "Carbonio listens only on client ports on the public address of %s", node).
 			Got("%s", addresses)

@@ -116,12 +116,12 @@ func (p exposedPort) isForClients() bool {
 
 	known := p.findKnownPort()
 	isInRangeOfCalls := known.Component == platform.ComponentVideo && p.Protocol == "udp"
-	return slices.Contains(clientFacingPorts, p.Port) || isInRangeOfCalls && p.Process == ""
+	return slices.Contains(clientFacingPorts, p.defaultPort()) || isInRangeOfCalls && p.Process == ""
 }
 
 // findKnownPort returns the entry of [platform.Ports] for the port, or the zero value.
 func (p exposedPort) findKnownPort() platform.Port {
-	i := slices.IndexFunc(platform.Ports, func(known platform.Port) bool { return known.Covers(p.Port, p.Protocol) })
+	i := slices.IndexFunc(platform.Ports, func(known platform.Port) bool { return known.Covers(p.defaultPort(), p.Protocol) })
 	if i < 0 {
 		return platform.Port{}
 	}
@@ -134,7 +134,7 @@ func (p exposedPort) purpose() string {
 
 	switch {
 	case p.Protocol == "tcp":
-		return cmp.Or(purposesByTCPPort[p.Port], known.Purpose)
+		return cmp.Or(purposesByTCPPort[p.defaultPort()], known.Purpose)
 	case known.Component == platform.ComponentVideo:
 		return "" // The range of calls is wide, and includes ephemeral ports.
 	}

@@ -51,8 +51,12 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	findings = append(findings, judgePackages(scope, observations)...)
 	findings = append(findings, judgeConfigurations(scope, observations)...)
 
+	movedByNode := map[string]movedPortsResult{}
+	for result := range movedPortsProbe.Results(observations) {
+		movedByNode[result.Vantage] = result
+	}
 	for result := range publicPortsProbe.Results(observations) {
-		findings = append(findings, judgeExposedPorts(scope, result))
+		findings = append(findings, judgeExposedPorts(scope, result, movedByNode[result.Vantage]))
 	}
 	for result := range fileDescriptorsProbe.Results(observations) {
 		findings = append(findings, judgeFileDescriptors(result))

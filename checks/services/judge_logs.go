@@ -29,7 +29,7 @@ type logJudge struct {
 // judgeLogs returns the findings on all logs. A fault that several logs of a node show is reported once.
 func (nodes servicesByNode) judgeLogs(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	judge := logJudge{scope: scope, nodes: nodes, hangingUp: map[checks.FindingRef]bool{}}
-	for result := range portProbe.Results(observations) {
+	for _, result := range portResults(observations) {
 		if reply, _ := result.Data(); reply.State == peer.HungUp && result.Target.Ask.Unit != "" {
 			judge.hangingUp[checks.UnitRef(result.Target.Ask.Unit, result.Vantage)] = true
 		}

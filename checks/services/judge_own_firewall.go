@@ -18,7 +18,7 @@ func groupPortsBehindOwnFirewall(
 	scope checks.Scope, observations checks.Observations, findings []checks.Finding,
 ) []checks.Finding {
 	resultsByNode := map[string][]portResult{}
-	for result := range portProbe.Results(observations) {
+	for _, result := range portResults(observations) {
 		resultsByNode[result.Vantage] = append(resultsByNode[result.Vantage], result)
 	}
 
@@ -61,7 +61,7 @@ func findPortsBehindOwnFirewall(scope checks.Scope, results []portResult) []port
 			rejected = append(rejected, result)
 		case contact.State == peer.NoResponse && isOwnAddress:
 			silent = append(silent, result)
-			for _, unit := range portOwnerRefs(scope, result.Vantage, result.Target.Ask.Port) {
+			for _, unit := range portOwnerRefs(scope, result.Vantage, result.Target.Ask.defaultPort()) {
 				silentUnits[unit] = true
 			}
 		}

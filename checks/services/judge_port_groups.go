@@ -26,7 +26,7 @@ func groupPortsByUnit(scope checks.Scope, observations checks.Observations, find
 
 	var faults []portFault
 	resultsByFault := map[portFault][]portResult{}
-	for result := range portProbe.Results(observations) {
+	for _, result := range portResults(observations) {
 		fault, ok := classifyPortFault(scope, result, listeners)
 		if !ok || indexOfFailure(findings, result) < 0 {
 			continue
@@ -60,7 +60,7 @@ func groupPortsByUnit(scope checks.Scope, observations checks.Observations, find
 // classifyPortFault returns the fault of a port, or false if it has none that a unit's ports may share.
 func classifyPortFault(scope checks.Scope, result portResult, listeners listenersByNode) (portFault, bool) {
 	reply, _ := result.Data()
-	unit := portOwner(scope, result.Vantage, result.Target.Ask.Port)
+	unit := portOwner(scope, result.Vantage, result.Target.Ask.defaultPort())
 
 	program := listeners.programAt(result)
 	if reply.State == peer.Refused {

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/platform"
 )
 
@@ -17,6 +18,17 @@ type (
 	portResult          = checks.ProbeResult[portProtocol, portReply]
 	disabledPortsResult = checks.ProbeResult[[]int, disabledPorts]
 )
+
+// portResults returns the results of portProbe, with each target on the port that was really probed.
+func portResults(observations checks.Observations) []portResult {
+	var results []portResult
+	for result := range portProbe.Results(observations) {
+		reply, _ := result.Data()
+		result.Target = moveTarget(result.Target, reply.MovedTo)
+		results = append(results, result)
+	}
+	return results
+}
 
 // judgePorts returns a finding for each probed port of each node.
 func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.Observations) []checks.Finding {
@@ -28,14 +40,17 @@ func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.O
 	hung := findHungServices(observations)
 	listeners := findListeners(observations)
 
+	results := portResults(observations)
+
 	var findings []checks.Finding
-	for result := range portProbe.Results(observations) {
+	for _, result := range results {
 		program := listeners.programAt(result)
 		finding := nodes.judgePort(scope, result, program, hung)
 		if program != "" {
 			finding = finding.WithEvidence("program", "%s", program)
 		}
-		findings = append(findings, skipIfPortDisabled(finding, result, disabledByNode[result.Vantage]))
+		finding = skipIfPortDisabled(finding, result, disabledByNode[result.Vantage])
+		findings = append(findings, allowForMovedPort(finding, result, results))
 	}
 	for result := range meshPortProbe.Results(observations) {
 		findings = append(findings, nodes.judgePort(scope, result, "", hung))
@@ -53,7 +68,7 @@ func skipIfPortDisabled(
 		return finding
 	}
 
-	port := result.Target.Ask.Port
+	port := result.Target.Ask.defaultPort()
 	disabled, ok := ldapResult.Data()
 	switch {
 	case disabled[port] != "":
@@ -65,6 +80,29 @@ func skipIfPortDisabled(
 			CausedBy(address.LDAP(result.Vantage))
 	}
 	return finding
+}
+
+// allowForMovedPort returns the finding on a moved port with its default number as an alias. If LDAP was not read, the
+// failure of a default port becomes unknown, provided that its program responds on another one.
+func allowForMovedPort(finding checks.Finding, result portResult, all []portResult) checks.Finding {
+	protocol := result.Target.Ask
+	if protocol.movedFrom != 0 {
+		return finding.WithAliases(checks.LocalPortRef(result.Vantage, protocol.movedFrom)).
+			WithEvidence("set by", "%s", string(movedports.AttributeOf(protocol.movedFrom)))
+	}
+
+	showsProgram := func(other portResult) bool {
+		reply, _ := other.Data()
+		return other.Vantage == result.Vantage && other.Target.Ask.Unit == protocol.Unit && reply.State == peer.Open
+	}
+	reply, _ := result.Data()
+	lacksProgram := reply.State == peer.Refused || reply.State == peer.WrongProtocol
+	if finding.Status != checks.Fail || !reply.MayHaveMoved || !lacksProgram || !slices.ContainsFunc(all, showsProgram) {
+		return finding
+	}
+	return portsCheck.Unknown(result, finding.Target, "%s, but LDAP may name another port, and could not be read", finding.Message).
+		CausedBy(finding.Needs...).
+		CausedBy(address.LDAP(result.Vantage))
 }
 
 // judgePort returns a finding on whether a port responds in the expected protocol. The program that listens there may
@@ -87,7 +125,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 		return portsCheck.Skip(result, target, "the service for this port is still starting")
 	}
 
-	unit := cmp.Or(protocol.owner(), portOwner(scope, result.Vantage, protocol.Port))
+	unit := cmp.Or(protocol.owner(), portOwner(scope, result.Vantage, protocol.defaultPort()))
 
 	var finding checks.Finding
 	remedy := checks.Fixf("Check which program is listening on the port.")
@@ -144,7 +182,7 @@ func portFailureCauses(scope checks.Scope, node string, protocol portProtocol) [
 		return []checks.FindingRef{checks.UnitRef(checks.UnitOfMeshService(protocol.Service), node)}
 	}
 
-	causes := portOwnerRefs(scope, node, protocol.Port)
+	causes := portOwnerRefs(scope, node, protocol.defaultPort())
 
 	// The proxy forwards XMPP to the message dispatcher, which runs on the first Chats node.
 	if chats := scope.Topology.NodesWith(platform.ComponentChats); protocol.Name == xmppProtocol.Name && len(chats) > 0 {

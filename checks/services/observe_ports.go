@@ -2,6 +2,7 @@ package services
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -14,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/platform"
@@ -48,7 +50,13 @@ type portProtocol struct {
 	Service string `json:"service,omitempty"`
 	// Unit is the systemd unit that should listen on a port outside the mesh. It is empty in observations of 0.4.0.
 	Unit string `json:"unit,omitempty"`
+
+	// movedFrom is the default number of a port that LDAP has moved, or 0; see [portResults].
+	movedFrom int
 }
+
+// defaultPort returns the number by which the tables know the port.
+func (p portProtocol) defaultPort() int { return cmp.Or(p.movedFrom, p.Port) }
 
 // owner returns the unit that should listen on the port, or "" if that is unknown.
 func (p portProtocol) owner() string {
@@ -63,6 +71,10 @@ type portReply struct {
 	peer.Contact
 	// ErrorLines are read only if the server accepted the connection and did not respond.
 	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	// MovedTo is the port that was probed in place of the target's, because LDAP names it.
+	MovedTo int `json:",omitempty"`
+	// MayHaveMoved is set if LDAP can name another port, but could not be read.
+	MayHaveMoved bool `json:",omitempty"`
 }
 
 const (
@@ -213,6 +225,38 @@ func runsMemcached(scope checks.Scope, host checks.Host, node platform.Node) boo
 
 	proxies := scope.Topology.NodesWith(platform.ComponentProxy)
 	return len(proxies) > 0 && proxies[0].Name == node.Name
+}
+
+// observeMovablePort is like observePortAndErrors, but connects to the port that LDAP names in place of the target's.
+func observeMovablePort(ctx context.Context, host checks.Host, target checks.Target[portProtocol]) (portReply, error) {
+	var moved movedports.Table
+	var ldapErr error
+	port := target.Ask.Port
+	if movedports.AttributeOf(port) != "" {
+		ctx, cancel := checks.WithTimeFraction(ctx, 0.8)
+		defer cancel()
+		moved, ldapErr = movedports.Read(ctx, host, port)
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, smtpGreetingTimeout)
+	defer cancel()
+
+	reply, err := observePortAndErrors(ctx, host, moveTarget(target, moved[port]))
+	reply.MovedTo, reply.MayHaveMoved = moved[port], ldapErr != nil
+	return reply, err
+}
+
+// moveTarget returns the target on another port, or the target itself if that port is 0.
+func moveTarget(target checks.Target[portProtocol], port int) checks.Target[portProtocol] {
+	address, _, err := net.SplitHostPort(target.Address)
+	if port == 0 || err != nil {
+		return target
+	}
+
+	target.Name = checks.LocalPortRef(target.Node, port).Target()
+	target.Address = net.JoinHostPort(address, strconv.Itoa(port))
+	target.Ask.movedFrom, target.Ask.Port = target.Ask.Port, port
+	return target
 }
 
 // observePortAndErrors returns the reply of a port, and the fatal lines of a server that accepts connections in vain.

@@ -24,7 +24,7 @@ func findOccupiedPorts(scope checks.Scope, observations checks.Observations) map
 	listeners := findListeners(observations)
 
 	portsByUnit := map[checks.FindingRef][]occupiedPort{}
-	for result := range portProbe.Results(observations) {
+	for _, result := range portResults(observations) {
 		port := occupiedPort{number: result.Target.Ask.Port, program: listeners.programAt(result)}
 		if others := listeners.onPortOf(result); port.program == "" && len(others) > 0 {
 			port.program = others[0].Process
@@ -34,7 +34,7 @@ func findOccupiedPorts(scope checks.Scope, observations checks.Observations) map
 		if reply.State != peer.Open && reply.State != peer.WrongProtocol && port.program == "" {
 			continue
 		}
-		for _, unit := range portOwnerRefs(scope, result.Vantage, port.number) {
+		for _, unit := range portOwnerRefs(scope, result.Vantage, result.Target.Ask.defaultPort()) {
 			portsByUnit[unit] = append(portsByUnit[unit], port)
 		}
 	}
@@ -45,10 +45,13 @@ func findOccupiedPorts(scope checks.Scope, observations checks.Observations) map
 func (n *nodeServices) occupiedPorts(service serviceStatus) []occupiedPort {
 	data, _ := n.units.Data()
 	unit, _ := data.findUnit(service.unitFile)
-	mayBeRunning := service.hasFailed() && service.problem != problemFailed && !strings.HasPrefix(unit.Sub, "auto-restart")
+	mayBeRunning := service.problem == problemRestartLoop && !strings.HasPrefix(unit.Sub, "auto-restart")
 
 	ports := n.occupiedPortsByUnit[checks.UnitRef(service.unit, n.Node)]
-	if mayBeRunning || !service.mayHaveCrashed() {
+	switch {
+	case service.problem == problemRepeatsError, service.problem == problemFailedStart:
+		ports = nil // The starting program opens some of its ports early, and reports one that it cannot have.
+	case mayBeRunning, !service.mayHaveCrashed():
 		ports = xslices.Filter(ports, service.isHeldByOtherProgram)
 	}
 

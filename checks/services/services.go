@@ -12,6 +12,7 @@ package services
 import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -78,11 +79,12 @@ var (
 	}
 	portProbe = &checks.Probe[portProtocol, portReply]{
 		Kind:    "port",
-		Timeout: smtpGreetingTimeout,
+		Timeout: checks.CarbonioCommandTimeout,
 		Targets: portTargets,
-		Observe: observePortAndErrors,
+		Observe: observeMovablePort,
 	}
-	meshPortProbe = &checks.Probe[portProtocol, portReply]{
+	movedPortsProbe = movedports.NewProbe()
+	meshPortProbe   = &checks.Probe[portProtocol, portReply]{
 		Kind:    "meshed-port",
 		Targets: meshPortTargets,
 		Observe: observePortAndErrors,
@@ -149,7 +151,8 @@ var unitsCheck = &checks.Check{
 	ID:    checks.ServicesUnitsID,
 	Title: "All required services are running and stable",
 	Why: "The features that need this service are unavailable. A " +
-		"service that is still starting does not fail the check, because the mailbox takes minutes to start. A " +
+		"service that is still starting does not fail the check, because the mailbox takes minutes to start. It " +
+		"fails once its start has repeated the same error for a minute. A " +
 		"service that has stayed up clearly longer than between its failures gets a warning for ten minutes. A " +
 		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition. " +
 		"HAProxy is required on a node that reaches LDAP or PostgreSQL through it.",
@@ -169,6 +172,7 @@ var unitsCheck = &checks.Check{
 			restartLoopThreshold, recoveryMargin, maxRestartLoopUptime),
 		limits.Sentence("Error lines are read for at most %s units. Without them, as with --pseudonymise or without "+
 			"root, each failed unit is a problem of its own.", maxFailedJournals),
+		"Except during the boot, a service that zmcontrol is still starting counts as down, because zmcontrol reports it so.",
 		limits.Sentence("With more than %s Carbonio units, the result is unknown.", maxUnits),
 	},
 }
@@ -249,7 +253,8 @@ var portsCheck = &checks.Check{
 	ID:    checks.ServicesPortsID,
 	Title: "Each service port responds with the expected protocol",
 	Why: "Clients cannot use a service if its port is closed, does not respond, or is used by another program. " +
-		"POP3, IMAP, plain HTTP, memcached and the virus scanner are skipped if they are disabled in LDAP.",
+		"POP3, IMAP, plain HTTP, memcached and the virus scanner are skipped if they are disabled in LDAP. The ports " +
+		"of nginx and the mailbox are those that the server's LDAP entry names.",
 	Manual: "ss -ltnp\nnc 10.0.0.21 25     # expect 220; postscreen delays new clients by up to 6 seconds",
 	Remedy: checks.Fixf("Find out which program is listening on the port.").InspectHere("ss -ltnp"),
 	Sources: []platform.Source{
@@ -262,6 +267,8 @@ var portsCheck = &checks.Check{
 	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{portProbe, meshPortProbe, disabledPortsProbe, listenersProbe},
 	Limits: []string{
+		"If LDAP cannot be read, as without root, the default ports are probed. A closed one is then unknown if its " +
+			"program responds on another port.",
 		"If a firewall rejects the node's connections to itself with a TCP reset, the port is reported as closed.",
 		limits.Sentence("For a program that hangs up, only the fatal log lines of the last %s are shown.",
 			fatalLinesPeriod),
@@ -342,7 +349,7 @@ var exposedPortsCheck = &checks.Check{
 	Remedy:  checks.Fixf("Block the internal ports on the public address, in the node's firewall or in an external one."),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Phases:  healthPhaseList,
-	Probes:  []checks.AnyProbe{publicPortsProbe},
+	Probes:  []checks.AnyProbe{publicPortsProbe, movedPortsProbe},
 	Limits: []string{
 		"A process counts as Carbonio's by its unit, its user or an executable below /opt/zextras. HAProxy and " +
 			"rsyslog count only on Carbonio's port numbers.",

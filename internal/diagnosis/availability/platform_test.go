@@ -36,6 +36,10 @@ func TestServicesOfAPlatform(t *testing.T) {
 	hungPort := finding(checks.Fail, checks.LocalPortRef("edge1", 25), "edge1")
 	hungPort.Marks.Add(mark.TakesConnections)
 
+	movedPort := func(status checks.Status, port, original int) checks.Finding {
+		return finding(status, checks.LocalPortRef("edge1", port), "edge1").WithAliases(checks.LocalPortRef("edge1", original))
+	}
+
 	// The states are those of incoming mail, outgoing mail, webmail and mail clients. An impact stands for "degraded".
 	for name, test := range map[string]struct {
 		platform *impacttest.Platform
@@ -44,6 +48,10 @@ func TestServicesOfAPlatform(t *testing.T) {
 		evidence string
 	}{
 		"healthy": {healthy(), "works works works works", ""},
+		"one of two moved ports is closed": {
+			healthy().Add(movedPort(checks.Fail, 9993, 993), movedPort(checks.Pass, 9143, 143)), "works works works users",
+			"affects the users of edge1, because nginx does not respond on port 9993",
+		},
 		"one proxy is stopped": {
 			healthy().Stop(nginx, "edge1"), "works works redundancy redundancy",
 			"users notice nothing, but there is no spare, because nginx is down on edge1",

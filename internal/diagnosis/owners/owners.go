@@ -40,11 +40,19 @@ type resolver struct {
 	outputs []judged.Output
 	// failures holds the names of all failures. It is nil until it is needed.
 	failures map[checks.FindingRef]bool
+	// defaultOfPort maps the finding on a port that LDAP has moved to the name that it would have on its default port.
+	defaultOfPort map[checks.FindingRef]checks.FindingRef
 }
 
 // Resolve modifies the findings of the outputs, so that none has an address among its possible causes.
 func Resolve(scope checks.Scope, outputs []judged.Output) {
-	r := &resolver{scope: scope, outputs: outputs}
+	r := &resolver{scope: scope, outputs: outputs, defaultOfPort: map[checks.FindingRef]checks.FindingRef{}}
+	for finding := range judged.Findings(outputs) {
+		if finding.Check.ID == checks.ServicesPortsID && len(finding.Aliases) > 0 {
+			r.defaultOfPort[fault.RefOf(finding)] = finding.Aliases[0]
+		}
+	}
+
 	isAddress := func(ref checks.FindingRef) bool {
 		_, ok := address.Parse(ref)
 		return ok
@@ -118,7 +126,13 @@ func (r *resolver) program(node string, port int) []checks.FindingRef {
 // unitRefs returns the finding on the unit that owns a TCP port of the node, if that is one of Carbonio's.
 func (r *resolver) unitRefs(node string, number int) []checks.FindingRef {
 	ports := r.scope.Node(node).ListeningPorts(r.scope.Vantage(node).Release)
-	i := slices.IndexFunc(ports, func(port platform.Port) bool { return port.Number == number && port.Protocol == "tcp" })
+	original, isMoved := r.defaultOfPort[checks.LocalPortRef(node, number)]
+	i := slices.IndexFunc(ports, func(port platform.Port) bool {
+		if isMoved {
+			return checks.LocalPortRef(node, port.Number) == original
+		}
+		return port.Number == number && port.Protocol == "tcp"
+	})
 	if i < 0 {
 		return nil
 	}

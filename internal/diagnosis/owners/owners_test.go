@@ -48,6 +48,17 @@ func explain(scope checks.Scope, causes, failures refs) refs {
 	return found
 }
 
+func TestMovedPortBelongsToTheUnitOfItsDefault(t *testing.T) {
+	ports, client := &checks.Check{ID: checks.ServicesPortsID}, &checks.Check{ID: "any.check"}
+	findings := []checks.Finding{
+		client.Fail(checks.Inferred("edge1"), "consequence", "failed").CausedBy(address.Port("mbox2", 2003)),
+		ports.Skip(checks.Inferred("mbox2"), "mbox2:2003/tcp", "starting").WithAliases(checks.LocalPortRef("mbox2", 7025)),
+	}
+	Resolve(haScope(), []judged.Output{{Findings: findings}})
+
+	assert.Contains(t, findings[0].Needs, checks.UnitRef("carbonio-appserver", "mbox2"))
+}
+
 func TestWhatOwnsOrBlocksAnAddress(t *testing.T) {
 	const throughHAProxy = "ldap://localhost:389"
 	var (

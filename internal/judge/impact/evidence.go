@@ -97,7 +97,9 @@ func (e *evidence) addStatus(finding *checks.Finding) {
 		fallthrough
 	case checks.NetworkPortID, checks.NetworkPingID, checks.DirectoryReachableID:
 		if status == checks.Pass || status == checks.Warn && id == checks.NetworkPingID {
-			e.passed[fault.RefOf(finding)] = true
+			for _, name := range fault.NamesOf(finding) {
+				e.passed[name] = true
+			}
 		}
 	}
 }

@@ -4,8 +4,10 @@ package impact
 // the others infer.
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
@@ -89,7 +91,9 @@ func (j jobOnNode) addOwnFindings() {
 
 	for _, number := range ports {
 		for _, port := range e.problems[checks.LocalPortRef(j.node, number)] {
-			problem := j.name + " does not respond on port " + strconv.Itoa(number)
+			// The finding on a moved port has the default number only as an alias.
+			actual := strings.TrimSuffix(checks.ParseTargetName(port.Target).Port, "/tcp")
+			problem := j.name + " does not respond on port " + cmp.Or(actual, strconv.Itoa(number))
 			switch {
 			case port.Status == checks.Fail && responds:
 				j.prove(port, impaired, problem)

@@ -83,7 +83,7 @@ var (
 type job struct {
 	role *Role
 	program
-	// ports are the TCP ports of the job. One of them is enough.
+	// ports are the default TCP ports of the job. One of them is enough.
 	ports []int
 	// callers are the programs of other roles that connect to those ports.
 	callers []caller

@@ -31,7 +31,7 @@ const (
 
 	MailProxyPort        Attribute = "zimbraMailProxyPort"
 	MailSSLProxyPort     Attribute = "zimbraMailSSLProxyPort"
-	AdminProxyPort       Attribute = "zimbraAdminProxyPort"
+	AdminPanelProxyPort  Attribute = "carbonioAdminProxyPort"
 	ImapProxyBindPort    Attribute = "zimbraImapProxyBindPort"
 	ImapSSLProxyBindPort Attribute = "zimbraImapSSLProxyBindPort"
 	Pop3ProxyBindPort    Attribute = "zimbraPop3ProxyBindPort"
@@ -55,7 +55,7 @@ var (
 		ReverseProxyMailMode, ReverseProxyMailEnabled, ReverseProxyImapStartTLSMode,
 		ReverseProxyMailImapEnabled, ReverseProxyMailImapsEnabled, ReverseProxyMailPop3Enabled, ReverseProxyMailPop3sEnabled,
 		ImapServerEnabled, ImapSSLServerEnabled, Pop3ServerEnabled, Pop3SSLServerEnabled,
-		MailProxyPort, MailSSLProxyPort, AdminProxyPort,
+		MailProxyPort, MailSSLProxyPort, AdminPanelProxyPort,
 		ImapProxyBindPort, ImapSSLProxyBindPort, Pop3ProxyBindPort, Pop3SSLProxyBindPort,
 		MailPort, AdminPort, ExtensionBindPort, MtaAuthPort, LmtpBindPort,
 		ImapBindPort, ImapSSLBindPort, Pop3BindPort, Pop3SSLBindPort,
