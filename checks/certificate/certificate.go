@@ -76,7 +76,7 @@ var (
 	portProbe    = &checks.Probe[portParams, portData]{Kind: "port", Targets: portTargets, Observe: observePort}
 	renewalProbe = &checks.LocalProbe[renewalData]{
 		Kind:    "renewal",
-		Root:    "it reads the crontabs of all users",
+		Root:    "it reads certbot's logs and the crontabs of all users",
 		Targets: renewalTargets,
 		Observe: observeRenewal,
 	}
@@ -122,7 +122,7 @@ var keyCheck = &checks.Check{
 var chainCheck = &checks.Check{
 	ID:    "certificate.chain",
 	Title: "Each certificate chain is complete and in the correct order",
-	Why: "If the chain is incomplete, some browsers, phones and mail servers refuse to connect. Clients store only " +
+	Why: "If the chain is incomplete or ends at a test CA, browsers, phones or mail servers refuse to connect. Clients store only " +
 		"root certificates, so the server must send the intermediate certificates. Some clients still connect because they have cached the missing certificate.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\n" +
 		"openssl s_client -connect mail.example.com:443 -servername mail.example.com -showcerts < /dev/null",
@@ -136,6 +136,7 @@ var chainCheck = &checks.Check{
 	Probes: []checks.AnyProbe{filesProbe},
 	Wants:  certToDeploySetting,
 	Needs:  []*checks.Check{pemCheck, strengthCheck},
+	Limits: []string{"Clients are assumed to trust the root certificates in /opt/zextras/conf/ca, unless the issuer's name says that it is for staging."},
 }
 
 var hostnamesCheck = &checks.Check{
@@ -192,6 +193,10 @@ var renewalCheck = &checks.Check{
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentProxy},
 	Probes:     []checks.AnyProbe{renewalProbe},
+	Limits: []string{
+		limits.Sentence("The error of an overdue renewal is taken from the logs of certbot's last %s runs. Another ACME "+
+			"client is not examined, and neither is the certbot of the operating system.", maxCertbotLogs),
+	},
 }
 
 var strengthCheck = &checks.Check{

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -24,16 +24,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	issuers := issuersInUse(observations)
 	withoutTLS := findServicesWithoutTLS(observations)
 
-	filesByNode := map[string][]certFilesResult{}
-	for result := range filesProbe.Results(observations) {
-		filesByNode[result.Vantage] = append(filesByNode[result.Vantage], result)
-	}
+	nodes := groupByNode(scope, observations)
 
 	for result := range filesProbe.Results(observations) {
-		for _, finding := range judgeFiles(scope, result, issuers) {
-			if finding.Check == expiryCheck {
-				finding = finding.Shows(effectsOfExpiredFile(scope, result, filesByNode[result.Vantage])...)
-			}
+		for _, finding := range nodes[result.Vantage].judgeFiles(result, issuers) {
 			if service := result.Target.Ask.Use.presentingService(); withoutTLS[serviceOnNode{service, result.Vantage}] {
 				finding = asCauseOfService(finding, service)
 			}
@@ -41,12 +35,12 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		}
 	}
 
-	for _, files := range filesByNode {
-		linkMismatchedCopies(findings, files)
+	for _, node := range nodes {
+		linkMismatchedCopies(findings, node.files)
 	}
 
 	for result := range portProbe.Results(observations) {
-		for _, finding := range judgePort(scope, result, filesByNode[result.Vantage]) {
+		for _, finding := range nodes[result.Vantage].judgePort(result) {
 			if finding.Status == checks.Fail || finding.Status == checks.Unknown {
 				finding = finding.CausedBy(portCauses(result)...)
 			}
@@ -58,7 +52,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 
 	for result := range renewalProbe.Results(observations) {
-		findings = append(findings, judgeRenewal(result))
+		findings = append(findings, nodes[result.Vantage].judgeRenewal(result))
 	}
 
 	// The key, chain and host name checks apply only to some certificates. If one of these checks produced no finding
@@ -67,7 +61,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		node := vantage.Node
 		for _, check := range []*checks.Check{keyCheck, chainCheck, hostnamesCheck} {
 			isJudged := func(f checks.Finding) bool { return f.Check == check && f.Vantage == node }
-			if len(filesByNode[node]) > 0 && !slices.ContainsFunc(findings, isJudged) {
+			if len(nodes[node].files) > 0 && !slices.ContainsFunc(findings, isJudged) {
 				findings = append(findings,
 					check.Skip(checks.Unobserved(node), node, "this check does not apply to any certificate on this node"))
 			}
@@ -105,7 +99,7 @@ func applicableChecks(use certPurpose) []*checks.Check {
 }
 
 // judgeFiles returns the findings of every check that applies to one certificate's files.
-func judgeFiles(scope checks.Scope, result certFilesResult, issuers map[string]bool) []checks.Finding {
+func (n nodeCertificates) judgeFiles(result certFilesResult, issuers map[string]bool) []checks.Finding {
 	certFile := result.Target.Name
 	data, ok := result.Data()
 
@@ -119,15 +113,17 @@ func judgeFiles(scope checks.Scope, result certFilesResult, issuers map[string]b
 		case data.Leaf == nil:
 			findings = append(findings, check.Unknown(result, certFile, "%s cannot be read", certFile))
 		case check == expiryCheck:
-			findings = append(findings, judgeFileExpiry(scope, result, data, issuers))
+			findings = append(findings, judgeFileExpiry(n, result, data, issuers).Shows(n.effectsOfExpiredFile(result)...))
 		case check == strengthCheck:
 			findings = append(findings, judgeStrength(result, data))
 		case check == keyCheck:
 			findings = append(findings, judgeKey(result, data))
+		case check == chainCheck && data.Leaf.isFromStagingCA():
+			findings = append(findings, n.reportStagingCA(result, *data.Leaf).CausedBy(data.mismatchRefs(certFile)...))
 		case check == chainCheck:
 			findings = append(findings, judgeChain(result, data).CausedBy(data.mismatchRefs(certFile)...))
 		case check == hostnamesCheck:
-			findings = append(findings, judgeHostnames(scope, result, certFile, data.Leaf).CausedBy(data.mismatchRefs(certFile)...))
+			findings = append(findings, judgeHostnames(n.scope, result, certFile, data.Leaf).CausedBy(data.mismatchRefs(certFile)...))
 		}
 	}
 	return findings
@@ -244,6 +240,29 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 		WithEvidence("issuer", "%s", data.Leaf.Issuer)
 }
 
+// stagingPattern matches the word in an issuer such as "CN=(STAGING) Ersatz Edamame E1,O=(STAGING) Let's Encrypt". It does
+// not match a host or a department of that name, after which a private CA may be named.
+var stagingPattern = lazyregexp.New(`(?i)(?:[ (]|\b(?:CN|O)=)staging(?:[ ),]|$)`)
+
+func (c leafCertificate) isFromStagingCA() bool { return stagingPattern.MatchString(c.Issuer) }
+
+// reportStagingCA returns the finding for a test certificate. Whether its chain is complete does not matter, because no
+// client has the root.
+func (n nodeCertificates) reportStagingCA(result certFilesResult, leaf leafCertificate) checks.Finding {
+	certFile := result.Target.Name
+
+	remedy := checks.Fixf("Request the certificate again without the option for staging, such as --staging or --test-cert, " +
+		"and deploy it in the same way.")
+	if lineage, found := n.findLineage(leaf); found {
+		remedy = n.certbotRemedy(lineage)
+	}
+
+	return chainCheck.Warn(result, certFile, "clients will not trust %s, because it is a test certificate from a staging CA", certFile).
+		WithEvidence("issuer", "%s", leaf.Issuer).
+		WithRemedy(remedy).
+		Shows(n.effectsOfStagingFile(result)...)
+}
+
 // judgeHostnames judges whether the certificate is valid for the webmail's public name.
 // The argument leaf, the server's certificate, is nil if a port presented no certificate.
 func judgeHostnames(scope checks.Scope, basis checks.Basis, target string, leaf *leafCertificate) checks.Finding {
@@ -293,15 +312,14 @@ func judgeStrength(result certFilesResult, data certFilesData) checks.Finding {
 }
 
 // judgePort judges the certificate that a port presents.
-// The argument deployed holds the probe results for the certificate files on the same node.
-func judgePort(scope checks.Scope, result portResult, deployed []certFilesResult) []checks.Finding {
+func (n nodeCertificates) judgePort(result portResult) []checks.Finding {
 	socket := result.Target.Name
 	params := result.Target.Ask
 	data, ok := result.Data()
 
 	var findings []checks.Finding
 	if params.Number == 443 {
-		findings = append(findings, judgeHostnames(scope, result, socket, data.Leaf))
+		findings = n.judgePublicName(result, data.Leaf)
 	}
 
 	switch {
@@ -314,15 +332,12 @@ func judgePort(scope checks.Scope, result portResult, deployed []certFilesResult
 	case data.Leaf == nil:
 		return append(findings, servedCertificateCheck.CouldNotCheck(result, socket, "%s %s", socket, data.Contact))
 	case params.Use == purposeMailbox:
-		// Judge the certificate that the mailbox's port presents, because the mailbox's keystore is never read.
-		// Reading it with "zmcertmgr viewdeployedcrt" would write a file.
-		cert := observedCertificate{leafCertificate: *data.Leaf, target: socket, use: purposeMailbox, observedAt: result.At}
 		return append(findings,
-			judgeExpiry(scope, result, cert),
+			n.judgeMailboxExpiry(result, *data.Leaf),
 			servedCertificateCheck.Skip(result, socket,
 				"carbonio-check does not read the mailbox keystore, so only %s checks this certificate", expiryCheck.ID))
 	}
-	return append(findings, judgeServedCertificate(scope, result, data.Leaf, deployed))
+	return append(findings, n.judgeServedCertificate(result, *data.Leaf))
 }
 
 // portCauses returns the findings that would explain why a port presents no certificate, or a wrong one.
@@ -349,52 +364,6 @@ func portCauses(result portResult) []checks.FindingRef {
 	return causes
 }
 
-// judgeServedCertificate judges whether the presented certificate is one of the service's deployed certificates.
-func judgeServedCertificate(
-	scope checks.Scope, result portResult, presented *leafCertificate, deployed []certFilesResult,
-) checks.Finding {
-	socket := result.Target.Name
-	service := result.Target.Ask.Use
-
-	var expected checks.TextLines
-	var mismatches []checks.FindingRef
-	someUnreadable := false
-	canReload := true
-	for _, file := range deployed {
-		if file.Target.Ask.Use.presentingService() != service {
-			continue
-		}
-
-		data, _ := file.Data()
-		switch {
-		case data.Leaf == nil:
-			someUnreadable = true
-		case data.Leaf.Fingerprint == presented.Fingerprint:
-			return servedCertificateCheck.Pass(result, socket, "%s presents the certificate in %s", socket, file.Target.Name)
-		default:
-			mismatches = append(mismatches, data.mismatchRefs(file.Target.Name)...)
-			canReload = canReload && data.isUsableAt(file.At)
-			expected = append(expected,
-				checks.Textf("%s, valid until %s", file.Target.Name, formatDate(data.Leaf.NotAfter)))
-		}
-	}
-
-	if someUnreadable || len(expected) == 0 {
-		return servedCertificateCheck.Unknown(result, socket,
-			"could not check whether %s presents the right certificate because a deployed one is unreadable", socket)
-	}
-
-	finding := servedCertificateCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).
-		Got("valid until %s", formatDate(presented.NotAfter)).
-		Want("%s", expected).
-		Shows(effectsOfExpiredPort(scope, result, presented, deployed)...)
-	if !canReload {
-		// The service still works with the old certificate. It would not start, or be refused, with the new files.
-		return finding.CausedBy(mismatches...)
-	}
-	return finding.WithRemedy(reloadRemedy(service, scope.Vantage(result.Vantage).OS))
-}
-
 // mismatchRefs returns the finding on the key, if that was read and does not belong to the file's first certificate.
 // The file is then usually the wrong one, which explains its names and its chain too.
 func (d certFilesData) mismatchRefs(certFile string) []checks.FindingRef {
@@ -402,12 +371,6 @@ func (d certFilesData) mismatchRefs(certFile string) []checks.FindingRef {
 		return nil
 	}
 	return []checks.FindingRef{keyCheck.Ref(certFile)}
-}
-
-// isUsableAt reports whether a service could start with the files, and clients would accept the certificate.
-func (d certFilesData) isUsableAt(now time.Time) bool {
-	isValid := !now.Before(d.Leaf.From) && !now.After(d.Leaf.Until)
-	return isValid && d.Leaf.Untrusted == "" && d.KeyOwner == 1 && d.Barrier == nil
 }
 
 // presentingService returns the service that presents this kind of certificate to clients.

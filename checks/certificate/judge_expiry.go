@@ -31,7 +31,7 @@ func (c observedCertificate) String() string {
 // judgeFileExpiry judges the validity period of the certificate in a file.
 // The argument issuers is the set of CAs that issued any service's certificate.
 func judgeFileExpiry(
-	scope checks.Scope, result certFilesResult, data certFilesData, issuers map[string]bool,
+	node nodeCertificates, result certFilesResult, data certFilesData, issuers map[string]bool,
 ) checks.Finding {
 	cert := observedCertificate{
 		leafCertificate: *data.Leaf,
@@ -42,27 +42,30 @@ func judgeFileExpiry(
 
 	switch {
 	case cert.use == purposeCarbonioCA:
-		return judgeCarbonioCAExpiry(scope, result, cert, issuers[cert.Subject])
+		return judgeCarbonioCAExpiry(node, result, cert, issuers[cert.Subject])
 	case data.Detour != nil && cert.Ending != "":
-		return judgeExpiry(scope, result, cert).CausedBy(chainCheck.Ref(cert.target))
-	case cert.use == purposeLDAP && (cert.observedAt.After(cert.Until) || cert.observedAt.Before(cert.From)):
-		// All nodes see these dates when they connect to LDAP, and name them by the unit and its node.
-		slapd := checks.ServiceTarget(unitsByService[purposeLDAP], result.Vantage)
-		return judgeExpiry(scope, result, cert).WithAliases(checks.CertificateExpiryRef(slapd))
+		return judgeExpiry(node, result, cert).CausedBy(chainCheck.Ref(cert.target))
+	case cert.use == purposeLDAP && !cert.isValidAt(cert.observedAt):
+		return judgeExpiry(node, result, cert).WithAliases(ldapCertificateDatesRef(result.Vantage))
 	}
-	return judgeExpiry(scope, result, cert)
+	return judgeExpiry(node, result, cert)
+}
+
+// ldapCertificateDatesRef returns the name by which all nodes refer to the dates that they see when they connect to LDAP.
+func ldapCertificateDatesRef(node string) checks.FindingRef {
+	return checks.CertificateExpiryRef(checks.ServiceTarget(unitsByService[purposeLDAP], node))
 }
 
 // judgeExpiry judges the certificate's validity period, and measures the time that remains.
-func judgeExpiry(scope checks.Scope, basis checks.Basis, cert observedCertificate) checks.Finding {
+func judgeExpiry(node nodeCertificates, basis checks.Basis, cert observedCertificate) checks.Finding {
 	remaining := cert.Until.Sub(cert.observedAt).Truncate(time.Second)
-	return judgeValidityPeriod(scope, basis, cert).WithMeasurement(remainingValidityMetric, remaining.Seconds())
+	return judgeValidityPeriod(node, basis, cert).WithMeasurement(remainingValidityMetric, remaining.Seconds())
 }
 
 // judgeValidityPeriod judges whether the certificate is valid now and does not expire soon. The warning and failure
 // periods are shorter for a certificate that lives less than four months, because such a certificate is normally
 // renewed close to its expiry. Certbot, for example, renews when a third of the lifetime is left.
-func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCertificate) checks.Finding {
+func judgeValidityPeriod(node nodeCertificates, basis checks.Basis, cert observedCertificate) checks.Finding {
 	daysLeft := int(cert.Until.Sub(cert.observedAt).Hours() / 24)
 	date := formatDate(cert.Until)
 
@@ -82,9 +85,9 @@ func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCe
 			CausedBy(checks.ClockOffsetRef(finding.Vantage)).
 			WithRemedy(checks.Fixf("Check the system clock. If it is correct, wait until the certificate becomes valid.").
 				InspectHere("date -u"))
-	case daysLeft < min(expiryFailDaysSetting.Value(scope), cert.LifetimeDays/8):
+	case daysLeft < min(expiryFailDaysSetting.Value(node.scope), cert.LifetimeDays/8):
 		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %s, on %s", cert, timeLeft, date)
-	case daysLeft < min(expiryWarnDaysSetting.Value(scope), cert.LifetimeDays/4):
+	case daysLeft < warningDays(node.scope, cert.LifetimeDays):
 		finding = expiryCheck.Warn(basis, cert.target, "%s expires in %s, on %s", cert, timeLeft, date)
 	default:
 		return expiryCheck.Pass(basis, cert.target, "%s is valid until %s", cert, date)
@@ -97,13 +100,27 @@ func judgeValidityPeriod(scope checks.Scope, basis checks.Basis, cert observedCe
 		}
 	}
 
-	return finding.WithEvidence("issuer", "%s", cert.Issuer).WithRemedy(cert.renewalRemedy(scope))
+	finding = finding.WithEvidence("issuer", "%s", cert.Issuer)
+	lineage, isFromCertbot := node.findLineage(cert.leafCertificate)
+	if !isFromCertbot || cert.use == purposeToBeDeployed {
+		return finding.WithRemedy(cert.renewalRemedy(node))
+	}
+
+	if lineage.isDue() {
+		finding.Units = []string{certbotUnit}
+	}
+	return finding.WithRemedy(node.certbotRemedy(lineage))
+}
+
+// warningDays returns how many days before its expiry a certificate with the given lifetime gets a warning.
+func warningDays(scope checks.Scope, lifetimeDays int) int {
+	return min(expiryWarnDaysSetting.Value(scope), lifetimeDays/4)
 }
 
 // judgeCarbonioCAExpiry judges the validity period of Carbonio's own CA.
 // If every service has a commercial certificate, the CA is not in use, and its expiry is only a warning.
-func judgeCarbonioCAExpiry(scope checks.Scope, basis checks.Basis, ca observedCertificate, inUse bool) checks.Finding {
-	finding := judgeExpiry(scope, basis, ca)
+func judgeCarbonioCAExpiry(node nodeCertificates, basis checks.Basis, ca observedCertificate, inUse bool) checks.Finding {
+	finding := judgeExpiry(node, basis, ca)
 	if finding.Status == checks.Pass {
 		return finding
 	}
@@ -115,7 +132,7 @@ func judgeCarbonioCAExpiry(scope checks.Scope, basis checks.Basis, ca observedCe
 	}
 
 	consequence := "so the services that use it cannot trust each other"
-	if !ca.observedAt.Before(ca.From) && !ca.observedAt.After(ca.Until) {
+	if ca.isValidAt(ca.observedAt) {
 		consequence = "and the services that use it will then stop trusting each other"
 	}
 	finding.Message = checks.Textf("%s, %s", finding.Message, consequence)

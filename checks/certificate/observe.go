@@ -67,6 +67,10 @@ type leafCertificate struct {
 	Fingerprint string `json:"print"`
 }
 
+func (c leafCertificate) isValidAt(at time.Time) bool {
+	return !at.Before(c.From) && !at.After(c.Until)
+}
+
 // describeLeaf verifies the first certificate of the chain against the host name and the roots, and describes it.
 func describeLeaf(chain []*x509.Certificate, hostname string, roots *x509.CertPool) *leafCertificate {
 	cert := chain[0]

@@ -2,6 +2,7 @@ package certificate
 
 import (
 	"path"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -11,29 +12,114 @@ import (
 	"carbonio-check/platform"
 )
 
-// certbotTimerUnit renews the certificates of Carbonio's certbot. The package leaves it disabled.
-const certbotTimerUnit = "carbonio-certbot.timer"
-
 // reloadProxyCommand makes nginx load its certificates. The source is proxyctl.sh in carbonio-core-utils.
 var reloadProxyCommand = fix.AsZextras("/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload")
 
-var reloadProxyRemedy = checks.Fixf("Reload nginx so that it reads its certificates again.").RunHere("%s", reloadProxyCommand)
+// configureProxyCommand copies certbot's certificates to LDAP and from there to the proxy, writes the configuration of
+// nginx, and loads it. The source is ProxyConfGen.java in carbonio-proxy.
+var configureProxyCommand = safecmd.Chain(
+	fix.AsZextras("%s", safecmd.BackupDirectory(domainCertsDir)),
+	fix.AsZextras("/opt/zextras/libexec/zmproxyconfgen"),
+	reloadProxyCommand,
+)
 
-// reloadRemedy returns the remedy that makes a service load its deployed certificate.
-func reloadRemedy(service certPurpose, system checks.OS) checks.Remedy {
-	switch service {
-	case purposeMTA:
-		return checks.Fixf("Reload Postfix so that it reads its certificate again.").
-			RunHere("/opt/zextras/common/sbin/postfix reload")
-	case purposeLDAP:
-		restart := shell.Commandf("systemctl restart carbonio-openldap")
-		if system.UsesZmcontrol() {
-			restart = fix.AsZextras("ldap restart")
-		}
-		return checks.Fixf("Restart LDAP on one server at a time, because logins through that server fail during the restart.").
-			RunHere("%s", restart)
+// A chainedRemedy is a remedy whose commands form one chain, so that no service is restarted after a failure.
+type chainedRemedy struct {
+	advice   checks.Remedy
+	commands []shell.Command
+}
+
+func (c *chainedRemedy) add(sentence shell.Format, command shell.Command) {
+	c.advice = c.advice.Then(checks.Fixf(sentence))
+	c.commands = append(c.commands, command)
+}
+
+func (c *chainedRemedy) remedy() checks.Remedy {
+	if len(c.commands) == 0 {
+		return nil
 	}
-	return reloadProxyRemedy
+	return c.advice.RunHere("%s", safecmd.Chain(c.commands...))
+}
+
+// reloadRemedy returns the remedy that makes the node's services load their deployed certificates. It is the same for all
+// ports, so that they share one entry.
+func (n nodeCertificates) reloadRemedy(node string) checks.Remedy {
+	ports := n.portsToReload()
+	system := n.scope.Vantage(node).OS
+
+	var steps chainedRemedy
+	if hasPortOf(ports, purposeProxy) {
+		steps.add("Reload nginx so that it reads its certificates again.", reloadProxyCommand)
+	}
+	if hasPortOf(ports, purposeMTA) {
+		steps.add("Reload Postfix so that it reads its certificate again.", shell.Commandf("/opt/zextras/common/sbin/postfix reload"))
+	}
+
+	if hasPortOf(ports, purposeLDAP) {
+		var advice shell.Format = "Restart LDAP, which interrupts logins."
+		if len(n.scope.Topology.NodesWith(platform.ComponentDirectory, platform.ComponentDirectoryReplica)) > 1 {
+			advice = "Restart LDAP on one server at a time, because logins through that server fail during the restart."
+		}
+		steps.add(advice, restartCommand(system, purposeLDAP, "ldap"))
+	}
+	if slices.ContainsFunc(ports, n.sharesOldCertificateWithMailbox) {
+		steps.add("Restart the mailbox, which disconnects its users.", restartCommand(system, purposeMailbox, "zmmailboxdctl"))
+	}
+	return steps.remedy()
+}
+
+// restartCommand returns the command that restarts a service. The script does that where zmcontrol starts the services.
+func restartCommand(system checks.OS, service certPurpose, script string) shell.Command {
+	if system.UsesZmcontrol() {
+		return fix.AsZextras("%s restart", script)
+	}
+	return shell.Commandf("systemctl restart %s", unitsByService[service])
+}
+
+// useDomainCertificateRemedy returns the remedy for a domain's certificate that nginx does not present for the name.
+func useDomainCertificateRemedy(file deployedFile, name string) checks.Remedy {
+	if file.use == purposeCertbot {
+		// zmproxyconfgen would delete the certificate if its name does not belong to a domain with a virtual host.
+		return checks.Fixf("Deploy the certificate that certbot has obtained for %s, which is in %s.", name, path.Dir(file.path))
+	}
+	return checks.Fixf("Make nginx use %s, which is valid for %s. That name must be a virtual host of the domain in the Admin Panel.",
+		file.path, name).
+		RunHere("%s", configureProxyCommand)
+}
+
+const renewWithCertbotAdvice = "Renew the certificate with Carbonio's certbot."
+
+var renewWithCertbotCommand = fix.AsZextras("certbot renew")
+
+// certbotRemedy returns the remedy that makes certbot get a good certificate, unless it has one, and deploys it.
+func (n nodeCertificates) certbotRemedy(lineage certbotLineage) checks.Remedy {
+	var steps chainedRemedy
+	switch {
+	case lineage.Leaf.isFromStagingCA():
+		// Certbot remembers the server for later renewals. Without --agree-tos it cannot create an account there.
+		steps.add("Get the certificate from Let's Encrypt's production CA, whose terms of service the command accepts.", fix.AsZextras(
+			"certbot renew --cert-name %s --force-renewal --agree-tos --server https://acme-v02.api.letsencrypt.org/directory", lineage.name()))
+	case lineage.isDue():
+		steps.add(renewWithCertbotAdvice, renewWithCertbotCommand)
+	}
+
+	hasCopy := func(uses ...certPurpose) bool {
+		_, found := n.findFile(func(file deployedFile) bool { return lineage.includes(*file.Leaf) }, uses...)
+		return found
+	}
+	isForServices := hasCopy(purposeProxy, purposeMTA, purposeLDAP) || n.mailboxPresents(*lineage.Leaf)
+
+	if hasCopy(purposeMailDomain) {
+		steps.add("Copy certbot's new certificate to the proxy, and reload nginx.", configureProxyCommand)
+	} else if !isForServices {
+		steps.add("Reload nginx, in case it reads certbot's files.", reloadProxyCommand)
+	}
+
+	if !isForServices {
+		return steps.remedy()
+	}
+	return steps.remedy().Then(checks.Fixf(
+		"Deploy the new certificate in %s with zmcertmgr, then restart the services on this node.", path.Dir(lineage.path)))
 }
 
 // isCarbonioCA reports whether the issuer is Carbonio's own CA, judging by the subject that zmcertmgr gives that CA.
@@ -88,8 +174,8 @@ var zmcertmgrServiceNames = map[certPurpose]string{
 	purposeMailbox: "mailboxd",
 }
 
-// renewalRemedy returns the remedy that renews the certificate.
-func (c observedCertificate) renewalRemedy(scope checks.Scope) checks.Remedy {
+// renewalRemedy returns the remedy that renews a certificate that is not certbot's.
+func (c observedCertificate) renewalRemedy(node nodeCertificates) checks.Remedy {
 	switch c.use {
 	case purposeToBeDeployed:
 		if c.Ending != "" && c.observedAt.Before(c.NotAfter) {
@@ -97,7 +183,7 @@ func (c observedCertificate) renewalRemedy(scope checks.Scope) checks.Remedy {
 		}
 		return requestCertificateRemedy(c.Names...)
 	case purposeCarbonioCA:
-		return renewCarbonioCARemedy(scope, c.Common)
+		return renewCarbonioCARemedy(node.scope, c.Common)
 	case purposeMailDomain:
 		return checks.Fixf("Upload the renewed certificate in the Admin Panel, then deploy it to the proxy and reload nginx.").
 			RunHere("%s", safecmd.Chain(
@@ -105,9 +191,15 @@ func (c observedCertificate) renewalRemedy(scope checks.Scope) checks.Remedy {
 				fix.AsZextras("/opt/zextras/libexec/zmdomaincertmgr deploycrts"),
 				reloadProxyCommand,
 			))
-	case purposeCertbot:
-		return checks.Fixf("Renew the certificate with Carbonio's certbot, and reload nginx.").
-			RunHere("%s", safecmd.Chain(fix.AsZextras("certbot renew"), reloadProxyCommand))
+	case purposeMailbox:
+		isRenewal := func(file deployedFile) bool {
+			return file.isAcceptable() && file.Leaf.NotAfter.After(c.NotAfter) && file.Leaf.From.After(c.From)
+		}
+		if file, found := node.findFile(isRenewal, purposeProxy, purposeMTA, purposeLDAP); found {
+			return checks.Fixf("If the new certificate was deployed for the mailbox too, restart the mailbox, which disconnects its users.").
+				RunHere("%s", restartCommand(node.scope.Vantage(file.result.Vantage).OS, purposeMailbox, "zmmailboxdctl")).
+				Then(checks.Fixf("Otherwise first deploy it with zmcertmgr. This node has it in %s.", file.path))
+		}
 	case purposeMesh:
 		return checks.Fixf("Find out which CA issued the certificate, and renew it with that CA.").
 			InspectHere("openssl x509 -noout -issuer -dates -in %s", c.target)
