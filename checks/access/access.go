@@ -184,10 +184,9 @@ var clientsCheck = &checks.Check{
 	ID:    "access.clients",
 	Title: "IMAP and submission offer TLS and a login to mail clients",
 	Why: "A mail client can fetch or send mail only if its port offers TLS and a login, and the services behind that login " +
-		"respond. The check " +
-		"never logs in. It queries the route lookup that nginx needs for IMAP, and saslauthd, which Postfix needs for " +
-		"submission. It looks for a successful login of the last hour in the logs, and the lack of one is no fault. " +
-		"It warns if the last three logins have met an error of the server.",
+		"respond. The check never logs in. It queries the route lookup that nginx needs for IMAP, and saslauthd, which " +
+		"Postfix needs for submission. It looks for a successful login of the last hour in the logs, and the lack of one " +
+		"is no fault. It warns if the last three logins have met an error of the server.",
 	Manual: "printf 'a CAPABILITY\\nb LOGOUT\\n' | openssl s_client -quiet -crlf -starttls imap -connect PROXY:143\n" +
 		"printf 'EHLO client\\nQUIT\\n' | openssl s_client -quiet -crlf -starttls smtp -connect MTA:587",
 	Remedy:     checks.Fixf("Correct the TLS and login settings of the port."),

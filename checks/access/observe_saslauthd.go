@@ -66,7 +66,7 @@ func observeSaslauthd(ctx context.Context, host checks.Host, _ localTarget) (sas
 		result, err := classifyDialogueError(ctx, sendEmptyLogin(conn))
 		data.Contact = result.Contact
 		return data, err
-	case errors.Is(err, fs.ErrPermission) && host.DialAsUser != nil:
+	case errors.Is(err, syscall.EACCES) && host.DialAsUser != nil:
 		data.IsForbidden = true
 	case errors.Is(err, syscall.ENOENT), errors.Is(err, syscall.ECONNREFUSED):
 		data.State = peer.Refused

@@ -62,6 +62,16 @@ func TestSaslauthd(t *testing.T) {
 	}
 }
 
+func TestOurOwnLackOfPrivilegesIsNoFaultOfSaslauthd(t *testing.T) {
+	host := checks.Host{
+		Files:      checkstest.FakeFiles(map[string]string{saslConfigPath[1:]: carbonio.Output("conf/sasl-smtpd.conf")}),
+		DialAsUser: func(context.Context, string, string) (net.Conn, error) { return nil, syscall.EPERM },
+	}
+
+	_, err := observeSaslauthd(t.Context(), host, localTarget{})
+	require.ErrorIs(t, err, syscall.EPERM)
+}
+
 func FuzzFindSASLSocket(f *testing.F) {
 	f.Add(carbonio.Output("conf/sasl-smtpd.conf"))
 	f.Fuzz(func(t *testing.T, config string) {
