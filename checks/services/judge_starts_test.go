@@ -22,15 +22,16 @@ import (
 
 // startingMailbox returns a mailbox that began its start some minutes ago, and has logged the entry at the last attempts.
 func startingMailbox(entry string, attempts int) brokenNode {
+	now := time.Now()
 	var log strings.Builder
 	for i := attempts - 1; i >= 0; i-- {
-		log.WriteString(time.Now().Add(-time.Duration(i)*5*time.Second).Format("2006-01-02 15:04:05,000 ") + entry + "\n")
+		log.WriteString(now.Add(-time.Duration(i)*5*time.Second).Format("2006-01-02 15:04:05,000 ") + entry + "\n")
 	}
 	return brokenNode{
 		component: platform.ComponentMailstore,
 		unit:      mailboxUnit,
 		state:     "ActiveState=activating\nSubState=start",
-		journal:   time.Now().Add(-3*time.Minute).Format(time.RFC3339) + " a systemd[1]: Starting a.service...\n",
+		journal:   now.Add(-3*time.Minute).Format(time.RFC3339) + " a systemd[1]: Starting a.service...\n",
 		files:     map[string]string{mailboxLogPath: log.String()},
 	}
 }

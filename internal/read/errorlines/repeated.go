@@ -17,6 +17,8 @@ import (
 const (
 	// minRepetitions is in how many different seconds an error must have been logged. A burst is one attempt.
 	minRepetitions = 3
+	// minDuration is for how long it must have been repeated. Consul logs errors for some seconds at each healthy start.
+	minDuration = 10 * time.Second
 	// repetitionPeriod is how far back repetitions are searched. The mailbox's unit allows as long for a start.
 	repetitionPeriod = 5 * time.Minute
 	// repetitionMargin allows for an attempt that takes longer on a busy machine.
@@ -45,6 +47,9 @@ type loggedError struct {
 // for how long it has done so. It returns nil if there is none.
 func Repeated(ctx context.Context, host checks.Host, source Source) (Lines, time.Duration) {
 	run, since := latestRun(ctx, host, source.Unit, repetitionPeriod)
+	if !run.Ready.IsZero() || !run.Ended.IsZero() {
+		return nil, 0 // The start is over, or the journal does not show it yet.
+	}
 
 	errors := findErrors(datedProgramLines(run.Entries))
 	for _, file := range source.Files {
@@ -75,7 +80,7 @@ func Repeated(ctx context.Context, host checks.Host, source Source) (Lines, time
 		last := repetitions[len(repetitions)-1]
 		duration := last.at.Sub(repetitions[0].at)
 		interval := duration / time.Duration(len(repetitions)-1)
-		if time.Since(last.at) <= 2*interval+repetitionMargin {
+		if duration >= minDuration && time.Since(last.at) <= 2*interval+repetitionMargin {
 			return Last(ctx, host, last.lines), duration
 		}
 	}

@@ -46,8 +46,9 @@ func TestRepeatedIgnores(t *testing.T) {
 		ages    []int
 	}{
 		"an earlier start":        {9, failedAttempt, []int{22, 17, 12, 2}},
-		"two attempts":            {20, failedAttempt, []int{7, 2}},
-		"a burst":                 {20, failedAttempt, []int{2, 2, 2}},
+		"two attempts":            {20, failedAttempt, []int{12, 2}},
+		"a few seconds":           {20, failedAttempt, []int{11, 7, 2}},
+		"a burst":                 {20, failedAttempt, []int{12, 12, 2, 2}},
 		"an error that has ended": {90, failedAttempt, []int{70, 65, 60}},
 		"information":             {20, "INFO  [main] [] misc - cannot hurry", []int{12, 7, 2}},
 		"a plain warning":         {20, "WARN  [main] [] misc - option # is deprecated", []int{12, 7, 2}},
@@ -61,8 +62,9 @@ func TestRepeatedIgnores(t *testing.T) {
 }
 
 func TestRepeatedReadsTheJournal(t *testing.T) {
+	now := time.Now()
 	entry := func(age time.Duration, text string) string {
-		return time.Now().Add(-age*time.Second).Format(time.RFC3339) + " mail " + text + "\n"
+		return now.Add(-age*time.Second).Format(time.RFC3339) + " mail " + text + "\n"
 	}
 	journal := entry(20, "systemd[1]: Starting a.service...")
 	for _, age := range []time.Duration{12, 7, 2} {
@@ -71,6 +73,11 @@ func TestRepeatedReadsTheJournal(t *testing.T) {
 
 	lines, _ := Repeated(t.Context(), hostWithJournal(journal, fstest.MapFS{}), Source{Unit: "a"})
 	assert.Equal(t, Lines{"ERROR no luck", "Caused by: a.InnerException: one"}, lines)
+
+	for _, end := range []string{"systemd[1]: Started a.service.", "systemd[1]: Stopped a.service."} {
+		lines, _ = Repeated(t.Context(), hostWithJournal(journal+entry(1, end), fstest.MapFS{}), Source{Unit: "a"})
+		assert.Empty(t, lines, end)
+	}
 }
 
 func FuzzRepeated(f *testing.F) {
