@@ -207,6 +207,9 @@ func (j smtpRouteJudge) judge(isOnlyRoute bool) checks.Finding {
 	case len(failed) < len(j.Servers):
 		finding = mailstoreCheck.Warn(j.basis, j.target(), "%s has lost one of its SMTP servers, because %s", webmail, reason)
 		finding.MayBeConsequence = true
+	case slices.ContainsFunc(failed, j.leadsToPostfix):
+		// The setting is right. What the loss of an MTA does to outgoing mail follows from the model of the platform.
+		finding = finding.Shows(userservice.Webmail.Degraded("%s cannot send mail", webmail))
 	case isOnlyRoute:
 		finding = finding.Shows(webmailCannotSend(j.mailstore, "webmail cannot send mail")...)
 	default:
@@ -221,6 +224,11 @@ func (j smtpRouteJudge) judge(isOnlyRoute bool) checks.Finding {
 
 func (j smtpRouteJudge) isSidecar(server smtpServer) bool {
 	return server.Host == sidecarHost && j.Port == sidecarSMTPPort
+}
+
+// leadsToPostfix reports whether the server is a usual way to one of the platform's MTAs.
+func (j smtpRouteJudge) leadsToPostfix(server smtpServer) bool {
+	return j.isSidecar(server) || j.Port == smtpPort && j.nodeOf(server).Has(platform.ComponentMTA)
 }
 
 // nodeOf returns the node that a host stands for, or the zero value.
