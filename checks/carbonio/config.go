@@ -11,7 +11,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/secrets"
-	"carbonio-check/internal/x/lazyregexp"
 )
 
 const localConfigPath = "/opt/zextras/conf/localconfig.xml"
@@ -104,53 +103,4 @@ func LocalConfig(host checks.Host, key string) (string, error) {
 		return value, nil
 	}
 	return "", nil
-}
-
-// EnabledServices returns the values of zimbraServiceEnabled that LDAP has for this node: "mta", "antivirus".
-func EnabledServices(ctx context.Context, host checks.Host) ([]string, error) {
-	answer, err := queryServer(ctx, host)
-	if err != nil {
-		return nil, err
-	}
-
-	services, hasServer := parseEnabledServices(answer.Output)
-	if !hasServer {
-		return nil, answer.Unexpected("returned no server")
-	}
-	return services, nil
-}
-
-// ServerAttributes returns the output of "carbonio prov gs" for this node, with zimbraServiceEnabled and the
-// given attributes.
-func ServerAttributes(ctx context.Context, host checks.Host, attributes ...string) (string, error) {
-	answer, err := queryServer(ctx, host, attributes...)
-	return answer.Output, err
-}
-
-func queryServer(ctx context.Context, host checks.Host, attributes ...string) (Answer, error) {
-	server, err := LocalConfig(host, "zimbra_server_hostname")
-	if err != nil {
-		return Answer{}, err
-	}
-
-	answer, err := Query(ctx, host, append([]string{"prov", "-l", "gs", server, "zimbraServiceEnabled"}, attributes...)...)
-	if err != nil {
-		return answer, err
-	}
-	return answer, answer.RequireSuccess()
-}
-
-var enabledServicePattern = lazyregexp.New(`(?mi)^zimbraServiceEnabled:[ \t]*(\S+)`)
-
-// parseEnabledServices returns the services in the output of "carbonio prov gs", which starts with "# name HOST".
-func parseEnabledServices(output string) (services []string, hasServer bool) {
-	if !strings.Contains("\n"+output, "\n# name ") {
-		return nil, false
-	}
-
-	services = []string{}
-	for _, match := range enabledServicePattern.FindAllStringSubmatch(output, -1) {
-		services = append(services, match[1])
-	}
-	return services, true
 }

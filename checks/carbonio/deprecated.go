@@ -1,13 +1,15 @@
-// This file keeps the names of release 0.3.0 working. Nothing in the project uses them.
+// This file keeps the names of past releases working. Nothing in the project uses them.
 
 package carbonio
 
 import (
 	"context"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // Deprecated: Use [ErrCommandMissing].
@@ -63,3 +65,56 @@ func Server(ctx context.Context, host checks.Host, attributes ...string) (string
 
 // Deprecated: Use [PostconfPath].
 const Postconf = PostconfPath
+
+// EnabledServices returns the values of zimbraServiceEnabled that LDAP has for this node: "mta", "antivirus".
+//
+// Deprecated: Each call starts two JVMs.
+func EnabledServices(ctx context.Context, host checks.Host) ([]string, error) {
+	answer, err := queryServer(ctx, host)
+	if err != nil {
+		return nil, err
+	}
+
+	services, hasServer := parseEnabledServices(answer.Output)
+	if !hasServer {
+		return nil, answer.Unexpected("returned no server")
+	}
+	return services, nil
+}
+
+// ServerAttributes returns the output of "carbonio prov gs" for this node, with zimbraServiceEnabled and the
+// given attributes.
+//
+// Deprecated: Each call starts two JVMs.
+func ServerAttributes(ctx context.Context, host checks.Host, attributes ...string) (string, error) {
+	answer, err := queryServer(ctx, host, attributes...)
+	return answer.Output, err
+}
+
+func queryServer(ctx context.Context, host checks.Host, attributes ...string) (Answer, error) {
+	server, err := LocalConfig(host, "zimbra_server_hostname")
+	if err != nil {
+		return Answer{}, err
+	}
+
+	answer, err := Query(ctx, host, append([]string{"prov", "-l", "gs", server, "zimbraServiceEnabled"}, attributes...)...)
+	if err != nil {
+		return answer, err
+	}
+	return answer, answer.RequireSuccess()
+}
+
+var enabledServicePattern = lazyregexp.New(`(?mi)^zimbraServiceEnabled:[ \t]*(\S+)`)
+
+// parseEnabledServices returns the services in the output of "carbonio prov gs", which starts with "# name HOST".
+func parseEnabledServices(output string) (services []string, hasServer bool) {
+	if !strings.Contains("\n"+output, "\n# name ") {
+		return nil, false
+	}
+
+	services = []string{}
+	for _, match := range enabledServicePattern.FindAllStringSubmatch(output, -1) {
+		services = append(services, match[1])
+	}
+	return services, true
+}
