@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/issuer"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -61,7 +62,7 @@ func examineCertificate(conn net.Conn, name string) certificate {
 	leaf := secured.ConnectionState().PeerCertificates[0]
 	return certificate{
 		Until:      leaf.NotAfter.UTC(),
-		IsStaging:  strings.Contains(leaf.Issuer.String(), "STAGING"),
+		IsStaging:  issuer.IsStaging(leaf.Issuer.String()),
 		IsMisnamed: leaf.VerifyHostname(name) != nil,
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/issuer"
 	"carbonio-check/internal/remedy/permissions"
-	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 
@@ -119,7 +119,7 @@ func (n nodeCertificates) judgeFiles(result certFilesResult, issuers map[string]
 		case check == keyCheck:
 			findings = append(findings, judgeKey(result, data))
 		case check == chainCheck && data.Leaf.isFromStagingCA():
-			findings = append(findings, n.reportStagingCA(result, *data.Leaf).CausedBy(data.mismatchRefs(certFile)...))
+			findings = append(findings, n.reportStagingCA(result, data).CausedBy(data.mismatchRefs(certFile)...))
 		case check == chainCheck:
 			findings = append(findings, judgeChain(result, data).CausedBy(data.mismatchRefs(certFile)...))
 		case check == hostnamesCheck:
@@ -240,15 +240,12 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 		WithEvidence("issuer", "%s", data.Leaf.Issuer)
 }
 
-// stagingPattern matches the word in an issuer such as "CN=(STAGING) Ersatz Edamame E1,O=(STAGING) Let's Encrypt". It does
-// not match a host or a department of that name, after which a private CA may be named.
-var stagingPattern = lazyregexp.New(`(?i)(?:[ (]|\b(?:CN|O)=)staging(?:[ ),]|$)`)
+func (c leafCertificate) isFromStagingCA() bool { return issuer.IsStaging(c.Issuer) }
 
-func (c leafCertificate) isFromStagingCA() bool { return stagingPattern.MatchString(c.Issuer) }
-
-// reportStagingCA returns the finding for a test certificate. Whether its chain is complete does not matter, because no
-// client has the root.
-func (n nodeCertificates) reportStagingCA(result certFilesResult, leaf leafCertificate) checks.Finding {
+// reportStagingCA returns the finding for a test certificate. It fails if its chain does, but completing the chain would
+// not help, because no client has the root.
+func (n nodeCertificates) reportStagingCA(result certFilesResult, data certFilesData) checks.Finding {
+	leaf := *data.Leaf
 	certFile := result.Target.Name
 
 	remedy := checks.Fixf("Request the certificate again without the option for staging, such as --staging or --test-cert, " +
@@ -257,7 +254,11 @@ func (n nodeCertificates) reportStagingCA(result certFilesResult, leaf leafCerti
 		remedy = n.certbotRemedy(lineage)
 	}
 
-	return chainCheck.Warn(result, certFile, "clients will not trust %s, because it is a test certificate from a staging CA", certFile).
+	report := chainCheck.Warn
+	if judgeChain(result, data).Status == checks.Fail {
+		report = chainCheck.Fail
+	}
+	return report(result, certFile, "clients will not trust %s, because it is a test certificate from a staging CA", certFile).
 		WithEvidence("issuer", "%s", leaf.Issuer).
 		WithRemedy(remedy).
 		Shows(n.effectsOfStagingFile(result)...)

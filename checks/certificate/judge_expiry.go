@@ -46,13 +46,13 @@ func judgeFileExpiry(
 	case data.Detour != nil && cert.Ending != "":
 		return judgeExpiry(node, result, cert).CausedBy(chainCheck.Ref(cert.target))
 	case cert.use == purposeLDAP && !cert.isValidAt(cert.observedAt):
-		return judgeExpiry(node, result, cert).WithAliases(ldapCertificateDatesRef(result.Vantage))
+		return judgeExpiry(node, result, cert).WithAliases(ldapCertificateRef(result.Vantage))
 	}
 	return judgeExpiry(node, result, cert)
 }
 
-// ldapCertificateDatesRef returns the name by which all nodes refer to the dates that they see when they connect to LDAP.
-func ldapCertificateDatesRef(node string) checks.FindingRef {
+// ldapCertificateRef returns the name by which all nodes refer to the certificate that they see when they connect to LDAP.
+func ldapCertificateRef(node string) checks.FindingRef {
 	return checks.CertificateExpiryRef(checks.ServiceTarget(unitsByService[purposeLDAP], node))
 }
 

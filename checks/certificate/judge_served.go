@@ -150,8 +150,8 @@ func (n nodeCertificates) judgeServedCertificate(result portResult, presented le
 	if fault := port.describeFault(); fault != "" {
 		finding = finding.WithEvidence("old certificate", "%s", fault)
 	}
-	if result.Target.Ask.Use == purposeLDAP && !presented.isValidAt(result.At) {
-		finding = finding.WithAliases(ldapCertificateDatesRef(result.Vantage))
+	if result.Target.Ask.Use == purposeLDAP {
+		finding = finding.WithAliases(ldapCertificateRef(result.Vantage))
 	}
 
 	if obstacles := n.reloadObstacles(port); len(obstacles) > 0 {

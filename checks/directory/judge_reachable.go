@@ -115,10 +115,19 @@ func (d directoryState) findCertificateProblem(server *serverState, certificate 
 	if flaw == peer.NameMismatch || flaw == peer.UntrustedCA && d.CarbonioCAFiles == 0 {
 		return checks.Finding{}, false
 	}
-	return reachableCheck.Warn(d, node, "other servers may reject the LDAP certificate on %s", node).
+	finding := reachableCheck.Warn(d, node, "Carbonio's services may reject the LDAP certificate on %s", node).
 		Got("%s", description).
-		WithRemedy(checks.Fixf("On %s, deploy a certificate with zmcertmgr whose CA the other nodes have in "+
-			"/opt/zextras/conf/ca.", node)), true
+		CausedBy(presentedCertificateRef(node)).
+		WithRemedy(checks.Fixf("On %s, deploy a certificate with zmcertmgr whose CA each node has in "+
+			"/opt/zextras/conf/ca.", node))
+	finding.MayBeConsequence = true
+	return finding, true
+}
+
+// presentedCertificateRef names the finding on the certificate that a node's slapd presents, if it has expired or if
+// a newer one is deployed.
+func presentedCertificateRef(node string) checks.FindingRef {
+	return checks.CertificateExpiryRef(checks.ServiceTarget(slapdUnit, node))
 }
 
 // reportCertificateDates returns the finding for a certificate that has expired or is not yet valid.
@@ -128,7 +137,7 @@ func (d directoryState) reportCertificateDates(node string, clients []tlsClient)
 		finding = reachableCheck.Fail(d, node,
 			"the LDAP certificate on %s is expired or not yet valid, and %s requires TLS", node, clients[0].description)
 	}
-	return finding.CausedBy(checks.CertificateExpiryRef(checks.ServiceTarget(slapdUnit, node))).
+	return finding.CausedBy(presentedCertificateRef(node)).
 		WithRemedy(renewCertificateRemedy(node))
 }
 
@@ -136,6 +145,7 @@ func (d directoryState) reportWrongName(node string, client tlsClient) checks.Fi
 	return reachableCheck.Fail(d, node,
 		"the LDAP certificate on %s does not match the host name, and %s requires TLS", node, client.description).
 		Want("%s", node).
+		CausedBy(presentedCertificateRef(node)).
 		WithRemedy(checks.Fixf("Get a certificate that also includes %s. Deploy it on that node with zmcertmgr, and "+
 			"restart slapd.", node))
 }

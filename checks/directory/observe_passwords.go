@@ -41,7 +41,7 @@ var serviceAccounts = []serviceAccount{
 		passwordKey: adminPasswordKey,
 		dn:          "uid=zimbra,cn=admins,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentAny},
-		impact:      "the node's services and its Consul agent will fail at their next start",
+		impact:      "the node's services cannot open new connections to LDAP",
 	},
 	{
 		passwordKey: "ldap_postfix_password",
