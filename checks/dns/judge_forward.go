@@ -231,7 +231,7 @@ func aRecordRemedy(node platform.Node, address string, reply resolverReply) chec
 			InspectHere("%s", lookupCommand("A", node.Name))
 	}
 
-	advice := checks.Fixf("On the DNS server, create a single A record for %s with the address that the other nodes use to reach it.", node.Name)
+	advice := checks.Fixf("On the DNS server, create a single A record for %s with its address in your own network.", node.Name)
 	if address != "" {
 		advice = addARecordRemedy(node.Name, address)
 	}

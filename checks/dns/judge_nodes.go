@@ -280,7 +280,7 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 // zoneFileLine returns the A or PTR record in zone file syntax as a shell comment, or a hint if the address is not known.
 func (r expectedRecord) zoneFileLine(recordType string) shell.Command {
 	if !shell.IsPlain(r.address) {
-		return shell.Commandf("# %s (use the address at which the other nodes reach it)", r.name)
+		return shell.Commandf("# %s (use its address in your own network)", r.name)
 	}
 	if recordType == "PTR" {
 		reverse, _ := toWireQuestion(dnsQuestion{"PTR", r.address})

@@ -219,7 +219,7 @@ func (a ClosePorts) Remedy() checks.Remedy {
 	switch {
 	case a.Firewall.Program == None:
 		return checks.Fixf("Block access to %s on %s in a firewall in front of the node. Neither ufw nor firewalld is "+
-			"active on the node. Before you enable either one, add rules that allow SSH, the client ports and traffic from the other nodes.", portTexts(a.Ports), a.Address)
+			"active on the node. Before you enable either one, add rules that allow SSH, the client ports and traffic from any other nodes.", portTexts(a.Ports), a.Address)
 	case a.Firewall.Program == "", a.repeatsUFWRule(), a.overridesChosenSource(), slices.Contains(a.Except, netip.Addr{}):
 		return a.Advice()
 	}

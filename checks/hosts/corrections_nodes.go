@@ -126,8 +126,8 @@ func (f nodeHostsFile) findAddressesRemedy(nodes []platform.Node) checks.Remedy 
 		return fix.IdentityConflictRemedy(f.scope, nodes[0].Name)
 	}
 
-	return checks.Fixf("Add a line with the address, full name and short name of %s to /etc/hosts. Use the address "+
-		"that the other nodes connect to. The following command lists the node's addresses.", nodes[0].Name).
+	return checks.Fixf("Add a line with the address, full name and short name of %s to /etc/hosts. Use its address "+
+		"in your own network. The following command lists the node's addresses.", nodes[0].Name).
 		InspectOn(nodes[0].Name, "ip -br -4 address")
 }
 
@@ -143,7 +143,7 @@ func (f nodeHostsFile) correctAddress(node platform.Node, line platform.HostsLin
 	case isLoopbackLine(line) && f.isOwningNode(node.Name):
 		return f.addOwnHostname()
 	case !identity.Address.IsValid() && !line.Address.IsGlobalUnicast():
-		return advise(checks.Fixf("In /etc/hosts, map %s to the address that the other nodes connect to. The following "+
+		return advise(checks.Fixf("In /etc/hosts, map %s to its address in your own network. The following "+
 			"command lists the node's addresses.", node.Name).InspectOn(node.Name, "ip -br -4 address"))
 	case !identity.Address.IsValid() || identity.Address == line.Address:
 		return advise(checks.Fixf("Find out which address %s should have. If %s is correct, restore that address on the node, "+
