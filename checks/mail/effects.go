@@ -86,10 +86,15 @@ func deliveryBrokenAt(mailstore, evidence string) userservice.Effect {
 	return userservice.IncomingMail.Broken("%s", evidence).Through(platform.ComponentMailstore, mailstore)
 }
 
+// webmailBrokenAt returns the effect that webmail fails for the users of a mailstore.
+func webmailBrokenAt(mailstore, evidence string) userservice.Effect {
+	return userservice.Webmail.Broken("%s", evidence).Through(platform.ComponentMailstore, mailstore)
+}
+
 // webmailCannotSend returns the effects that the users of a mailstore can send mail only with a mail client.
 func webmailCannotSend(mailstore, evidence string) []userservice.Effect {
 	return []userservice.Effect{
-		userservice.Webmail.Broken("%s", evidence).Through(platform.ComponentMailstore, mailstore),
+		webmailBrokenAt(mailstore, evidence),
 		userservice.OutgoingMail.Degraded("webmail on %s cannot send", mailstore),
 	}
 }

@@ -29,7 +29,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		lookupsFail[result.Target.Name] = data.hasFault() && scope.IsSelected(ldapLookupsCheck.ID)
 	}
 
+	hasGreetingMTA := false
 	for result := range acceptanceProbe.Results(observations) {
+		data, _ := result.Data()
+		hasGreetingMTA = hasGreetingMTA || data.State == peer.Open
+
 		mta := result.Target.Name
 		findings = append(findings, judgeAcceptance(result, refusalCauses(mta), lookupsFail[mta], trafficByMTA[mta].Inbound))
 	}
@@ -59,7 +63,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeLMTP(result))
 	}
 	for result := range webmailSMTPProbe.Results(observations) {
-		findings = append(findings, judgeWebmailSMTP(scope, result)...)
+		findings = append(findings, judgeWebmailSMTP(scope, result, hasGreetingMTA)...)
 	}
 	for result := range unixSocketProbe.Results(observations) {
 		findings = append(findings, judgeUnixSocket(scope, result))

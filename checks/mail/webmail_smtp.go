@@ -154,8 +154,8 @@ func (s smtpServer) describeFailure(port int) checks.Text {
 }
 
 // judgeWebmailSMTP returns a finding for each route of a mailstore.
-func judgeWebmailSMTP(scope checks.Scope, result checks.LocalResult[[]smtpRoute]) []checks.Finding {
-	judge := smtpRouteJudge{scope: scope, basis: result, mailstore: result.Target.Name}
+func judgeWebmailSMTP(scope checks.Scope, result checks.LocalResult[[]smtpRoute], hasGreetingMTA bool) []checks.Finding {
+	judge := smtpRouteJudge{scope: scope, basis: result, mailstore: result.Target.Name, hasGreetingMTA: hasGreetingMTA}
 	routes, ok := result.Data()
 
 	switch {
@@ -177,6 +177,8 @@ type smtpRouteJudge struct {
 	scope     checks.Scope
 	basis     checks.Basis
 	mailstore string
+	// hasGreetingMTA is set if any MTA has responded on its own port 25.
+	hasGreetingMTA bool
 }
 
 func (j smtpRouteJudge) target() string {
@@ -201,15 +203,17 @@ func (j smtpRouteJudge) judge(isOnlyRoute bool) checks.Finding {
 		webmail = checks.Textf("%s for %s", webmail, j.Domain)
 	}
 	reason := failed[0].describeFailure(j.Port)
+	leadsToPostfix := slices.ContainsFunc(failed, j.leadsToPostfix)
 
 	finding := mailstoreCheck.Fail(j.basis, j.target(), "%s cannot send mail, because its SMTP server %s", webmail, reason)
 	switch {
 	case len(failed) < len(j.Servers):
 		finding = mailstoreCheck.Warn(j.basis, j.target(), "%s has lost one of its SMTP servers, because %s", webmail, reason)
 		finding.MayBeConsequence = true
-	case slices.ContainsFunc(failed, j.leadsToPostfix):
-		// The setting is right. What the loss of an MTA does to outgoing mail follows from the model of the platform.
-		finding = finding.Shows(userservice.Webmail.Degraded("%s cannot send mail", webmail))
+	case leadsToPostfix && !j.hasGreetingMTA:
+		// The model of the platform says what the loss of the MTAs does, and counts it as one of outgoing mail.
+	case leadsToPostfix && isOnlyRoute:
+		finding = finding.Shows(webmailBrokenAt(j.mailstore, "webmail cannot send mail"))
 	case isOnlyRoute:
 		finding = finding.Shows(webmailCannotSend(j.mailstore, "webmail cannot send mail")...)
 	default:
