@@ -1,6 +1,9 @@
 package mail
 
-import "carbonio-check/checks"
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
 
 // judge returns the findings of all mail checks.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
