@@ -145,11 +145,15 @@ func Observe(
 	ctx = silence.WithPatience(ctx, max(o.options.Timeout, DefaultTimeout))
 
 	o.host = carbonio.WithAnswerCache(host)
-	attempts := o.runPlan(provisioning.WithCache(ctx), plan)
+	firstCtx, stop := provisioning.Share(ctx)
+	attempts := o.runPlan(firstCtx, plan)
+	stop()
 
 	// A retry needs fresh answers, because the overload may have spoiled the first ones.
 	o.host = carbonio.WithAnswerCache(host)
-	o.retryOverloaded(provisioning.WithCache(ctx), plan, attempts)
+	retryCtx, stop := provisioning.Share(ctx)
+	o.retryOverloaded(retryCtx, plan, attempts)
+	stop()
 
 	observations := slices.Grow(slices.Clone(plan.failures), len(attempts))
 	for _, attempt := range attempts {

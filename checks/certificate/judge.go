@@ -39,7 +39,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		linkMismatchedCopies(findings, node.files)
 	}
 
-	for result := range portProbe.Results(observations) {
+	for _, result := range portResults(observations) {
 		for _, finding := range nodes[result.Vantage].judgePort(result) {
 			if finding.Status == checks.Fail || finding.Status == checks.Unknown {
 				finding = finding.CausedBy(portCauses(result)...)
@@ -78,7 +78,7 @@ func issuersInUse(observations checks.Observations) map[string]bool {
 			issuers[data.Leaf.Issuer] = true
 		}
 	}
-	for result := range portProbe.Results(observations) {
+	for _, result := range portResults(observations) {
 		if data, _ := result.Data(); data.Leaf != nil {
 			issuers[data.Leaf.Issuer] = true
 		}

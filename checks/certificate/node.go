@@ -27,7 +27,7 @@ func groupByNode(scope checks.Scope, observations checks.Observations) map[strin
 		node.files = append(node.files, result)
 		nodes[result.Vantage] = node
 	}
-	for result := range portProbe.Results(observations) {
+	for _, result := range portResults(observations) {
 		node := nodes[result.Vantage]
 		node.ports = append(node.ports, result)
 		nodes[result.Vantage] = node

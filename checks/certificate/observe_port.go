@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/movedports"
 )
 
 // portParams describes a port on which a service presents a certificate.
@@ -30,18 +31,47 @@ type portData struct {
 	// NoTLS is set if the service speaks its protocol but does not offer TLS.
 	NoTLS bool             `json:"plain,omitempty"`
 	Leaf  *leafCertificate `json:"leaf,omitempty"`
+	// MovedTo is the port that was probed in place of the target's, because LDAP names it.
+	MovedTo int `json:",omitempty"`
+}
+
+// portResults returns the results of portProbe, each named after the port that was really probed.
+func portResults(observations checks.Observations) []portResult {
+	var results []portResult
+	for result := range portProbe.Results(observations) {
+		if data, _ := result.Data(); data.MovedTo != 0 {
+			result.Target.Name = formatHostPort(result.Target.Node, data.MovedTo)
+		}
+		results = append(results, result)
+	}
+	return results
 }
 
 func formatHostPort(node string, port int) string { return net.JoinHostPort(node, strconv.Itoa(port)) }
 
 var errNoTLS = errors.New("no TLS is offered")
 
+// observePort connects to the port that LDAP names, or to the target's if LDAP cannot be read in half of the time.
 func observePort(ctx context.Context, host checks.Host, target checks.Target[portParams]) (portData, error) {
-	var data portData
-	if target.Address == "" {
-		return data, checks.ErrNoAddress
+	address, _, err := net.SplitHostPort(target.Address)
+	if err != nil {
+		return portData{}, checks.ErrNoAddress
 	}
 
+	ldapCtx, cancel := checks.WithTimeFraction(ctx, 0.5)
+	defer cancel()
+	moved, _ := movedports.Read(ldapCtx, host, target.Ask.Number)
+	if port := moved[target.Ask.Number]; port != 0 {
+		target.Address = formatHostPort(address, port)
+	}
+
+	data, err := fetchCertificate(ctx, host, target)
+	data.MovedTo = moved[target.Ask.Number]
+	return data, err
+}
+
+func fetchCertificate(ctx context.Context, host checks.Host, target checks.Target[portParams]) (portData, error) {
+	var data portData
 	conn, err := host.Network.Dial(ctx, "tcp", target.Address)
 	data.Contact, err = peer.ClassifyDialError(ctx, err)
 	if data.Contact.State != peer.Open {

@@ -21,6 +21,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/provisioningtest"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/platform"
 )
 
@@ -78,7 +80,10 @@ func judgeInstalledNode(
 	t.Helper()
 
 	scope := checkstest.Scope(checkstest.Node("node1.example.com", "10.0.0.1", component))
+	return checkstest.ObserveAndJudge(t, Module, scope, newInstalledHost(serversByPort, files))
+}
 
+func newInstalledHost(serversByPort, files map[string]string) checks.Host {
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 		_, port, _ := net.SplitHostPort(address)
 		if serversByPort[port] == "" {
@@ -87,10 +92,7 @@ func judgeInstalledNode(
 		return (&net.Dialer{}).DialContext(ctx, network, serversByPort[port])
 	}
 
-	return checkstest.ObserveAndJudge(t, Module, scope, checks.Host{
-		Files:   checkstest.FakeFiles(files),
-		Network: checkstest.FakeNetwork{DialFunc: dial},
-	})
+	return checks.Host{Files: checkstest.FakeFiles(files), Network: checkstest.FakeNetwork{DialFunc: dial}}
 }
 
 // verdictsByTarget returns the verdicts of one check, keyed by target.
@@ -353,4 +355,24 @@ func newHugeKeyCertificate(t *testing.T) *x509.Certificate {
 	require.NoError(t, err)
 
 	return cert
+}
+
+func TestPortThatLDAPHasMoved(t *testing.T) {
+	const node = "node1.example.com"
+	ca := issueCertificate(t, keyPair{}, newECDSAKey(t), asCA("CA", time.Now().AddDate(3, 0, 0)))
+	deployed := issueCertificate(t, ca, newECDSAKey(t), keepDefaults)
+	foreign := issueCertificate(t, ca, newECDSAKey(t), keepDefaults)
+
+	host := newInstalledHost(map[string]string{"443": serveTLS(t, nil, foreign), "8443": serveTLS(t, nil, deployed)}, map[string]string{
+		"opt/zextras/conf/nginx.crt": encodeCertificates(deployed),
+		"opt/zextras/conf/nginx.key": encodePrivateKey(t, deployed),
+	})
+	host = provisioningtest.Serve(host, node, provisioningtest.Directory{
+		Global: provisioningtest.Values{provisioning.MailSSLProxyPort: {"8443"}},
+	})
+
+	findings := checkstest.ObserveAndJudge(t, Module, checkstest.Scope(checkstest.Node(node, "10.0.0.1", platform.ComponentProxy)), host)
+	served := verdictsByTarget(findings, servedCertificateCheck)
+	assert.Equal(t, "pass node1.example.com:8443 presents the certificate in /opt/zextras/conf/nginx.crt", served[node+":8443"])
+	assert.NotContains(t, served, node+":443")
 }

@@ -31,7 +31,7 @@ func findServicesWithoutTLS(observations checks.Observations) map[serviceOnNode]
 	withoutTLS := map[serviceOnNode]bool{}
 	var working []serviceOnNode
 
-	for result := range portProbe.Results(observations) {
+	for _, result := range portResults(observations) {
 		service := serviceOnNode{result.Target.Ask.Use, result.Vantage}
 		data, _ := result.Data()
 

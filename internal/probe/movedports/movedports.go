@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/probe/provisioning"
@@ -60,6 +61,10 @@ func (t Table) Default(port int) int {
 // [provisioning.Read] needs.
 func Read(ctx context.Context, host checks.Host, ports ...int) (Table, error) {
 	moved := Table{}
+	if !slices.ContainsFunc(ports, func(port int) bool { return AttributeOf(port) != "" }) {
+		return moved, nil
+	}
+
 	snapshot, err := provisioning.Read(ctx, host)
 	if errors.Is(err, fs.ErrNotExist) {
 		return moved, nil

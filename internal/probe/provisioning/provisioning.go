@@ -10,11 +10,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/probe/ldapclient"
-	"carbonio-check/internal/x/once"
 )
 
 const (
@@ -28,21 +28,58 @@ const (
 		"(zimbraMailDeliveryAddress=*)(zimbraMailTransport=*))"
 )
 
-type cacheKey struct{}
+type readingKey struct{}
 
-// WithCache returns a context under which all calls of [Read] share one reading.
-func WithCache(ctx context.Context) context.Context {
-	return context.WithValue(ctx, cacheKey{}, once.NewValue[*Snapshot]())
+// A sharedReading is started by the first probe that needs it. It has its own deadline, so that a probe with little time
+// cannot end it for the others.
+type sharedReading struct {
+	start func(checks.Host)
+	// done is closed once snapshot and err are set.
+	done     chan struct{}
+	snapshot *Snapshot
+	err      error
 }
 
-// Read returns the settings of the installation. Only root and zextras can read the login. A probe that calls it needs
-// [checks.CarbonioCommandTimeout], in case prov must run. On a node without Carbonio, the error matches fs.ErrNotExist.
+// Share returns a context under which all calls of [Read] share one reading. The caller must call stop after its probes.
+func Share(ctx context.Context) (_ context.Context, stop context.CancelFunc) {
+	lifetime, stop := context.WithCancel(ctx)
+	reading := &sharedReading{done: make(chan struct{})}
+
+	var started sync.Once
+	reading.start = func(host checks.Host) { started.Do(func() { go reading.run(lifetime, host) }) }
+
+	return context.WithValue(ctx, readingKey{}, reading), stop
+}
+
+func (r *sharedReading) run(ctx context.Context, host checks.Host) {
+	defer close(r.done)
+	defer func() {
+		// The runner recovers only from a panic in a probe's own goroutine.
+		if value := recover(); value != nil {
+			r.err = errors.New(checks.DefectMessage("panic: %v", value))
+		}
+	}()
+
+	ctx, cancel := context.WithTimeout(ctx, checks.CarbonioCommandTimeout)
+	defer cancel()
+	r.snapshot, r.err = read(ctx, host)
+}
+
+// Read returns the settings of the installation. Only root and zextras can read the login. A probe that needs them must
+// have [checks.CarbonioCommandTimeout], in case prov runs. On a node without Carbonio, the error matches fs.ErrNotExist.
 func Read(ctx context.Context, host checks.Host) (*Snapshot, error) {
-	cache, hasCache := ctx.Value(cacheKey{}).(*once.Value[*Snapshot])
-	if !hasCache {
+	reading, isShared := ctx.Value(readingKey{}).(*sharedReading)
+	if !isShared {
 		return read(ctx, host)
 	}
-	return cache.Load(ctx, func() (*Snapshot, error) { return read(ctx, host) })
+
+	reading.start(host)
+	select {
+	case <-reading.done:
+		return reading.snapshot, reading.err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 }
 
 func read(ctx context.Context, host checks.Host) (*Snapshot, error) {

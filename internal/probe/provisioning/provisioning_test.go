@@ -31,6 +31,7 @@ import (
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/x/xtime"
 )
 
 type (
@@ -196,7 +197,8 @@ func TestAllProbesShareOneLogin(t *testing.T) {
 	n := newNode("ldap://" + serverName + ":389")
 	n.serveSocket(serverWithoutTLS(ldapclient.AdminDN, adminPassword))
 
-	ctx := provisioning.WithCache(t.Context())
+	ctx, stop := provisioning.Share(t.Context())
+	defer stop()
 	var probes sync.WaitGroup
 	for range 5 {
 		probes.Go(func() {
@@ -229,7 +231,8 @@ func TestUnauthenticatedServerGetsNoPasswordAndProvRunsOnce(t *testing.T) {
 	n := newNode("ldap://ldap1:389 ldap://ldap2:3389")
 	n.servers["10.0.0.2:3389"] = serverWithoutTLS(ldapclient.AdminDN, adminPassword)
 
-	ctx := provisioning.WithCache(t.Context())
+	ctx, stop := provisioning.Share(t.Context())
+	defer stop()
 	for range 2 {
 		snapshot, err := provisioning.Read(ctx, n.Host)
 		require.NoError(t, err)
@@ -239,6 +242,28 @@ func TestUnauthenticatedServerGetsNoPasswordAndProvRunsOnce(t *testing.T) {
 	assert.EqualValues(t, 1, n.connections.Load())
 	assert.EqualValues(t, 1, n.provCalls.Load())
 	assert.NotContains(t, n.sent.String(), adminPassword)
+}
+
+func TestImpatientProbeDoesNotEndTheReading(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode("")
+		n.Zextras = func(ctx context.Context, _ string, _ ...string) (string, error) {
+			n.provCalls.Add(1)
+			xtime.Sleep(ctx, 10*time.Second)
+			return n.provOutput, ctx.Err()
+		}
+
+		ctx, stop := provisioning.Share(t.Context())
+		defer stop()
+		impatient, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+
+		_, err := provisioning.Read(impatient, n.Host)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		_, err = provisioning.Read(ctx, n.Host)
+		require.NoError(t, err)
+		assert.EqualValues(t, 1, n.provCalls.Load())
+	})
 }
 
 func TestAnotherUsersSocketGetsNoPassword(t *testing.T) {
@@ -276,7 +301,8 @@ func TestProvDoesNotRunWhileLDAPIsDown(t *testing.T) {
 			n.servers["10.0.0.1:389"] = frozenServer
 
 			start := time.Now()
-			ctx := provisioning.WithCache(silence.WithPatience(t.Context(), patience))
+			ctx, stop := provisioning.Share(silence.WithPatience(t.Context(), patience))
+			defer stop()
 			for range 2 {
 				_, err := provisioning.Read(ctx, n.Host)
 				require.ErrorIs(t, err, context.DeadlineExceeded)
