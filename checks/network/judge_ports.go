@@ -133,9 +133,10 @@ func (p probedPort) judgePort(hasData bool) checks.Finding {
 		return portCheck.CouldNotCheck(p.basis, p.target, "%s", p.ProbeError).CausedBy(checks.PingRef(p.to.Name))
 	}
 
-	if moved, _ := p.to.movedPorts.Data(); moved[p.number] != 0 {
+	moved, _ := p.to.movedPorts.Data()
+	if actual := cmp.Or(moved[p.number], p.to.movedPortsInLDAP[p.number]); actual != 0 {
 		return portCheck.Skip(p.basis, p.target, "%s (%s) is not needed, because LDAP names port %d, which was not tested",
-			p.target, p.spec.Purpose, moved[p.number])
+			p.target, p.spec.Purpose, actual)
 	}
 	if format := p.from.portPassMessageFormat(p.portResult, p.spec, p.to); format != "" {
 		return portCheck.Pass(p.basis, p.target, format, p.target, p.spec.Purpose)

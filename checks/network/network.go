@@ -90,7 +90,8 @@ var (
 		Observe:  observeExporters,
 		Certain:  checks.AlwaysConclusive[exportersData],
 	}
-	movedPortsProbe = movedports.NewProbe()
+	movedPortsProbe     = movedports.NewProbe()
+	movedPeerPortsProbe = movedports.NewPeerProbe()
 	// defaultRouteProbe runs after the other probes, because their traffic makes the kernel look for the gateway.
 	defaultRouteProbe = &checks.LocalProbe[defaultRouteData]{
 		Kind:    "default-route",

@@ -46,6 +46,8 @@ type indexedNode struct {
 	exporters *exportersData
 	// movedPorts is the zero value if the node ran no probes, or has no port that LDAP can move.
 	movedPorts checks.ProbeResult[[]int, movedports.Table]
+	// movedPortsInLDAP is what the other nodes have read about its ports.
+	movedPortsInLDAP movedports.Table
 	// managementAddress is the node's address on a management network, if it has one. The node's ansible_host counts as
 	// such an address if the node's name resolves to a different address of the same machine.
 	managementAddress string
@@ -84,6 +86,12 @@ func newPlatformIndex(scope checks.Scope, observations checks.Observations) *pla
 	}
 	for result := range movedPortsProbe.Results(observations) {
 		p.nodeNamedIgnoringCase(result.Vantage).movedPorts = result
+	}
+	for result := range movedPeerPortsProbe.Results(observations) {
+		tables, _ := result.Data()
+		for name, moved := range tables {
+			p.nodeNamedIgnoringCase(name).movedPortsInLDAP = moved
+		}
 	}
 	for result := range exportersProbe.Results(observations) {
 		if data, ok := result.Data(); ok && result.ProbeError() == (checks.ProbeError{}) {

@@ -60,33 +60,39 @@ func (t Table) Default(port int) int {
 // Read returns those of the local node's default ports that are moved. The caller needs the time that
 // [provisioning.Read] needs.
 func Read(ctx context.Context, host checks.Host, ports ...int) (Table, error) {
-	moved := Table{}
 	if !slices.ContainsFunc(ports, func(port int) bool { return AttributeOf(port) != "" }) {
-		return moved, nil
+		return Table{}, nil
 	}
 
 	snapshot, err := provisioning.Read(ctx, host)
 	if errors.Is(err, fs.ErrNotExist) {
-		return moved, nil
+		return Table{}, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 
+	return findMoved(snapshot.Server, ports), nil
+}
+
+func findMoved(server provisioning.Entry, ports []int) Table {
+	moved := Table{}
 	for _, port := range ports {
-		if actual, isSet := snapshot.Server.Port(attributesByPort[port]); isSet && actual != port {
+		if actual, isSet := server.Port(attributesByPort[port]); isSet && actual != port {
 			moved[port] = actual
 		}
 	}
-	return moved, nil
+	return moved
 }
+
+const rootReason = "it reads the port numbers from LDAP"
 
 // NewProbe returns the probe with which a module's judge learns the moved ports of each probing node.
 func NewProbe() *checks.Probe[[]int, Table] {
 	return &checks.Probe[[]int, Table]{
 		Kind:     "moved-ports",
 		Optional: true,
-		Root:     "it reads the port numbers from LDAP",
+		Root:     rootReason,
 		Timeout:  checks.CarbonioCommandTimeout,
 		Targets:  targets,
 		Observe: func(ctx context.Context, host checks.Host, target checks.Target[[]int]) (Table, error) {

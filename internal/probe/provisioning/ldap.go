@@ -24,6 +24,8 @@ const (
 
 	// domainPageSize keeps a page of domains with their DKIM keys below the limit of a connection.
 	domainPageSize = 1000
+	// maxPeers keeps the servers below that limit too.
+	maxPeers = 1000
 )
 
 var (
@@ -44,6 +46,10 @@ func readSnapshot(session *ldapclient.Session, serverName string) (*Snapshot, er
 		return nil, describeFailure("the server "+serverName, err)
 	}
 	snapshot.Server.inherit(snapshot.Global, inheritedServerAttributes)
+
+	if snapshot.Peers, err = readPeers(session, serverName, snapshot.Global); err != nil {
+		return nil, describeFailure("the other servers", err)
+	}
 
 	snapshot.DefaultCOS, err = readEntry(session, defaultCOSDN, "default", cosAttributes)
 	if err != nil && !ldapclient.IsNoSuchObject(err) {
@@ -84,6 +90,27 @@ func convertEntry(found *ldapclient.Entry, name string, attributes []Attribute) 
 		}
 	}
 	return entry
+}
+
+func readPeers(session *ldapclient.Session, serverName string, global Entry) ([]Entry, error) {
+	query := ldapclient.Children(serversDN, "(|(zimbraServiceEnabled=proxy)(zimbraServiceEnabled=mailbox))",
+		append(namesOf(serverAttributes), "cn")...)
+	query.MaxResults = maxPeers
+
+	entries, err := session.Search(query)
+	if err != nil && !ldapclient.IsCut(err) {
+		return nil, err
+	}
+
+	var peers []Entry
+	for _, found := range entries {
+		if name := strings.ToLower(found.GetEqualFoldAttributeValue("cn")); !strings.EqualFold(name, serverName) {
+			peer := convertEntry(found, name, serverAttributes)
+			peer.inherit(global, inheritedServerAttributes)
+			peers = append(peers, peer)
+		}
+	}
+	return peers, nil
 }
 
 // readSystemAccounts returns some of the system accounts. Each domain may have one for its address list, so the

@@ -59,13 +59,19 @@ func TestInheritance(t *testing.T) {
 			provisioning.SMTPPort:     {"20025"},
 			provisioning.DomainStatus: {"maintenance"},
 		},
-		Servers: entries{serverName: {provisioning.SMTPHostname: {"mta1", "mta2"}}},
+		Servers: entries{
+			serverName:          {provisioning.SMTPHostname: {"mta1", "mta2"}},
+			"mbox2.example.com": {provisioning.ServiceEnabled: {"mailbox"}},
+		},
 		Domains: entries{"a.example": nil, "b.example": {provisioning.DomainStatus: {"locked"}}},
 	})
 
 	assert.Equal(t, []string{"mta1", "mta2"}, snapshot.Server.Values(provisioning.SMTPHostname))
 	assert.Equal(t, "20025", snapshot.Server.Value(provisioning.SMTPPort))
 	assert.Empty(t, snapshot.Server.Value(provisioning.LmtpBindPort), "prov knows no built-in defaults")
+
+	require.Len(t, snapshot.Peers, 1)
+	assert.Equal(t, "127.78.0.7", snapshot.Peers[0].Value(provisioning.SMTPHostname))
 
 	assert.Equal(t, provisioning.Maintenance, snapshot.Domains[0].Status())
 	assert.Equal(t, provisioning.Locked, snapshot.Domains[1].Status())

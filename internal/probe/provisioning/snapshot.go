@@ -13,6 +13,8 @@ import (
 type Snapshot struct {
 	// Server is this node's entry, with the values that it inherits.
 	Server Entry
+	// Peers holds the other proxies and mailstores in the same way. It is empty if the snapshot comes from prov.
+	Peers []Entry
 	// Global is the global configuration.
 	Global Entry
 	// DefaultCOS is the class of service named "default". It has no values if it does not exist.
