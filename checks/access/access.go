@@ -49,7 +49,7 @@ var (
 	}
 	publicProbe = &checks.Probe[string, publicData]{
 		Kind:     "public",
-		Root:     checks.RootForCarbonioCommands,
+		Root:     provisioning.RootReason,
 		Timeout:  checks.CarbonioCommandTimeout,
 		Optional: true,
 		Targets:  publicTargets,
@@ -58,7 +58,7 @@ var (
 	}
 	routesProbe = &checks.Probe[routesParams, routesData]{
 		Kind:     "routes",
-		Root:     checks.RootForCarbonioCommands,
+		Root:     provisioning.RootReason,
 		Timeout:  checks.CarbonioCommandTimeout,
 		Optional: true,
 		Targets:  routesTargets,
@@ -77,7 +77,7 @@ var (
 	domainsProbe = &checks.LocalProbe[domainsData]{
 		Kind:     "domains",
 		Optional: true,
-		Root:     checks.RootForCarbonioCommands,
+		Root:     provisioning.RootReason,
 		Timeout:  checks.CarbonioCommandTimeout,
 		Targets:  localTargetsOn(clientComponents...),
 		Observe:  observeDomains,
@@ -92,7 +92,7 @@ var (
 	}
 	directoryProbe = &checks.LocalProbe[directoryData]{
 		Kind:    "directory",
-		Root:    checks.RootForCarbonioCommands,
+		Root:    provisioning.RootReason,
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: localTargetsOn(platform.ComponentMailstore),
 		Observe: observeDirectories,
@@ -100,7 +100,7 @@ var (
 	}
 	offersProbe = &checks.Probe[offersParams, offersData]{
 		Kind:    "offers",
-		Root:    checks.RootForCarbonioCommands,
+		Root:    provisioning.RootReason,
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: offersTargets,
 		Observe: observeOffers,

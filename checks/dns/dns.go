@@ -22,6 +22,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/mailsetup"
+	"carbonio-check/internal/probe/provisioning"
 )
 
 // Module bundles the probes, the judge and the checks whose IDs start with "dns.".
@@ -87,7 +88,7 @@ var (
 	}
 	dkimProbe = &checks.Probe[dkimParams, dkimData]{
 		Kind:    "dkim",
-		Root:    checks.RootForCarbonioCommands,
+		Root:    provisioning.RootReason,
 		Timeout: mtaProbeTimeout,
 		Targets: dkimTargets,
 		Observe: observeDKIM,

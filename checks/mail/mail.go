@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/internal/x/xslices"
@@ -267,7 +268,7 @@ var (
 	}
 	webmailSMTPProbe = &checks.LocalProbe[[]smtpRoute]{
 		Kind:    "webmail-smtp",
-		Root:    checks.RootForCarbonioCommands,
+		Root:    provisioning.RootReason,
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: localMailstoreTargets,
 		Observe: observeWebmailSMTP,

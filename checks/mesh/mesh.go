@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -116,7 +117,7 @@ var (
 	}
 	ldapProbe = &checks.Probe[consulDaemonMode, []string]{
 		Kind:    "ldap",
-		Root:    checks.RootForCarbonioCommands,
+		Root:    provisioning.RootReason,
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: ldapTargets,
 		Observe: observeEnabledServices,

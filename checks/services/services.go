@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/movedports"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -52,7 +53,7 @@ var (
 	enabledServicesProbe = &checks.LocalProbe[[]string]{
 		Kind:     "enabled",
 		Optional: true,
-		Root:     checks.RootForCarbonioCommands,
+		Root:     provisioning.RootReason,
 		Timeout:  checks.CarbonioCommandTimeout,
 		Targets:  enabledServicesTargets,
 		Observe:  observeEnabledServices,
@@ -71,7 +72,7 @@ var (
 	disabledPortsProbe = &checks.Probe[[]int, disabledPorts]{
 		Kind:     "switches",
 		Optional: true,
-		Root:     checks.RootForCarbonioCommands,
+		Root:     provisioning.RootReason,
 		Timeout:  checks.CarbonioCommandTimeout,
 		Targets:  disabledPortsTargets,
 		Observe:  observeDisabledPorts,

@@ -57,8 +57,8 @@ func (t Table) Default(port int) int {
 	return port
 }
 
-// Read returns those of the local node's default ports that are moved. The caller needs the time that
-// [provisioning.Read] needs.
+// Read returns those of the local node's default ports that are moved. It may take as long as
+// [provisioning.Read].
 func Read(ctx context.Context, host checks.Host, ports ...int) (Table, error) {
 	if !slices.ContainsFunc(ports, func(port int) bool { return AttributeOf(port) != "" }) {
 		return Table{}, nil
@@ -85,14 +85,12 @@ func findMoved(server provisioning.Entry, ports []int) Table {
 	return moved
 }
 
-const rootReason = "it reads the port numbers from LDAP"
-
 // NewProbe returns the probe with which a module's judge learns the moved ports of each probing node.
 func NewProbe() *checks.Probe[[]int, Table] {
 	return &checks.Probe[[]int, Table]{
 		Kind:     "moved-ports",
 		Optional: true,
-		Root:     rootReason,
+		Root:     provisioning.RootReason,
 		Timeout:  checks.CarbonioCommandTimeout,
 		Targets:  targets,
 		Observe: func(ctx context.Context, host checks.Host, target checks.Target[[]int]) (Table, error) {

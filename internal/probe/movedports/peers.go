@@ -19,7 +19,7 @@ func NewPeerProbe() *checks.LocalProbe[TablesByNode] {
 	return &checks.LocalProbe[TablesByNode]{
 		Kind:     "moved-peer-ports",
 		Optional: true,
-		Root:     rootReason,
+		Root:     provisioning.RootReason,
 		Timeout:  checks.CarbonioCommandTimeout,
 		Targets:  peerTargets,
 		Observe:  observePeers,

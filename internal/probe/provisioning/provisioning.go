@@ -18,6 +18,9 @@ import (
 )
 
 const (
+	// RootReason is why a probe that calls [Read] needs root.
+	RootReason = "the LDAP login is read from Carbonio's local configuration"
+
 	// MaxDomains is the number of domains beyond which LDAP is not read.
 	MaxDomains = 100_000
 	// MaxDomainsSearchedForUsers limits the searches that set [Domain.HasUsers].
@@ -65,8 +68,8 @@ func (r *sharedReading) run(ctx context.Context, host checks.Host) {
 	r.snapshot, r.err = read(ctx, host)
 }
 
-// Read returns the settings of the installation. Only root and zextras can read the login. A probe that needs them must
-// have [checks.CarbonioCommandTimeout], in case prov runs. On a node without Carbonio, the error matches fs.ErrNotExist.
+// Read returns the settings of the installation. A probe that needs them must have [checks.CarbonioCommandTimeout], in
+// case prov runs. On a node without Carbonio, the error matches fs.ErrNotExist.
 func Read(ctx context.Context, host checks.Host) (*Snapshot, error) {
 	reading, isShared := ctx.Value(readingKey{}).(*sharedReading)
 	if !isShared {
