@@ -58,7 +58,6 @@ var (
 	}
 	routesProbe = &checks.Probe[routesParams, routesData]{
 		Kind:     "routes",
-		Root:     provisioning.RootReason,
 		Timeout:  checks.CarbonioCommandTimeout,
 		Optional: true,
 		Targets:  routesTargets,
@@ -100,7 +99,6 @@ var (
 	}
 	offersProbe = &checks.Probe[offersParams, offersData]{
 		Kind:    "offers",
-		Root:    provisioning.RootReason,
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: offersTargets,
 		Observe: observeOffers,
