@@ -294,7 +294,7 @@ func (c *contentsComparer) waitForReplication(ctx context.Context) bool {
 		return master.hasReadableCSNs() && len(master.Last.CSNs) > 0 &&
 			len(snapshot.findGaps(master, snapshot.newestCSNsAtFirstRead())) == 0
 	}
-	readCSNs := func(i int, session *ldapclient.Session) error {
+	addReading := func(i int, session *ldapclient.Session) error {
 		reading := &replicationReading{}
 		reading.CSNs, reading.CSNError = readCSNs(session)
 		c.masters[i].First = cmp.Or(c.masters[i].First, reading)
@@ -302,7 +302,7 @@ func (c *contentsComparer) waitForReplication(ctx context.Context) bool {
 		return session.ConnectionErr
 	}
 
-	for c.readEachMaster(ctx, readCSNs) {
+	for c.readEachMaster(ctx, addReading) {
 		if xslices.All(c.masters, hasCaughtUp) {
 			return xtime.Sleep(ctx, rereadDelay)
 		}
