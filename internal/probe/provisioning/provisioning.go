@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"sync"
 
 	"carbonio-check/checks"
@@ -89,6 +90,9 @@ func read(ctx context.Context, host checks.Host) (*Snapshot, error) {
 	serverName, err := carbonio.LocalConfig(host, "zimbra_server_hostname")
 	if err != nil {
 		return nil, err
+	}
+	if serverName == "" {
+		return nil, fmt.Errorf("localconfig.xml has no zimbra_server_hostname, so Carbonio is not set up (%w)", fs.ErrNotExist)
 	}
 
 	snapshot, err := readFromLDAP(ctx, host, serverName)

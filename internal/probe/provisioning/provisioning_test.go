@@ -322,6 +322,10 @@ func TestProvDoesNotRunWhileLDAPIsDown(t *testing.T) {
 func TestNodeWithoutCarbonio(t *testing.T) {
 	_, err := provisioning.Read(t.Context(), checks.Host{Files: fstest.MapFS{}})
 	require.ErrorIs(t, err, fs.ErrNotExist)
+
+	files := checkstest.FakeFiles(map[string]string{"opt/zextras/conf/localconfig.xml": carbonio.LocalConfigXML()})
+	_, err = provisioning.Read(t.Context(), checks.Host{Files: files})
+	require.ErrorIs(t, err, fs.ErrNotExist)
 }
 
 func readProvOutput(t *testing.T, output string) (*provisioning.Snapshot, error) {
