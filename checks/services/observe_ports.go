@@ -229,16 +229,13 @@ func runsMemcached(scope checks.Scope, host checks.Host, node platform.Node) boo
 
 // observeMovablePort is like observePortAndErrors, but connects to the port that LDAP names in place of the target's.
 func observeMovablePort(ctx context.Context, host checks.Host, target checks.Target[portProtocol]) (portReply, error) {
-	var moved movedports.Table
-	var ldapErr error
 	port := target.Ask.Port
-	if movedports.AttributeOf(port) != "" {
-		ctx, cancel := checks.WithTimeFraction(ctx, 0.8)
-		defer cancel()
-		moved, ldapErr = movedports.Read(ctx, host, port)
-	}
 
-	ctx, cancel := context.WithTimeout(ctx, smtpGreetingTimeout)
+	ldapCtx, cancel := checks.WithTimeFraction(ctx, 0.8)
+	defer cancel()
+	moved, ldapErr := movedports.Read(ldapCtx, host, port)
+
+	ctx, cancel = context.WithTimeout(ctx, smtpGreetingTimeout)
 	defer cancel()
 
 	reply, err := observePortAndErrors(ctx, host, moveTarget(target, moved[port]))

@@ -6,12 +6,12 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/ldapurl"
 )
 
 const (
@@ -87,8 +87,7 @@ func describeFailure(contact peer.Contact, localErr error) error {
 // HostsBehind returns the LDAP servers that the host of an LDAP URL stands for. The HA playbook sets it to localhost,
 // where HAProxy forwards to the masters. No certificate is valid for localhost, so the masters are contacted directly.
 func HostsBehind(host checks.Host, urlHost string) []string {
-	address, _ := netip.ParseAddr(urlHost) // A name gives the zero address.
-	if !strings.EqualFold(urlHost, "localhost") && !address.IsLoopback() {
+	if !(ldapurl.Server{Host: urlHost}).IsLocal() {
 		return []string{urlHost}
 	}
 

@@ -5,15 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/netip"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/ldapurl"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/x/race"
@@ -68,16 +68,14 @@ func listCandidates(host checks.Host, serverName string) []candidate {
 		candidates = append(candidates, candidate{name: serverName, port: ldapclient.Port, isLocal: true})
 	}
 
-	defaultPorts := map[string]uint16{"ldap": ldapclient.Port, "ldaps": ldapclient.TLSPort}
-	for field := range strings.FieldsSeq(urls) {
-		parsed, err := url.Parse(field)
-		if err != nil || defaultPorts[parsed.Scheme] == 0 {
+	for _, listed := range ldapurl.Parse(urls) {
+		if listed.Scheme != "ldap" && listed.Scheme != "ldaps" {
 			continue
 		}
-		port, _ := strconv.ParseUint(parsed.Port(), 10, 16) // A URL without a port gives 0.
 
-		server := candidate{port: cmp.Or(uint16(port), defaultPorts[parsed.Scheme]), usesLDAPS: parsed.Scheme == "ldaps"}
-		for _, server.name = range ldapclient.HostsBehind(host, parsed.Hostname()) {
+		port := uint16(min(listed.Port, math.MaxUint16)) //nolint:gosec // A URL has no negative port.
+		server := candidate{port: port, usesLDAPS: listed.Scheme == "ldaps"}
+		for _, server.name = range ldapclient.HostsBehind(host, listed.Host) {
 			server.isLocal = len(candidates) > 0 && candidates[0].isLocal && strings.EqualFold(server.name, serverName)
 			if server.isLocal {
 				candidates[0] = server // The URL names the port to use if the socket fails.
