@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
@@ -315,7 +316,7 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 	isStalled := q.isHopStalled(waiting, groups)
 	isDeferring := waiting.LastDeferral.After(waiting.LastDelivery)
 	hasManyFailures := q.judgesByCounts && isDeferring && !isWaitingAllowed(q.scope) &&
-		waiting.SinceDelivery.Messages >= failedAttemptsSetting.Value(q.scope)
+		waiting.SinceDelivery.Messages >= streak.FailedAttempts.Value(q.scope)
 
 	switch {
 	case logged.mayBeRepaired:

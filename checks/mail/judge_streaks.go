@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	counting "carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
@@ -32,7 +33,7 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 
 // isRepeated reports whether a streak is worth a warning.
 func (j trafficJudge) isRepeated(streak failureStreak) bool {
-	limit := repeatedFailuresSetting.Value(j.scope)
+	limit := counting.RepeatedFailures.Value(j.scope)
 
 	switch {
 	case streak.Route == routeInternet:
@@ -57,8 +58,8 @@ func (s failureStreak) isAboutFewDomains() bool {
 
 // isLong reports whether a streak shows that its route is broken.
 func (j trafficJudge) isLong(streak failureStreak) bool {
-	hasManyAttempts := streak.Attempts >= failedAttemptsSetting.Value(j.scope) &&
-		streak.Recipients >= failedRecipientsSetting.Value(j.scope)
+	hasManyAttempts := streak.Attempts >= counting.FailedAttempts.Value(j.scope) &&
+		streak.Recipients >= counting.FailedPeople.Value(j.scope)
 
 	switch {
 	case streak.Route == routeProvider:
@@ -193,7 +194,7 @@ func (j trafficJudge) affectsOnlySomeDomains(streak failureStreak) bool {
 
 // otherRoutesWork reports whether mail was delivered in the same direction during the streak, or soon after it.
 func (j trafficJudge) otherRoutesWork(streak failureStreak) bool {
-	return streak.SinceAnyDelivery < min(streak.Attempts, failedAttemptsSetting.Value(j.scope))
+	return streak.SinceAnyDelivery < min(streak.Attempts, counting.FailedAttempts.Value(j.scope))
 }
 
 // describeStreak returns the problem of a streak as if its route were broken. The text lacks the reason.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	counting "carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
@@ -193,7 +194,7 @@ func (j trafficJudge) judgeCounts(basis checks.Basis, queue queueVerdict) checks
 		return trafficCheck.Skip(basis, j.mta, "the mail log shows only outgoing mail in the last %s", period)
 	case j.Inbound.AcceptedMessages == 0:
 		return trafficCheck.Skip(basis, j.mta, "the mail log shows too little traffic in the last %s to draw a conclusion", period)
-	case j.isOld() && j.Inbound.AcceptedMessages >= failedAttemptsSetting.Value(j.scope) && !queue.holdsMailForOwnHops:
+	case j.isOld() && j.Inbound.AcceptedMessages >= counting.FailedAttempts.Value(j.scope) && !queue.holdsMailForOwnHops:
 		// The counts do not tell a bounce without a next hop from spam that the filter has discarded.
 		finding := trafficCheck.Warn(basis, j.mta,
 			"Postfix accepted %s from outside in the last %s, and none has reached a mailstore", accepted, period)
@@ -246,7 +247,7 @@ func (j trafficJudge) findLastSuccess(service userservice.Service) []userservice
 		return nil
 	case hasFailedSince:
 		return []userservice.Effect{j.notSeen(service, "the latest attempt failed")}
-	case service == userservice.IncomingMail && j.Latest.ArrivalsSince >= failedAttemptsSetting.Value(j.scope):
+	case service == userservice.IncomingMail && j.Latest.ArrivalsSince >= counting.FailedAttempts.Value(j.scope):
 		return []userservice.Effect{j.notSeen(service, "the latest messages from outside have not reached a mailbox")}
 	}
 

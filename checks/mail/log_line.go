@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"carbonio-check/internal/read/logtail"
-	"carbonio-check/internal/x/lazyregexp"
 )
 
 // syslogEntry is a line of any host and program.
@@ -19,8 +18,10 @@ type syslogEntry struct {
 	stamp   logtail.Stamp
 	host    string // host is the short host name.
 	service string // service is the Postfix program, and empty in the lines of other programs.
-	pid     string
-	message string
+	// listener is the name under which master.cf makes the program log, such as "submission". It is often empty.
+	listener string
+	pid      string
+	message  string
 }
 
 // parseSyslogEntry parses a line such as "Jan  1 12:00:00 mta1 postfix/lmtp[7]: 4F2C1A: to=<…>, …".
@@ -36,6 +37,7 @@ func parseSyslogEntry(text string, now time.Time) (syslogEntry, bool) {
 
 	if program, pid, _ := strings.Cut(tag, "["); strings.HasPrefix(program, "postfix/") {
 		entry.service = program[strings.LastIndexByte(program, '/')+1:]
+		entry.listener = strings.Trim(strings.TrimSuffix(strings.TrimPrefix(program, "postfix"), entry.service), "/")
 		entry.pid = strings.TrimSuffix(pid, "]")
 	}
 	return entry, true
@@ -49,13 +51,16 @@ func (e syslogEntry) isPostfixOn(hosts []string) bool {
 type logLine struct {
 	at      time.Time
 	service string // service is the Postfix program, such as "smtpd" or "lmtp".
-	queueID string // queueID is "NOQUEUE" for a refused message, and empty if the line is not about a message.
-	text    string // text is the rest of the line, after the queue ID.
+	// listener is the name under which master.cf makes the program log, such as "submission". It is often empty.
+	listener string
+	pid      string
+	queueID  string // queueID is "NOQUEUE" for a refused message, and empty if the line is not about a message.
+	text     string // text is the rest of the line, after the queue ID.
 }
 
 // postfixLine returns the entry as a line that Postfix wrote at the given time.
 func (e syslogEntry) postfixLine(at time.Time) logLine {
-	line := logLine{at: at, service: e.service, text: e.message}
+	line := logLine{at: at, service: e.service, listener: e.listener, pid: e.pid, text: e.message}
 	if word, rest, found := strings.Cut(e.message, ": "); found && isQueueID(word) {
 		line.queueID = strings.Clone(word) // Maps keep the ID, and must not keep the whole line with it.
 		line.text = rest
@@ -155,65 +160,4 @@ func (l logLine) isReload() bool {
 // isRelease reports whether the administrator has released messages from hold, or requeued them.
 func (l logLine) isRelease() bool {
 	return l.service == "postsuper" && (strings.HasPrefix(l.text, "Released from hold") || strings.HasPrefix(l.text, "Requeued"))
-}
-
-// loggedRefusal is a log line about a client that Postfix has turned away.
-type loggedRefusal struct {
-	command string // command is the SMTP command that was refused, such as "RCPT".
-	reply   string
-	// sender and recipient are empty if the client had not named them yet.
-	sender, recipient string
-}
-
-// refusal parses a line such as "reject: RCPT from name[192.0.2.7]: 451 4.3.0 …; from=<…> to=<…> proto=ESMTP".
-func (l logLine) refusal() (loggedRefusal, bool) {
-	text, ok := strings.CutPrefix(strings.TrimPrefix(l.text, "milter-"), "reject: ")
-	if !ok {
-		return loggedRefusal{}, false
-	}
-
-	command, _, _ := strings.Cut(text, " ")
-	_, text, _ = strings.Cut(text, "]")
-	_, text, _ = strings.Cut(text, ": ")
-	reply, envelope := splitRefusal(text)
-
-	sender, envelope, _ := cutAddressField(envelope, "; from")
-	recipient, _, _ := cutAddressField(envelope, " to")
-	return loggedRefusal{command: command, reply: reply, sender: sender, recipient: recipient}, true
-}
-
-// loggedAddressSyntax matches an address in angle brackets, as cutAddressField reads it.
-const loggedAddressSyntax = `<(?:"(?:[^"\\]|\\.)*")?[^"<>]*>`
-
-// envelopePattern matches the fields with which Postfix ends the line about a refusal. It replaces the quotes and
-// angle brackets in a HELO name.
-var envelopePattern = lazyregexp.New(
-	`^; from=` + loggedAddressSyntax + `(?: to=` + loggedAddressSyntax + `)?(?: proto=\w+)?(?: helo=<[^"<>]*>)?$`)
-
-// splitRefusal splits the end of a line about a refusal into Postfix's reply, without the address or name that it
-// repeats, and the envelope. That address is not quoted, so the reply ends at the last place from which the rest is an
-// envelope.
-func splitRefusal(text string) (reply, envelope string) {
-	reply = text
-	for {
-		end := strings.LastIndex(reply, "; from=<")
-		if end < 0 {
-			// There is no envelope before MAIL FROM, or in a truncated line.
-			reply, _, _ = strings.Cut(text, "; ")
-			break
-		}
-
-		reply = reply[:end]
-		if envelopePattern.MatchString(text[end:]) {
-			envelope = text[end:]
-			break
-		}
-	}
-
-	if before, subject, found := strings.Cut(reply, "<"); found {
-		_, after, _ := strings.Cut(subject[max(strings.LastIndexByte(subject, '>'), 0):], ">")
-		reply = before + "<…>" + after
-	}
-	reply, _, _ = strings.Cut(reply, "; ")
-	return reply, envelope
 }

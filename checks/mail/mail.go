@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/amount"
@@ -33,7 +34,7 @@ var Module = &checks.Module{
 		deferredWarnSetting, deferredFailSetting, incomingAgeWarnSetting, heldWarnSetting,
 		stalledAgeSetting, stalledMessagesSetting, throttledMessagesSetting, dominantSenderSetting,
 		refusedClientsSetting, bouncedRecipientsSetting,
-		failedAttemptsSetting, failedRecipientsSetting, repeatedFailuresSetting, failedProvidersSetting, restartGraceSetting,
+		streak.FailedAttempts, streak.FailedPeople, streak.RepeatedFailures, failedProvidersSetting, restartGraceSetting,
 		signatureAgeWarnSetting, signatureAgeFailSetting, testMailboxSetting, mailFlowSetting,
 	},
 	Judge:            judge,
@@ -68,46 +69,27 @@ const (
 )
 
 var (
-	deferredWarnSetting = newCountSetting("policy.mail_deferred_warn", 500, 0, "messages",
+	deferredWarnSetting = streak.NewCountSetting("policy.mail_deferred_warn", 500, 0, "messages",
 		"Warn if an MTA has more deferred messages than this. A few are normal, because some remote servers are always down.")
-	deferredFailSetting = newCountSetting("policy.mail_deferred_fail", 5000, 0, "messages",
+	deferredFailSetting = streak.NewCountSetting("policy.mail_deferred_fail", 5000, 0, "messages",
 		"Fail if an MTA has more deferred messages than this.")
-	heldWarnSetting = newCountSetting("policy.mail_held", 0, 0, "messages",
+	heldWarnSetting = streak.NewCountSetting("policy.mail_held", 0, 0, "messages",
 		"Warn if an MTA has more messages on hold than this.")
-	stalledMessagesSetting = newCountSetting("policy.mail_stalled_messages", 10, 1, "messages",
+	stalledMessagesSetting = streak.NewCountSetting("policy.mail_stalled_messages", 10, 1, "messages",
 		"If the mail log is inconclusive, a mailstore, filter or relay host is considered stalled when this many messages are waiting for it.")
-	throttledMessagesSetting = newCountSetting("policy.mail_throttled", 20, 1, "messages",
+	throttledMessagesSetting = streak.NewCountSetting("policy.mail_throttled", 20, 1, "messages",
 		"Warn if one email provider keeps deferring at least this many messages with the same status code.")
-	dominantSenderSetting = newCountSetting("policy.mail_one_sender", 500, minMessagesForDominantSender, "messages",
+	dominantSenderSetting = streak.NewCountSetting("policy.mail_one_sender", 500, minMessagesForDominantSender, "messages",
 		"Warn if at least this many messages are deferred or on hold, and one local sender has sent most of them.")
-	refusedClientsSetting = newCountSetting("policy.mail_refused_clients", 5, 1, "clients",
+	refusedClientsSetting = streak.NewCountSetting("policy.mail_refused_clients", 5, 1, "clients",
 		"Fail if Postfix refused at least this many external clients with a temporary error (4.3.x) in the last hour, "+
 			"and has accepted none since.")
-	bouncedRecipientsSetting = newCountSetting("policy.mail_bounced_recipients", 5, 1, "recipients",
+	bouncedRecipientsSetting = streak.NewCountSetting("policy.mail_bounced_recipients", 5, 1, "recipients",
 		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
 			"If you set this, it counts the recipients since the last delivery, and a provider that bounces as many is a warning.")
-	failedAttemptsSetting = newCountSetting("policy.mail_failed_attempts", 10, 1, "attempts",
-		"Fail if this many attempts on a mailstore, a filter or the relay host have failed since its last success.")
-	failedRecipientsSetting = newCountSetting("policy.mail_failed_recipients", 3, 1, "recipients",
-		"The failed attempts in policy.mail_failed_attempts must be for at least this many recipients. Otherwise the result is a warning.")
-	repeatedFailuresSetting = newCountSetting("policy.mail_repeated_failures", 3, 1, "attempts",
-		"Warn if this many attempts on a mailstore, a filter or the relay host, or this many messages to one provider, "+
-			"have failed since its last success.")
-	failedProvidersSetting = newCountSetting("policy.mail_failed_providers", 3, minProvidersForOutage, "providers",
+	failedProvidersSetting = streak.NewCountSetting("policy.mail_failed_providers", 3, minProvidersForOutage, "providers",
 		"Fail if new messages to this many unrelated providers have failed since another server last accepted one.")
 )
-
-// newCountSetting returns a setting that limits a number of things, such as "messages".
-func newCountSetting(key string, limit, lowest int, things, doc string) *checks.Setting[int] {
-	return &checks.Setting[int]{
-		Key:     key,
-		Default: limit,
-		Unit:    "a number of " + things,
-		Doc:     doc,
-		Sources: []platform.Source{platform.SourcePolicy},
-		Within:  checks.Between(lowest, 10_000_000),
-	}
-}
 
 const day = 24 * time.Hour
 

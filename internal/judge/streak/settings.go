@@ -1,0 +1,30 @@
+package streak
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/platform"
+)
+
+// These are the thresholds of [Streak.Grade]. The module mail registers them.
+var (
+	RepeatedFailures = NewCountSetting("policy.mail_repeated_failures", 3, 1, "attempts",
+		"Warn if this many messages or logins have failed since the last success. If you set this, retries count too.")
+	FailedAttempts = NewCountSetting("policy.mail_failed_attempts", 10, 1, "attempts",
+		"Fail if this many attempts to deliver mail or to log in have failed since the last success. "+
+			"Unless you set this, they must concern three messages, and five lost messages fail too.")
+	FailedPeople = NewCountSetting("policy.mail_failed_recipients", 3, 1, "recipients",
+		"The failed attempts in policy.mail_failed_attempts must be for at least this many recipients or accounts. "+
+			"Otherwise the result is a warning.")
+)
+
+// NewCountSetting returns a setting that limits a number of things, such as "messages".
+func NewCountSetting(key string, limit, lowest int, things, doc string) *checks.Setting[int] {
+	return &checks.Setting[int]{
+		Key:     key,
+		Default: limit,
+		Unit:    "a number of " + things,
+		Doc:     doc,
+		Sources: []platform.Source{platform.SourcePolicy},
+		Within:  checks.Between(lowest, 10_000_000),
+	}
+}

@@ -1,0 +1,157 @@
+// Package streak counts what has failed since the last success, and grades it. Deliveries and logins share it, so that
+// one rule says when a service is degraded or broken.
+//
+// The rule reads no wording. A probe leaves out the failures that a healthy server has all day, and counts the rest.
+package streak
+
+import (
+	"strings"
+	"time"
+	"unicode"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/userservice"
+)
+
+const (
+	// Window is the period of a log in which failures count. A small office needs hours to collect a few attempts, and
+	// a nightly run must see the working day.
+	Window = 24 * time.Hour
+	// MaxSuccessAge is the age up to which a success shows that a service works.
+	MaxSuccessAge = time.Hour
+	// MaxOutageAge is the age of the last failure up to which a streak can be an outage. Postfix retries each deferred
+	// message within that time, and a mail client connects far more often.
+	MaxOutageAge = 2 * time.Hour
+	// MinLostMessages is the number of lost messages that are an outage. It is low, because they will not be retried.
+	MinLostMessages = 5
+)
+
+// A Failure is one failed attempt to deliver a message or to log in.
+type Failure struct {
+	At time.Time
+	// Subject identifies the message or the login. Its retries have the same subject.
+	Subject string
+	// Person is the recipient or the account.
+	Person string
+	// Reason must be free of addresses and secrets, because observations store it.
+	Reason string
+	// LostBy is the platform's user who has lost the message. It is empty if the attempt can be repeated.
+	LostBy string
+}
+
+// A Streak counts the failures since the last success. It holds no address.
+type Streak struct {
+	// Reason is that of the last failure. CommonReason is the most frequent one, if that is another.
+	Reason       string `json:"reason"`
+	CommonReason string `json:"common_reason,omitempty"`
+
+	First time.Time `json:"first"`
+	Last  time.Time `json:"last"`
+
+	// Attempts includes retries, and Subjects does not. Two of the keys are those under which 0.5.0 stored them.
+	Attempts int `json:"attempts"`
+	Subjects int `json:"messages"`
+	People   int `json:"recipients"`
+	// Lost is the number of messages that will not be retried, and Losers that of the users whose mail they were.
+	Lost   int `json:"lost,omitempty"`
+	Losers int `json:"losers,omitempty"`
+}
+
+// Count returns the streak of failures, which are in the order of the log. It returns the zero value for none.
+func Count(failures []Failure) Streak {
+	if len(failures) == 0 {
+		return Streak{}
+	}
+
+	subjects, people, lost, losers := set{}, set{}, set{}, set{}
+	for _, failure := range failures {
+		subjects[failure.Subject] = true
+		people[failure.Person] = true
+		if failure.LostBy != "" {
+			lost[failure.Subject] = true
+			losers[failure.LostBy] = true
+		}
+	}
+
+	last := failures[len(failures)-1]
+	counted := Streak{
+		Reason:   last.Reason,
+		First:    failures[0].At.UTC(),
+		Last:     last.At.UTC(),
+		Attempts: len(failures),
+		Subjects: len(subjects),
+		People:   len(people),
+		Lost:     len(lost),
+		Losers:   len(losers),
+	}
+	if common := findCommonReason(failures); Gist(common) != Gist(last.Reason) {
+		counted.CommonReason = common
+	}
+	return counted
+}
+
+type set map[string]bool
+
+// findCommonReason returns the reason for which most subjects have failed. Of equally frequent ones, it returns the later.
+func findCommonReason(failures []Failure) string {
+	subjectsByGist := map[string]set{}
+	common, most := "", 0
+
+	for _, failure := range failures {
+		gist := Gist(failure.Reason)
+		if subjectsByGist[gist] == nil {
+			subjectsByGist[gist] = set{}
+		}
+		subjectsByGist[gist][failure.Subject] = true
+
+		if count := len(subjectsByGist[gist]); count >= most {
+			common, most = failure.Reason, count
+		}
+	}
+	return common
+}
+
+// Gist returns a reason without the words that have a digit, such as IDs and addresses, which differ between attempts.
+func Gist(reason string) string {
+	var words []string
+	for word := range strings.FieldsSeq(reason) {
+		if !strings.ContainsFunc(word, unicode.IsDigit) {
+			words = append(words, word)
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// Typical returns the most frequent reason.
+func (s Streak) Typical() string {
+	if s.CommonReason != "" {
+		return s.CommonReason
+	}
+	return s.Reason
+}
+
+// Grade returns the state that the streak shows: Broken, Degraded, or NotSeen if the failures are too few to tell.
+// A threshold that the user has set counts attempts, as it always has.
+func (s Streak) Grade(scope checks.Scope) userservice.State {
+	failed := s.Subjects
+	if RepeatedFailures.Given(scope) {
+		failed = s.Attempts
+	}
+	areSeveral := failed >= RepeatedFailures.Value(scope)
+
+	// Once several messages have failed, their retries are no longer explained by one bad message.
+	isLong := s.Attempts >= FailedAttempts.Value(scope) && s.People >= FailedPeople.Value(scope) &&
+		(s.Subjects >= RepeatedFailures.Default || FailedAttempts.Given(scope))
+	hasLostMail := s.Lost >= MinLostMessages && s.Losers >= FailedPeople.Value(scope) && !FailedAttempts.Given(scope)
+
+	switch {
+	case isLong, hasLostMail:
+		return userservice.Broken
+	case areSeveral:
+		return userservice.Degraded
+	}
+	return userservice.NotSeen
+}
+
+// IsStale reports whether the last failure is too old to show an outage.
+func (s Streak) IsStale(now time.Time) bool { return now.Sub(s.Last) > MaxOutageAge }
