@@ -294,14 +294,3 @@ func (j trafficJudge) describeSilence(service userservice.Service) string {
 func (j trafficJudge) notSeen(service userservice.Service, reason string) userservice.Effect {
 	return service.NotSeen("%s; %s", reason, howToSee[service]).Through(platform.ComponentMTA, j.mta)
 }
-
-// formatPeriod returns the part of trafficWindow that the lines cover, such as "hour" or "9 minutes".
-func (c logCoverage) formatPeriod(now time.Time) checks.Amount {
-	switch period := now.Sub(c.Start).Round(time.Minute); {
-	case period >= trafficWindow:
-		return "hour"
-	case period > time.Minute:
-		return checks.Amount(amount.Age(period).String())
-	}
-	return "minute"
-}

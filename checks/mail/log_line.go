@@ -10,42 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/internal/read/logtail"
+	"carbonio-check/internal/read/maillog"
 )
-
-// syslogEntry is a line of any host and program.
-type syslogEntry struct {
-	stamp   logtail.Stamp
-	host    string // host is the short host name.
-	service string // service is the Postfix program, and empty in the lines of other programs.
-	// listener is the name under which master.cf makes the program log, such as "submission". It is often empty.
-	listener string
-	pid      string
-	message  string
-}
-
-// parseSyslogEntry parses a line such as "Jan  1 12:00:00 mta1 postfix/lmtp[7]: 4F2C1A: to=<…>, …".
-func parseSyslogEntry(text string, now time.Time) (syslogEntry, bool) {
-	stamp, text, ok := logtail.CutSyslogStamp(text, now)
-	if !ok {
-		return syslogEntry{}, false
-	}
-
-	host, text, _ := strings.Cut(text, " ")
-	tag, message, _ := strings.Cut(text, ": ")
-	entry := syslogEntry{stamp: stamp, host: shortHostName(host), message: message}
-
-	if program, pid, _ := strings.Cut(tag, "["); strings.HasPrefix(program, "postfix/") {
-		entry.service = program[strings.LastIndexByte(program, '/')+1:]
-		entry.listener = strings.Trim(strings.TrimSuffix(strings.TrimPrefix(program, "postfix"), entry.service), "/")
-		entry.pid = strings.TrimSuffix(pid, "]")
-	}
-	return entry, true
-}
-
-func (e syslogEntry) isPostfixOn(hosts []string) bool {
-	return e.service != "" && slices.Contains(hosts, e.host)
-}
 
 // logLine is one line that Postfix has logged.
 type logLine struct {
@@ -58,10 +24,13 @@ type logLine struct {
 	text     string // text is the rest of the line, after the queue ID.
 }
 
-// postfixLine returns the entry as a line that Postfix wrote at the given time.
-func (e syslogEntry) postfixLine(at time.Time) logLine {
-	line := logLine{at: at, service: e.service, listener: e.listener, pid: e.pid, text: e.message}
-	if word, rest, found := strings.Cut(e.message, ": "); found && isQueueID(word) {
+// parsePostfixLine splits the program and the message of a line such as "postfix/lmtp[7]: 4F2C1A: to=<…>, …".
+func parsePostfixLine(logged maillog.Line) logLine {
+	service := logged.Program[strings.LastIndexByte(logged.Program, '/')+1:]
+	listener := strings.Trim(strings.TrimSuffix(strings.TrimPrefix(logged.Program, "postfix"), service), "/")
+
+	line := logLine{at: logged.At, service: service, listener: listener, pid: logged.PID, text: logged.Message}
+	if word, rest, found := strings.Cut(logged.Message, ": "); found && isQueueID(word) {
 		line.queueID = strings.Clone(word) // Maps keep the ID, and must not keep the whole line with it.
 		line.text = rest
 	}

@@ -20,6 +20,7 @@ import (
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/internal/x/xslices"
@@ -305,8 +306,9 @@ var acceptanceCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{acceptanceProbe},
 }
 
-var mailLogLimit = limits.Sentence("The check reads at most the last %s of the mail log, including a file that was "+
-	"rotated in the last %s.", amount.BinarySize(maxMailLogBytes), longestRetryInterval)
+var mailLogLimit = limits.Sentence("The check reads at most the last %s of the mail log, including its rotated files "+
+	"if they are plain or compressed with gzip. If the file is missing or has stopped, it reads up to %s entries of the journal.",
+	amount.BinarySize(maillog.MaxBytes), maillog.MaxJournalEntries)
 
 var trafficCheck = &checks.Check{
 	ID:    "mail.traffic",

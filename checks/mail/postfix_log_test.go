@@ -119,7 +119,7 @@ func TestLinesOfThisHostAreRecognized(t *testing.T) {
 
 func TestSlowTrafficClaimsOnlyThePartThatWasRead(t *testing.T) {
 	const delivery = "A1: to=<a@example.com>, " + sentToMailstore
-	otherLine := time.Now().Format(time.RFC3339) + " mta1 amavis[9]: " + strings.Repeat("x", 1000) + "\n"
+	otherLine := time.Now().Add(-9*time.Minute).Format(time.RFC3339) + " mta1 amavis[9]: " + strings.Repeat("x", 1000) + "\n"
 	flood := strings.Repeat(otherLine, maxMailLogBytes/1000)
 	log := logged(2*time.Hour, "lmtp", delivery) + logged(30*time.Minute, "lmtp", delivery) + flood
 

@@ -60,7 +60,7 @@ func setMynetworksCommand(mta string, networks []string) shell.Command {
 // refusalRemedy returns the fix for an error with which Postfix turns clients away. The table may be empty.
 func refusalRemedy(mta, logPath, table string) checks.Remedy {
 	showLog := checks.Fixf("Fix the error that Postfix logs just before each refusal.").
-		InspectOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logPath)
+		InspectOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logArgument(logPath))
 	if _, isIndexed := indexFileOf(table); !isIndexed {
 		return showLog
 	}
@@ -68,7 +68,7 @@ func refusalRemedy(mta, logPath, table string) checks.Remedy {
 	return checks.Fixf("Build the table from its source file, or remove it from the Postfix restrictions.").
 		RunOn(mta, "%s", fix.AsZextras("%s %s", postmapPath, table)).
 		Then(checks.Fixf("If Postfix still refuses mail, fix the error that it logs.").
-			InspectOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logPath)).
+			InspectOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logArgument(logPath))).
 		Or(showLog)
 }
 
@@ -92,5 +92,5 @@ func refusedByProviderRemedy(mta, logPath, reason string) checks.Remedy {
 	case loginRequiredPattern.MatchString(words):
 		advice = checks.Fixf("If this server is your relay host, make Postfix log in to it. Otherwise, report the reply to its operator.")
 	}
-	return advice.InspectOn(mta, "grep -E 'status=(bounced|deferred)' %s | tail", logPath)
+	return advice.InspectOn(mta, "grep -E 'status=(bounced|deferred)' %s | tail", logArgument(logPath))
 }

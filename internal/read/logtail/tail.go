@@ -1,4 +1,4 @@
-// Package logtail reads the end of a log file, and finds out when its lines were written.
+// Package logtail reads the lines of a period from a log and its rotated files, or the end of one file.
 package logtail
 
 import (
@@ -126,24 +126,30 @@ func lastBytes(ctx context.Context, file fs.File, info fs.FileInfo, size int64) 
 func readLastBytes(ctx context.Context, stream io.Reader, size int) (*io.SectionReader, error) {
 	const chunkBytes = 1 << 20
 
-	var kept []byte
+	// The chunks before the last size bytes are dropped as a whole, so that no byte is copied more than once.
+	var chunks [][]byte
+	var spare []byte
 	for read := 0; read < maxSkippedBytes; {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 
-		chunk, err := io.ReadAll(io.LimitReader(stream, chunkBytes))
-		if err != nil {
-			return nil, err
-		}
-		if len(chunk) == 0 {
-			return io.NewSectionReader(bytes.NewReader(kept), 0, int64(len(kept))), nil
-		}
+		chunk := bytes.NewBuffer(spare[:0])
+		length, err := io.CopyN(chunk, stream, chunkBytes)
+		chunks = append(chunks, chunk.Bytes())
+		read += int(length)
 
-		read += len(chunk)
-		kept = append(kept, chunk...)
-		if excess := len(kept) - size; excess > 0 {
-			kept = kept[:copy(kept, kept[excess:])]
+		switch {
+		case errors.Is(err, io.EOF):
+			kept := bytes.Join(chunks, nil)
+			kept = kept[max(0, len(kept)-size):]
+			return io.NewSectionReader(bytes.NewReader(kept), 0, int64(len(kept))), nil
+		case err != nil:
+			return nil, err
+		case (len(chunks)-1)*chunkBytes >= size:
+			spare, chunks = chunks[0], chunks[1:]
+		default:
+			spare = nil
 		}
 	}
 	return nil, fmt.Errorf("the log is larger than %d bytes, and cannot be read from its end", maxSkippedBytes)

@@ -1,4 +1,4 @@
-package mail
+package maillog
 
 // This file decides which host names in the mail log stand for this host.
 //
@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/read/logtail"
@@ -27,8 +28,8 @@ type nameSpan struct {
 	queueManagerPID string
 }
 
-// findOwnLogNames returns the host names, without their domains, under which this host's Postfix appears in the log.
-func findOwnLogNames(ctx context.Context, host checks.Host, log mailLog) ([]string, error) {
+// findOwnNames returns the host names, without their domains, under which this host's Postfix appears in the log.
+func findOwnNames(ctx context.Context, host checks.Host, log *logtail.Log) ([]string, error) {
 	hostname, err := host.Machine.Hostname()
 	if err != nil {
 		return nil, err
@@ -58,23 +59,25 @@ func findOwnLogNames(ctx context.Context, host checks.Host, log mailLog) ([]stri
 }
 
 // findNameSpans returns a span for each host name, in the order of their first lines.
-func findNameSpans(ctx context.Context, log mailLog) ([]nameSpan, error) {
+func findNameSpans(ctx context.Context, log *logtail.Log) ([]nameSpan, error) {
 	spansByName := map[string]nameSpan{}
 	lineNumber := 0
 
-	err := log.scan(ctx, func(entry syslogEntry, _ *logtail.Tail) {
+	err := log.ScanUndated(ctx, func(rest string) {
 		lineNumber++
-		if entry.service == "" {
+		line := parseLine(time.Time{}, rest)
+		if !line.IsFromPostfix() {
 			return
 		}
 
-		span, isKnown := spansByName[entry.host]
+		name := shortHostName(line.host)
+		span, isKnown := spansByName[name]
 		if !isKnown {
-			span = nameSpan{name: strings.Clone(entry.host), firstLine: lineNumber}
+			span = nameSpan{name: strings.Clone(name), firstLine: lineNumber}
 		}
 		span.lastLine = lineNumber
-		if entry.service == "qmgr" {
-			span.queueManagerPID = entry.pid
+		if strings.HasSuffix(line.Program, "/qmgr") {
+			span.queueManagerPID = line.PID
 		}
 		spansByName[span.name] = span
 	})

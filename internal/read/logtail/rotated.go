@@ -1,0 +1,127 @@
+package logtail
+
+// This file finds and opens the files into which a log was rotated.
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/internal/x/lazyregexp"
+)
+
+const (
+	// maxRotatedFiles limits the open files of a log that is rotated very often.
+	maxRotatedFiles = 100
+	// maxUnpackTime limits the time for opening the rotated files. A compressed one must be unpacked to reach its end.
+	maxUnpackTime = 5 * time.Second
+)
+
+// rotatedSuffixPattern captures the number or the date, and the compressor's extension, in the name of a rotated file.
+// Examples are mail.log.2.gz, carbonio.log-20260101.gz and mailbox.log.2026-01-01.
+var rotatedSuffixPattern = lazyregexp.New(`^[-.](\d+(?:[-_.]\d+)*)(\.(?:gz|bz2|xz|lzma|lz4|lzo|zst|zip|Z))?$`)
+
+type rotatedFile struct {
+	path string
+	// serial is the number or the date in the name.
+	serial    string
+	extension string
+	modified  time.Time
+}
+
+// OpenPeriod opens the files that may have lines of the period. The caller must close the log.
+// A rotated file that cannot be read only shortens the period.
+func OpenPeriod(ctx context.Context, files fs.FS, query Query) (*Log, error) {
+	log := &Log{query: query}
+
+	// The file is missing for a moment during a rotation, and with "nocreate" until the next line is written.
+	current, err := Open(ctx, files, query.Path, query.MaxBytes)
+	switch {
+	case err == nil:
+		log.prepend(current)
+	case !errors.Is(err, fs.ErrNotExist):
+		return nil, err
+	}
+
+	log.openRotatedFiles(ctx, files)
+	if len(log.tails) == 0 {
+		return nil, err
+	}
+	return log, nil
+}
+
+func (l *Log) prepend(tail *Tail) {
+	l.tails = slices.Insert(l.tails, 0, tail)
+	l.query.MaxBytes -= tail.Size()
+	l.isCut = tail.IsCut
+}
+
+func (l *Log) openRotatedFiles(ctx context.Context, files fs.FS) {
+	timeout := maxUnpackTime
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)/3)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	for i, file := range listRotatedFiles(files, l.query.Path) {
+		if l.isCut {
+			return
+		}
+		if file.modified.Before(l.query.since()) {
+			l.isWhole = true
+			return
+		}
+
+		l.isCut = true
+		if i < maxRotatedFiles && (file.extension == "" || file.extension == ".gz") {
+			if tail, err := Open(ctx, files, file.path, l.query.MaxBytes); err == nil {
+				l.prepend(tail)
+			}
+		}
+	}
+}
+
+// listRotatedFiles returns the rotated files of a log, from the newest to the oldest.
+func listRotatedFiles(files fs.FS, logPath string) []rotatedFile {
+	dir, name := path.Split(logPath)
+	entries, _ := fs.ReadDir(files, path.Clean(strings.TrimPrefix(dir, "/"))) // The current file is useful alone.
+
+	var rotated []rotatedFile
+	for _, entry := range entries {
+		suffix, isOfLog := strings.CutPrefix(entry.Name(), name)
+		match := rotatedSuffixPattern.FindStringSubmatch(suffix)
+		if !isOfLog || match == nil {
+			continue
+		}
+
+		// While a file is being compressed, it exists twice. The entries are sorted, so the complete one comes first.
+		file := rotatedFile{path: dir + entry.Name(), serial: match[1], extension: match[2]}
+		isCopy := len(rotated) > 0 && rotated[len(rotated)-1].serial == file.serial
+		if info, err := entry.Info(); err == nil && !isCopy {
+			file.modified = info.ModTime()
+			rotated = append(rotated, file)
+		}
+	}
+
+	slices.SortStableFunc(rotated, compareAge)
+	return rotated
+}
+
+// compareAge puts the newer file first. The names decide if they can, because copying a file changes its time.
+func compareAge(a, b rotatedFile) int {
+	const maxNumberLength = 3
+
+	switch {
+	case len(a.serial) <= maxNumberLength && len(b.serial) <= maxNumberLength:
+		return cmp.Or(len(a.serial)-len(b.serial), strings.Compare(a.serial, b.serial))
+	case len(a.serial) == len(b.serial):
+		return strings.Compare(b.serial, a.serial)
+	}
+	return b.modified.Compare(a.modified)
+}

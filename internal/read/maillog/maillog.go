@@ -1,0 +1,138 @@
+// Package maillog reads this host's lines of the mail log, from the syslog daemon's files or from the journal.
+package maillog
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/read/logtail"
+)
+
+const (
+	// Path is the file to which Carbonio's zmsyslogsetup makes rsyslog write, on Ubuntu and RHEL, even if there is a
+	// central log host.
+	Path = "/var/log/carbonio.log"
+	// MaxBytes limits how much is read from the end of the log, including its rotated files.
+	MaxBytes = 16 << 20
+	// maxWriteDelay is the time within which a syslog daemon writes a line.
+	maxWriteDelay = 5 * time.Second
+)
+
+// Paths lists the files that may hold the mail log. Until zmsyslogsetup has run, mail is logged to the operating
+// system's own file.
+var Paths = []string{Path, "/var/log/mail.log", "/var/log/maillog"}
+
+// Coverage says which part of the mail log was read.
+type Coverage struct {
+	logtail.Coverage
+	// Path is the file that was read. It is empty if the lines are from the journal, or if there are none.
+	Path          string
+	IsFromJournal bool
+}
+
+// HasLines reports whether Postfix has logged anything in the period. Otherwise the log is no evidence.
+func (c Coverage) HasLines() bool { return c.Path != "" || c.IsFromJournal }
+
+// Read calls visit for this host's lines of the period before now, from the oldest to the newest.
+// It reads the file in which Postfix's lines go on longest, or the journal if they go on there.
+func Read(ctx context.Context, host checks.Host, now time.Time, period time.Duration, visit func(Line)) (Coverage, error) {
+	file, err := openLatestFile(ctx, host, now, period)
+	defer file.close()
+
+	if lines, coverage := readJournalAfter(ctx, host, file.last, now, period); coverage.HasLines() {
+		for _, line := range lines {
+			line.expand(visit)
+		}
+		return coverage, nil
+	}
+
+	if !file.coverage.HasLines() {
+		return file.coverage, err
+	}
+	return file.coverage, file.scan(ctx, visit)
+}
+
+// A logFile is one of Paths, with its rotated files.
+type logFile struct {
+	log      *logtail.Log
+	coverage Coverage
+	// last is this host's last Postfix line in the period.
+	last Line
+}
+
+// openLatestFile returns the file with the latest Postfix line. Of those that end alike, it returns the first in Paths.
+// The error is that of the first file that cannot be read, and matters only if no other has lines.
+func openLatestFile(ctx context.Context, host checks.Host, now time.Time, period time.Duration) (logFile, error) {
+	var latest logFile
+	var firstErr error
+
+	for _, path := range Paths {
+		after := latest.last.At.Add(maxWriteDelay)
+		info, err := fs.Stat(host.Files, strings.TrimPrefix(path, "/"))
+		if latest.coverage.HasLines() && (err != nil || info.ModTime().Before(after)) {
+			continue
+		}
+
+		file, err := openFile(ctx, host, logtail.Query{
+			Path: path, Now: now, Period: period, MaxBytes: MaxBytes, CutStamp: logtail.CutSyslogStamp,
+		})
+		if firstErr == nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, logtail.ErrNotRegular) {
+			firstErr = err
+		}
+
+		if err == nil && file.last.At.After(after) {
+			latest, file = file, latest
+		} else if !latest.coverage.HasLines() {
+			latest.coverage.IsCut = latest.coverage.IsCut || file.coverage.IsCut
+		}
+		file.close()
+	}
+	return latest, firstErr
+}
+
+// openFile returns a file that the caller must close, also after an error.
+func openFile(ctx context.Context, host checks.Host, query logtail.Query) (logFile, error) {
+	log, err := logtail.OpenPeriod(ctx, host.Files, query)
+	if err != nil {
+		return logFile{}, err
+	}
+	file := logFile{log: log, coverage: Coverage{Path: query.Path}}
+
+	ownNames, err := findOwnNames(ctx, host, log)
+	if err != nil {
+		return file, err
+	}
+	file.coverage.Coverage, err = log.Date(ctx, func(rest string) bool {
+		name, _, _ := strings.Cut(rest, " ")
+		return slices.Contains(ownNames, shortHostName(name))
+	})
+	if err != nil {
+		return file, err
+	}
+
+	err = file.scan(ctx, func(line Line) {
+		if line.IsFromPostfix() && !line.At.Before(file.last.At) {
+			file.last = line
+		}
+	})
+	return file, err
+}
+
+func (f logFile) scan(ctx context.Context, visit func(Line)) error {
+	return f.log.Scan(ctx, func(line logtail.Line) {
+		if !line.IsContinuation {
+			parseLine(line.At, line.Rest).expand(visit)
+		}
+	})
+}
+
+func (f logFile) close() {
+	if f.log != nil {
+		f.log.Close()
+	}
+}
