@@ -21,6 +21,36 @@ var (
 	loginRequiredPattern = lazyregexp.New(`(?i)authenticat|relay(?:ing)? (?:access |is )?(?:denied|not)|said: 53[0458]`)
 )
 
+// These match the reasons for which a healthy Postfix refuses or discards mail all day.
+var (
+	badRecipientPattern = lazyregexp.New(`(?i)Recipient address rejected: (?:Domain|need fully|unverified|undeliverable)|too many (?:recipients|errors)`)
+	strangerPattern     = lazyregexp.New(`(?i)relay access denied|blocked using|block-?list|black-?list|spam|virus|\b(?:SPF|DMARC)\b|not logged in`)
+	spamPattern         = lazyregexp.New(`(?i)\b(?:spam|UBE)\b`)
+)
+
+// isHarmlessForAnyone reports whether Postfix has refused one recipient or one message, which says nothing about the next.
+func isHarmlessForAnyone(reply string) bool {
+	return isTooBig(reply) || isGreylisting(reply) || strings.HasSuffix(parseReplyCode(reply).Status, ".1.1") ||
+		unknownRecipientPattern.MatchString(reply) || badRecipientPattern.MatchString(reply)
+}
+
+// isHarmlessForStrangers reports whether a reply is one with which Postfix is meant to keep strangers out.
+func isHarmlessForStrangers(reply string) bool { return strangerPattern.MatchString(reply) }
+
+// isLocalError reports whether Postfix's reply blames its own mail system.
+func isLocalError(reply string) bool { return strings.HasPrefix(parseReplyCode(reply).Status, "4.3.") }
+
+func isSpamVerdict(reason string) bool { return spamPattern.MatchString(reason) }
+
+// isTooBig reports whether Postfix has refused a message for its size, at MAIL FROM or while it wrote the queue file.
+func isTooBig(reason string) bool {
+	return strings.HasSuffix(parseReplyCode(reason).Status, ".3.4") || reason == "queue file size limit exceeded"
+}
+
+func isFullMailbox(failure deliveryFailure) bool {
+	return strings.HasSuffix(failure.Reply.Status, ".2.2")
+}
+
 // wordsOfReply returns the other server's part of a reason without email addresses, or "" if there is none.
 func wordsOfReply(reason string) string {
 	_, reply, found := strings.Cut(reason, " said: ")
@@ -36,6 +66,8 @@ func concernsOneRecipientOrMessage(failure deliveryFailure, reason string) bool 
 	switch {
 	case strings.HasSuffix(status, ".3.4"), strings.HasPrefix(reason, "message size "), strings.HasPrefix(reason, "SMTPUTF8 "):
 		// The message is too big, or has an address that the server cannot take.
+		return true
+	case reason == "bad address syntax", strings.HasSuffix(reason, " does not accept mail (nullMX)"):
 		return true
 	case failure.affectsWholeHop(), strings.HasSuffix(status, ".1.7"), strings.HasSuffix(status, ".1.8"):
 		// These two statuses are about the sender's address.

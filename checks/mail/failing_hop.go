@@ -152,7 +152,18 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		outlook = "Postfix does not retry bounced mail."
 	}
 
-	switch {
+	isForMailstore := h.role == roleMailstore || h.role == roleMailstoreRoute
+	switch node := findNode(scope, hop); {
+	case requiresTLS(h.reason):
+		return tlsRemedy(h.role)
+	case h.role == roleRelay && (node.Name == mta || isLoop(h.reason)):
+		return ownRelayRemedy
+	case isForMailstore && node.Name == "" && isPlainKey(hop.Name) && !isLoop(h.reason) && !hop.Address.IsLoopback():
+		return unknownMailstoreRemedy(hop.Name, outlook)
+	case h.role == roleMailstore && isFullMailbox(h.deliveryFailure):
+		return quotaRemedy
+	case h.Step == stepLookup && h.role == roleRelay:
+		return checks.Fixf("Correct the name %s in zimbraMtaRelayHost, or make it resolve in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
 	case h.Step == stepLookup:
 		return checks.Fixf("Make sure that the name %s resolves in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
 	case isLoop(h.reason):
@@ -174,11 +185,15 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		}
 		return remedy
 	case roleFilter:
+		if _, isCarbonios := filterDaemonsByPort[strconv.Itoa(hop.Port)]; !isCarbonios && hop.Port != dkimPort && h.Step == stepConnect {
+			return checks.Fixf("Start the filter on port %d, or correct the setting that sends mail there. %s", hop.Port, outlook).
+				InspectHere("%s", showParameters("content_filter", "transport_maps"))
+		}
 		return checks.Fixf("Fix the error that the filter has logged. %s "+
 			"This command shows the log entries of Carbonio's mail filters.", outlook).
 			InspectHere("grep -E ' (amavis|clamd|opendkim)\\[' %s | tail -n 30", mailLogPath)
 	case roleRelay:
-		advice := checks.Fixf("Compare the relay host's name, port and credentials with the values that its operator gave you. "+
+		advice := checks.Fixf("Compare the relay host's name and port (zimbraMtaRelayHost) and its credentials with the values that its operator gave you. "+
 			"If they match, report the error to the operator. %s", outlook)
 		if loginRequiredPattern.MatchString(h.reason) {
 			advice = checks.Fixf("Make Postfix log in to the relay host, with the user and password that its operator gave you "+
@@ -188,7 +203,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case rolePostfix, roleMailstoreRoute:
 		return checks.Fixf("Make sure that defer_transports is empty, and fix the transport or table that Postfix warns about. %s", outlook).
 			InspectHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail",
-				fix.AsZextras(carbonio.PostconfPath+" defer_transports virtual_transport transport_maps content_filter"), mailLogPath)
+				fix.AsZextras(carbonio.PostconfPath+" defer_transports default_transport virtual_transport transport_maps content_filter"), mailLogPath)
 	case roleInternal, roleOutside:
 	}
 	return checks.Fixf("Fix the error shown in the log of the server %s. %s", hop.endpoint(), outlook)

@@ -38,7 +38,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		hasGreetingMTA = hasGreetingMTA || data.State == peer.Open
 
 		mta := result.Target.Name
-		findings = append(findings, judgeAcceptance(result, refusalCauses(mta), lookupsFail[mta], trafficByMTA[mta].Inbound))
+		findings = append(findings, judgeAcceptance(result, refusalCauses(mta), lookupsFail[mta], trafficByMTA[mta].refusalsOfOutsiders()))
 	}
 	trafficStart := len(findings)
 	for result := range trafficProbe.Results(observations) {

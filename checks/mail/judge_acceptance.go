@@ -19,7 +19,7 @@ import (
 // MTA, the finding is not marked as a second outage, so that it is shown as a consequence.
 // The refusals of outside clients may show which table is at fault.
 func judgeAcceptance(
-	result checks.LocalResult[acceptanceData], causes []checks.FindingRef, lookupsFail bool, inbound inboundTraffic,
+	result checks.LocalResult[acceptanceData], causes []checks.FindingRef, lookupsFail bool, refusals failureStreak,
 ) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
@@ -56,9 +56,9 @@ func judgeAcceptance(
 			Got("%s in reply to %s", data.Refusal, data.Command).
 			Want("250 Ok").
 			AsOutage()
-		if inbound.FailedTable != "" && inbound.Changed.IsZero() && parseReplyCode(inbound.Refusal) == parseReplyCode(data.Refusal) {
-			finding = finding.WithEvidence("unreadable table", "%s", inbound.FailedTable).
-				WithRemedy(refusalRemedy(mta, mailLogPath, inbound.FailedTable))
+		if refusals.FailedTable != "" && refusals.Reloaded.IsZero() && parseReplyCode(refusals.Reason) == parseReplyCode(data.Refusal) {
+			finding = finding.WithEvidence("unreadable table", "%s", refusals.FailedTable).
+				WithRemedy(refusals.refusalRemedy(mta, mailLogPath))
 		}
 	case data.Command == commandConnect:
 		finding = acceptanceCheck.Fail(result, mta, "the MTA on %s %s", endpoint, data.Contact).

@@ -7,47 +7,130 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
-	counting "carbonio-check/internal/judge/streak"
-	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 // findStreakProblems returns a problem for each route on which attempts keep failing.
 func (j trafficJudge) findStreakProblems() []mailProblem {
-	isInternetBroken := slices.ContainsFunc(j.streaks, func(streak failureStreak) bool {
-		return streak.Route == routeInternet && j.isLong(streak)
-	})
+	states := xslices.Map(j.streaks, j.grade)
+	for _, service := range allMail {
+		j.gradeTogether(service, states)
+	}
+
+	// The failures at single providers are part of those on the Internet, so only the more telling of the two is reported.
+	worst := map[routeKind]userservice.State{}
+	for i, failures := range j.streaks {
+		if states[i].IsWorseThan(worst[failures.Route]) {
+			worst[failures.Route] = states[i]
+		}
+	}
+	hidden := routeProvider
+	if worst[routeProvider] == userservice.Degraded && worst[routeInternet] != userservice.Broken {
+		hidden = routeInternet
+	}
 
 	var problems []mailProblem
-	for _, streak := range j.streaks {
-		if j.isRepeated(streak) && (streak.Route != routeProvider || !isInternetBroken) {
-			problems = append(problems, j.judgeStreak(streak))
+	for i, failures := range j.streaks {
+		if states[i] != userservice.NotSeen && failures.Route != hidden {
+			problems = append(problems, j.judgeStreak(failures, states[i]))
 		}
 	}
 	return problems
 }
 
-// isRepeated reports whether a streak is worth a warning.
-func (j trafficJudge) isRepeated(streak failureStreak) bool {
-	limit := counting.RepeatedFailures.Value(j.scope)
+// grade returns the state that a streak shows by itself, or NotSeen if it is not worth a warning.
+func (j trafficJudge) grade(failures failureStreak) userservice.State {
+	counts := failures.Streak
+	if failures.affectsWholeHop() && failures.Route != routeInternet && failures.Route != routeProvider {
+		// Each retry shows anew that the server takes no message at all.
+		counts.Subjects = counts.Attempts
+	}
+	state := counts.Grade(j.scope)
 
 	switch {
-	case streak.Route == routeInternet:
-		return j.isLong(streak)
-	case streak.Route == routeProvider && streak.IsBounce && bouncedRecipientsSetting.Given(j.scope):
-		return streak.Recipients >= bouncedRecipientsSetting.Value(j.scope)
-	case streak.Route == routeProvider && !streak.IsBounce && throttledMessagesSetting.Given(j.scope):
-		return streak.Messages >= throttledMessagesSetting.Value(j.scope)
-	case streak.Route == routeProvider:
-		return streak.Messages >= limit
-	case streak.isAboutFewDomains():
-		return false
+	case failures.isAboutFewDomains():
+		return userservice.NotSeen
+	case failures.Route == routeProvider:
+		return j.gradeProvider(failures)
+	case failures.Route == routeInternet:
+		return j.gradeInternet(failures, state)
+	case failures.Route == routeFromOutside:
+		return gradeByOwnLimit(j.scope, refusedClientsSetting, j.Inbound.RefusedClients, state)
+	case failures.Route == routeMailstore && failures.IsBounce && (bouncedRecipientsSetting.Given(j.scope) || j.failsByCounts(failures)):
+		return gradeByOwnLimit(j.scope, bouncedRecipientsSetting, failures.People, state)
 	}
-	return streak.Attempts >= limit || j.isLong(streak)
+	return state
+}
+
+// gradeByOwnLimit returns the state of a route that has a setting of its own. If the user has set it, only it can fail.
+func gradeByOwnLimit(scope checks.Scope, limit *checks.Setting[int], count int, state userservice.State) userservice.State {
+	switch {
+	case count >= limit.Value(scope):
+		return userservice.Broken
+	case state == userservice.Broken && limit.Given(scope):
+		return userservice.Degraded
+	}
+	return state
+}
+
+// gradeInternet returns the state of the mail to all other organizations. One domain, or two, may simply be at fault.
+func (j trafficJudge) gradeInternet(failures failureStreak, state userservice.State) userservice.State {
+	if failures.Providers < minProvidersForOutage && failures.Domains < minDomainsForGeneralFault {
+		return userservice.NotSeen
+	}
+	return gradeByOwnLimit(j.scope, failedProvidersSetting, failures.Providers, state)
+}
+
+func (j trafficJudge) gradeProvider(failures failureStreak) userservice.State {
+	count, limit := failures.Subjects, streak.RepeatedFailures
+	switch {
+	case failures.IsBounce && bouncedRecipientsSetting.Given(j.scope):
+		count, limit = failures.People, bouncedRecipientsSetting
+	case !failures.IsBounce && throttledMessagesSetting.Given(j.scope):
+		limit = throttledMessagesSetting
+	}
+
+	if count >= limit.Value(j.scope) {
+		return userservice.Degraded
+	}
+	return userservice.NotSeen
+}
+
+// gradeTogether adds up the failures of a service since its last success, which may be spread over several routes.
+// If the sum shows more than any of them does, the longest gets its state.
+func (j trafficJudge) gradeTogether(service userservice.Service, states []userservice.State) {
+	var sum streak.Streak
+	longest, worst := -1, userservice.NotSeen
+
+	for i, failures := range j.streaks {
+		if failures.Route == routeInternet || failures.First.Before(j.lastSuccess(service)) || !j.wouldBreak(failures, service) {
+			continue
+		}
+		sum = sum.Plus(failures.Streak)
+
+		if states[i].IsWorseThan(worst) {
+			worst = states[i]
+		}
+		if longest < 0 || failures.Subjects > j.streaks[longest].Subjects {
+			longest = i
+		}
+	}
+
+	if longest >= 0 && sum.Subjects > j.streaks[longest].Subjects && sum.Grade(j.scope).IsWorseThan(worst) {
+		states[longest] = sum.Grade(j.scope)
+	}
+}
+
+// wouldBreak reports whether a service is broken if the streak goes on.
+func (j trafficJudge) wouldBreak(failures failureStreak, service userservice.Service) bool {
+	return !failures.isAboutFewDomains() && slices.ContainsFunc(j.describeStreak(failures).effects, func(effect userservice.Effect) bool {
+		return effect.Service == service && effect.State == userservice.Broken
+	})
 }
 
 // isAboutFewDomains reports whether a relay host only passes on that it cannot reach the recipients' domains.
@@ -56,93 +139,82 @@ func (s failureStreak) isAboutFewDomains() bool {
 		s.Reply.hasSubject(subjectRouting) && s.Domains < minDomainsForGeneralFault
 }
 
-// isLong reports whether a streak shows that its route is broken.
-func (j trafficJudge) isLong(streak failureStreak) bool {
-	hasManyAttempts := streak.Attempts >= counting.FailedAttempts.Value(j.scope) &&
-		streak.Recipients >= counting.FailedPeople.Value(j.scope)
-
-	switch {
-	case streak.Route == routeProvider:
-		return false
-	case streak.Route == routeInternet:
-		return streak.Providers >= failedProvidersSetting.Value(j.scope)
-	case streak.Route == routeFromOutside:
-		return j.Inbound.RefusedClients >= refusedClientsSetting.Value(j.scope) ||
-			hasManyAttempts && !refusedClientsSetting.Given(j.scope)
-	case streak.Route == routeMailstore && streak.IsBounce && bouncedRecipientsSetting.Given(j.scope):
-		return streak.Recipients >= bouncedRecipientsSetting.Value(j.scope)
-	case streak.Route == routeMailstore && streak.IsBounce:
-		// Bounced mail is lost, so fewer attempts are enough if nothing was delivered for an hour.
-		return hasManyAttempts || j.failsByCounts(streak)
-	}
-	return hasManyAttempts
-}
-
-// judgeStreak returns the problem of one streak. Its status is Skip during the grace period after a restart.
-func (j trafficJudge) judgeStreak(streak failureStreak) mailProblem {
-	problem := j.describeStreak(streak)
+// judgeStreak returns the problem of one streak. Its status is Skip during a grace period that the user has set.
+func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.State) mailProblem {
+	problem := j.describeStreak(failures)
 	problem.status = checks.Warn
-	problem.isFromLatestAttempts = !j.failsByCounts(streak)
-	reason := quoteReason(streak.Reason)
+	problem.isFromLatestAttempts = !j.failsByCounts(failures)
 
-	restart, wasRestarted := j.findRestart(streak)
+	sign := j.findSignOfRepair(failures)
+	problem.mayBeRepaired = sign != ""
+	restart, wasRestarted := j.findRestart(failures)
+
 	switch {
-	case wasRestarted:
-		ending := checks.Textf(" (%s)", reason)
-		if j.now.Sub(restart) < j.gracePeriod() {
-			problem.status = checks.Skip
-			// The reason for a skip is a key in JSON reports, so it keeps its form.
-			ending = checks.Textf(": %s", checks.Amount(streak.Reason))
-		}
-		problem.text = checks.Textf("%s, but a restart may have fixed that, and there has been no new attempt%s", problem.text, ending)
-		problem.mayBeRepaired = true
-	case streak.Retest.State == peer.Open:
-		problem.text = checks.Textf("%s, but it is responding again and Postfix will retry (%s)", problem.text, reason)
-		problem.mayBeRepaired = true
-	case !j.isOld() && j.current.disproves(streak.Reason, j.Inbound.FailedTable):
-		problem.text = checks.Textf("%s, but a test no longer shows that error (%s)", problem.text, reason)
-		problem.mayBeRepaired = true
-	case streak.Store.Changed.After(streak.Last):
-		problem.text = checks.Textf("%s, but the owner or mode of %s was set since, and Postfix will retry (%s)", problem.text, storeDir, reason)
-		problem.mayBeRepaired = true
-	case streak.IsReleased && !streak.IsBounce:
-		problem.text = checks.Textf("%s, and no attempt has been made since the mail was released (%s)", problem.text, reason)
-		problem.mayBeRepaired = true
-	case j.now.Sub(streak.Last) > longestRetryInterval:
-		problem.text = checks.Textf("%s, and the last one was %s ago (%s)", problem.text, amount.Age(j.now.Sub(streak.Last)), reason)
+	case wasRestarted && isSet(j.scope, restartGraceSetting) && j.now.Sub(restart) < j.gracePeriod():
+		// The reason for a skip is a key in JSON reports, so it keeps its form.
+		problem.status = checks.Skip
+		problem.text = checks.Textf("%s, %s: %s", problem.text, sign, checks.Amount(failures.Reason))
+	case problem.mayBeRepaired:
+		problem.text = checks.Textf("%s, %s (%s)", problem.text, sign, quoteReason(failures.Reason))
+		problem.remedy = confirmRepairRemedy.OnNode(j.mta).Then(checks.Fixf("If mail fails again, the fault is still there."), problem.remedy)
+	case failures.IsStale(j.now):
+		problem.text = checks.Textf("%s, and the last one was %s ago (%s)",
+			problem.text, amount.Age(j.now.Sub(failures.Last)), quoteReason(failures.Typical()))
 	default:
-		problem.text = checks.Textf("%s (%s)", problem.text, reason)
-		if j.isLong(streak) && !j.mayWait(streak) && !j.affectsOnlySomeDomains(streak) {
+		problem.text = checks.Textf("%s (%s)", problem.text, quoteReason(failures.Typical()))
+		if state == userservice.Broken && !j.mayWait(failures) && !j.affectsOnlySomeDomains(failures) {
 			problem.status = checks.Fail
-			problem.remedy = problem.remedy.Then(checks.Fixf("After the fix, send a message, so that the log shows a new attempt."))
 		}
 	}
 
-	if problem.mayBeRepaired {
-		problem.remedy = confirmRepairRemedy.OnNode(j.mta)
+	if !problem.mayBeRepaired && failures.Route != routeProvider {
+		problem.remedy = problem.remedy.Then(failures.afterFixRemedy().OnNode(j.mta))
 	}
 	if problem.status != checks.Fail {
-		problem.effects = xslices.Map(problem.effects, j.weakenEffect)
+		problem.effects = xslices.Map(problem.effects, func(effect userservice.Effect) userservice.Effect { return j.weaken(effect, problem) })
 	}
 	return problem
 }
 
-// failsByCounts reports whether the counts of the last hour alone show the streak's fault.
-func (j trafficJudge) failsByCounts(streak failureStreak) bool {
-	if streak.Route == routeFromOutside {
-		return j.Inbound.AcceptedMessages == 0 && j.Inbound.RefusedClients >= refusedClientsSetting.Value(j.scope)
+// findSignOfRepair returns the end of a sentence about what has changed since the last failure, or "" if nothing has.
+func (j trafficJudge) findSignOfRepair(failures failureStreak) string {
+	_, wasRestarted := j.findRestart(failures)
+
+	switch {
+	case wasRestarted:
+		return "but a restart may have fixed that, and there has been no new attempt"
+	case failures.Retest.State == peer.Open && failures.Route == routeInternet:
+		return "but this node now reaches a large provider, and Postfix will retry"
+	case failures.Retest.State == peer.Open:
+		return "but it is responding again and Postfix will retry"
+	case !j.isOld() && j.current.disproves(failures.Reason, failures.FailedTable):
+		return "but a test no longer shows that error"
+	case failures.Store.Changed.After(failures.Last):
+		return "but the owner or mode of " + storeDir + " was set since, and Postfix will retry"
+	case failures.IsReleased && (!failures.IsBounce || failures.IsHeld):
+		return "and no attempt has been made since the mail was released"
 	}
-	return streak.Route == routeMailstore && slices.ContainsFunc(j.Mailstores, func(counts deliveryCounts) bool {
-		return counts.Name == streak.Hop.Name && j.hasOnlyBounces(counts)
-	})
+	return ""
 }
 
-// weakenEffect returns what a warning shows in place of an outage.
-func (j trafficJudge) weakenEffect(effect userservice.Effect) userservice.Effect {
-	if effect.State != userservice.Broken {
-		return effect
+// failsByCounts reports whether the counts of the last hour alone show the streak's fault.
+func (j trafficJudge) failsByCounts(failures failureStreak) bool {
+	if failures.Route == routeFromOutside {
+		return j.Inbound.AcceptedMessages == 0 && j.Inbound.RefusedClients >= refusedClientsSetting.Value(j.scope)
 	}
-	return j.notSeen(effect.Service, "the latest attempts failed")
+	return failures.Route == routeMailstore && failures.IsBounce && j.Delivered == 0 &&
+		failures.Subjects >= streak.RepeatedFailures.Default && failures.People >= bouncedRecipientsSetting.Value(j.scope)
+}
+
+// weaken returns what a problem that is no failure shows in place of an outage.
+func (j trafficJudge) weaken(effect userservice.Effect, problem mailProblem) userservice.Effect {
+	switch {
+	case effect.State != userservice.Broken:
+		return effect
+	case problem.status == checks.Skip:
+		return effect.Service.NotSeen("the latest attempts failed, and a restart has followed").Through(platform.ComponentMTA, j.mta)
+	}
+	return effect.Service.Degraded("the latest attempts failed").Through(platform.ComponentMTA, j.mta)
 }
 
 func (j trafficJudge) gracePeriod() time.Duration {
@@ -151,191 +223,51 @@ func (j trafficJudge) gracePeriod() time.Duration {
 
 // findRestart returns the time of a restart that may have ended the fault, if no attempt has failed since.
 // The failures of a server that was still starting do not count.
-func (j trafficJudge) findRestart(streak failureStreak) (at time.Time, found bool) {
-	wasStarting := streak.mayBeRestart(streak.Reason) && streak.Last.Sub(streak.Restarted) < j.gracePeriod()
-	if !streak.Restarted.IsZero() && (streak.Restarted.After(streak.Last) || wasStarting) {
-		at = streak.Restarted
+func (j trafficJudge) findRestart(failures failureStreak) (at time.Time, found bool) {
+	wasStarting := failures.mayBeRestart(failures.Reason) && failures.Last.Sub(failures.Restarted) < j.gracePeriod()
+	if !failures.Restarted.IsZero() && (failures.Restarted.After(failures.Last) || wasStarting) {
+		at = failures.Restarted
 	}
 
 	// Postfix's configuration does not change how a mailstore or a filter handles a message that it has received.
-	isServersOwnError := (streak.Route == routeMailstore || streak.Route == routeFilter) && streak.Step == stepMessage
-	if streak.Reloaded.After(at) && !isServersOwnError {
-		at = streak.Reloaded
+	isServersOwnError := (failures.Route == routeMailstore || failures.Route == routeFilter) && failures.Step == stepMessage
+	if failures.Reloaded.After(at) && !isServersOwnError {
+		at = failures.Reloaded
 	}
 	return at, !at.IsZero()
 }
 
 // mayWait reports whether deferred mail is allowed to wait for its route for longer.
-func (j trafficJudge) mayWait(streak failureStreak) bool {
-	if streak.IsBounce {
+func (j trafficJudge) mayWait(failures failureStreak) bool {
+	if failures.IsBounce {
 		return false
 	}
-	age := j.now.Sub(streak.First)
+	age := j.now.Sub(failures.First)
 
 	// This node cannot see that a mailstore on another one is being restarted.
-	node := findNode(j.scope, streak.Hop).Name
-	if streak.Route == routeMailstore && node != "" && node != j.mta && streak.mayBeRestart(streak.Reason) && age < j.gracePeriod() {
+	node := findNode(j.scope, failures.Hop).Name
+	if failures.Route == routeMailstore && node != "" && node != j.mta && failures.mayBeRestart(failures.Reason) && age < j.gracePeriod() {
 		return true
 	}
 	return isWaitingAllowed(j.scope) && age <= time.Duration(stalledAgeSetting.Value(j.scope))
 }
 
-// isWaitingAllowed reports whether the user has set policy.mail_stalled, even if only to its default.
-func isWaitingAllowed(scope checks.Scope) bool {
-	_, isSet := scope.Settings[stalledAgeSetting.Name()]
-	return isSet
+// isWaitingAllowed reports whether the user has set policy.mail_stalled.
+func isWaitingAllowed(scope checks.Scope) bool { return isSet(scope, stalledAgeSetting) }
+
+// isSet reports whether the user has set a setting, even if only to its default.
+func isSet(scope checks.Scope, setting *ageSetting) bool {
+	_, exists := scope.Settings[setting.Name()]
+	return exists
 }
 
 // affectsOnlySomeDomains reports whether mail for some hosted domains finds no mailstore, while other mail does.
 // That is only a warning, because no mail for those domains may have come since a repair.
-func (j trafficJudge) affectsOnlySomeDomains(streak failureStreak) bool {
-	return streak.Route == routeHosted && j.otherRoutesWork(streak)
+func (j trafficJudge) affectsOnlySomeDomains(failures failureStreak) bool {
+	return failures.Route == routeHosted && j.otherRoutesWork(failures)
 }
 
 // otherRoutesWork reports whether mail was delivered in the same direction during the streak, or soon after it.
-func (j trafficJudge) otherRoutesWork(streak failureStreak) bool {
-	return streak.SinceAnyDelivery < min(streak.Attempts, counting.FailedAttempts.Value(j.scope))
-}
-
-// describeStreak returns the problem of a streak as if its route were broken. The text lacks the reason.
-func (j trafficJudge) describeStreak(streak failureStreak) mailProblem {
-	attempts := checks.Textf("the last %s, for %s",
-		checks.CountOf(streak.Attempts, "attempt"), checks.CountOf(streak.Recipients, "recipient"))
-
-	switch streak.Route {
-	case routeFromOutside:
-		return j.describeRefusedClients(streak)
-	case routeOwnMail:
-		return j.describeRefusedOwnMail(streak)
-	case routeInternet:
-		return j.describeInternetFailure(streak)
-	case routeProvider:
-		return j.describeRefusingProvider(streak)
-	case routeMailstore, routeFilter, routeRelay, routeOtherRelay, routeHosted, routeTransport:
-	}
-
-	hop := streak.failingHop()
-	problem := mailProblem{
-		key:     hop.key(),
-		text:    checks.Textf("%s failed %s", hop.name(), attempts),
-		remedy:  hop.remedy(j.scope, j.mta),
-		causes:  hop.causes(j.scope, j.mta),
-		faults:  hop.faults(j.scope),
-		effects: j.effectsOfStreak(streak),
-	}
-	if streak.Route == routeHosted {
-		domains := "the platform's domains"
-		if streak.Domain != "" {
-			domains = streak.Domain
-		}
-		problem.text = checks.Textf("mail for %s reached no mailstore in %s", domains, attempts)
-	}
-	return problem
-}
-
-// failingHop returns the streak's route as one of the platform's own hops.
-func (s failureStreak) failingHop() failingHop {
-	roles := map[routeKind]hopRole{
-		routeMailstore:  roleMailstore,
-		routeFilter:     roleFilter,
-		routeRelay:      roleRelay,
-		routeOtherRelay: roleRelay,
-		routeHosted:     roleMailstoreRoute,
-		routeTransport:  rolePostfix,
-	}
-	return failingHop{deliveryFailure: s.deliveryFailure, role: roles[s.Route], reason: s.Reason, isBounce: s.IsBounce}
-}
-
-// effectsOfStreak returns what it means for users if one of the platform's own routes is broken.
-func (j trafficJudge) effectsOfStreak(streak failureStreak) []userservice.Effect {
-	switch {
-	case streak.Route == routeMailstore && j.otherRoutesWork(streak):
-		return incomingMail.degraded("one of the mailstores accepts no mail")
-	case streak.Route == routeHosted && j.otherRoutesWork(streak):
-		return incomingMail.degraded("mail for some domains reaches no mailstore")
-	case streak.Route == routeOtherRelay && j.otherRoutesWork(streak):
-		return outgoingMail.degraded("one of the relay hosts accepts no mail")
-	case streak.Route == routeTransport:
-		return outgoingMail.brokenAt(j.mta, "Postfix starts no delivery")
-	case len(streak.Services) > 0:
-		return mailServices(streak.Services).brokenAt(j.mta, "the mail filter accepts no mail")
-	}
-
-	failingMailstores := xslices.Filter(j.streaks, func(other failureStreak) bool {
-		return other.Route == routeMailstore && j.isRepeated(other)
-	})
-	return streak.failingHop().effects(j.scope, j.mta, max(len(failingMailstores), 1))
-}
-
-func (j trafficJudge) describeRefusedClients(streak failureStreak) mailProblem {
-	clients := checks.CountOf(j.Inbound.RefusedClients, "outside client")
-	problem := mailProblem{
-		key:     string(streak.Route),
-		text:    checks.Textf("Postfix recently refused %s and has accepted none since", clients),
-		remedy:  refusalRemedy(j.mta, j.Log.Path, j.Inbound.FailedTable),
-		causes:  append(slices.Clone(j.refusalCauses), acceptanceCheck.Ref(j.mta)),
-		effects: incomingMail.brokenAt(j.mta, "Postfix refuses mail from outside"),
-	}
-
-	switch {
-	case j.Inbound.FailedTable != "":
-		problem.text = checks.Textf("Postfix refused %s because it cannot read the table %s", clients, j.Inbound.FailedTable)
-	case j.Inbound.AcceptedMessages == 0:
-		problem.text = checks.Textf("Postfix refused %s in the last %s and accepted none", clients, j.Log.formatPeriod(j.now))
-	}
-	return problem
-}
-
-func (j trafficJudge) describeRefusedOwnMail(streak failureStreak) mailProblem {
-	client := streak.Hop.Address
-	problem := mailProblem{
-		key:     string(streak.Route),
-		text:    checks.Textf("Postfix refused the last %s that users sent from %s", checks.CountOf(streak.Attempts, "message"), client),
-		remedy:  relayRestrictionsRemedy.OnNode(j.mta),
-		causes:  []checks.FindingRef{ldapLookupsCheck.Ref(j.mta)},
-		effects: outgoingMail.brokenAt(j.mta, "Postfix refuses mail from webmail"),
-	}
-
-	if len(j.current.mynetworks.Networks) > 0 && j.current.mynetworks.includesClient(client) == cluster.No {
-		problem.text = checks.Textf("%s, which is not in mynetworks", problem.text)
-		problem.remedy = trustAddressRemedy(j.mta, client, j.current.mynetworks.Networks)
-		problem.faults = []fault.Fault{fault.DistrustsOwnNode.On(j.mta)}
-	}
-	return problem
-}
-
-func (j trafficJudge) describeInternetFailure(streak failureStreak) mailProblem {
-	problem := mailProblem{
-		key: string(routeInternet),
-		text: checks.Textf("new mail to %s has failed, and no other server has accepted mail since",
-			checks.CountOf(streak.Providers, "provider")),
-		remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, streak.Reason),
-		effects: outgoingMail.brokenAt(j.mta, "other mail servers accept no mail"),
-	}
-
-	switch {
-	case streak.Step == stepLookup:
-		problem.remedy = brokenResolverRemedy.OnNode(j.mta)
-		problem.causes = brokenResolverCauses(j.mta)
-	case streak.Reply.Code == 0 && streak.lacksGreeting(streak.Reason):
-		problem.remedy = blockedPort25Remedy
-		problem.causes = []checks.FindingRef{checks.OutboundSMTPRef(), checks.DefaultRouteRef(j.mta)}
-	case isLoop(streak.Reason):
-		problem.remedy = loopRemedy.OnNode(j.mta)
-	}
-	return problem
-}
-
-func (j trafficJudge) describeRefusingProvider(streak failureStreak) mailProblem {
-	text := checks.Textf("the mail servers of %s refused the last %s", streak.Hop.provider(), checks.CountOf(streak.Messages, "message"))
-	if streak.Domain != "" && streak.Domain != streak.Hop.provider() {
-		text = checks.Textf("%s for %s", text, streak.Domain)
-	}
-
-	return mailProblem{
-		key:     streak.Hop.provider(),
-		text:    text,
-		remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, streak.Reason),
-		effects: outgoingMail.degraded("one provider refuses mail"),
-	}
+func (j trafficJudge) otherRoutesWork(failures failureStreak) bool {
+	return failures.SinceAnyDelivery < min(failures.Attempts, streak.FailedAttempts.Value(j.scope))
 }

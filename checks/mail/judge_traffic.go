@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	counting "carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
@@ -24,10 +24,9 @@ var howToSee = map[userservice.Service]string{
 // trafficJudge finds the problems that the mail log of one MTA shows.
 type trafficJudge struct {
 	trafficData
-	scope checks.Scope
-	mta   string
-	now   time.Time
-	// streaks holds the observed streaks, and one for the refused outside clients.
+	scope   checks.Scope
+	mta     string
+	now     time.Time
 	streaks []failureStreak
 	current currentState
 	// refusalCauses are the other mail findings that would explain why clients are refused.
@@ -43,40 +42,15 @@ func newTrafficJudge(
 		scope:         scope,
 		mta:           result.Target.Name,
 		now:           result.At,
-		streaks:       data.Inbound.streak(result.At),
 		current:       current,
 		refusalCauses: refusalCauses,
 	}
 	if data.Latest != nil {
-		judge.streaks = append(judge.streaks, data.Latest.Streaks...)
+		judge.streaks = data.Latest.Streaks
 	}
+	judge.upgrade()
 	return judge
 }
-
-// streak returns the refusals as a streak, or nothing if there are none.
-func (t inboundTraffic) streak(now time.Time) []failureStreak {
-	if t.RefusedClients == 0 {
-		return nil
-	}
-
-	streak := failureStreak{
-		Route:      routeFromOutside,
-		Reason:     t.Refusal,
-		IsBounce:   true, // The mail does not wait in this queue.
-		Last:       now,
-		Attempts:   t.RefusedAttempts,
-		Recipients: t.RefusedRecipients,
-		Reloaded:   t.Changed,
-	}
-	if t.Reloaded && t.Changed.IsZero() {
-		// An old observation lacks the time of the reload, so it gets no grace period.
-		streak.Reloaded = now.Add(-day)
-	}
-	return []failureStreak{streak}
-}
-
-// isOld reports whether the observation has a log, but only the counts that release 0.4.0 took from it.
-func (j trafficJudge) isOld() bool { return j.Log.Path != "" && j.Latest == nil }
 
 // findProblems returns all problems that the log shows.
 func (j trafficJudge) findProblems() []mailProblem {
@@ -86,40 +60,12 @@ func (j trafficJudge) findProblems() []mailProblem {
 	return j.findStreakProblems()
 }
 
-func (j trafficJudge) hasOnlyBounces(counts deliveryCounts) bool {
-	return counts.Sent == 0 && counts.BouncedRecipients >= bouncedRecipientsSetting.Value(j.scope)
-}
-
-// findBouncesInCounts returns the problems that the counts of an old observation show.
-func (j trafficJudge) findBouncesInCounts() []mailProblem {
-	period := j.Log.formatPeriod(j.now)
-
-	var problems []mailProblem
-	bouncing := xslices.Filter(j.Mailstores, j.hasOnlyBounces)
-	for _, mailstore := range bouncing {
-		hop := failingHop{role: roleMailstore, isBounce: true}
-		hop.Hop.Name = mailstore.Name
-
-		problems = append(problems, mailProblem{
-			status: checks.Fail,
-			text: checks.Textf("mail to the mailstore %s bounced for %s in the last %s, and none was delivered (%s)",
-				mailstore.Name, checks.CountOf(mailstore.BouncedRecipients, "recipient"), period, quoteReason(mailstore.Reason)),
-			remedy:  hop.remedy(j.scope, j.mta),
-			causes:  hop.causes(j.scope, j.mta),
-			effects: hop.effects(j.scope, j.mta, len(bouncing)),
-		})
+// refusalsOfOutsiders returns the streak of the refusals on port 25, or the zero value.
+func (j trafficJudge) refusalsOfOutsiders() failureStreak {
+	if i := slices.IndexFunc(j.streaks, func(failures failureStreak) bool { return failures.Route == routeFromOutside }); i >= 0 {
+		return j.streaks[i]
 	}
-
-	if j.hasOnlyBounces(j.Outbound) {
-		problems = append(problems, mailProblem{
-			status: checks.Warn,
-			text: checks.Textf("other mail servers rejected mail for %s in the last %s and accepted none (%s)",
-				checks.CountOf(j.Outbound.BouncedRecipients, "recipient"), period, quoteReason(j.Outbound.Reason)),
-			remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, j.Outbound.Reason),
-			effects: outgoingMail.degraded("other mail servers reject mail"),
-		})
-	}
-	return problems
+	return failureStreak{}
 }
 
 // judgeTraffic returns a finding on whether the mail log shows that mail gets through.
@@ -181,20 +127,15 @@ func (j trafficJudge) judgeCounts(basis checks.Basis, queue queueVerdict) checks
 	period := j.Log.formatPeriod(j.now)
 	accepted := checks.CountOf(j.Inbound.AcceptedMessages, "message")
 
-	delivered := 0
-	for _, mailstore := range j.Mailstores {
-		delivered += mailstore.Sent
-	}
-
 	switch {
-	case delivered > 0:
+	case j.Delivered > 0:
 		return trafficCheck.Pass(basis, j.mta, "in the last %s, Postfix accepted %s from outside and delivered %s to mailstores",
-			period, accepted, checks.CountOf(delivered, "message"))
+			period, accepted, checks.CountOf(j.Delivered, "message"))
 	case j.Inbound.AcceptedMessages == 0 && j.Latest != nil && j.now.Sub(j.Latest.LastOutgoing) <= trafficWindow:
 		return trafficCheck.Skip(basis, j.mta, "the mail log shows only outgoing mail in the last %s", period)
 	case j.Inbound.AcceptedMessages == 0:
 		return trafficCheck.Skip(basis, j.mta, "the mail log shows too little traffic in the last %s to draw a conclusion", period)
-	case j.isOld() && j.Inbound.AcceptedMessages >= counting.FailedAttempts.Value(j.scope) && !queue.holdsMailForOwnHops:
+	case j.isOld() && j.Inbound.AcceptedMessages >= streak.FailedAttempts.Value(j.scope) && !queue.holdsMailForOwnHops:
 		// The counts do not tell a bounce without a next hop from spam that the filter has discarded.
 		finding := trafficCheck.Warn(basis, j.mta,
 			"Postfix accepted %s from outside in the last %s, and none has reached a mailstore", accepted, period)
@@ -209,37 +150,45 @@ func (j trafficJudge) judgeCounts(basis checks.Basis, queue queueVerdict) checks
 func (j trafficJudge) findEvidence(problems []mailProblem, shown []userservice.Effect) []userservice.Effect {
 	var effects []userservice.Effect
 	for _, service := range allMail {
-		isInDoubt := func(effect userservice.Effect) bool {
-			return effect.Service == service && effect.State != userservice.Degraded
-		}
+		isAboutService := func(effect userservice.Effect) bool { return effect.Service == service }
+		isInDoubt := func(effect userservice.Effect) bool { return isAboutService(effect) && effect.State != userservice.Degraded }
+		last := j.findLastSuccess(service)
 
 		switch {
 		case slices.ContainsFunc(shown, isInDoubt):
+		case slices.ContainsFunc(shown, isAboutService):
+			// A degraded service is shown with its last success.
+			effects = append(effects, slices.DeleteFunc(last, func(effect userservice.Effect) bool { return effect.State != userservice.Works })...)
 		case slices.ContainsFunc(problems, func(problem mailProblem) bool { return slices.ContainsFunc(problem.effects, isInDoubt) }):
 			effects = append(effects, j.notSeen(service, "the latest attempts failed"))
 		default:
-			effects = append(effects, j.findLastSuccess(service)...)
+			effects = append(effects, last...)
 		}
 	}
 	return effects
 }
 
+// lastSuccess returns when the log last showed the service at work, or zero.
+func (j trafficJudge) lastSuccess(service userservice.Service) time.Time {
+	switch {
+	case j.Latest == nil:
+		return time.Time{}
+	case service == userservice.IncomingMail:
+		return j.Latest.LastIncoming
+	}
+	return j.Latest.LastOutgoing
+}
+
 // findLastSuccess returns that the service works, if it did so recently and nothing that it needs has failed since.
 // Without a recent success, it returns nothing.
 func (j trafficJudge) findLastSuccess(service userservice.Service) []userservice.Effect {
-	if j.Latest == nil {
-		return nil
-	}
-	last, event := j.Latest.LastOutgoing, "message sent"
+	last, event := j.lastSuccess(service), "message sent"
 	if service == userservice.IncomingMail {
-		last, event = j.Latest.LastIncoming, "delivery"
+		event = "delivery"
 	}
 
-	hasFailedSince := slices.ContainsFunc(j.streaks, func(streak failureStreak) bool {
-		return streak.Route != routeInternet && !streak.isAboutFewDomains() && !streak.Last.Before(last) &&
-			slices.ContainsFunc(j.describeStreak(streak).effects, func(effect userservice.Effect) bool {
-				return effect.Service == service && effect.State == userservice.Broken
-			})
+	hasFailedSince := slices.ContainsFunc(j.streaks, func(failures failureStreak) bool {
+		return failures.Route != routeInternet && !failures.Last.Before(last) && j.wouldBreak(failures, service)
 	})
 
 	switch {
@@ -247,7 +196,7 @@ func (j trafficJudge) findLastSuccess(service userservice.Service) []userservice
 		return nil
 	case hasFailedSince:
 		return []userservice.Effect{j.notSeen(service, "the latest attempt failed")}
-	case service == userservice.IncomingMail && j.Latest.ArrivalsSince >= counting.FailedAttempts.Value(j.scope):
+	case service == userservice.IncomingMail && j.Latest.ArrivalsSince >= streak.FailedAttempts.Value(j.scope):
 		return []userservice.Effect{j.notSeen(service, "the latest messages from outside have not reached a mailbox")}
 	}
 

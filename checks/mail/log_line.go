@@ -70,8 +70,15 @@ const (
 	statusSent     = "sent"
 	statusDeferred = "deferred"
 	statusBounced  = "bounced"
-	// statusRefused is not logged. It marks a recipient that Postfix's own SMTP server has refused.
-	statusRefused = "refused"
+)
+
+// These are the results of an attempt to hand a message to Postfix.
+const (
+	statusQueued    = "queued"
+	statusRefused   = "refused"
+	statusUnqueued  = "unqueued" // Postfix has accepted the recipient, and then failed to queue the message
+	statusDiscarded = "discarded"
+	statusHeld      = "held"
 )
 
 // deliveryAttempt is a log line about an attempt to deliver a message to one recipient.

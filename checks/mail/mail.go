@@ -103,8 +103,8 @@ var (
 			"Unless this is set, failed attempts in the mail log are a failure at once, and the default applies only to the age of queued mail.",
 		platform.SourcePolicy)
 	restartGraceSetting = newAgeSetting("policy.mail_restart_grace", 5*time.Minute,
-		"How long after a restart of Postfix, a mailstore or a filter its earlier failures are not reported. "+
-			"After that, they are a warning until a new attempt fails or succeeds.",
+		"If you set this, the failures before a restart of Postfix, a mailstore or a filter are not reported for this long. "+
+			"Otherwise they are a warning until a new attempt fails or succeeds, and the default is only the time that a mailstore gets to start.",
 		platform.SourcePolicy)
 	signatureAgeWarnSetting = newAgeSetting("policy.signatures_warn", 3*day,
 		"Warn if the virus signatures are older than this. New signatures are published almost every day.",
@@ -314,12 +314,12 @@ var trafficCheck = &checks.Check{
 	ID:    "mail.traffic",
 	Title: "The mail log shows that mail is accepted and delivered",
 	Why: "Mail does not arrive while Postfix refuses it, or while its next hop defers or bounces every message. " +
-		"The check reads this host's Postfix log, and counts the failures of each mailstore, filter and relay host since its last success. " +
-		"Ten attempts for three recipients fail, and fewer warn. Replies about single mailboxes do not count. " +
-		"It also fails if Postfix refuses outside clients with its own errors, if it does not relay the platform's own mail, " +
-		"or if new messages to three providers have failed. One provider that refuses everything is a warning. " +
-		"After a restart, earlier failures are at most a warning. The check is skipped if there is no log or no traffic.",
-	Manual: "grep -E 'reject: .* 4\\.3\\.|status=(bounced|deferred)' " + mailLogPath + " | tail",
+		"The check reads this host's Postfix log, and counts the messages that were refused, deferred, bounced or discarded " +
+		"since the last success, whatever the reason. It leaves out what a healthy server does all day, such as refusing " +
+		"strangers and unknown recipients, and discarding spam. Three messages warn. Ten attempts for three people fail, and " +
+		"so do five lost messages of three users, or new messages to three providers. " +
+		"After a restart, earlier failures are a warning until a success follows. The check is skipped if there is no log or no traffic.",
+	Manual: "grep -E 'reject:|discard|status=(bounced|deferred)' " + mailLogPath + " | tail",
 	Remedy: checks.Fixf("Review the rejected and bounced messages in the mail log.").
 		InspectHere("grep -E 'reject:|status=bounced' %s | tail", mailLogPath),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceCoreUtilsRepo.WithDetail("syslogsetup.pl")},
@@ -328,18 +328,25 @@ var trafficCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{trafficProbe},
 	Limits: []string{
 		mailLogLimit,
-		limits.Sentence("Failures count for %s, and refused outside clients for %s. If the last failure is more than %s "+
-			"old, the result is a warning. At most %s failing next hops and %s providers are reported.",
-			outcomeWindow, trafficWindow, longestRetryInterval, maxReportedStreaks, maxListedProviders),
+		limits.Sentence("Failures count for %s. If the last one is more than %s old, the result is a warning. "+
+			"At most %s failing next hops and %s providers are reported.",
+			streak.Window, streak.MaxOutageAge, maxReportedStreaks, maxListedProviders),
+		limits.Sentence("A refusal that is no error of Postfix counts only if it hits %s clients whose mail was delivered earlier in "+
+			"the log, or %s users. After a reload, one such client is enough if others are refused alike. At most %s of "+
+			"their recipients are looked up.", minWitnesses, minUserWitnesses, maxQueriedRecipients),
+		limits.Sentence("A message that is too big counts only if message_size_limit is below %s bytes, and full mailboxes only if "+
+			"there are %s.", minUsualSizeLimit, minFullMailboxes),
 		"A repair is recognized by a later success, a reload of Postfix, a restart of a unit on the MTA, a rebuilt " +
 			"table, chown on the store, a release from hold, or the check's own test. After any other repair, such as " +
 			"freeing disk space, the check fails until Postfix tries again; \"postqueue -f\" starts an attempt.",
-		"A refused connection to a mailstore on another node is a warning until policy.mail_restart_grace has passed.",
+		"A refused connection to a mailstore on another node is a warning until policy.mail_restart_grace has passed, whether it is set or not.",
 		limits.Sentence("Providers are told apart by the domains of their MX hosts. Mail that is forwarded from outside "+
 			"does not count. Neither does a reply 450 or 451 in a message's first %s, unless it blames the sender.",
 			maxGreylistingDelay),
-		"A filter that discards all mail as spam looks like a spam wave, so incoming mail is then \"not seen\". A " +
-			"gateway in mynetworks counts as outside only for senders in other organizations' domains.",
+		limits.Sentence("Discarded mail from outside counts only if the users' own mail is discarded too, or that of %s earlier "+
+			"senders. Spam counts only from senders to whom a user has written. Otherwise it looks like a spam wave, and "+
+			"incoming mail is at most \"not seen\".", minWitnesses),
+		"A gateway in mynetworks counts as outside only for senders in other organizations' domains.",
 		limits.Sentence("If a firewall that network.firewall cannot see closes port 25, incoming mail \"works\" until its "+
 			"last delivery is %s old, and is then \"not seen\".", trafficWindow),
 		"Lines with another hostname count as this node's if they have the process ID of the running queue manager. " +

@@ -4,11 +4,14 @@ package mail
 // ID, so only the first of its IDs shows who sent it.
 
 import (
+	"cmp"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
 	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (
@@ -31,16 +34,55 @@ const (
 	outsideClient
 )
 
-// tracedMessage is what the log shows about one queue ID.
+// tracedMessage is what the log shows about one queue ID, or about a message that was refused before it had one.
 type tracedMessage struct {
 	client  clientKind
-	arrival time.Time
-	sender  string
+	address netip.Addr
+	// listener is the syslog name of the SMTP server that the client has used.
+	listener string
+	arrival  time.Time
+	sender   string
 	// isQueued is set once the queue manager has the message. A client may leave before it sends one.
 	isQueued  bool
 	isRemoved bool
+	// isExplained is set if the log says why the message was not let through.
+	isExplained bool
+	// sentData is set if the client's session has ended, and came as far as the content of a message.
+	sentData bool
+	// isTest is set for a message of carbonio-check itself.
+	isTest bool
 	// parent is the message that a filter has turned into this one.
-	parent *tracedMessage
+	parent   *tracedMessage
+	hasChild bool
+}
+
+func (m *tracedMessage) isIncoming() bool {
+	return m.client == outsideClient || m.client == trustedClient
+}
+
+func (m *tracedMessage) isFromNode() bool {
+	return m.client == nodeClient || m.client == loopbackClient
+}
+
+// isFromUser reports whether the message comes from a mail client or from webmail. A filter's notices do not.
+func (m *tracedMessage) isFromUser() bool {
+	return m.client == loggedInClient || m.isFromNode() && m.sender != "" && !slices.Contains(reinjectionListeners, m.listener)
+}
+
+// user returns the sender, or the client's address if the log names none.
+func (m *tracedMessage) user() string { return cmp.Or(m.sender, m.address.String()) }
+
+// source returns what tells the origins of incoming mail apart. All mail from a gateway has the gateway's address.
+func (m *tracedMessage) source() string {
+	if m.client == trustedClient {
+		return m.user()
+	}
+	return m.address.String()
+}
+
+func (m *tracedMessage) adopt(child *tracedMessage) {
+	child.parent = m
+	m.hasChild = true
 }
 
 // original returns the message as it first reached Postfix.
@@ -65,6 +107,8 @@ type tracedAttempt struct {
 	message *tracedMessage
 	// reloads is the number of times that Postfix was reloaded or started before the attempt.
 	reloads int
+	// table is the lookup table that Postfix could not read just before it refused the message.
+	table string
 }
 
 // isRepeatedFromMemory reports whether Postfix only repeated an earlier failure of the same server, without trying it.
@@ -78,6 +122,11 @@ type mailTrace struct {
 
 	messages map[string]*tracedMessage
 	attempts []*tracedAttempt
+	// sessions holds the open session of each smtpd process.
+	sessions map[string]*smtpSession
+
+	failedTable      string
+	lastTableFailure time.Time
 
 	reloads    int
 	lastReload time.Time
@@ -87,7 +136,7 @@ type mailTrace struct {
 }
 
 func newMailTrace(classifyClient func(netip.Addr) clientKind) *mailTrace {
-	return &mailTrace{classifyClient: classifyClient, messages: map[string]*tracedMessage{}}
+	return &mailTrace{classifyClient: classifyClient, messages: map[string]*tracedMessage{}, sessions: map[string]*smtpSession{}}
 }
 
 func (t *mailTrace) add(line logLine) {
@@ -97,9 +146,15 @@ func (t *mailTrace) add(line logLine) {
 		t.lastReload = line.at
 	case line.isRelease():
 		t.lastRelease = line.at
-	case line.queueID == "":
+	case strings.HasPrefix(line.text, "warning: ") && (line.service == "smtpd" || line.service == "cleanup"):
+		t.addWarning(line, strings.TrimPrefix(line.text, "warning: "))
 	case line.service == "smtpd":
 		t.addSessionLine(line)
+	case line.queueID == "":
+	case line.service == "cleanup" && strings.HasPrefix(line.text, "message-id=<"+testMessageIDPrefix):
+		t.messageOf(line).isTest = true
+	case line.service == "cleanup":
+		t.addRefusal(line)
 	case line.service == "pickup":
 		t.messages[line.queueID] = &tracedMessage{client: localProgram, arrival: line.at}
 	case line.service == "qmgr" && line.text == "removed":
@@ -108,7 +163,10 @@ func (t *mailTrace) add(line logLine) {
 		sender, _, ok := cutAddressField(line.text, "from")
 		message := t.messageOf(line)
 		message.sender = strings.Clone(strings.ToLower(sender))
-		message.isQueued = ok
+		if ok && !message.isQueued {
+			message.isQueued = true
+			t.addAttempt(line, deliveryAttempt{status: statusQueued}, message)
+		}
 	default:
 		if attempt, ok := line.deliveryAttempt(); ok {
 			t.addAttempt(line, attempt, t.messageOf(line))
@@ -124,47 +182,23 @@ func (t *mailTrace) messageOf(line logLine) *tracedMessage {
 	return t.messages[line.queueID]
 }
 
-func (t *mailTrace) addSessionLine(line logLine) {
-	client := t.classifyClient(findHop(line.text).Address)
-	if strings.HasPrefix(line.text, "client=") {
-		if strings.Contains(line.text, ", sasl_") {
-			client = loggedInClient
-		}
-		t.messages[line.queueID] = &tracedMessage{client: client, arrival: line.at}
-		return
-	}
-
-	// The tests of mail.relay and mail.accepts may be refused in the same way. One has the empty sender, and the other is
-	// addressed to its sender.
-	refusal, ok := line.refusal()
-	isOwnMail := ok && refusal.sender != "" && refusal.sender != refusal.recipient && (client == nodeClient || client == loopbackClient)
-	if isOwnMail && isRefusedAsStranger(refusal.reply) {
-		attempt := deliveryAttempt{recipient: refusal.recipient, hop: findHop(line.text), status: statusRefused, reason: refusal.reply}
-		t.addAttempt(line, attempt, &tracedMessage{client: client, sender: strings.ToLower(refusal.sender)})
-	}
-}
-
 // reinjectedIDPattern captures the new queue ID, which a filter copies from Postfix's reply into its own.
 var reinjectedIDPattern = lazyregexp.New(`queued as (\w+)$`)
 
-func (t *mailTrace) addAttempt(line logLine, attempt deliveryAttempt, message *tracedMessage) {
+func (t *mailTrace) addAttempt(line logLine, attempt deliveryAttempt, message *tracedMessage) *tracedAttempt {
 	attempt.recipient = strings.ToLower(attempt.recipient)
-	t.attempts = append(t.attempts, &tracedAttempt{
-		deliveryAttempt: attempt,
-		at:              line.at,
-		service:         line.service,
-		message:         message,
-		reloads:         t.reloads,
-	})
+	added := &tracedAttempt{deliveryAttempt: attempt, at: line.at, service: line.service, message: message, reloads: t.reloads}
+	t.attempts = append(t.attempts, added)
 
 	// Postfix logs the client of the new message before the filter can reply.
 	if attempt.status == statusSent && attempt.hop.mayBeFilter() {
 		if match := reinjectedIDPattern.FindStringSubmatch(attempt.reason); match != nil {
 			if child := t.messages[match[1]]; child != nil && child != message {
-				child.parent = message
+				message.adopt(child)
 			}
 		}
 	}
+	return added
 }
 
 // linkByEnvelope finds the parents of the messages whose filter does not quote the new queue ID. Such a message comes
@@ -185,18 +219,15 @@ func (t *mailTrace) linkByEnvelope() {
 		handover := handovers[envelope{message.sender, attempt.recipient}]
 		if handover != nil && handover.message != message && message.client == loopbackClient && message.parent == nil &&
 			handover.at.Sub(message.arrival).Abs() <= maxReinjectionDelay {
-			message.parent = handover.message
+			handover.message.adopt(message)
 		}
 	}
 }
 
 // countOutsideArrivals returns how many messages from outside Postfix has queued after a time.
 func (t *mailTrace) countOutsideArrivals(after time.Time) int {
-	count := 0
-	for _, message := range t.messages {
-		if message.client == outsideClient && message.isQueued && message.arrival.After(after) {
-			count++
-		}
-	}
-	return count
+	return len(xslices.Filter(t.attempts, func(attempt *tracedAttempt) bool {
+		message := attempt.message
+		return attempt.status == statusQueued && message.client == outsideClient && !message.isTest && message.arrival.After(after)
+	}))
 }

@@ -153,7 +153,9 @@ func TestTraffic(t *testing.T) {
 			"bounced (host mbox1.example.com[10.0.0.11] said: "+reply+" (in reply to end of DATA command))"))
 	}
 	refused := refusal("451 4.3.0 <b@example.com>: Temporary lookup failure")
-	accepted := func(client string) string { return logged(time.Minute, "smtpd", "B1: client="+client) }
+	accepted := func(client string) string {
+		return logged(time.Minute, "smtpd", "B1: client="+client) + logged(time.Minute, "qmgr", "B1: from=<a@example.org>, size=1")
+	}
 
 	tests := map[string]struct {
 		log  string
@@ -163,12 +165,12 @@ func TestTraffic(t *testing.T) {
 		"five clients are refused":     {repeatNumbered(5, refused), checks.Fail},
 		"four clients are refused":     {repeatNumbered(4, refused), checks.Warn},
 		"two clients are refused":      {repeatNumbered(2, refused), checks.Skip},
-		"one client is refused often":  {strings.Repeat(repeatNumbered(1, refused), 19), checks.Warn},
+		"one client is refused often":  {strings.Repeat(repeatNumbered(1, refused), 19), checks.Skip},
 		"an outsider is accepted":      {repeatNumbered(5, refused) + accepted("a[192.0.2.99]"), checks.Skip},
 		"refusals have just begun":     {accepted("a[192.0.2.99]") + repeatNumbered(5, refused), checks.Fail},
 		"only mynetworks is accepted":  {repeatNumbered(5, refused) + accepted("a[10.0.0.5]"), checks.Fail},
 		"only a user is accepted":      {repeatNumbered(5, refused) + accepted("a[192.0.2.99], sasl_method=PLAIN"), checks.Fail},
-		"Postfix was reloaded since":   {repeatNumbered(5, refused) + logged(0, "master", "reload -- version 3.8"), checks.Skip},
+		"Postfix was reloaded since":   {repeatNumbered(5, refused) + logged(0, "master", "reload -- version 3.8"), checks.Warn},
 		"greylisting":                  {repeatNumbered(5, refusal("451 4.3.2 Greylisted")), checks.Skip},
 		"spam is refused":              {repeatNumbered(5, refusal("554 5.7.1 Blocked")), checks.Skip},
 		"postscreen tests new clients": {repeatNumbered(5, strings.Replace(refusal("450 4.3.2 Service currently unavailable"), "smtpd", "postscreen", 1)), checks.Skip},
@@ -178,7 +180,7 @@ func TestTraffic(t *testing.T) {
 			checks.Fail,
 		},
 		"refusals over an hour ago": {
-			repeatNumbered(5, logged(61*time.Minute, "smtpd", "NOQUEUE: reject: MAIL from a[192.0.2.#]: 452 4.3.1 Full")), checks.Skip,
+			repeatNumbered(5, logged(61*time.Minute, "smtpd", "NOQUEUE: reject: MAIL from a[192.0.2.#]: 452 4.3.1 Full")), checks.Warn,
 		},
 		"a mailstore bounces, behind a filter that accepts": {
 			bounces("554 5.0.0 Failure") + loggedAttempt(0, "B1", "127.0.0.1[127.0.0.1]:10024", "sent (250 Ok)"), checks.Fail,

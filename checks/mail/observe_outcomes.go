@@ -5,6 +5,7 @@ package mail
 
 import (
 	"context"
+	"io/fs"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -21,7 +22,7 @@ import (
 )
 
 const (
-	// maxQueriedRecipients limits the bounced recipients that are looked up, because each lookup starts a program.
+	// maxQueriedRecipients limits the recipients that are looked up, because each lookup starts a program.
 	maxQueriedRecipients = 15
 	// minProvidersForOutage is the lowest value of policy.mail_failed_providers.
 	minProvidersForOutage = 2
@@ -33,8 +34,8 @@ const ldapUnit = "carbonio-openldap"
 
 var mailstoreUnits = []string{mailboxDaemon.unit, "carbonio-appserver-db"}
 
-// findLatestOutcomes returns the last successes in a trace, and the failures since then.
-func findLatestOutcomes(ctx context.Context, host checks.Host, trace *mailTrace) *latestOutcomes {
+// summarizeTrace returns the last successes in a trace, the failures since then, and the counts of the last hour.
+func summarizeTrace(ctx context.Context, host checks.Host, trace *mailTrace, now time.Time) trafficData {
 	trace.linkByEnvelope()
 
 	// An error from reading main.cf is ignored, because postconf has just read the same file.
@@ -42,9 +43,7 @@ func findLatestOutcomes(ctx context.Context, host checks.Host, trace *mailTrace)
 	if parameter != "relayhost" {
 		relayHost = ""
 	}
-
-	domains := newHostedDomainCache(ctx, host, trace)
-	sorter := sortOutcomes(ctx, trace, relayHost, domains.isHosted)
+	sorter := sortOutcomes(ctx, host, trace, relayHost)
 
 	servers := sorter.serverStreaks()
 	var tests sync.WaitGroup
@@ -52,12 +51,23 @@ func findLatestOutcomes(ctx context.Context, host checks.Host, trace *mailTrace)
 		tests.Go(func() { servers[i].findSignsOfRepair(ctx, host) })
 	}
 
+	exists := newRecipientLookup(ctx, host)
+	refusals := sorter.confirmRefusalsOfOutsiders(exists)
+	stoppedIn, stoppedOut := sorter.confirmStoppedMail()
 	others := slices.Concat(
-		sorter.summarize(routeHosted, dropUnconfirmedBounces(ctx, host, sorter.failuresOf(routeHosted))),
-		sorter.summarize(routeTransport, sorter.failuresOf(routeTransport)),
-		sorter.summarize(routeOwnMail, sorter.failuresOf(routeOwnMail)),
-		sorter.summarize(routeInternet, dropUnconfirmedConnections(ctx, host.Network, sorter.failuresOf(routeInternet), relayHost)),
+		sorter.summarize(routeFromOutside, refusals),
+		sorter.summarize(routeHosted, dropUnconfirmedBounces(sorter.failuresOf(routeHosted), exists)),
+		sorter.summarize(routeTransport, keepConfirmed(sorter.failuresOf(routeTransport))),
+		sorter.summarize(routeOwnMail, keepConfirmed(sorter.failuresOf(routeOwnMail))),
+		sorter.summarize(routeSubmission, keepConfirmed(sorter.failuresOf(routeSubmission))),
+		sorter.summarize(routeStoppedOut, stoppedOut),
+		sorter.summarize(routeStoppedIn, stoppedIn),
+		sorter.internetStreak(ctx, host.Network),
 		sorter.providerStreaks())
+	for i := range others {
+		others[i].examineFailedTable(ctx, host)
+		others[i].findFilterRestart(ctx, host)
+	}
 	tests.Wait()
 
 	outcomes := &latestOutcomes{
@@ -68,7 +78,27 @@ func findLatestOutcomes(ctx context.Context, host checks.Host, trace *mailTrace)
 	if sorter.lastOutgoing >= 0 {
 		outcomes.LastOutgoing = trace.attempts[sorter.lastOutgoing].at.UTC()
 	}
-	return outcomes
+
+	start := now.Add(-trafficWindow)
+	ownErrors := xslices.Filter(refusals, func(attempt failedAttempt) bool { return attempt.quorum == 0 && attempt.at.After(start) })
+	return trafficData{
+		Latest:    outcomes,
+		Delivered: len(xslices.Filter(sorter.stored, func(attempt *tracedAttempt) bool { return attempt.at.After(start) })),
+		Inbound: inboundTraffic{
+			AcceptedMessages: trace.countOutsideArrivals(start),
+			RefusedClients:   countDistinct(ownErrors, func(attempt failedAttempt) netip.Addr { return attempt.message.address }),
+		},
+	}
+}
+
+// minUsualSizeLimit is lower than any limit that is meant. A limit below it was typed in kilobytes or megabytes.
+const minUsualSizeLimit = 1_000_000
+
+func hasTinySizeLimit(ctx context.Context, host checks.Host) bool {
+	// Without the value, a refused message is taken to be too big.
+	parameters, _ := carbonio.PostfixParameters(ctx, host, "message_size_limit")
+	limit, _ := strconv.Atoi(parameters["message_size_limit"])
+	return 0 < limit && limit < minUsualSizeLimit
 }
 
 // hostedDomainCache knows which of the domains in a trace are the platform's own.
@@ -87,10 +117,11 @@ func newHostedDomainCache(ctx context.Context, host checks.Host, trace *mailTrac
 		switch {
 		case attempt.status == statusSent && attempt.hop.Port == lmtpPort:
 			known[domainOf(attempt.recipient)] = true
-		case attempt.status == statusRefused:
+		case attempt.status == statusRefused && attempt.message.isFromNode():
 			failing.add(domainOf(attempt.message.sender), attempt.at)
+		case attempt.status != statusDeferred && attempt.status != statusBounced:
 		case isLoop(attempt.reason),
-			attempt.status != statusSent && attempt.service != "smtp" && !parseDeliveryFailure(attempt.reason).Hop.Address.IsValid():
+			attempt.service != "smtp" && !parseDeliveryFailure(attempt.reason).Hop.Address.IsValid():
 			failing.add(domainOf(attempt.recipient), attempt.at)
 		}
 	}
@@ -146,44 +177,99 @@ func mayBeOtherOrganization(domain, recipientDomain string) bool {
 	return !slices.Contains([]string{"local", "localdomain", "lan", "internal", "home", "arpa"}, topLevel)
 }
 
-// dropUnconfirmedBounces returns the failures without the bounces for recipients that LDAP does not confirm, such as
-// the former members of a list. It keeps every loop.
-func dropUnconfirmedBounces(ctx context.Context, host checks.Host, failures []failedAttempt) []failedAttempt {
-	needsProof := func(attempt failedAttempt) bool { return attempt.status == statusBounced && !isLoop(attempt.reason) }
-
+// newRecipientLookup returns a function that reports whether LDAP has a mailbox. It denies those beyond the limit.
+func newRecipientLookup(ctx context.Context, host checks.Host) func(recipient string) bool {
 	exists := map[string]bool{}
-	for _, attempt := range slices.Backward(failures) {
-		_, isKnown := exists[attempt.recipient]
-		if needsProof(attempt) && !isKnown && isPlainKey(attempt.recipient) && len(exists) < maxQueriedRecipients {
+
+	return func(recipient string) bool {
+		if _, isKnown := exists[recipient]; !isKnown && isPlainKey(recipient) && len(exists) < maxQueriedRecipients {
 			// The error is ignored, because mail.lookups reports a table that cannot be queried.
-			exists[attempt.recipient], _ = queryParameters(ctx, host, attempt.recipient, mailboxesParameter)
+			exists[recipient], _ = queryParameters(ctx, host, recipient, mailboxesParameter)
 		}
+		return exists[recipient]
 	}
-	return xslices.Filter(failures, func(attempt failedAttempt) bool { return !needsProof(attempt) || exists[attempt.recipient] })
 }
 
-// dropUnconfirmedConnections returns the failures without the failed lookups and connections that a test of a large
-// provider does not confirm. Every MTA has such failures for dead and mistyped domains.
-func dropUnconfirmedConnections(ctx context.Context, network checks.Network, failures []failedAttempt, relayHost string) []failedAttempt {
-	isWorthTesting := relayHost == "" && countDistinct(failures, failedAttempt.provider) >= minProvidersForOutage
-	isResolverBroken := sync.OnceValue(func() bool { return isWorthTesting && failsToResolveMailProvider(ctx, network) })
-	isPort25Blocked := sync.OnceValue(func() bool {
-		if !isWorthTesting {
-			return false
+// dropUnconfirmedBounces returns the failures without the bounces for recipients that LDAP does not confirm, such as
+// the former members of a list. It keeps every loop.
+func dropUnconfirmedBounces(failures []failedAttempt, exists func(recipient string) bool) []failedAttempt {
+	var kept []failedAttempt
+	for _, attempt := range slices.Backward(failures) {
+		if attempt.status != statusBounced || isLoop(attempt.reason) || exists(attempt.recipient) {
+			kept = append(kept, attempt)
 		}
-		state := dialMailProvider(ctx, network).State
-		return state != "" && state != peer.Open
+	}
+	slices.Reverse(kept)
+	return kept
+}
+
+// internetStreak returns the failures on the way to other organizations. A failed lookup or connection counts if a test
+// of a large provider fails in the same way, or if it has its witnesses.
+func (s *outcomeSorter) internetStreak(ctx context.Context, network checks.Network) []failureStreak {
+	failures := s.failuresOf(routeInternet)
+	isWorthTesting := s.relayHost == "" && (countDistinct(failures, failedAttempt.provider) >= minProvidersForOutage ||
+		countDistinct(failures, func(a failedAttempt) string { return domainOf(a.recipient) }) >= minDomainsForGeneralFault)
+
+	isResolverBroken := sync.OnceValue(func() bool { return isWorthTesting && failsToResolveMailProvider(ctx, network) })
+	dialProvider := sync.OnceValue(func() peer.Contact {
+		if !isWorthTesting {
+			return peer.Contact{}
+		}
+		return dialMailProvider(ctx, network)
 	})
 
-	return xslices.Filter(failures, func(attempt failedAttempt) bool {
+	for i, attempt := range failures {
 		switch {
+		case attempt.quorum == 0:
 		case attempt.failure.Step == stepLookup:
-			return isResolverBroken()
-		case attempt.failure.Step == stepConnect, attempt.failure.Reply.Code == 0 && attempt.failure.lacksGreeting(attempt.reason):
-			return isPort25Blocked()
+			if attempt.status == statusDeferred && isResolverBroken() {
+				failures[i].doubt = doubt{}
+			}
+		case dialProvider().State != "" && dialProvider().State != peer.Open:
+			failures[i].doubt = doubt{}
 		}
-		return true
-	})
+	}
+
+	failures = keepConfirmed(failures)
+	streaks := s.summarize(routeInternet, failures)
+	if len(streaks) > 0 && failures[len(failures)-1].quorum > 0 && !streaks[0].IsBounce {
+		streaks[0].Retest = dialProvider()
+	}
+	return streaks
+}
+
+// examineFailedTable records which parameter names the table, and whether the table was built since.
+// Postfix needs no reload to use it then.
+func (s *failureStreak) examineFailedTable(ctx context.Context, host checks.Host) {
+	if s.FailedTable == "" {
+		return
+	}
+
+	settings, _ := host.Zextras(ctx, carbonio.PostconfPath, "-nx") // The name only improves the fix.
+	for line := range strings.Lines(settings) {
+		if name, value, _ := strings.Cut(line, " = "); strings.Contains(value, s.FailedTable) && name != "proxy_read_maps" {
+			s.TableParameter = name
+			break
+		}
+	}
+
+	if path, isIndexed := indexFileOf(s.FailedTable); isIndexed {
+		index, err := fs.Stat(host.Files, strings.TrimPrefix(path, "/"))
+		if err == nil && index.ModTime().Sub(s.Last) > time.Second && index.ModTime().After(s.Reloaded) {
+			s.Reloaded = index.ModTime().UTC()
+		}
+	}
+}
+
+// findFilterRestart records when the filter that has stopped the mail, or its virus scanner, was restarted.
+func (s *failureStreak) findFilterRestart(ctx context.Context, host checks.Host) {
+	if s.isOfStoppedMail() && s.Hop.Address.IsLoopback() && s.Hop.Port != 0 {
+		s.Restarted = findLastStart(ctx, host, []string{amavisDaemon.unit, clamdDaemon.unit})
+	}
+}
+
+func (s failureStreak) isOfStoppedMail() bool {
+	return s.Route == routeStoppedIn || s.Route == routeStoppedOut
 }
 
 // findSignsOfRepair records when the failed server was restarted, whether it sends a greeting again, and when its

@@ -5,22 +5,24 @@ package mail
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
+	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/x/xslices"
 )
 
 const (
-	// outcomeWindow is the period of the mail log in which the latest outcomes are searched. A small office needs hours
-	// to collect a few attempts.
-	outcomeWindow = day
 	// maxGreylistingDelay is how long a greylisting server defers a message.
 	maxGreylistingDelay = 15 * time.Minute
 	// maxReportedStreaks limits the failing routes of the platform in an observation.
@@ -49,7 +51,10 @@ const (
 	routeHosted      routeKind = "hosted"      // mail for the platform's domains that Postfix passes to no server
 	routeTransport   routeKind = "transport"   // other mail for which Postfix starts no delivery
 	routeOwnMail     routeKind = "own-mail"    // the mail that the platform's nodes submit
-	routeFromOutside routeKind = "outside"     // the mail that outside clients submit
+	routeSubmission  routeKind = "submission"  // the mail that clients submit after a login
+	routeFromOutside routeKind = "outside"     // the mail that outside clients and gateways submit
+	routeStoppedIn   routeKind = "stopped-in"  // mail from outside that a filter or a rule has stopped
+	routeStoppedOut  routeKind = "stopped-out" // the same for the users' own mail
 	routeInternet    routeKind = "internet"    // all other mail servers together
 	routeProvider    routeKind = "provider"
 )
@@ -57,28 +62,29 @@ const (
 // failureStreak counts the attempts on one route that have failed since its last success. It holds no email address.
 type failureStreak struct {
 	Route routeKind `json:"route"`
-	// deliveryFailure, Reason and IsBounce describe the last failure. For routeOwnMail, the hop is the refused client.
+	// Streak.Last leaves out the failures that Postfix repeats without trying the server again.
+	streak.Streak
+	// deliveryFailure and IsBounce describe the last failure. For routeOwnMail, the hop is the refused client.
 	deliveryFailure
-	Reason   string `json:"reason"`
-	IsBounce bool   `json:"is_bounce,omitempty"`
+	// IsBounce is set if the mail does not wait in the queue for another attempt.
+	IsBounce bool `json:"is_bounce,omitempty"`
+	// IsHeld is set if a rule has put it on hold.
+	IsHeld bool `json:"is_held,omitempty"`
 
-	First time.Time `json:"first"`
-	// Last leaves out the failures that Postfix repeats without trying the server again.
-	Last time.Time `json:"last"`
-
-	Attempts   int `json:"attempts"`
-	Messages   int `json:"messages"`
-	Recipients int `json:"recipients"`
-	Domains    int `json:"domains"`
-	Providers  int `json:"providers"`
+	Domains   int `json:"domains"`
+	Providers int `json:"providers"`
+	Clients   int `json:"clients,omitempty"`
 	// Domain is the domain of the recipients, if they have only one.
 	Domain string `json:"domain,omitempty"`
 	// SinceAnyDelivery counts the attempts after the last success of any route in the same direction.
 	SinceAnyDelivery int `json:"since_any_delivery"`
 	// Services lists whose mail the log shows passing through a filter.
 	Services []userservice.Service `json:"services,omitempty"`
+	// FailedTable is the lookup table that Postfix could not read, and TableParameter the parameter that names it.
+	FailedTable    string `json:"failed_table,omitempty"`
+	TableParameter string `json:"table_parameter,omitempty"`
 
-	// Reloaded is when Postfix was last reloaded or started, if that was after the last failure.
+	// Reloaded is when Postfix was last reloaded or started, or that table was built, if that was after the last failure.
 	Reloaded time.Time `json:"reloaded,omitzero"`
 	// IsReleased is set if the administrator has released or requeued mail after the last failure, as one does after a repair.
 	IsReleased bool `json:"is_released,omitempty"`
@@ -86,7 +92,7 @@ type failureStreak struct {
 	Restarted time.Time `json:"restarted,omitzero"`
 	// Store is set for a mailstore on this node that replies with an error.
 	Store storeChange `json:"store,omitzero"`
-	// Retest is the outcome of a new connection to a hop that gave Postfix no greeting.
+	// Retest is the outcome of a new connection to a hop that gave Postfix no greeting, or to a large provider.
 	Retest peer.Contact `json:"retest,omitzero"`
 }
 
@@ -96,6 +102,37 @@ type failedAttempt struct {
 	failure deliveryFailure
 	// position is the index of the attempt in the trace.
 	position int
+	doubt
+}
+
+// user returns the platform's user whose mail has failed.
+func (a failedAttempt) user() string {
+	if original := a.message.original(); original.isFromUser() {
+		return original.user()
+	}
+	return cmp.Or(a.recipient, a.message.user())
+}
+
+// subject returns what the attempts for one message have in common. A refused client retries with the same envelope.
+func (a failedAttempt) subject() string {
+	if a.message.isQueued || a.recipient == "" || a.status == statusDiscarded || a.status == statusHeld || a.hop.Port != 0 {
+		return fmt.Sprintf("%p", a.message)
+	}
+
+	envelope := a.message.sender + " " + a.recipient
+	if a.quorum == 0 {
+		// Each client that meets an error of Postfix shows it anew.
+		return envelope + " " + a.message.address.String()
+	}
+	return envelope
+}
+
+// isLost reports whether the message will not be tried again. A user who is refused still has it.
+func (a failedAttempt) isLost() bool {
+	if a.status == statusRefused {
+		return a.message.isIncoming() && parseReplyCode(a.reason).Code >= replyPermanent
+	}
+	return a.status == statusBounced || a.status == statusDiscarded || a.status == statusSent
 }
 
 // provider returns the organization that the attempt was meant for.
@@ -126,10 +163,13 @@ type outcomeSorter struct {
 	// relayHost is the value of the Postfix parameter relayhost.
 	relayHost string
 	isHosted  func(domain string) bool
+	// isSizeLimitTiny reports whether message_size_limit is too low for ordinary mail.
+	isSizeLimitTiny func() bool
 	// redact removes the secrets from a reason. A relay host may repeat the login that it refuses.
 	redact func(reason string) string
 
 	routes map[route]*routeHistory
+	known  acquaintances
 	// refusedByDomain is kept beside the providers, because one provider may refuse mail for only one of its domains.
 	refusedByDomain map[string][]failedAttempt
 	// firstFailures holds the position of each message's first failure.
@@ -141,16 +181,22 @@ type outcomeSorter struct {
 	lastStored, lastOutgoing int
 	// incoming holds the deliveries to a mailstore of mail from outside and from trusted machines.
 	incoming []*tracedAttempt
+	// stored holds all deliveries to a mailstore.
+	stored []*tracedAttempt
+	// reloadsAtLastArrival counts the reloads of Postfix before it last accepted a message from outside.
+	reloadsAtLastArrival int
 }
 
-// sortOutcomes returns the attempts of the trace by route.
-func sortOutcomes(ctx context.Context, trace *mailTrace, relayHost string, isHosted func(domain string) bool) *outcomeSorter {
+// sortOutcomes returns the attempts of the trace by route. Our own test messages are left out.
+func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relayHost string) *outcomeSorter {
 	sorter := &outcomeSorter{
 		trace:           trace,
 		relayHost:       relayHost,
-		isHosted:        isHosted,
+		isHosted:        newHostedDomainCache(ctx, host, trace).isHosted,
+		isSizeLimitTiny: sync.OnceValue(func() bool { return hasTinySizeLimit(ctx, host) }),
 		redact:          func(reason string) string { return secrets.RedactLogLine(ctx, reason) },
 		routes:          map[route]*routeHistory{},
+		known:           newAcquaintances(),
 		refusedByDomain: map[string][]failedAttempt{},
 		firstFailures:   map[*tracedMessage]int{},
 		portsByName:     map[string]int{},
@@ -159,13 +205,76 @@ func sortOutcomes(ctx context.Context, trace *mailTrace, relayHost string, isHos
 	}
 
 	for position, attempt := range trace.attempts {
-		if attempt.status == statusSent {
+		switch {
+		case attempt.message.isTest:
+		case attempt.status == statusQueued:
+			sorter.addArrival(position, attempt)
+		case attempt.status == statusRefused, attempt.status == statusUnqueued && !attempt.message.isQueued:
+			sorter.addRefusal(failedAttempt{tracedAttempt: attempt, position: position})
+		case attempt.status == statusDiscarded, attempt.status == statusHeld, attempt.wasSwallowed():
+			sorter.addStoppedMessage(failedAttempt{tracedAttempt: attempt, position: position, failure: deliveryFailure{Hop: attempt.hop}})
+		case attempt.status == statusSent:
 			sorter.addSuccess(position, attempt)
-		} else {
+		case attempt.status == statusDeferred, attempt.status == statusBounced:
 			sorter.addFailure(sorter.parseFailure(position, attempt))
 		}
 	}
 	return sorter
+}
+
+// wasSwallowed reports whether Postfix has logged a delivery, although the message has gone nowhere.
+// A filter marks that with the status 2.7.x, and amavis otherwise quotes the queue ID under which it hands the message back.
+func (a *tracedAttempt) wasSwallowed() bool {
+	if a.status != statusSent || !a.hop.mayBeFilter() {
+		return a.status == statusSent && a.service == "discard"
+	}
+
+	isAmavis := filterDaemonsByPort[strconv.Itoa(a.hop.Port)] == amavisDaemon
+	hasVanished := !a.message.hasChild && !strings.Contains(a.reason, "queued as ") && time.Since(a.at) > maxReinjectionDelay
+	return parseReplyCode(a.reason).hasSubject(subjectPolicy) || isAmavis && hasVanished
+}
+
+// These tell apart the refusals of outside clients and of gateways. Mail from a gateway does not show that others get in.
+const (
+	originOutside = "outside"
+	originGateway = "gateway"
+)
+
+func originOf(message *tracedMessage) string {
+	if message.client == trustedClient {
+		return originGateway
+	}
+	return originOutside
+}
+
+// addArrival counts a message that Postfix has queued.
+func (s *outcomeSorter) addArrival(position int, attempt *tracedAttempt) {
+	if attempt.message.isIncoming() {
+		s.historyOf(routeFromOutside, originOf(attempt.message)).succeed(position)
+		s.historyOf(routeFromOutside, originGateway).succeed(position)
+		s.reloadsAtLastArrival = attempt.reloads
+	}
+}
+
+// addFinalDelivery ends the refusals and the discards of the mail that comes the same way as a delivered message.
+func (s *outcomeSorter) addFinalDelivery(position int, attempt *tracedAttempt, directions ...string) {
+	s.known.addDelivery(attempt)
+
+	original := attempt.message.original()
+	switch {
+	case original.isIncoming():
+		s.historyOf(routeStoppedIn, "").succeed(position)
+	case original.isFromUser():
+		s.historyOf(routeStoppedOut, "").succeed(position)
+
+		kind := routeOwnMail
+		if original.client == loggedInClient {
+			kind = routeSubmission
+		}
+		for _, direction := range directions {
+			s.historyOf(kind, direction).succeed(position)
+		}
+	}
 }
 
 func (s *outcomeSorter) historyOf(kind routeKind, name string) *routeHistory {
@@ -220,7 +329,6 @@ func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
 		return
 	}
 	taken := s.routeTo(attempt.hop, attempt.service)
-	client := attempt.message.original().client
 	domain := domainOf(attempt.recipient)
 
 	// Another MTA of the platform does not show that mail can leave.
@@ -236,7 +344,9 @@ func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
 	case taken.kind == routeMailstore:
 		s.lastStored = position
 		s.historyOf(routeHosted, domain).succeed(position)
-		if client == outsideClient || client == trustedClient {
+		s.stored = append(s.stored, attempt)
+		s.addFinalDelivery(position, attempt, directionLocal)
+		if attempt.message.original().isIncoming() {
 			s.incoming = append(s.incoming, attempt)
 		}
 	case isOtherMachine:
@@ -248,9 +358,7 @@ func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
 
 		// Mail for a hosted domain may be meant for another server, during a migration for example.
 		delete(s.routes, route{routeHosted, domain})
-		if client == nodeClient || client == loopbackClient {
-			s.historyOf(routeOwnMail, strconv.Itoa(int(client))).succeed(position)
-		}
+		s.addFinalDelivery(position, attempt, directionLocal, directionOut)
 	}
 }
 
@@ -276,15 +384,12 @@ func (s *outcomeSorter) parseFailure(position int, attempt *tracedAttempt) faile
 
 func (s *outcomeSorter) addFailure(attempt failedAttempt) {
 	switch {
-	case attempt.status == statusRefused:
-		// Behind a proxy, strangers who try to relay have the address of a node too.
-		if s.isHosted(domainOf(attempt.message.sender)) {
-			s.historyOf(routeOwnMail, strconv.Itoa(int(attempt.message.client))).fail(attempt)
-		}
 	case !attempt.failure.Hop.Address.IsValid(), isLoop(attempt.reason):
 		s.addUnrouted(attempt)
 	case !concernsOneRecipientOrMessage(attempt.failure, attempt.reason):
 		s.addServerFailure(attempt)
+	case isFullMailbox(attempt.failure) && s.routeTo(attempt.failure.Hop, attempt.service).kind == routeMailstore:
+		s.addServerFailure(attempt.unless(minWitnesses, attempt.recipient, s.known.recipients[attempt.recipient]))
 	}
 }
 
@@ -303,10 +408,13 @@ func (s *outcomeSorter) addUnrouted(attempt failedAttempt) {
 		s.historyOf(routeHosted, domain).fail(attempt)
 	case isLoop(attempt.reason) && s.relayHost != "" && strings.Contains(attempt.reason, s.relayHost):
 		s.historyOf(routeRelay, "").fail(attempt)
-	case isLoop(attempt.reason), failure.Step == stepLookup && attempt.status == statusDeferred:
+	case isLoop(attempt.reason), failure.Step == stepLookup:
 		s.addOutsideFailure(attempt)
 	case isTransportFailure(attempt.reason):
 		s.historyOf(routeTransport, "").fail(attempt)
+	case attempt.message.original().isFromUser() && !concernsOneRecipientOrMessage(failure, attempt.reason):
+		// A domain may be blocked on purpose.
+		s.historyOf(routeTransport, "").fail(attempt.unless(minWitnesses, domain, true))
 	}
 }
 
@@ -326,6 +434,7 @@ func (s *outcomeSorter) addServerFailure(attempt failedAttempt) {
 		failure.Reply.hasSubject(subjectPolicy):
 		// A filter that rejects spam works.
 		history.succeed(attempt.position)
+		s.addStoppedMessage(attempt)
 	case isRelay && failure.Reply.Code != 0 && (attempt.isNotOurMail() || isGreylisting(attempt.reason)):
 	case !failure.affectsWholeHop() && s.firstFailures[attempt.message] < history.lastSuccess:
 		// The server has accepted other mail since it first deferred this message, so the message is at fault.
@@ -333,6 +442,10 @@ func (s *outcomeSorter) addServerFailure(attempt failedAttempt) {
 		history.fail(attempt)
 		history.noteUser(attempt.message)
 	}
+}
+
+func (a failedAttempt) reachedNoServer() bool {
+	return a.failure.Step == stepLookup || a.failure.Reply.Code == 0 && a.failure.lacksGreeting(a.reason)
 }
 
 // isNotOurMail reports whether the message is a bounce, or forwarded from outside. Other servers refuse much of that
@@ -348,11 +461,16 @@ func (s *outcomeSorter) addOutsideFailure(attempt failedAttempt) {
 		return
 	}
 
+	domain := domainOf(attempt.recipient)
+	if attempt.reachedNoServer() {
+		// Every MTA has such failures for dead and mistyped domains.
+		attempt = attempt.unless(minWitnesses, domain, s.known.domains[domain])
+	}
+
 	if internet := s.historyOf(routeInternet, ""); s.firstFailures[attempt.message] > internet.lastSuccess {
 		internet.fail(attempt)
 	}
 	if attempt.failure.Reply.Code != 0 {
-		domain := domainOf(attempt.recipient)
 		s.historyOf(routeProvider, attempt.provider()).fail(attempt)
 		s.refusedByDomain[domain] = append(s.refusedByDomain[domain], attempt)
 	}
@@ -379,11 +497,11 @@ func (s *outcomeSorter) serverStreaks() []failureStreak {
 			continue
 		}
 
-		for _, streak := range s.summarize(key.kind, history.failures) {
+		for _, failures := range s.summarize(key.kind, keepConfirmed(dropFewFullMailboxes(history.failures))) {
 			if key.kind == routeFilter {
-				streak.Services = xslices.SortedUnique(history.services)
+				failures.Services = xslices.SortedUnique(history.services)
 			}
-			streaks = append(streaks, streak)
+			streaks = append(streaks, failures)
 		}
 	}
 	return longestStreaks(streaks, maxReportedStreaks)
@@ -413,20 +531,28 @@ func (s *outcomeSorter) providerStreaks() []failureStreak {
 
 func longestStreaks(streaks []failureStreak, limit int) []failureStreak {
 	slices.SortFunc(streaks, func(a, b failureStreak) int {
-		return cmp.Or(b.Messages-a.Messages, cmp.Compare(a.Hop.endpoint(), b.Hop.endpoint()))
+		return cmp.Or(b.Subjects-a.Subjects, cmp.Compare(a.Hop.endpoint(), b.Hop.endpoint()))
 	})
 	return streaks[:min(len(streaks), limit)]
 }
 
-// lastDeliveryBeside returns the position of the last final delivery in the direction of a route, or -1.
-func (s *outcomeSorter) lastDeliveryBeside(kind routeKind) int {
-	if kind == routeFilter {
-		return max(s.lastStored, s.lastOutgoing)
-	}
-	if kind == routeMailstore || kind == routeHosted {
+// lastDeliveryBeside returns the position of the last final delivery that may have taken another way in place of the
+// failed attempt's route, or -1.
+func (s *outcomeSorter) lastDeliveryBeside(kind routeKind, failed failedAttempt) int {
+	switch kind {
+	case routeMailstore, routeHosted:
 		return s.lastStored
+	case routeFilter:
+		// Bounces and Postfix's own notices pass no filter.
+		if failed.message.original().isIncoming() {
+			return s.historyOf(routeStoppedIn, "").lastSuccess
+		}
+		return s.historyOf(routeStoppedOut, "").lastSuccess
+	case routeRelay, routeOtherRelay, routeTransport, routeInternet, routeProvider:
+		return s.lastOutgoing
+	case routeOwnMail, routeSubmission, routeFromOutside, routeStoppedIn, routeStoppedOut:
 	}
-	return s.lastOutgoing
+	return -1
 }
 
 // summarize returns the streak of the failures, or nothing if they are over.
@@ -444,33 +570,55 @@ func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []fa
 		}
 	}
 
-	delivery := s.lastDeliveryBeside(kind)
+	delivery := s.lastDeliveryBeside(kind, last)
 	if delivery >= 0 && s.trace.attempts[delivery].reloads > failures[len(failures)-1].reloads {
 		return nil
 	}
 
-	streak := failureStreak{
+	summary := failureStreak{
 		Route:            kind,
+		Streak:           s.count(failures, last),
 		deliveryFailure:  last.failure,
-		Reason:           normalizeDeferralReason(s.redact(last.reason)),
 		IsBounce:         last.status != statusDeferred,
-		IsReleased:       !s.trace.lastRelease.Before(last.at),
-		First:            failures[0].at.UTC(),
-		Last:             last.at.UTC(),
-		Attempts:         len(failures),
-		Messages:         countDistinct(failures, func(a failedAttempt) *tracedMessage { return a.message }),
-		Recipients:       countDistinct(failures, func(a failedAttempt) string { return a.recipient }),
+		IsHeld:           last.status == statusHeld,
 		Domains:          countDistinct(failures, func(a failedAttempt) string { return domainOf(a.recipient) }),
 		Providers:        countDistinct(failures, failedAttempt.provider),
+		Clients:          countDistinct(failures, func(a failedAttempt) netip.Addr { return a.message.original().address }),
 		SinceAnyDelivery: len(xslices.Filter(failures, func(a failedAttempt) bool { return a.position > delivery })),
+		FailedTable:      last.table,
+		IsReleased:       !s.trace.lastRelease.Before(last.at),
 	}
-	if domain := domainOf(last.recipient); streak.Domains == 1 && isPlainKey(domain) && (kind == routeProvider || kind == routeHosted) {
-		streak.Domain = domain
+	if domain := domainOf(last.recipient); summary.Domains == 1 && isPlainKey(domain) && (kind == routeProvider || kind == routeHosted) {
+		summary.Domain = domain
+	}
+	if kind == routeOwnMail {
+		summary.Hop.Address = last.message.address
 	}
 	if s.trace.reloads > last.reloads {
-		streak.Reloaded = s.trace.lastReload.UTC()
+		summary.Reloaded = s.trace.lastReload.UTC()
 	}
-	return []failureStreak{streak}
+	return []failureStreak{summary}
+}
+
+// count returns the counts of the failures, with the time and the reason of the last one that Postfix has really tried.
+func (s *outcomeSorter) count(failures []failedAttempt, last failedAttempt) streak.Streak {
+	counts := streak.Count(xslices.Map(failures, func(attempt failedAttempt) streak.Failure {
+		failure := streak.Failure{
+			At:      attempt.at,
+			Subject: attempt.subject(),
+			Person:  cmp.Or(attempt.recipient, attempt.message.user()),
+			Reason:  normalizeDeferralReason(attempt.reason),
+		}
+		if attempt.isLost() {
+			failure.LostBy = attempt.user()
+		}
+		return failure
+	}))
+
+	counts.Last = last.at.UTC()
+	counts.Reason = normalizeDeferralReason(s.redact(last.reason))
+	counts.CommonReason = s.redact(counts.CommonReason)
+	return counts
 }
 
 func countDistinct[T any, K comparable](elements []T, keyOf func(T) K) int {

@@ -275,46 +275,51 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		return server
 	}
 	waitAnHour := func(settings checks.Settings) { stalledAgeSetting.Set(settings, platform.Duration(time.Hour)) }
+	setGrace := func(settings checks.Settings) { restartGraceSetting.Set(settings, restartGraceSetting.Default) }
 
 	errors := store(20*time.Minute, "451 4.0.0 Try again")
 	down := incoming(4*time.Minute, "none", refused).times(12)
 	suspended := incoming(0, "none", strings.Replace(refused, "(", "("+suspendedPrefix, 1)).with(func(m *message) { m.by = "error" })
 	poison := errors.with(func(m *message) { m.id = "P#" })
+	circular := store(0, "554 No").with(func(m *message) { m.id = "L1" })
 	second := incoming(0, otherStore, replied(otherStore, "451 4.0.0 Try again", "end of DATA")).times(10)
 	oldQueue := queued(12, deferredQueueName, "host mta1.example.com[10.0.0.11] said: 451 4.0.0 Try again (in reply to end of DATA command)")
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"no traffic":            {mailServer{log: logged(0, "smtpd", "connect from "+webmail)}, "ok not-seen not-seen", nil},
-		"ten deferrals":         {after(errors.times(10)), "fail broken works", []string{"451 4.0.0 Try again"}},
-		"ten bounces":           {after(store(0, "554 5.7.1 Whatever").times(10)), "fail broken works", []string{"does not retry"}},
-		"nine deferrals":        {after(errors.times(9)), "warn not-seen works", nil},
-		"two deferrals":         {after(errors.times(2)), "ok not-seen works", nil},
-		"one recipient":         {after(errors.with(func(m *message) { m.to = "u1@example.com" }).times(30)), "warn not-seen works", nil},
-		"a later success":       {after(errors.times(30), incoming(0, ownStore, accepted).times(1)), "ok works works", nil},
-		"full mailboxes":        {after(store(0, "452 4.2.2 Over quota").times(5), store(0, "552 5.2.2 Over quota").times(5)), "ok works works", nil},
-		"unknown and locked":    {after(store(0, "550 5.1.1 No such user").times(5), store(0, "450 4.2.1 Disabled").times(5)), "ok works works", nil},
-		"many full mailboxes":   {after(store(0, "552 5.2.2 Over quota").times(30)), "ok not-seen works", nil},
-		"hours without attempt": {mailServer{log: store(3*time.Hour, "554 No").times(10) + logged(0, "smtpd", "connect")}, "warn not-seen not-seen", nil},
+		"no traffic":                   {mailServer{log: logged(0, "smtpd", "connect from "+webmail)}, "ok not-seen not-seen", nil},
+		"ten deferrals":                {after(errors.times(10)), "fail broken works", []string{"451 4.0.0 Try again"}},
+		"ten bounces":                  {after(store(0, "554 5.7.1 Whatever").times(10)), "fail broken works", []string{"does not retry"}},
+		"nine deferrals":               {after(errors.times(9)), "warn degraded works", nil},
+		"two deferrals":                {after(errors.times(2)), "ok not-seen works", nil},
+		"one recipient":                {after(errors.with(func(m *message) { m.to = "u1@example.com" }).times(30)), "warn degraded works", nil},
+		"a later success":              {after(errors.times(30), incoming(0, ownStore, accepted).times(1)), "ok works works", nil},
+		"full mailboxes":               {after(store(0, "452 4.2.2 Over quota").times(4), store(0, "552 5.2.2 Over quota").times(5)), "ok works works", nil},
+		"unknown and locked":           {after(store(0, "550 5.1.1 No such user").times(4), store(0, "450 4.2.1 Disabled").times(5)), "ok works works", nil},
+		"many full mailboxes":          {after(store(0, "552 5.2.2 Over quota").times(30)), "fail broken works", []string{"zimbraMailQuota"}},
+		"many abandoned ones":          {after(store(0, "552 5.2.2 Over quota").with(func(m *message) { m.to = "old#@example.com" }).times(30)), "ok not-seen works", nil},
+		"one message, many recipients": {after(circular.times(1), repeatNumbered(12, circular.attempt())), "ok not-seen works", nil},
+		"hours without attempt":        {mailServer{log: store(3*time.Hour, "554 No").times(10) + logged(0, "smtpd", "connect")}, "warn degraded not-seen", nil},
 		"retries of bad messages": {
 			after(poison.times(12), incoming(15*time.Minute, ownStore, accepted).times(1), repeatNumbered(12, poison.attempt())),
 			"ok works works", nil,
 		},
 
-		"a restart under traffic":     {restarted(5*time.Minute-time.Second*30, down, suspended.times(12)), "ok not-seen works", nil},
-		"just restarted":              {restarted(time.Minute, errors.times(12)), "ok not-seen works", []string{"a restart may have fixed that"}},
-		"restarted, and no attempt":   {restarted(10*time.Minute, errors.times(12)), "warn not-seen works", []string{"postqueue -f"}},
+		"a restart under traffic":     {restarted(5*time.Minute-time.Second*30, down, suspended.times(12)), "warn degraded works", nil},
+		"just restarted":              {restarted(time.Minute, errors.times(12)), "warn degraded works", []string{"a restart may have fixed that", "451 4.0.0", "postqueue -f"}},
+		"a grace period that is set":  {configured(restarted(time.Minute, errors.times(12)), setGrace), "ok not-seen works", nil},
+		"restarted, and no attempt":   {restarted(10*time.Minute, errors.times(12)), "warn degraded works", []string{"postqueue -f"}},
 		"restarted, and a new error":  {restarted(time.Minute, errors.times(12), store(0, "451 4.0.0 No").times(1)), "fail broken works", nil},
 		"restarted, and never up":     {restarted(15*time.Minute, down), "fail broken works", nil},
 		"a reload repairs no storage": {after(errors.times(12), logged(0, "master", "reload -- version 3.7")), "fail broken works", nil},
-		"it responds again":           {mailServer{log: down, responding: []string{"10.0.0.11:7025"}}, "warn not-seen not-seen", []string{"is responding again"}},
+		"it responds again":           {mailServer{log: down, responding: []string{"10.0.0.11:7025"}}, "warn degraded not-seen", []string{"is responding again"}},
 
 		"old mail in the queue":           {mailServer{log: errors.times(12), queue: oldQueue}, "fail broken not-seen", nil},
-		"old mail after the repair":       {mailServer{log: errors.times(12), queue: oldQueue, mailboxUptime: time.Minute}, "ok not-seen not-seen", nil},
-		"mail may wait for an hour":       {configured(after(errors.times(12)), waitAnHour), "warn not-seen works", nil},
+		"old mail after the repair":       {mailServer{log: errors.times(12), queue: oldQueue, mailboxUptime: time.Minute}, "warn degraded not-seen", nil},
+		"mail may wait for an hour":       {configured(after(errors.times(12)), waitAnHour), "warn degraded works", nil},
 		"bounced mail does not wait":      {configured(after(store(0, "554 No").times(12)), waitAnHour), "fail broken works", nil},
 		"nothing but bounces for an hour": {mailServer{log: store(0, "554 No").times(5)}, "fail broken not-seen", nil},
 		"released from hold": {
-			after(errors.times(12), logged(0, "postsuper", "Released from hold: 12 messages")), "warn not-seen works", []string{"postqueue -f"},
+			after(errors.times(12), logged(0, "postsuper", "Released from hold: 12 messages")), "warn degraded works", []string{"postqueue -f"},
 		},
 		"failed after a release": {after(logged(time.Hour, "postsuper", "Requeued: 12 messages"), errors.times(12)), "fail broken works", nil},
 		"the released limit of bounces": {
@@ -374,8 +379,10 @@ func TestLatestOutcomesOutside(t *testing.T) {
 	timedOut := outgoing(0, "none", "deferred (connect to "+provider+": Connection timed out)").times(20)
 	unresolved := outgoing(0, "none",
 		"deferred (Host or domain name not found. Name service error for name=d#.test type=MX: Host not found, try again)").times(5)
-	deadDomains := after(timedOut, unresolved)
-	deadDomains.responding = []string{checks.OutboundSMTPRef().Target()}
+	knownDomains := after(timedOut)
+	knownDomains.responding = []string{checks.OutboundSMTPRef().Target()}
+	deadDomains := after(strings.NewReplacer("@d", "@typo", "mx.d", "mx.typo").Replace(timedOut + unresolved))
+	deadDomains.responding = knownDomains.responding
 	deadResolver := after(unresolved)
 	deadResolver.lookupErr = &net.DNSError{IsTemporary: true}
 
@@ -398,14 +405,18 @@ func TestLatestOutcomesOutside(t *testing.T) {
 		"unknown at Microsoft": {
 			after(refusedBy(provider, "550 5.4.1 Recipient address rejected: Access denied", "RCPT TO").times(20)), "ok works works", nil,
 		},
-		"a message is too big":     {after(refusedBy(provider, "552 5.3.4 Too big", "MAIL FROM").times(20)), "ok works works", nil},
-		"dead and mistyped":        {deadDomains, "ok works works", nil},
+		"a message is too big":        {after(refusedBy(provider, "552 5.3.4 Too big", "MAIL FROM").times(20)), "ok works works", nil},
+		"dead and mistyped":           {deadDomains, "ok works works", nil},
+		"only Postfix cannot connect": {knownDomains, "warn works degraded", []string{"postqueue -f", "smtp_bind_address"}},
+		"two messages to each of two providers": {
+			after(blocked.times(2), blocked.with(func(m *message) { m.id = "B#" }).times(2)), "warn works degraded", []string{"2 providers"},
+		},
 		"port 25 is blocked":       {after(timedOut), "fail works broken", []string{"Open outgoing port 25"}},
 		"the resolver has stopped": {deadResolver, "fail works broken", []string{"resolv.conf"}},
 
 		"the relay denies one domain": {viaRelay(denied.times(10)), "fail works broken", []string{"log in to the relay host"}},
 		"the relay is down":           {viaRelay(outgoing(0, "none", "deferred (connect to "+relayHost+": Connection refused)").times(10)), "fail works broken", nil},
-		"the relay was corrected":     {viaRelay(denied.times(10), reload), "ok works not-seen", nil},
+		"the relay was corrected":     {viaRelay(denied.times(10), reload), "warn works degraded", nil},
 		"the relay was removed":       {after(denied.times(10), reload, outgoing(0, provider, accepted).times(1)), "ok works works", nil},
 		"the relay refuses bounces":   {viaRelay(denied.with(func(m *message) { m.from = "" }).times(10)), "ok works works", nil},
 		"the relay cannot reach one domain": {
@@ -487,10 +498,10 @@ func TestRefusalsOfPostfix(t *testing.T) {
 	otherTable := logged(time.Minute, "smtpd", `warning: tcp:user:secret@db:9 lookup error for "unknown"`)
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"LDAP is back":                    {whileLDAPWorks(lookupFailures), "warn not-seen works", []string{"no longer"}},
+		"LDAP is back":                    {whileLDAPWorks(lookupFailures), "warn degraded works", []string{"no longer"}},
 		"LDAP is not the failed table":    {whileLDAPWorks(otherTable + lookupFailures), "fail broken works", []string{"table tcp:…"}},
 		"one client, for many recipients": {after(unreadable), "fail broken works", []string{"cannot read the table hash:" + table}},
-		"the table was built since":       {built, "ok not-seen works", nil},
+		"the table was built since":       {built, "warn degraded works", nil},
 		"webmail may not relay":           {after(refusal(webmail, denied, "u1@example.com")), "fail works broken", nil},
 		"strangers may not relay":         {after(refusal(outsider, denied, "u1@example.com")), "ok works works", nil},
 		"strangers behind a local proxy":  {after(refusal(webmail, denied, "s@example.net")), "ok works works", nil},

@@ -201,6 +201,6 @@ func FuzzStrangersTextInALine(f *testing.F) {
 		refusal := "451 4.3.0 <" + text + "@example.net>: Temporary lookup failure; from=<" + address + "> to=<" + address +
 			"> proto=ESMTP helo=<" + helo + ">"
 		parsed, _ := logLine{text: "reject: RCPT from a[192.0.2.1]: " + refusal}.refusal()
-		assert.Equal(t, loggedRefusal{"RCPT", "451 4.3.0 <…>: Temporary lookup failure", address, address}, parsed)
+		assert.Equal(t, loggedRefusal{statusRefused, "451 4.3.0 <…>: Temporary lookup failure", address, address}, parsed)
 	})
 }

@@ -164,12 +164,14 @@ func (f deliveryFailure) isAboutMailbox() bool {
 	return f.Reply.hasSubject(subjectAddress)
 }
 
-// These are the SMTP reply codes (RFC 5321) for temporary failures, and the first one that rejects a mailbox.
+// These are the SMTP reply codes (RFC 5321) for temporary failures, the first permanent one, and the first one that
+// rejects a mailbox.
 const (
 	replyServiceUnavailable  = 421
 	replyMailboxUnavailable  = 450
 	replyLocalError          = 451
 	replyInsufficientStorage = 452
+	replyPermanent           = 500
 	replyRejected            = 550
 )
 

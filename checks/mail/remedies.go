@@ -57,19 +57,13 @@ func setMynetworksCommand(mta string, networks []string) shell.Command {
 	)
 }
 
-// refusalRemedy returns the fix for an error with which Postfix turns clients away. The table may be empty.
-func refusalRemedy(mta, logPath, table string) checks.Remedy {
-	showLog := checks.Fixf("Fix the error that Postfix logs just before each refusal.").
-		InspectOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logArgument(logPath))
-	if _, isIndexed := indexFileOf(table); !isIndexed {
-		return showLog
+// afterFixRemedy returns how to get a new attempt into the log.
+func (s failureStreak) afterFixRemedy() checks.Remedy {
+	if s.IsBounce || s.Route == routeInternet && s.Reply.Code != 0 {
+		// Flushing the queue makes a provider that throttles the MTA do so for longer.
+		return checks.Fixf("After the fix, send a message, so that the log shows a new attempt.")
 	}
-
-	return checks.Fixf("Build the table from its source file, or remove it from the Postfix restrictions.").
-		RunOn(mta, "%s", fix.AsZextras("%s %s", postmapPath, table)).
-		Then(checks.Fixf("If Postfix still refuses mail, fix the error that it logs.").
-			InspectOn(mta, "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", logArgument(logPath))).
-		Or(showLog)
+	return checks.Fixf("After the fix, make Postfix retry the waiting mail.").RunHere("%s", fix.AsZextras(postqueuePath+" -f"))
 }
 
 var (

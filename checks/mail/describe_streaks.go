@@ -1,0 +1,222 @@
+package mail
+
+// This file says what the failures on each route mean: the sentence, the causes, the effects and the fix.
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
+)
+
+// describeStreak returns the problem of a streak as if its route were broken. The text lacks the reason.
+func (j trafficJudge) describeStreak(failures failureStreak) mailProblem {
+	attempts := checks.Textf("the last %s, for %s",
+		checks.CountOf(failures.Attempts, "attempt"), checks.CountOf(failures.People, "recipient"))
+
+	switch failures.Route {
+	case routeFromOutside:
+		return j.describeRefusedClients(failures)
+	case routeOwnMail:
+		return j.describeRefusedOwnMail(failures)
+	case routeSubmission:
+		return j.describeRefusedSubmissions(failures)
+	case routeStoppedIn, routeStoppedOut:
+		return j.describeStoppedMail(failures)
+	case routeInternet:
+		return j.describeInternetFailure(failures)
+	case routeProvider:
+		return j.describeRefusingProvider(failures)
+	case routeMailstore, routeFilter, routeRelay, routeOtherRelay, routeHosted, routeTransport:
+	}
+
+	hop := failures.failingHop()
+	problem := mailProblem{
+		key:     hop.key(),
+		text:    checks.Textf("%s failed %s", hop.name(), attempts),
+		remedy:  hop.remedy(j.scope, j.mta),
+		causes:  hop.causes(j.scope, j.mta),
+		faults:  hop.faults(j.scope),
+		effects: j.effectsOfStreak(failures),
+	}
+	if failures.Route == routeHosted {
+		domains := "the platform's domains"
+		if failures.Domain != "" {
+			domains = failures.Domain
+		}
+		problem.text = checks.Textf("mail for %s reached no mailstore in %s", domains, attempts)
+	}
+	return problem
+}
+
+// failingHop returns the streak's route as one of the platform's own hops.
+func (s failureStreak) failingHop() failingHop {
+	roles := map[routeKind]hopRole{
+		routeMailstore:  roleMailstore,
+		routeFilter:     roleFilter,
+		routeRelay:      roleRelay,
+		routeOtherRelay: roleRelay,
+		routeHosted:     roleMailstoreRoute,
+		routeTransport:  rolePostfix,
+	}
+	return failingHop{deliveryFailure: s.deliveryFailure, role: roles[s.Route], reason: s.Reason, isBounce: s.IsBounce}
+}
+
+// effectsOfStreak returns what it means for users if one of the platform's own routes is broken.
+func (j trafficJudge) effectsOfStreak(failures failureStreak) []userservice.Effect {
+	switch {
+	case failures.Route == routeMailstore && j.otherRoutesWork(failures):
+		return incomingMail.degraded("one of the mailstores accepts no mail")
+	case failures.Route == routeHosted && j.otherRoutesWork(failures):
+		return incomingMail.degraded("mail for some domains reaches no mailstore")
+	case failures.Route == routeOtherRelay && j.otherRoutesWork(failures):
+		return outgoingMail.degraded("one of the relay hosts accepts no mail")
+	case failures.Route == routeTransport:
+		return outgoingMail.brokenAt(j.mta, "Postfix starts no delivery")
+	case len(failures.Services) > 0:
+		return mailServices(failures.Services).brokenAt(j.mta, "the mail filter accepts no mail")
+	}
+
+	failingMailstores := xslices.Filter(j.streaks, func(other failureStreak) bool {
+		return other.Route == routeMailstore && j.grade(other) != userservice.NotSeen
+	})
+	return failures.failingHop().effects(j.scope, j.mta, max(len(failingMailstores), 1))
+}
+
+func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem {
+	clients := checks.CountOf(failures.Clients, "outside client")
+	problem := mailProblem{
+		key:     string(failures.Route),
+		text:    checks.Textf("Postfix recently refused %s and has accepted none since", clients),
+		remedy:  failures.refusalRemedy(j.mta, j.Log.Path),
+		causes:  j.causesOfRefusal(failures),
+		effects: incomingMail.brokenAt(j.mta, "Postfix refuses mail from outside"),
+	}
+
+	switch {
+	case failures.FailedTable != "":
+		problem.text = checks.Textf("Postfix refused %s because it cannot read the table %s", clients, failures.FailedTable)
+	case failures.IsStale(j.now):
+		problem.text = checks.Textf("Postfix refused the last %s", clients)
+	case j.Inbound.AcceptedMessages == 0 && j.now.Sub(failures.First) <= trafficWindow:
+		problem.text = checks.Textf("Postfix refused %s in the last %s and accepted none", clients, j.Log.formatPeriod(j.now))
+	}
+	return problem
+}
+
+// causesOfRefusal returns the findings that would explain why Postfix refuses mail.
+func (j trafficJudge) causesOfRefusal(failures failureStreak) []checks.FindingRef {
+	causes := append(slices.Clone(j.refusalCauses), acceptanceCheck.Ref(j.mta))
+	if isAboutDNS(failures.Reason) {
+		causes = append(causes, brokenResolverCauses(j.mta)...)
+	}
+	return causes
+}
+
+func (j trafficJudge) describeRefusedSubmissions(failures failureStreak) mailProblem {
+	return mailProblem{
+		key:    string(failures.Route),
+		text:   checks.Textf("Postfix refused the last %s that users sent from mail clients", checks.CountOf(failures.Subjects, "message")),
+		remedy: failures.refusalRemedy(j.mta, j.Log.Path),
+		causes: j.causesOfRefusal(failures),
+		effects: slices.Concat(
+			mailServices{userservice.MailClients}.brokenAt(j.mta, "Postfix refuses their mail"),
+			outgoingMail.degraded("Postfix refuses the mail of mail clients")),
+	}
+}
+
+func (j trafficJudge) describeStoppedMail(failures failureStreak) mailProblem {
+	origin, services := "that users sent", outgoingMail
+	if failures.Route == routeStoppedIn {
+		origin, services = "from outside", incomingMail
+	}
+
+	culprit := "Postfix"
+	if failures.Hop.Port != 0 {
+		culprit = failingHop{deliveryFailure: failures.deliveryFailure, role: roleFilter}.name()
+	}
+
+	problem := mailProblem{
+		key:     string(failures.Route),
+		text:    checks.Textf("%s stopped the last %s %s", culprit, checks.CountOf(failures.Subjects, "message"), origin),
+		remedy:  failures.stoppedMailRemedy().OnNode(j.mta),
+		effects: services.brokenAt(j.mta, "a filter or a rule stops all mail"),
+	}
+	if failures.IsHeld {
+		problem.key = holdQueueName
+	}
+	return problem
+}
+
+func (j trafficJudge) describeRefusedOwnMail(failures failureStreak) mailProblem {
+	client := failures.Hop.Address
+	problem := mailProblem{
+		key:     string(failures.Route),
+		text:    checks.Textf("Postfix refused the last %s that users sent from %s", checks.CountOf(failures.Subjects, "message"), client),
+		remedy:  failures.refusalRemedy(j.mta, j.Log.Path),
+		causes:  j.causesOfRefusal(failures),
+		effects: outgoingMail.brokenAt(j.mta, "Postfix refuses mail from webmail"),
+	}
+
+	if !isRefusedAsStranger(failures.Reason) {
+		return problem
+	}
+
+	problem.remedy = relayRestrictionsRemedy.OnNode(j.mta)
+	problem.causes = []checks.FindingRef{ldapLookupsCheck.Ref(j.mta)}
+	if len(j.current.mynetworks.Networks) > 0 && j.current.mynetworks.includesClient(client) == cluster.No {
+		problem.text = checks.Textf("%s, which is not in mynetworks", problem.text)
+		problem.remedy = trustAddressRemedy(j.mta, client, j.current.mynetworks.Networks)
+		problem.faults = []fault.Fault{fault.DistrustsOwnNode.On(j.mta)}
+	}
+	return problem
+}
+
+func (j trafficJudge) describeInternetFailure(failures failureStreak) mailProblem {
+	problem := mailProblem{
+		key: string(routeInternet),
+		text: checks.Textf("new mail to %s has failed, and no other server has accepted mail since",
+			checks.CountOf(failures.Providers, "provider")),
+		remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, failures.Reason),
+		effects: outgoingMail.brokenAt(j.mta, "other mail servers accept no mail"),
+	}
+
+	if failures.Providers < minProvidersForOutage {
+		problem.text = checks.Textf("new mail to %s has failed, and no other server has accepted mail since",
+			checks.CountOf(failures.Domains, "domain"))
+	}
+
+	switch {
+	case failures.Retest.State == peer.Open:
+		problem.remedy = ownNetworkSettingsRemedy.OnNode(j.mta)
+	case requiresTLS(failures.Reason):
+		problem.remedy = tlsRemedy(roleOutside).OnNode(j.mta)
+	case failures.Step == stepLookup:
+		problem.remedy = brokenResolverRemedy.OnNode(j.mta)
+		problem.causes = brokenResolverCauses(j.mta)
+	case failures.Reply.Code == 0 && failures.lacksGreeting(failures.Reason):
+		problem.remedy = blockedPort25Remedy
+		problem.causes = []checks.FindingRef{checks.OutboundSMTPRef(), checks.DefaultRouteRef(j.mta)}
+	case isLoop(failures.Reason):
+		problem.remedy = loopRemedy.OnNode(j.mta)
+	}
+	return problem
+}
+
+func (j trafficJudge) describeRefusingProvider(failures failureStreak) mailProblem {
+	text := checks.Textf("the mail servers of %s refused the last %s", failures.Hop.provider(), checks.CountOf(failures.Subjects, "message"))
+	if failures.Domain != "" && failures.Domain != failures.Hop.provider() {
+		text = checks.Textf("%s for %s", text, failures.Domain)
+	}
+
+	return mailProblem{
+		key:     failures.Hop.provider(),
+		text:    text,
+		remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, failures.Reason),
+		effects: outgoingMail.degraded("one provider refuses mail"),
+	}
+}

@@ -1,0 +1,148 @@
+package mail
+
+// This file follows the SMTP sessions in the mail log, and records the messages that did not get into the queue.
+//
+// Postfix logs most refusals with their reply. For the rest, it logs only a warning with the queue ID, or nothing but
+// the count of failed commands at the end of the session.
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/internal/x/lazyregexp"
+)
+
+// These are the values of syslog_name in Carbonio's master.cf (postfix_master.cf.in in carbonio-mta).
+var (
+	submissionListeners  = []string{"submission", "smtps"}
+	reinjectionListeners = []string{"amavisd", "dkimmilter", "reinject", "archive"}
+)
+
+// smtpSession is the connection that one smtpd process serves.
+type smtpSession struct {
+	address  netip.Addr
+	messages []*tracedMessage
+}
+
+// sessionOf returns the session that a line with the client's address belongs to.
+func (t *mailTrace) sessionOf(line logLine) *smtpSession {
+	address := findHop(line.text).Address
+	if session := t.sessions[line.pid]; session == nil || session.address != address || strings.HasPrefix(line.text, "connect from ") {
+		t.sessions[line.pid] = &smtpSession{address: address}
+	}
+	return t.sessions[line.pid]
+}
+
+// beginMessage returns a new message of the line's session.
+func (t *mailTrace) beginMessage(line logLine) *tracedMessage {
+	session := t.sessionOf(line)
+	message := &tracedMessage{client: t.classifyClient(session.address), address: session.address, listener: line.listener, arrival: line.at}
+	session.messages = append(session.messages, message)
+	return message
+}
+
+func (t *mailTrace) addSessionLine(line logLine) {
+	switch {
+	case strings.HasPrefix(line.text, "connect from "):
+		t.sessionOf(line)
+	case strings.HasPrefix(line.text, "disconnect from "):
+		t.endSession(line)
+	case strings.HasPrefix(line.text, "client=") && line.queueID != "":
+		message := t.beginMessage(line)
+		if strings.Contains(line.text, ", sasl_") {
+			message.client = loggedInClient
+		}
+		t.messages[line.queueID] = message
+	default:
+		t.addRefusal(line)
+	}
+}
+
+// addRefusal records a line of smtpd or cleanup, if it is about a message that was not let through.
+// The lines of postscreen do not count, because it sends every new client away once.
+func (t *mailTrace) addRefusal(line logLine) {
+	refusal, ok := line.refusal()
+	if !ok || line.queueID == "" {
+		return
+	}
+
+	message := t.messages[line.queueID]
+	if message == nil || message.isRemoved {
+		if line.service != "smtpd" {
+			return
+		}
+		message = t.beginMessage(line)
+	}
+
+	message.sender = strings.ToLower(refusal.sender)
+	t.addUnqueued(line, message, deliveryAttempt{recipient: refusal.recipient, status: refusal.status, reason: refusal.reply})
+}
+
+// maxTableFailureLead is how long before a refusal the warning about a table may be logged.
+const maxTableFailureLead = 2 * time.Second
+
+func (t *mailTrace) addUnqueued(line logLine, message *tracedMessage, attempt deliveryAttempt) {
+	message.isExplained = true
+
+	added := t.addAttempt(line, attempt, message)
+	if line.at.Sub(t.lastTableFailure) <= maxTableFailureLead {
+		added.table = t.failedTable
+	}
+}
+
+var (
+	// tableFailurePattern captures the type and the name of a table that Postfix cannot read. A name that is no plain path
+	// or server is left out, because it may hold a password.
+	tableFailurePattern = lazyregexp.New(
+		`^(?:proxy:)?(\w+:)(?:(/[\w./-]+|[\w.-]+:\d{1,5})|\S+?)(?: is unavailable| lookup error|: table lookup problem)`)
+	// failedCommandPattern captures a command that has failed, from counts such as "mail=1 rcpt=1 data=0/1".
+	failedCommandPattern = lazyregexp.New(` (starttls|mail|data|bdat)=\d+/\d+`)
+	loginPattern         = lazyregexp.New(` auth=[1-9]`)
+)
+
+// addWarning records a warning of smtpd or cleanup, such as "4F2C1A: canonical_maps map lookup problem for ADDRESS".
+func (t *mailTrace) addWarning(line logLine, text string) {
+	if match := tableFailurePattern.FindStringSubmatch(text); match != nil {
+		t.lastTableFailure = line.at
+		t.failedTable = match[1] + cmp.Or(match[2], "…")
+		return
+	}
+
+	queueID, text, _ := strings.Cut(text, ": ")
+	message := t.messages[queueID]
+	if message == nil || message.isQueued || message.isExplained {
+		return
+	}
+
+	_, address, _ := strings.Cut(text, " problem for ")
+	address, _, _ = strings.Cut(address, " -- ")
+	message.sender = strings.ToLower(address)
+	t.addUnqueued(line, message, deliveryAttempt{status: statusUnqueued, reason: text})
+}
+
+// unloggedFailure starts the reason for a session in which a command has failed, although Postfix has logged no error.
+const unloggedFailure = "the SMTP session failed at "
+
+// endSession handles a line such as "disconnect from name[192.0.2.7] ehlo=1 auth=1 mail=1 rcpt=1 data=0/1 commands=4/5".
+// For a client that was refused, only that line shows whether it had logged in.
+func (t *mailTrace) endSession(line logLine) {
+	session := t.sessionOf(line)
+	_, counts, _ := strings.Cut(line.text, "]")
+
+	isExplained := slices.ContainsFunc(session.messages, func(message *tracedMessage) bool { return message.isExplained })
+	if match := failedCommandPattern.FindStringSubmatch(counts); match != nil && !isExplained {
+		t.addUnqueued(line, t.beginMessage(line), deliveryAttempt{status: statusRefused, reason: unloggedFailure + strings.ToUpper(match[1])})
+	}
+
+	hasLoggedIn := loginPattern.MatchString(counts)
+	for _, message := range session.messages {
+		message.sentData = strings.Contains(counts, " data=") || strings.Contains(counts, " bdat=")
+		if hasLoggedIn {
+			message.client = loggedInClient
+		}
+	}
+	delete(t.sessions, line.pid)
+}

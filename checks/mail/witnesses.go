@@ -1,0 +1,230 @@
+package mail
+
+// This file counts the failures that a healthy server has too, such as a refused client or a discarded message.
+//
+// A stranger, or one user, can cause any number of those. They count only if they also hit several witnesses: clients,
+// senders, recipients or domains whose mail has got through before, or the platform's own users.
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/x/xslices"
+)
+
+const (
+	// minWitnesses is the number of witnesses that rules out chance.
+	minWitnesses = 3
+	// minUserWitnesses is lower, because a stranger cannot become one of them.
+	minUserWitnesses = 2
+	// minFullMailboxes is the number of full mailboxes from which the quota itself is suspect.
+	minFullMailboxes = 6
+)
+
+// A doubt says what it takes for a failure to count. Without a quorum, it always counts.
+type doubt struct {
+	// witness is empty if the failure has hit a stranger.
+	witness string
+	quorum  int
+}
+
+// unless returns the failure with the doubt that it takes so many witnesses. The name is one of them if it is known.
+func (a failedAttempt) unless(quorum int, name string, isKnown bool) failedAttempt {
+	a.doubt = doubt{quorum: quorum}
+	if isKnown {
+		a.witness = name
+	}
+	return a
+}
+
+func (a failedAttempt) gist() string { return streak.Gist(normalizeDeferralReason(a.reason)) }
+
+// keepConfirmed returns the failures without those that lack their witnesses. Once those are found, strangers who have
+// failed for the same reason count too.
+func keepConfirmed(failures []failedAttempt) []failedAttempt {
+	witnesses, reasons := map[string]bool{}, map[string]bool{}
+	for _, attempt := range failures {
+		if attempt.witness != "" {
+			witnesses[attempt.witness] = true
+			reasons[attempt.gist()] = true
+		}
+	}
+
+	return xslices.Filter(failures, func(attempt failedAttempt) bool {
+		return attempt.quorum == 0 || len(witnesses) >= attempt.quorum && reasons[attempt.gist()]
+	})
+}
+
+// dropFewFullMailboxes returns a server's failures without those for full mailboxes, unless there are many of them.
+func dropFewFullMailboxes(failures []failedAttempt) []failedAttempt {
+	isFull := func(attempt failedAttempt) bool { return attempt.quorum > 0 && isFullMailbox(attempt.failure) }
+	if countDistinct(xslices.Filter(failures, isFull), func(a failedAttempt) string { return a.recipient }) >= minFullMailboxes {
+		return failures
+	}
+	return slices.DeleteFunc(slices.Clone(failures), isFull)
+}
+
+// acquaintances holds who has exchanged mail with the platform so far in the log.
+type acquaintances struct {
+	// sources holds the results of [tracedMessage.source], and senders the same with the sender's address.
+	sources, senders map[string]bool
+	// recipients holds the platform's own and those elsewhere, and domains their domains.
+	recipients, domains map[string]bool
+}
+
+func newAcquaintances() acquaintances {
+	return acquaintances{sources: map[string]bool{}, senders: map[string]bool{}, recipients: map[string]bool{}, domains: map[string]bool{}}
+}
+
+// addDelivery records that a message has reached a mailstore or another organization.
+func (k acquaintances) addDelivery(attempt *tracedAttempt) {
+	original := attempt.message.original()
+	if original.isIncoming() {
+		k.sources[original.source()] = true
+		k.senders[original.source()+" "+original.sender] = true
+	}
+	k.recipients[attempt.recipient] = true
+	k.domains[domainOf(attempt.recipient)] = true
+}
+
+// addRefusal counts a message that Postfix has not accepted.
+func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
+	message := attempt.message
+	isFault := s.isOwnError(attempt)
+
+	// A filter passes the refusal of a message on, so that it counts for the filter.
+	if attempt.isProbe() || !isFault && isHarmlessForAnyone(attempt.reason) || slices.Contains(reinjectionListeners, message.listener) {
+		return
+	}
+
+	var history *routeHistory
+	switch {
+	case message.client == loggedInClient:
+		history = s.historyOf(routeSubmission, s.direction(attempt.recipient))
+		attempt = attempt.unless(minUserWitnesses, message.user(), true)
+	case slices.Contains(submissionListeners, message.listener):
+		// Everybody is refused there before a login.
+		return
+	case message.isIncoming() && (isFault || !isHarmlessForStrangers(attempt.reason)):
+		history = s.historyOf(routeFromOutside, originOf(message))
+		attempt = attempt.unless(minWitnesses, message.source(), s.known.sources[message.source()])
+	case message.isFromNode() && (isFault || s.isHosted(domainOf(message.sender))):
+		// Behind a proxy, strangers who try to relay have the address of a node too.
+		history = s.historyOf(routeOwnMail, s.direction(attempt.recipient))
+		attempt = attempt.unless(minUserWitnesses, message.user(), true)
+		isFault = isFault || isRefusedAsStranger(attempt.reason)
+	default:
+		return
+	}
+
+	if isFault {
+		attempt.quorum = 0
+	}
+	history.fail(attempt)
+}
+
+// isOwnError reports whether Postfix has refused a message for an error of its own.
+func (s *outcomeSorter) isOwnError(attempt failedAttempt) bool {
+	if isTooBig(attempt.reason) {
+		return s.isSizeLimitTiny()
+	}
+
+	// An address that LDAP cannot take as a key makes a lookup fail on a healthy server too.
+	isOdd := strings.ContainsFunc(attempt.message.sender+attempt.recipient, func(r rune) bool { return r > '~' || r == '?' })
+	isError := isLocalError(attempt.reason) ||
+		attempt.status == statusUnqueued && strings.Contains(attempt.reason, " map lookup problem ")
+	return isError && !isOdd && !isGreylisting(attempt.reason)
+}
+
+// isProbe reports whether a refusal may be that of one of our own tests. None of them sends DATA. That of mail.accepts
+// is addressed to its sender, and those of mail.relay and --mail-flow have the empty sender.
+func (a failedAttempt) isProbe() bool {
+	sender := a.message.sender
+	switch {
+	case sender == "" && a.recipient == openRelayTestRecipient:
+		return true
+	case a.message.client == outsideClient, a.message.client == loggedInClient, isTooBig(a.reason):
+		return false
+	case a.recipient == "":
+		return !a.message.sentData
+	}
+	return sender == a.recipient || sender == "" && a.message.isFromNode()
+}
+
+// These tell apart the refusals of mail for the platform and for others, because a rule may hit only one of the two.
+const (
+	directionLocal = "local"
+	directionOut   = "out"
+)
+
+func (s *outcomeSorter) direction(recipient string) string {
+	if recipient == "" || s.isHosted(domainOf(recipient)) {
+		return directionLocal
+	}
+	return directionOut
+}
+
+// addStoppedMessage counts a message that a filter or a rule has discarded, rejected or put on hold.
+func (s *outcomeSorter) addStoppedMessage(attempt failedAttempt) {
+	original := attempt.message.original()
+	isSpam := isSpamVerdict(attempt.reason)
+
+	switch {
+	case original.isIncoming():
+		// The first wave of a spam campaign often gets through, so its sender is a witness only if a user has written to it.
+		sender := original.source() + " " + original.sender
+		isKnown := s.known.senders[sender] && (!isSpam || s.known.recipients[original.sender])
+		s.historyOf(routeStoppedIn, "").fail(attempt.unless(minWitnesses, sender, isKnown))
+	case original.isFromUser():
+		// A rule of Postfix may be meant for one sender or recipient.
+		if isSpam || attempt.hop.Port == 0 {
+			attempt = attempt.unless(minUserWitnesses, original.user(), true)
+		}
+		s.historyOf(routeStoppedOut, "").fail(attempt)
+	}
+}
+
+// confirmRefusalsOfOutsiders returns those refusals on port 25 that count.
+func (s *outcomeSorter) confirmRefusalsOfOutsiders(exists func(recipient string) bool) []failedAttempt {
+	failures := s.failuresOf(routeFromOutside)
+
+	// No stranger can reload Postfix. If a new rule refuses several clients, one known client among them is enough.
+	clientsByReason := map[string][]string{}
+	for _, attempt := range failures {
+		clientsByReason[attempt.gist()] = append(clientsByReason[attempt.gist()], attempt.message.source())
+	}
+	for reason, clients := range clientsByReason {
+		clientsByReason[reason] = xslices.SortedUnique(clients)
+	}
+	for i, attempt := range failures {
+		if attempt.reloads > s.reloadsAtLastArrival && len(clientsByReason[attempt.gist()]) >= minWitnesses {
+			failures[i].quorum = min(attempt.quorum, 1)
+		}
+	}
+
+	// The lookups are limited, so the recipients of the witnesses come first.
+	failures = keepConfirmed(failures)
+	isReal := func(attempt failedAttempt) bool {
+		return attempt.quorum == 0 || attempt.recipient == "" || s.known.recipients[attempt.recipient] || exists(attempt.recipient)
+	}
+	failures = xslices.Filter(failures, func(attempt failedAttempt) bool { return attempt.witness == "" || isReal(attempt) })
+	return keepConfirmed(xslices.Filter(failures, isReal))
+}
+
+// confirmStoppedMail returns the stopped messages that count. What stops the users' own mail is no spam wave, so the
+// mail from outside that was stopped for the same reason then counts too.
+func (s *outcomeSorter) confirmStoppedMail() (incoming, outgoing []failedAttempt) {
+	outgoing = keepConfirmed(s.failuresOf(routeStoppedOut))
+	incoming = s.failuresOf(routeStoppedIn)
+
+	if countDistinct(outgoing, failedAttempt.user) >= minUserWitnesses {
+		reason := outgoing[len(outgoing)-1].gist()
+		for i, attempt := range incoming {
+			if attempt.gist() == reason {
+				incoming[i].quorum = 0
+			}
+		}
+	}
+	return keepConfirmed(incoming), outgoing
+}

@@ -1,0 +1,163 @@
+package mail
+
+// This file holds the fixes that name a setting. Their wordings decide nothing but the fix.
+// The attribute of each Postfix parameter is that in configd.cf of carbonio-core-utils.
+
+import (
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+)
+
+func showParameters(names ...string) shell.Command {
+	return fix.AsZextras("%s %s", carbonio.PostconfPath, names)
+}
+
+var (
+	ownRelayRemedy = checks.Fixf("Empty zimbraMtaRelayHost, or set it to another server. The relay host is this MTA itself.").
+			InspectHere("%s", showParameters("relayhost"))
+
+	quotaRemedy = checks.Fixf("Check zimbraMailQuota of the class of service, which is in bytes, and the quota of the domain.").
+			InspectHere("%s", fix.AsZextras("carbonio prov gc default zimbraMailQuota"))
+
+	ownNetworkSettingsRemedy = checks.Fixf("Correct the Postfix settings that make its lookups or connections differ from those of other programs.").
+					InspectHere("%s", showParameters("inet_protocols", "smtp_bind_address", "smtp_host_lookup", "smtp_tcp_port"))
+)
+
+// requiresTLS reports whether Postfix itself has given up, because its settings demand TLS or a trusted certificate.
+func requiresTLS(reason string) bool {
+	return strings.HasPrefix(reason, "TLS is required, but") || strings.HasPrefix(reason, "Server certificate not ")
+}
+
+func tlsRemedy(role hopRole) checks.Remedy {
+	switch role {
+	case roleMailstore:
+		return checks.Fixf("Set zimbraMtaLmtpTlsSecurityLevel to may. Its value demands TLS that the mailstore does not offer.").
+			InspectHere("%s", showParameters("lmtp_tls_security_level"))
+	case roleRelay:
+		return checks.Fixf("Use a port of the relay host with TLS and a trusted certificate, or correct zimbraMtaSmtpTlsSecurityLevel.").
+			InspectHere("%s", showParameters("relayhost", "smtp_tls_security_level", "smtp_tls_policy_maps"))
+	case roleOutside, rolePostfix, roleFilter, roleInternal, roleMailstoreRoute:
+	}
+	return checks.Fixf("Set zimbraMtaSmtpTlsSecurityLevel (smtp_tls_security_level) to may, because it applies to every server, "+
+		"and to the mail filters too. To demand TLS from one server, such as a relay host, use smtp_tls_policy_maps.").
+		InspectHere("%s", showParameters("smtp_tls_security_level", "smtp_tls_policy_maps"))
+}
+
+// unknownMailstoreRemedy returns the fix for mail that goes to a mailstore which is not among the known nodes.
+func unknownMailstoreRemedy(name, outlook string) checks.Remedy {
+	return checks.Fixf("Correct zimbraMailHost and zimbraMailTransport of the accounts that name %s, which is no known node of "+
+		"this platform. Only if it is one of your mailstores, make it resolve and respond instead. %s", name, outlook).
+		InspectHere("%s", fix.AsZextras("carbonio prov sa %s", "(zimbraMailTransport=*:"+name+":*)"))
+}
+
+// restrictionsByReply holds the words with which Postfix's restrictions refuse, from the most specific to the least.
+var restrictionsByReply = []struct {
+	words, restriction string
+	needsDNS           bool
+}{
+	{"cannot find your reverse hostname", "the rule reject_unknown_reverse_client_hostname", true},
+	{"cannot find your hostname", "the rule reject_unknown_client_hostname", true},
+	{"Helo command rejected: Host not found", "the rule reject_unknown_helo_hostname", true},
+	{"Sender address rejected: Domain not found", "the rule reject_unknown_sender_domain", true},
+	{"Helo command rejected: need fully", "the rule reject_non_fqdn_helo_hostname", false},
+	{"Sender address rejected: not owned by", "the rule reject_sender_login_mismatch, or its table smtpd_sender_login_maps", false},
+	{"Client host rejected", "the rule about clients, such as one in smtpd_client_restrictions", false},
+	{"Helo command rejected", "the rule about HELO names, such as one in smtpd_helo_restrictions", false},
+	{"Sender address rejected", "the rule about senders, such as one in smtpd_sender_restrictions", false},
+	{"Recipient address rejected", "the rule in smtpd_recipient_restrictions or smtpd_relay_restrictions, or its policy service", false},
+	{"Relay access denied", "smtpd_relay_restrictions, which needs permit_sasl_authenticated", false},
+}
+
+// isAboutDNS reports whether Postfix refuses every client in this way while its resolver fails.
+func isAboutDNS(reply string) bool {
+	for _, rule := range restrictionsByReply {
+		if strings.Contains(reply, rule.words) {
+			return rule.needsDNS
+		}
+	}
+	return false
+}
+
+// refusalRemedy returns the fix for mail that Postfix turns away.
+func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
+	const showRefusals = "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail"
+	log := logArgument(logPath)
+	showLog := checks.Fixf("Fix the error that Postfix logs just before each refusal.").InspectOn(mta, showRefusals, log)
+	reason := s.Typical()
+
+	_, isIndexed := indexFileOf(s.FailedTable)
+	switch {
+	case isIndexed:
+		return checks.Fixf("Build the table from its source file, or remove it from %s.", s.tableUser()).
+			RunOn(mta, "%s", fix.AsZextras("%s %s", postmapPath, s.FailedTable)).
+			Then(checks.Fixf("If Postfix still refuses mail, fix the error that it logs.").InspectOn(mta, showRefusals, log)).
+			Or(showLog)
+	case s.TableParameter != "" && !strings.HasPrefix(s.FailedTable, "ldap:"):
+		return checks.Fixf("Repair the table %s or start its server, or remove it from %s.", s.FailedTable, s.TableParameter).
+			InspectOn(mta, showRefusals, log)
+	case isTooBig(reason):
+		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit), which is below 1 MB. Its unit is bytes.").
+			InspectOn(mta, "%s", showParameters("message_size_limit"))
+	case isByContentRule(reason):
+		return contentRuleRemedy.OnNode(mta)
+	case strings.HasPrefix(reason, unloggedFailure):
+		return checks.Fixf("Check Postfix's certificate, and that zimbraMtaTlsSecurityLevel (smtpd_tls_security_level) is may. "+
+			"Postfix logs no refusal if it demands TLS, or if a session breaks off.").
+			InspectOn(mta, "%s\n"+showRefusals, showParameters("smtpd_tls_security_level"), log)
+	case isLocalError(reason), s.FailedTable != "":
+		return showLog
+	}
+
+	culprit := "the rule, the policy service or the milter that gives this reply"
+	for _, rule := range restrictionsByReply {
+		if strings.Contains(reason, rule.words) {
+			culprit = rule.restriction
+			break
+		}
+	}
+	advice := checks.Fixf("Correct or remove %s. Most such rules come from zimbraMtaRestriction.", culprit)
+	if isAboutDNS(reason) {
+		advice = checks.Fixf("Check this node's DNS resolver. If it works, remove %s. It is usually set in zimbraMtaRestriction.", culprit)
+	}
+	return advice.InspectOn(mta, "%s | grep -E '_(restrictions|milters) ='", fix.AsZextras("%s -n", carbonio.PostconfPath))
+}
+
+func (s failureStreak) tableUser() string {
+	if s.TableParameter == "" {
+		return "the Postfix restrictions"
+	}
+	return s.TableParameter
+}
+
+var contentRuleRemedy = checks.Fixf("Correct the rule in header_checks (zimbraMtaHeaderChecks) or body_checks that matches ordinary mail.").
+	InspectHere("%s", showParameters("header_checks", "body_checks"))
+
+func isByContentRule(reason string) bool { return strings.HasSuffix(reason, "_checks matched") }
+
+// stoppedMailRemedy returns the fix for mail that a filter or a rule discards, rejects or holds.
+func (s failureStreak) stoppedMailRemedy() checks.Remedy {
+	reason := s.Typical()
+
+	advice := checks.Fixf("Correct the rule of the filter that stops ordinary mail.")
+	switch {
+	case isByContentRule(reason):
+		return contentRuleRemedy
+	case s.Hop.Port == 0:
+		return checks.Fixf("Correct the access table, transport or milter that stops ordinary mail.").
+			InspectHere("grep -E 'postfix/discard|(discard|hold): ' %s | tail", mailLogPath)
+	case strings.Contains(reason, " - INFECTED"):
+		advice = checks.Fixf("If these messages have no virus, update ClamAV's signatures, or remove or ignore the one in the reply.")
+	case strings.Contains(reason, " - BANNED"):
+		advice = checks.Fixf("Correct the list of banned attachments (zimbraMtaBlockedExtension), if it matches ordinary mail.")
+	case isSpamVerdict(reason):
+		advice = checks.Fixf("If these messages are no spam, correct zimbraSpamKillPercent, or the SpamAssassin rule that scores them.")
+	case strings.Contains(reason, "Rejected by next-hop MTA"):
+		advice = checks.Fixf("Correct the Postfix rule or the milter that refuses the mail when the filter hands it back.")
+	}
+	return advice.InspectHere("grep -E ' amavis\\[.* Blocked ' %s | tail", mailLogPath).
+		Then(checks.Fixf("Postfix does not retry such mail, but it may be in the quarantine."))
+}
