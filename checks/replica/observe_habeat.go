@@ -31,6 +31,8 @@ const (
 	// habeatConsulProvider is the provider name that makes the failover tool habeat consult Consul when a ping is lost.
 	habeatConsulProvider = "consul"
 
+	// rotatedLogPeriod is the age up to which a rotated log may show the last run.
+	rotatedLogPeriod = 7 * 24 * time.Hour
 	// maxLogTailBytes limits how much of the end of habeat's log is read. It covers a few hundred runs.
 	maxLogTailBytes    = 64 << 10
 	maxMemberListBytes = 4 << 20
@@ -186,18 +188,13 @@ var habeatLogLinePattern = lazyregexp.New(`(?m)^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d)
 // log's timestamps have no time zone, so only differences between them are usable. The log's last line was written at
 // the file's modification time. The function subtracts from that time the gap between the STOP line and the last line.
 func findLastHabeatRun(ctx context.Context, host checks.Host) (time.Time, error) {
-	tail, err := logtail.Open(ctx, host.Files, habeatLogPath, maxLogTailBytes)
-	if err != nil {
-		return time.Time{}, err
-	}
-	defer tail.Close()
-
-	text, err := tail.Text()
+	query := logtail.Query{Path: habeatLogPath, Now: time.Now(), Period: rotatedLogPeriod, MaxBytes: maxLogTailBytes}
+	log, err := logtail.ReadText(ctx, host.Files, query)
 	if err != nil {
 		return time.Time{}, err
 	}
 
-	lines := habeatLogLinePattern.FindAllStringSubmatch(text, -1)
+	lines := habeatLogLinePattern.FindAllStringSubmatch(log.Content, -1)
 	for _, line := range slices.Backward(lines) {
 		timestamp, message := line[1], line[2]
 		if !strings.Contains(message, "STOP Check HA habeat") {
@@ -206,10 +203,10 @@ func findLastHabeatRun(ctx context.Context, host checks.Host) (time.Time, error)
 
 		stopTime, stopErr := time.Parse(time.DateTime, timestamp)
 		lastTime, lastErr := time.Parse(time.DateTime, lines[len(lines)-1][1])
-		return tail.Modified.UTC().Add(stopTime.Sub(lastTime)), errors.Join(stopErr, lastErr)
+		return log.Modified.UTC().Add(stopTime.Sub(lastTime)), errors.Join(stopErr, lastErr)
 	}
 
-	if tail.IsCut {
+	if log.IsCut {
 		return time.Time{}, fmt.Errorf("the last %s of %s contain no completed run", amount.BinarySize(maxLogTailBytes), habeatLogPath)
 	}
 	return time.Time{}, fmt.Errorf("%s contains no completed run", habeatLogPath)

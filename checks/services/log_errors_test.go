@@ -101,7 +101,18 @@ func TestOldErrorsAreNoExhaustion(t *testing.T) {
 	}
 
 	const oneDigitHour = "2026-01-02  9:00:00 0 [ERROR] Aborting\n" // This is how MariaDB writes the time.
-	assert.Equal(t, oneDigitHour, dropLinesBefore(oneDigitHour, time.Now(), time.Date(2026, 1, 2, 8, 0, 0, 0, time.Local)))
+	stamp, _, _ := cutLogStamp(oneDigitHour, time.Now())
+	assert.Equal(t, time.Date(2026, 1, 2, 9, 0, 0, 0, time.UTC), stamp.Time)
+}
+
+func TestErrorBeforeARotationCounts(t *testing.T) {
+	at := time.Now().Add(-5 * time.Minute)
+	failure := &fstest.MapFile{Data: []byte(at.Format(logTimeLayout) + mailboxWarning[len(logTimeLayout):] + heapError), ModTime: at}
+	host := checks.Host{Files: fstest.MapFS{mailboxLogPath[1:] + ".2026-01-01": failure, mailboxLogPath[1:]: {ModTime: time.Now()}}}
+
+	matches, err := observeLog(t.Context(), host, checks.Target[logSource]{Ask: logSource{File: mailboxLogPath}})
+	require.NoError(t, err)
+	assert.Len(t, matches, 1)
 }
 
 func TestServiceLogMayHaveAnotherZone(t *testing.T) {

@@ -3,9 +3,9 @@ package services
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -30,7 +30,7 @@ const (
 // logSource is the journal of a systemd unit, or a log file.
 type logSource struct {
 	Unit string `json:"unit,omitempty"`
-	// File may be a directory, in which case its newest log is read.
+	// File may be a directory, whose files are then the parts of one log.
 	File string `json:"file,omitempty"`
 }
 
@@ -158,24 +158,38 @@ type recentLog struct {
 	covered time.Duration
 }
 
-// readRecentFile returns the last hour of a log file, up to maxLogTailBytes.
+// readRecentFile returns the last hour of a log, up to maxLogTailBytes.
 func readRecentFile(ctx context.Context, host checks.Host, source logSource) (recentLog, error) {
-	file, err := readLogFile(ctx, host, source.File)
-	if err != nil {
+	query := logtail.Query{Path: source.File, Now: time.Now(), Period: time.Hour, MaxBytes: maxLogTailBytes, CutStamp: cutLogStamp}
+	if source.File == pendingSetupsLogDir || source.File == rhelPostgresLogDir {
+		if entries, err := fs.ReadDir(host.Files, strings.TrimPrefix(source.File, "/")); len(entries) == 0 {
+			return recentLog{}, err
+		}
+		query.Path += "/"
+	}
+
+	if source.File != pendingSetupsLogDir && source.File != mailboxOutputPath {
+		var text strings.Builder
+		coverage, err := logtail.Read(ctx, host.Files, query, func(line logtail.Line) { text.WriteString(line.Text + "\n") })
+		if !errors.Is(err, logtail.ErrUnknownZone) {
+			return recentLog{text: text.String(), isCut: coverage.IsCut, covered: max(0, query.Now.Sub(coverage.Start))}, err
+		}
+	}
+
+	// The lines have no usable times, so any of them may be recent. The last setup counts, however long ago it was.
+	query.Period = 0
+	text, err := logtail.ReadText(ctx, host.Files, query)
+	if source.File != pendingSetupsLogDir && query.Now.Sub(text.Modified) > time.Hour {
 		return recentLog{}, err
 	}
+	return recentLog{text: text.Content}, err
+}
 
-	now := time.Now()
-	log := recentLog{text: keepRecentLines(file.text, source, file.modified, now.Add(-time.Hour))}
-	if !file.isCut {
-		return log, nil
-	}
-
-	if times, _ := dateLines(file.text, file.modified); len(times) > 0 && now.Sub(times[0]) < time.Hour {
-		log.isCut = true
-		log.covered = max(0, now.Sub(times[0]))
-	}
-	return log, nil
+// cutLogStamp cuts the time from a line. nginx writes it with slashes.
+func cutLogStamp(line string, _ time.Time) (stamp logtail.Stamp, rest string, ok bool) {
+	width := min(len(line), len(logTimeLayout))
+	wall, err := time.Parse(logTimeLayout, strings.ReplaceAll(line[:width], "/", "-"))
+	return logtail.Stamp{Time: wall}, line[width:], err == nil
 }
 
 // findExhaustedResources returns how often a service has logged that it ran out of each resource.
@@ -206,48 +220,6 @@ func readRecentJournal(ctx context.Context, host checks.Host, unit string) (rece
 	return recentLog{text: excerpt.Text(), runs: excerpt.Runs(), isCut: excerpt.IsCut, covered: excerpt.Covered(time.Now())}, err
 }
 
-// A logFile is the end of a log file.
-type logFile struct {
-	text     string
-	modified time.Time
-	isCut    bool
-}
-
-// readLogFile returns the last maxLogTailBytes of a file. For a directory it reads the newest file.
-func readLogFile(ctx context.Context, host checks.Host, name string) (logFile, error) {
-	name = strings.TrimPrefix(name, "/")
-	if info, err := fs.Stat(host.Files, name); err == nil && info.IsDir() {
-		entries, err := fs.ReadDir(host.Files, name)
-		if err != nil || len(entries) == 0 {
-			return logFile{}, err
-		}
-		return readLogFile(ctx, host, path.Join(name, findNewestFile(entries)))
-	}
-
-	tail, err := logtail.Open(ctx, host.Files, name, maxLogTailBytes)
-	if err != nil {
-		return logFile{}, err
-	}
-	defer tail.Close()
-
-	text, err := tail.Text()
-	return logFile{text: text, modified: tail.Modified, isCut: tail.IsCut}, err
-}
-
-// findNewestFile returns the name of the entry that was modified last. Among equals, the last one wins.
-// The name alone does not tell, because PostgreSQL on RHEL names its logs after the day of the week.
-func findNewestFile(entries []fs.DirEntry) string {
-	newestName := entries[0].Name()
-	var newestTime time.Time
-	for _, entry := range entries {
-		info, err := entry.Info()
-		if err == nil && !info.ModTime().Before(newestTime) {
-			newestName, newestTime = entry.Name(), info.ModTime()
-		}
-	}
-	return newestName
-}
-
 // findLogSignatures returns the known fault messages of the given log that occur in text.
 func findLogSignatures(text string, source logSource) []logSignatureMatch {
 	lines := strings.SplitAfter(unescapeQuotes(text), "\n")
@@ -276,54 +248,3 @@ func findLogSignatures(text string, source logSource) []logSignatureMatch {
 
 // unescapeQuotes restores the quotes inside an error, which Consul escapes because it puts the error in quotes.
 func unescapeQuotes(text string) string { return strings.ReplaceAll(text, `\"`, `"`) }
-
-// keepRecentLines returns the part of a log file that was written at or after since.
-func keepRecentLines(text string, source logSource, modified, since time.Time) string {
-	switch {
-	case source.File == pendingSetupsLogDir:
-		return text // The last run counts, however long ago it was.
-	case source.File != mailboxOutputPath:
-		return dropLinesBefore(text, modified, since)
-	case modified.Before(since):
-		return ""
-	}
-	return text
-}
-
-// dateLines returns the time of each line that has one, and the offset at which that line starts.
-// The times are zero if the log's zone is unknown.
-func dateLines(text string, modified time.Time) (times []time.Time, starts []int) {
-	var stamps []logtail.Stamp
-	start := 0
-	for line := range strings.Lines(text) {
-		timestamp := strings.ReplaceAll(line[:min(len(line), len(logTimeLayout))], "/", "-") // nginx uses slashes.
-		if wall, err := time.Parse(logTimeLayout, timestamp); err == nil {
-			stamps = append(stamps, logtail.Stamp{Time: wall})
-			starts = append(starts, start)
-		}
-		start += len(line)
-	}
-	if len(stamps) == 0 {
-		return nil, nil
-	}
-
-	clock := logtail.Clock{LastLine: stamps[len(stamps)-1], Modified: modified, Local: time.Local}
-	return clock.Date(stamps), starts
-}
-
-// dropLinesBefore returns a log from its first line that was written at or after since, or "" if there is none.
-func dropLinesBefore(text string, modified, since time.Time) string {
-	times, starts := dateLines(text, modified)
-	if len(times) == 0 {
-		return ""
-	}
-	if times[len(times)-1].IsZero() {
-		return text // The zone is unknown, so any line may be recent.
-	}
-
-	first := slices.IndexFunc(times, func(at time.Time) bool { return !at.Before(since) })
-	if first < 0 {
-		return ""
-	}
-	return text[starts[first]:]
-}

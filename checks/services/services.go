@@ -391,8 +391,8 @@ var logsCheck = &checks.Check{
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{logProbe},
 	Limits: []string{
-		limits.Sentence("The check reads at most the last %s of a file, or the newest %s entries of a journal. If that "+
-			"shortens the period, a pass names the period that was read.",
+		limits.Sentence("The check reads at most the last %s of a log with its rotated files, or the newest %s entries "+
+			"of a journal. If that shortens the period, a pass names the period that was read.",
 			amount.BinarySize(maxLogTailBytes), maxJournalEntries),
 	},
 }

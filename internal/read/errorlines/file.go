@@ -46,23 +46,16 @@ func (f File) readLines(ctx context.Context, host checks.Host, since time.Time) 
 
 // readDatedLines is like readLines. In a file without times, each line continues an entry of an unknown time.
 func (f File) readDatedLines(ctx context.Context, host checks.Host, since time.Time) []datedLine {
-	tail, err := logtail.Open(ctx, host.Files, strings.TrimPrefix(f.Path, "/"), maxFileBytes)
-	if err != nil {
-		return nil
-	}
-	defer tail.Close()
+	now := time.Now()
+	log, err := logtail.ReadText(ctx, host.Files, logtail.Query{Path: f.Path, Now: now, Period: now.Sub(since), MaxBytes: maxFileBytes})
 
 	// The kernel dates a file by a coarse clock, which lags a little.
-	period := tail.Modified.Add(modificationLag).Sub(since)
-	if period < 0 {
-		return nil
-	}
-	text, err := tail.Text()
-	if err != nil {
+	period := log.Modified.Add(modificationLag).Sub(since)
+	if err != nil || period < 0 {
 		return nil
 	}
 
-	lines := dateLines(keepLastLaunch(keepLastPeriod(strings.Split(text, "\n"), period)), tail.Modified)
+	lines := dateLines(keepLastLaunch(keepLastPeriod(strings.Split(log.Content, "\n"), period)), log.Modified)
 	if f.Program == "" {
 		return lines
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 	"time"
 
 	"carbonio-check/internal/words/amount"
@@ -22,9 +23,11 @@ var ErrUnknownZone = errors.New("its last line is later than its modification ti
 // A Query selects the lines that were written to a log in the Period before Now.
 type Query struct {
 	// Path is the log's current file. Its rotated files are found beside it.
+	// A path that ends in a slash is a directory, whose files follow each other in the order of their modification.
 	Path string
 	// Now is in the node's zone.
-	Now    time.Time
+	Now time.Time
+	// Period is zero to read no rotated file.
 	Period time.Duration
 	// MaxBytes limits the text of all files together. The newest lines count first.
 	MaxBytes int64
@@ -79,8 +82,39 @@ func Read(ctx context.Context, files fs.FS, query Query, visit func(Line)) (Cove
 	return coverage, log.Scan(ctx, visit)
 }
 
+// A Text is the end of a log.
+type Text struct {
+	Content string
+	// Modified is when the last line was written, or zero if there is none.
+	Modified time.Time
+	IsCut    bool
+}
+
+// ReadText returns the current file, and the rotated files that were written in the period. It serves logs whose lines
+// cannot all be dated, and ignores [Query.CutStamp].
+func ReadText(ctx context.Context, files fs.FS, query Query) (Text, error) {
+	log, err := OpenPeriod(ctx, files, query)
+	if err != nil {
+		return Text{}, err
+	}
+	defer log.Close()
+
+	text := Text{IsCut: log.isCut}
+	for _, tail := range log.tails {
+		content, err := tail.Text()
+		if err != nil {
+			return Text{}, err
+		}
+		if content != "" {
+			text.Content += strings.TrimSuffix(content, "\n") + "\n"
+			text.Modified = tail.Modified
+		}
+	}
+	return text, nil
+}
+
 // A Log holds the files with the lines of a period. They are read several times, so that the lines need not be held in
-// memory. Only a caller that must choose among several writers needs more than [Read].
+// memory. Most callers need only [Read].
 type Log struct {
 	query Query
 	// tails is sorted from the oldest file to the newest.

@@ -39,6 +39,13 @@ type rotatedFile struct {
 func OpenPeriod(ctx context.Context, files fs.FS, query Query) (*Log, error) {
 	log := &Log{query: query}
 
+	var rotated []rotatedFile
+	if dir, isDir := strings.CutSuffix(query.Path, "/"); !isDir {
+		rotated = listRotatedFiles(files, query.Path)
+	} else if rotated = listDirectory(files, dir); len(rotated) > 0 {
+		query.Path, rotated = rotated[0].path, rotated[1:]
+	}
+
 	// The file is missing for a moment during a rotation, and with "nocreate" until the next line is written.
 	current, err := Open(ctx, files, query.Path, query.MaxBytes)
 	switch {
@@ -48,7 +55,7 @@ func OpenPeriod(ctx context.Context, files fs.FS, query Query) (*Log, error) {
 		return nil, err
 	}
 
-	log.openRotatedFiles(ctx, files)
+	log.openRotatedFiles(ctx, files, rotated)
 	if len(log.tails) == 0 {
 		return nil, err
 	}
@@ -61,7 +68,7 @@ func (l *Log) prepend(tail *Tail) {
 	l.isCut = tail.IsCut
 }
 
-func (l *Log) openRotatedFiles(ctx context.Context, files fs.FS) {
+func (l *Log) openRotatedFiles(ctx context.Context, files fs.FS, rotated []rotatedFile) {
 	timeout := maxUnpackTime
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline)/3)
@@ -69,11 +76,11 @@ func (l *Log) openRotatedFiles(ctx context.Context, files fs.FS) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	for i, file := range listRotatedFiles(files, l.query.Path) {
+	for i, file := range rotated {
 		if l.isCut {
 			return
 		}
-		if file.modified.Before(l.query.since()) {
+		if l.query.Period == 0 || file.modified.Before(l.query.since()) {
 			l.isWhole = true
 			return
 		}
@@ -111,6 +118,20 @@ func listRotatedFiles(files fs.FS, logPath string) []rotatedFile {
 
 	slices.SortStableFunc(rotated, compareAge)
 	return rotated
+}
+
+// listDirectory returns the files of a directory, from the newest to the oldest.
+func listDirectory(files fs.FS, dir string) []rotatedFile {
+	entries, _ := fs.ReadDir(files, strings.TrimPrefix(dir, "/")) // Opening the directory as a file then fails too.
+
+	var listed []rotatedFile
+	for _, entry := range slices.Backward(entries) {
+		if info, err := entry.Info(); err == nil {
+			listed = append(listed, rotatedFile{path: path.Join(dir, entry.Name()), modified: info.ModTime()})
+		}
+	}
+	slices.SortStableFunc(listed, func(a, b rotatedFile) int { return b.modified.Compare(a.modified) })
+	return listed
 }
 
 // compareAge puts the newer file first. The names decide if they can, because copying a file changes its time.

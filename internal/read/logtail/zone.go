@@ -13,6 +13,9 @@ import (
 const (
 	// maxWriteDelay is how much older than the file's modification time its last line may be, and still show the zone.
 	maxWriteDelay = 14 * time.Minute
+	// maxGuessDelay replaces maxWriteDelay for a zone that only the modification time suggests. It is short, because
+	// copying a file changes that time too, and some zone would then often fit by chance.
+	maxGuessDelay = 90 * time.Second
 	// maxLead is how much later than the file's modification time its last line may be.
 	maxLead = time.Minute
 	// minJump is the smallest step back in a log's times that is taken for a change of the zone or the clock.
@@ -112,14 +115,14 @@ func (c Clock) findOffset(wall time.Time) (offset time.Duration, isKnown bool) {
 	}
 
 	// The last line may be that of another host, in another zone. So the node's zone comes first if it fits.
-	if current := c.localOffset(c.Modified); fitsOffset(wall, c.Modified, current) {
+	if current := c.localOffset(c.Modified); fitsOffset(wall, c.Modified, current, maxWriteDelay) {
 		return current, true
 	}
 
 	candidates := []time.Duration{local}
 	if c.LastLine.HasZone {
 		candidates = slices.Insert(candidates, 0, offsetOf(c.LastLine.Time))
-	} else if shown, found := findFittingOffset(c.LastLine.Time, c.Modified); found {
+	} else if shown, found := findFittingOffset(c.LastLine.Time, c.Modified, maxGuessDelay); found {
 		candidates = slices.Insert(candidates, 0, shown)
 	}
 
@@ -140,28 +143,28 @@ func offsetOf(at time.Time) time.Duration {
 
 // offsetBeforeJump returns the offset of a line that the offset of the next line would put ahead of that line.
 func offsetBeforeJump(wall, next time.Time, nextOffset, lead time.Duration) time.Duration {
-	if offset, found := findFittingOffset(wall, next); found {
+	if offset, found := findFittingOffset(wall, next, maxWriteDelay); found {
 		return offset
 	}
 	return nextOffset + lead.Truncate(time.Hour) + time.Hour
 }
 
 // findFittingOffset returns the offset of an existing zone that puts a line just before the given instant.
-func findFittingOffset(wall, writtenBy time.Time) (offset time.Duration, found bool) {
+func findFittingOffset(wall, writtenBy time.Time, maxDelay time.Duration) (offset time.Duration, found bool) {
 	const westmost, eastmost = -12 * time.Hour, 14 * time.Hour
 
 	for offset := westmost; offset <= eastmost; offset += 15 * time.Minute {
 		exists := offset%time.Hour == 0 || slices.Contains(fractionalOffsets, int(offset.Minutes()))
-		if exists && fitsOffset(wall, writtenBy, offset) {
+		if exists && fitsOffset(wall, writtenBy, offset, maxDelay) {
 			return offset, true
 		}
 	}
 	return 0, false
 }
 
-func fitsOffset(wall, writtenBy time.Time, offset time.Duration) bool {
+func fitsOffset(wall, writtenBy time.Time, offset, maxDelay time.Duration) bool {
 	delay := writtenBy.Sub(wall.Add(-offset))
-	return -maxLead <= delay && delay < maxWriteDelay
+	return -maxLead <= delay && delay < maxDelay
 }
 
 // latest returns the latest of the times, or zero if there are none.
