@@ -43,9 +43,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	trafficStart := len(findings)
 	for result := range trafficProbe.Results(observations) {
 		mta := result.Target.Name
-		findings = append(findings, judgeTraffic(result, trafficByMTA[mta], queuesByMTA[mta]))
+		findings = append(findings, queuesByMTA[mta].withdrawSuccesses(judgeTraffic(result, trafficByMTA[mta], queuesByMTA[mta])))
 	}
 	trafficEnd := len(findings)
+	findings = append(findings, judgeLogWriters(scope, observations)...)
 
 	for result := range policyServicesProbe.Results(observations) {
 		findings = append(findings, judgePolicyServices(scope, result)...)

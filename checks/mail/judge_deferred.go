@@ -312,11 +312,15 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 	hop := q.failingHop(waiting)
 	logged := findProblem(q.logged, hop.key())
 	problem := mailProblem{key: hop.key(), status: checks.Warn, remedy: hop.remedy(q.scope, q.mta)}
+	for _, effect := range hop.effects(q.scope, q.mta, mailstores) {
+		problem.effects = append(problem.effects, effect.Service.Degraded("mail waits for %s", hop.role))
+	}
 
 	isStalled := q.isHopStalled(waiting, groups)
 	isDeferring := waiting.LastDeferral.After(waiting.LastDelivery)
-	hasManyFailures := q.judgesByCounts && isDeferring && !isWaitingAllowed(q.scope) &&
-		waiting.SinceDelivery.Messages >= streak.FailedAttempts.Value(q.scope)
+	unlogged := q.gradeUnloggedDeferrals(waiting)
+	hasManyFailures := !isWaitingAllowed(q.scope) && (unlogged == userservice.Broken && q.logCovers(waiting.SinceDelivery) ||
+		q.judgesByCounts && isDeferring && waiting.SinceDelivery.Messages >= streak.FailedAttempts.Value(q.scope))
 
 	switch {
 	case logged.mayBeRepaired:
@@ -338,7 +342,7 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 		problem.text = checks.Textf("%s has deferred all mail since its last delivery, and %s (%s)",
 			hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
 		return problem, true
-	case hasManyFailures, q.progress.Log.Path == "" && q.Progress != nil && q.hasMany(waiting.All):
+	case hasManyFailures, unlogged != userservice.NotSeen && logged.key == "", q.progress.Log.Path == "" && q.Progress != nil && q.hasMany(waiting.All):
 		// Without the details of the log, the hop may have been restarted or repaired since.
 		problem.causes = hop.causes(q.scope, q.mta)
 		problem.isFromLatestAttempts = true
@@ -347,6 +351,21 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 		return problem, true
 	}
 	return mailProblem{}, false
+}
+
+// gradeUnloggedDeferrals returns the state that the messages since a hop's last delivery show, if the log lacks their
+// deferrals. Otherwise mail.traffic judges them, because the log also shows whether the hop was repaired since.
+func (q queueJudge) gradeUnloggedDeferrals(waiting deferralGroup) userservice.State {
+	since := waiting.SinceDelivery
+
+	// The log does not tell the deferrals of other domains apart if they name no server.
+	mayBeLogged := waiting.hopKey() == "" && q.progress.Log.Path != "" || !waiting.LastDeferral.Before(since.Oldest)
+	if q.Progress == nil || mayBeLogged || isGreylisting(waiting.Example) {
+		return userservice.NotSeen
+	}
+
+	// The observation counts no recipients, but each domain has at least one.
+	return streak.Streak{Attempts: since.Messages, Subjects: since.Messages, People: waiting.Domains}.Grade(q.scope)
 }
 
 // isHopStalled reports whether old mail waits for a hop that has delivered nothing since that mail arrived.

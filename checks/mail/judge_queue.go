@@ -86,7 +86,7 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData], traffi
 	}
 
 	isForOwnHop := func(group deferralGroup) bool { return queue.roleOf(group) != roleOutside }
-	return finding, queueVerdict{problems: problems, holdsMailForOwnHops: slices.ContainsFunc(queue.progress.Groups, isForOwnHop)}
+	return finding, queueVerdict{queue: queue, problems: problems, holdsMailForOwnHops: slices.ContainsFunc(queue.progress.Groups, isForOwnHop)}
 }
 
 func (q queueJudge) isDeferredAfterLastOutgoing(group deferralGroup) bool {

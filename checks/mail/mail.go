@@ -307,8 +307,8 @@ var acceptanceCheck = &checks.Check{
 }
 
 var mailLogLimit = limits.Sentence("The check reads at most the last %s of the mail log, including its rotated files "+
-	"if they are plain or compressed with gzip. If the file is missing or has stopped, it reads up to %s entries of the journal.",
-	amount.BinarySize(maillog.MaxBytes), maillog.MaxJournalEntries)
+	"if they are plain or compressed with gzip. If the file is missing or has stopped, it reads the later lines from the journal.",
+	amount.BinarySize(maillog.MaxBytes))
 
 var trafficCheck = &checks.Check{
 	ID:    "mail.traffic",
@@ -325,9 +325,10 @@ var trafficCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceCoreUtilsRepo.WithDetail("syslogsetup.pl")},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
-	Probes:     []checks.AnyProbe{trafficProbe},
+	Probes:     []checks.AnyProbe{trafficProbe, logWriterProbe},
 	Limits: []string{
 		mailLogLimit,
+		stoppedLogLimit,
 		limits.Sentence("Failures count for %s. If the last one is more than %s old, the result is a warning. "+
 			"At most %s failing next hops and %s providers are reported.",
 			streak.Window, streak.MaxOutageAge, maxReportedStreaks, maxListedProviders),
@@ -388,7 +389,8 @@ var queueCheck = &checks.Check{
 		"if Postfix has not passed mail for your domains to a mailstore for an hour. Other failures are that " +
 		"no mail can be sent to the Internet, and that Postfix cannot use its queue directories. " +
 		"The check warns if a provider throttles mail, if messages are on hold, or if one sender fills the queue. " +
-		"Full or locked mailboxes are not counted as stalled delivery. mail.traffic reports a failing next hop without waiting.",
+		"Full or locked mailboxes are not counted as stalled delivery. mail.traffic reports a failing next hop without waiting. " +
+		"If the mail log lacks the failures, this check does so, with the same thresholds.",
 	Manual: "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
 	Remedy: checks.Fixf("List the waiting messages, with the reason for each delay.").
 		InspectHere("%s | tail -n 50", fix.AsZextras(postqueuePath+" -p")),

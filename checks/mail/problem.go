@@ -105,6 +105,7 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 
 // queueVerdict is what mail.traffic needs to know about the finding on the same MTA's queue.
 type queueVerdict struct {
+	queue    queueJudge
 	problems []mailProblem
 	// holdsMailForOwnHops is set if mail waits for a mailstore or a filter, whatever the reason.
 	holdsMailForOwnHops bool

@@ -25,6 +25,8 @@ type Query struct {
 	ThisBoot bool
 	// MaxEntries is required.
 	MaxEntries int
+	// IsPrecise gives the times in microseconds.
+	IsPrecise bool
 }
 
 // An Entry is one message of the journal.
@@ -77,7 +79,11 @@ func (q Query) args() []string {
 		args = append(args, "-b")
 	}
 
-	args = append(args, "-r", "-n", strconv.Itoa(q.MaxEntries), "-o", "short-iso", "-q", "--no-pager")
+	format := "short-iso"
+	if q.IsPrecise {
+		format += "-precise"
+	}
+	args = append(args, "-r", "-n", strconv.Itoa(q.MaxEntries), "-o", format, "-q", "--no-pager")
 	return append(args, q.Matches...)
 }
 

@@ -134,6 +134,9 @@ func (l *Log) Close() {
 	}
 }
 
+// Modified returns the modification time of the newest file.
+func (l *Log) Modified() time.Time { return l.tails[len(l.tails)-1].Modified }
+
 // ScanUndated calls visit for the text after each stamp, whoever wrote the line and however old it is.
 func (l *Log) ScanUndated(ctx context.Context, visit func(rest string)) error {
 	return l.scanStamps(ctx, func(_ *Tail, _ Stamp, rest string) { visit(rest) })
@@ -181,8 +184,8 @@ func (l *Log) findCoverage() Coverage {
 	start := l.query.Now
 	if first := slices.IndexFunc(l.times, l.isPast); first >= 0 {
 		start = l.times[first]
-	} else if modified := l.tails[len(l.tails)-1].Modified; !l.isCut && modified.Before(start) {
-		start = modified
+	} else if !l.isCut && l.Modified().Before(start) {
+		start = l.Modified()
 	}
 
 	if l.isWhole || !start.After(l.query.since()) {

@@ -10,11 +10,12 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/read/journal"
+	"carbonio-check/internal/x/xslices"
 )
 
 const (
-	// MaxJournalEntries limits how much is read from the journal.
-	MaxJournalEntries = 30_000
+	// maxJournalEntries is more than fits into the output of a command, which is the real limit.
+	maxJournalEntries = 20_000
 	// comparedEntries is the number of the journal's newest entries that are compared with a file.
 	comparedEntries = 200
 	// maxJournalTime limits each query, so that a slow journal leaves time to read the file.
@@ -24,26 +25,29 @@ const (
 // journalMatches selects the facility "mail", and the mail programs that use another.
 var journalMatches = []string{"SYSLOG_FACILITY=2", "+", "SYSLOG_IDENTIFIER=saslauthd", "SYSLOG_IDENTIFIER=amavis"}
 
-// readJournalAfter returns the journal's lines of the period, if Postfix went on after the last line of a file.
-func readJournalAfter(ctx context.Context, host checks.Host, last Line, now time.Time, period time.Duration) ([]Line, Coverage) {
-	newest, _ := readJournal(ctx, host, period, comparedEntries)
-	isMissing := func(line Line) bool {
-		isDue := last.At.IsZero() || now.Sub(line.At) > maxWriteDelay
-		return line.IsFromPostfix() && line.At.Sub(last.At) > maxWriteDelay && isDue
-	}
-	if !slices.ContainsFunc(newest, isMissing) {
-		return nil, Coverage{}
+// readJournalSince returns the lines of the period that are later than last. isCut is set if the first ones are missing.
+func readJournalSince(ctx context.Context, host checks.Host, last Line, now time.Time, period time.Duration) (lines []Line, isCut bool) {
+	missed := min(now.Sub(last.At), period-time.Minute).Round(time.Second) + time.Minute
+	all, isCut := readJournal(ctx, host, missed, maxJournalEntries)
+
+	lines = linesAfter(all, last)
+	return lines, isCut && len(lines) == len(all)
+}
+
+// linesAfter returns the journal's lines that follow a line of a file. The two stamp a line a moment apart, so it is
+// recognized by its text.
+func linesAfter(lines []Line, last Line) []Line {
+	latest := last.At.Add(usualWriteDelay)
+	if last.At.Nanosecond() == 0 {
+		latest = latest.Add(time.Second) // The file has only whole seconds.
 	}
 
-	lines, isCut := readJournal(ctx, host, period, MaxJournalEntries)
-	if len(lines) == 0 {
-		lines, isCut = newest, true
+	for i, line := range slices.Backward(lines) {
+		if line.PID == last.PID && line.Message == last.Message && line.At.Before(latest) {
+			return lines[i+1:]
+		}
 	}
-
-	coverage := Coverage{IsFromJournal: true}
-	coverage.Start = lines[0].At.UTC()
-	coverage.IsCut = isCut
-	return lines, coverage
+	return xslices.Filter(lines, func(line Line) bool { return line.At.Sub(last.At) > maxWriteDelay })
 }
 
 // readJournal returns the newest lines of the period. It returns none if the journal cannot be read.
@@ -51,7 +55,7 @@ func readJournal(ctx context.Context, host checks.Host, period time.Duration, ma
 	ctx, cancel := context.WithTimeout(ctx, maxJournalTime)
 	defer cancel()
 
-	excerpt, _ := journal.Read(ctx, host, journal.Query{Matches: journalMatches, Period: period, MaxEntries: maxEntries})
+	excerpt, _ := journal.Read(ctx, host, journal.Query{Matches: journalMatches, Period: period, MaxEntries: maxEntries, IsPrecise: true})
 	for _, entry := range excerpt.Entries {
 		text, _, _ := strings.Cut(entry.Text, "\n")
 		if _, rest, _ := strings.Cut(text, " "); !entry.At.IsZero() {

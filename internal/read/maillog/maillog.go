@@ -20,7 +20,7 @@ const (
 	// MaxBytes limits how much is read from the end of the log, including its rotated files.
 	MaxBytes = 16 << 20
 	// maxWriteDelay is the time within which a syslog daemon writes a line.
-	maxWriteDelay = 5 * time.Second
+	maxWriteDelay = 2 * time.Second
 )
 
 // Paths lists the files that may hold the mail log. Until zmsyslogsetup has run, mail is logged to the operating
@@ -30,31 +30,51 @@ var Paths = []string{Path, "/var/log/mail.log", "/var/log/maillog"}
 // Coverage says which part of the mail log was read.
 type Coverage struct {
 	logtail.Coverage
-	// Path is the file that was read. It is empty if the lines are from the journal, or if there are none.
+	// Path is the file that was read. It is empty if the latest lines are from the journal, or if the log is no evidence.
 	Path          string
 	IsFromJournal bool
 }
 
-// HasLines reports whether Postfix has logged anything in the period. Otherwise the log is no evidence.
+// HasLines reports whether the log is evidence. It is none if it has no Postfix line of the period, or has stopped.
 func (c Coverage) HasLines() bool { return c.Path != "" || c.IsFromJournal }
 
 // Read calls visit for this host's lines of the period before now, from the oldest to the newest.
-// It reads the file in which Postfix's lines go on longest, or the journal if they go on there.
+// It reads the file in which Postfix's lines go on longest, and then the journal if they go on there.
 func Read(ctx context.Context, host checks.Host, now time.Time, period time.Duration, visit func(Line)) (Coverage, error) {
 	file, err := openLatestFile(ctx, host, now, period)
 	defer file.close()
 
-	if lines, coverage := readJournalAfter(ctx, host, file.last, now, period); coverage.HasLines() {
-		for _, line := range lines {
-			line.expand(visit)
+	gap := file.findGap(ctx, host, now, period)
+	if gap.isOverdue && gap.IsInJournal {
+		if lines, isCut := readJournalSince(ctx, host, file.last, now, period); len(lines) > 0 {
+			return file.scanWithJournal(ctx, lines, isCut, visit)
 		}
-		return coverage, nil
 	}
 
-	if !file.coverage.HasLines() {
+	switch {
+	case !file.coverage.HasLines():
 		return file.coverage, err
+	case gap.isOverdue:
+		return Coverage{}, nil
 	}
 	return file.coverage, file.scan(ctx, visit)
+}
+
+// scanWithJournal calls visit for the file's lines, and then for the later ones from the journal. If those are cut, it
+// leaves out the file, because the period must have no gap.
+func (f logFile) scanWithJournal(ctx context.Context, later []Line, isCut bool, visit func(Line)) (Coverage, error) {
+	covered := logtail.Coverage{Start: later[0].At.UTC(), IsCut: isCut}
+	if f.coverage.HasLines() && !isCut {
+		if err := f.scan(ctx, visit); err != nil {
+			return Coverage{}, err
+		}
+		covered = f.coverage.Coverage
+	}
+
+	for _, line := range later {
+		line.expand(visit)
+	}
+	return Coverage{Coverage: covered, IsFromJournal: true}, nil
 }
 
 // A logFile is one of Paths, with its rotated files.
@@ -63,6 +83,9 @@ type logFile struct {
 	coverage Coverage
 	// last is this host's last Postfix line in the period.
 	last Line
+	// end is the time after which a missing line shows that the log has stopped. It is later than last if the file was
+	// rotated, emptied or edited since.
+	end time.Time
 }
 
 // openLatestFile returns the file with the latest Postfix line. Of those that end alike, it returns the first in Paths.
@@ -89,6 +112,7 @@ func openLatestFile(ctx context.Context, host checks.Host, now time.Time, period
 			latest, file = file, latest
 		} else if !latest.coverage.HasLines() {
 			latest.coverage.IsCut = latest.coverage.IsCut || file.coverage.IsCut
+			latest.end = slices.MaxFunc([]time.Time{latest.end, file.end}, time.Time.Compare)
 		}
 		file.close()
 	}
@@ -115,11 +139,18 @@ func openFile(ctx context.Context, host checks.Host, query logtail.Query) (logFi
 		return file, err
 	}
 
+	var lastOfAny time.Time
 	err = file.scan(ctx, func(line Line) {
+		lastOfAny = line.At
 		if line.IsFromPostfix() && !line.At.Before(file.last.At) {
 			file.last = line
 		}
 	})
+
+	file.end = file.last.At
+	if modified := log.Modified(); modified.Sub(lastOfAny) > maxWriteDelay {
+		file.end = modified
+	}
 	return file, err
 }
 
