@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/read/localuser"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/words/amount"
 )
 
@@ -56,8 +57,9 @@ type stoppedLog struct {
 	// Daemon is the syslog daemon's unit, without ".service".
 	Daemon string `json:"daemon,omitempty"`
 	Path   string `json:"path,omitempty"`
-	// User is the name under which the daemon runs. It is set for logCauseUnwritable.
-	User string `json:"user,omitempty"`
+	// User is the name under which the daemon runs, and File is where Path leads. They are set for logCauseUnwritable.
+	User string             `json:"user,omitempty"`
+	File permissions.Target `json:"file,omitzero"`
 	// HasFailed is set if the daemon's unit has failed.
 	HasFailed bool `json:"has_failed,omitempty"`
 	// LastLine is zero if the log has no recent Postfix line.
@@ -89,6 +91,7 @@ func observeLogWriter(ctx context.Context, host checks.Host, _ targetWithoutPara
 	log.HasFailed = daemon.unit.Active == "failed"
 	if log.Cause == logCauseUnwritable {
 		log.User = daemon.rules.User
+		log.File = permissions.Observe(host.Files, log.Path)
 	}
 	return log, nil
 }
@@ -225,9 +228,10 @@ func (l stoppedLog) describeCause() (checks.Text, checks.Remedy) {
 		return checks.Textf("because %s still writes to a deleted file", l.Daemon),
 			checks.Fixf("Restart %s, so that it opens the file again.", l.Daemon).RunHere("%s", restart)
 	case logCauseUnwritable:
+		change := permissions.Change{Targets: []permissions.Target{l.File.Or(l.Path)}, Owner: l.User, Group: "adm"}
 		return checks.Textf("because the user %s may not write to that file", l.User),
-			checks.Fixf("Let %s write to the file, and restart it. Check the owner in logrotate's rule too.", l.Daemon).
-				RunHere("chown -h %s %s && %s", l.User, l.Path, restart)
+			change.Remedy(checks.Fixf("Give the file to %s, also in logrotate's rule for it.", l.User)).
+				Then(checks.Fixf("Restart %s.", l.Daemon).RunHere("%s", restart))
 	case logCauseUnknown:
 	}
 	return checks.Textf("although %s is running", l.Daemon),
