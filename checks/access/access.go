@@ -3,8 +3,9 @@
 // No probe logs in. A proxy requests the pages of webmail from itself (*_webmail.go) and by the public name
 // (*_public.go), and queries the route lookup (*_routes.go). An MTA queries saslauthd (*_saslauthd.go), and a mailstore
 // connects to the outside directories that verify passwords (*_directory.go). Proxies and MTAs read what IMAP and
-// submission offer to a client (*_offers.go). All three read the status of the domains (*_domains.go), and look for a
-// recent login in their logs (*_logins.go). This file declares the checks and probes.
+// submission offer to a client (*_offers.go). All three read the status of the domains (*_domains.go), and count the
+// logins that have failed since the last success in their logs (login_lines.go, *_logins.go).
+// This file declares the checks and probes.
 package access
 
 import (
@@ -12,8 +13,11 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -32,6 +36,7 @@ const (
 	mailboxUnit   = "carbonio-appserver"
 	postfixUnit   = "carbonio-postfix"
 	saslauthdUnit = "carbonio-saslauthd"
+	ldapUnit      = "carbonio-openldap"
 
 	nginxLogPath = "/opt/zextras/log/nginx.log"
 )
@@ -107,6 +112,7 @@ var (
 	loginsProbe = &checks.Probe[[]platform.Component, loginsData]{
 		Kind:    "logins",
 		Root:    "the logs of nginx, the mailbox and Postfix are read",
+		Timeout: checks.CarbonioCommandTimeout,
 		Targets: loginsTargets,
 		Observe: observeLogins,
 		Certain: checks.AlwaysConclusive[loginsData],
@@ -137,7 +143,8 @@ var webmailCheck = &checks.Check{
 		"requests the login page, the web client and a path of the mailbox from the proxy's own address, and follows no " +
 		"redirect. It is skipped behind single sign-on, required client certificates or a rule of nginx, and while the " +
 		"mailbox is starting. It also requests the login page by the public name. There, an expired certificate fails, " +
-		"and a server error or a certificate from a staging CA warns.",
+		"and a server error or a certificate from a staging CA warns. If access.clients runs too, and finds in the logs that " +
+		"only web logins or webmail's requests have failed, this check reports them.",
 	Manual: "curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + loginPath + "\n" +
 		"curl -skI --connect-to ::PROXY: -b " + sessionCookie + " https://PUBLIC_NAME" + clientPath + "\n" +
 		"curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + mailboxPath + "\n" +
@@ -184,7 +191,10 @@ var clientsCheck = &checks.Check{
 	Why: "A mail client can fetch or send mail only if its port offers TLS and a login, and the services behind that login " +
 		"respond. The check never logs in. It queries the route lookup that nginx needs for IMAP, and saslauthd, which " +
 		"Postfix needs for submission. It looks for a successful login of the last hour in the logs, and the lack of one " +
-		"is no fault. It warns if the last three logins have met an error of the server.",
+		"is no fault. For IMAP, submission, web logins and webmail's requests, each apart, it counts what has failed since " +
+		"the last success, with the thresholds of mail.traffic. Server errors count. Refusals count only if three accounts " +
+		"fail from addresses where each has succeeded, and unknown errors only for accounts or clients that have succeeded. " +
+		"After a restart or a repair, a warning stays until a login succeeds.",
 	Manual: "printf 'a CAPABILITY\\nb LOGOUT\\n' | openssl s_client -quiet -crlf -starttls imap -connect PROXY:143\n" +
 		"printf 'EHLO client\\nQUIT\\n' | openssl s_client -quiet -crlf -starttls smtp -connect MTA:587",
 	Remedy:     checks.Fixf("Correct the TLS and login settings of the port."),
@@ -196,8 +206,14 @@ var clientsCheck = &checks.Check{
 		"Submission is tested only on ports 587 and 465, and not behind the PROXY protocol.",
 		"A response from saslauthd does not show that it reaches a mailbox. Only the default class of service is read.",
 		limits.Sentence("At most %s route lookup handlers are queried.", maxLookupHandlers),
-		limits.Sentence("The check reads at most the last %s of nginx.log, audit.log and the mail log, and no rotated "+
-			"file. Postfix logs a login only when a message follows.", amount.BinarySize(maxLoginLogBytes)),
+		limits.Sentence("Failures count for %s. With their rotated files, the check reads at most the last %s of nginx.log, "+
+			"nginx.access.log and audit.log, and %s of the mail log.",
+			amount.Period(streak.Window), amount.BinarySize(maxLoginLogBytes), amount.BinarySize(maillog.MaxBytes)),
+		"Only the logs of the same node show that a client has succeeded, or that an account is locked.",
+		"Wrong passwords for three users from the one address that they share may be a stranger's guesses. They only warn, " +
+			"and do not count beside many unknown names, or while users at that address log in with another protocol.",
+		"Of webmail's requests, only the HTTP status is read, so a SOAP fault does not count. The logins of --mail-flow " +
+			"count like a user's.",
 	},
 }
 
@@ -225,13 +241,14 @@ var domainsCheck = &checks.Check{
 var clientComponents = []platform.Component{platform.ComponentProxy, platform.ComponentMTA, platform.ComponentMailstore}
 
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
+	logins := newLoginsJudge(scope, observations)
 	symptoms := slices.Concat(
-		judgeWebmail(scope, observations),
+		judgeWebmail(scope, observations, logins.describeFewFailures(userservice.Webmail)),
 		judgeDirectories(observations),
 		judgeOffers(observations),
 		judgeRoutes(scope, observations),
 		judgeSaslauthd(scope, observations),
-		judgeLogins(scope, observations),
+		logins.judge(),
 	)
 
 	// These problems are what users notice of a fault, which another check may have found.

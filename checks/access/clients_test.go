@@ -4,12 +4,9 @@ import (
 	"bufio"
 	"cmp"
 	"crypto/tls"
-	"encoding/json"
 	"io"
 	"net"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -106,60 +103,9 @@ func TestIMAPOffers(t *testing.T) {
 	assert.Equal(t, "nginx is configured without IMAP", server.judge(t, clientsCheck, "IMAP on "+nodeName).Message.String())
 }
 
-// These lines are those of nginx 1.22 and Postfix 3.7, without their times.
-const (
-	nginxLogin = ` [info] 7#7: *5 client logged in, client: 203.0.113.50, server: 0.0.0.0:993, login: "ann@example.com", upstream: 10.0.0.11:7993`
-	nginxError = ` [error] 7#7: *6 recv() failed (111: Connection refused) while in http auth state, client: 203.0.113.50, ` +
-		`server: 0.0.0.0:993, login: "ann@example.com"`
-	postfixLogin = " mail postfix/submission/smtpd[7]: 4F2C1A: client=unknown[203.0.113.50], sasl_method=PLAIN, sasl_username=ann@example.com"
-	postfixError = " mail postfix/smtps/smtpd[7]: warning: SASL authentication failure: cannot connect to saslauthd server: Permission denied"
-
-	auditLogPath = "/opt/zextras/log/audit.log"
-	mailLogPath  = "/var/log/carbonio.log"
-)
-
-func TestLoginsInLogs(t *testing.T) {
-	recently, longAgo := time.Now().Add(-5*time.Minute), time.Now().Add(-2*time.Hour)
-	nginxLine := func(at time.Time, text string) string { return at.Format("2006/01/02 15:04:05") + text + "\n" }
-	mailLine := func(at time.Time, text string) string { return at.Format(time.RFC3339) + text + "\n" }
-	auditLine := func(replacements ...string) string {
-		return carbonio.Output("mailbox/audit-imap-login", append(replacements, "TIME", recently.Format("2006-01-02 15:04:05,000"))...)
-	}
-	const works, absent, withdrawn = "pass works", "skip not-seen", "pass not-seen"
-
-	for name, test := range map[string]struct{ path, log, want string }{
-		"empty log":               {mailLogPath, "", absent},
-		"nginx":                   {nginxLogPath, nginxLine(recently, nginxLogin), works},
-		"POP3":                    {nginxLogPath, nginxLine(recently, strings.Replace(nginxLogin, ":993", ":995", 1)), absent},
-		"then no route":           {nginxLogPath, nginxLine(recently, nginxLogin) + nginxLine(recently, nginxError), withdrawn},
-		"no route three times":    {nginxLogPath, strings.Repeat(nginxLine(recently, nginxError), 3), "warn not-seen"},
-		"no route, some time ago": {nginxLogPath, strings.Repeat(nginxLine(recently.Add(-errorPeriod), nginxError), 3), absent},
-		"a route again":           {nginxLogPath, nginxLine(recently, nginxError) + nginxLine(recently, nginxLogin), works},
-		"mailbox":                 {auditLogPath, auditLine(), works},
-		"wrong password":          {auditLogPath, auditLine("INFO ", "WARN ", "imap;", "imap; error=invalid password;"), absent},
-		"webmail":                 {auditLogPath, auditLine("=imap", "=soap"), absent},
-		"Postfix":                 {mailLogPath, mailLine(recently, postfixLogin), works},
-		"Postfix, no year":        {"/var/log/maillog", time.Now().Format(time.Stamp) + postfixLogin + "\n", works},
-		"two hours ago":           {mailLogPath, mailLine(longAgo, postfixLogin), absent},
-		"in the future":           {mailLogPath, mailLine(time.Now().Add(time.Hour), postfixLogin), absent},
-		"then no saslauthd":       {mailLogPath, mailLine(recently, postfixLogin) + mailLine(recently, postfixError), withdrawn},
-		"quoted by a stranger":    {mailLogPath, mailLine(recently, " mail postfix/smtpd[7]: warning: non-SMTP command:"+postfixLogin), absent},
-	} {
-		t.Run(name, func(t *testing.T) {
-			server := newTestServer()
-			server.writeLog(test.path, test.log)
-			assert.Equal(t, test.want, summarize(server.judge(t, clientsCheck, "logins on "+nodeName), userservice.MailClients))
-
-			stored, err := json.Marshal(checkstest.Observe(t, Module, singleServerScope(), server.host(t)))
-			require.NoError(t, err)
-			assert.NotRegexp(t, `ann@|203\.0\.113`, string(stored))
-		})
-	}
-}
-
 func TestALoginProvesNothingWithoutBothProtocols(t *testing.T) {
 	server := newTestServer()
-	server.writeLog(mailLogPath, time.Now().Format(time.RFC3339)+postfixLogin+"\n")
+	newTestLogs().submit(alice, accepted).writeTo(server)
 
 	onlyMTA := checkstest.Scope(checkstest.Node(nodeName, "10.0.0.11", platform.ComponentMTA))
 	findings := checkstest.ObserveAndJudge(t, Module, onlyMTA, server.host(t))
@@ -182,15 +128,11 @@ func TestIMAPThatIsOffByDefaultIsNamedWithoutAnyLogin(t *testing.T) {
 }
 
 func FuzzLogsAndListings(f *testing.F) {
-	f.Add("2026/01/01 12:00:00" + nginxLogin + "\nJan  1 12:00:00" + postfixLogin)
+	f.Add(carbonio.Output("nginx/log-no-lookup", "TIME", "2026/01/01 12:00:00"))
 	f.Add("ldap://[::1]:389 ldaps://dc")
 
 	f.Fuzz(func(t *testing.T, text string) {
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/log/nginx.log": text})}
-		for _, log := range loginLogs {
-			_, err := log.readTimes(t.Context(), host, nginxLogPath, time.Now())
-			require.NoError(t, err)
-		}
 		nginxLogMark(0).readErrorsFor(t.Context(), host, loginPath)
 		listDirectoryServers([]string{text})
 	})

@@ -8,6 +8,9 @@ import (
 	"strconv"
 )
 
+// userAgent marks our requests in the logs.
+const userAgent = "carbonio-check"
+
 // formatAuthority returns the part of an HTTPS URL that names the server.
 func formatAuthority(name string, port uint16) string {
 	if port == httpsPort {
@@ -21,7 +24,7 @@ func newRequest(name string, port uint16, path string) *http.Request {
 		Method: http.MethodGet,
 		URL:    &url.URL{Path: path},
 		Host:   formatAuthority(name, port),
-		Header: http.Header{"User-Agent": {"carbonio-check"}, "Accept": {"*/*"}},
+		Header: http.Header{"User-Agent": {userAgent}, "Accept": {"*/*"}},
 		Close:  true,
 	}
 }

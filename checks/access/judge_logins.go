@@ -1,91 +1,377 @@
 package access
 
 import (
+	"cmp"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
-// minLoginErrors is the number of logins in a row that must have met a server error for a warning.
-const minLoginErrors = 3
+// maxRestartTime is how long before its start a mailbox may have been down for a restart.
+const maxRestartTime = 15 * time.Minute
 
 type loginsResult = checks.ProbeResult[[]platform.Component, loginsData]
 
-// judgeLogins returns a finding on the last logins in the logs of each node. The lack of a login is no problem.
-func judgeLogins(scope checks.Scope, observations checks.Observations) []checks.Finding {
-	doubt := findDoubt(observations)
-	isOff := isIMAPOffByDefault(observations)
+func loginsTarget(node string) string { return checks.ServiceTarget("logins", node) }
+
+// A loginStreak is a record that has failures after its last success.
+type loginStreak struct {
+	loginRecord
+	node string
+	// state is NotSeen if the failures make no entry. They still rule out that the service works.
+	state userservice.State
+	// mayBeRepaired is set if something has changed, or was seen to work, after the last failure.
+	mayBeRepaired bool
+}
+
+// A loginsJudge judges the logins on all nodes, because one fault shows in the logs of several.
+type loginsJudge struct {
+	scope        checks.Scope
+	observations checks.Observations
+	streaks      []loginStreak
+}
+
+func newLoginsJudge(scope checks.Scope, observations checks.Observations) loginsJudge {
+	j := loginsJudge{scope: scope, observations: observations}
 	isMailboxStarting := findStartingUnits(observations).hasMailbox(scope)
 
-	var findings []checks.Finding
+	var ofMailboxes []loginRecord
 	for result := range loginsProbe.Results(observations) {
-		data, _ := result.Data()
-		failing := slices.IndexFunc(clientProtocols, func(protocol clientProtocol) bool {
-			times := data.ByProtocol[protocol]
-			return times.endsInError() && times.RecentErrors >= minLoginErrors
-		})
+		for _, record := range listRecords(result) {
+			failed := loginStreak{loginRecord: record, node: result.Vantage, state: record.Failed.Grade(scope)}
+			if record.Component == platform.ComponentMailstore && failed.state != userservice.NotSeen {
+				ofMailboxes = append(ofMailboxes, record)
+			}
 
-		if failing >= 0 && !isMailboxStarting {
-			findings = append(findings, warnOfLoginErrors(scope, result, clientProtocols[failing]))
-		} else {
-			findings = append(findings, judgeLastLogin(result, doubt, isOff))
+			isStale := record.Failed.IsStale(result.At)
+			isReachable := record.AreProbed && j.reachesNextHop(failed)
+			isOver := isStale && (isReachable || j.wasMailboxRestarting(record))
+			if (record.Failed.Attempts == 0 || isOver) && !record.HasUnexplained {
+				continue
+			}
+
+			failed.mayBeRepaired = isReachable || j.wasRestarted(failed)
+			switch {
+			case isMailboxStarting, isOver:
+				failed.state = userservice.NotSeen
+			case failed.state == userservice.Broken && (isStale || failed.mayBeRepaired || record.MayBeDeliberate):
+				failed.state = userservice.Degraded
+			}
+			j.streaks = append(j.streaks, failed)
+		}
+	}
+
+	// nginx and Postfix only pass on the refusals of a mailbox, whose own log has the reason.
+	j.streaks = slices.DeleteFunc(j.streaks, func(s loginStreak) bool {
+		return s.Component != platform.ComponentMailstore && s.AreRefusals && slices.ContainsFunc(ofMailboxes, func(r loginRecord) bool {
+			return r.Protocol == s.Protocol && r.Failed.Last.After(s.Failed.Last.Add(-time.Minute))
+		})
+	})
+	return j
+}
+
+// listRecords returns the records of a node, also from an observation of 0.5.0.
+func listRecords(result loginsResult) []loginRecord {
+	data, _ := result.Data()
+	records := slices.Clone(data.Records)
+
+	for _, protocol := range clientProtocols {
+		times := data.ByProtocol[protocol]
+		record := loginRecord{loginSource: loginSource{protocols[protocol].component, protocol}, Success: times.Success}
+		if !times.ServerError.IsZero() && !times.ServerError.Before(times.Success) {
+			count := max(times.RecentErrors, 1)
+			record.Failed = streak.Streak{First: times.ServerError, Last: times.ServerError, Attempts: count, Subjects: count}
+		}
+		records = append(records, record)
+	}
+	return records
+}
+
+// reachesNextHop reports whether our own probe has just made the connection that the source's attempts could not.
+func (j loginsJudge) reachesNextHop(s loginStreak) bool {
+	switch {
+	case s.Component == platform.ComponentMailstore:
+		return holdsOn(domainsProbe, j.observations, s.node, func(domainsData) bool { return true })
+	case s.Protocol == submission:
+		return holdsOn(saslauthdProbe, j.observations, s.node, func(data saslauthdData) bool { return data.State == peer.Open })
+	case s.Protocol == imap:
+		return holdsOn(routesProbe, j.observations, s.node, func(data routesData) bool {
+			return len(data.Handlers) > 0 && xslices.All(data.Handlers, func(handler lookupHandler) bool { return handler.Works })
+		})
+	}
+	return holdsOn(webmailProbe, j.observations, s.node, func(data webmailData) bool { return data.Mailbox.Status/100 == 2 })
+}
+
+// holdsOn reports whether a probe has a complete result on a node, and its data meets a condition.
+func holdsOn[P, D any](probe *checks.Probe[P, D], observations checks.Observations, node string, holds func(D) bool) bool {
+	for result := range probe.Results(observations) {
+		if data, _ := result.Data(); result.Vantage == node && result.Proof().IsComplete() && holds(data) {
+			return true
+		}
+	}
+	return false
+}
+
+// wasRestarted reports whether a unit that the source needs has started after the last failure. Logs count in seconds.
+func (j loginsJudge) wasRestarted(s loginStreak) bool {
+	ownUnits := map[platform.Component][]string{
+		platform.ComponentProxy: {nginxUnit},
+		platform.ComponentMTA:   {postfixUnit, saslauthdUnit},
+	}[s.Component]
+
+	for result := range loginsProbe.Results(j.observations) {
+		units := []string{mailboxUnit, ldapUnit, initScriptUnit}
+		if result.Vantage == s.node {
+			units = append(units, ownUnits...)
+		}
+
+		data, _ := result.Data()
+		if slices.ContainsFunc(units, func(unit string) bool { return data.Started[unit].After(s.Failed.Last.Add(time.Second)) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// wasMailboxRestarting reports whether the failures are all connections that were tried during a restart of a mailbox.
+func (j loginsJudge) wasMailboxRestarting(record loginRecord) bool {
+	for result := range loginsProbe.Results(j.observations) {
+		data, _ := result.Data()
+		for _, started := range []time.Time{data.Started[mailboxUnit], data.Started[initScriptUnit]} {
+			if record.AreConnections && record.Failed.First.After(started.Add(-maxRestartTime)) &&
+				record.Failed.Last.Before(started.Add(warmUpTime)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (s loginSource) service() userservice.Service {
+	if s.Protocol == webLogin || s.Protocol == webRequest {
+		return userservice.Webmail
+	}
+	return userservice.MailClients
+}
+
+// noun returns the name of one attempt, such as "IMAP login".
+func (s loginSource) noun() string {
+	if s.Protocol == webRequest {
+		return "webmail request"
+	}
+	return string(s.Protocol) + " login"
+}
+
+// describeFewFailures returns why a success does not show that a service works, or "" if no such failures have followed.
+func (j loginsJudge) describeFewFailures(service userservice.Service) string {
+	for _, s := range j.streaks {
+		if s.service() == service && s.state == userservice.NotSeen {
+			return "the last " + s.noun() + " failed; log in, and run the check again"
+		}
+	}
+	return ""
+}
+
+// judge returns a finding on the last logins in the logs of each node. The lack of a login is no problem.
+func (j loginsJudge) judge() []checks.Finding {
+	doubt := cmp.Or(j.describeMissingOffer(), j.describeFewFailures(userservice.MailClients))
+
+	var findings []checks.Finding
+	for result := range loginsProbe.Results(j.observations) {
+		streaks := xslices.Filter(j.streaks, func(s loginStreak) bool { return s.node == result.Vantage && s.state != userservice.NotSeen })
+		if slices.ContainsFunc(streaks, func(s loginStreak) bool { return s.service() == userservice.MailClients }) {
+			findings = append(findings, j.judgeStreaks(clientsCheck, result, streaks))
+			continue
+		}
+
+		findings = append(findings, j.judgeLastLogin(result, doubt))
+		if len(streaks) > 0 {
+			findings = append(findings, j.judgeStreaks(webmailCheck, result, streaks))
 		}
 	}
 	return findings
 }
 
-func warnOfLoginErrors(scope checks.Scope, result loginsResult, protocol clientProtocol) checks.Finding {
-	data, _ := result.Data()
-	node := result.Vantage
-	count := data.ByProtocol[protocol].RecentErrors
+// judgeStreaks returns one finding for all protocols of a node, because they mostly fail for one reason.
+func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, streaks []loginStreak) checks.Finding {
+	// The mailbox has the better reason, because the other programs depend on it.
+	weigh := func(s loginStreak) int {
+		weight := 2 * slices.Index(userservice.States, s.state)
+		if s.Component == platform.ComponentMailstore {
+			weight++
+		}
+		return weight
+	}
+	slices.SortStableFunc(streaks, func(a, b loginStreak) int { return cmp.Or(weigh(b)-weigh(a), b.Failed.Attempts-a.Failed.Attempts) })
+	worst := streaks[0]
 
-	finding := clientsCheck.Warn(result, result.Target.Name, "the last %d IMAP logins failed because nginx could not reach a mailstore", count).
-		WithRemedy(checks.Fixf("Look in nginx's error log for the server that it could not reach.").
-			InspectHere("grep -E 'error|crit' %s | tail -n 5", nginxLogPath)).
-		CausedBy(mailboxAddresses(scope, routeLookupPort, mailboxIMAPPort, mailboxIMAPSPort)...).
-		CausedBy(clientsCheck.Ref(routesTarget(node)))
-	if protocol == submission {
-		finding = clientsCheck.Warn(result, result.Target.Name, "the last %d submission logins failed because Postfix could not reach saslauthd", count).
-			WithRemedy(checks.Fixf("Check that saslauthd is running, and that the user postfix may use its socket.").
-				InspectHere("grep 'cannot connect to saslauthd' /var/log/carbonio.log | tail -n 1")).
-			CausedBy(checks.UnitRef(saslauthdUnit, node), clientsCheck.Ref(saslauthdTarget(node)))
+	var counts []checks.Text
+	var nouns []string
+	var effects []userservice.Effect
+	var causes []checks.FindingRef
+	for _, s := range streaks {
+		if !slices.Contains(nouns, s.noun()) {
+			nouns = append(nouns, s.noun())
+			counts = append(counts, checks.Textf("%s", checks.CountOf(s.Failed.Attempts, s.noun())))
+		}
+
+		effect := s.service().Degraded("the last %ss failed", s.noun())
+		effect.State = s.state
+		effects = append(effects, effect.Through(s.Component, s.node))
+		causes = append(causes, j.listCauses(s)...)
 	}
 
-	finding.MayBeConsequence = true
-	return finding.Shows(userservice.MailClients.NotSeen("the last %s logins met a server error; try it with a mail client", protocol))
+	failed := counts[0]
+	for i, count := range counts[1:] {
+		if i < len(counts)-2 {
+			failed = checks.Textf("%s, %s", failed, count)
+		} else {
+			failed = checks.Textf("%s and %s", failed, count)
+		}
+	}
+	reason := checks.Textf("an error of the server")
+	if typical := worst.Failed.Typical(); typical != "" {
+		reason = checks.Textf("%s", strconv.Quote(typical))
+	}
+
+	finding := check.Warn(result, result.Target.Name, "the last %s failed with %s", failed, reason)
+	if worst.state == userservice.Broken {
+		finding = check.Fail(result, result.Target.Name, "the last %s failed with %s", failed, reason)
+	}
+	finding = finding.WithEvidence("last failure", "%s ago", amount.Age(max(result.At.Sub(worst.Failed.Last), 0))).
+		WithRemedy(j.remedy(worst, nouns)).
+		Shows(effects...)
+	for _, cause := range causes {
+		if !slices.Contains(finding.Needs, cause) {
+			finding = finding.CausedBy(cause)
+		}
+	}
+	finding.MayBeConsequence = finding.Status == checks.Warn
+	return finding
 }
 
-func judgeLastLogin(result loginsResult, doubt string, isIMAPOff bool) checks.Finding {
-	data, _ := result.Data()
-	target := result.Target.Name
-	protocol, at := data.lastSuccess()
+// listCauses returns the findings that may explain a streak, from the log's own program to what the mailbox needs.
+func (j loginsJudge) listCauses(s loginStreak) []checks.FindingRef {
+	offers := clientsCheck.Ref(checks.ServiceTarget(string(s.Protocol), s.node))
 
-	var effect userservice.Effect
+	var causes []checks.FindingRef
 	switch {
-	case !result.Proof().IsComplete():
+	case s.Component == platform.ComponentMailstore:
+		causes = []checks.FindingRef{address.LDAP(s.node), address.Program(s.node, mailboxHTTPPort)}
+	case s.Protocol == submission:
+		causes = append(causes, checks.UnitRef(saslauthdUnit, s.node), clientsCheck.Ref(saslauthdTarget(s.node)))
+		causes = slices.Concat(causes, mailboxAddresses(j.scope, mailboxLoginPort), []checks.FindingRef{checks.UnitRef(postfixUnit, s.node), offers})
+	case s.Protocol == imap:
+		causes = append(mailboxAddresses(j.scope, routeLookupPort, mailboxIMAPPort, mailboxIMAPSPort),
+			clientsCheck.Ref(routesTarget(s.node)), checks.UnitRef(nginxUnit, s.node), offers)
+	default:
+		causes = append(mailboxAddresses(j.scope, mailboxHTTPPort), webmailCheck.Ref(s.node), clientsCheck.Ref(routesTarget(s.node)))
+	}
+
+	causes = append(causes, domainsCheck.Ref(allDomainsTarget))
+	for result := range directoryProbe.Results(j.observations) {
+		data, _ := result.Data()
+		for _, directory := range data.Directories {
+			if s.Protocol != webRequest && !s.AreProbed {
+				causes = append(causes, directoryCheck.Ref(directory.Domain))
+			}
+		}
+	}
+	for _, other := range j.streaks {
+		isBehind := other.Component == platform.ComponentMailstore && s.Component != other.Component
+		if isBehind && other.node != s.node && other.service() == s.service() {
+			causes = append(causes, clientsCheck.Ref(loginsTarget(other.node)), webmailCheck.Ref(loginsTarget(other.node)))
+		}
+	}
+	return causes
+}
+
+func (j loginsJudge) remedy(s loginStreak, nouns []string) checks.Remedy {
+	attempts := english.List(xslices.Map(nouns, func(noun string) string { return "one successful " + noun }))
+	if s.mayBeRepaired {
+		return checks.Fixf("Log in, and run the check again, because the fault may be repaired. The check needs %s. "+
+			"If that fails, look for the cause.", attempts).Then(j.findSetting(s))
+	}
+	return j.findSetting(s).Then(checks.Fixf("Then log in, and run the check again, which needs %s.", attempts))
+}
+
+// findSetting returns the fix that names the setting to which the reason points, or else the log with the details.
+func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
+	switch reason := s.Failed.Typical(); {
+	case strings.Contains(reason, "maintenance"):
+		return checks.Fixf("Find out why the accounts or their domain are in maintenance (zimbraAccountStatus, zimbraDomainStatus).").
+			InspectHere("%s", fix.AsZextras("carbonio prov -l sa zimbraAccountStatus=maintenance"))
+	case strings.Contains(reason, "external LDAP"):
+		return checks.Fixf("Check the outside directory, and the domain's zimbraAuthLdapURL and zimbraAuthLdapSearchBindDn.").
+			InspectHere("%s", fix.AsZextras("carbonio prov -l gad -v zimbraAuthLdapURL zimbraAuthLdapSearchBindDn"))
+	case s.Component == platform.ComponentMailstore:
+		return checks.Fixf("Look for the reason in the mailbox's logs.").InspectHere("grep error= %s | tail -n 5", auditLogPath)
+
+	case strings.Contains(reason, "connect to saslauthd"):
+		return checks.Fixf("Check that saslauthd is running, and that the user postfix may use its socket (saslauthd_path).").
+			InspectHere("cat %s", saslConfigPath)
+	case s.Protocol == submission:
+		return checks.Fixf("Check that saslauthd's zimbra_url leads to port 7073 of a mailstore, and look for its errors.").
+			InspectHere("grep zimbra_url /opt/zextras/conf/saslauthd.conf").
+			InspectHere("grep -iE 'saslauthd|SASL' %s | tail -n 10", maillog.Path)
+
+	case strings.Contains(reason, "lookup handler"):
+		return lookupHandler{}.remedy()
+	case s.Protocol == imap && s.AreRefusals && j.isIMAPOffByDefault():
+		return checks.Fixf("IMAP is switched off in the default class of service. Switch it on, unless that is intended.").
+			RunHere("%s", fix.AsZextras("carbonio prov mc default zimbraImapEnabled TRUE"))
+	}
+	return checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log on the mailstores.").
+		InspectHere("grep -E 'error|crit|upstream (sent|timed)' %s | tail -n 5", nginxLogPath)
+}
+
+func (j loginsJudge) judgeLastLogin(result loginsResult, doubt string) checks.Finding {
+	target := result.Target.Name
+	if !result.Proof().IsComplete() {
 		return clientsCheck.UnknownFromProbe(result, target)
-	case isIMAPOff:
-		effect = userservice.MailClients.NotSeen("IMAP is switched off in the default class of service")
-	case at.IsZero():
-		effect = userservice.MailClients.NotSeen("no login in the last hour; log in with a mail client, and run the check again")
+	}
+
+	var last loginRecord
+	for _, record := range listRecords(result) {
+		if record.service() == userservice.MailClients && record.Success.After(last.Success) {
+			last = record
+		}
+	}
+	age := max(result.At.Sub(last.Success), 0)
+	data, _ := result.Data()
+	period := data.Coverage.FormatPeriod(result.At, streak.MaxSuccessAge)
+
+	finding := clientsCheck.Pass(result, target, "a mail client has logged in within the last hour")
+	effect := userservice.MailClients.Works(last.Success, "last %s %s ago", last.noun(), amount.Age(age))
+	switch {
+	case age > streak.MaxSuccessAge:
+		finding = clientsCheck.Skip(result, target, "the logs show no login of a mail client in the last %s", period)
+		effect = userservice.MailClients.NotSeen("no login in the last %s; log in with a mail client, and run the check again", period)
 	case doubt != "":
 		effect = userservice.MailClients.NotSeen("%s", doubt)
-	default:
-		effect = userservice.MailClients.Works(at, "last %s login %s ago", protocol, amount.Age(max(result.At.Sub(at), 0)))
 	}
 
-	if at.IsZero() {
-		return clientsCheck.Skip(result, target, "the logs show no login of a mail client in the last hour").Shows(effect)
+	if j.isIMAPOffByDefault() {
+		effect = userservice.MailClients.NotSeen("IMAP is switched off in the default class of service")
 	}
-	return clientsCheck.Pass(result, target, "a mail client has logged in within the last hour").Shows(effect)
+	return finding.Shows(effect)
 }
 
-func isIMAPOffByDefault(observations checks.Observations) bool {
-	for result := range offersProbe.Results(observations) {
+func (j loginsJudge) isIMAPOffByDefault() bool {
+	for result := range offersProbe.Results(j.observations) {
 		if data, _ := result.Data(); data.IsOffByDefault {
 			return true
 		}
@@ -93,34 +379,16 @@ func isIMAPOffByDefault(observations checks.Observations) bool {
 	return false
 }
 
-func (d loginsData) lastSuccess() (protocol clientProtocol, at time.Time) {
-	for _, candidate := range clientProtocols {
-		if success := d.ByProtocol[candidate].Success; success.After(at) {
-			protocol = candidate
-			at = success
-		}
-	}
-	return protocol, at
-}
-
-// findDoubt returns why a login does not show that mail clients work now, or "" if it does.
+// describeMissingOffer returns why a login does not show that both protocols work, or "" if it does.
 // IMAP and submission may run on other nodes than the one that has logged it.
-func findDoubt(observations checks.Observations) string {
+func (j loginsJudge) describeMissingOffer() string {
 	isProbed := map[clientProtocol]bool{}
 	isOffered := map[clientProtocol]bool{}
-	for result := range offersProbe.Results(observations) {
+	for result := range offersProbe.Results(j.observations) {
 		data, _ := result.Data()
 		protocol := result.Target.Ask.Protocol
 		isProbed[protocol] = true
 		isOffered[protocol] = isOffered[protocol] || slices.ContainsFunc(data.Ports, portOffer.isComplete)
-	}
-
-	latest := map[clientProtocol]loginTimes{}
-	for result := range loginsProbe.Results(observations) {
-		data, _ := result.Data()
-		for protocol, times := range data.ByProtocol {
-			latest[protocol] = latest[protocol].merge(times)
-		}
 	}
 
 	for _, protocol := range clientProtocols {
@@ -129,8 +397,6 @@ func findDoubt(observations checks.Observations) string {
 			return string(protocol) + " runs on another node; use fleet"
 		case !isOffered[protocol]:
 			return string(protocol) + " does not offer TLS and a login to this check; try it with a mail client"
-		case latest[protocol].endsInError():
-			return "the last " + string(protocol) + " login met a server error; try it with a mail client"
 		}
 	}
 	return ""

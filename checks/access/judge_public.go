@@ -38,7 +38,9 @@ func judgePublicName(scope checks.Scope, observations checks.Observations) []che
 	j := publicJudge{scope: scope, basis: checks.Combine(results...).AcceptPartial()}
 	for _, result := range results {
 		if data, ok := result.Data(); ok {
-			j.at = later(j.at, result.At)
+			if result.At.After(j.at) {
+				j.at = result.At
+			}
 			j.site = formatAuthority(result.Target.Ask, data.Port)
 			j.responses = append(j.responses, data.Responses...)
 		}

@@ -23,9 +23,11 @@ type webmailJudge struct {
 	node   string
 
 	isNginxStarting, isMailboxStarting bool
+	// doubt is set if the logs show that the last attempt of a user has failed.
+	doubt string
 }
 
-func judgeWebmail(scope checks.Scope, observations checks.Observations) []checks.Finding {
+func judgeWebmail(scope checks.Scope, observations checks.Observations, doubt string) []checks.Finding {
 	starting := findStartingUnits(observations)
 	isMailboxStarting := starting.hasMailbox(scope)
 
@@ -39,6 +41,7 @@ func judgeWebmail(scope checks.Scope, observations checks.Observations) []checks
 			node:              result.Target.Name,
 			isNginxStarting:   slices.Contains(starting[result.Vantage], nginxUnit),
 			isMailboxStarting: isMailboxStarting,
+			doubt:             doubt,
 		}
 		findings = append(findings, proxy.judge())
 	}
@@ -77,8 +80,11 @@ func (j webmailJudge) judge() checks.Finding {
 		return j.skip(checks.Textf("users log in through single sign-on"))
 	}
 
-	return webmailCheck.Pass(j.result, j.node, "nginx on %s serves the login page and can reach a mailstore", j.node).
-		Shows(j.through(userservice.Webmail.Works(j.result.At, "the login page and the mailbox respond")))
+	effect := j.through(userservice.Webmail.Works(j.result.At, "the login page and the mailbox respond"))
+	if j.doubt != "" {
+		effect = userservice.Webmail.NotSeen("%s", j.doubt)
+	}
+	return webmailCheck.Pass(j.result, j.node, "nginx on %s serves the login page and can reach a mailstore", j.node).Shows(effect)
 }
 
 // isFailure reports whether the request got no response or a server error, without a deliberate reason.

@@ -1,117 +1,100 @@
 package access
 
-// This file finds the last login of a mail client in the logs. It keeps no account and no address.
+// This file counts the logins that have failed since the last success. It stores no account and no address.
 //
-// Strangers choose the account names in failed logins, so each pattern is anchored to what the program itself writes.
+// Each log is counted apart, so a login that is in several counts once. The mailbox may also accept a password, and the
+// login still fail at the proxy.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/logtail"
-	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 const (
-	// maxLoginLogBytes limits how much is read from the end of each log. A busy server has a login near the end.
-	maxLoginLogBytes = 4 << 20
-	// maxLineLead is how far in the future a line may be and still count. A log grows while it is read.
-	maxLineLead = 2 * time.Minute
-	// maxLoginAge is the age up to which a login shows that mail clients work. A running client connects far more often.
-	maxLoginAge = time.Hour
-	// errorPeriod is short, because nothing but the next login shows that a fault was repaired.
-	errorPeriod = 10 * time.Minute
+	accessLogPath = "/opt/zextras/log/nginx.access.log"
+	auditLogPath  = "/opt/zextras/log/audit.log"
+
+	// maxLoginLogBytes limits how much is read from the end of each log, including its rotated files.
+	maxLoginLogBytes = 8 << 20
+	// minRefusedAccounts is the number of accounts from which refusals are no longer explained by old passwords.
+	minRefusedAccounts = 3
 )
 
-// A loginLog is a log in which a component records the logins of mail clients.
-type loginLog struct {
+// These are judged like the protocols of mail clients. Sessions go on while logins fail, and the other way round.
+const (
+	webLogin   clientProtocol = "web"
+	webRequest clientProtocol = "webmail"
+)
+
+// loginLogs lists the logs besides the mail log.
+var loginLogs = []struct {
 	component platform.Component
-	protocol  clientProtocol
-	paths     []string
-	// cutStamp splits a line into its time and the rest, which the patterns match.
-	cutStamp func(line string, now time.Time) (stamp logtail.Stamp, rest string, ok bool)
-	success  *lazyregexp.Regexp
-	// ignored matches the successes of other protocols. It may be nil.
-	ignored *lazyregexp.Regexp
-	// serverError matches a login that failed whatever its password was. It may be nil.
-	serverError *lazyregexp.Regexp
+	path      string
+	cutStamp  logtail.StampCutter
+	parse     func(text string) attempt
+}{
+	{platform.ComponentProxy, nginxLogPath, logtail.NewStampCutter("2006/01/02 15:04:05"), parseNginxLine},
+	{platform.ComponentProxy, accessLogPath, cutRequestStamp, parseRequestLine},
+	{platform.ComponentMailstore, auditLogPath, logtail.NewStampCutter("2006-01-02 15:04:05,000"), parseAuditLine},
 }
 
-var loginLogs = []loginLog{
-	{
-		// The sources are ngx_mail_proxy_module.c and ngx_mail_log_error in nginx. Carbonio's log level is info.
-		component: platform.ComponentProxy,
-		protocol:  imap,
-		paths:     []string{nginxLogPath},
-		cutStamp:  stampCutter("2006/01/02 15:04:05"),
-		success:   lazyregexp.New(`^ \[info\] \d+#\d+: \*\d+ client logged in, client: `),
-		ignored:   lazyregexp.New(`^[^"]*, server: \S+:(110|995),`),
-		serverError: lazyregexp.New(`^ \[(error|crit)\] \d+#\d+: \*\d+ (\w+\(\) (to \S+ )?failed|(upstream|auth http server \S+) timed out) ` +
-			`\([^)]*\) while (in http auth state|connecting to upstream), client: [^"]*, login: "`),
-	},
-	{
-		// The sources are authAccount in LdapProvisioning.java, and log4j.properties.production, in carbonio-mailbox.
-		component: platform.ComponentMailstore,
-		protocol:  imap,
-		paths:     []string{"/opt/zextras/log/audit.log"},
-		cutStamp:  stampCutter("2006-01-02 15:04:05,000"),
-		success:   lazyregexp.New(`^ INFO +\[Imap.* security - cmd=Auth; account=[^;]+; protocol=imap;$`),
-	},
-	{
-		// Postfix logs the account with the first message of a session (smtpd.c and xsasl_cyrus_server.c).
-		component:   platform.ComponentMTA,
-		protocol:    submission,
-		paths:       []string{"/var/log/carbonio.log", "/var/log/mail.log", "/var/log/maillog"},
-		cutStamp:    logtail.CutSyslogStamp,
-		success:     lazyregexp.New(`^\S+ postfix/(\S+/)?smtpd\[\d+\]: \w+: client=\S+, sasl_method=\S+, sasl_username=`),
-		serverError: lazyregexp.New(`^\S+ postfix/(\S+/)?smtpd\[\d+\]: warning: SASL authentication failure: cannot connect to saslauthd`),
-	},
-}
-
-// stampCutter returns a function that cuts a time without a zone, and with a fixed width, from the start of a line.
-func stampCutter(layout string) func(string, time.Time) (logtail.Stamp, string, bool) {
-	return func(line string, _ time.Time) (logtail.Stamp, string, bool) {
-		width := min(len(layout), len(line))
-		wall, err := time.Parse(layout, line[:width])
-		return logtail.Stamp{Time: wall}, line[width:], err == nil
-	}
+// cutRequestStamp returns the time in a line of nginx's access log, and the whole line. The time is the last field before
+// the first quote, and follows a user name that the client has chosen.
+func cutRequestStamp(text string, _ time.Time) (logtail.Stamp, string, bool) {
+	start, _, _ := strings.Cut(text, `"`)
+	at, err := time.Parse("02/Jan/2006:15:04:05 -0700]", strings.TrimSpace(start[strings.LastIndex(start, "[")+1:]))
+	return logtail.Stamp{Time: at, HasZone: true}, text, err == nil
 }
 
 type loginsData struct {
+	Records []loginRecord `json:",omitempty"`
+	// Coverage is that of the log that was cut most. It is zero if none was cut.
+	Coverage logtail.Coverage `json:",omitzero"`
+	// Started holds the units that have started within the window.
+	Started map[string]time.Time `json:",omitempty"`
+
+	// ByProtocol is what 0.5.0 stored in place of Records.
 	ByProtocol map[clientProtocol]loginTimes `json:",omitempty"`
 }
 
-// loginTimes holds the times of the last events. A time is zero if the log has no such event within maxLoginAge.
 type loginTimes struct {
-	Success     time.Time `json:",omitzero"`
-	ServerError time.Time `json:",omitzero"`
-	// RecentErrors is the number of server errors after Success, and within the last errorPeriod.
-	RecentErrors int `json:",omitempty"`
+	Success, ServerError time.Time `json:",omitzero"`
+	RecentErrors         int       `json:",omitempty"`
 }
 
-func (t loginTimes) merge(other loginTimes) loginTimes {
-	return loginTimes{
-		Success:      later(t.Success, other.Success),
-		ServerError:  later(t.ServerError, other.ServerError),
-		RecentErrors: max(t.RecentErrors, other.RecentErrors),
-	}
+// A loginSource is the log of one component, for one protocol.
+type loginSource struct {
+	Component platform.Component
+	Protocol  clientProtocol
 }
 
-// endsInError reports whether no login has succeeded after the last server error. Logs count in seconds.
-func (t loginTimes) endsInError() bool {
-	return !t.ServerError.IsZero() && !t.ServerError.Before(t.Success)
-}
+// A loginRecord holds the last success of a source, and the failures after it.
+type loginRecord struct {
+	loginSource
+	Success time.Time     `json:",omitzero"`
+	Failed  streak.Streak `json:",omitzero"`
 
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
+	// Each of these is set if it holds for all the failures. They are refusals, are failed connections, are failed
+	// connections that one of our probes makes too, or may be the work of an administrator or of a password guesser.
+	AreRefusals, AreConnections, AreProbed, MayBeDeliberate bool `json:",omitempty"`
+	// HasUnexplained is set if strangers have recently met an unknown error, which does not count.
+	HasUnexplained bool `json:",omitempty"`
 }
 
 func loginsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]platform.Component], error) {
@@ -121,75 +104,284 @@ func loginsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]platfor
 	}
 
 	components := xslices.Filter(clientComponents, func(component platform.Component) bool { return node.Has(component) })
-	return []checks.Target[[]platform.Component]{{Name: checks.ServiceTarget("logins", node.Name), Node: node.Name, Ask: components}}, nil
+	return []checks.Target[[]platform.Component]{{Name: loginsTarget(node.Name), Node: node.Name, Ask: components}}, nil
 }
 
 // observeLogins reads the logs of the node's components. A log that cannot be read matters only if no other has a login.
 func observeLogins(ctx context.Context, host checks.Host, target checks.Target[[]platform.Component]) (loginsData, error) {
-	node := platform.Node{Components: target.Ask}
-	data := loginsData{ByProtocol: map[clientProtocol]loginTimes{}}
+	node, now := platform.Node{Components: target.Ask}, time.Now()
+	tally := newLoginTally()
 
+	var data loginsData
 	var readErr error
+	note := func(coverage logtail.Coverage, err error) {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			readErr = err
+		}
+		if coverage.IsCut && coverage.Start.After(data.Coverage.Start) {
+			data.Coverage = coverage
+		}
+	}
+
 	for _, log := range loginLogs {
 		if !node.Has(log.component) {
 			continue
 		}
 
-		for _, path := range log.paths {
-			times, err := log.readTimes(ctx, host, path, time.Now())
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				readErr = err
+		query := logtail.Query{Path: log.path, Now: now, Period: streak.Window, MaxBytes: maxLoginLogBytes, CutStamp: log.cutStamp}
+		note(logtail.Read(ctx, host.Files, query, func(line logtail.Line) {
+			if login := log.parse(line.Rest); login.result != harmless && !line.IsContinuation {
+				login.at = line.At
+				tally.add(log.component, new(login))
 			}
-			data.ByProtocol[log.protocol] = data.ByProtocol[log.protocol].merge(times)
-		}
+		}))
+	}
+	if node.Has(platform.ComponentMTA) {
+		parser := newSubmissionParser(func(login *attempt) { tally.add(platform.ComponentMTA, login) })
+		coverage, err := maillog.Read(ctx, host, now, streak.Window, parser.parse)
+		note(coverage.Coverage, err)
 	}
 
-	if _, at := data.lastSuccess(); at.IsZero() && readErr != nil {
+	for _, history := range tally.histories {
+		data.Records = append(data.Records, tally.summarize(ctx, host, history, now))
+	}
+	isOfClients := func(record loginRecord) bool { return slices.Contains(clientProtocols, record.Protocol) }
+	if readErr != nil && !slices.ContainsFunc(data.Records, isOfClients) {
 		return data, readErr
 	}
+
+	data.Started = findStartTimes(ctx, host)
 	return data, ctx.Err()
 }
 
-func (l loginLog) readTimes(ctx context.Context, host checks.Host, path string, now time.Time) (loginTimes, error) {
-	tail, err := logtail.Open(ctx, host.Files, path, maxLoginLogBytes)
-	if err != nil {
-		return loginTimes{}, err
-	}
-	defer tail.Close()
+// findStartTimes returns when the units that logins need have started, if that was within the window.
+func findStartTimes(ctx context.Context, host checks.Host) map[string]time.Time {
+	names := []string{nginxUnit, postfixUnit, saslauthdUnit, mailboxUnit, ldapUnit, initScriptUnit}
+	units, _ := systemd.ShowDetails(ctx, host, // Without them, no restart is known.
+		xslices.Map(names, func(name string) string { return name + ".service" })...)
 
-	clock := logtail.Clock{Modified: tail.Modified, Local: now.Location()}
-	var stamps []logtail.Stamp
-	var isSuccess []bool
-
-	err = tail.Scan(ctx, func(line string) {
-		stamp, rest, ok := l.cutStamp(line, now)
-		if !ok {
-			return
+	started := map[string]time.Time{}
+	for _, unit := range units {
+		if unit.For > 0 && unit.For < streak.Window {
+			started[strings.TrimSuffix(unit.Name, ".service")] = time.Now().Add(-unit.For).UTC()
 		}
-		clock.LastLine = stamp
+	}
+	return started
+}
 
-		matches := func(pattern *lazyregexp.Regexp) bool { return pattern != nil && pattern.MatchString(rest) }
-		if succeeded := matches(l.success); succeeded && !matches(l.ignored) || matches(l.serverError) {
-			stamps = append(stamps, stamp)
-			isSuccess = append(isSuccess, succeeded)
+// A loginTally collects the attempts in all logs of a node.
+type loginTally struct {
+	histories []*loginHistory
+	// known holds who has succeeded in any protocol: each account, each client, and each pair of them.
+	known map[loginUser]bool
+	// lastSuccess holds the last login from each client in each protocol.
+	lastSuccess map[clientInProtocol]time.Time
+	// excused holds the accounts that are locked. nginx and saslauthd log those like a wrong password.
+	excused map[string]bool
+}
+
+type loginUser struct{ account, client string }
+
+type clientInProtocol struct {
+	client   string
+	protocol clientProtocol
+}
+
+// A loginHistory holds the last success of a source, and all failures after it.
+type loginHistory struct {
+	loginSource
+	success      time.Time
+	failures     []*attempt
+	byConnection map[[2]string]*attempt
+}
+
+func newLoginTally() *loginTally {
+	return &loginTally{known: map[loginUser]bool{}, lastSuccess: map[clientInProtocol]time.Time{}, excused: map[string]bool{}}
+}
+
+// add adds the next attempt of a component's log.
+func (t *loginTally) add(component platform.Component, login *attempt) {
+	account := strings.ToLower(login.account)
+
+	switch login.result {
+	case excused:
+		t.excused[account] = true
+	case succeeded:
+		t.known[loginUser{account, login.client}] = true
+		t.known[loginUser{account: account}] = true
+		t.known[loginUser{client: login.client}] = true
+		delete(t.known, loginUser{})
+
+		if key := (clientInProtocol{login.client, login.protocol}); login.at.After(t.lastSuccess[key]) {
+			t.lastSuccess[key] = login.at
 		}
-	})
-	if err != nil {
-		return loginTimes{}, err
+	}
+	if login.protocol == "" {
+		return
 	}
 
-	var times loginTimes
-	for i, at := range clock.Date(stamps) {
+	source := loginSource{component, login.protocol}
+	i := slices.IndexFunc(t.histories, func(history *loginHistory) bool { return history.loginSource == source })
+	if i < 0 {
+		i = len(t.histories)
+		t.histories = append(t.histories, &loginHistory{loginSource: source, byConnection: map[[2]string]*attempt{}})
+	}
+	t.histories[i].add(login)
+}
+
+func (h *loginHistory) add(login *attempt) {
+	connection := [2]string{login.connection, login.account}
+
+	switch first := h.byConnection[connection]; {
+	case login.result == succeeded && login.anonymousPath != "":
+		h.failures = slices.DeleteFunc(h.failures, func(failure *attempt) bool { return failure.anonymousPath == login.anonymousPath })
+	case login.result == succeeded:
+		h.success = login.at
+		h.failures = nil
+		clear(h.byConnection)
+	case first != nil:
+		first.at = login.at
+	default:
+		h.failures = append(h.failures, login)
+		if login.connection != "" {
+			h.byConnection[connection] = login
+		}
+	}
+}
+
+// summarize returns the record of a source, with the failures that count.
+func (t *loginTally) summarize(ctx context.Context, host checks.Host, history *loginHistory, now time.Time) loginRecord {
+	record := loginRecord{loginSource: history.loginSource, Success: history.success.UTC()}
+
+	var counted, refusals []*attempt
+	for _, failure := range history.failures {
+		failure.account = strings.ToLower(failure.account)
+		isKnown := t.known[loginUser{account: failure.account}] || t.known[loginUser{client: failure.client}]
+
 		switch {
-		case at.IsZero() || at.Sub(now) > maxLineLead || now.Sub(at) > maxLoginAge:
-		case isSuccess[i]:
-			times = loginTimes{Success: at.UTC()}
+		case failure.result.isRefusal():
+			refusals = append(refusals, failure)
+		case failure.result < unexplained, failure.needsKnownClient && !isKnown:
+		case !isKnown && now.Sub(failure.at) > streak.MaxOutageAge:
+			// Guessers meet every restart. If no user has that protocol, no success would end their failures.
+		case !isKnown && failure.result == unexplained:
+			record.HasUnexplained = true
 		default:
-			times.ServerError = at.UTC()
-			if now.Sub(at) <= errorPeriod {
-				times.RecentErrors++
-			}
+			counted = append(counted, failure)
 		}
 	}
-	return times, nil
+
+	counted = append(counted, t.selectRefusals(ctx, host, refusals)...)
+	if len(counted) == 0 {
+		return record
+	}
+	slices.SortStableFunc(counted, func(a, b *attempt) int { return a.at.Compare(b.at) })
+
+	record.Failed = countFailures(ctx, host, counted)
+	record.AreRefusals = xslices.All(counted, func(a *attempt) bool { return a.result.isRefusal() })
+	record.AreConnections = xslices.All(counted, func(a *attempt) bool { return a.result >= unreachable })
+	record.AreProbed = xslices.All(counted, func(a *attempt) bool { return a.result == unreachableByProbedPath })
+	record.MayBeDeliberate = xslices.All(counted, func(a *attempt) bool {
+		return a.result == inMaintenance || a.result == wrongPassword && a.client == counted[0].client
+	})
+	return record
+}
+
+// selectRefusals returns the refusals of users who have succeeded from the same address, if they are several.
+func (t *loginTally) selectRefusals(ctx context.Context, host checks.Host, refusals []*attempt) []*attempt {
+	byClient := map[string][]*attempt{}
+	for _, refusal := range refusals {
+		byClient[refusal.client] = append(byClient[refusal.client], refusal)
+	}
+	isGuessing := map[string]bool{}
+	for client, ofClient := range byClient {
+		isGuessing[client] = client == "" || t.isGuessing(ofClient)
+	}
+
+	refusals = xslices.Filter(refusals, func(refusal *attempt) bool {
+		if refusal.result == unanswered {
+			// No password brings this about, so it does not matter whose it was.
+			return t.known[loginUser{client: refusal.client}]
+		}
+		return t.isFromOwnClient(refusal) && !isGuessing[refusal.client] && !t.excused[refusal.account]
+	})
+	if countPeople(refusals) < minRefusedAccounts {
+		return nil
+	}
+
+	// access.domains judges the status of domains. If LDAP cannot be read, each counts as active.
+	if snapshot, err := provisioning.Read(ctx, host); err == nil {
+		isInactive := map[string]bool{}
+		for _, domain := range snapshot.Domains {
+			isInactive[strings.ToLower(domain.Name)] = domain.Status() != provisioning.Active
+		}
+		refusals = xslices.Filter(refusals, func(refusal *attempt) bool {
+			_, domain, _ := strings.Cut(refusal.account, "@")
+			return !isInactive[domain]
+		})
+	}
+	if countPeople(refusals) < minRefusedAccounts {
+		return nil
+	}
+	return refusals
+}
+
+func (t *loginTally) isFromOwnClient(login *attempt) bool {
+	return t.known[loginUser{login.account, login.client}]
+}
+
+// isGuessing reports whether the refusals of one address are those of a stranger who shares it with users, as behind a
+// proxy. A guesser tries many names that nobody there uses. And while the mailbox refuses the guessed passwords, it goes
+// on accepting the users' own in other protocols.
+func (t *loginTally) isGuessing(refusals []*attempt) bool {
+	names := countPeople(refusals)
+	strangeNames := names - countPeople(xslices.Filter(refusals, t.isFromOwnClient))
+	if strangeNames >= minRefusedAccounts && 2*strangeNames >= names {
+		return true
+	}
+
+	first := refusals[0]
+	hasSucceededSince := func(protocol clientProtocol) bool {
+		return t.lastSuccess[clientInProtocol{first.client, protocol}].After(first.at)
+	}
+	// A later success in the same protocol is in another log. Then the password was right, and the login still failed.
+	return names > 1 && xslices.All(refusals, func(refusal *attempt) bool { return refusal.result == wrongPassword }) &&
+		!hasSucceededSince(first.protocol) && slices.ContainsFunc([]clientProtocol{imap, submission, webLogin}, hasSucceededSince)
+}
+
+func (a *attempt) person() string { return cmp.Or(a.account, a.client) }
+
+func countPeople(attempts []*attempt) int {
+	return len(xslices.SortedUnique(xslices.Map(attempts, (*attempt).person)))
+}
+
+// countFailures returns the streak of the failures, with reasons that may be stored.
+func countFailures(ctx context.Context, host checks.Host, attempts []*attempt) streak.Streak {
+	failures := make([]streak.Failure, len(attempts))
+	for i, login := range attempts {
+		reason := login.reason
+		if user, _, _ := strings.Cut(login.account, "@"); user != "" {
+			reason = hideWordsWith(reason, user)
+		}
+		failures[i] = streak.Failure{At: login.at, Subject: strconv.Itoa(i), Person: login.person(), Reason: reason}
+	}
+
+	counted := streak.Count(failures)
+	for _, reason := range []*string{&counted.Reason, &counted.CommonReason} {
+		*reason = strings.Join(errorlines.Last(ctx, host, []string{*reason}), "")
+	}
+	return counted
+}
+
+// hideWordsWith replaces the words of a text that hold a user's name, with or without a domain.
+func hideWordsWith(text, user string) string {
+	isSeparator := func(r rune) bool { return strings.ContainsRune(`@:=,;[]()<>"'\`, r) }
+
+	words := strings.Fields(text)
+	for i, word := range words {
+		if slices.Contains(strings.FieldsFunc(strings.ToLower(word), isSeparator), user) {
+			words[i] = "…"
+		}
+	}
+	return strings.Join(words, " ")
 }
