@@ -65,7 +65,7 @@ func findCurrentGap(ctx context.Context, host checks.Host, now time.Time) (Gap, 
 	return file.findGap(ctx, host, now, gapPeriod), nil
 }
 
-// findGap returns what the file lacks. The queue is the witness if Postfix does not log to the journal.
+// findGap returns what the file lacks. The queue is the witness if the journal lacks the lines too.
 func (f logFile) findGap(ctx context.Context, host checks.Host, now time.Time, period time.Duration) Gap {
 	newest, isCut := readJournal(ctx, host, period, comparedEntries)
 	logged := xslices.Filter(newest, Line.IsFromPostfix)
@@ -85,7 +85,7 @@ func (f logFile) findGap(ctx context.Context, host checks.Host, now time.Time, p
 	}
 
 	queue, err := fs.Stat(host.Files, activeQueueDir)
-	if len(logged) > 0 || err != nil {
+	if err != nil {
 		return Gap{}
 	}
 

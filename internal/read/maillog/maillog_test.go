@@ -41,15 +41,16 @@ func TestLinesComeFromWhereTheyGoOn(t *testing.T) {
 		journal       []string
 		lines, source string
 	}{
-		"healthy":               {fstest.MapFS{own: file("30h", "9h"), system: file("9h")}, logged("9h"), "9h", Path},
-		"a line is on its way":  {fstest.MapFS{own: file("9h")}, logged("9h", "10ms"), "9h", Path},
-		"another file goes on":  {fstest.MapFS{own: file("9h"), system: file("9h", "1h")}, logged("1h"), "9h 1h", "/" + system},
-		"the journal goes on":   {fstest.MapFS{own: file("9h", "8h")}, logged("8h", "1h"), "9h 8h 1h", "journal"},
-		"no file":               {fstest.MapFS{}, logged("1h"), "1h", "journal"},
-		"emptied":               {fstest.MapFS{own: {ModTime: now.Add(-time.Minute)}}, logged("1h"), "", ""},
-		"stopped, then rotated": {fstest.MapFS{own: {ModTime: now.Add(-6 * time.Hour)}, own + ".1": file("9h")}, logged("8h", "1h"), "9h 8h 1h", "journal"},
-		"only the queue shows":  {fstest.MapFS{own: file("9m"), activeQueueDir: queueChanged}, nil, "", ""},
-		"the queue agrees":      {fstest.MapFS{own: file("1m"), activeQueueDir: queueChanged}, nil, "1m", Path},
+		"healthy":                     {fstest.MapFS{own: file("30h", "9h"), system: file("9h")}, logged("9h"), "9h", Path},
+		"a line is on its way":        {fstest.MapFS{own: file("9h")}, logged("9h", "10ms"), "9h", Path},
+		"another file goes on":        {fstest.MapFS{own: file("9h"), system: file("9h", "1h")}, logged("1h"), "9h 1h", "/" + system},
+		"the journal goes on":         {fstest.MapFS{own: file("9h", "8h")}, logged("8h", "1h"), "9h 8h 1h", "journal"},
+		"no file":                     {fstest.MapFS{}, logged("1h"), "1h", "journal"},
+		"emptied":                     {fstest.MapFS{own: {ModTime: now.Add(-time.Minute)}}, logged("1h"), "", ""},
+		"stopped, then rotated":       {fstest.MapFS{own: {ModTime: now.Add(-6 * time.Hour)}, own + ".1": file("9h")}, logged("8h", "1h"), "9h 8h 1h", "journal"},
+		"only the queue shows":        {fstest.MapFS{own: file("9m"), activeQueueDir: queueChanged}, nil, "", ""},
+		"the journal has stopped too": {fstest.MapFS{own: file("9m"), activeQueueDir: queueChanged}, logged("9m"), "", ""},
+		"the queue agrees":            {fstest.MapFS{own: file("1m"), activeQueueDir: queueChanged}, nil, "1m", Path},
 	} {
 		slices.Reverse(test.journal)
 		host := checks.Host{
