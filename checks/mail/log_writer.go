@@ -75,8 +75,7 @@ func observeLogWriter(ctx context.Context, host checks.Host, _ targetWithoutPara
 		return stoppedLog{}, err
 	}
 
-	parameters, _ := carbonio.PostfixParameters(ctx, host, "maillog_file", "syslog_facility") // Otherwise the defaults apply.
-	if parameters["maillog_file"] != "" || cmp.Or(parameters["syslog_facility"], "mail") != "mail" {
+	if hasOwnLogSettings(ctx, host) {
 		return stoppedLog{}, nil
 	}
 
@@ -94,6 +93,14 @@ func observeLogWriter(ctx context.Context, host checks.Host, _ targetWithoutPara
 		log.File = permissions.Observe(host.Files, log.Path)
 	}
 	return log, nil
+}
+
+// hasOwnLogSettings reports whether Postfix is told to log to a file of its own, or under another facility or name.
+func hasOwnLogSettings(ctx context.Context, host checks.Host) bool {
+	// After an error, the defaults apply.
+	values, _ := carbonio.PostfixParameters(ctx, host, "maillog_file", "syslog_facility", "syslog_name")
+	return values["maillog_file"] != "" || cmp.Or(values["syslog_facility"], "mail") != "mail" ||
+		cmp.Or(values["syslog_name"], "postfix") != "postfix"
 }
 
 // syslogDaemon is the state of rsyslog or syslog-ng.
@@ -139,7 +146,7 @@ func (d syslogDaemon) explain(ctx context.Context, host checks.Host, gap maillog
 		return logCauseStopped
 	case d.rules.File == "":
 		return logCauseNoRule
-	case isDiskFull(ctx, host, "/var/log"):
+	case maillog.IsDiskFull(ctx, host):
 		return logCauseFullDisk
 	case d.holdsDeletedFile(host, path):
 		return logCauseDeleted
@@ -149,13 +156,6 @@ func (d syslogDaemon) explain(ctx context.Context, host checks.Host, gap maillog
 		return ""
 	}
 	return logCauseUnknown
-}
-
-func isDiskFull(ctx context.Context, host checks.Host, dir string) bool {
-	const minFreeBytes = 1 << 20
-
-	usage, err := host.Machine.Usage(ctx, dir)
-	return err == nil && (usage.Free < minFreeBytes || usage.Inodes > 0 && usage.InodesFree == 0)
 }
 
 // holdsDeletedFile reports whether the daemon has a file open that was deleted or replaced (proc_pid_fd(5)).

@@ -46,7 +46,7 @@ func TestCauseOfAStoppedLog(t *testing.T) {
 		}
 		test.change(&s)
 
-		host := checks.Host{Files: fstest.MapFS{}, Machine: checkstest.FakeMachine{Usages: map[string]checks.Usage{"/var/log": {Free: s.free}}}}
+		host := checks.Host{Files: fstest.MapFS{}, Machine: checkstest.FakeMachine{Usages: map[string]checks.Usage{"/var/log": {Total: 1 << 30, Free: s.free}}}}
 		assert.Equal(t, test.want, s.explain(t.Context(), host, s.gap, mailLogPath), name)
 	}
 }

@@ -15,9 +15,6 @@ import (
 
 const (
 	maxMailLogBytes = maillog.MaxBytes
-	// longestRetryInterval is the time within which Postfix retries, and therefore logs, every deferred message.
-	// It is the default of maximal_backoff_time, 4000 seconds, with room for a slow queue run.
-	longestRetryInterval = 2 * time.Hour
 	// journalPath stands for the journal in [logCoverage.Path].
 	journalPath = "journal"
 )

@@ -2,6 +2,7 @@
 package maillog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -95,7 +96,7 @@ func openLatestFile(ctx context.Context, host checks.Host, now time.Time, period
 	var firstErr error
 
 	for _, path := range Paths {
-		after := latest.last.At.Add(maxWriteDelay)
+		after := latest.end.Add(maxWriteDelay)
 		info, err := fs.Stat(host.Files, strings.TrimPrefix(path, "/"))
 		if latest.coverage.HasLines() && (err != nil || info.ModTime().Before(after)) {
 			continue
@@ -108,7 +109,7 @@ func openLatestFile(ctx context.Context, host checks.Host, now time.Time, period
 			firstErr = err
 		}
 
-		if err == nil && file.last.At.After(after) {
+		if err == nil && !file.last.At.IsZero() && (!latest.coverage.HasLines() || file.last.At.After(after)) {
 			latest, file = file, latest
 		} else if !latest.coverage.HasLines() {
 			latest.coverage.IsCut = latest.coverage.IsCut || file.coverage.IsCut
@@ -147,11 +148,24 @@ func openFile(ctx context.Context, host checks.Host, query logtail.Query) (logFi
 		}
 	})
 
-	file.end = file.last.At
-	if modified := log.Modified(); modified.Sub(lastOfAny) > maxWriteDelay {
-		file.end = modified
+	switch {
+	case IsDiskFull(ctx, host):
+		// A write that fails still changes the modification time.
+		file.end = file.last.At
+	case log.Modified().Sub(lastOfAny) > maxWriteDelay:
+		file.end = log.Modified()
+	default:
+		file.end = cmp.Or(file.last.At, file.coverage.Start)
 	}
 	return file, err
+}
+
+// IsDiskFull reports whether the log's file system has no space or no inodes left.
+func IsDiskFull(ctx context.Context, host checks.Host) bool {
+	const minFreeBytes = 1 << 20
+
+	usage, err := host.Machine.Usage(ctx, "/var/log")
+	return err == nil && usage.Total > 0 && (usage.Free < minFreeBytes || usage.Inodes > 0 && usage.InodesFree == 0)
 }
 
 func (f logFile) scan(ctx context.Context, visit func(Line)) error {

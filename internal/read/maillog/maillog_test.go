@@ -35,6 +35,9 @@ func file(ages ...string) *fstest.MapFile {
 func TestLinesComeFromWhereTheyGoOn(t *testing.T) {
 	const own, system = "var/log/carbonio.log", "var/log/mail.log"
 	queueChanged := &fstest.MapFile{ModTime: now.Add(-time.Minute)}
+	edited := &fstest.MapFile{Data: file("9h").Data, ModTime: now}
+	onlyOthers := file("1m")
+	onlyOthers.Data = []byte(strings.Replace(string(onlyOthers.Data), "postfix/qmgr", "sshd", 1))
 
 	for name, test := range map[string]struct {
 		files         fstest.MapFS
@@ -50,6 +53,8 @@ func TestLinesComeFromWhereTheyGoOn(t *testing.T) {
 		"stopped, then rotated":       {fstest.MapFS{own: {ModTime: now.Add(-6 * time.Hour)}, own + ".1": file("9h")}, logged("8h", "1h"), "9h 8h 1h", "journal"},
 		"only the queue shows":        {fstest.MapFS{own: file("9m"), activeQueueDir: queueChanged}, nil, "", ""},
 		"the journal has stopped too": {fstest.MapFS{own: file("9m"), activeQueueDir: queueChanged}, logged("9m"), "", ""},
+		"the file begins later":       {fstest.MapFS{own: onlyOthers}, logged("1h"), "", ""},
+		"edited since":                {fstest.MapFS{own: edited, system: file("1h")}, logged("1h"), "9h", Path},
 		"the queue agrees":            {fstest.MapFS{own: file("1m"), activeQueueDir: queueChanged}, nil, "1m", Path},
 	} {
 		slices.Reverse(test.journal)
@@ -68,6 +73,18 @@ func TestLinesComeFromWhereTheyGoOn(t *testing.T) {
 		assert.Equal(t, test.lines, strings.Join(lines, " "), name)
 		assert.Equal(t, test.source, coverage.Path, name)
 	}
+}
+
+func TestFailedWriteIsNoEdit(t *testing.T) {
+	host := checks.Host{
+		Files:   fstest.MapFS{Path[1:]: {Data: file("9h").Data, ModTime: now}},
+		Machine: checkstest.FakeMachine{Name: "mta1", Usages: map[string]checks.Usage{"/var/log": {Total: 1 << 30}}},
+		Run:     func(context.Context, string, ...string) (string, error) { return logged("1h")[0], nil },
+	}
+
+	coverage, err := Read(t.Context(), host, now, 24*time.Hour, func(Line) {})
+	require.NoError(t, err)
+	assert.True(t, coverage.IsFromJournal)
 }
 
 func TestRepeatedLineIsExpanded(t *testing.T) {
