@@ -77,13 +77,15 @@ func concernsOneRecipientOrMessage(failure deliveryFailure, reason string) bool 
 	}
 
 	words := wordsOfReply(reason)
-	if senderFaultPattern.MatchString(words) {
-		return false
-	}
+	return !senderFaultPattern.MatchString(words) && unknownRecipientPattern.MatchString(words)
+}
 
-	// Microsoft 365 gives an unknown recipient the status 5.4.1, and Exim gives it none.
-	isRecipientRejected := failure.Step == stepRecipient && (status == "5.4.1" || status == "" && failure.Reply.Code >= replyRejected)
-	return isRecipientRejected || unknownRecipientPattern.MatchString(words)
+// mayBeUnknownRecipient reports whether a recipient was rejected without a clear reason.
+// Microsoft 365 gives an unknown recipient the status 5.4.1, and Exim gives it none.
+func mayBeUnknownRecipient(failure deliveryFailure, reason string) bool {
+	status := failure.Reply.Status
+	return failure.Step == stepRecipient && (status == "5.4.1" || status == "" && failure.Reply.Code >= replyRejected) &&
+		!senderFaultPattern.MatchString(wordsOfReply(reason))
 }
 
 // mayBeGreylisting reports whether a reply asks for another attempt, and gives no reason that would last.

@@ -151,7 +151,9 @@ func (j trafficJudge) findEvidence(problems []mailProblem, shown []userservice.E
 	var effects []userservice.Effect
 	for _, service := range allMail {
 		isAboutService := func(effect userservice.Effect) bool { return effect.Service == service }
-		isInDoubt := func(effect userservice.Effect) bool { return isAboutService(effect) && effect.State != userservice.Degraded }
+		isInDoubt := func(effect userservice.Effect) bool {
+			return isAboutService(effect) && effect.State != userservice.Degraded
+		}
 		last := j.findLastSuccess(service)
 
 		switch {
@@ -198,6 +200,9 @@ func (j trafficJudge) findLastSuccess(service userservice.Service) []userservice
 		return []userservice.Effect{j.notSeen(service, "the latest attempt failed")}
 	case service == userservice.IncomingMail && j.Latest.ArrivalsSince >= streak.FailedAttempts.Value(j.scope):
 		return []userservice.Effect{j.notSeen(service, "the latest messages from outside have not reached a mailbox")}
+	case service == userservice.OutgoingMail && j.Latest.PostponedSince >= streak.RepeatedFailures.Value(j.scope):
+		return []userservice.Effect{service.NotSeen("other servers have deferred the latest messages, which may be greylisting").
+			Through(platform.ComponentMTA, j.mta)}
 	}
 
 	age := amount.Age(max(j.now.Sub(last), time.Second))

@@ -150,6 +150,8 @@ func (t *mailTrace) add(line logLine) {
 		t.addWarning(line, strings.TrimPrefix(line.text, "warning: "))
 	case line.service == "smtpd":
 		t.addSessionLine(line)
+	case line.service == "postscreen" && (strings.HasPrefix(line.text, "DENYLISTED [") || strings.HasPrefix(line.text, "BLACKLISTED [")):
+		t.addDeniedClient(line)
 	case line.queueID == "":
 	case line.service == "cleanup" && strings.HasPrefix(line.text, "message-id=<"+testMessageIDPrefix):
 		t.messageOf(line).isTest = true

@@ -71,8 +71,9 @@ func summarizeTrace(ctx context.Context, host checks.Host, trace *mailTrace, now
 	tests.Wait()
 
 	outcomes := &latestOutcomes{
-		LastIncoming: findLastIncoming(ctx, host, sorter.incoming),
-		Streaks:      slices.Concat(servers, others),
+		LastIncoming:   findLastIncoming(ctx, host, sorter.incoming),
+		PostponedSince: len(sorter.postponed),
+		Streaks:        slices.Concat(servers, others),
 	}
 	outcomes.ArrivalsSince = trace.countOutsideArrivals(outcomes.LastIncoming)
 	if sorter.lastOutgoing >= 0 {
@@ -220,7 +221,7 @@ func (s *outcomeSorter) internetStreak(ctx context.Context, network checks.Netwo
 
 	for i, attempt := range failures {
 		switch {
-		case attempt.quorum == 0:
+		case !attempt.reachedNoServer():
 		case attempt.failure.Step == stepLookup:
 			if attempt.status == statusDeferred && isResolverBroken() {
 				failures[i].doubt = doubt{}

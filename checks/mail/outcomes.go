@@ -36,8 +36,10 @@ type latestOutcomes struct {
 	// ArrivalsSince is the number of messages from outside that Postfix has queued after that.
 	ArrivalsSince int `json:"arrivals_since,omitempty"`
 	// LastOutgoing is when a machine outside the platform last accepted a message.
-	LastOutgoing time.Time       `json:"last_outgoing,omitzero"`
-	Streaks      []failureStreak `json:"streaks,omitempty"`
+	LastOutgoing time.Time `json:"last_outgoing,omitzero"`
+	// PostponedSince is the number of messages after that which other servers have deferred as if by greylisting.
+	PostponedSince int             `json:"postponed_since,omitempty"`
+	Streaks        []failureStreak `json:"streaks,omitempty"`
 }
 
 // A routeKind says where failed mail was going. Observations store the values, so they must not change.
@@ -183,6 +185,8 @@ type outcomeSorter struct {
 	incoming []*tracedAttempt
 	// stored holds all deliveries to a mailstore.
 	stored []*tracedAttempt
+	// postponed holds the messages since lastOutgoing whose deferral may be greylisting.
+	postponed map[*tracedMessage]bool
 	// reloadsAtLastArrival counts the reloads of Postfix before it last accepted a message from outside.
 	reloadsAtLastArrival int
 }
@@ -200,6 +204,7 @@ func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relay
 		refusedByDomain: map[string][]failedAttempt{},
 		firstFailures:   map[*tracedMessage]int{},
 		portsByName:     map[string]int{},
+		postponed:       map[*tracedMessage]bool{},
 		lastStored:      -1,
 		lastOutgoing:    -1,
 	}
@@ -229,8 +234,8 @@ func (a *tracedAttempt) wasSwallowed() bool {
 		return a.status == statusSent && a.service == "discard"
 	}
 
-	isAmavis := filterDaemonsByPort[strconv.Itoa(a.hop.Port)] == amavisDaemon
-	hasVanished := !a.message.hasChild && !strings.Contains(a.reason, "queued as ") && time.Since(a.at) > maxReinjectionDelay
+	isAmavis := filterDaemonsByPort[strconv.Itoa(a.hop.Port)] == amavisDaemon && a.hop.Address.IsLoopback()
+	hasVanished := !a.message.hasChild && !strings.Contains(a.reason, "queued as ")
 	return parseReplyCode(a.reason).hasSubject(subjectPolicy) || isAmavis && hasVanished
 }
 
@@ -351,6 +356,7 @@ func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
 		}
 	case isOtherMachine:
 		s.lastOutgoing = position
+		clear(s.postponed)
 		s.historyOf(routeInternet, "").succeed(position)
 		s.historyOf(routeTransport, "").succeed(position)
 		s.historyOf(routeProvider, attempt.hop.provider()).succeed(position)
@@ -383,13 +389,19 @@ func (s *outcomeSorter) parseFailure(position int, attempt *tracedAttempt) faile
 }
 
 func (s *outcomeSorter) addFailure(attempt failedAttempt) {
+	failure := attempt.failure
+	unlessSeveralKnown := attempt.unless(minWitnesses, attempt.recipient, s.known.recipients[attempt.recipient])
+
 	switch {
-	case !attempt.failure.Hop.Address.IsValid(), isLoop(attempt.reason):
+	case !failure.Hop.Address.IsValid(), isLoop(attempt.reason):
 		s.addUnrouted(attempt)
-	case !concernsOneRecipientOrMessage(attempt.failure, attempt.reason):
+	case isFullMailbox(failure) && s.routeTo(failure.Hop, attempt.service).kind == routeMailstore:
+		s.addServerFailure(unlessSeveralKnown)
+	case concernsOneRecipientOrMessage(failure, attempt.reason):
+	case mayBeUnknownRecipient(failure, attempt.reason):
+		s.addServerFailure(unlessSeveralKnown)
+	default:
 		s.addServerFailure(attempt)
-	case isFullMailbox(attempt.failure) && s.routeTo(attempt.failure.Hop, attempt.service).kind == routeMailstore:
-		s.addServerFailure(attempt.unless(minWitnesses, attempt.recipient, s.known.recipients[attempt.recipient]))
 	}
 }
 
@@ -456,8 +468,11 @@ func (a failedAttempt) isNotOurMail() bool {
 
 // addOutsideFailure counts a failure on the way to another organization, if the message is new and the platform's own.
 func (s *outcomeSorter) addOutsideFailure(attempt failedAttempt) {
-	mayBeGreylisted := attempt.delay < maxGreylistingDelay && mayBeGreylisting(attempt.failure, attempt.reason)
-	if attempt.isNotOurMail() || attempt.delay > trafficWindow || isGreylisting(attempt.reason) || mayBeGreylisted {
+	if attempt.isNotOurMail() || attempt.delay > trafficWindow || isGreylisting(attempt.reason) {
+		return
+	}
+	if attempt.delay < maxGreylistingDelay && mayBeGreylisting(attempt.failure, attempt.reason) {
+		s.postponed[attempt.message] = true
 		return
 	}
 
@@ -524,7 +539,7 @@ func (s *outcomeSorter) providerStreaks() []failureStreak {
 
 	var streaks []failureStreak
 	for _, failures := range longest {
-		streaks = append(streaks, s.summarize(routeProvider, failures)...)
+		streaks = append(streaks, s.summarize(routeProvider, keepConfirmed(failures))...)
 	}
 	return longestStreaks(streaks, maxListedProviders)
 }

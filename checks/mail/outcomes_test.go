@@ -376,6 +376,8 @@ func TestLatestOutcomesOutside(t *testing.T) {
 	}
 
 	blocked := refusedBy(provider, "554 5.7.1 Blocked using bl.example.net", "RCPT TO")
+	unrouteable := refusedBy(provider, "550 Unrouteable address", "RCPT TO")
+	toTypos := func(m *message) { m.to = "typo#@d#.test" }
 	timedOut := outgoing(0, "none", "deferred (connect to "+provider+": Connection timed out)").times(20)
 	unresolved := outgoing(0, "none",
 		"deferred (Host or domain name not found. Name service error for name=d#.test type=MX: Host not found, try again)").times(5)
@@ -395,15 +397,16 @@ func TestLatestOutcomesOutside(t *testing.T) {
 		"a later success": {after(blocked.times(9), outgoing(0, provider, accepted).times(1)), "ok works works", nil},
 		"one provider":    {after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").times(9)), "warn works degraded", []string{"SPF"}},
 
-		"bounce messages":         {after(blocked.with(func(m *message) { m.from = "" }).times(20)), "ok works works", nil},
-		"forwarded spam":          {after(blocked.with(func(m *message) { m.client = outsider }).times(9)), "ok works works", nil},
-		"a night of retries":      {after(refusedBy(provider, "421 Busy", "MAIL FROM").with(func(m *message) { m.delay = day }).times(20)), "ok works works", nil},
-		"greylisting":             {after(refusedBy(provider, "450 4.7.1 Greylisted", "RCPT TO").times(20)), "ok works works", nil},
-		"greylisting, unnamed":    {after(refusedBy(provider, "451 4.7.1 Try again later", "RCPT TO").times(20)), "ok works works", nil},
-		"unknown recipients":      {after(refusedBy(provider, "550 5.1.1 No", "RCPT TO").times(20)), "ok works works", nil},
-		"unknown, with no status": {after(refusedBy(provider, "550 Unrouteable address", "RCPT TO").times(20)), "ok works works", nil},
+		"bounce messages":               {after(blocked.with(func(m *message) { m.from = "" }).times(20)), "ok works works", nil},
+		"forwarded spam":                {after(blocked.with(func(m *message) { m.client = outsider }).times(9)), "ok works works", nil},
+		"a night of retries":            {after(refusedBy(provider, "421 Busy", "MAIL FROM").with(func(m *message) { m.delay = day }).times(20)), "ok works works", nil},
+		"greylisting":                   {after(refusedBy(provider, "450 4.7.1 Greylisted", "RCPT TO").times(20)), "ok works works", nil},
+		"greylisting, unnamed":          {after(refusedBy(provider, "451 4.7.1 Try again later", "RCPT TO").times(20)), "ok works not-seen", nil},
+		"unknown recipients":            {after(refusedBy(provider, "550 5.1.1 No", "RCPT TO").times(20)), "ok works works", nil},
+		"unknown, with no status":       {after(unrouteable.with(toTypos).times(20)), "ok works works", nil},
+		"the same for known recipients": {after(unrouteable.times(20)), "fail works broken", nil},
 		"unknown at Microsoft": {
-			after(refusedBy(provider, "550 5.4.1 Recipient address rejected: Access denied", "RCPT TO").times(20)), "ok works works", nil,
+			after(refusedBy(provider, "550 5.4.1 Recipient address rejected: Access denied", "RCPT TO").with(toTypos).times(20)), "ok works works", nil,
 		},
 		"a message is too big":        {after(refusedBy(provider, "552 5.3.4 Too big", "MAIL FROM").times(20)), "ok works works", nil},
 		"dead and mistyped":           {deadDomains, "ok works works", nil},

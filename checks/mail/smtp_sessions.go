@@ -62,7 +62,6 @@ func (t *mailTrace) addSessionLine(line logLine) {
 }
 
 // addRefusal records a line of smtpd or cleanup, if it is about a message that was not let through.
-// The lines of postscreen do not count, because it sends every new client away once.
 func (t *mailTrace) addRefusal(line logLine) {
 	refusal, ok := line.refusal()
 	if !ok || line.queueID == "" {
@@ -79,6 +78,15 @@ func (t *mailTrace) addRefusal(line logLine) {
 
 	message.sender = strings.ToLower(refusal.sender)
 	t.addUnqueued(line, message, deliveryAttempt{recipient: refusal.recipient, status: refusal.status, reason: refusal.reply})
+}
+
+const deniedByPostscreen = "the client is in postscreen's access list"
+
+// addDeniedClient records a client that postscreen keeps from smtpd. Its other refusals are for bots and for new clients.
+func (t *mailTrace) addDeniedClient(line logLine) {
+	address := findHop(line.text).Address
+	message := &tracedMessage{client: t.classifyClient(address), address: address}
+	t.addUnqueued(line, message, deliveryAttempt{status: statusRefused, reason: deniedByPostscreen})
 }
 
 // maxTableFailureLead is how long before a refusal the warning about a table may be logged.

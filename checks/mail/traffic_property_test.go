@@ -204,6 +204,9 @@ var officeFaults = map[string]struct {
 	"port 25": {userservice.IncomingMail, func(o *office, i int, words string) {
 		o.refuse(fromPartner(i), o.pick("450 4.7.1 ", "451 4.3.0 ", "554 5.7.1 ", "550 ")+words)
 	}},
+	"postscreen": {userservice.IncomingMail, func(o *office, i int, _ string) {
+		o.write("postscreen", "DENYLISTED %s:4000", strings.TrimPrefix(fromPartner(i).client, "mx"))
+	}},
 	"the queue file": {userservice.IncomingMail, func(o *office, i int, words string) {
 		o.write("smtpd", "B%d: client=%s", i, fromPartner(i).client)
 		o.write("cleanup", "warning: B%d: %s", i, words)
@@ -231,7 +234,7 @@ var officeFaults = map[string]struct {
 	}},
 	"other servers": {userservice.OutgoingMail, func(o *office, i int, words string) {
 		mail := fromMailClient(i)
-		o.attempt(mail, "m", "smtp", providerOf(mail), replied(providerOf(mail), "554 5.7.1 "+words, o.pick("MAIL FROM", "RCPT TO", "end of DATA")))
+		o.attempt(mail, "m", "smtp", providerOf(mail), replied(providerOf(mail), o.pick("554 5.7.1 ", "550 ")+words, o.pick("MAIL FROM", "RCPT TO", "end of DATA")))
 	}},
 }
 

@@ -104,6 +104,9 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 			InspectOn(mta, "%s", showParameters("message_size_limit"))
 	case isByContentRule(reason):
 		return contentRuleRemedy.OnNode(mta)
+	case reason == deniedByPostscreen:
+		return checks.Fixf("Remove the entry that covers ordinary senders from the table in postscreen_access_list.").
+			InspectOn(mta, "%s", showParameters("postscreen_access_list"))
 	case strings.HasPrefix(reason, unloggedFailure):
 		return checks.Fixf("Check Postfix's certificate, and that zimbraMtaTlsSecurityLevel (smtpd_tls_security_level) is may. "+
 			"Postfix logs no refusal if it demands TLS, or if a session breaks off.").
