@@ -23,15 +23,17 @@ var (
 
 // These match the reasons for which a healthy Postfix refuses or discards mail all day.
 var (
-	badRecipientPattern = lazyregexp.New(`(?i)Recipient address rejected: (?:Domain|need fully|unverified|undeliverable)|too many (?:recipients|errors)`)
-	strangerPattern     = lazyregexp.New(`(?i)relay access denied|blocked using|block-?list|black-?list|spam|virus|\b(?:SPF|DMARC)\b|not logged in`)
-	spamPattern         = lazyregexp.New(`(?i)\b(?:spam|UBE)\b`)
+	routinePattern = lazyregexp.New(`(?i)Recipient address rejected: (?:Domain|need fully|unverified|undeliverable)|` +
+		`too many (?:recipients|errors)|verification in progress|4\.7\.1 Try again later$`)
+	strangerPattern = lazyregexp.New(`(?i)relay access denied|blocked using|block-?list|black-?list|spam|virus|\b(?:SPF|DMARC)\b|not logged in`)
+	spamPattern     = lazyregexp.New(`(?i)\b(?:spam|UBE)\b`)
 )
 
 // isHarmlessForAnyone reports whether Postfix has refused one recipient or one message, which says nothing about the next.
 func isHarmlessForAnyone(reply string) bool {
-	return isTooBig(reply) || isGreylisting(reply) || strings.HasSuffix(parseReplyCode(reply).Status, ".1.1") ||
-		unknownRecipientPattern.MatchString(reply) || badRecipientPattern.MatchString(reply)
+	code := parseReplyCode(reply)
+	return isTooBig(reply) || isGreylisting(reply) || strings.HasSuffix(code.Status, ".1.1") || code.hasSubject(subjectMailbox) ||
+		unknownRecipientPattern.MatchString(reply) || routinePattern.MatchString(reply)
 }
 
 // isHarmlessForStrangers reports whether a reply is one with which Postfix is meant to keep strangers out.
@@ -40,7 +42,14 @@ func isHarmlessForStrangers(reply string) bool { return strangerPattern.MatchStr
 // isLocalError reports whether Postfix's reply blames its own mail system.
 func isLocalError(reply string) bool { return strings.HasPrefix(parseReplyCode(reply).Status, "4.3.") }
 
+func isByAccessTable(reply string) bool { return strings.HasSuffix(reply, "rejected: Access denied") }
+
 func isSpamVerdict(reason string) bool { return spamPattern.MatchString(reason) }
+
+// isContentVerdict reports whether amavis has stopped a message as spam, for a virus, or for a banned attachment.
+func isContentVerdict(reason string) bool {
+	return isSpamVerdict(reason) || strings.Contains(reason, " - INFECTED") || strings.Contains(reason, " - BANNED")
+}
 
 // isTooBig reports whether Postfix has refused a message for its size, at MAIL FROM or while it wrote the queue file.
 func isTooBig(reason string) bool {

@@ -148,6 +148,7 @@ func (j trafficJudge) describeStoppedMail(failures failureStreak) mailProblem {
 	}
 	if failures.IsHeld {
 		problem.key = holdQueueName
+		problem.text = checks.Textf("Postfix has put the last %s %s on hold", checks.CountOf(failures.Subjects, "message"), origin)
 	}
 	return problem
 }

@@ -246,7 +246,9 @@ func (q queueJudge) findSetAsideMail() []mailProblem {
 		problems = append(problems, mailProblem{status: checks.Warn, text: text, remedy: remedy})
 	}
 
-	if held := q.Queues[holdQueueName].Messages; held > heldWarnSetting.Value(q.scope) {
+	// If a rule of Postfix holds all mail, mail.traffic reports that.
+	isExplained := findProblem(q.logged, holdQueueName).key != ""
+	if held := q.Queues[holdQueueName].Messages; held > heldWarnSetting.Value(q.scope) && !isExplained {
 		addWarning(heldMailRemedy,
 			checks.Textf("the hold queue has %s, which Postfix will not deliver automatically", q.formatCount(held, "message")))
 	}

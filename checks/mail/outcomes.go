@@ -500,8 +500,12 @@ func (s *outcomeSorter) failuresOf(kind routeKind) []failedAttempt {
 		}
 	}
 
-	slices.SortFunc(failures, func(a, b failedAttempt) int { return a.position - b.position })
+	sortByPosition(failures)
 	return failures
+}
+
+func sortByPosition(failures []failedAttempt) {
+	slices.SortFunc(failures, func(a, b failedAttempt) int { return a.position - b.position })
 }
 
 // serverStreaks returns a streak for each failing mailstore, filter and relay, with the longest first.

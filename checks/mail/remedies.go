@@ -59,6 +59,9 @@ func setMynetworksCommand(mta string, networks []string) shell.Command {
 
 // afterFixRemedy returns how to get a new attempt into the log.
 func (s failureStreak) afterFixRemedy() checks.Remedy {
+	if s.IsHeld {
+		return heldMailRemedy.Then(checks.Fixf("After the fix, release the wanted ones with \"postsuper -H\"."))
+	}
 	if s.IsBounce || s.Route == routeInternet && s.Reply.Code != 0 {
 		// Flushing the queue makes a provider that throttles the MTA do so for longer.
 		return checks.Fixf("After the fix, send a message, so that the log shows a new attempt.")

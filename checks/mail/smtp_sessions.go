@@ -54,6 +54,10 @@ func (t *mailTrace) addSessionLine(line logLine) {
 		message := t.beginMessage(line)
 		if strings.Contains(line.text, ", sasl_") {
 			message.client = loggedInClient
+
+			// The account stands for the sender, whom only the line of the queue manager names.
+			_, account, _ := strings.Cut(line.text, ", sasl_username=")
+			message.sender, _, _ = strings.Cut(strings.ToLower(account), ",")
 		}
 		t.messages[line.queueID] = message
 	default:
@@ -76,7 +80,7 @@ func (t *mailTrace) addRefusal(line logLine) {
 		message = t.beginMessage(line)
 	}
 
-	message.sender = strings.ToLower(refusal.sender)
+	message.sender = cmp.Or(message.sender, strings.ToLower(refusal.sender))
 	t.addUnqueued(line, message, deliveryAttempt{recipient: refusal.recipient, status: refusal.status, reason: refusal.reply})
 }
 
@@ -127,7 +131,7 @@ func (t *mailTrace) addWarning(line logLine, text string) {
 
 	_, address, _ := strings.Cut(text, " problem for ")
 	address, _, _ = strings.Cut(address, " -- ")
-	message.sender = strings.ToLower(address)
+	message.sender = cmp.Or(message.sender, strings.ToLower(address))
 	t.addUnqueued(line, message, deliveryAttempt{status: statusUnqueued, reason: text})
 }
 
@@ -142,7 +146,9 @@ func (t *mailTrace) endSession(line logLine) {
 
 	isExplained := slices.ContainsFunc(session.messages, func(message *tracedMessage) bool { return message.isExplained })
 	if match := failedCommandPattern.FindStringSubmatch(counts); match != nil && !isExplained {
-		t.addUnqueued(line, t.beginMessage(line), deliveryAttempt{status: statusRefused, reason: unloggedFailure + strings.ToUpper(match[1])})
+		message := t.beginMessage(line)
+		message.sender = session.messages[0].sender
+		t.addUnqueued(line, message, deliveryAttempt{status: statusRefused, reason: unloggedFailure + strings.ToUpper(match[1])})
 	}
 
 	hasLoggedIn := loginPattern.MatchString(counts)

@@ -125,6 +125,18 @@ var officeNoise = []func(o *office){
 		mail.to = fmt.Sprintf("nobody%d@example.com", o.next())
 		o.refuse(mail, "554 5.7.1 "+o.invent())
 	},
+	func(o *office) { // The administrator has blocked one sender, whose servers had delivered mail before.
+		mail := fromPartner(o.next())
+		mail.from = "news@blocked.test"
+		o.write("master", "reload -- version 3.7")
+		o.refuse(mail, "554 5.7.1 <"+mail.from+">: Sender address rejected: Access denied")
+	},
+	func(o *office) { // Everybody writes to somebody who has left.
+		mail := fromPartner(o.next())
+		mail.to = officeUser(0)
+		o.refuse(mail, "554 5.7.1 <"+mail.to+">: Recipient address rejected: Has left")
+	},
+	func(o *office) { o.filter(fromWebmail(0), "sent (250 2.7.0 Ok, discarded, id=1-01 - BANNED: a.exe)") },
 	func(o *office) { // One user has a client with the wrong address.
 		mail := fromMailClient(0)
 		mail.to = officePartner(o.next())
@@ -278,6 +290,21 @@ func TestOneWayInDoesNotCoverAnother(t *testing.T) {
 	o.attempt(fromMailClient(0), "m", "smtp", providerOf(fromMailClient(0)), accepted)
 	problem, _ = o.judge(t)
 	assert.Empty(t, problem.Status)
+}
+
+func TestMailThatARuleHoldsIsOneProblem(t *testing.T) {
+	o := newOffice(0)
+	for person := range officeSize {
+		mail := fromWebmail(person)
+		o.write("smtpd", "H%d: client=%s", person, mail.client)
+		o.write("cleanup", "H%d: hold: header Subject: secret from %s; from=<%s> to=<%s> proto=ESMTP helo=<a>", person, mail.client, mail.from, mail.to)
+	}
+
+	runOutcomeTests(t, map[string]outcomeTest{"held": {
+		mailServer{log: o.log.String(), queue: queued(officeSize, holdQueueName, "")},
+		"fail works broken",
+		[]string{"put the last 12 messages that users sent on hold (\"a rule in header_checks matched\")", "postsuper -H"},
+	}})
 }
 
 func TestFailuresOnSeveralRoutesAddUp(t *testing.T) {

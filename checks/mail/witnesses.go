@@ -168,17 +168,16 @@ func (s *outcomeSorter) direction(recipient string) string {
 // addStoppedMessage counts a message that a filter or a rule has discarded, rejected or put on hold.
 func (s *outcomeSorter) addStoppedMessage(attempt failedAttempt) {
 	original := attempt.message.original()
-	isSpam := isSpamVerdict(attempt.reason)
 
 	switch {
 	case original.isIncoming():
 		// The first wave of a spam campaign often gets through, so its sender is a witness only if a user has written to it.
 		sender := original.source() + " " + original.sender
-		isKnown := s.known.senders[sender] && (!isSpam || s.known.recipients[original.sender])
+		isKnown := s.known.senders[sender] && (!isSpamVerdict(attempt.reason) || s.known.recipients[original.sender])
 		s.historyOf(routeStoppedIn, "").fail(attempt.unless(minWitnesses, sender, isKnown))
 	case original.isFromUser():
-		// A rule of Postfix may be meant for one sender or recipient.
-		if isSpam || attempt.hop.Port == 0 {
+		// One user may really send such mail, and a rule of Postfix may be meant for one sender or recipient.
+		if isContentVerdict(attempt.reason) || attempt.hop.Port == 0 {
 			attempt = attempt.unless(minUserWitnesses, original.user(), true)
 		}
 		s.historyOf(routeStoppedOut, "").fail(attempt)
@@ -187,21 +186,28 @@ func (s *outcomeSorter) addStoppedMessage(attempt failedAttempt) {
 
 // confirmRefusalsOfOutsiders returns those refusals on port 25 that count.
 func (s *outcomeSorter) confirmRefusalsOfOutsiders(exists func(recipient string) bool) []failedAttempt {
-	failures := s.failuresOf(routeFromOutside)
+	byReason := map[string][]failedAttempt{}
+	for _, attempt := range s.failuresOf(routeFromOutside) {
+		byReason[attempt.gist()] = append(byReason[attempt.gist()], attempt)
+	}
 
-	// No stranger can reload Postfix. If a new rule refuses several clients, one known client among them is enough.
-	clientsByReason := map[string][]string{}
-	for _, attempt := range failures {
-		clientsByReason[attempt.gist()] = append(clientsByReason[attempt.gist()], attempt.message.source())
-	}
-	for reason, clients := range clientsByReason {
-		clientsByReason[reason] = xslices.SortedUnique(clients)
-	}
-	for i, attempt := range failures {
-		if attempt.reloads > s.reloadsAtLastArrival && len(clientsByReason[attempt.gist()]) >= minWitnesses {
-			failures[i].quorum = min(attempt.quorum, 1)
+	var failures []failedAttempt
+	for _, alike := range byReason {
+		if isAimedRule(alike) {
+			alike = xslices.Filter(alike, func(attempt failedAttempt) bool { return attempt.quorum == 0 })
+		}
+
+		// No stranger can reload Postfix. So if a new rule refuses several clients, one known client among them is enough,
+		// unless the rule is an access table, with which administrators block those who have just sent spam.
+		areSeveral := countDistinct(alike, func(attempt failedAttempt) string { return attempt.message.source() }) >= minWitnesses
+		for _, attempt := range alike {
+			if areSeveral && attempt.reloads > s.reloadsAtLastArrival && !isByAccessTable(attempt.reason) {
+				attempt.quorum = min(attempt.quorum, 1)
+			}
+			failures = append(failures, attempt)
 		}
 	}
+	sortByPosition(failures)
 
 	// The lookups are limited, so the recipients of the witnesses come first.
 	failures = keepConfirmed(failures)
@@ -210,6 +216,20 @@ func (s *outcomeSorter) confirmRefusalsOfOutsiders(exists func(recipient string)
 	}
 	failures = xslices.Filter(failures, func(attempt failedAttempt) bool { return attempt.witness == "" || isReal(attempt) })
 	return keepConfirmed(xslices.Filter(failures, isReal))
+}
+
+// isAimedRule reports whether refusals with the same reason are all about one recipient, or about the senders of one domain.
+func isAimedRule(alike []failedAttempt) bool {
+	switch reason := alike[0].reason; {
+	case len(alike) == 1:
+		// One refusal does not show at whom a rule aims, so only Postfix's own wordings are taken for such rules.
+		return isByAccessTable(reason) || isAboutDNS(reason)
+	case strings.Contains(reason, "Recipient address rejected"):
+		return countDistinct(alike, func(attempt failedAttempt) string { return attempt.recipient }) == 1
+	case strings.Contains(reason, "Sender address rejected"):
+		return countDistinct(alike, func(attempt failedAttempt) string { return domainOf(attempt.message.sender) }) == 1
+	}
+	return false
 }
 
 // confirmStoppedMail returns the stopped messages that count. What stops the users' own mail is no spam wave, so the
