@@ -20,6 +20,8 @@ const (
 	minUserWitnesses = 2
 	// minFullMailboxes is the number of full mailboxes from which the quota itself is suspect.
 	minFullMailboxes = 6
+	// maxRefusedStrangers limits how many refusals of strangers are kept, because a flood of them adds only cost.
+	maxRefusedStrangers = 1000
 )
 
 // A doubt says what it takes for a failure to count. Without a quorum, it always counts.
@@ -92,6 +94,11 @@ func (k acquaintances) addDelivery(attempt *tracedAttempt) {
 func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 	message := attempt.message
 	isFault := s.isOwnError(attempt)
+
+	isStranger := message.client == outsideClient && !s.known.sources[message.source()]
+	if isStranger && !isFault && len(s.historyOf(routeFromOutside, originOutside).failures) >= maxRefusedStrangers {
+		return
+	}
 
 	// A filter passes the refusal of a message on, so that it counts for the filter.
 	if attempt.isProbe() || !isFault && isHarmlessForAnyone(attempt.reason) || slices.Contains(reinjectionListeners, message.listener) {
