@@ -109,7 +109,7 @@ var (
 		Observe: observeOffers,
 		Certain: offersData.isCertain,
 	}
-	loginsProbe = &checks.Probe[[]platform.Component, loginsData]{
+	loginsProbe = &checks.Probe[loginsParams, loginsData]{
 		Kind:    "logins",
 		Root:    "the logs of nginx, the mailbox and Postfix are read",
 		Timeout: checks.CarbonioCommandTimeout,
@@ -212,8 +212,8 @@ var clientsCheck = &checks.Check{
 		"Only the logs of the same node show that a client has succeeded, or that an account is locked.",
 		"Wrong passwords for three users from the one address that they share may be a stranger's guesses. They only warn, " +
 			"and do not count beside many unknown names, or while users at that address log in with another protocol.",
-		"Of webmail's requests, only the HTTP status is read, so a SOAP fault does not count. The logins of --mail-flow " +
-			"count like a user's.",
+		"Of webmail's requests, only the HTTP status is read, so a SOAP fault does not count. The logins of the account " +
+			"in the setting mailbox do not count either.",
 	},
 }
 

@@ -23,7 +23,7 @@ import (
 // maxRestartTime is how long before its start a mailbox may have been down for a restart.
 const maxRestartTime = 15 * time.Minute
 
-type loginsResult = checks.ProbeResult[[]platform.Component, loginsData]
+type loginsResult = checks.ProbeResult[loginsParams, loginsData]
 
 func loginsTarget(node string) string { return checks.ServiceTarget("logins", node) }
 
@@ -63,11 +63,13 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 				continue
 			}
 
-			failed.mayBeRepaired = isReachable || j.wasRestarted(failed)
+			// Our own login to LDAP says little about the mailbox's, and the start of a local server would show the repair.
+			isOfLocalLDAP := record.Component == platform.ComponentMailstore && scope.Node(failed.node).Has(platform.ComponentDirectory)
+			failed.mayBeRepaired = isReachable && !isOfLocalLDAP || j.wasRestarted(failed)
 			switch {
 			case isMailboxStarting, isOver:
 				failed.state = userservice.NotSeen
-			case failed.state == userservice.Broken && (isStale || failed.mayBeRepaired || record.MayBeDeliberate):
+			case failed.state == userservice.Broken && (isStale || failed.mayBeRepaired || record.MayBeGuesses):
 				failed.state = userservice.Degraded
 			}
 			j.streaks = append(j.streaks, failed)

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -17,6 +18,7 @@ import (
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/platform"
 )
 
 const (
@@ -218,7 +220,7 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 		},
 		"all accounts are in maintenance": {
 			atHome, 12, func(l *testLogs, i int) { l.next().audit(atHome(i), "account is in maintenance mode") },
-			"warn works degraded", "maintenance mode",
+			"fail works broken", "maintenance mode",
 		},
 
 		"two users are refused":            {atHome, 2, refusedSubmission(atHome), allWork, ""},
@@ -426,7 +428,7 @@ func FuzzLoginLines(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, text string) {
-		tally := newLoginTally()
+		tally := newLoginTally("")
 		for _, log := range loginLogs {
 			_, rest, _ := log.cutStamp(text, time.Now())
 			tally.add(log.component, new(log.parse(rest)))
@@ -438,4 +440,20 @@ func FuzzLoginLines(f *testing.F) {
 		}
 		assert.LessOrEqual(t, len(parser.open), 2)
 	})
+}
+
+func TestLoginsOfTheTestAccountDoNotCount(t *testing.T) {
+	tally := newLoginTally("Check@example.com")
+	for _, login := range []attempt{
+		{account: "ann@example.com", result: serverError},
+		{account: "check@example.com", result: serverError},
+		{account: "check@example.com", result: succeeded},
+	} {
+		login.protocol, login.at = imap, time.Now()
+		tally.add(platform.ComponentProxy, &login)
+	}
+
+	record := tally.summarize(t.Context(), checks.Host{Files: fstest.MapFS{}, Machine: checkstest.FakeMachine{}}, tally.histories[0], time.Now())
+	assert.Equal(t, 1, record.Failed.Attempts)
+	assert.Zero(t, record.Success)
 }

@@ -8,6 +8,7 @@ package access
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/logtail"
@@ -62,6 +64,16 @@ func cutRequestStamp(text string, _ time.Time) (logtail.Stamp, string, bool) {
 	return logtail.Stamp{Time: at, HasZone: true}, text, err == nil
 }
 
+// loginsParams is stored as the list of its components.
+type loginsParams struct {
+	components  []platform.Component
+	testAccount string
+}
+
+func (p loginsParams) MarshalJSON() ([]byte, error) { return json.Marshal(p.components) }
+
+func (p *loginsParams) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, &p.components) }
+
 type loginsData struct {
 	Records []loginRecord `json:",omitempty"`
 	// Coverage is that of the log that was cut most. It is zero if none was cut.
@@ -91,26 +103,27 @@ type loginRecord struct {
 	Failed  streak.Streak `json:",omitzero"`
 
 	// Each of these is set if it holds for all the failures. They are refusals, are failed connections, are failed
-	// connections that one of our probes makes too, or may be the work of an administrator or of a password guesser.
-	AreRefusals, AreConnections, AreProbed, MayBeDeliberate bool `json:",omitempty"`
+	// connections that one of our probes makes too, or may be the work of a password guesser.
+	AreRefusals, AreConnections, AreProbed, MayBeGuesses bool `json:",omitempty"`
 	// HasUnexplained is set if strangers have recently met an unknown error, which does not count.
 	HasUnexplained bool `json:",omitempty"`
 }
 
-func loginsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[[]platform.Component], error) {
+func loginsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[loginsParams], error) {
 	node, ok := installedNodeWith(scope, clientComponents...)
 	if !ok {
 		return nil, nil
 	}
 
 	components := xslices.Filter(clientComponents, func(component platform.Component) bool { return node.Has(component) })
-	return []checks.Target[[]platform.Component]{{Name: loginsTarget(node.Name), Node: node.Name, Ask: components}}, nil
+	params := loginsParams{components: components, testAccount: testaccount.Setting.Value(scope).User}
+	return []checks.Target[loginsParams]{{Name: loginsTarget(node.Name), Node: node.Name, Ask: params}}, nil
 }
 
 // observeLogins reads the logs of the node's components. A log that cannot be read matters only if no other has a login.
-func observeLogins(ctx context.Context, host checks.Host, target checks.Target[[]platform.Component]) (loginsData, error) {
-	node, now := platform.Node{Components: target.Ask}, time.Now()
-	tally := newLoginTally()
+func observeLogins(ctx context.Context, host checks.Host, target checks.Target[loginsParams]) (loginsData, error) {
+	node, now := platform.Node{Components: target.Ask.components}, time.Now()
+	tally := newLoginTally(target.Ask.testAccount)
 
 	var data loginsData
 	var readErr error
@@ -171,7 +184,9 @@ func findStartTimes(ctx context.Context, host checks.Host) map[string]time.Time 
 
 // A loginTally collects the attempts in all logs of a node.
 type loginTally struct {
-	histories []*loginHistory
+	// testAccount is the account of our own probes, whose logins count neither as failures nor as successes.
+	testAccount string
+	histories   []*loginHistory
 	// known holds who has succeeded in any protocol: each account, each client, and each pair of them.
 	known map[loginUser]bool
 	// lastSuccess holds the last login from each client in each protocol.
@@ -195,13 +210,21 @@ type loginHistory struct {
 	byConnection map[[2]string]*attempt
 }
 
-func newLoginTally() *loginTally {
-	return &loginTally{known: map[loginUser]bool{}, lastSuccess: map[clientInProtocol]time.Time{}, excused: map[string]bool{}}
+func newLoginTally(testAccount string) *loginTally {
+	return &loginTally{
+		testAccount: strings.ToLower(testAccount),
+		known:       map[loginUser]bool{},
+		lastSuccess: map[clientInProtocol]time.Time{},
+		excused:     map[string]bool{},
+	}
 }
 
 // add adds the next attempt of a component's log.
 func (t *loginTally) add(component platform.Component, login *attempt) {
 	account := strings.ToLower(login.account)
+	if account != "" && account == t.testAccount {
+		return
+	}
 
 	switch login.result {
 	case excused:
@@ -281,9 +304,7 @@ func (t *loginTally) summarize(ctx context.Context, host checks.Host, history *l
 	record.AreRefusals = xslices.All(counted, func(a *attempt) bool { return a.result.isRefusal() })
 	record.AreConnections = xslices.All(counted, func(a *attempt) bool { return a.result >= unreachable })
 	record.AreProbed = xslices.All(counted, func(a *attempt) bool { return a.result == unreachableByProbedPath })
-	record.MayBeDeliberate = xslices.All(counted, func(a *attempt) bool {
-		return a.result == inMaintenance || a.result == wrongPassword && a.client == counted[0].client
-	})
+	record.MayBeGuesses = xslices.All(counted, func(a *attempt) bool { return a.result == wrongPassword && a.client == counted[0].client })
 	return record
 }
 

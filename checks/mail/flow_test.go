@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
 	"carbonio-check/fixtures/fakemail"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -116,7 +117,7 @@ func (s *fakeIMAPServer) serve(c net.Conn, config *tls.Config) {
 type mailSystem struct {
 	imap   *fakeIMAPServer
 	host   checks.Host
-	target checks.Target[testMailAccount]
+	target checks.Target[testaccount.Account]
 }
 
 // startMailSystem starts the MTA and the IMAP server. The test decides through mta.Take how mail is delivered.
@@ -147,10 +148,10 @@ func startMailSystem(t *testing.T, mta fakemail.Server, mailbox *fakeIMAPServer)
 				},
 			},
 		},
-		target: checks.Target[testMailAccount]{
+		target: checks.Target[testaccount.Account]{
 			Name:    "mta1.example.com",
 			Address: smtp,
-			Ask: testMailAccount{
+			Ask: testaccount.Account{
 				Server:   "example.com",
 				User:     "test@example.com",
 				Password: platform.SecretRef{Env: "MAILBOX"},
@@ -269,7 +270,7 @@ func TestFlowFails(t *testing.T) {
 func TestMailAccountValidation(t *testing.T) {
 	secret := platform.SecretRef{Env: "MAILBOX"}
 
-	tests := map[testMailAccount]bool{
+	tests := map[testaccount.Account]bool{
 		{}: true,
 		{Server: "mail.example.com", User: "a@example.com", Password: secret}:      true,
 		{Server: "mail.example.com:7993", User: "a@example.com", Password: secret}: true,
@@ -280,7 +281,7 @@ func TestMailAccountValidation(t *testing.T) {
 	}
 
 	for account, wantValid := range tests {
-		require.Equal(t, wantValid, account.validate() == nil, "%+v", account)
+		require.Equal(t, wantValid, testaccount.Setting.Check(account) == nil, "%+v", account)
 	}
 }
 

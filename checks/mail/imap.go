@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/read/mailserver"
 	"carbonio-check/internal/x/lazyregexp"
 )
@@ -52,7 +53,7 @@ func (e imapRefusedError) Error() string { return "the IMAP server answers: " + 
 
 // openIMAPSession logs in to the account and returns the session. It sends the password only if the certificate is
 // valid for the server's name. The context limits the connection and the TLS handshake, not the later commands.
-func openIMAPSession(ctx context.Context, host checks.Host, account testMailAccount) (*imapSession, error) {
+func openIMAPSession(ctx context.Context, host checks.Host, account testaccount.Account) (*imapSession, error) {
 	server, err := mailserver.ParseIMAP(account.Server)
 	if err != nil {
 		return nil, err

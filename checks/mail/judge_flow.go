@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
@@ -12,7 +13,7 @@ import (
 )
 
 // judgeMailFlow returns a finding on whether the test message through one MTA arrived in the inbox and was removed.
-func judgeMailFlow(result checks.ProbeResult[testMailAccount, testDeliveryData]) checks.Finding {
+func judgeMailFlow(result checks.ProbeResult[testaccount.Account, testDeliveryData]) checks.Finding {
 	mta := result.Target.Name
 	delivery, ok := result.Data()
 	messageID := checks.Amount(delivery.ID)

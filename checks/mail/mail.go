@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/maillog"
@@ -36,7 +37,7 @@ var Module = &checks.Module{
 		stalledAgeSetting, stalledMessagesSetting, throttledMessagesSetting, dominantSenderSetting,
 		refusedClientsSetting, bouncedRecipientsSetting,
 		streak.FailedAttempts, streak.FailedPeople, streak.RepeatedFailures, failedProvidersSetting, restartGraceSetting,
-		signatureAgeWarnSetting, signatureAgeFailSetting, testMailboxSetting, mailFlowSetting,
+		signatureAgeWarnSetting, signatureAgeFailSetting, testaccount.Setting, mailFlowSetting,
 	},
 	Judge:            judge,
 	NeedsMailService: true,
@@ -126,17 +127,6 @@ func newAgeSetting(key string, limit time.Duration, doc string, source platform.
 		Sources: []platform.Source{source},
 		Within:  checks.Between(platform.Duration(time.Minute), platform.Duration(365*day)),
 	}
-}
-
-var testMailboxSetting = &checks.Setting[testMailAccount]{
-	Key: "mailbox",
-	Doc: "The mailbox that receives the test messages sent by --mail-flow. Its IMAP server must use TLS. " +
-		"The test messages are deleted after they arrive. Other messages are not changed.",
-	Sample: `server: mail.example.com        # port 993, or HOST:PORT, or imaps://HOST
-user: carbonio-check@example.com
-password: {file: /root/mailbox.password}`,
-	Sources: []platform.Source{platform.SourcePolicy},
-	Check:   testMailAccount.validate,
 }
 
 var mailFlowSetting = &checks.Setting[bool]{
@@ -274,7 +264,7 @@ var (
 		Targets: openRelayTargets,
 		Observe: observeOpenRelay,
 	}
-	mailFlowProbe = &checks.Probe[testMailAccount, testDeliveryData]{
+	mailFlowProbe = &checks.Probe[testaccount.Account, testDeliveryData]{
 		Kind:    "message",
 		Timeout: time.Minute,
 		Grace:   testMessageCleanupGrace,

@@ -11,10 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/internal/read/mailserver"
-	"carbonio-check/internal/x/fielderr"
-	"carbonio-check/internal/x/lazyregexp"
-	"carbonio-check/platform"
+	"carbonio-check/internal/judge/testaccount"
 )
 
 // These texts identify a test message. The search for old test messages uses the subject.
@@ -26,34 +23,6 @@ const (
 
 // testMessageCleanupGrace is the extra time for removing a test message that is still in transit when the probe ends.
 const testMessageCleanupGrace = 30 * time.Second
-
-// testMailAccount is the mailbox that receives the test messages, and the IMAP server that serves it.
-type testMailAccount struct {
-	// Server is the IMAP server as a host or a URL; see [mailserver.ParseIMAP].
-	Server string `yaml:"server" json:"server"`
-	// User is the e-mail address of the mailbox, which is also its login name.
-	User     string             `yaml:"user" json:"user"`
-	Password platform.SecretRef `yaml:"password" json:"password"`
-}
-
-var emailAddressPattern = lazyregexp.New(`[^\s<>()]+@[^\s<>()]+`)
-
-// validate returns an error if the account is configured incompletely. An unconfigured account is valid.
-func (a testMailAccount) validate() error {
-	if a == (testMailAccount{}) {
-		return nil
-	}
-
-	// Any other mistake in the server is left to --mail-flow, so that it does not stop the runs that never use the mailbox.
-	// A login is refused, because it would be stored with the observations.
-	if _, err := mailserver.ParseIMAP(a.Server); a.Server == "" || strings.Contains(a.Server, "@") {
-		return fielderr.Wrap("server", err)
-	}
-	if !emailAddressPattern.MatchString(a.User) || strings.ContainsAny(a.User, " <>\r\n") {
-		return fielderr.Wrap("user", errors.New("expected an email address"))
-	}
-	return fielderr.Wrap("password", a.Password.Validate())
-}
 
 // testDeliveryData records how far one test message got.
 type testDeliveryData struct {
@@ -77,7 +46,7 @@ type testDeliveryData struct {
 // observeMailFlow sends a test message through one MTA, waits for it in the test mailbox, and removes it.
 // It opens the mailbox first, so that it never sends a message that it could not remove.
 func observeMailFlow(
-	ctx context.Context, host checks.Host, target checks.Target[testMailAccount],
+	ctx context.Context, host checks.Host, target checks.Target[testaccount.Account],
 ) (testDeliveryData, error) {
 	if target.Address == "" {
 		return testDeliveryData{}, checks.ErrNoAddress

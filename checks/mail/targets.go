@@ -5,6 +5,7 @@ import (
 	"net/netip"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -62,19 +63,19 @@ func openRelayTargets(scope checks.Scope, _ checks.Host) ([]targetWithoutParams,
 
 // mailFlowTargets returns the MTAs through which a test message is sent: all of them, including the local node.
 // It returns nothing unless --mail-flow is given and the local node is an MTA.
-func mailFlowTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[testMailAccount], error) {
+func mailFlowTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[testaccount.Account], error) {
 	if !mailFlowSetting.Value(scope) || !scope.Node(scope.Self().Node).Has(platform.ComponentMTA) {
 		return nil, nil
 	}
 
-	account := testMailboxSetting.Value(scope)
-	if account == (testMailAccount{}) {
+	account := testaccount.Setting.Value(scope)
+	if account == (testaccount.Account{}) {
 		return nil, errors.New("--mail-flow needs the setting \"mailbox\" in the configuration file")
 	}
 
-	var targets []checks.Target[testMailAccount]
+	var targets []checks.Target[testaccount.Account]
 	for _, mta := range scope.Topology.NodesWith(platform.ComponentMTA) {
-		targets = append(targets, checks.Target[testMailAccount]{
+		targets = append(targets, checks.Target[testaccount.Account]{
 			Name:    mta.Name,
 			Node:    mta.Name,
 			Address: mta.AddressWithPort(smtpPort),
