@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -78,7 +79,7 @@ func judgeTraffic(result trafficResult, judge trafficJudge, queue queueVerdict) 
 		return trafficCheck.UnknownFromProbe(result, mta)
 	case data.Log.Path == "" && data.Log.IsCut:
 		return trafficCheck.Skip(result, mta, "the last %s of the mail log have no recent Postfix lines from this host",
-			amount.BinarySize(maxMailLogBytes))
+			amount.BinarySize(maillog.MaxBytes))
 	case data.Log.Path == "":
 		return trafficCheck.Skip(result, mta, "%s is missing or has no recent Postfix lines from this host", mailLogPath)
 	}

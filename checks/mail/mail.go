@@ -303,8 +303,8 @@ var mailLogLimit = limits.Sentence("The check reads at most the last %s of the m
 var trafficCheck = &checks.Check{
 	ID:    "mail.traffic",
 	Title: "The mail log shows that mail is accepted and delivered",
-	Why: "Mail does not arrive while Postfix refuses it, or while its next hop defers or bounces every message. " +
-		"The check reads this host's Postfix log, and counts the messages that were refused, deferred, bounced or discarded " +
+	Why: "Only the mail log shows whether messages get through, or are refused, deferred or lost. " +
+		"The check reads this host's Postfix log, and counts the messages that have failed " +
 		"since the last success, whatever the reason. It leaves out what a healthy server does all day, such as refusing " +
 		"strangers and unknown recipients, and discarding spam. Three messages warn. Ten attempts for three people fail, and " +
 		"so do five lost messages of three users, or new messages to three providers. " +

@@ -48,11 +48,7 @@ func observeTraffic(ctx context.Context, host checks.Host, target checks.Target[
 
 	now := time.Now()
 	trace := newMailTrace(newClientClassifier(mynetworks, target.Ask.Nodes))
-	coverage, err := readMailLog(ctx, host, now, func(line logLine) {
-		if now.Sub(line.at) <= streak.Window {
-			trace.add(line)
-		}
-	})
+	coverage, err := readMailLog(ctx, host, now, trace.add)
 	if err != nil || coverage.Path == "" {
 		return trafficData{Log: coverage}, err
 	}

@@ -4,30 +4,20 @@ package mail
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
-	"strconv"
-	"strings"
-	"sync"
 	"time"
 
-	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/userservice"
-	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/x/xslices"
 )
 
-const (
-	// maxGreylistingDelay is how long a greylisting server defers a message.
-	maxGreylistingDelay = 15 * time.Minute
-	// maxReportedStreaks limits the failing routes of the platform in an observation.
-	maxReportedStreaks = 50
-)
+// maxReportedStreaks limits the failing routes of the platform in an observation.
+const maxReportedStreaks = 50
 
 // latestOutcomes says what has last happened on each route that mail takes. A time is zero if the log does not show it.
 type latestOutcomes struct {
@@ -145,352 +135,6 @@ func (a failedAttempt) provider() string {
 	return a.failure.Hop.provider()
 }
 
-// A route is a kind of route with the name of one server, domain or provider.
-type route struct {
-	kind routeKind
-	name string
-}
-
-// routeHistory is what has happened on one route.
-type routeHistory struct {
-	// lastSuccess is the position of the last successful attempt, or -1.
-	lastSuccess int
-	failures    []failedAttempt
-	services    []userservice.Service
-}
-
-// outcomeSorter assigns the attempts of a trace to their routes.
-type outcomeSorter struct {
-	trace *mailTrace
-	// relayHost is the value of the Postfix parameter relayhost.
-	relayHost string
-	isHosted  func(domain string) bool
-	// isSizeLimitTiny reports whether message_size_limit is too low for ordinary mail.
-	isSizeLimitTiny func() bool
-	// redact removes the secrets from a reason. A relay host may repeat the login that it refuses.
-	redact func(reason string) string
-
-	routes map[route]*routeHistory
-	known  acquaintances
-	// refusedByDomain is kept beside the providers, because one provider may refuse mail for only one of its domains.
-	refusedByDomain map[string][]failedAttempt
-	// firstFailures holds the position of each message's first failure.
-	firstFailures map[*tracedMessage]int
-	// portsByName holds the port on which each server last failed. A reason that Postfix repeats may lack it.
-	portsByName map[string]int
-
-	// These are the positions of the last final deliveries, or -1.
-	lastStored, lastOutgoing int
-	// incoming holds the deliveries to a mailstore of mail from outside and from trusted machines.
-	incoming []*tracedAttempt
-	// stored holds all deliveries to a mailstore.
-	stored []*tracedAttempt
-	// postponed holds the messages since lastOutgoing whose deferral may be greylisting.
-	postponed map[*tracedMessage]bool
-	// reloadsAtLastArrival counts the reloads of Postfix before it last accepted a message from outside.
-	reloadsAtLastArrival int
-}
-
-// sortOutcomes returns the attempts of the trace by route. Our own test messages are left out.
-func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relayHost string) *outcomeSorter {
-	sorter := &outcomeSorter{
-		trace:           trace,
-		relayHost:       relayHost,
-		isHosted:        newHostedDomainCache(ctx, host, trace).isHosted,
-		isSizeLimitTiny: sync.OnceValue(func() bool { return hasTinySizeLimit(ctx, host) }),
-		redact:          func(reason string) string { return secrets.RedactLogLine(ctx, reason) },
-		routes:          map[route]*routeHistory{},
-		known:           newAcquaintances(),
-		refusedByDomain: map[string][]failedAttempt{},
-		firstFailures:   map[*tracedMessage]int{},
-		portsByName:     map[string]int{},
-		postponed:       map[*tracedMessage]bool{},
-		lastStored:      -1,
-		lastOutgoing:    -1,
-	}
-
-	for position, attempt := range trace.attempts {
-		switch {
-		case attempt.message.isTest:
-		case attempt.status == statusQueued:
-			sorter.addArrival(position, attempt)
-		case attempt.status == statusRefused, attempt.status == statusUnqueued && !attempt.message.isQueued:
-			sorter.addRefusal(failedAttempt{tracedAttempt: attempt, position: position})
-		case attempt.status == statusDiscarded, attempt.status == statusHeld, attempt.wasSwallowed():
-			sorter.addStoppedMessage(failedAttempt{tracedAttempt: attempt, position: position, failure: deliveryFailure{Hop: attempt.hop}})
-		case attempt.status == statusSent:
-			sorter.addSuccess(position, attempt)
-		case attempt.status == statusDeferred, attempt.status == statusBounced:
-			sorter.addFailure(sorter.parseFailure(position, attempt))
-		}
-	}
-	return sorter
-}
-
-// wasSwallowed reports whether Postfix has logged a delivery, although the message has gone nowhere.
-// A filter marks that with the status 2.7.x, and amavis otherwise quotes the queue ID under which it hands the message back.
-func (a *tracedAttempt) wasSwallowed() bool {
-	if a.status != statusSent || !a.hop.mayBeFilter() {
-		return a.status == statusSent && a.service == "discard"
-	}
-
-	isAmavis := filterDaemonsByPort[strconv.Itoa(a.hop.Port)] == amavisDaemon && a.hop.Address.IsLoopback()
-	hasVanished := !a.message.hasChild && !strings.Contains(a.reason, "queued as ")
-	return parseReplyCode(a.reason).hasSubject(subjectPolicy) || isAmavis && hasVanished
-}
-
-// These tell apart the refusals of outside clients and of gateways. Mail from a gateway does not show that others get in.
-const (
-	originOutside = "outside"
-	originGateway = "gateway"
-)
-
-func originOf(message *tracedMessage) string {
-	if message.client == trustedClient {
-		return originGateway
-	}
-	return originOutside
-}
-
-// addArrival counts a message that Postfix has queued.
-func (s *outcomeSorter) addArrival(position int, attempt *tracedAttempt) {
-	if attempt.message.isIncoming() {
-		s.historyOf(routeFromOutside, originOf(attempt.message)).succeed(position)
-		s.historyOf(routeFromOutside, originGateway).succeed(position)
-		s.reloadsAtLastArrival = attempt.reloads
-	}
-}
-
-// addFinalDelivery ends the refusals and the discards of the mail that comes the same way as a delivered message.
-func (s *outcomeSorter) addFinalDelivery(position int, attempt *tracedAttempt, directions ...string) {
-	s.known.addDelivery(attempt)
-
-	original := attempt.message.original()
-	switch {
-	case original.isIncoming():
-		s.historyOf(routeStoppedIn, "").succeed(position)
-	case original.isFromUser():
-		s.historyOf(routeStoppedOut, "").succeed(position)
-
-		kind := routeOwnMail
-		if original.client == loggedInClient {
-			kind = routeSubmission
-		}
-		for _, direction := range directions {
-			s.historyOf(kind, direction).succeed(position)
-		}
-	}
-}
-
-func (s *outcomeSorter) historyOf(kind routeKind, name string) *routeHistory {
-	key := route{kind, name}
-	if s.routes[key] == nil {
-		s.routes[key] = &routeHistory{lastSuccess: -1}
-	}
-	return s.routes[key]
-}
-
-func (h *routeHistory) succeed(position int) {
-	h.lastSuccess = position
-	h.failures = nil
-}
-
-// noteUser records that the service to which a message belongs uses the route.
-func (h *routeHistory) noteUser(message *tracedMessage) {
-	var service userservice.Service
-	switch message.original().client {
-	case outsideClient:
-		service = userservice.IncomingMail
-	case nodeClient, loggedInClient:
-		service = userservice.OutgoingMail
-	case unknownClient, localProgram, loopbackClient, trustedClient:
-		return
-	}
-
-	if !slices.Contains(h.services, service) {
-		h.services = append(h.services, service)
-	}
-}
-
-// routeTo returns the route to a server, which the given Postfix service has contacted.
-func (s *outcomeSorter) routeTo(hop nextHop, service string) route {
-	_, isFilterPort := filterDaemonsByPort[strconv.Itoa(hop.Port)]
-
-	switch {
-	case hop.Port == lmtpPort, service == "lmtp" && !hop.Address.IsLoopback() && !isFilterPort:
-		return route{routeMailstore, hop.endpoint()}
-	case hop.isRelayHost(s.relayHost) && !isFilterPort:
-		return route{routeRelay, ""}
-	case hop.Port == smtpPort, hop.Port == 0:
-		return route{routeInternet, ""}
-	case hop.mayBeFilter():
-		return route{routeFilter, hop.endpoint()}
-	}
-	return route{routeOtherRelay, hop.endpoint()}
-}
-
-func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
-	if !attempt.hop.Address.IsValid() {
-		return
-	}
-	taken := s.routeTo(attempt.hop, attempt.service)
-	domain := domainOf(attempt.recipient)
-
-	// Another MTA of the platform does not show that mail can leave.
-	server := s.trace.classifyClient(attempt.hop.Address)
-	isOtherMachine := server != loopbackClient && server != nodeClient
-	if taken.kind != routeInternet {
-		s.historyOf(taken.kind, taken.name).succeed(position)
-	}
-
-	switch {
-	case taken.kind == routeFilter:
-		s.historyOf(taken.kind, taken.name).noteUser(attempt.message)
-	case taken.kind == routeMailstore:
-		s.lastStored = position
-		s.historyOf(routeHosted, domain).succeed(position)
-		s.stored = append(s.stored, attempt)
-		s.addFinalDelivery(position, attempt, directionLocal)
-		if attempt.message.original().isIncoming() {
-			s.incoming = append(s.incoming, attempt)
-		}
-	case isOtherMachine:
-		s.lastOutgoing = position
-		clear(s.postponed)
-		s.historyOf(routeInternet, "").succeed(position)
-		s.historyOf(routeTransport, "").succeed(position)
-		s.historyOf(routeProvider, attempt.hop.provider()).succeed(position)
-		delete(s.refusedByDomain, domain)
-
-		// Mail for a hosted domain may be meant for another server, during a migration for example.
-		delete(s.routes, route{routeHosted, domain})
-		s.addFinalDelivery(position, attempt, directionLocal, directionOut)
-	}
-}
-
-func (s *outcomeSorter) parseFailure(position int, attempt *tracedAttempt) failedAttempt {
-	failure := parseDeliveryFailure(attempt.reason)
-	if name, found := cutUnresolvedName(attempt.reason); found {
-		failure = deliveryFailure{Hop: nextHop{Name: name}, Step: stepLookup}
-	}
-	if attempt.hop.Name != "" {
-		failure.Hop = attempt.hop
-	}
-
-	if failure.Hop.Port != 0 {
-		s.portsByName[failure.Hop.Name] = failure.Hop.Port
-	} else if failure.Hop.Address.IsValid() {
-		failure.Hop.Port = s.portsByName[failure.Hop.Name]
-	}
-	if _, isKnown := s.firstFailures[attempt.message]; !isKnown {
-		s.firstFailures[attempt.message] = position
-	}
-	return failedAttempt{tracedAttempt: attempt, failure: failure, position: position}
-}
-
-func (s *outcomeSorter) addFailure(attempt failedAttempt) {
-	failure := attempt.failure
-	unlessSeveralKnown := attempt.unless(minWitnesses, attempt.recipient, s.known.recipients[attempt.recipient])
-
-	switch {
-	case !failure.Hop.Address.IsValid(), isLoop(attempt.reason):
-		s.addUnrouted(attempt)
-	case isFullMailbox(failure) && s.routeTo(failure.Hop, attempt.service).kind == routeMailstore:
-		s.addServerFailure(unlessSeveralKnown)
-	case concernsOneRecipientOrMessage(failure, attempt.reason):
-	case mayBeUnknownRecipient(failure, attempt.reason):
-		s.addServerFailure(unlessSeveralKnown)
-	default:
-		s.addServerFailure(attempt)
-	}
-}
-
-func (h *routeHistory) fail(attempt failedAttempt) { h.failures = append(h.failures, attempt) }
-
-// addUnrouted counts a failure for which Postfix has contacted no server.
-func (s *outcomeSorter) addUnrouted(attempt failedAttempt) {
-	failure := attempt.failure
-	domain := domainOf(attempt.recipient)
-	isOutsideLookup := failure.Step == stepLookup && attempt.service == "smtp"
-
-	switch {
-	case failure.Step == stepLookup && failure.Hop.isRelayHost(s.relayHost) && attempt.service != "lmtp":
-		s.historyOf(routeRelay, "").fail(attempt)
-	case !isOutsideLookup && s.isHosted(domain):
-		s.historyOf(routeHosted, domain).fail(attempt)
-	case isLoop(attempt.reason) && s.relayHost != "" && strings.Contains(attempt.reason, s.relayHost):
-		s.historyOf(routeRelay, "").fail(attempt)
-	case isLoop(attempt.reason), failure.Step == stepLookup:
-		s.addOutsideFailure(attempt)
-	case isTransportFailure(attempt.reason):
-		s.historyOf(routeTransport, "").fail(attempt)
-	case attempt.message.original().isFromUser() && !concernsOneRecipientOrMessage(failure, attempt.reason):
-		// A domain may be blocked on purpose.
-		s.historyOf(routeTransport, "").fail(attempt.unless(minWitnesses, domain, true))
-	}
-}
-
-// addServerFailure counts a failure of a server that Postfix has contacted, or tried to.
-func (s *outcomeSorter) addServerFailure(attempt failedAttempt) {
-	failure := attempt.failure
-	taken := s.routeTo(failure.Hop, attempt.service)
-	if taken.kind == routeInternet {
-		s.addOutsideFailure(attempt)
-		return
-	}
-
-	history := s.historyOf(taken.kind, taken.name)
-	isRelay := taken.kind == routeRelay || taken.kind == routeOtherRelay
-	switch {
-	case taken.kind == routeFilter && attempt.status == statusBounced && failure.Step == stepMessage &&
-		failure.Reply.hasSubject(subjectPolicy):
-		// A filter that rejects spam works.
-		history.succeed(attempt.position)
-		s.addStoppedMessage(attempt)
-	case isRelay && failure.Reply.Code != 0 && (attempt.isNotOurMail() || isGreylisting(attempt.reason)):
-	case !failure.affectsWholeHop() && s.firstFailures[attempt.message] < history.lastSuccess:
-		// The server has accepted other mail since it first deferred this message, so the message is at fault.
-	default:
-		history.fail(attempt)
-		history.noteUser(attempt.message)
-	}
-}
-
-func (a failedAttempt) reachedNoServer() bool {
-	return a.failure.Step == stepLookup || a.failure.Reply.Code == 0 && a.failure.lacksGreeting(a.reason)
-}
-
-// isNotOurMail reports whether the message is a bounce, or forwarded from outside. Other servers refuse much of that
-// as spam, and spam has forged senders whose servers are dead.
-func (a failedAttempt) isNotOurMail() bool {
-	return a.message.isBounce() || a.message.original().client == outsideClient
-}
-
-// addOutsideFailure counts a failure on the way to another organization, if the message is new and the platform's own.
-func (s *outcomeSorter) addOutsideFailure(attempt failedAttempt) {
-	if attempt.isNotOurMail() || attempt.delay > trafficWindow || isGreylisting(attempt.reason) {
-		return
-	}
-	if attempt.delay < maxGreylistingDelay && mayBeGreylisting(attempt.failure, attempt.reason) {
-		s.postponed[attempt.message] = true
-		return
-	}
-
-	domain := domainOf(attempt.recipient)
-	if attempt.reachedNoServer() {
-		// Every MTA has such failures for dead and mistyped domains.
-		attempt = attempt.unless(minWitnesses, domain, s.known.domains[domain])
-	}
-
-	if internet := s.historyOf(routeInternet, ""); s.firstFailures[attempt.message] > internet.lastSuccess {
-		internet.fail(attempt)
-	}
-	if attempt.failure.Reply.Code != 0 {
-		s.historyOf(routeProvider, attempt.provider()).fail(attempt)
-		s.refusedByDomain[domain] = append(s.refusedByDomain[domain], attempt)
-	}
-}
-
 // failuresOf returns the failures on all routes of a kind, in the order of the log.
 func (s *outcomeSorter) failuresOf(kind routeKind) []failedAttempt {
 	var failures []failedAttempt
@@ -516,7 +160,12 @@ func (s *outcomeSorter) serverStreaks() []failureStreak {
 			continue
 		}
 
-		for _, failures := range s.summarize(key.kind, keepConfirmed(dropFewFullMailboxes(history.failures))) {
+		// An account that was moved, or whose transport was corrected, gets its mail from another mailstore.
+		open := xslices.Filter(history.failures, func(attempt failedAttempt) bool {
+			return key.kind != routeMailstore || s.lastStoredFor[attempt.recipient] <= attempt.position
+		})
+
+		for _, failures := range s.summarize(key.kind, keepConfirmed(dropFewFullMailboxes(open))) {
 			if key.kind == routeFilter {
 				failures.Services = xslices.SortedUnique(history.services)
 			}

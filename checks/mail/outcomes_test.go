@@ -281,6 +281,7 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 	down := incoming(4*time.Minute, "none", refused).times(12)
 	suspended := incoming(0, "none", strings.Replace(refused, "(", "("+suspendedPrefix, 1)).with(func(m *message) { m.by = "error" })
 	poison := errors.with(func(m *message) { m.id = "P#" })
+	toLocalUser := func(m *message) { m.to = "u12@example.com" }
 	circular := store(0, "554 No").with(func(m *message) { m.id = "L1" })
 	second := incoming(0, otherStore, replied(otherStore, "451 4.0.0 Try again", "end of DATA")).times(10)
 	oldQueue := queued(12, deferredQueueName, "host mta1.example.com[10.0.0.11] said: 451 4.0.0 Try again (in reply to end of DATA command)")
@@ -327,7 +328,8 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 			"fail broken works", nil,
 		},
 
-		"another mailstore works": {after(second, incoming(0, ownStore, accepted).times(1)), "fail degraded works", nil},
+		"another mailstore works": {after(second, incoming(0, ownStore, accepted).with(toLocalUser).times(1)), "fail degraded works", nil},
+		"the accounts were moved": {after(second, incoming(0, ownStore, accepted).times(10)), "ok works works", nil},
 		"another mailstore is idle": {
 			mailServer{log: second, moreNodes: []platform.Node{checkstest.Node("mbox2.example.com", "10.0.0.22", platform.ComponentMailstore)}},
 			"fail degraded not-seen", nil,

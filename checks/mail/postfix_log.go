@@ -8,16 +8,13 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	counting "carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/read/maillog"
 )
 
-const (
-	maxMailLogBytes = maillog.MaxBytes
-	// journalPath stands for the journal in [logCoverage.Path].
-	journalPath = "journal"
-)
+// journalPath stands for the journal in [logCoverage.Path].
+const journalPath = "journal"
 
 // logCoverage says which part of the mail log was read.
 type logCoverage struct {
@@ -44,7 +41,7 @@ func logArgument(path string) shell.Command {
 
 // readMailLog calls visit for each Postfix line of this host in which failures count, from the oldest to the newest.
 func readMailLog(ctx context.Context, host checks.Host, now time.Time, visit func(logLine)) (logCoverage, error) {
-	read, err := maillog.Read(ctx, host, now, counting.Window, func(line maillog.Line) {
+	read, err := maillog.Read(ctx, host, now, streak.Window, func(line maillog.Line) {
 		if line.IsFromPostfix() {
 			visit(parsePostfixLine(line))
 		}

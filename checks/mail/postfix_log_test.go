@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/read/maillog"
 )
 
 const (
@@ -120,7 +121,7 @@ func TestLinesOfThisHostAreRecognized(t *testing.T) {
 func TestSlowTrafficClaimsOnlyThePartThatWasRead(t *testing.T) {
 	const delivery = "A1: to=<a@example.com>, " + sentToMailstore
 	otherLine := time.Now().Add(-9*time.Minute).Format(time.RFC3339) + " mta1 amavis[9]: " + strings.Repeat("x", 1000) + "\n"
-	flood := strings.Repeat(otherLine, maxMailLogBytes/1000)
+	flood := strings.Repeat(otherLine, maillog.MaxBytes/1000)
 	log := logged(2*time.Hour, "lmtp", delivery) + logged(30*time.Minute, "lmtp", delivery) + flood
 
 	finding := findingOnMTA(t, trafficCheck, mtaWithTraffic(log+logged(9*time.Minute, "lmtp", delivery), 0))

@@ -181,6 +181,7 @@ const (
 	subjectMailbox    = "2"
 	subjectMailSystem = "3"
 	subjectRouting    = "4"
+	subjectContent    = "6"
 	subjectPolicy     = "7"
 )
 

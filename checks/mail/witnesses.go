@@ -1,13 +1,12 @@
 package mail
 
-// This file counts the failures that a healthy server has too, such as a refused client or a discarded message.
+// This file decides about the failures that a healthy server has too, such as a refused client or a discarded message.
 //
 // A stranger, or one user, can cause any number of those. They count only if they also hit several witnesses: clients,
 // senders, recipients or domains whose mail has got through before, or the platform's own users.
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/x/xslices"
@@ -20,8 +19,6 @@ const (
 	minUserWitnesses = 2
 	// minFullMailboxes is the number of full mailboxes from which the quota itself is suspect.
 	minFullMailboxes = 6
-	// maxRefusedStrangers limits how many refusals of strangers are kept, because a flood of them adds only cost.
-	maxRefusedStrangers = 1000
 )
 
 // A doubt says what it takes for a failure to count. Without a quorum, it always counts.
@@ -88,170 +85,4 @@ func (k acquaintances) addDelivery(attempt *tracedAttempt) {
 	}
 	k.recipients[attempt.recipient] = true
 	k.domains[domainOf(attempt.recipient)] = true
-}
-
-// addRefusal counts a message that Postfix has not accepted.
-func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
-	message := attempt.message
-	isFault := s.isOwnError(attempt)
-
-	isStranger := message.client == outsideClient && !s.known.sources[message.source()]
-	if isStranger && !isFault && len(s.historyOf(routeFromOutside, originOutside).failures) >= maxRefusedStrangers {
-		return
-	}
-
-	// A filter passes the refusal of a message on, so that it counts for the filter.
-	if attempt.isProbe() || !isFault && isHarmlessForAnyone(attempt.reason) || slices.Contains(reinjectionListeners, message.listener) {
-		return
-	}
-
-	var history *routeHistory
-	switch {
-	case message.client == loggedInClient:
-		history = s.historyOf(routeSubmission, s.direction(attempt.recipient))
-		attempt = attempt.unless(minUserWitnesses, message.user(), true)
-	case slices.Contains(submissionListeners, message.listener):
-		// Everybody is refused there before a login.
-		return
-	case message.isIncoming() && (isFault || !isHarmlessForStrangers(attempt.reason)):
-		history = s.historyOf(routeFromOutside, originOf(message))
-		attempt = attempt.unless(minWitnesses, message.source(), s.known.sources[message.source()])
-	case message.isFromNode() && (isFault || s.isHosted(domainOf(message.sender))):
-		// Behind a proxy, strangers who try to relay have the address of a node too.
-		history = s.historyOf(routeOwnMail, s.direction(attempt.recipient))
-		attempt = attempt.unless(minUserWitnesses, message.user(), true)
-		isFault = isFault || isRefusedAsStranger(attempt.reason)
-	default:
-		return
-	}
-
-	if isFault {
-		attempt.quorum = 0
-	}
-	history.fail(attempt)
-}
-
-// isOwnError reports whether Postfix has refused a message for an error of its own.
-func (s *outcomeSorter) isOwnError(attempt failedAttempt) bool {
-	if isTooBig(attempt.reason) {
-		return s.isSizeLimitTiny()
-	}
-
-	// An address that LDAP cannot take as a key makes a lookup fail on a healthy server too.
-	isOdd := strings.ContainsFunc(attempt.message.sender+attempt.recipient, func(r rune) bool { return r > '~' || r == '?' })
-	isError := isLocalError(attempt.reason) ||
-		attempt.status == statusUnqueued && strings.Contains(attempt.reason, " map lookup problem ")
-	return isError && !isOdd && !isGreylisting(attempt.reason)
-}
-
-// isProbe reports whether a refusal may be that of one of our own tests. None of them sends DATA. That of mail.accepts
-// is addressed to its sender, and those of mail.relay and --mail-flow have the empty sender.
-func (a failedAttempt) isProbe() bool {
-	sender := a.message.sender
-	switch {
-	case sender == "" && a.recipient == openRelayTestRecipient:
-		return true
-	case a.message.client == outsideClient, a.message.client == loggedInClient, isTooBig(a.reason):
-		return false
-	case a.recipient == "":
-		return !a.message.sentData
-	}
-	return sender == a.recipient || sender == "" && a.message.isFromNode()
-}
-
-// These tell apart the refusals of mail for the platform and for others, because a rule may hit only one of the two.
-const (
-	directionLocal = "local"
-	directionOut   = "out"
-)
-
-func (s *outcomeSorter) direction(recipient string) string {
-	if recipient == "" || s.isHosted(domainOf(recipient)) {
-		return directionLocal
-	}
-	return directionOut
-}
-
-// addStoppedMessage counts a message that a filter or a rule has discarded, rejected or put on hold.
-func (s *outcomeSorter) addStoppedMessage(attempt failedAttempt) {
-	original := attempt.message.original()
-
-	switch {
-	case original.isIncoming():
-		// The first wave of a spam campaign often gets through, so its sender is a witness only if a user has written to it.
-		sender := original.source() + " " + original.sender
-		isKnown := s.known.senders[sender] && (!isSpamVerdict(attempt.reason) || s.known.recipients[original.sender])
-		s.historyOf(routeStoppedIn, "").fail(attempt.unless(minWitnesses, sender, isKnown))
-	case original.isFromUser():
-		// One user may really send such mail, and a rule of Postfix may be meant for one sender or recipient.
-		if isContentVerdict(attempt.reason) || attempt.hop.Port == 0 {
-			attempt = attempt.unless(minUserWitnesses, original.user(), true)
-		}
-		s.historyOf(routeStoppedOut, "").fail(attempt)
-	}
-}
-
-// confirmRefusalsOfOutsiders returns those refusals on port 25 that count.
-func (s *outcomeSorter) confirmRefusalsOfOutsiders(exists func(recipient string) bool) []failedAttempt {
-	byReason := map[string][]failedAttempt{}
-	for _, attempt := range s.failuresOf(routeFromOutside) {
-		byReason[attempt.gist()] = append(byReason[attempt.gist()], attempt)
-	}
-
-	var failures []failedAttempt
-	for _, alike := range byReason {
-		if isAimedRule(alike) {
-			alike = xslices.Filter(alike, func(attempt failedAttempt) bool { return attempt.quorum == 0 })
-		}
-
-		// No stranger can reload Postfix. So if a new rule refuses several clients, one known client among them is enough,
-		// unless the rule is an access table, with which administrators block those who have just sent spam.
-		areSeveral := countDistinct(alike, func(attempt failedAttempt) string { return attempt.message.source() }) >= minWitnesses
-		for _, attempt := range alike {
-			if areSeveral && attempt.reloads > s.reloadsAtLastArrival && !isByAccessTable(attempt.reason) {
-				attempt.quorum = min(attempt.quorum, 1)
-			}
-			failures = append(failures, attempt)
-		}
-	}
-	sortByPosition(failures)
-
-	// The lookups are limited, so the recipients of the witnesses come first.
-	failures = keepConfirmed(failures)
-	isReal := func(attempt failedAttempt) bool {
-		return attempt.quorum == 0 || attempt.recipient == "" || s.known.recipients[attempt.recipient] || exists(attempt.recipient)
-	}
-	failures = xslices.Filter(failures, func(attempt failedAttempt) bool { return attempt.witness == "" || isReal(attempt) })
-	return keepConfirmed(xslices.Filter(failures, isReal))
-}
-
-// isAimedRule reports whether refusals with the same reason are all about one recipient, or about the senders of one domain.
-func isAimedRule(alike []failedAttempt) bool {
-	switch reason := alike[0].reason; {
-	case len(alike) == 1:
-		// One refusal does not show at whom a rule aims, so only Postfix's own wordings are taken for such rules.
-		return isByAccessTable(reason) || isAboutDNS(reason)
-	case strings.Contains(reason, "Recipient address rejected"):
-		return countDistinct(alike, func(attempt failedAttempt) string { return attempt.recipient }) == 1
-	case strings.Contains(reason, "Sender address rejected"):
-		return countDistinct(alike, func(attempt failedAttempt) string { return domainOf(attempt.message.sender) }) == 1
-	}
-	return false
-}
-
-// confirmStoppedMail returns the stopped messages that count. What stops the users' own mail is no spam wave, so the
-// mail from outside that was stopped for the same reason then counts too.
-func (s *outcomeSorter) confirmStoppedMail() (incoming, outgoing []failedAttempt) {
-	outgoing = keepConfirmed(s.failuresOf(routeStoppedOut))
-	incoming = s.failuresOf(routeStoppedIn)
-
-	if countDistinct(outgoing, failedAttempt.user) >= minUserWitnesses {
-		reason := outgoing[len(outgoing)-1].gist()
-		for i, attempt := range incoming {
-			if attempt.gist() == reason {
-				incoming[i].quorum = 0
-			}
-		}
-	}
-	return keepConfirmed(incoming), outgoing
 }
