@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
@@ -65,9 +66,9 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 
 			// Our own login to LDAP says little about the mailbox's, and the start of a local server would show the repair.
 			isOfLocalLDAP := record.Component == platform.ComponentMailstore && scope.Node(failed.node).Has(platform.ComponentDirectory)
-			failed.mayBeRepaired = isReachable && !isOfLocalLDAP || j.wasRestarted(failed)
+			failed.mayBeRepaired = isReachable && !isOfLocalLDAP || isMailboxStarting || j.wasRestarted(failed)
 			switch {
-			case isMailboxStarting, isOver:
+			case isMailboxStarting && record.AreConnections, isOver:
 				failed.state = userservice.NotSeen
 			case failed.state == userservice.Broken && (isStale || failed.mayBeRepaired || record.MayBeGuesses):
 				failed.state = userservice.Degraded
@@ -96,6 +97,7 @@ func listRecords(result loginsResult) []loginRecord {
 		if !times.ServerError.IsZero() && !times.ServerError.Before(times.Success) {
 			count := max(times.RecentErrors, 1)
 			record.Failed = streak.Streak{First: times.ServerError, Last: times.ServerError, Attempts: count, Subjects: count}
+			record.AreConnections = true
 		}
 		records = append(records, record)
 	}
@@ -248,6 +250,9 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 	if typical := worst.Failed.Typical(); typical != "" {
 		reason = checks.Textf("%s", strconv.Quote(typical))
 	}
+	if worst.IsSuspended {
+		reason = checks.Textf("%s, because the mailbox has suspended their address after wrong passwords", reason)
+	}
 
 	finding := check.Warn(result, result.Target.Name, "the last %s failed with %s", failed, reason)
 	if worst.state == userservice.Broken {
@@ -261,6 +266,7 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 			finding = finding.CausedBy(cause)
 		}
 	}
+	finding.ErrorLines = worst.ErrorLines.Shown()
 	finding.MayBeConsequence = finding.Status == checks.Warn
 	return finding
 }
@@ -281,6 +287,9 @@ func (j loginsJudge) listCauses(s loginStreak) []checks.FindingRef {
 			clientsCheck.Ref(routesTarget(s.node)), checks.UnitRef(nginxUnit, s.node), offers)
 	default:
 		causes = append(mailboxAddresses(j.scope, mailboxHTTPPort), webmailCheck.Ref(s.node), clientsCheck.Ref(routesTarget(s.node)))
+		if slices.ContainsFunc(s.ErrorLines, func(line string) bool { return strings.Contains(line, nginxTempDir) }) {
+			causes = append(causes, fault.Ref("services.logs", nginxTempDir))
+		}
 	}
 
 	causes = append(causes, domainsCheck.Ref(allDomainsTarget))
@@ -313,6 +322,10 @@ func (j loginsJudge) remedy(s loginStreak, nouns []string) checks.Remedy {
 // findSetting returns the fix that names the setting to which the reason points, or else the log with the details.
 func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 	switch reason := s.Failed.Typical(); {
+	case s.IsSuspended:
+		return checks.Fixf("If that address is a load balancer or a reverse proxy, add it to zimbraMailTrustedIP and restart the mailbox, "+
+			"so that the mailbox sees the address of each user. Otherwise the suspension ends by itself.").
+			InspectHere("grep 'suspended, for repeated' %s | tail -n 5", mailboxLogPath)
 	case strings.Contains(reason, "maintenance"):
 		return checks.Fixf("Find out why the accounts or their domain are in maintenance (zimbraAccountStatus, zimbraDomainStatus).").
 			InspectHere("%s", fix.AsZextras("carbonio prov -l sa zimbraAccountStatus=maintenance"))

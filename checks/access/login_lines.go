@@ -7,6 +7,7 @@ package access
 import (
 	"cmp"
 	"net/http"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -242,6 +243,13 @@ func parseAuditLine(text string) attempt {
 	}
 	if login.reason != "" {
 		login.result = classifyVerdict(login.reason)
+	}
+
+	// If nginx or saslauthd has not forwarded the client's address, all clients have theirs, and a guess looks like a user's
+	// login. Their own logs have the address.
+	peer, _ := netip.ParseAddr(findContextValue(request, "ip="))
+	if login.result == wrongPassword && login.protocol != webLogin && client == peer.String() && (peer.IsPrivate() || peer.IsLoopback()) {
+		login.result = harmless
 	}
 	return login
 }

@@ -223,18 +223,30 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 			"fail works broken", "maintenance mode",
 		},
 
-		"two users are refused":            {atHome, 2, refusedSubmission(atHome), allWork, ""},
-		"three users are refused":          {atHome, 3, refusedSubmission(atHome), "warn degraded works", "the last 3 submission logins"},
-		"twelve users are refused":         {atHome, 12, refusedSubmission(atHome), "fail broken works", "invalid credentials"},
-		"all at one address are refused":   {inOffice, 12, refusedSubmission(inOffice), "warn degraded works", ""},
-		"a guesser shares it":              {inOffice, 30, refusedSubmission(inOffice), allWork, ""},
-		"a guesser knows only real names":  {inOffice, 12, func(l *testLogs, i int) { l.submit(inOffice(i), badPassword).imap(alice, accepted) }, allWork, ""},
+		"two users are refused":           {atHome, 2, refusedSubmission(atHome), allWork, ""},
+		"three users are refused":         {atHome, 3, refusedSubmission(atHome), "warn degraded works", "the last 3 submission logins"},
+		"twelve users are refused":        {atHome, 12, refusedSubmission(atHome), "fail broken works", "invalid credentials"},
+		"all at one address are refused":  {inOffice, 12, refusedSubmission(inOffice), "warn degraded works", ""},
+		"a guesser shares it":             {inOffice, 30, refusedSubmission(inOffice), allWork, ""},
+		"a guesser knows only real names": {inOffice, 12, func(l *testLogs, i int) { l.submit(inOffice(i), badPassword).imap(alice, accepted) }, allWork, ""},
+		"the mailbox sees only the proxy": {
+			func(i int) loginUser { return loginUser{atHome(i).account, "10.0.0.11"} }, 12, func(l *testLogs, i int) {
+				l.next().audit(loginUser{atHome(i).account, "10.0.0.11"}, badPassword, "protocol=soap", "protocol=imap")
+			}, allWork, "",
+		},
 		"guessers lock the users out":      {atHome, 12, func(l *testLogs, i int) { l.imap(atHome(i), "account lockout") }, allWork, ""},
 		"a success follows":                {atHome, 12, func(l *testLogs, i int) { l.failLookup(atHome(i)).imap(atHome(i), accepted) }, allWork, ""},
 		"a stranger meets something new":   {atHome, 12, func(l *testLogs, i int) { l.postfix(elsewhere(i+20), "zorp") }, "pass not-seen works", ""},
 		"one request fails":                {atHome, 1, requests(browser, soapPath, 500), "pass works not-seen", ""},
 		"requests fail":                    {atHome, 12, requests(browser, soapPath, 500), "fail works broken", "12 webmail requests"},
 		"they reach no mailbox, but we do": {atHome, 12, requests(browser, soapPath, 502), "warn works degraded", "HTTP 502"},
+		"the mailbox has suspended the balancer": {
+			atHome, 12, func(l *testLogs, i int) {
+				l.request(atHome(i), browser, soapPath, 503)
+				l.byPath[mailboxLogPath] += l.at.Format("2006-01-02 15:04:05,000") +
+					" INFO  [qtp1-81] [] misc - Access from IP 203.0.113.9 suspended, for repeated failed login.\n"
+			}, "fail works broken", "has suspended their address",
+		},
 		"only anonymous requests work": {
 			atHome, 12, func(l *testLogs, i int) {
 				l.request(atHome(i), browser, soapPath, 500).request(atHome(i), userAgent, soapPath, 200)

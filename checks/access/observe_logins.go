@@ -11,6 +11,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,13 +25,16 @@ import (
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 const (
-	accessLogPath = "/opt/zextras/log/nginx.access.log"
-	auditLogPath  = "/opt/zextras/log/audit.log"
+	accessLogPath  = "/opt/zextras/log/nginx.access.log"
+	auditLogPath   = "/opt/zextras/log/audit.log"
+	mailboxLogPath = "/opt/zextras/log/mailbox.log"
+	nginxTempDir   = "/opt/zextras/data/tmp/nginx"
 
 	// maxLoginLogBytes limits how much is read from the end of each log, including its rotated files.
 	maxLoginLogBytes = 8 << 20
@@ -107,6 +111,11 @@ type loginRecord struct {
 	AreRefusals, AreConnections, AreProbed, MayBeGuesses bool `json:",omitempty"`
 	// HasUnexplained is set if strangers have recently met an unknown error, which does not count.
 	HasUnexplained bool `json:",omitempty"`
+
+	// ErrorLines explains failed requests, whose own log has only a status.
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	// IsSuspended is set if the mailbox on this node has turned the clients away for repeated failed logins.
+	IsSuspended bool `json:",omitempty"`
 }
 
 func loginsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[loginsParams], error) {
@@ -305,7 +314,23 @@ func (t *loginTally) summarize(ctx context.Context, host checks.Host, history *l
 	record.AreConnections = xslices.All(counted, func(a *attempt) bool { return a.result >= unreachable })
 	record.AreProbed = xslices.All(counted, func(a *attempt) bool { return a.result == unreachableByProbedPath })
 	record.MayBeGuesses = xslices.All(counted, func(a *attempt) bool { return a.result == wrongPassword && a.client == counted[0].client })
+	if record.Protocol == webRequest {
+		record.explainRequests(ctx, host)
+	}
 	return record
+}
+
+var (
+	// The source is ZimbraInvalidLoginFilter.java in carbonio-mailbox.
+	suspensionPattern   = lazyregexp.New(`\] misc - Access from IP \S+ suspended, `)
+	requestErrorPattern = lazyregexp.New(`^\S+ \S+ \[(?:error|crit|alert)\] .*, request: "[A-Z]+ /service/`)
+)
+
+func (r *loginRecord) explainRequests(ctx context.Context, host checks.Host) {
+	if strings.HasSuffix(r.Failed.Typical(), http.StatusText(http.StatusServiceUnavailable)) {
+		r.IsSuspended = len(errorlines.Matching(ctx, host, errorlines.File{Path: mailboxLogPath}, r.Failed.First, suspensionPattern)) > 0
+	}
+	r.ErrorLines = errorlines.Matching(ctx, host, errorlines.File{Path: nginxLogPath}, r.Failed.First, requestErrorPattern)
 }
 
 // selectRefusals returns the refusals of users who have succeeded from the same address, if they are several.

@@ -36,12 +36,13 @@ func (j trafficJudge) describeStreak(failures failureStreak) mailProblem {
 
 	hop := failures.failingHop()
 	problem := mailProblem{
-		key:     hop.key(),
-		text:    checks.Textf("%s failed %s", hop.name(), attempts),
-		remedy:  hop.remedy(j.scope, j.mta),
-		causes:  hop.causes(j.scope, j.mta),
-		faults:  hop.faults(j.scope),
-		effects: j.effectsOfStreak(failures),
+		key:        hop.key(),
+		text:       checks.Textf("%s failed %s", hop.name(), attempts),
+		remedy:     hop.remedy(j.scope, j.mta),
+		causes:     hop.causes(j.scope, j.mta),
+		faults:     hop.faults(j.scope),
+		effects:    j.effectsOfStreak(failures),
+		errorLines: failures.ErrorLines.Shown(),
 	}
 	if failures.Route == routeHosted {
 		domains := "the platform's domains"

@@ -15,7 +15,10 @@ import (
 	"carbonio-check/internal/x/xnetip"
 )
 
-const mailboxErrorsCommand = "grep -E -A 2 ' (WARN|ERROR|FATAL) ' /opt/zextras/log/mailbox.log | tail -n 30"
+const (
+	mailboxLogPath       = "/opt/zextras/log/mailbox.log"
+	mailboxErrorsCommand = "grep -E -A 2 ' (WARN|ERROR|FATAL) ' " + mailboxLogPath + " | tail -n 30"
+)
 
 // failingHop is a mailstore, filter, relay host or Postfix transport that accepts no mail.
 type failingHop struct {
@@ -26,7 +29,19 @@ type failingHop struct {
 }
 
 // name returns the hop as messages name it, such as "the mailstore mbox1.example.com:7025".
-func (h failingHop) name() string { return strings.TrimSpace(string(h.role) + " " + h.Hop.endpoint()) }
+func (h failingHop) name() string {
+	if h.isOpenDKIM() {
+		return "OpenDKIM, behind " + h.Hop.endpoint() + ","
+	}
+	return strings.TrimSpace(string(h.role) + " " + h.Hop.endpoint())
+}
+
+// isOpenDKIM reports whether the port at which mail is signed has given Postfix's reply for a failed milter.
+// amavis passes that reply on.
+func (h failingHop) isOpenDKIM() bool {
+	isFromSigningPort := h.Hop.Port == dkimPort || strings.Contains(h.reason, "]:"+strconv.Itoa(dkimPort))
+	return h.role == roleFilter && isFromSigningPort && strings.Contains(h.reason, "4.7.1 Service unavailable")
+}
 
 // key returns the key of the hop's problem.
 func (h failingHop) key() string {

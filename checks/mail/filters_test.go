@@ -45,9 +45,6 @@ func findingsOnMTA(t *testing.T, check *checks.Check, host checks.Host) []checks
 
 	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA),
 		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore))
-	if host.Run == nil {
-		host.Run = checkstest.FakeCommands(nil)
-	}
 	plan, err := check.Probes[0].Plan(scope, host)
 	require.NoError(t, err)
 

@@ -311,7 +311,7 @@ func (q queueJudge) findStalledHops() []mailProblem {
 func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGroup, mailstores int) (mailProblem, bool) {
 	hop := q.failingHop(waiting)
 	logged := findProblem(q.logged, hop.key())
-	problem := mailProblem{key: hop.key(), status: checks.Warn, remedy: hop.remedy(q.scope, q.mta)}
+	problem := mailProblem{key: hop.key(), status: checks.Warn, remedy: hop.remedy(q.scope, q.mta), errorLines: logged.errorLines}
 	for _, effect := range hop.effects(q.scope, q.mta, mailstores) {
 		problem.effects = append(problem.effects, effect.Service.Degraded("mail waits for %s", hop.role))
 	}

@@ -222,9 +222,10 @@ func (j trafficJudge) gracePeriod() time.Duration {
 }
 
 // findRestart returns the time of a restart that may have ended the fault, if no attempt has failed since.
-// The failures of a server that was still starting do not count.
+// The failures of a server that was still starting do not count. One that has accepted mail since has finished starting.
 func (j trafficJudge) findRestart(failures failureStreak) (at time.Time, found bool) {
-	wasStarting := failures.mayBeRestart(failures.Reason) && failures.Last.Sub(failures.Restarted) < j.gracePeriod()
+	wasStarting := failures.mayBeRestart(failures.Reason) && failures.Last.Sub(failures.Restarted) < j.gracePeriod() &&
+		!failures.LastSuccess.After(failures.Restarted)
 	if !failures.Restarted.IsZero() && (failures.Restarted.After(failures.Last) || wasStarting) {
 		at = failures.Restarted
 	}

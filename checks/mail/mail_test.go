@@ -117,7 +117,6 @@ func TestObserveQueue(t *testing.T) {
 
 	for name, test := range tests {
 		host := checks.Host{
-			Run:   checkstest.FakeCommands(nil),
 			Files: checkstest.FakeFiles(nil),
 			Zextras: func(_ context.Context, name string, args ...string) (string, error) {
 				require.Equal(t, "/opt/zextras/common/sbin/postqueue -j",

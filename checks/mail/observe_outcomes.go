@@ -17,6 +17,8 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -48,7 +50,7 @@ func summarizeTrace(ctx context.Context, host checks.Host, trace *mailTrace, now
 	servers := sorter.serverStreaks()
 	var tests sync.WaitGroup
 	for i := range servers {
-		tests.Go(func() { servers[i].findSignsOfRepair(ctx, host) })
+		tests.Go(func() { servers[i].examineServer(ctx, host) })
 	}
 
 	exists := newRecipientLookup(ctx, host)
@@ -273,9 +275,9 @@ func (s failureStreak) isOfStoppedMail() bool {
 	return s.Route == routeStoppedIn || s.Route == routeStoppedOut
 }
 
-// findSignsOfRepair records when the failed server was restarted, whether it sends a greeting again, and when its
-// store was changed.
-func (s *failureStreak) findSignsOfRepair(ctx context.Context, host checks.Host) {
+// examineServer records when the failed server was restarted, whether it sends a greeting again, when its
+// store was changed, and what it has logged.
+func (s *failureStreak) examineServer(ctx context.Context, host checks.Host) {
 	if s.Hop.Address.IsValid() && s.Hop.Port != 0 && s.lacksGreeting(s.Reason) {
 		// The error is ignored, because a test without a result shows no repair.
 		address := netip.AddrPortFrom(s.Hop.Address, uint16(s.Hop.Port)) //nolint:gosec // A port has 16 bits.
@@ -285,10 +287,35 @@ func (s *failureStreak) findSignsOfRepair(ctx context.Context, host checks.Host)
 	ownAddresses, _ := listOwnAddresses(host) // The probe has listed them before.
 	if s.Hop.Address.IsLoopback() || slices.Contains(ownAddresses, s.Hop.Address) {
 		s.Restarted = findLastStart(ctx, host, s.units())
+		s.ErrorLines = s.readOwnErrors(ctx, host)
 		if s.Route == routeMailstore && s.Step == stepMessage && s.Reply.Code != 0 {
 			s.Store = findStoreChange(host)
 		}
 	}
+}
+
+var (
+	openDKIMErrorPattern = lazyregexp.New(`(?i)error|can't|unable|denied`)
+	// amavisErrorPattern matches the lines that amavis marks as most severe.
+	amavisErrorPattern  = lazyregexp.New(`^\([\d-]+\) \(!!\)`)
+	mailboxErrorPattern = lazyregexp.New(`^\S+ \S+ (?:ERROR|FATAL) +\[Lmtp|^(?:Caused by: )?java\.(?:io|nio|sql)\.\S+Exception`)
+)
+
+// readOwnErrors returns the errors of the program behind a local hop. Its reply to Postfix rarely has the reason.
+func (s failureStreak) readOwnErrors(ctx context.Context, host checks.Host) errorlines.Lines {
+	// Postfix logs a failure when the attempt has ended.
+	since := s.First.Add(-maxReinjectionDelay)
+
+	switch {
+	case s.Reply.Code == 0:
+	case s.Route == routeMailstore:
+		return errorlines.Matching(ctx, host, errorlines.File{Path: mailboxLogPath}, since, mailboxErrorPattern)
+	case s.failingHop().isOpenDKIM():
+		return errorlines.Matching(ctx, host, errorlines.File{Path: mailLogPath, Program: "opendkim"}, since, openDKIMErrorPattern)
+	case s.Route == routeFilter:
+		return errorlines.Matching(ctx, host, errorlines.File{Path: mailLogPath, Program: "amavis"}, since, amavisErrorPattern)
+	}
+	return nil
 }
 
 // units returns the systemd units that the route's server needs. One that replies with an error may lack another service.

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -82,6 +83,10 @@ type failureStreak struct {
 	IsReleased bool `json:"is_released,omitempty"`
 	// Restarted is when the hop's own service last started, if it runs on this node.
 	Restarted time.Time `json:"restarted,omitzero"`
+	// LastSuccess is when the hop last accepted a message, or zero if the log does not show it.
+	LastSuccess time.Time `json:"last_success,omitzero"`
+	// ErrorLines is what the hop's own program has logged about the failures, if it runs on this node.
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
 	// Store is set for a mailstore on this node that replies with an error.
 	Store storeChange `json:"store,omitzero"`
 	// Retest is the outcome of a new connection to a hop that gave Postfix no greeting, or to a large provider.
@@ -168,6 +173,9 @@ func (s *outcomeSorter) serverStreaks() []failureStreak {
 		for _, failures := range s.summarize(key.kind, keepConfirmed(dropFewFullMailboxes(open))) {
 			if key.kind == routeFilter {
 				failures.Services = xslices.SortedUnique(history.services)
+			}
+			if history.lastSuccess >= 0 {
+				failures.LastSuccess = s.trace.attempts[history.lastSuccess].at.UTC()
 			}
 			streaks = append(streaks, failures)
 		}

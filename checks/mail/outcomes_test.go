@@ -310,6 +310,7 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		"a grace period that is set":  {configured(restarted(time.Minute, errors.times(12)), setGrace), "ok not-seen works", nil},
 		"restarted, and no attempt":   {restarted(10*time.Minute, errors.times(12)), "warn degraded works", []string{"postqueue -f"}},
 		"restarted, and a new error":  {restarted(time.Minute, errors.times(12), store(0, "451 4.0.0 No").times(1)), "fail broken works", nil},
+		"it had started well":         {restarted(3*time.Minute, incoming(2*time.Minute, ownStore, accepted).times(1), store(0, "421 4.3.2 Closing").times(12)), "fail broken works", nil},
 		"restarted, and never up":     {restarted(15*time.Minute, down), "fail broken works", nil},
 		"a reload repairs no storage": {after(errors.times(12), logged(0, "master", "reload -- version 3.7")), "fail broken works", nil},
 		"it responds again":           {mailServer{log: down, responding: []string{"10.0.0.11:7025"}}, "warn degraded not-seen", []string{"is responding again"}},
@@ -526,4 +527,25 @@ func TestAStoppedFilterBreaksOnlyTheMailThatPassesIt(t *testing.T) {
 	assert.True(t, isMilterOptional("milter_default_action = accept\n", "a:1"))
 	assert.True(t, isMilterOptional("smtpd_milters = { inet:a:1, default_action=accept }, inet:b:2\n", "a:1"))
 	assert.False(t, isMilterOptional("smtpd_milters = { inet:a:1, default_action=accept }, inet:b:2\n", "b:2"))
+}
+
+func TestTheFailingFilterIsNamedAndQuoted(t *testing.T) {
+	const filter = "127.0.0.1[127.0.0.1]:10026"
+	other := func(program, text string) string {
+		return time.Now().Format(time.RFC3339) + " mta1 " + program + "[7]: " + text + "\n"
+	}
+	errors := other("opendkim", "can't load key from /keys/new.key: Permission denied") +
+		other("amavis", "(7-01) (!!)TROUBLE in process_request: Permission denied") +
+		other("amavis", "(7-01) Passed CLEAN, Message-ID: <(!!)error>")
+
+	for reply, want := range map[string][2]string{
+		"451 4.7.1 id=7-01 - from MTA(smtp:[127.0.0.1]:10030): 451 4.7.1 Service unavailable": {"OpenDKIM, behind", "can't load key"},
+		"421 4.3.2 Service shutting down": {"the mail filter", "TROUBLE"},
+	} {
+		log := errors + outgoing(0, filter, replied(filter, reply, "end of DATA")).times(12)
+		finding := mailServer{files: fstest.MapFS{mailLogPath[1:]: {Data: []byte(log), ModTime: time.Now()}}}.check(t)[1]
+		assert.Contains(t, finding.Message.String(), want[0])
+		require.Len(t, finding.ErrorLines, 1)
+		assert.Contains(t, finding.ErrorLines[0], want[1])
+	}
 }

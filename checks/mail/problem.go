@@ -25,6 +25,8 @@ type mailProblem struct {
 	causes  []checks.FindingRef
 	faults  []fault.Fault
 	effects []userservice.Effect
+	// errorLines is what the failing program has logged.
+	errorLines []string
 	// isFromLatestAttempts is set if the totals of the queue and of the log would not show the problem.
 	isFromLatestAttempts bool
 	// isUrgent is set for a warning that matters more than the others, such as the sign of a hijacked account.
@@ -92,6 +94,7 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 	finding := withOtherProblems(newFinding(basis, mta, "%s", texts[worst]), others).
 		WithRemedy(remedy.OnNode(mta)).
 		Shows(effects...)
+	finding.ErrorLines = problems[worst].errorLines
 	for _, shown := range faults {
 		finding = shown.Mark(finding)
 	}

@@ -42,8 +42,8 @@ func tlsRemedy(role hopRole) checks.Remedy {
 			InspectHere("%s", showParameters("relayhost", "smtp_tls_security_level", "smtp_tls_policy_maps"))
 	case roleOutside, rolePostfix, roleFilter, roleInternal, roleMailstoreRoute:
 	}
-	return checks.Fixf("Set zimbraMtaSmtpTlsSecurityLevel (smtp_tls_security_level) to may, because it applies to every server, "+
-		"and to the mail filters too. To demand TLS from one server, such as a relay host, use smtp_tls_policy_maps.").
+	return checks.Fixf("Set zimbraMtaSmtpTlsSecurityLevel (smtp_tls_security_level) to may, because it applies to every server "+
+		"and filter. In smtp_tls_policy_maps, demand TLS only from servers that offer it, such as a relay host.").
 		InspectHere("%s", showParameters("smtp_tls_security_level", "smtp_tls_policy_maps"))
 }
 

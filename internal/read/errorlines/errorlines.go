@@ -131,6 +131,13 @@ func latestRun(ctx context.Context, host checks.Host, unit string, period time.D
 	return run, since
 }
 
+// Matching returns the last lines of a file that match a pattern, and were written at or after since.
+// It serves for a program that runs, and fails the attempts of its users.
+func Matching(ctx context.Context, host checks.Host, file File, since time.Time, pattern *lazyregexp.Regexp) Lines {
+	// Some logs count in seconds.
+	return Last(ctx, host, xslices.Filter(file.readLines(ctx, host, since.Add(-time.Second)), pattern.MatchString))
+}
+
 // Last returns the last of the lines that the caller has found to be errors.
 func Last(ctx context.Context, host checks.Host, lines []string) Lines {
 	ranked := xslices.Map(lines, func(line string) rankedLine { return rankedLine{line, severityError} })
