@@ -210,6 +210,8 @@ var clientsCheck = &checks.Check{
 			"nginx.access.log and audit.log, and %s of the mail log.",
 			amount.Period(streak.Window), amount.BinarySize(maxLoginLogBytes), amount.BinarySize(maillog.MaxBytes)),
 		"Only the logs of the same node show that a client has succeeded, or that an account is locked.",
+		limits.Sentence("Locked accounts and expired passwords count only if there are %s. Lockouts after wrong passwords never count.",
+			streak.MinClosedAccounts),
 		"Wrong passwords for three users from the one address that they share may be a stranger's guesses. They only warn, " +
 			"and do not count beside many unknown names, or while users at that address log in with another protocol.",
 		"Of webmail's requests, only the HTTP status is read, so a SOAP fault does not count. The logins of the account " +

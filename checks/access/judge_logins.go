@@ -329,6 +329,12 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 	case strings.Contains(reason, "maintenance"):
 		return checks.Fixf("Find out why the accounts or their domain are in maintenance (zimbraAccountStatus, zimbraDomainStatus).").
 			InspectHere("%s", fix.AsZextras("carbonio prov -l sa zimbraAccountStatus=maintenance"))
+	case strings.Contains(reason, "status is "):
+		return checks.Fixf("Find out why so many accounts are not active (zimbraAccountStatus).").
+			InspectHere("%s", fix.AsZextras("carbonio prov -l sa %s", "(!(zimbraAccountStatus=active))"))
+	case strings.Contains(reason, "must change"), strings.Contains(reason, "must be changed"):
+		return checks.Fixf("The passwords have expired. Correct zimbraPasswordMaxAge or zimbraPasswordMustChange, or let the users change them in webmail.").
+			InspectHere("%s", fix.AsZextras("carbonio prov gc default zimbraPasswordMaxAge"))
 	case strings.Contains(reason, "external LDAP"):
 		return checks.Fixf("Check the outside directory, and the domain's zimbraAuthLdapURL and zimbraAuthLdapSearchBindDn.").
 			InspectHere("%s", fix.AsZextras("carbonio prov -l gad -v zimbraAuthLdapURL zimbraAuthLdapSearchBindDn"))

@@ -23,8 +23,10 @@ type attemptResult int
 const (
 	harmless attemptResult = iota
 	succeeded
-	// excused is the refusal of an account in a state that someone has chosen, or that guessing brings about.
+	// excused is the refusal of an account in a state that guessing brings about, or for the lack of a second factor.
 	excused
+	// closed is the refusal of an account that is locked, or whose password has expired.
+	closed
 
 	// These are refusals, which healthy servers have too.
 	wrongPassword
@@ -73,7 +75,8 @@ var verdicts = []struct {
 	{lazyregexp.New(`^LDAP error: .*(attempting to connect|connect error)|unable to search LDAP`), unreachableByProbedPath},
 	{lazyregexp.New(`attempting to connect|^curl_easy_perform`), unreachable},
 	{lazyregexp.New(`unable to get connection|^no authtoken and no soap fault`), serverError},
-	{lazyregexp.New(`status is \w+$|account lockout|must (change password|be changed)|two-factor`), excused},
+	{lazyregexp.New(`status is lockout$|account lockout|two-factor`), excused},
+	{lazyregexp.New(`status is \w+$|must (change password|be changed)`), closed},
 	{lazyregexp.New(`empty password|recovery code|alias login|^"?BAD |^(invalid request|parse error)`), harmless},
 	{lazyregexp.New(`(in|undergoing) maintenance`), inMaintenance},
 	{lazyregexp.New(`(?i)^(authentication failed( for \[[^\]]*\])?|N/A)$|(invalid|wrong|incorrect|bad) (password|credentials)|` +

@@ -218,6 +218,8 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 					submit(inOffice(i), accepted).audit(inOffice(i), accepted, "protocol=soap", "protocol=imap")
 			}, "warn degraded works", "3 IMAP logins",
 		},
+		"all accounts are locked":  {atHome, 12, func(l *testLogs, i int) { l.imap(atHome(i), locked) }, "fail broken works", "status is locked"},
+		"five accounts are locked": {atHome, 12, func(l *testLogs, i int) { l.imap(atHome(i%5), locked) }, allWork, ""},
 		"all accounts are in maintenance": {
 			atHome, 12, func(l *testLogs, i int) { l.next().audit(atHome(i), "account is in maintenance mode") },
 			"fail works broken", "maintenance mode",

@@ -236,7 +236,7 @@ func (t *loginTally) add(component platform.Component, login *attempt) {
 	}
 
 	switch login.result {
-	case excused:
+	case excused, closed:
 		t.excused[account] = true
 	case succeeded:
 		t.known[loginUser{account, login.client}] = true
@@ -285,12 +285,14 @@ func (h *loginHistory) add(login *attempt) {
 func (t *loginTally) summarize(ctx context.Context, host checks.Host, history *loginHistory, now time.Time) loginRecord {
 	record := loginRecord{loginSource: history.loginSource, Success: history.success.UTC()}
 
-	var counted, refusals []*attempt
+	var counted, refusals, ofClosed []*attempt
 	for _, failure := range history.failures {
 		failure.account = strings.ToLower(failure.account)
 		isKnown := t.known[loginUser{account: failure.account}] || t.known[loginUser{client: failure.client}]
 
 		switch {
+		case failure.result == closed && t.isFromOwnClient(failure):
+			ofClosed = append(ofClosed, failure)
 		case failure.result.isRefusal():
 			refusals = append(refusals, failure)
 		case failure.result < unexplained, failure.needsKnownClient && !isKnown:
@@ -303,7 +305,7 @@ func (t *loginTally) summarize(ctx context.Context, host checks.Host, history *l
 		}
 	}
 
-	counted = append(counted, t.selectRefusals(ctx, host, refusals)...)
+	counted = slices.Concat(counted, t.selectRefusals(ctx, host, refusals), keepOfActiveDomains(ctx, host, ofClosed, streak.MinClosedAccounts))
 	if len(counted) == 0 {
 		return record
 	}
@@ -351,7 +353,12 @@ func (t *loginTally) selectRefusals(ctx context.Context, host checks.Host, refus
 		}
 		return t.isFromOwnClient(refusal) && !isGuessing[refusal.client] && !t.excused[refusal.account]
 	})
-	if countPeople(refusals) < minRefusedAccounts {
+	return keepOfActiveDomains(ctx, host, refusals, minRefusedAccounts)
+}
+
+// keepOfActiveDomains returns the refusals of accounts in active domains, if those are at least so many.
+func keepOfActiveDomains(ctx context.Context, host checks.Host, refusals []*attempt, minAccounts int) []*attempt {
+	if countPeople(refusals) < minAccounts {
 		return nil
 	}
 
@@ -366,7 +373,7 @@ func (t *loginTally) selectRefusals(ctx context.Context, host checks.Host, refus
 			return !isInactive[domain]
 		})
 	}
-	if countPeople(refusals) < minRefusedAccounts {
+	if countPeople(refusals) < minAccounts {
 		return nil
 	}
 	return refusals

@@ -56,6 +56,10 @@ func isTooBig(reason string) bool {
 	return strings.HasSuffix(parseReplyCode(reason).Status, ".3.4") || reason == "queue file size limit exceeded"
 }
 
+func isLockedMailbox(failure deliveryFailure) bool {
+	return strings.HasSuffix(failure.Reply.Status, ".2.1")
+}
+
 func isFullMailbox(failure deliveryFailure) bool {
 	return strings.HasSuffix(failure.Reply.Status, ".2.2")
 }

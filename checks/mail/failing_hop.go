@@ -177,6 +177,8 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		return unknownMailstoreRemedy(hop.Name, outlook)
 	case h.role == roleMailstore && isFullMailbox(h.deliveryFailure):
 		return quotaRemedy
+	case h.role == roleMailstore && isLockedMailbox(h.deliveryFailure):
+		return accountStatusRemedy
 	case h.Step == stepLookup && h.role == roleRelay:
 		return checks.Fixf("Correct the name %s in zimbraMtaRelayHost, or make it resolve in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
 	case h.Step == stepLookup:

@@ -325,8 +325,8 @@ var trafficCheck = &checks.Check{
 		limits.Sentence("A refusal that is no error of Postfix counts only if it hits %s clients whose mail was delivered earlier in "+
 			"the log, or %s users. After a reload, one such client is enough if others are refused alike. At most %s of "+
 			"their recipients are looked up.", minWitnesses, minUserWitnesses, maxQueriedRecipients),
-		limits.Sentence("A message that is too big counts only if message_size_limit is below %s bytes, and full mailboxes only if "+
-			"there are %s.", minUsualSizeLimit, minFullMailboxes),
+		limits.Sentence("A message that is too big counts only if message_size_limit is below %s bytes, and full or locked "+
+			"mailboxes only if there are %s.", minUsualSizeLimit, streak.MinClosedAccounts),
 		"A repair is recognized by a later success, a reload of Postfix, a restart of a unit on the MTA, a rebuilt " +
 			"table, chown on the store, a release from hold, or the check's own test. After any other repair, such as " +
 			"freeing disk space, the check fails until Postfix tries again; \"postqueue -f\" starts an attempt.",

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -92,6 +93,15 @@ func summarizeTrace(ctx context.Context, host checks.Host, trace *mailTrace, now
 			RefusedClients:   countDistinct(ownErrors, func(attempt failedAttempt) netip.Addr { return attempt.message.address }),
 		},
 	}
+}
+
+func isActiveDomain(ctx context.Context, host checks.Host, name string) bool {
+	settings, err := provisioning.Read(ctx, host)
+	if err != nil {
+		return false
+	}
+	domain, exists := settings.Domain(name)
+	return exists && domain.Status() == provisioning.Active
 }
 
 // minUsualSizeLimit is lower than any limit that is meant. A limit below it was typed in kilobytes or megabytes.

@@ -170,7 +170,7 @@ func (s *outcomeSorter) serverStreaks() []failureStreak {
 			return key.kind != routeMailstore || s.lastStoredFor[attempt.recipient] <= attempt.position
 		})
 
-		for _, failures := range s.summarize(key.kind, keepConfirmed(dropFewFullMailboxes(open))) {
+		for _, failures := range s.summarize(key.kind, keepConfirmed(s.dropFewClosedMailboxes(open))) {
 			if key.kind == routeFilter {
 				failures.Services = xslices.SortedUnique(history.services)
 			}

@@ -25,7 +25,9 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/fixtures/provisioningtest"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/platform"
 )
 
@@ -42,6 +44,8 @@ type mailServer struct {
 	files      fstest.MapFS
 	// tested holds the data of further probes by their kind.
 	tested map[string]any
+	// domainStatus is that of example.com in LDAP. If it is empty, LDAP cannot be read.
+	domainStatus string
 }
 
 func (s mailServer) host() checks.Host {
@@ -90,7 +94,12 @@ func (s mailServer) host() checks.Host {
 			return client, nil
 		},
 	}
-	return host
+	if s.domainStatus == "" {
+		return host
+	}
+	return provisioningtest.Serve(host, "mta1.example.com", provisioningtest.Directory{
+		Domains: map[string]provisioningtest.Values{"example.com": {provisioning.DomainStatus: {s.domainStatus}}},
+	})
 }
 
 // check returns the findings of mail.queue and mail.traffic.
@@ -282,6 +291,7 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 	suspended := incoming(0, "none", strings.Replace(refused, "(", "("+suspendedPrefix, 1)).with(func(m *message) { m.by = "error" })
 	poison := errors.with(func(m *message) { m.id = "P#" })
 	toLocalUser := func(m *message) { m.to = "u12@example.com" }
+	locked := normalMorning() + incoming(0, ownStore, replied(ownStore, "450 4.2.1 Mailbox disabled", "RCPT TO")).times(12)
 	circular := store(0, "554 No").with(func(m *message) { m.id = "L1" })
 	second := incoming(0, otherStore, replied(otherStore, "451 4.0.0 Try again", "end of DATA")).times(10)
 	oldQueue := queued(12, deferredQueueName, "host mta1.example.com[10.0.0.11] said: 451 4.0.0 Try again (in reply to end of DATA command)")
@@ -297,6 +307,8 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		"full mailboxes":               {after(store(0, "452 4.2.2 Over quota").times(4), store(0, "552 5.2.2 Over quota").times(5)), "ok works works", nil},
 		"unknown and locked":           {after(store(0, "550 5.1.1 No such user").times(4), store(0, "450 4.2.1 Disabled").times(5)), "ok works works", nil},
 		"many full mailboxes":          {after(store(0, "552 5.2.2 Over quota").times(30)), "fail broken works", []string{"zimbraMailQuota"}},
+		"many locked mailboxes":        {mailServer{log: locked, domainStatus: "active"}, "fail broken works", []string{"zimbraAccountStatus"}},
+		"a locked tenant":              {mailServer{log: locked, domainStatus: "maintenance"}, "ok not-seen works", nil},
 		"many abandoned ones":          {after(store(0, "552 5.2.2 Over quota").with(func(m *message) { m.to = "old#@example.com" }).times(30)), "ok not-seen works", nil},
 		"one message, many recipients": {after(circular.times(1), repeatNumbered(12, circular.attempt())), "ok not-seen works", nil},
 		"hours without attempt":        {mailServer{log: store(3*time.Hour, "554 No").times(10) + logged(0, "smtpd", "connect")}, "warn degraded not-seen", nil},

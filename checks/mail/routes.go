@@ -38,6 +38,8 @@ type outcomeSorter struct {
 	// relayHost is the value of the Postfix parameter relayhost.
 	relayHost string
 	isHosted  func(domain string) bool
+	// isActive reports whether LDAP shows that a domain has the status active.
+	isActive func(domain string) bool
 	// isSizeLimitTiny reports whether message_size_limit is too low for ordinary mail.
 	isSizeLimitTiny func() bool
 	// redact removes the secrets from a reason. A relay host may repeat the login that it refuses.
@@ -72,6 +74,7 @@ func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relay
 		trace:           trace,
 		relayHost:       relayHost,
 		isHosted:        newHostedDomainCache(ctx, host, trace).isHosted,
+		isActive:        func(domain string) bool { return isActiveDomain(ctx, host, domain) },
 		isSizeLimitTiny: sync.OnceValue(func() bool { return hasTinySizeLimit(ctx, host) }),
 		redact:          func(reason string) string { return secrets.RedactLogLine(ctx, reason) },
 		routes:          map[route]*routeHistory{},
@@ -272,7 +275,7 @@ func (s *outcomeSorter) addFailure(attempt failedAttempt) {
 	switch {
 	case !failure.Hop.Address.IsValid(), isLoop(attempt.reason):
 		s.addUnrouted(attempt)
-	case isFullMailbox(failure) && s.routeTo(failure.Hop, attempt.service).kind == routeMailstore:
+	case (isFullMailbox(failure) || isLockedMailbox(failure)) && s.routeTo(failure.Hop, attempt.service).kind == routeMailstore:
 		s.addServerFailure(unlessSeveralKnown)
 	case concernsOneRecipientOrMessage(failure, attempt.reason):
 	case mayBeUnknownRecipient(failure, attempt.reason):

@@ -157,7 +157,7 @@ var officeNoise = []func(o *office){
 	func(o *office) {
 		o.filter(o.fromStranger(), replied("127.0.0.1[127.0.0.1]:10024", "554 5.6.0 Reject, id=1-01 - BAD HEADER", "end of DATA"))
 	},
-	func(o *office) { // A few mailboxes are full, and any number are locked.
+	func(o *office) { // A few mailboxes are full, and a tenant is locked.
 		o.store(fromPartner(o.random.IntN(3)), replied(ownStore, "452 4.2.2 Over quota", "end of DATA"))
 		o.store(fromPartner(o.next()), replied(ownStore, "450 4.2.1 Mailbox disabled, not accepting messages", "RCPT TO"))
 	},

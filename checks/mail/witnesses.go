@@ -17,8 +17,6 @@ const (
 	minWitnesses = 3
 	// minUserWitnesses is lower, because a stranger cannot become one of them.
 	minUserWitnesses = 2
-	// minFullMailboxes is the number of full mailboxes from which the quota itself is suspect.
-	minFullMailboxes = 6
 )
 
 // A doubt says what it takes for a failure to count. Without a quorum, it always counts.
@@ -55,13 +53,23 @@ func keepConfirmed(failures []failedAttempt) []failedAttempt {
 	})
 }
 
-// dropFewFullMailboxes returns a server's failures without those for full mailboxes, unless there are many of them.
-func dropFewFullMailboxes(failures []failedAttempt) []failedAttempt {
-	isFull := func(attempt failedAttempt) bool { return attempt.quorum > 0 && isFullMailbox(attempt.failure) }
-	if countDistinct(xslices.Filter(failures, isFull), func(a failedAttempt) string { return a.recipient }) >= minFullMailboxes {
+// dropFewClosedMailboxes returns a mailstore's failures without those for full or locked mailboxes, unless there are many
+// of them. A tenant may be locked on purpose, which access.domains judges.
+func (s *outcomeSorter) dropFewClosedMailboxes(failures []failedAttempt) []failedAttempt {
+	isClosed := func(attempt failedAttempt) bool {
+		return isFullMailbox(attempt.failure) || isLockedMailbox(attempt.failure)
+	}
+	areMany := func() bool {
+		return countDistinct(xslices.Filter(failures, isClosed), func(a failedAttempt) string { return a.recipient }) >= streak.MinClosedAccounts
+	}
+
+	if areMany() {
+		failures = xslices.Filter(failures, func(a failedAttempt) bool { return !isLockedMailbox(a.failure) || s.isActive(domainOf(a.recipient)) })
+	}
+	if areMany() {
 		return failures
 	}
-	return slices.DeleteFunc(slices.Clone(failures), isFull)
+	return slices.DeleteFunc(slices.Clone(failures), isClosed)
 }
 
 // acquaintances holds who has exchanged mail with the platform so far in the log.

@@ -23,6 +23,9 @@ var (
 	quotaRemedy = checks.Fixf("Check zimbraMailQuota of the class of service, which is in bytes, and the quota of the domain.").
 			InspectHere("%s", fix.AsZextras("carbonio prov gc default zimbraMailQuota"))
 
+	accountStatusRemedy = checks.Fixf("Find out why the accounts are in maintenance (zimbraAccountStatus). Activate them when that reason has ended.").
+				InspectHere("%s", fix.AsZextras("carbonio prov sa zimbraAccountStatus=maintenance"))
+
 	ownNetworkSettingsRemedy = checks.Fixf("Correct the Postfix settings that make its lookups or connections differ from those of other programs.").
 					InspectHere("%s", showParameters("inet_protocols", "smtp_bind_address", "smtp_host_lookup", "smtp_tcp_port"))
 )

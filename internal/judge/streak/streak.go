@@ -24,6 +24,8 @@ const (
 	MaxOutageAge = 2 * time.Hour
 	// MinLostMessages is the number of lost messages that are an outage. It is low, because they will not be retried.
 	MinLostMessages = 5
+	// MinClosedAccounts is the number of full, locked or expired accounts from which a setting is suspect. A few are normal.
+	MinClosedAccounts = 6
 )
 
 // A Failure is one failed attempt to deliver a message or to log in.
