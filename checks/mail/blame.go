@@ -16,7 +16,7 @@ var (
 		`over ?quota|mailbox (?:is )?full`)
 	// senderFaultPattern matches the replies that blame the sending server, its address or its login.
 	senderFaultPattern = lazyregexp.New(`(?i)\b(?:block(?:ed|list)|black-?list|listed|banned|spam|reputation|PTR|rDNS|reverse|` +
-		`your (?:IP|host)|SPF|DKIM|DMARC|relay(?:ing)? (?:access |is )?(?:denied|not)|authenticat|sender address)`)
+		`your (?:IP|host)|HELO|EHLO|rate.?limit|SPF|DKIM|DMARC|relay(?:ing)? (?:access |is )?(?:denied|not)|authenticat|sender address)`)
 	// loginRequiredPattern matches the reasons for which a relay host wants a login, or another one.
 	loginRequiredPattern = lazyregexp.New(`(?i)authenticat|relay(?:ing)? (?:access |is )?(?:denied|not)|said: 53[0458]`)
 )
@@ -25,7 +25,8 @@ var (
 var (
 	routinePattern = lazyregexp.New(`(?i)Recipient address rejected: (?:Domain|need fully|unverified|undeliverable)|` +
 		`too many (?:recipients|errors)|verification in progress|4\.7\.1 Try again later$`)
-	strangerPattern = lazyregexp.New(`(?i)relay access denied|blocked using|block-?list|black-?list|spam|virus|\b(?:SPF|DMARC)\b|not logged in`)
+	strangerPattern = lazyregexp.New(`(?i)relay access denied|blocked using|block-?list|black-?list|\b(?:SPF|DMARC)\b|not logged in`)
+	malwarePattern  = lazyregexp.New(`(?i)\b(?:virus|infected|malware)\b| - BANNED`)
 	spamPattern     = lazyregexp.New(`(?i)\b(?:spam|UBE)\b`)
 )
 
@@ -46,9 +47,9 @@ func isByAccessTable(reply string) bool { return strings.HasSuffix(reply, "rejec
 
 func isSpamVerdict(reason string) bool { return spamPattern.MatchString(reason) }
 
-// isContentVerdict reports whether amavis has stopped a message as spam, for a virus, or for a banned attachment.
+// isContentVerdict reports whether a filter has stopped a message as spam, for a virus, or for a banned attachment.
 func isContentVerdict(reason string) bool {
-	return isSpamVerdict(reason) || strings.Contains(reason, " - INFECTED") || strings.Contains(reason, " - BANNED")
+	return isSpamVerdict(reason) || malwarePattern.MatchString(reason)
 }
 
 // isTooBig reports whether Postfix has refused a message for its size, at MAIL FROM or while it wrote the queue file.

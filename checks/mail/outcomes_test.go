@@ -408,6 +408,7 @@ func TestLatestOutcomesOutside(t *testing.T) {
 
 	runOutcomeTests(t, map[string]outcomeTest{
 		"three providers": {after(blocked.times(3)), "fail works broken", []string{"554 5.7.1 Blocked", "blocklist"}},
+		"the HELO name":   {after(refusedBy(provider, "450 4.7.1 <mta1>: Helo command rejected: Host not found", "RCPT TO").times(3)), "fail works broken", []string{"smtp_helo_name"}},
 		"two providers":   {after(blocked.times(2)), "ok works works", nil},
 		"a later success": {after(blocked.times(9), outgoing(0, provider, accepted).times(1)), "ok works works", nil},
 		"one provider":    {after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").times(9)), "warn works degraded", []string{"SPF"}},

@@ -37,7 +37,8 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 		return
 	case message.isIncoming() && (isFault || !isHarmlessForStrangers(attempt.reason)):
 		history = s.historyOf(routeFromOutside, originOf(message))
-		attempt = attempt.unless(minWitnesses, message.source(), s.known.sources[message.source()])
+		isKnown := s.known.sources[message.source()] && (!isContentVerdict(attempt.reason) || s.known.recipients[message.sender])
+		attempt = attempt.unless(minWitnesses, message.source(), isKnown)
 	case message.isFromNode() && (isFault || s.isHosted(domainOf(message.sender))):
 		// Behind a proxy, strangers who try to relay have the address of a node too.
 		history = s.historyOf(routeOwnMail, s.direction(attempt.recipient))

@@ -70,6 +70,7 @@ func (s failureStreak) afterFixRemedy() checks.Remedy {
 }
 
 var (
+	heloPattern       = lazyregexp.New(`(?i)\b(?:HELO|EHLO)\b.* (?:rejected|invalid|name|argument)`)
 	reverseDNSPattern = lazyregexp.New(`(?i)\b(?:PTR|rDNS|reverse|[45]\.7\.25)\b|find your host`)
 	senderAuthPattern = lazyregexp.New(`(?i)\b(?:SPF|DKIM|DMARC|[45]\.7\.2[0-7])\b`)
 	blocklistPattern  = lazyregexp.New(`(?i)block|black-?list|listed|banned|reputation|spamhaus|\bRBL\b`)
@@ -79,6 +80,8 @@ var (
 func refusedByProviderRemedy(mta, logPath, reason string) checks.Remedy {
 	advice := checks.Fixf("Follow the advice in the other server's reply, and check that no account is sending spam.")
 	switch words := wordsOfReply(reason); {
+	case heloPattern.MatchString(words):
+		advice = checks.Fixf("Set zimbraMtaSmtpHeloName (smtp_helo_name) to this MTA's full name in public DNS.")
 	case reverseDNSPattern.MatchString(words):
 		advice = checks.Fixf("Ask the provider of this MTA's public address for a PTR record, whose name must resolve to that address.")
 	case senderAuthPattern.MatchString(words):

@@ -117,6 +117,11 @@ var officeNoise = []func(o *office){
 			"450 4.2.0 <a@b>: Recipient address rejected: Greylisted", "554 5.7.1 <a@b>: Relay access denied",
 			"550 5.7.23 <a@b>: Recipient address rejected: SPF fail", "552 5.3.4 Message size exceeds fixed limit"))
 	},
+	func(o *office) { // Spam comes from the servers of large providers too.
+		mail := fromPartner(o.next())
+		mail.from = o.fromStranger().from
+		o.refuse(mail, o.pick("554 5.7.1 Spam message rejected", "550 5.7.1 Virus found"))
+	},
 	func(o *office) { // One partner has a broken domain.
 		o.refuse(fromPartner(0), "450 4.1.8 <a@b>: Sender address rejected: Domain not found")
 	},
@@ -218,6 +223,9 @@ var officeFaults = map[string]struct {
 }{
 	"port 25": {userservice.IncomingMail, func(o *office, i int, words string) {
 		o.refuse(fromPartner(i), o.pick("450 4.7.1 ", "451 4.3.0 ", "554 5.7.1 ", "550 ")+words)
+	}},
+	"a spam filter at port 25": {userservice.IncomingMail, func(o *office, i int, words string) {
+		o.refuse(fromPartner(i), "554 5.7.1 Spam: "+words)
 	}},
 	"postscreen": {userservice.IncomingMail, func(o *office, i int, _ string) {
 		o.write("postscreen", "DENYLISTED %s:4000", strings.TrimPrefix(fromPartner(i).client, "mx"))
