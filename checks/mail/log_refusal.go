@@ -20,6 +20,9 @@ type loggedRefusal struct {
 // statusesByAction maps the words with which Postfix logs the actions of its rules.
 var statusesByAction = map[string]string{"reject": statusRefused, "discard": statusDiscarded, "hold": statusHeld}
 
+// clientInReplyPattern matches the address or the login of the client, which some of Postfix's replies repeat.
+var clientInReplyPattern = lazyregexp.New(`\[[\d.]+\]|\[[\da-f.]*:[\da-f:.]+\]|(not owned by user ).*`)
+
 // refusal parses a line such as "reject: RCPT from name[192.0.2.7]: 451 4.3.0 …; from=<…> to=<…> proto=ESMTP".
 func (l logLine) refusal() (loggedRefusal, bool) {
 	action, text, _ := strings.Cut(strings.TrimPrefix(l.text, "milter-"), ": ")
@@ -32,6 +35,7 @@ func (l logLine) refusal() (loggedRefusal, bool) {
 	_, text, _ = strings.Cut(text, "]")
 	reply, envelope := splitRefusal(text)
 	_, reply, _ = strings.Cut(reply, ": ")
+	reply = clientInReplyPattern.ReplaceAllString(reply, "${1}…")
 
 	// Such a line quotes the message where others have the reply.
 	if stage == "header" || stage == "body" {

@@ -231,10 +231,19 @@ func (s *outcomeSorter) lastDeliveryBeside(kind routeKind, failed failedAttempt)
 	return -1
 }
 
+// mayBeReplaced reports whether a new configuration can send the mail of a failed attempt another way.
+func (s *outcomeSorter) mayBeReplaced(kind routeKind, failed failedAttempt) bool {
+	if kind == routeProvider {
+		return s.relayHost != ""
+	}
+	isNode := s.trace.classifyClient(failed.failure.Hop.Address) == nodeClient
+	return kind != routeHosted && (kind != routeMailstore || !isNode)
+}
+
 // summarize returns the streak of the failures, or nothing if they are over.
 //
 // A reload may have replaced a route, which then never succeeds again. So a reload, and a later delivery in the same
-// direction, end a streak too.
+// direction, end the streak of such a route too.
 func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []failureStreak {
 	if len(failures) == 0 {
 		return nil
@@ -247,7 +256,7 @@ func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []fa
 	}
 
 	delivery := s.lastDeliveryBeside(kind, last)
-	if delivery >= 0 && s.trace.attempts[delivery].reloads > failures[len(failures)-1].reloads {
+	if delivery >= 0 && s.trace.attempts[delivery].reloads > failures[len(failures)-1].reloads && s.mayBeReplaced(kind, last) {
 		return nil
 	}
 

@@ -342,6 +342,13 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		},
 
 		"another mailstore works": {after(second, incoming(0, ownStore, accepted).with(toLocalUser).times(1)), "fail degraded works", nil},
+		"another mailstore works after a reload": {
+			mailServer{
+				log:       second + logged(0, "master", "reload -- version 3.7") + incoming(0, ownStore, accepted).with(toLocalUser).times(1),
+				moreNodes: []platform.Node{checkstest.Node("mbox2.example.com", "10.0.0.22", platform.ComponentMailstore)},
+			},
+			"fail degraded not-seen", nil,
+		},
 		"the accounts were moved": {after(second, incoming(0, ownStore, accepted).times(10)), "ok works works", nil},
 		"another mailstore is idle": {
 			mailServer{log: second, moreNodes: []platform.Node{checkstest.Node("mbox2.example.com", "10.0.0.22", platform.ComponentMailstore)}},
@@ -412,6 +419,11 @@ func TestLatestOutcomesOutside(t *testing.T) {
 		"two providers":   {after(blocked.times(2)), "ok works works", nil},
 		"a later success": {after(blocked.times(9), outgoing(0, provider, accepted).times(1)), "ok works works", nil},
 		"one provider":    {after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").times(9)), "warn works degraded", []string{"SPF"}},
+
+		"another provider works after a reload": {
+			after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").with(toTypos).times(3), reload, outgoing(0, provider, accepted).times(1)),
+			"warn works degraded", nil,
+		},
 
 		"bounce messages":               {after(blocked.with(func(m *message) { m.from = "" }).times(20)), "ok works works", nil},
 		"forwarded spam":                {after(blocked.with(func(m *message) { m.client = outsider }).times(9)), "ok works works", nil},

@@ -303,6 +303,17 @@ func TestOneWayInDoesNotCoverAnother(t *testing.T) {
 	assert.Empty(t, problem.Status)
 }
 
+func TestRepliesAreStoredWithoutTheClient(t *testing.T) {
+	for reply, want := range map[string]string{
+		"450 4.7.1 Client host rejected: cannot find your hostname, [192.0.2.7]":   "450 4.7.1 Client host rejected: cannot find your hostname, …",
+		"450 4.7.1 Client host rejected: cannot find your hostname, [2001:db8::7]": "450 4.7.1 Client host rejected: cannot find your hostname, …",
+		"553 5.7.1 <a@b>: Sender address rejected: not owned by user ann":          "553 5.7.1 <…>: Sender address rejected: not owned by user …",
+	} {
+		refusal, _ := logLine{text: "reject: RCPT from a[192.0.2.7]: " + reply + "; from=<a@b> to=<c@d> proto=ESMTP helo=<e>"}.refusal()
+		assert.Equal(t, want, refusal.reply)
+	}
+}
+
 func TestMailThatARuleHoldsIsOneProblem(t *testing.T) {
 	o := newOffice(0)
 	for person := range officeSize {
