@@ -80,7 +80,9 @@ func gradeByOwnLimit(scope checks.Scope, limit *checks.Setting[int], count int, 
 
 // gradeInternet returns the state of the mail to all other organizations. One domain, or two, may simply be at fault.
 func (j trafficJudge) gradeInternet(failures failureStreak, state userservice.State) userservice.State {
-	if failures.Providers < minProvidersForOutage && failures.Domains < minDomainsForGeneralFault {
+	// A provider that throttles the MTA loses no mail, and a limit that the user has set for a provider stays a warning.
+	isProvidersMatter := failures.Reply.Code != 0 && (!failures.IsBounce || bouncedRecipientsSetting.Given(j.scope))
+	if failures.Providers < minProvidersForOutage && (failures.Domains < minDomainsForGeneralFault || isProvidersMatter) {
 		return userservice.NotSeen
 	}
 	return gradeByOwnLimit(j.scope, failedProvidersSetting, failures.Providers, state)

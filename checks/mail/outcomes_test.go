@@ -414,11 +414,12 @@ func TestLatestOutcomesOutside(t *testing.T) {
 	reload := logged(0, "master", "reload -- version 3.7")
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"three providers": {after(blocked.times(3)), "fail works broken", []string{"554 5.7.1 Blocked", "blocklist"}},
-		"the HELO name":   {after(refusedBy(provider, "450 4.7.1 <mta1>: Helo command rejected: Host not found", "RCPT TO").times(3)), "fail works broken", []string{"smtp_helo_name"}},
-		"two providers":   {after(blocked.times(2)), "ok works works", nil},
-		"a later success": {after(blocked.times(9), outgoing(0, provider, accepted).times(1)), "ok works works", nil},
-		"one provider":    {after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").times(9)), "warn works degraded", []string{"SPF"}},
+		"three providers":        {after(blocked.times(3)), "fail works broken", []string{"554 5.7.1 Blocked", "blocklist"}},
+		"the HELO name":          {after(refusedBy(provider, "450 4.7.1 <mta1>: Helo command rejected: Host not found", "RCPT TO").times(3)), "fail works broken", []string{"smtp_helo_name"}},
+		"one provider throttles": {after(refusedBy("mx#.big.test[192.0.2.#]:25", "421 4.7.28 Slow down", "RCPT TO").times(25)), "warn works degraded", nil},
+		"two providers":          {after(blocked.times(2)), "ok works works", nil},
+		"a later success":        {after(blocked.times(9), outgoing(0, provider, accepted).times(1)), "ok works works", nil},
+		"one provider":           {after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").times(9)), "warn works degraded", []string{"SPF"}},
 
 		"another provider works after a reload": {
 			after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").with(toTypos).times(3), reload, outgoing(0, provider, accepted).times(1)),
