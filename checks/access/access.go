@@ -191,7 +191,7 @@ var clientsCheck = &checks.Check{
 	Why: "A mail client can fetch or send mail only if its port offers TLS and a login, and the services behind that login " +
 		"respond. The check never logs in. It queries the route lookup that nginx needs for IMAP, and saslauthd, which " +
 		"Postfix needs for submission. It looks for a successful login of the last hour in the logs, and the lack of one " +
-		"is no fault. For IMAP, submission, web logins and webmail's requests, each apart, it counts what has failed since " +
+		"is no fault. For IMAP, submission, web logins, and webmail's requests and scripts, each apart, it counts what has failed since " +
 		"the last success, with the thresholds of mail.traffic. Server errors count. Refusals count only if three accounts " +
 		"fail from addresses where each has succeeded, and unknown errors only for accounts or clients that have succeeded. " +
 		"After a restart or a repair, a warning stays until a login succeeds.",

@@ -52,6 +52,9 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 	var ofMailboxes []loginRecord
 	for result := range loginsProbe.Results(observations) {
 		for _, record := range listRecords(result) {
+			if record.mayBeSOAPFaults(scope.Vantage(result.Vantage).Release) {
+				continue
+			}
 			failed := loginStreak{loginRecord: record, node: result.Vantage, state: record.Failed.Grade(scope)}
 			if record.Component == platform.ComponentMailstore && failed.state != userservice.NotSeen {
 				ofMailboxes = append(ofMailboxes, record)
@@ -84,6 +87,15 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 		})
 	})
 	return j
+}
+
+// firstReleaseWith422 gives a SOAP fault the status 422 (carbonio-mailbox, pull request 531).
+var firstReleaseWith422 = platform.Release{Year: 24, Month: 9}
+
+// mayBeSOAPFaults reports whether the failures have the status that an old mailbox also gives an expired session.
+func (r loginRecord) mayBeSOAPFaults(release platform.Release) bool {
+	return r.Protocol == webRequest && strings.HasPrefix(r.Failed.Typical(), "HTTP 500") &&
+		!release.IsZero() && release.Before(firstReleaseWith422)
 }
 
 // listRecords returns the records of a node, also from an observation of 0.5.0.
@@ -165,7 +177,7 @@ func (j loginsJudge) wasMailboxRestarting(record loginRecord) bool {
 }
 
 func (s loginSource) service() userservice.Service {
-	if s.Protocol == webLogin || s.Protocol == webRequest {
+	if s.Protocol == webLogin || s.Protocol == webRequest || s.Protocol == webScript {
 		return userservice.Webmail
 	}
 	return userservice.MailClients
@@ -173,8 +185,8 @@ func (s loginSource) service() userservice.Service {
 
 // noun returns the name of one attempt, such as "IMAP login".
 func (s loginSource) noun() string {
-	if s.Protocol == webRequest {
-		return "webmail request"
+	if s.Protocol == webRequest || s.Protocol == webScript {
+		return string(s.Protocol) + " request"
 	}
 	return string(s.Protocol) + " login"
 }
@@ -250,13 +262,21 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 	if typical := worst.Failed.Typical(); typical != "" {
 		reason = checks.Textf("%s", strconv.Quote(typical))
 	}
-	if worst.IsSuspended {
+	switch {
+	case worst.IsSuspended:
 		reason = checks.Textf("%s, because the mailbox has suspended their address after wrong passwords", reason)
+	case worst.ArePasswords:
+		reason = checks.Textf("%s, as if the passwords of %s were wrong", reason, checks.CountOf(worst.Failed.People, "account"))
+	}
+	if len(counts) > 1 {
+		failed = checks.Textf("%s failed, the %ss", failed, worst.noun())
+	} else {
+		failed = checks.Textf("%s failed", failed)
 	}
 
-	finding := check.Warn(result, result.Target.Name, "the last %s failed with %s", failed, reason)
+	finding := check.Warn(result, result.Target.Name, "the last %s with %s", failed, reason)
 	if worst.state == userservice.Broken {
-		finding = check.Fail(result, result.Target.Name, "the last %s failed with %s", failed, reason)
+		finding = check.Fail(result, result.Target.Name, "the last %s with %s", failed, reason)
 	}
 	finding = finding.WithEvidence("last failure", "%s ago", amount.Age(max(result.At.Sub(worst.Failed.Last), 0))).
 		WithRemedy(j.remedy(worst, nouns)).
@@ -296,7 +316,7 @@ func (j loginsJudge) listCauses(s loginStreak) []checks.FindingRef {
 	for result := range directoryProbe.Results(j.observations) {
 		data, _ := result.Data()
 		for _, directory := range data.Directories {
-			if s.Protocol != webRequest && !s.AreProbed {
+			if s.Protocol != webRequest && s.Protocol != webScript && !s.AreProbed {
 				causes = append(causes, directoryCheck.Ref(directory.Domain))
 			}
 		}
@@ -338,6 +358,10 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 	case strings.Contains(reason, "external LDAP"):
 		return checks.Fixf("Check the outside directory, and the domain's zimbraAuthLdapURL and zimbraAuthLdapSearchBindDn.").
 			InspectHere("%s", fix.AsZextras("carbonio prov -l gad -v zimbraAuthLdapURL zimbraAuthLdapSearchBindDn"))
+	case s.ArePasswords && s.Protocol != submission && !j.isIMAPOffByDefault():
+		return checks.Fixf("Log in with a password that you know. If it is refused, find what has changed the passwords, such as a "+
+			"synchronization or a restore, and check the domain's zimbraAuthMech. Otherwise somebody at the users' address is guessing.").
+			InspectHere("%s", fix.AsZextras("carbonio prov -l gad -v zimbraAuthMech"))
 	case s.Component == platform.ComponentMailstore:
 		return checks.Fixf("Look for the reason in the mailbox's logs.").InspectHere("grep error= %s | tail -n 5", auditLogPath)
 
@@ -349,6 +373,9 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 			InspectHere("grep zimbra_url /opt/zextras/conf/saslauthd.conf").
 			InspectHere("grep -iE 'saslauthd|SASL' %s | tail -n 10", maillog.Path)
 
+	case s.Protocol == webScript:
+		return checks.Fixf("Make the web client's scripts readable for the user zextras, or remove the rule of nginx that denies them.").
+			InspectHere("grep 'GET /static/' %s | tail -n 5", nginxLogPath)
 	case strings.Contains(reason, "lookup handler"):
 		return lookupHandler{}.remedy()
 	case s.Protocol == imap && s.AreRefusals && j.isIMAPOffByDefault():

@@ -163,10 +163,36 @@ func classifyNginxMessage(level, message, action string) (_ attemptResult, reaso
 var requestPattern = lazyregexp.New(`^(\S+?)(?::\d+)? [^"]*"[A-Z]+ (?:https?://[^/ ]*)?(/service/(soap|home|health)\b[^ ?"]*)[^"]*" ` +
 	`(\d{3}) \d+ "[^"]*" "([^"]*)"`)
 
-// parseRequestLine returns the request of a user to the mailbox in a line of nginx's access log. Pages load without a
-// mailbox, and webmail works without the services below /services/, so their requests show nothing.
+// scriptPattern matches the request for a script without which nobody can log in or read mail.
+var scriptPattern = lazyregexp.New(`^(\S+?)(?::\d+)? [^"]*"[A-Z]+ (?:https?://[^/ ]*)?/static/(?:login|iris/carbonio-(?:shell|mails)-ui)/` +
+	`[\w./-]+\.js(?:\?[^ "]*)? [^"]*" (\d{3}) \d+ "[^"]*" "([^"]*)"`)
+
+// parseScriptLine returns the request for a script in a line of nginx's access log. A missing file is harmless, because
+// an open page asks for the scripts of the release before an upgrade.
+func parseScriptLine(text string) attempt {
+	match := scriptPattern.FindStringSubmatch(text)
+	if match == nil {
+		return attempt{}
+	}
+
+	request := attempt{protocol: webScript, client: match[1] + " " + match[3], needsKnownClient: true}
+	switch status, _ := strconv.Atoi(match[2]); {
+	case status == http.StatusOK, status == http.StatusNotModified:
+		request.result = succeeded
+	case status == http.StatusForbidden, status >= http.StatusInternalServerError:
+		request.result = unexplained
+		request.reason = strings.TrimSpace("HTTP " + match[2] + " " + http.StatusText(status))
+	}
+	return request
+}
+
+// parseRequestLine returns the request of a user for a script, or to the mailbox, in a line of nginx's access log.
+// Pages load without a mailbox, and webmail works without the services below /services/, so their requests show nothing.
 func parseRequestLine(text string) attempt {
 	if !strings.Contains(text, "/service/") {
+		if strings.Contains(text, ".js") {
+			return parseScriptLine(text)
+		}
 		return attempt{}
 	}
 	match := requestPattern.FindStringSubmatch(text)

@@ -175,6 +175,7 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 	requests := func(agent, path string, status int) failing {
 		return func(l *testLogs, i int) { l.request(atHome(i), agent, path, status) }
 	}
+	const script = "/static/iris/carbonio-shell-ui/current/index.4f2a.js"
 	noLookup := func(l *testLogs, _ int) { l.failLookup(atHome(0)) }
 
 	for name, test := range map[string]struct {
@@ -248,6 +249,23 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 				l.byPath[mailboxLogPath] += l.at.Format("2006-01-02 15:04:05,000") +
 					" INFO  [qtp1-81] [] misc - Access from IP 203.0.113.9 suspended, for repeated failed login.\n"
 			}, "fail works broken", "has suspended their address",
+		},
+		"the scripts are unreadable": {
+			atHome, 12, func(l *testLogs, i int) {
+				l.request(atHome(i), browser, script, 403).request(atHome(i), browser, soapPath, 200)
+			}, "fail works broken", "12 script requests",
+		},
+		"the scripts of the last release are gone": {atHome, 12, requests(browser, script, 404), allWork, ""},
+		"a scanner may not read a script": {
+			atHome, 1, func(l *testLogs, _ int) {
+				for _, status := range []int{200, 403, 403, 403} {
+					l.request(elsewhere(1), browser, script, status)
+				}
+			}, allWork, "",
+		},
+		"all passwords are refused": {
+			atHome, 12, func(l *testLogs, i int) { l.imap(atHome(i), badPassword).submit(atHome(i), badPassword) },
+			"fail broken works", "as if the passwords of 12 accounts were wrong",
 		},
 		"only anonymous requests work": {
 			atHome, 12, func(l *testLogs, i int) {
@@ -470,4 +488,13 @@ func TestLoginsOfTheTestAccountDoNotCount(t *testing.T) {
 	record := tally.summarize(t.Context(), checks.Host{Files: fstest.MapFS{}, Machine: checkstest.FakeMachine{}}, tally.histories[0], time.Now())
 	assert.Equal(t, 1, record.Failed.Attempts)
 	assert.Zero(t, record.Success)
+}
+
+func TestOldMailboxesGiveAnExpiredSessionTheStatus500(t *testing.T) {
+	record := loginRecord{loginSource: loginSource{platform.ComponentProxy, webRequest}}
+	record.Failed.Reason = "HTTP 500 Internal Server Error"
+
+	assert.True(t, record.mayBeSOAPFaults(platform.Release{Year: 24, Month: 5}))
+	assert.False(t, record.mayBeSOAPFaults(platform.Release25_6))
+	assert.False(t, record.mayBeSOAPFaults(platform.Release{}))
 }

@@ -46,6 +46,7 @@ const (
 const (
 	webLogin   clientProtocol = "web"
 	webRequest clientProtocol = "webmail"
+	webScript  clientProtocol = "script"
 )
 
 // loginLogs lists the logs besides the mail log.
@@ -109,6 +110,8 @@ type loginRecord struct {
 	// Each of these is set if it holds for all the failures. They are refusals, are failed connections, are failed
 	// connections that one of our probes makes too, or may be the work of a password guesser.
 	AreRefusals, AreConnections, AreProbed, MayBeGuesses bool `json:",omitempty"`
+	// ArePasswords is set if all of them are refused like a wrong password.
+	ArePasswords bool `json:",omitempty"`
 	// HasUnexplained is set if strangers have recently met an unknown error, which does not count.
 	HasUnexplained bool `json:",omitempty"`
 
@@ -235,10 +238,10 @@ func (t *loginTally) add(component platform.Component, login *attempt) {
 		return
 	}
 
-	switch login.result {
-	case excused, closed:
+	switch {
+	case login.result == excused, login.result == closed:
 		t.excused[account] = true
-	case succeeded:
+	case login.result == succeeded && login.protocol != webScript: // Anybody can load a script.
 		t.known[loginUser{account, login.client}] = true
 		t.known[loginUser{account: account}] = true
 		t.known[loginUser{client: login.client}] = true
@@ -315,10 +318,9 @@ func (t *loginTally) summarize(ctx context.Context, host checks.Host, history *l
 	record.AreRefusals = xslices.All(counted, func(a *attempt) bool { return a.result.isRefusal() })
 	record.AreConnections = xslices.All(counted, func(a *attempt) bool { return a.result >= unreachable })
 	record.AreProbed = xslices.All(counted, func(a *attempt) bool { return a.result == unreachableByProbedPath })
-	record.MayBeGuesses = xslices.All(counted, func(a *attempt) bool { return a.result == wrongPassword && a.client == counted[0].client })
-	if record.Protocol == webRequest {
-		record.explainRequests(ctx, host)
-	}
+	record.ArePasswords = xslices.All(counted, func(a *attempt) bool { return a.result == wrongPassword })
+	record.MayBeGuesses = record.ArePasswords && xslices.All(counted, func(a *attempt) bool { return a.client == counted[0].client })
+	record.explainRequests(ctx, host)
 	return record
 }
 
@@ -326,13 +328,28 @@ var (
 	// The source is ZimbraInvalidLoginFilter.java in carbonio-mailbox.
 	suspensionPattern   = lazyregexp.New(`\] misc - Access from IP \S+ suspended, `)
 	requestErrorPattern = lazyregexp.New(`^\S+ \S+ \[(?:error|crit|alert)\] .*, request: "[A-Z]+ /service/`)
+	scriptErrorPattern  = lazyregexp.New(`^\S+ \S+ \[(?:error|crit|alert)\] .* \((?:13|24): .*, request: "GET /static/`)
+	mailboxErrorPattern = lazyregexp.New(`^\S+ \S+ (?:ERROR|FATAL) +\[qtp|^(?:Caused by: )?java\.[\w.]+(?:Exception|Error)\b`)
 )
 
+// explainRequests adds what the logs of nginx and of a local mailbox have on failed requests.
 func (r *loginRecord) explainRequests(ctx context.Context, host checks.Host) {
-	if strings.HasSuffix(r.Failed.Typical(), http.StatusText(http.StatusServiceUnavailable)) {
-		r.IsSuspended = len(errorlines.Matching(ctx, host, errorlines.File{Path: mailboxLogPath}, r.Failed.First, suspensionPattern)) > 0
+	find := func(path string, pattern *lazyregexp.Regexp) errorlines.Lines {
+		return errorlines.Matching(ctx, host, errorlines.File{Path: path}, r.Failed.First, pattern)
 	}
-	r.ErrorLines = errorlines.Matching(ctx, host, errorlines.File{Path: nginxLogPath}, r.Failed.First, requestErrorPattern)
+
+	switch r.Protocol {
+	case webScript:
+		r.ErrorLines = find(nginxLogPath, scriptErrorPattern)
+	case webRequest:
+		isUnavailable := strings.HasSuffix(r.Failed.Typical(), http.StatusText(http.StatusServiceUnavailable))
+		r.IsSuspended = isUnavailable && len(find(mailboxLogPath, suspensionPattern)) > 0
+
+		if r.ErrorLines = find(nginxLogPath, requestErrorPattern); len(r.ErrorLines) == 0 && !r.IsSuspended {
+			r.ErrorLines = find(mailboxLogPath, mailboxErrorPattern)
+		}
+	case imap, submission, webLogin:
+	}
 }
 
 // selectRefusals returns the refusals of users who have succeeded from the same address, if they are several.

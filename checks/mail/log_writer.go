@@ -122,7 +122,7 @@ func findSyslogDaemon(ctx context.Context, host checks.Host) (syslogDaemon, erro
 	}
 
 	daemon := syslogDaemon{name: "rsyslog", pid: findPID("rsyslogd"), rules: maillog.ReadRsyslogRules(host)}
-	if hasOther, _ := host.Exists("/usr/sbin/syslog-ng"); hasOther && daemon.pid == 0 {
+	if hasOther, _ := host.Exists(maillog.SyslogNGPath); hasOther && daemon.pid == 0 {
 		daemon = syslogDaemon{name: "syslog-ng", pid: findPID("syslog-ng"), rules: maillog.ReadSyslogNGRules(host)}
 	}
 	if units, err := systemd.ShowDetails(ctx, host, daemon.name+".service"); err == nil {

@@ -43,7 +43,10 @@ func tlsRemedy(role hopRole) checks.Remedy {
 	case roleRelay:
 		return checks.Fixf("Use a port of the relay host with TLS and a trusted certificate, or correct zimbraMtaSmtpTlsSecurityLevel.").
 			InspectHere("%s", showParameters("relayhost", "smtp_tls_security_level", "smtp_tls_policy_maps"))
-	case roleOutside, rolePostfix, roleFilter, roleInternal, roleMailstoreRoute:
+	case roleOutside:
+		return checks.Fixf("Demand TLS only from servers that offer it. Correct smtp_tls_policy_maps, or set zimbraMtaSmtpTlsSecurityLevel to may.").
+			InspectHere("%s", showParameters("smtp_tls_policy_maps", "smtp_tls_security_level"))
+	case rolePostfix, roleFilter, roleInternal, roleMailstoreRoute:
 	}
 	return checks.Fixf("Set zimbraMtaSmtpTlsSecurityLevel (smtp_tls_security_level) to may, because it applies to every server "+
 		"and filter. In smtp_tls_policy_maps, demand TLS only from servers that offer it, such as a relay host.").

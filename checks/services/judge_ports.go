@@ -145,6 +145,12 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 			strings.TrimSpace("the program "+program), target, protocol.Name).
 			Got("%s", contact.Words)
 		remedy = checks.Fixf("Check whether another program is using the port.")
+
+		if refusal, ok := refusalsByGreeting[protocol.ReplyPrefix]; ok && strings.HasPrefix(contact.Words, refusal.prefix) {
+			finding = portsCheck.Fail(result, target, "%s (%s) turns clients away", target, protocol.Name).Got("%s", contact.Words)
+			remedy = checks.Fixf("If the server is busy, find the clients that hold its connections, or raise its limit (%s).", refusal.limit).
+				InspectHere("ss -tn 'sport = :%d'", protocol.Port)
+		}
 	case peer.AcceptsButSilent:
 		finding = portsCheck.Fail(result, target, "%s (%s) accepts connections but does not respond", target, protocol.Name).
 			Got("no response").
@@ -237,4 +243,12 @@ func portOwnerRefs(scope checks.Scope, node string, number int) []checks.Finding
 		}
 	}
 	return refs
+}
+
+// refusalsByGreeting holds the line that a server sends in place of its greeting if it takes no more clients, and the
+// mailbox's limit for them (ImapConfig.java, Pop3Config.java and LmtpConfig.java in carbonio-mailbox).
+var refusalsByGreeting = map[string]struct{ prefix, limit string }{
+	peer.IMAPGreeting: {"* BYE", "zimbraImapMaxConnections"},
+	peer.POP3Greeting: {"-ERR", "zimbraPop3MaxConnections"},
+	peer.SMTPGreeting: {"421", "zimbraLmtpNumThreads for LMTP"},
 }

@@ -39,8 +39,15 @@ type Gap struct {
 }
 
 // FindGap returns what the files lack. It gives the syslog daemon time to catch up.
+// If rsyslog is told to write one of the files, another is no substitute, because Carbonio's tools read only that one.
 func FindGap(ctx context.Context, host checks.Host) (Gap, error) {
-	gap, err := findCurrentGap(ctx, host, time.Now())
+	paths := Paths
+	hasOtherDaemon, _ := host.Exists(SyslogNGPath)
+	if wanted := ReadRsyslogRules(host).File; wanted != "" && !hasOtherDaemon {
+		paths = []string{wanted}
+	}
+
+	gap, err := findCurrentGap(ctx, host, paths, time.Now())
 	if err != nil || gap.LastActivity.IsZero() {
 		return gap, err
 	}
@@ -48,15 +55,15 @@ func FindGap(ctx context.Context, host checks.Host) (Gap, error) {
 	if !xtime.Sleep(ctx, maxWriteDelay) {
 		return Gap{}, ctx.Err()
 	}
-	later, err := findCurrentGap(ctx, host, time.Now())
+	later, err := findCurrentGap(ctx, host, paths, time.Now())
 	if later.LastLine.After(gap.LastLine) {
 		return Gap{}, err
 	}
 	return later, err
 }
 
-func findCurrentGap(ctx context.Context, host checks.Host, now time.Time) (Gap, error) {
-	file, err := openLatestFile(ctx, host, now, gapPeriod)
+func findCurrentGap(ctx context.Context, host checks.Host, paths []string, now time.Time) (Gap, error) {
+	file, err := openLatestFile(ctx, host, paths, now, gapPeriod)
 	defer file.close()
 	if err != nil && !file.coverage.HasLines() {
 		return Gap{}, err

@@ -42,7 +42,7 @@ func (c Coverage) HasLines() bool { return c.Path != "" || c.IsFromJournal }
 // Read calls visit for this host's lines of the period before now, from the oldest to the newest.
 // It reads the file in which Postfix's lines go on longest, and then the journal if they go on there.
 func Read(ctx context.Context, host checks.Host, now time.Time, period time.Duration, visit func(Line)) (Coverage, error) {
-	file, err := openLatestFile(ctx, host, now, period)
+	file, err := openLatestFile(ctx, host, Paths, now, period)
 	defer file.close()
 
 	gap := file.findGap(ctx, host, now, period)
@@ -89,13 +89,13 @@ type logFile struct {
 	end time.Time
 }
 
-// openLatestFile returns the file with the latest Postfix line. Of those that end alike, it returns the first in Paths.
+// openLatestFile returns the file with the latest Postfix line. Of those that end alike, it returns the first.
 // The error is that of the first file that cannot be read, and matters only if no other has lines.
-func openLatestFile(ctx context.Context, host checks.Host, now time.Time, period time.Duration) (logFile, error) {
+func openLatestFile(ctx context.Context, host checks.Host, paths []string, now time.Time, period time.Duration) (logFile, error) {
 	var latest logFile
 	var firstErr error
 
-	for _, path := range Paths {
+	for _, path := range paths {
 		after := latest.end.Add(maxWriteDelay)
 		info, err := fs.Stat(host.Files, strings.TrimPrefix(path, "/"))
 		if latest.coverage.HasLines() && (err != nil || info.ModTime().Before(after)) {

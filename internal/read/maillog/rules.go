@@ -10,6 +10,9 @@ import (
 	"carbonio-check/internal/x/lazyregexp"
 )
 
+// SyslogNGPath exists if syslog-ng is installed.
+const SyslogNGPath = "/usr/sbin/syslog-ng"
+
 // Rules summarizes the configuration of a syslog daemon.
 type Rules struct {
 	// File is the first of [Paths] to which the lines are sent, or empty.
@@ -43,7 +46,7 @@ func ReadRsyslogRules(host checks.Host) Rules {
 func parseRsyslogRules(lines []string) Rules {
 	var rules Rules
 	var files []string
-	takesMail := false
+	takesMail, isStopped := false, false
 
 	for _, line := range lines {
 		isForMail := mailSelectorPattern.MatchString(line)
@@ -59,10 +62,13 @@ func parseRsyslogRules(lines []string) Rules {
 
 		file := findPath(line)
 		switch {
+		case isStopped:
 		case file != "" && (takesMail || isAction):
 			files = append(files, file)
 		case takesMail && stopPattern.MatchString(line) && len(files) == 0:
 			return Rules{SendsElsewhere: true}
+		case takesMail && stopPattern.MatchString(line):
+			isStopped = true
 		case isForMail, forwardingPattern.MatchString(line) && (takesMail || isAction):
 			rules.SendsElsewhere = true
 		}
