@@ -382,8 +382,13 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 		return checks.Fixf("IMAP is switched off in the default class of service. Switch it on, unless that is intended.").
 			RunHere("%s", fix.AsZextras("carbonio prov mc default zimbraImapEnabled TRUE"))
 	}
-	return checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log on the mailstores.").
+
+	remedy := checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log on the mailstores.").
 		InspectHere("grep -E 'error|crit|upstream (sent|timed)' %s | tail -n 5", nginxLogPath)
+	if j.scope.Node(s.node).Has(platform.ComponentMailstore) {
+		return remedy.InspectHere("grep -E -A 2 ' (WARN|ERROR|FATAL) ' %s | tail -n 30", mailboxLogPath)
+	}
+	return remedy
 }
 
 func (j loginsJudge) judgeLastLogin(result loginsResult, doubt string) checks.Finding {

@@ -134,8 +134,14 @@ func latestRun(ctx context.Context, host checks.Host, unit string, period time.D
 // Matching returns the last lines of a file that match a pattern, and were written at or after since.
 // It serves for a program that runs, and fails the attempts of its users.
 func Matching(ctx context.Context, host checks.Host, file File, since time.Time, pattern *lazyregexp.Regexp) Lines {
-	// Some logs count in seconds.
-	return Last(ctx, host, xslices.Filter(file.readLines(ctx, host, since.Add(-time.Second)), pattern.MatchString))
+	var matching []string
+	for _, line := range rankLines(file.readLines(ctx, host, since.Add(-time.Second))) { // Some logs count in seconds.
+		isRoutine := line.severity == severityNone && exceptionPattern.MatchString(line.text)
+		if !isRoutine && pattern.MatchString(line.text) {
+			matching = append(matching, line.text)
+		}
+	}
+	return Last(ctx, host, matching)
 }
 
 // Last returns the last of the lines that the caller has found to be errors.
