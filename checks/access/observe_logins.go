@@ -329,7 +329,7 @@ var (
 	suspensionPattern   = lazyregexp.New(`\] misc - Access from IP \S+ suspended, `)
 	requestErrorPattern = lazyregexp.New(`^\S+ \S+ \[(?:error|crit|alert)\] .*, request: "[A-Z]+ /service/`)
 	scriptErrorPattern  = lazyregexp.New(`^\S+ \S+ \[(?:error|crit|alert)\] .* \((?:13|24): .*, request: "GET /static/`)
-	mailboxErrorPattern = lazyregexp.New(`^\S+ \S+ (?:ERROR|FATAL) +\[qtp|^(?:Caused by: )?java\.[\w.]+(?:Exception|Error)\b`)
+	mailboxErrorPattern = lazyregexp.New(`^\S+ \S+ (?:ERROR|FATAL) +\[qtp|^(?:Caused by: )?(?:javax?|jakarta)\.[\w.]+(?:Exception|Error)\b`)
 )
 
 // explainRequests adds what the logs of nginx and of a local mailbox have on failed requests.
