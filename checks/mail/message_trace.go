@@ -36,6 +36,8 @@ const (
 
 // tracedMessage is what the log shows about one queue ID, or about a message that was refused before it had one.
 type tracedMessage struct {
+	// queueID is set only for a message that came by SMTP.
+	queueID string
 	client  clientKind
 	address netip.Addr
 	// listener is the syslog name of the SMTP server that the client has used.

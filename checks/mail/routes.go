@@ -4,6 +4,9 @@ package mail
 
 import (
 	"context"
+	"errors"
+	"io/fs"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -90,7 +93,7 @@ func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relay
 
 	for position, attempt := range trace.attempts {
 		switch {
-		case attempt.message.isTest:
+		case attempt.message.isTest, attempt.status == statusHeld && hasLeftHoldQueue(host, attempt.message):
 		case attempt.status == statusQueued:
 			sorter.addArrival(position, attempt)
 		case attempt.status == statusRefused, attempt.status == statusUnqueued && !attempt.message.isQueued:
@@ -104,6 +107,21 @@ func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relay
 		}
 	}
 	return sorter
+}
+
+// hasLeftHoldQueue reports whether a held message was released or deleted. Some filters take all mail from that queue.
+func hasLeftHoldQueue(host checks.Host, message *tracedMessage) bool {
+	if !isPlainKey(message.queueID) {
+		return false
+	}
+
+	// With hash_queue_names, the file is in a directory that is named after the first character of its ID.
+	for _, name := range []string{message.queueID, message.queueID[:1]} {
+		if _, err := fs.Stat(host.Files, path.Join(queueDirPath(holdQueueName), name)); !errors.Is(err, fs.ErrNotExist) {
+			return false
+		}
+	}
+	return true
 }
 
 // wasSwallowed reports whether Postfix has logged a delivery, although the message has gone nowhere.

@@ -21,6 +21,9 @@ var (
 	reinjectionListeners = []string{"amavisd", "dkimmilter", "reinject", "archive"}
 )
 
+// noQueueID stands in the place of the queue ID for a message that has none.
+const noQueueID = "NOQUEUE"
+
 // smtpSession is the connection that one smtpd process serves.
 type smtpSession struct {
 	address  netip.Addr
@@ -59,7 +62,15 @@ func (t *mailTrace) addSessionLine(line logLine) {
 			_, account, _ := strings.Cut(line.text, ", sasl_username=")
 			message.sender, _, _ = strings.Cut(strings.ToLower(account), ",")
 		}
-		t.messages[line.queueID] = message
+		if line.queueID != noQueueID {
+			message.queueID = line.queueID
+			t.messages[line.queueID] = message
+		}
+	case strings.HasPrefix(line.text, "proxy-accept: ") && t.sessions[line.pid] != nil:
+		// With smtpd_proxy_filter, a filter takes the message before it gets a queue ID.
+		if messages := t.sessions[line.pid].messages; len(messages) > 0 {
+			t.addAttempt(line, deliveryAttempt{status: statusQueued}, messages[len(messages)-1])
+		}
 	default:
 		t.addRefusal(line)
 	}

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"testing/fstest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -316,17 +317,37 @@ func TestRepliesAreStoredWithoutTheClient(t *testing.T) {
 
 func TestMailThatARuleHoldsIsOneProblem(t *testing.T) {
 	o := newOffice(0)
+	held := fstest.MapFS{}
 	for person := range officeSize {
+		held[fmt.Sprintf("%s/H%d", queueDirPath(holdQueueName), person)] = &fstest.MapFile{}
 		mail := fromWebmail(person)
 		o.write("smtpd", "H%d: client=%s", person, mail.client)
 		o.write("cleanup", "H%d: hold: header Subject: secret from %s; from=<%s> to=<%s> proto=ESMTP helo=<a>", person, mail.client, mail.from, mail.to)
 	}
 
-	runOutcomeTests(t, map[string]outcomeTest{"held": {
-		mailServer{log: o.log.String(), queue: queued(officeSize, holdQueueName, "")},
-		"fail works broken",
-		[]string{"put the last 12 messages that users sent on hold (\"a rule in header_checks matched\")", "postsuper -H"},
-	}})
+	runOutcomeTests(t, map[string]outcomeTest{
+		"held": {
+			mailServer{log: o.log.String(), queue: queued(officeSize, holdQueueName, ""), files: held},
+			"fail works broken",
+			[]string{"put the last 12 messages that users sent on hold (\"a rule in header_checks matched\")", "postsuper -H"},
+		},
+		"a filter has taken them": {mailServer{log: o.log.String()}, "ok works works", nil},
+	})
+}
+
+func TestAFilterBeforeTheQueueAcceptsMailToo(t *testing.T) {
+	o := newOffice(0)
+	o.write("smtpd", "NOQUEUE: client=%s", webmail)
+	for person := range officeSize {
+		o.refuse(fromPartner(person), "451 4.3.0 Error")
+	}
+	problem, _ := o.judge(t)
+	assert.Contains(t, problem.Message.String(), "12 outside clients")
+
+	o.write("smtpd", "NOQUEUE: client=%s", fromPartner(0).client)
+	o.write("smtpd", "proxy-accept: END-OF-MESSAGE: 250 2.0.0 Ok: queued as B1; from=<a@b> to=<c@d> proto=ESMTP helo=<a>")
+	problem, _ = o.judge(t)
+	assert.Empty(t, problem.Status)
 }
 
 func TestFailuresOnSeveralRoutesAddUp(t *testing.T) {
