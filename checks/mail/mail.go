@@ -318,10 +318,10 @@ var trafficCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{trafficProbe, logWriterProbe},
 	Limits: []string{
 		mailLogLimit,
-		stoppedLogLimit,
 		limits.Sentence("Failures count for %s. If the last one is more than %s old, the result is a warning. "+
 			"At most %s failing next hops and %s providers are reported.",
 			streak.Window, streak.MaxOutageAge, maxReportedStreaks, maxListedProviders),
+		stoppedLogLimit,
 		limits.Sentence("A refusal that is no error of Postfix counts only if it hits %s clients whose mail was delivered earlier in "+
 			"the log, or %s users. After a reload, one such client is enough if others are refused alike. At most %s of "+
 			"their recipients are looked up.", minWitnesses, minUserWitnesses, maxQueriedRecipients),
