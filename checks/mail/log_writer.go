@@ -20,6 +20,7 @@ import (
 	"carbonio-check/internal/read/localuser"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/amount"
 )
 
@@ -229,9 +230,12 @@ func (l stoppedLog) describeCause() (checks.Text, checks.Remedy) {
 			checks.Fixf("Restart %s, so that it opens the file again.", l.Daemon).RunHere("%s", restart)
 	case logCauseUnwritable:
 		change := permissions.Change{Targets: []permissions.Target{l.File.Or(l.Path)}, Owner: l.User, Group: "adm"}
-		return checks.Textf("because the user %s may not write to that file", l.User),
-			change.Remedy(checks.Fixf("Give the file to %s, also in logrotate's rule for it.", l.User)).
-				Then(checks.Fixf("Restart %s.", l.Daemon).RunHere("%s", restart))
+		remedy := permissions.Objection(change.Targets...)
+		if remedy == nil {
+			remedy = checks.Fixf("Give the file to %s, also in logrotate's rule for it, and restart %s.", l.User, l.Daemon).
+				RunHere("%s", safecmd.Chain(change.Command(), restart))
+		}
+		return checks.Textf("because the user %s may not write to that file", l.User), remedy
 	case logCauseUnknown:
 	}
 	return checks.Textf("although %s is running", l.Daemon),
