@@ -112,7 +112,7 @@ func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem
 // causesOfRefusal returns the findings that would explain why Postfix refuses mail.
 func (j trafficJudge) causesOfRefusal(failures failureStreak) []checks.FindingRef {
 	causes := append(slices.Clone(j.refusalCauses), acceptanceCheck.Ref(j.mta))
-	if isAboutDNS(failures.Reason) {
+	if findRestriction(failures.Reason).needsDNS {
 		causes = append(causes, brokenResolverCauses(j.mta)...)
 	}
 	return causes
@@ -179,17 +179,16 @@ func (j trafficJudge) describeRefusedOwnMail(failures failureStreak) mailProblem
 }
 
 func (j trafficJudge) describeInternetFailure(failures failureStreak) mailProblem {
-	problem := mailProblem{
-		key: string(routeInternet),
-		text: checks.Textf("new mail to %s has failed, and no other server has accepted mail since",
-			checks.CountOf(failures.Providers, "provider")),
-		remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, failures.Reason),
-		effects: outgoingMail.brokenAt(j.mta, "other mail servers accept no mail"),
+	destinations := checks.CountOf(failures.Providers, "provider")
+	if failures.Providers < minProvidersForOutage {
+		destinations = checks.CountOf(failures.Domains, "domain")
 	}
 
-	if failures.Providers < minProvidersForOutage {
-		problem.text = checks.Textf("new mail to %s has failed, and no other server has accepted mail since",
-			checks.CountOf(failures.Domains, "domain"))
+	problem := mailProblem{
+		key:     string(routeInternet),
+		text:    checks.Textf("new mail to %s has failed, and no other server has accepted mail since", destinations),
+		remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, failures.Reason),
+		effects: outgoingMail.brokenAt(j.mta, "other mail servers accept no mail"),
 	}
 
 	switch {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
@@ -36,11 +35,14 @@ func (h failingHop) name() string {
 	return strings.TrimSpace(string(h.role) + " " + h.Hop.endpoint())
 }
 
-// isOpenDKIM reports whether the port at which mail is signed has given Postfix's reply for a failed milter.
-// amavis passes that reply on.
+// isFromSigningPort reports whether the failure is that of the port at which mail is signed. amavis passes its reply on.
+func (h failingHop) isFromSigningPort() bool {
+	return h.Hop.Port == dkimPort || strings.Contains(h.reason, "]:"+strconv.Itoa(dkimPort))
+}
+
+// isOpenDKIM reports whether that port has given Postfix's reply for a failed milter.
 func (h failingHop) isOpenDKIM() bool {
-	isFromSigningPort := h.Hop.Port == dkimPort || strings.Contains(h.reason, "]:"+strconv.Itoa(dkimPort))
-	return h.role == roleFilter && isFromSigningPort && strings.Contains(h.reason, "4.7.1 Service unavailable")
+	return h.role == roleFilter && h.isFromSigningPort() && strings.Contains(h.reason, "4.7.1 Service unavailable")
 }
 
 // key returns the key of the hop's problem.
@@ -145,8 +147,7 @@ func (h failingHop) filterCauses(mta string) []checks.FindingRef {
 		causes = append(causes, checks.UnitRef(unit, mta))
 	}
 
-	// amavis passes on the reply of the port at which mail is signed.
-	if h.Hop.Port == dkimPort || strings.Contains(h.reason, "]:"+strconv.Itoa(dkimPort)) {
+	if h.isFromSigningPort() {
 		causes = append(causes,
 			checks.UnitRef(openDKIMDaemon.unit, mta),
 			filtersCheck.Ref(checks.ServiceTarget("localhost:8465", mta)),
@@ -216,11 +217,11 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 			advice = checks.Fixf("Make Postfix log in to the relay host, with the user and password that its operator gave you "+
 				"(zimbraMtaSmtpSaslAuthEnable and zimbraMtaSmtpSaslPasswordMaps). %s", outlook)
 		}
-		return advice.RunHere("%s", fix.AsZextras(carbonio.PostconfPath+" relayhost smtp_sasl_auth_enable smtp_sasl_password_maps"))
+		return advice.RunHere("%s", showParameters("relayhost", "smtp_sasl_auth_enable", "smtp_sasl_password_maps"))
 	case rolePostfix, roleMailstoreRoute:
 		return checks.Fixf("Make sure that defer_transports is empty, and fix the transport or table that Postfix warns about. %s", outlook).
 			InspectHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail",
-				fix.AsZextras(carbonio.PostconfPath+" defer_transports default_transport virtual_transport transport_maps content_filter"), mailLogPath)
+				showParameters("defer_transports", "default_transport", "virtual_transport", "transport_maps", "content_filter"), mailLogPath)
 	case roleInternal, roleOutside:
 	}
 	return checks.Fixf("Fix the error shown in the log of the server %s. %s", hop.endpoint(), outlook)

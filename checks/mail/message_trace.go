@@ -82,6 +82,9 @@ func (m *tracedMessage) source() string {
 	return m.address.String()
 }
 
+// senderAtSource returns the sender together with its source, because anybody can forge the sender alone.
+func (m *tracedMessage) senderAtSource() string { return m.source() + " " + m.sender }
+
 func (m *tracedMessage) adopt(child *tracedMessage) {
 	child.parent = m
 	m.hasChild = true

@@ -74,7 +74,7 @@ func summarizeTrace(ctx context.Context, host checks.Host, trace *mailTrace, now
 	tests.Wait()
 
 	outcomes := &latestOutcomes{
-		LastIncoming:   findLastIncoming(ctx, host, sorter.incoming),
+		LastIncoming:   findLastIncoming(ctx, host, sorter.stored),
 		PostponedSince: len(sorter.postponed),
 		Streaks:        slices.Concat(servers, others),
 	}
@@ -167,7 +167,7 @@ func findLastIncoming(ctx context.Context, host checks.Host, deliveries []*trace
 		}
 
 		domain := domainOf(original.sender)
-		if !mayBeOtherOrganization(domain, domainOf(delivery.recipient)) ||
+		if original.client != trustedClient || !mayBeOtherOrganization(domain, domainOf(delivery.recipient)) ||
 			slices.Contains(queried, domain) || len(queried) == maxQueriedDomains {
 			continue
 		}

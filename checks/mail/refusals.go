@@ -102,7 +102,7 @@ func (s *outcomeSorter) addStoppedMessage(attempt failedAttempt) {
 	switch {
 	case original.isIncoming():
 		// The first wave of a spam campaign often gets through, so its sender is a witness only if a user has written to it.
-		sender := original.source() + " " + original.sender
+		sender := original.senderAtSource()
 		isKnown := s.known.senders[sender] && (!isSpamVerdict(attempt.reason) || s.known.recipients[original.sender])
 		s.historyOf(routeStoppedIn, "").fail(attempt.unless(minWitnesses, sender, isKnown))
 	case original.isFromUser():
@@ -153,7 +153,7 @@ func isAimedRule(alike []failedAttempt) bool {
 	switch reason := alike[0].reason; {
 	case len(alike) == 1:
 		// One refusal does not show at whom a rule aims, so only Postfix's own wordings are taken for such rules.
-		return isByAccessTable(reason) || isAboutDNS(reason)
+		return isByAccessTable(reason) || findRestriction(reason).needsDNS
 	case strings.Contains(reason, "Recipient address rejected"):
 		return countDistinct(alike, func(attempt failedAttempt) string { return attempt.recipient }) == 1
 	case strings.Contains(reason, "Sender address rejected"):

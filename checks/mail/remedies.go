@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/remedy/safecmd"
@@ -23,11 +22,11 @@ var (
 	loopRemedy = checks.Fixf("Correct the route that leads back to this MTA. An account's zimbraMailTransport must be lmtp:, "+
 		"its mailstore and port 7025, and the relay host must be another server. Postfix does not retry bounced mail.").
 		InspectHere("%s\ngrep 'loops back to myself' %s | tail",
-			fix.AsZextras(carbonio.PostconfPath+" relayhost transport_maps virtual_transport"), mailLogPath)
+			showParameters("relayhost", "transport_maps", "virtual_transport"), mailLogPath)
 
 	relayRestrictionsRemedy = checks.Fixf("Make sure that mynetworks has the platform's nodes, and that the restrictions "+
 		"start with permit_mynetworks.").
-		InspectHere("%s", fix.AsZextras(carbonio.PostconfPath+" mynetworks smtpd_relay_restrictions smtpd_recipient_restrictions"))
+		InspectHere("%s", showParameters("mynetworks", "smtpd_relay_restrictions", "smtpd_recipient_restrictions"))
 
 	blockedPort25Remedy = checks.Fixf("Open outgoing port 25 in your firewall and at your provider, " +
 		"or send mail through a relay host (zimbraMtaRelayHost). Postfix then retries automatically.")

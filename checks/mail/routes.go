@@ -59,8 +59,6 @@ type outcomeSorter struct {
 
 	// These are the positions of the last final deliveries, or -1.
 	lastStored, lastOutgoing int
-	// incoming holds the deliveries to a mailstore of mail from outside and from trusted machines.
-	incoming []*tracedAttempt
 	// stored holds all deliveries to a mailstore.
 	stored []*tracedAttempt
 	// lastStoredFor holds the position of the last of them for each recipient.
@@ -249,9 +247,6 @@ func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
 		s.lastStoredFor[attempt.recipient] = position
 		s.stored = append(s.stored, attempt)
 		s.addFinalDelivery(position, attempt, directionLocal)
-		if attempt.message.original().isIncoming() {
-			s.incoming = append(s.incoming, attempt)
-		}
 	case isOtherMachine:
 		s.lastOutgoing = position
 		clear(s.postponed)

@@ -74,7 +74,7 @@ func (s *outcomeSorter) dropFewClosedMailboxes(failures []failedAttempt) []faile
 
 // acquaintances holds who has exchanged mail with the platform so far in the log.
 type acquaintances struct {
-	// sources holds the results of [tracedMessage.source], and senders the same with the sender's address.
+	// sources holds the results of [tracedMessage.source], and senders those of [tracedMessage.senderAtSource].
 	sources, senders map[string]bool
 	// recipients holds the platform's own and those elsewhere, and domains their domains.
 	recipients, domains map[string]bool
@@ -89,7 +89,7 @@ func (k acquaintances) addDelivery(attempt *tracedAttempt) {
 	original := attempt.message.original()
 	if original.isIncoming() {
 		k.sources[original.source()] = true
-		k.senders[original.source()+" "+original.sender] = true
+		k.senders[original.senderAtSource()] = true
 	}
 	k.recipients[attempt.recipient] = true
 	k.domains[domainOf(attempt.recipient)] = true

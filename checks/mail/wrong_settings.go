@@ -4,6 +4,8 @@ package mail
 // The attribute of each Postfix parameter is that in configd.cf of carbonio-core-utils.
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -60,11 +62,15 @@ func unknownMailstoreRemedy(name, outlook string) checks.Remedy {
 		InspectHere("%s", fix.AsZextras("carbonio prov sa %s", "(zimbraMailTransport=*:"+name+":*)"))
 }
 
-// restrictionsByReply holds the words with which Postfix's restrictions refuse, from the most specific to the least.
-var restrictionsByReply = []struct {
-	words, restriction string
-	needsDNS           bool
-}{
+// A restriction is a rule of Postfix, with the words of its refusal and its name in a fix.
+type restriction struct {
+	words, name string
+	// needsDNS is set if the rule refuses every client while the resolver fails.
+	needsDNS bool
+}
+
+// restrictions is sorted from the most specific words to the least.
+var restrictions = []restriction{
 	{"cannot find your reverse hostname", "the rule reject_unknown_reverse_client_hostname", true},
 	{"cannot find your hostname", "the rule reject_unknown_client_hostname", true},
 	{"Helo command rejected: Host not found", "the rule reject_unknown_helo_hostname", true},
@@ -78,14 +84,12 @@ var restrictionsByReply = []struct {
 	{"Relay access denied", "smtpd_relay_restrictions, which needs permit_sasl_authenticated", false},
 }
 
-// isAboutDNS reports whether Postfix refuses every client in this way while its resolver fails.
-func isAboutDNS(reply string) bool {
-	for _, rule := range restrictionsByReply {
-		if strings.Contains(reply, rule.words) {
-			return rule.needsDNS
-		}
+// findRestriction returns the rule that has given a reply, or one that stands for any other.
+func findRestriction(reply string) restriction {
+	if i := slices.IndexFunc(restrictions, func(rule restriction) bool { return strings.Contains(reply, rule.words) }); i >= 0 {
+		return restrictions[i]
 	}
-	return false
+	return restriction{name: "the rule, the policy service or the milter that gives this reply"}
 }
 
 // refusalRemedy returns the fix for mail that Postfix turns away.
@@ -98,7 +102,7 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 	_, isIndexed := indexFileOf(s.FailedTable)
 	switch {
 	case isIndexed:
-		return checks.Fixf("Build the table from its source file, or remove it from %s.", s.tableUser()).
+		return checks.Fixf("Build the table from its source file, or remove it from %s.", cmp.Or(s.TableParameter, "the Postfix restrictions")).
 			RunOn(mta, "%s", fix.AsZextras("%s %s", postmapPath, s.FailedTable)).
 			Then(checks.Fixf("If Postfix still refuses mail, fix the error that it logs.").InspectOn(mta, showRefusals, log)).
 			Or(showLog)
@@ -121,25 +125,12 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 		return showLog
 	}
 
-	culprit := "the rule, the policy service or the milter that gives this reply"
-	for _, rule := range restrictionsByReply {
-		if strings.Contains(reason, rule.words) {
-			culprit = rule.restriction
-			break
-		}
-	}
-	advice := checks.Fixf("Correct or remove %s. Most such rules come from zimbraMtaRestriction.", culprit)
-	if isAboutDNS(reason) {
-		advice = checks.Fixf("Check this node's DNS resolver. If it works, remove %s. It is usually set in zimbraMtaRestriction.", culprit)
+	culprit := findRestriction(reason)
+	advice := checks.Fixf("Correct or remove %s. Most such rules come from zimbraMtaRestriction.", culprit.name)
+	if culprit.needsDNS {
+		advice = checks.Fixf("Check this node's DNS resolver. If it works, remove %s. It is usually set in zimbraMtaRestriction.", culprit.name)
 	}
 	return advice.InspectOn(mta, "%s | grep -E '_(restrictions|milters) ='", fix.AsZextras("%s -n", carbonio.PostconfPath))
-}
-
-func (s failureStreak) tableUser() string {
-	if s.TableParameter == "" {
-		return "the Postfix restrictions"
-	}
-	return s.TableParameter
 }
 
 var contentRuleRemedy = checks.Fixf("Correct the rule in header_checks (zimbraMtaHeaderChecks) or body_checks that matches ordinary mail.").
