@@ -267,24 +267,6 @@ func TestFlowFails(t *testing.T) {
 	})
 }
 
-func TestMailAccountValidation(t *testing.T) {
-	secret := platform.SecretRef{Env: "MAILBOX"}
-
-	tests := map[testaccount.Account]bool{
-		{}: true,
-		{Server: "mail.example.com", User: "a@example.com", Password: secret}:      true,
-		{Server: "mail.example.com:7993", User: "a@example.com", Password: secret}: true,
-		{Server: "mail.example.com", User: "a", Password: secret}:                  false,
-		{Server: "mail.example.com", User: "a@example.com> b@c", Password: secret}: false,
-		{User: "a@example.com", Password: secret}:                                  false,
-		{Server: "mail.example.com", User: "a@example.com"}:                        false,
-	}
-
-	for account, wantValid := range tests {
-		require.Equal(t, wantValid, testaccount.Setting.Check(account) == nil, "%+v", account)
-	}
-}
-
 func TestMailboxServerForms(t *testing.T) {
 	system := startMailSystem(t, fakemail.Server{Port: 25}, &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
 

@@ -68,9 +68,12 @@ func mailFlowTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[testacc
 		return nil, nil
 	}
 
-	account := testaccount.Setting.Value(scope)
-	if account == (testaccount.Account{}) {
+	account := testaccount.Setting.Value(scope).Account()
+	switch {
+	case account == testaccount.Account{}:
 		return nil, errors.New("--mail-flow needs the setting \"mailbox\" in the configuration file")
+	case account.Server == "":
+		return nil, errors.New("--mail-flow needs the key \"server\" in the setting \"mailbox\"")
 	}
 
 	var targets []checks.Target[testaccount.Account]

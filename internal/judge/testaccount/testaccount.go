@@ -1,9 +1,11 @@
-// Package testaccount holds the account that probes use. The module mail logs in with it, and the module access must not
-// take those logins for a user's.
+// Package testaccount holds the accounts that probes use. The modules mail and access log in with them, and must not take
+// that for the traffic of users.
 package testaccount
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -13,42 +15,104 @@ import (
 	"carbonio-check/platform"
 )
 
-// Setting is the configured account. The module mail registers it.
-var Setting = &checks.Setting[Account]{
+// NamePrefix starts the name of each account that the command test-account creates.
+const NamePrefix = "carbonio-check"
+
+// maxAccounts limits the messages of one run.
+const maxAccounts = 50
+
+// Setting is the configured accounts. The module mail registers it.
+var Setting = &checks.Setting[Mailbox]{
 	Key: "mailbox",
-	Doc: "The mailbox that receives the test messages sent by --mail-flow. Its IMAP server must use TLS. " +
-		"The test messages are deleted after they arrive. Other messages are not changed.",
+	Doc: "The test account, which the command test-account creates. With round_trip, each run of access.roundtrip logs in " +
+		"with it, and sends messages to it. more_accounts lists one account for each further mailstore. Only --mail-flow " +
+		"uses server, which must offer IMAP with TLS. The test messages are deleted after they arrive. Other messages " +
+		"are not changed.",
 	Sample: `server: mail.example.com        # port 993, or HOST:PORT, or imaps://HOST
 user: carbonio-check@example.com
-password: {file: /root/mailbox.password}`,
+password: {file: /root/mailbox.password}
+round_trip: true
+more_accounts:
+  - user: carbonio-check-mbox2@example.com
+    password: {file: /root/mailbox-mbox2.password}`,
 	Sources: []platform.Source{platform.SourcePolicy},
-	Check:   Account.validate,
+	Check:   Mailbox.validate,
 }
 
-// Account is the mailbox that receives the test messages, and the IMAP server that serves it.
-type Account struct {
-	// Server is the IMAP server as a host or a URL; see [mailserver.ParseIMAP].
-	Server string `yaml:"server" json:"server"`
-	// User is the e-mail address of the mailbox, which is also its login name.
+// Mailbox is the value of the [Setting].
+type Mailbox struct {
+	// Server is the IMAP server for --mail-flow, as a host or a URL; see [mailserver.ParseIMAP].
+	Server   string             `yaml:"server" json:"server"`
+	User     string             `yaml:"user" json:"user"`
+	Password platform.SecretRef `yaml:"password" json:"password"`
+
+	RoundTrip    bool    `yaml:"round_trip" json:"round_trip,omitempty"`
+	MoreAccounts []Login `yaml:"more_accounts" json:"more_accounts,omitempty"`
+}
+
+// A Login is a test account with its password.
+type Login struct {
+	// User is the account's e-mail address, which is also its login name.
 	User     string             `yaml:"user" json:"user"`
 	Password platform.SecretRef `yaml:"password" json:"password"`
 }
 
-var emailAddressPattern = lazyregexp.New(`[^\s<>()]+@[^\s<>()]+`)
+// An Account is the mailbox that receives the message of --mail-flow, and the IMAP server that serves it.
+type Account struct {
+	Server   string             `json:"server"`
+	User     string             `json:"user"`
+	Password platform.SecretRef `json:"password"`
+}
 
-// validate returns an error if the account is configured incompletely. An unconfigured account is valid.
-func (a Account) validate() error {
-	if a == (Account{}) {
+// Account returns the account for --mail-flow.
+func (m Mailbox) Account() Account {
+	return Account{Server: m.Server, User: m.User, Password: m.Password}
+}
+
+// RoundTripLogins returns the accounts of the round trip, or nil if it is switched off.
+func (m Mailbox) RoundTripLogins() []Login {
+	if !m.RoundTrip {
+		return nil
+	}
+	return slices.Concat([]Login{{User: m.User, Password: m.Password}}, m.MoreAccounts)
+}
+
+// validate returns an error if the accounts are configured incompletely. An empty setting is valid.
+func (m Mailbox) validate() error {
+	switch {
+	case len(m.MoreAccounts) >= maxAccounts:
+		return fielderr.Wrap("more_accounts", fmt.Errorf("expected fewer than %d accounts", maxAccounts))
+	case m.Account() == (Account{}) && !m.RoundTrip && len(m.MoreAccounts) == 0:
 		return nil
 	}
 
 	// Any other mistake in the server is left to --mail-flow, so that it does not stop the runs that never use the mailbox.
 	// A login is refused, because it would be stored with the observations.
-	if _, err := mailserver.ParseIMAP(a.Server); a.Server == "" || strings.Contains(a.Server, "@") {
+	if _, err := mailserver.ParseIMAP(m.Server); m.Server == "" && !m.RoundTrip || strings.Contains(m.Server, "@") {
 		return fielderr.Wrap("server", err)
 	}
-	if !emailAddressPattern.MatchString(a.User) || strings.ContainsAny(a.User, " <>\r\n") {
+	if err := (Login{User: m.User, Password: m.Password}).validate(); err != nil {
+		return err
+	}
+
+	isListed := map[string]bool{strings.ToLower(m.User): true}
+	for _, login := range m.MoreAccounts {
+		if err := login.validate(); err != nil {
+			return fielderr.Wrap("more_accounts", err)
+		}
+		if isListed[strings.ToLower(login.User)] {
+			return fielderr.Wrap("more_accounts", fmt.Errorf("%s is listed twice", login.User))
+		}
+		isListed[strings.ToLower(login.User)] = true
+	}
+	return nil
+}
+
+var emailAddressPattern = lazyregexp.New(`[^\s<>()]+@[^\s<>()]+`)
+
+func (l Login) validate() error {
+	if !emailAddressPattern.MatchString(l.User) || strings.ContainsAny(l.User, " <>\r\n") {
 		return fielderr.Wrap("user", errors.New("expected an email address"))
 	}
-	return fielderr.Wrap("password", a.Password.Validate())
+	return fielderr.Wrap("password", l.Password.Validate())
 }
