@@ -1,16 +1,15 @@
 package mail
 
 import (
-	"bufio"
 	"context"
 	"crypto/tls"
 	"encoding/pem"
-	"fmt"
 	"net"
 	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -23,105 +22,49 @@ import (
 	"carbonio-check/platform"
 )
 
-// fakeIMAPServer serves one mailbox, with only the IMAP commands that the flow probe uses.
-type fakeIMAPServer struct {
-	mu       sync.Mutex
-	messages map[string][]string // messages is keyed by folder and indexed by UID. A deleted message is "".
-	marked   string
-	refuse   string // refuse is the IMAP command that the server rejects.
-	logins   []string
+// fakeMailbox is the test account's mailbox.
+type fakeMailbox struct {
+	fakemail.MemoryStore
+	refuse string // refuse is the start of the IMAP commands that the server rejects.
+	logins []string
 }
 
-func (s *fakeIMAPServer) deliver(folder, message string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.messages[folder] = append(s.messages[folder], message)
+func (m *fakeMailbox) deliverTo(folder fakemail.Folder) func(string) {
+	return func(message string) { m.Add(folder, message) }
 }
 
 // remainingMessages returns the messages that have not been deleted.
-func (s *fakeIMAPServer) remainingMessages() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	var remaining []string
-	for _, folder := range testMessageFolders {
-		remaining = append(remaining, xslices.Filter(s.messages[folder], func(m string) bool { return m != "" })...)
-	}
-
-	return remaining
+func (m *fakeMailbox) remainingMessages() []string {
+	return xslices.Map(m.Messages(), func(message fakemail.Message) string { return message.Text })
 }
 
-func (s *fakeIMAPServer) serve(c net.Conn, config *tls.Config) {
-	conn := tls.Server(c, config)
-	fmt.Fprint(conn, "* OK IMAP4 ready\r\n")
-
-	folder := ""
-	for scanner := bufio.NewScanner(conn); scanner.Scan(); {
-		tag, line, _ := strings.Cut(scanner.Text(), " ")
-		s.mu.Lock()
-		status := "OK done"
-		fields := strings.Fields(line)
-		verb := fields[0]
-
-		if verb == "UID" {
-			verb = fields[1]
-		}
-
-		messages := s.messages[folder]
-		switch {
-		case verb == s.refuse:
-			status = "NO not here"
-		case verb == "LOGIN":
-			s.logins = append(s.logins, line)
-		case verb == "SELECT" && s.messages[fields[1]] == nil:
-			status = "NO there is no such folder"
-
-		case verb == "SELECT":
-			folder = fields[1]
-			fmt.Fprintf(conn, "* OK [UIDNEXT %d] predicted\r\n", len(s.messages[folder]))
-
-		case verb == "SEARCH":
-			fmt.Fprint(conn, "* SEARCH")
-			for i, message := range messages {
-				if strings.Contains(message, "Subject: "+testMessageSubject) && strings.Contains(message, "old") {
-					fmt.Fprintf(conn, " %d", i)
-				}
+func (m *fakeMailbox) imapServer(config *tls.Config) fakemail.Server {
+	return fakemail.Server{
+		Port: 993,
+		TLS:  config,
+		Mailstore: &fakemail.Mailstore{
+			Open: func(fakemail.Client) (fakemail.Account, error) { return fakemail.Account{Store: m}, nil },
+		},
+		Intercept: func(command string) string {
+			if strings.HasPrefix(command, "LOGIN") {
+				m.logins = append(m.logins, command)
 			}
-			fmt.Fprint(conn, "\r\n")
-
-		case verb == "FETCH":
-			var from int
-			fmt.Sscanf(fields[2], "%d", &from)
-			for i, message := range messages {
-				id := message[strings.Index(message, "Message-ID:")+1:]
-				id, _, _ = strings.Cut("M"+id, "\r\n")
-				if message != "" && (i == from || i > from && strings.HasSuffix(fields[2], ":*")) {
-					fmt.Fprintf(conn, "* 1 FETCH (UID %d BODY[HEADER.FIELDS (MESSAGE-ID)] {%d}\r\n%s\r\n\r\n)\r\n", i,
-						len(id)+4, id)
-				}
+			if m.refuse != "" && strings.HasPrefix(command, m.refuse) {
+				return "NO not here"
 			}
-
-		case verb == "STORE":
-			s.marked = fields[2]
-		case verb == "EXPUNGE" && fields[2] == s.marked:
-			var uid int
-			fmt.Sscanf(fields[2], "%d", &uid)
-			messages[uid] = ""
-		}
-		s.mu.Unlock()
-		fmt.Fprintf(conn, "%s %s\r\n", tag, status)
+			return ""
+		},
 	}
 }
 
-// mailSystem is a fake MTA, the IMAP server that it delivers to, and a host that can reach both.
+// mailSystem is a host that can reach a fake MTA and the IMAP server that it delivers to.
 type mailSystem struct {
-	imap   *fakeIMAPServer
 	host   checks.Host
 	target checks.Target[testaccount.Account]
 }
 
 // startMailSystem starts the MTA and the IMAP server. The test decides through mta.Take how mail is delivered.
-func startMailSystem(t *testing.T, mta fakemail.Server, mailbox *fakeIMAPServer) mailSystem {
+func startMailSystem(t *testing.T, mta fakemail.Server, mailbox *fakeMailbox) mailSystem {
 	t.Helper()
 
 	tlsServer := httptest.NewTLSServer(nil) // The certificate of httptest is valid for example.com.
@@ -130,11 +73,10 @@ func startMailSystem(t *testing.T, mta fakemail.Server, mailbox *fakeIMAPServer)
 	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: tlsServer.Certificate().Raw})
 	tlsServer.Close()
 
-	imap := checkstest.Serve(t, func(c net.Conn) { mailbox.serve(c, config) })
+	imap := checkstest.Serve(t, mailbox.imapServer(config).ServeConn)
 	smtp := checkstest.Serve(t, mta.ServeConn)
 
 	return mailSystem{
-		imap: mailbox,
 		host: checks.Host{
 			Files:   checkstest.FakeFiles(map[string]string{"opt/zextras/conf/ca/ca.pem": string(ca)}),
 			Machine: checkstest.FakeMachine{Name: "mta1.example.com"},
@@ -163,25 +105,23 @@ func startMailSystem(t *testing.T, mta fakemail.Server, mailbox *fakeIMAPServer)
 const (
 	foreignMessage = "Subject: hello\r\nMessage-ID: <1@example.org>\r\n"
 	// lookalikeMessage has the test subject, but a foreign Message-ID.
-	lookalikeMessage = "Subject: " + testMessageSubject + "\r\nMessage-ID: <2@example.org>\r\nold\r\n"
-	staleTestMessage = "Subject: " + testMessageSubject + "\r\nMessage-ID: <carbonio-check-x@example.com>\r\nold\r\n"
+	lookalikeMessage = "Subject: " + testMessageSubject + "\r\nMessage-ID: <2@example.org>\r\n"
+	staleTestMessage = "Subject: " + testMessageSubject + "\r\nMessage-ID: <carbonio-check-x@example.com>\r\n"
 )
 
 func TestFlow(t *testing.T) {
-	for _, folder := range []string{"INBOX", "Junk"} {
-		mailbox := &fakeIMAPServer{
-			messages: map[string][]string{
-				"INBOX": {"", foreignMessage, lookalikeMessage, staleTestMessage},
-				"Junk":  {foreignMessage},
-			},
+	for name, folder := range map[string]fakemail.Folder{"INBOX": fakemail.Inbox, "Junk": fakemail.Junk} {
+		mailbox := &fakeMailbox{}
+		for _, message := range []string{foreignMessage, lookalikeMessage, staleTestMessage} {
+			mailbox.AddAt(time.Now().AddDate(0, 0, -3), fakemail.Inbox, message)
 		}
+		mailbox.Add(fakemail.Junk, foreignMessage)
 
-		system := startMailSystem(t, fakemail.Server{Port: 25, Take: func(m string) { mailbox.deliver(folder, m) }},
-			mailbox)
+		system := startMailSystem(t, fakemail.Server{Port: 25, Take: mailbox.deliverTo(folder)}, mailbox)
 		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Equal(t, peer.Open, got.State)
-		require.Equal(t, folder, got.Folder)
+		require.Equal(t, name, got.Folder)
 		require.Positive(t, got.ArrivedAfter)
 		require.Zero(t, got.CleanupErr)
 		require.Equal(t, []string{foreignMessage, lookalikeMessage, foreignMessage}, mailbox.remainingMessages(),
@@ -192,7 +132,8 @@ func TestFlow(t *testing.T) {
 
 // A message that is in transit when the user interrupts the run is still awaited and removed.
 func TestFlowInterrupted(t *testing.T) {
-	mailbox := &fakeIMAPServer{messages: map[string][]string{"INBOX": {foreignMessage}}}
+	mailbox := &fakeMailbox{refuse: "SELECT Junk"}
+	mailbox.Add(fakemail.Inbox, foreignMessage)
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 
@@ -204,7 +145,7 @@ func TestFlowInterrupted(t *testing.T) {
 			late.Go(func() {
 				interrupt()
 				<-ctx.Done()
-				mailbox.deliver("INBOX", m)
+				mailbox.Add(fakemail.Inbox, m)
 			})
 		},
 	}, mailbox)
@@ -220,8 +161,7 @@ func TestFlowFails(t *testing.T) {
 	failIfSent := func(string) { t.Error("a message was sent although it could not be removed afterwards") }
 
 	t.Run("refused by the MTA", func(t *testing.T) {
-		system := startMailSystem(t, fakemail.Server{Port: 25, Refuses: "550 5.1.1 unknown"},
-			&fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
+		system := startMailSystem(t, fakemail.Server{Port: 25, Refuses: "550 5.1.1 unknown"}, &fakeMailbox{})
 		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Equal(t, "550 5.1.1 unknown", got.Refusal)
@@ -229,14 +169,14 @@ func TestFlowFails(t *testing.T) {
 	})
 
 	t.Run("a wrong password", func(t *testing.T) {
-		system := startMailSystem(t, fakemail.Server{Port: 25, Take: failIfSent}, &fakeIMAPServer{refuse: "LOGIN"})
+		system := startMailSystem(t, fakemail.Server{Port: 25, Take: failIfSent}, &fakeMailbox{refuse: "LOGIN"})
 		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
 		require.Contains(t, got.OpenErr.Words, "not here")
 	})
 
 	t.Run("an untrusted certificate", func(t *testing.T) {
-		mailbox := &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}}
+		mailbox := &fakeMailbox{}
 		system := startMailSystem(t, fakemail.Server{Port: 25, Take: failIfSent}, mailbox)
 		system.host.Files = checkstest.FakeFiles(nil)
 
@@ -247,9 +187,8 @@ func TestFlowFails(t *testing.T) {
 	})
 
 	t.Run("cannot be removed", func(t *testing.T) {
-		mailbox := &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}, refuse: "EXPUNGE"}
-		system := startMailSystem(t, fakemail.Server{Port: 25, Take: func(m string) { mailbox.deliver("INBOX", m) }},
-			mailbox)
+		mailbox := &fakeMailbox{refuse: "UID EXPUNGE"}
+		system := startMailSystem(t, fakemail.Server{Port: 25, Take: mailbox.deliverTo(fakemail.Inbox)}, mailbox)
 
 		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
@@ -258,8 +197,7 @@ func TestFlowFails(t *testing.T) {
 	})
 
 	t.Run("nothing listens", func(t *testing.T) {
-		system := startMailSystem(t, fakemail.Server{Port: 25},
-			&fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
+		system := startMailSystem(t, fakemail.Server{Port: 25}, &fakeMailbox{})
 		system.target.Address = closedAddress(t)
 		got, err := observeMailFlow(t.Context(), system.host, system.target)
 		require.NoError(t, err)
@@ -268,7 +206,7 @@ func TestFlowFails(t *testing.T) {
 }
 
 func TestMailboxServerForms(t *testing.T) {
-	system := startMailSystem(t, fakemail.Server{Port: 25}, &fakeIMAPServer{messages: map[string][]string{"INBOX": {}}})
+	system := startMailSystem(t, fakemail.Server{Port: 25}, &fakeMailbox{})
 
 	for server, wantAddress := range map[string]string{
 		"example.com":               "example.com:993",
