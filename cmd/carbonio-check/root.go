@@ -96,6 +96,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 		newHistoryCommand(suite),
 		newWaiversCommand(suite),
 		newNotifyTestCommand(suite),
+		newTestAccountCommand(suite),
 		newListCommand(suite),
 		newExplainCommand(suite),
 		newS3benchCommand(suite),

@@ -10,6 +10,7 @@
 //   - notify words and delivers the messages of --notify.
 //   - output opens and writes the destinations of --output.
 //   - fleetrun runs the probes on all nodes, and fleetproto defines the data that it exchanges with them.
+//   - accountsetup writes the script of test-account.
 //   - debuglog implements --debug, and help lays out --help.
 //   - bench, catalogue, compare and waivers implement s3bench, list and explain, diff, and waivers.
 package app

@@ -73,6 +73,24 @@ func Parse(suite checks.Suite, files []File) (Config, error) {
 	return merged, err
 }
 
+// CanAppend reports whether the file would load with the lines at its end, without a new warning and with all the
+// settings that it has now.
+func CanAppend(suite checks.Suite, file File, lines string) bool {
+	before, err := parseFiles(newSchema(suite), []File{file})
+	if err != nil {
+		return false
+	}
+
+	file.Content = slices.Concat(file.Content, []byte(lines))
+	after, err := parseFiles(newSchema(suite), []File{file})
+	if err != nil || len(after.Settings) == len(before.Settings) || !slices.Equal(after.Notes, before.Notes) {
+		return false
+	}
+
+	maps.DeleteFunc(after.Settings, func(key string, _ any) bool { return before.Settings[key] == nil })
+	return reflect.DeepEqual(after.Settings, before.Settings)
+}
+
 // parseOnly returns the settings under one top-level key, and ignores all others.
 func parseOnly(key string, suite checks.Suite, files []File) (Config, error) {
 	schema := newSchema(suite)

@@ -19,6 +19,8 @@ const (
 type File struct {
 	Path    string
 	Content []byte
+	// Raw is the content before its conversion to UTF-8.
+	Raw string
 	// Unprotected describes how other users could have changed the file on the machine where it was read.
 	// It is empty if they could not.
 	Unprotected string
@@ -43,7 +45,7 @@ func ReadFiles(paths []string) ([]File, error) {
 			return nil, err
 		}
 
-		file := File{Path: path, Content: []byte(text.DecodeToUTF8(content))}
+		file := File{Path: path, Content: []byte(text.DecodeToUTF8(content)), Raw: content}
 		file.setTrustFromOwner(owner)
 		files = append(files, file)
 	}

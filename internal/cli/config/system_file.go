@@ -47,7 +47,7 @@ func AppliesByDefault(suite checks.Suite, path string) (applies bool, note strin
 		return false, "the system's configuration was not used: " + err.Error()
 	}
 
-	isWanted, isSet := readUseByDefault(suite, files[0])
+	isWanted, isSet := ReadUseByDefault(suite, files[0])
 	if !isSet && settingPattern.Match(files[0].Content) {
 		return false, fmt.Sprintf(`the settings in %s were not used; add "%s: true" to that file, or pass it with -c`,
 			path, useByDefaultKey)
@@ -62,9 +62,9 @@ func AppliesByDefault(suite checks.Suite, path string) (applies bool, note strin
 	return true, ""
 }
 
-// readUseByDefault returns the value of the key, and whether the file has it. It also finds the key in an invalid
+// ReadUseByDefault returns the value of the key, and whether the file has it. It also finds the key in an invalid
 // file, so that the run reports the mistake instead of going on without the settings.
-func readUseByDefault(suite checks.Suite, file File) (value, isSet bool) {
+func ReadUseByDefault(suite checks.Suite, file File) (value, isSet bool) {
 	if loaded, err := parseOnly(useByDefaultKey, suite, []File{file}); err == nil {
 		value, isSet = loaded.Settings[useByDefaultKey].(bool)
 		return value, isSet

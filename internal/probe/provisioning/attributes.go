@@ -74,6 +74,8 @@ const (
 	DKIMSelector  Attribute = "DKIMSelector"
 	DKIMPublicKey Attribute = "DKIMPublicKey"
 
+	AuthFallbackToLocal Attribute = "zimbraAuthFallbackToLocal"
+
 	DomainStatus          Attribute = "zimbraDomainStatus"
 	PublicServiceHostname Attribute = "zimbraPublicServiceHostname"
 	PublicServicePort     Attribute = "zimbraPublicServicePort"
@@ -83,6 +85,7 @@ const (
 var (
 	ownDomainAttributes = []Attribute{
 		DomainName, DomainType, MailStatus, AuthMech, AuthLdapURL, DKIMDomain, DKIMSelector, DKIMPublicKey, SMTPHostname, SMTPPort,
+		AuthFallbackToLocal,
 	}
 	inheritedDomainAttributes = []Attribute{DomainStatus, PublicServiceHostname, PublicServicePort, PublicServiceProtocol}
 )

@@ -1,0 +1,100 @@
+#!/bin/bash
+# Sets up the test account of carbonio-check. Run it as root on mail.example.com.
+# It changes no existing account, and you can run it again after a failure.
+# example.com verifies passwords elsewhere, so the test account relies on zimbraAuthFallbackToLocal.
+( # Because of this bracket, an incomplete copy does nothing.
+set -euo pipefail +ax
+umask 022
+
+fail() { printf '%s\n' "$@" >&2; exit 1; }
+
+# With -f, prov neither repeats its input nor saves it in its history. Its exit status shows no error.
+prov() { su - zextras -c 'cat | carbonio prov -f /dev/stdin' 2>&1 || true; }
+
+attributes=(
+  zimbraHideInGal TRUE zimbraIsSystemAccount TRUE zimbraIsSystemResource TRUE
+  zimbraPasswordMaxAge 0 zimbraPasswordLockoutEnabled FALSE zimbraAuthTokenLifetime 10m
+  zimbraMailQuota 10485760 zimbraMailMessageLifetime 31d zimbraDumpsterEnabled FALSE
+  zimbraPrefAutoAddAddressEnabled FALSE zimbraPrefSaveToSent TRUE
+  zimbraPrefDedupeMessagesSentToSelf dedupeNone
+)
+
+set_up() {
+  local account=$1 mailstore=$2 file=/etc/carbonio-check/$1.password
+  local query="ga $account zimbraMailHost" result='exists already' password reply
+
+  reply=$(echo "$query" | prov)
+  if [[ $reply == *account.NO_SUCH_ACCOUNT* ]]; then
+    # The password is saved first, so that no failure can lose it. Its start is for password policies.
+    if [[ ! -s $file ]]; then
+      password=Aa1.Bb2.$(head -c 18 /dev/urandom | base64 | tr +/ xy)
+      echo "$password" | install -D -m 600 /dev/stdin "$file"
+    fi
+    password=$(head -n 1 "$file")
+    touch "$file.unfinished"
+    reply=$(printf '%s\n' "ca $account \"$password\" zimbraMailHost $mailstore ${attributes[*]}" "$query" | prov)
+    reply=${reply//"$password"/PASSWORD}
+    result='was created'
+  fi
+
+  [[ $reply != *account.INVALID_PASSWORD* ]] ||
+    fail "$reply" "Write a password that your policy allows into $file, and run this script again."
+  [[ ${reply,,} == *"# name ${account%@*}@"*"zimbramailhost: $mailstore"$'\n'* ]] ||
+    fail "$reply" "Expected the account $account on $mailstore. Fix the cause, and run this script again."
+  [[ -s $file ]] || fail "$account exists, but $file does not." \
+    "Copy that file from the node that has it, or write the password into it (mode 600)." \
+    "If the password is lost and nobody else uses the account, delete the account:" \
+    "  su - zextras -c 'carbonio prov da $account'" "Then run this script again."
+
+  if [[ -e $file.unfinished ]]; then
+    if su - zextras -c "carbonio config set account $account backupEnabled false" </dev/null; then
+      rm "$file.unfinished"
+    else
+      echo "The backup of $account could not be switched off. To retry, run this script again." >&2
+    fi
+  fi
+  echo "$account $result on $mailstore."
+}
+
+[[ $(id -u) == 0 ]] || fail 'Run this script as root.'
+set_up carbonio-check-mail@example.com mail.example.com
+set_up carbonio-check-mbox2@example.com mbox2.example.com
+
+config=/etc/carbonio-check/config.yaml
+setting='mailbox:
+  server: webmail.example.com
+  user: carbonio-check-mail@example.com
+  password: {file: /etc/carbonio-check/carbonio-check-mail@example.com.password}
+  round_trip: true
+  more_accounts:
+    - user: carbonio-check-mbox2@example.com
+      password: {file: /etc/carbonio-check/carbonio-check-mbox2@example.com.password}'
+content() { [[ ! -e $config ]] || cat "$config"; }
+
+if [[ $(content | tr -d '\r\0') == *"$setting"* ]]; then
+  echo "$config has the setting already."
+elif [[ $(content | sha256sum) == 441eb1939a816ec8e098e88d2ed19a300a6778caeda46be5dfc1fe6208fd20c9* ]]; then
+  # This is the content with which carbonio-check has tested the addition.
+  mkdir -p "${config%/*}/"
+  printf '\n%s\n' "$setting" | sed 's/$/\r/' >>"$config"
+  echo "Added the setting mailbox to $config."
+else
+  printf '\n%s\n' "$config was not changed, because it is newer than this script." \
+    'To finish, put these lines into it, in place of any setting mailbox:' "$setting"
+fi
+
+cat <<'END'
+
+To undo this, delete the setting mailbox from the configuration, and run:
+  su - zextras -c 'carbonio prov da carbonio-check-mail@example.com'
+  rm /etc/carbonio-check/carbonio-check-mail@example.com.password
+  su - zextras -c 'carbonio prov da carbonio-check-mbox2@example.com'
+  rm /etc/carbonio-check/carbonio-check-mbox2@example.com.password
+
+For carbonio-check fleet, copy the setting and /etc/carbonio-check/*.password
+to the control node. Do the same for each node that runs carbonio-check itself.
+
+To try the round trip, run:
+  carbonio-check access
+END
+)
