@@ -58,7 +58,7 @@ func WriteChanges(w io.Writer, report Report, since time.Time, changes []Change,
 	// A report that was read from a file has no verdict.
 	if report.Verdict != "" {
 		page.WriteNewline()
-		page.drawEnding(report, nil)
+		page.drawEnding(report, ending{})
 	}
 
 	_, err := w.Write(page.Bytes())

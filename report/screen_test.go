@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,6 +58,32 @@ func TestUnseenServicesShareOneLineWithoutMTAAndProxy(t *testing.T) {
 
 	r.Platform.Nodes = []Node{{Name: fqdn("svc1"), Components: []string{platform.ComponentProxy.Title()}}}
 	assert.Equal(t, 3, strings.Count(screen(), "not seen"))
+}
+
+func TestHintAtTheTestAccount(t *testing.T) {
+	const hint = "carbonio-check test-account"
+	term := terminal.Terminal{Width: 80}
+	withQuietClients := func(s scenario, evidence string) Report {
+		r := s.report(Options{})
+		r.Services = []serviceResult{{Name: userservice.MailClients, State: userservice.NotSeen, Evidence: evidence, needsTestAccount: true}}
+		return r
+	}
+
+	r := withQuietClients(healthyScenario(), "no login")
+	assert.Regexp(t, `not seen +no login\n +\w.* `+hint+`\n.*READY`, render(t, terminalWriter(term), r))
+
+	var changes strings.Builder
+	assert.NoError(t, WriteChanges(&changes, r, r.Run.Started, []Change{{Kind: ChangeFixed}}, term))
+	assert.Contains(t, changes.String(), "no login")
+	assert.NotContains(t, changes.String(), hint)
+
+	r.Services[0].needsTestAccount = false
+	assert.NotContains(t, render(t, terminalWriter(term), r), hint)
+
+	crowded := withQuietClients(faultsScenario(), strings.Repeat("long ", 40))
+	crowded.Services = slices.Repeat(crowded.Services, 4)
+	crowded.Platform.Nodes = []Node{{Name: crowded.Run.Vantages[0].Node, Components: []string{platform.ComponentProxy.Title()}}}
+	assert.NotContains(t, render(t, terminalWriter(term), crowded), hint)
 }
 
 func TestWarningsLeaveRoomForTheNextFailure(t *testing.T) {

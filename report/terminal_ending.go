@@ -38,6 +38,8 @@ type ending struct {
 	rowsPerEntry, rowsPerRemark int
 	// showsAdvice adds the sentences of the first entry's fix, and showsCommands its commands too.
 	showsAdvice, showsCommands bool
+	// suggestsTestAccount allows a line about the test account below the services.
+	suggestsTestAccount bool
 	// files are the outputs that have the rest of the report.
 	files []string
 }
@@ -46,32 +48,31 @@ type ending struct {
 func WriteEnding(w io.Writer, report Report, term terminal.Terminal, files []string) error {
 	page := newTerminalPage(report, term)
 	page.drawNotes()
-	page.drawEnding(report, files)
+	page.drawEnding(report, ending{files: files})
 
 	_, err := w.Write(page.Bytes())
 	return err
 }
 
-// drawEnding draws the most detailed ending that fits the screen.
-func (p *terminalPage) drawEnding(report Report, files []string) {
+// drawEnding draws the most detailed ending that fits the screen. The caller sets only files and suggestsTestAccount.
+func (p *terminalPage) drawEnding(report Report, e ending) {
 	if p.term.Brief {
-		p.drawEndingAs(report, ending{
-			entries:       report.overview().entries(),
-			rowsPerEntry:  p.limit(1),
-			rowsPerRemark: math.MaxInt,
-			files:         files,
-		})
+		e.entries = report.overview().entries()
+		e.rowsPerEntry, e.rowsPerRemark = p.limit(1), math.MaxInt
+		p.drawEndingAs(report, e)
 		return
 	}
 
 	urgent := report.overview().urgentEntries()
 	shown := min(len(urgent), maxPreviewItems)
-	e := ending{entries: previewEntries(urgent), omitted: len(urgent) - shown, rowsPerEntry: 2, rowsPerRemark: 3, files: files}
+	e.entries, e.omitted = previewEntries(urgent), len(urgent)-shown
+	e.rowsPerEntry, e.rowsPerRemark = 2, 3
 
 	if shown > 0 && !p.isFirstEntryOnScreen(p.measureEnding(report, e)) {
 		e.showsAdvice, e.showsCommands = true, true
 	}
 	for _, shorten := range []func(){
+		func() { e.suggestsTestAccount = false },
 		func() { e.showsCommands = false },
 		func() { e.rowsPerRemark = 1 },
 		func() { e.rowsPerEntry = 1 },
@@ -114,6 +115,9 @@ func (p *terminalPage) measureEnding(report Report, e ending) int {
 
 func (p *terminalPage) drawEndingAs(report Report, e ending) {
 	p.drawServices(report, e.rowsPerRemark)
+	if e.suggestsTestAccount {
+		p.drawTestAccountHint(report)
+	}
 
 	accepted := p.describeWaivedOutages(report.overview().waivedOutages)
 	for _, outage := range accepted[:min(len(accepted), maxAcceptedOutages)] {

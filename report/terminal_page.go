@@ -26,7 +26,7 @@ func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
 		page.focusesOnProblems = report.Summary.Fail > 0 && !term.Verbose
 		page.drawDetails(report)
 	}
-	page.drawEnding(report, nil)
+	page.drawEnding(report, ending{suggestsTestAccount: true})
 
 	_, err := w.Write(page.Bytes())
 	return err

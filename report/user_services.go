@@ -33,6 +33,8 @@ type serviceResult struct {
 
 	// problem is the result that decided the state, or nil.
 	problem *Result
+	// needsTestAccount is set if the service is merely quiet, and the round trip is switched off.
+	needsTestAccount bool
 }
 
 // newServiceResults returns the published form of the statuses. The results are those of all findings, in order.
@@ -44,6 +46,8 @@ func newServiceResults(statuses []availability.Status, results []Result) []servi
 			Impact:      status.Impact,
 			Evidence:    terminal.SanitizeLine(status.Evidence),
 			LastSuccess: status.LastSuccess.UTC().Truncate(time.Second),
+
+			needsTestAccount: status.NeedsTestAccount,
 		}
 
 		if status.Finding >= 0 {
@@ -196,5 +200,12 @@ func (p *terminalPage) drawServices(report Report, maxRows int) {
 			spaced(spaced(symbol)),
 			plainSpan(fmt.Sprintf(" %-*s", titleWidth, service.Title())),
 			terminal.Span{Text: fmt.Sprintf("%-*s", stateWidth, service.StateWords()), Style: symbol.Style})
+	}
+}
+
+// drawTestAccountHint draws the command that gives a quiet server evidence of logins, if it lacks that.
+func (p *terminalPage) drawTestAccountHint(report Report) {
+	if slices.ContainsFunc(report.Services, func(service serviceResult) bool { return service.needsTestAccount }) {
+		p.WriteParagraph(4, 4, dimSpan("To have each run log in and send mail, see"), commandSpan(" carbonio-check test-account"))
 	}
 }

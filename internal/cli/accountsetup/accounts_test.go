@@ -91,4 +91,7 @@ func TestServerForMailFlow(t *testing.T) {
 	n.directory.Global[provisioning.PublicServiceHostname] = []string{"x'; reboot; '"}
 	n.directory.Servers["proxy.example.com"] = values{provisioning.ServiceEnabled: {"proxy"}}
 	assert.Contains(t, n.print(), "server: proxy.example.com\n")
+
+	n.write("etc/config.yaml", "mailbox: {server: imap.example.com:1993, user: a@example.com, password: {env: A}}")
+	assert.Contains(t, n.print(), "server: imap.example.com:1993\n")
 }

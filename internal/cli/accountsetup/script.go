@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"text/template"
 
 	"carbonio-check/checks"
@@ -49,6 +50,9 @@ func PrintScript(ctx context.Context, env app.Env, configPaths []string, systemF
 	domain, notes, err := chooseDomain(snapshot)
 	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(snapshot.SystemAccounts, func(system provisioning.Account) bool { return system.MailHost == "" }) {
+		notes = append(notes, "Any other mailstore gets no account, because LDAP could not be read directly; run carbonio-check directory.")
 	}
 
 	values := script{

@@ -50,6 +50,10 @@ func planConfigEdit(suite checks.Suite, paths []string, systemFile, server strin
 
 	file := files[len(files)-1]
 	current := testaccount.Setting.Value(loaded.Scope())
+	if shell.IsPlain(current.Server) {
+		server = current.Server
+	}
+
 	edit := configEdit{
 		Path:       shell.Commandf("%s", file.Path),
 		IsComplete: hasAll(current, accounts),

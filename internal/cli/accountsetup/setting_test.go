@@ -39,7 +39,7 @@ func TestSettingIsAppended(t *testing.T) {
 }
 
 func TestSettingIsLeftToAPerson(t *testing.T) {
-	const existing = "\"mailbox\": {server: a.example, user: a@example.com, password: {env: A}}\n"
+	const existing = "\"mailbox\": {server: webmail.example.com, user: a@example.com, password: {env: A}}\n"
 
 	for _, test := range []struct{ content, reason string }{
 		{existing, "mailbox exists"},

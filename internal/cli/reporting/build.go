@@ -18,6 +18,7 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 	record.Scope.EveryPass = opts.EveryPass
 	record.Asked = config.WithoutSkipped(suite, record.Scope, record.Asked)
 	judgement := runner.Judge(suite, record)
+	dropNeedForTestAccount(record, judgement.Services)
 
 	header := buildReportHeader(record, configPaths)
 	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)

@@ -30,6 +30,8 @@ type Status struct {
 	LastSuccess time.Time
 	// Finding is the index of the problem that decided the state, or -1 if no problem did.
 	Finding int
+	// NeedsTestAccount is set if the checks of a login have found neither evidence nor a problem.
+	NeedsTestAccount bool
 }
 
 // A Selection says which checks a run includes.
@@ -157,6 +159,7 @@ func (e serviceEvidence) conclude(scope checks.Scope, selection Selection) Statu
 		status.Finding = e.doubt.finding.Position
 	case e.success == nil && e.silence != nil:
 		status.Evidence = e.silence.Evidence
+		status.NeedsTestAccount = e.service == userservice.Webmail || e.service == userservice.MailClients
 	case e.success == nil:
 		status.Evidence = explainMissingEvidence(scope, e.service)
 	case !selection.Has(checks.ServicesUnitsID) || !selection.Has(checks.ServicesPortsID):

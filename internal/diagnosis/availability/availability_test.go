@@ -182,3 +182,19 @@ func TestRootCauseOfABrokenServiceIsItsOutage(t *testing.T) {
 	isWaivableOutage := func(finding checks.Finding) bool { return finding.Stopped && finding.Waivable }
 	assert.Equal(t, []bool{true, false, false}, xslices.Map(findings, isWaivableOutage))
 }
+
+func TestOnlyAQuietLoginNeedsATestAccount(t *testing.T) {
+	scope := newScope("proxy1")
+	needsAccount := func(findings ...checks.Finding) bool {
+		statuses := Conclude(scope, graph.New(findings), selection{}, nil)
+		return slices.ContainsFunc(statuses, func(status Status) bool { return status.NeedsTestAccount })
+	}
+	quiet := newFinding(checks.Skip, otherRef, clients.NotSeen("no login"))
+
+	assert.True(t, needsAccount(quiet))
+	assert.True(t, needsAccount(newFinding(checks.Skip, otherRef, webmail.NotSeen("no page"))))
+	assert.False(t, needsAccount(), "its checks did not run")
+	assert.False(t, needsAccount(newFinding(checks.Skip, otherRef, incoming.NotSeen("no mail"))))
+	assert.False(t, needsAccount(quiet, newFinding(checks.Warn, otherRef, clients.NotSeen("a problem"))))
+	assert.False(t, needsAccount(quiet, newFinding(checks.Pass, otherRef, clients.Works(noon, "a login"))))
+}
