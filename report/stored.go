@@ -119,7 +119,6 @@ func refWithCurrentNames(ref *Ref) *Ref {
 // a file. The released formats do not record these flags, and the real modules are not at hand when a file is read.
 // Results of the current run never use this table. TestStoredTraitsMatchTheCatalogue keeps it in step with the modules.
 var moduleTraitsForStoredResults = map[string]*checks.Module{
-	"access":     {Local: true},
 	"backup":     {Local: true},
 	"clock":      {Local: true},
 	"hosts":      {Local: true},
@@ -138,6 +137,10 @@ var moduleTraitsForStoredResults = map[string]*checks.Module{
 // checkTraitsForStoredResults holds the check flags that reports need, such as Local, for results that are read from a
 // file.
 var checkTraitsForStoredResults = map[string]*checks.Check{
+	checkid.AccessClients:    {Local: true},
+	checkid.AccessDomains:    {Local: true},
+	checkid.AccessWebmail:    {Local: true},
+	"access.directory":       {Local: true},
 	checks.NetworkGatewayID:  {Local: true},
 	checks.NetworkOutboundID: {Local: true},
 	checkid.NetworkFirewall:  {Local: true},

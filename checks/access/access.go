@@ -1,6 +1,7 @@
 // Package access checks that people can reach their mail: with a browser, and with a mail client.
 //
-// No probe logs in. A proxy requests the pages of webmail from itself (*_webmail.go) and by the public name
+// Only the round trip logs in, with a test account (*_round_trip.go). It proves the result, while the other probes name
+// the cause. A proxy requests the pages of webmail from itself (*_webmail.go) and by the public name
 // (*_public.go), and queries the route lookup (*_routes.go). An MTA queries saslauthd (*_saslauthd.go), and a mailstore
 // connects to the outside directories that verify passwords (*_directory.go). Proxies and MTAs read what IMAP and
 // submission offer to a client (*_offers.go). All three read the status of the domains (*_domains.go), and count the
@@ -9,14 +10,18 @@
 package access
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
@@ -25,10 +30,10 @@ import (
 
 // Module holds the checks whose IDs start with "access.", and their judge.
 var Module = &checks.Module{
-	Name:   "access",
-	Checks: []*checks.Check{webmailCheck, directoryCheck, clientsCheck, domainsCheck},
-	Judge:  judge,
-	Local:  true,
+	Name:     "access",
+	Checks:   []*checks.Check{webmailCheck, directoryCheck, clientsCheck, domainsCheck, roundTripCheck},
+	Settings: []checks.AnySetting{testaccount.Setting},
+	Judge:    judge,
 }
 
 const (
@@ -117,6 +122,16 @@ var (
 		Observe: observeLogins,
 		Certain: checks.AlwaysConclusive[loginsData],
 	}
+	tripProbe = &checks.Probe[tripParams, tripData]{
+		Kind:    roundtrip.ProbeKind,
+		Root:    "the test account's password is read",
+		Timeout: 4 * time.Minute,
+		Grace:   roundtrip.Grace,
+		Targets: tripTargets,
+		Observe: observeRoundTrip,
+		// A retry would send further messages, and each reply has time enough for a busy machine.
+		Certain: checks.AlwaysConclusive[tripData],
+	}
 )
 
 // localTargetsOn returns a function that lists the local node if it is installed and has one of the components.
@@ -145,13 +160,14 @@ var webmailCheck = &checks.Check{
 		"mailbox is starting. It also requests the login page by the public name. There, an expired certificate fails, " +
 		"and a server error or a certificate from a staging CA warns. If access.clients runs too, and finds in the logs that " +
 		"only web logins or webmail's requests have failed, this check reports them.",
-	Manual: "curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + loginPath + "\n" +
-		"curl -skI --connect-to ::PROXY: -b " + sessionCookie + " https://PUBLIC_NAME" + clientPath + "\n" +
+	Manual: "curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + webpage.Login + "\n" +
+		"curl -skI --connect-to ::PROXY: -b " + sessionCookie + " https://PUBLIC_NAME" + webpage.Client + "\n" +
 		"curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + mailboxPath + "\n" +
-		"curl -I https://PUBLIC_NAME" + loginPath,
+		"curl -I https://PUBLIC_NAME" + webpage.Login,
 	Remedy:     checks.Fixf("Look for the reason in nginx's error log.").InspectHere("tail -n 20 %s", nginxLogPath),
 	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMailboxRepo},
 	Phases:     []checks.Phase{checks.Health},
+	Local:      true,
 	Components: []platform.Component{platform.ComponentProxy},
 	Probes:     []checks.AnyProbe{webmailProbe, publicProbe, startupProbe},
 	Limits: []string{
@@ -175,6 +191,7 @@ var directoryCheck = &checks.Check{
 	Remedy:     checks.Fixf("Start the directory server, or correct the domain's zimbraAuthLdapURL."),
 	Sources:    []platform.Source{platform.SourceMailboxRepo},
 	Phases:     []checks.Phase{checks.Health},
+	Local:      true,
 	Components: []platform.Component{platform.ComponentMailstore},
 	Probes:     []checks.AnyProbe{directoryProbe},
 	Limits: []string{
@@ -186,7 +203,7 @@ var directoryCheck = &checks.Check{
 }
 
 var clientsCheck = &checks.Check{
-	ID:    "access.clients",
+	ID:    checkid.AccessClients,
 	Title: "IMAP and submission offer TLS and a login to mail clients",
 	Why: "A mail client can fetch or send mail only if its port offers TLS and a login, and the services behind that login " +
 		"respond. The check never logs in. It queries the route lookup that nginx needs for IMAP, and saslauthd, which " +
@@ -200,6 +217,7 @@ var clientsCheck = &checks.Check{
 	Remedy:     checks.Fixf("Correct the TLS and login settings of the port."),
 	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMTARepo},
 	Phases:     []checks.Phase{checks.Health},
+	Local:      true,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{offersProbe, routesProbe, saslauthdProbe, loginsProbe, startupProbe},
 	Limits: []string{
@@ -214,8 +232,8 @@ var clientsCheck = &checks.Check{
 			streak.MinClosedAccounts),
 		"Wrong passwords for three users from the one address that they share may be a stranger's guesses. They only warn, " +
 			"and do not count beside many unknown names, or while users at that address log in with another protocol.",
-		"Of webmail's requests, only the HTTP status is read, so a SOAP fault does not count. The logins of the account " +
-			"in the setting mailbox do not count either.",
+		"Of webmail's requests, only the HTTP status is read, so a SOAP fault does not count. The logins of test " +
+			"accounts do not count either.",
 	},
 }
 
@@ -229,6 +247,7 @@ var domainsCheck = &checks.Check{
 	Remedy:     checks.Fixf("Find out why the domain is not active, and activate it when that reason has ended."),
 	Sources:    []platform.Source{platform.SourceMailboxRepo},
 	Phases:     []checks.Phase{checks.Health},
+	Local:      true,
 	Components: clientComponents,
 	Probes:     []checks.AnyProbe{domainsProbe},
 	Limits: []string{
@@ -239,18 +258,46 @@ var domainsCheck = &checks.Check{
 	},
 }
 
+var roundTripCheck = &checks.Check{
+	ID:    checkid.AccessRoundTrip,
+	Title: "A test account logs in, sends mail and receives it",
+	Why: "Only doing what a user does shows that it works, also on a quiet server and after a fault that no other check " +
+		"knows. The check runs if the setting mailbox has round_trip; the command test-account sets that up. It logs in to " +
+		"webmail, IMAP and submission. It sends the account a message from webmail, one through submission and one to port " +
+		"25, waits for them, and removes them. A failed step fails. Late mail warns, and so does an account whose first " +
+		"login is refused. Single sign-on, a second factor, a protocol that is switched off and a refusal by policy on port " +
+		"25 are skipped. See docs/test-account.md.",
+	Manual: "curl --url imaps://PUBLIC_NAME/INBOX --user ACCOUNT\n" +
+		"printf 'Subject: test\\n\\ntest\\n' | curl --ssl-reqd --url smtp://PUBLIC_NAME:587 --user ACCOUNT " +
+		"--mail-from ACCOUNT --mail-rcpt ACCOUNT --upload-file -",
+	Remedy:  checks.Fixf("Log in to webmail with the test account, and send it a message."),
+	Sources: []platform.Source{platform.SourcePolicy, platform.SourceMailboxRepo},
+	Phases:  []checks.Phase{checks.Health},
+	Probes:  []checks.AnyProbe{tripProbe, startupProbe},
+	Wants:   testaccount.Setting,
+	Limits: []string{
+		"It proves neither mail from or to the Internet, nor logins through an outside directory or a load balancer.",
+		limits.Sentence("It waits %s for the messages, and searches the newest %s of Inbox, Junk and Sent.",
+			amount.Period(roundtrip.MaxTransitTime), roundtrip.MaxListedMessages),
+		"A port of another node that does not respond is skipped, because a firewall may admit only the users.",
+		"The login of Advanced follows its public login page, and has never met the real server.",
+	},
+}
+
 // clientComponents are the components that take part in the login of a mail client.
 var clientComponents = []platform.Component{platform.ComponentProxy, platform.ComponentMTA, platform.ComponentMailstore}
 
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	logins := newLoginsJudge(scope, observations)
+	trips := newTripJudges(scope, observations, logins)
 	symptoms := slices.Concat(
-		judgeWebmail(scope, observations, logins.describeFewFailures(userservice.Webmail)),
+		judgeWebmail(scope, observations, cmp.Or(logins.describeFewFailures(userservice.Webmail), trips.describeUnprovenWebmail())),
 		judgeDirectories(observations),
 		judgeOffers(observations),
 		judgeRoutes(scope, observations),
 		judgeSaslauthd(scope, observations),
 		logins.judge(),
+		trips.judge(),
 	)
 
 	// These problems are what users notice of a fault, which another check may have found.

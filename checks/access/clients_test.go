@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -133,7 +134,7 @@ func FuzzLogsAndListings(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, text string) {
 		host := checks.Host{Files: checkstest.FakeFiles(map[string]string{"opt/zextras/log/nginx.log": text})}
-		nginxLogMark(0).readErrorsFor(t.Context(), host, loginPath)
+		nginxLogMark(0).readErrorsFor(t.Context(), host, webpage.Login)
 		listDirectoryServers([]string{text})
 	})
 }

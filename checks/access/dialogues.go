@@ -11,6 +11,8 @@ import (
 	"net/textproto"
 	"slices"
 	"strings"
+
+	"carbonio-check/internal/probe/dial"
 )
 
 // A clientDialogue holds the commands of one protocol.
@@ -37,7 +39,7 @@ func newDialogue(protocol clientProtocol, clientName string) clientDialogue {
 // imapDialogue follows RFC 9051.
 type imapDialogue struct{}
 
-const errNotIMAP = unexpectedReplyError("working IMAP server")
+const errNotIMAP = dial.UnexpectedReplyError("working IMAP server")
 
 func (imapDialogue) readGreeting(conn net.Conn) error {
 	line, err := bufio.NewReader(conn).ReadString('\n')
@@ -91,7 +93,7 @@ func (imapDialogue) run(conn net.Conn, command string, refusal error) ([]string,
 // smtpDialogue follows RFC 5321, RFC 3207 and RFC 4954.
 type smtpDialogue struct{ clientName string }
 
-const errNotSMTP = unexpectedReplyError("working mail server")
+const errNotSMTP = dial.UnexpectedReplyError("working mail server")
 
 func (d smtpDialogue) readGreeting(conn net.Conn) error {
 	_, err := d.readReply(conn, 220, errNotSMTP)

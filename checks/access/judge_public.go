@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -41,7 +42,7 @@ func judgePublicName(scope checks.Scope, observations checks.Observations) []che
 			if result.At.After(j.at) {
 				j.at = result.At
 			}
-			j.site = formatAuthority(result.Target.Ask, data.Port)
+			j.site = webpage.Authority(result.Target.Ask, data.Port)
 			j.responses = append(j.responses, data.Responses...)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
 )
@@ -23,7 +24,7 @@ type webmailJudge struct {
 	node   string
 
 	isNginxStarting, isMailboxStarting bool
-	// doubt is set if the logs show that the last attempt of a user has failed.
+	// doubt is set if the last attempt of a user has failed, or a test account could not prove the login.
 	doubt string
 }
 
@@ -150,7 +151,7 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 	finding.Units = []string{nginxUnit}
 	finding.ErrorLines = login.ErrorLines.Shown()
 	finding.Needs = append(listenerCauses(j.scope, j.node, nginxUnit, port), finding.Needs...)
-	return finding.Want("HTTP 200 from %s", loginPath)
+	return finding.Want("HTTP 200 from %s", webpage.Login)
 }
 
 func loginPageRemedy(data webmailData) checks.Remedy {
@@ -190,7 +191,7 @@ func (j webmailJudge) judgeClientFailure() checks.Finding {
 	}
 
 	finding := webmailCheck.Fail(j.result, j.node, "the web client %s, so users get no further than the login page", result).
-		Want("HTTP 200 from %s", clientPath).
+		Want("HTTP 200 from %s", webpage.Client).
 		WithRemedy(remedy).
 		CausedBy(checks.UnitRef(nginxUnit, j.node)).
 		Shows(j.through(userservice.Webmail.Broken("the web client %s", result)))

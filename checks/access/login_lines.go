@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/x/lazyregexp"
 )
@@ -203,7 +204,7 @@ func parseRequestLine(text string) attempt {
 	path, servlet, agent := match[2], match[3], match[5]
 	status, _ := strconv.Atoi(match[4])
 	isBrowser := strings.HasPrefix(agent, "Mozilla/") && !strings.Contains(agent, "compatible;")
-	if strings.HasPrefix(agent, userAgent) || servlet == "health" && !isBrowser {
+	if strings.HasPrefix(agent, webpage.UserAgent) || servlet == "health" && !isBrowser {
 		return attempt{}
 	}
 

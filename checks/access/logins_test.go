@@ -15,7 +15,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/platform"
@@ -269,7 +271,7 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 		},
 		"only anonymous requests work": {
 			atHome, 12, func(l *testLogs, i int) {
-				l.request(atHome(i), browser, soapPath, 500).request(atHome(i), userAgent, soapPath, 200)
+				l.request(atHome(i), browser, soapPath, 500).request(atHome(i), webpage.UserAgent, soapPath, 200)
 				for _, path := range []string{"/static/login/", "/service/soap/AuthRequest", mailboxPath} {
 					l.request(atHome(i), browser, path, 200)
 				}
@@ -383,7 +385,7 @@ func listNoise(place func(int) loginUser) []failing {
 		},
 		func(l *testLogs, i int) {
 			l.request(place(i), "zgrab/0.x", soapPath, 500).request(elsewhere(i), browser, "/service/soap", 500).
-				request(place(i), userAgent, mailboxPath, 502).request(place(i), "Consul Health Check", mailboxPath, 500)
+				request(place(i), webpage.UserAgent, mailboxPath, 502).request(place(i), "Consul Health Check", mailboxPath, 500)
 		},
 		func(l *testLogs, _ int) { l.next().audit(loginUser{"zimbra", office}, "zorp") },
 		func(l *testLogs, i int) { l.imap(place(4+i%8), accepted) },
@@ -460,7 +462,7 @@ func FuzzLoginLines(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, text string) {
-		tally := newLoginTally("")
+		tally := newLoginTally(nil)
 		for _, log := range loginLogs {
 			_, rest, _ := log.cutStamp(text, time.Now())
 			tally.add(log.component, new(log.parse(rest)))
@@ -475,15 +477,20 @@ func FuzzLoginLines(f *testing.F) {
 }
 
 func TestLoginsOfTheTestAccountDoNotCount(t *testing.T) {
-	tally := newLoginTally("Check@example.com")
+	tally := newLoginTally(testaccount.Names{"check@example.com"})
 	for _, login := range []attempt{
 		{account: "ann@example.com", result: serverError},
 		{account: "check@example.com", result: serverError},
-		{account: "check@example.com", result: succeeded},
+		{account: "ChEck@example.com", result: succeeded},
+		{account: "carbonio-check-mbox2@example.com", result: succeeded},
 	} {
 		login.protocol, login.at = imap, time.Now()
 		tally.add(platform.ComponentProxy, &login)
 	}
+
+	namedLater := attempt{protocol: imap, at: time.Now(), result: serverError}
+	tally.add(platform.ComponentProxy, &namedLater)
+	namedLater.account = "check@example.com"
 
 	record := tally.summarize(t.Context(), checks.Host{Files: fstest.MapFS{}, Machine: checkstest.FakeMachine{}}, tally.histories[0], time.Now())
 	assert.Equal(t, 1, record.Failed.Attempts)

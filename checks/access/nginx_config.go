@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/webpage"
+	"carbonio-check/internal/probe/dial"
 )
 
 const (
@@ -92,7 +94,7 @@ func (s *nginxServer) add(blocks []directive, current directive) {
 		s.servesIMAP = current.firstArgument() == "imap"
 	case "alias":
 		isWebRoot := strings.HasPrefix(current.firstArgument(), webRoot)
-		s.servesWebmail = s.servesWebmail || isWebRoot && locationMayMatch(innermostLocation(blocks), loginPath)
+		s.servesWebmail = s.servesWebmail || isWebRoot && locationMayMatch(innermostLocation(blocks), webpage.Login)
 	default:
 		s.rules = appendAccessRule(s.rules, blocks, current)
 	}
@@ -180,7 +182,7 @@ func (c nginxConfig) hasRuleFor(server *nginxServer, path string, status int) bo
 
 // findWebmail returns the server that a browser gets for the name, and its endpoint. The server is nil if there is none.
 // HTTPS is preferred, then a server with that name, then the default server.
-func (c nginxConfig) findWebmail(name string, own ownAddresses) (*nginxServer, endpoint) {
+func (c nginxConfig) findWebmail(name string, own ownAddresses) (*nginxServer, dial.Endpoint) {
 	var bestServer *nginxServer
 	var bestListener nginxListener
 	bestRank := -1
@@ -213,11 +215,11 @@ func (c nginxConfig) findWebmail(name string, own ownAddresses) (*nginxServer, e
 }
 
 // findIMAP returns one endpoint for each port on which nginx serves IMAP.
-func (c nginxConfig) findIMAP(own ownAddresses) []endpoint {
-	var endpoints []endpoint
+func (c nginxConfig) findIMAP(own ownAddresses) []dial.Endpoint {
+	var endpoints []dial.Endpoint
 	for _, server := range c.servers {
 		for _, listener := range server.listeners {
-			isKnown := slices.ContainsFunc(endpoints, func(e endpoint) bool { return e.Address.Port() == listener.port })
+			isKnown := slices.ContainsFunc(endpoints, func(e dial.Endpoint) bool { return e.Address.Port() == listener.port })
 			if server.servesIMAP && !isKnown && own.includes(listener.address) {
 				endpoints = append(endpoints, c.endpointOf(listener, own))
 			}
@@ -227,7 +229,7 @@ func (c nginxConfig) findIMAP(own ownAddresses) []endpoint {
 }
 
 // endpointOf returns the endpoint of a listener. The PROXY protocol applies if any server asks for it on that socket.
-func (c nginxConfig) endpointOf(listener nginxListener, own ownAddresses) endpoint {
+func (c nginxConfig) endpointOf(listener nginxListener, own ownAddresses) dial.Endpoint {
 	address := listener.address
 	if !address.IsValid() {
 		address = own.primary
@@ -238,7 +240,7 @@ func (c nginxConfig) endpointOf(listener nginxListener, own ownAddresses) endpoi
 			return other.hasProxyProtocol && other.port == listener.port && other.address == listener.address
 		})
 	})
-	return endpoint{Address: netip.AddrPortFrom(address, listener.port), HasTLS: listener.hasTLS, HasProxyProtocol: hasProxyProtocol}
+	return dial.Endpoint{Address: netip.AddrPortFrom(address, listener.port), HasTLS: listener.hasTLS, HasProxyProtocol: hasProxyProtocol}
 }
 
 // ownAddresses are the addresses of the local node. A virtual host may name an address that another proxy holds.

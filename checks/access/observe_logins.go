@@ -71,8 +71,8 @@ func cutRequestStamp(text string, _ time.Time) (logtail.Stamp, string, bool) {
 
 // loginsParams is stored as the list of its components.
 type loginsParams struct {
-	components  []platform.Component
-	testAccount string
+	components   []platform.Component
+	testAccounts testaccount.Names
 }
 
 func (p loginsParams) MarshalJSON() ([]byte, error) { return json.Marshal(p.components) }
@@ -128,14 +128,15 @@ func loginsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[loginsPar
 	}
 
 	components := xslices.Filter(clientComponents, func(component platform.Component) bool { return node.Has(component) })
-	params := loginsParams{components: components, testAccount: testaccount.Setting.Value(scope).User}
+	mailbox := testaccount.Setting.Value(scope)
+	params := loginsParams{components: components, testAccounts: append(mailbox.RoundTripNames(), strings.ToLower(mailbox.User))}
 	return []checks.Target[loginsParams]{{Name: loginsTarget(node.Name), Node: node.Name, Ask: params}}, nil
 }
 
 // observeLogins reads the logs of the node's components. A log that cannot be read matters only if no other has a login.
 func observeLogins(ctx context.Context, host checks.Host, target checks.Target[loginsParams]) (loginsData, error) {
 	node, now := platform.Node{Components: target.Ask.components}, time.Now()
-	tally := newLoginTally(target.Ask.testAccount)
+	tally := newLoginTally(target.Ask.testAccounts)
 
 	var data loginsData
 	var readErr error
@@ -196,9 +197,9 @@ func findStartTimes(ctx context.Context, host checks.Host) map[string]time.Time 
 
 // A loginTally collects the attempts in all logs of a node.
 type loginTally struct {
-	// testAccount is the account of our own probes, whose logins count neither as failures nor as successes.
-	testAccount string
-	histories   []*loginHistory
+	// The logins of testAccounts count neither as failures nor as successes.
+	testAccounts testaccount.Names
+	histories    []*loginHistory
 	// known holds who has succeeded in any protocol: each account, each client, and each pair of them.
 	known map[loginUser]bool
 	// lastSuccess holds the last login from each client in each protocol.
@@ -222,19 +223,19 @@ type loginHistory struct {
 	byConnection map[[2]string]*attempt
 }
 
-func newLoginTally(testAccount string) *loginTally {
+func newLoginTally(testAccounts testaccount.Names) *loginTally {
 	return &loginTally{
-		testAccount: strings.ToLower(testAccount),
-		known:       map[loginUser]bool{},
-		lastSuccess: map[clientInProtocol]time.Time{},
-		excused:     map[string]bool{},
+		testAccounts: testAccounts,
+		known:        map[loginUser]bool{},
+		lastSuccess:  map[clientInProtocol]time.Time{},
+		excused:      map[string]bool{},
 	}
 }
 
 // add adds the next attempt of a component's log.
 func (t *loginTally) add(component platform.Component, login *attempt) {
 	account := strings.ToLower(login.account)
-	if account != "" && account == t.testAccount {
+	if t.testAccounts.Has(account) {
 		return
 	}
 
@@ -294,6 +295,7 @@ func (t *loginTally) summarize(ctx context.Context, host checks.Host, history *l
 		isKnown := t.known[loginUser{account: failure.account}] || t.known[loginUser{client: failure.client}]
 
 		switch {
+		case t.testAccounts.Has(failure.account): // Only Postfix's later line has named it.
 		case failure.result == closed && t.isFromOwnClient(failure):
 			ofClosed = append(ofClosed, failure)
 		case failure.result.isRefusal():

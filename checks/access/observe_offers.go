@@ -94,7 +94,7 @@ func (d offersData) isCertain() bool {
 // A portOffer says how far a mail client gets on one port.
 type portOffer struct {
 	Port int
-	outcome
+	dial.Outcome
 	// FailedStep is empty if the port offers TLS and a login.
 	FailedStep offerStep `json:",omitempty"`
 	// SwitchedOffBy names the setting that withholds the offer on purpose.
@@ -131,7 +131,7 @@ func observeOffers(ctx context.Context, host checks.Host, target checks.Target[o
 	var data offersData
 	for _, endpoint := range endpoints {
 		offer := portOffer{Port: int(endpoint.Address.Port()), FailedStep: stepGreeting}
-		offer.outcome, err = endpoint.converse(ctx, host.Network, params.ServerName, replyTimeout, func(conn net.Conn) error {
+		offer.Outcome, err = endpoint.Converse(ctx, host.Network, params.ServerName, replyTimeout, func(conn net.Conn) error {
 			return offer.walkSteps(newDialogue(params.Protocol, target.Node), conn, params.ServerName)
 		})
 		if err != nil {
@@ -154,7 +154,7 @@ func observeOffers(ctx context.Context, host checks.Host, target checks.Target[o
 }
 
 // listClientEndpoints returns the IMAP ports in nginx's configuration, or else Carbonio's default ports.
-func listClientEndpoints(ctx context.Context, host checks.Host, params offersParams) ([]endpoint, error) {
+func listClientEndpoints(ctx context.Context, host checks.Host, params offersParams) ([]dial.Endpoint, error) {
 	own, err := listOwnAddresses(host, params.Address)
 	if err != nil {
 		return nil, err
@@ -167,7 +167,7 @@ func listClientEndpoints(ctx context.Context, host checks.Host, params offersPar
 	}
 
 	info := protocols[params.Protocol]
-	return []endpoint{
+	return []dial.Endpoint{
 		{Address: netip.AddrPortFrom(own.primary, info.plainPort)},
 		{Address: netip.AddrPortFrom(own.primary, info.tlsPort), HasTLS: true},
 	}, nil
@@ -195,7 +195,7 @@ func (o *portOffer) walkSteps(dialogue clientDialogue, conn net.Conn, serverName
 		if err := dialogue.startTLS(conn); err != nil {
 			return err
 		}
-		conn = tls.Client(conn, unverifiedTLSConfig(serverName))
+		conn = dial.UnverifiedTLS(conn, serverName)
 		if offers, err = dialogue.listOffers(conn); err != nil {
 			return err
 		}

@@ -16,6 +16,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/issuer"
+	"carbonio-check/internal/model/webpage"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -130,8 +132,8 @@ func resolvePublicName(ctx context.Context, network checks.Network, name string)
 func requestLoginPage(ctx context.Context, network checks.Network, name string, address netip.AddrPort, title string) publicResponse {
 	response := publicResponse{Address: address.Addr()}
 
-	_, _ = endpoint{Address: address, HasTLS: true}.converse(ctx, network, name, publicTimeout, func(conn net.Conn) error {
-		reply, err := sendRequest(conn, newRequest(name, address.Port(), loginPath)) //nolint:bodyclose // See sendRequest.
+	_, _ = dial.Endpoint{Address: address, HasTLS: true}.Converse(ctx, network, name, publicTimeout, func(conn net.Conn) error {
+		reply, err := dial.SendRequest(conn, newRequest(name, address.Port(), webpage.Login)) //nolint:bodyclose // See dial.SendRequest.
 		if err != nil {
 			return err
 		}

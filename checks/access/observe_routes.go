@@ -20,6 +20,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -52,7 +53,7 @@ func (d routesData) isCertain() bool {
 // A lookupHandler is the result of a query at one address in nginx's configuration.
 type lookupHandler struct {
 	Address netip.AddrPort
-	outcome
+	dial.Outcome
 	Works bool `json:",omitempty"`
 	// Refusal describes the response of a handler that does not work. It names no account.
 	Refusal       string `json:",omitempty"`
@@ -142,8 +143,8 @@ func (q routeQuery) sendTo(ctx context.Context, network checks.Network, handlerU
 	request.Header.Set("X-Proxy-IP", q.Address.String())
 
 	handler := lookupHandler{Address: handlerEndpoint.Address}
-	handler.outcome, err = handlerEndpoint.converse(ctx, network, "", lookupTimeout, func(conn net.Conn) error {
-		reply, err := sendRequest(conn, request) //nolint:bodyclose // See sendRequest.
+	handler.Outcome, err = handlerEndpoint.Converse(ctx, network, "", lookupTimeout, func(conn net.Conn) error {
+		reply, err := dial.SendRequest(conn, request) //nolint:bodyclose // See dial.SendRequest.
 		if err != nil {
 			return err
 		}
@@ -160,28 +161,28 @@ func (q routeQuery) sendTo(ctx context.Context, network checks.Network, handlerU
 }
 
 // resolveHandler returns the parts of a URL in zm_lookup_handlers. Carbonio writes addresses, but nginx accepts names.
-func resolveHandler(ctx context.Context, network checks.Network, handlerURL string) (*url.URL, endpoint, error) {
+func resolveHandler(ctx context.Context, network checks.Network, handlerURL string) (*url.URL, dial.Endpoint, error) {
 	if !strings.Contains(handlerURL, "://") {
 		handlerURL = "http://" + handlerURL
 	}
 	location, err := url.Parse(handlerURL)
 	if err != nil {
-		return nil, endpoint{}, errInvalidHandler
+		return nil, dial.Endpoint{}, errInvalidHandler
 	}
 	port, err := strconv.ParseUint(location.Port(), 10, 16)
 	if err != nil {
-		return nil, endpoint{}, errInvalidHandler
+		return nil, dial.Endpoint{}, errInvalidHandler
 	}
 
 	address, err := netip.ParseAddr(location.Hostname())
 	if err != nil {
 		addresses, err := network.Lookup(ctx, location.Hostname())
 		if len(addresses) == 0 {
-			return nil, endpoint{}, cmp.Or(err, errInvalidHandler)
+			return nil, dial.Endpoint{}, cmp.Or(err, errInvalidHandler)
 		}
 		address = addresses[0]
 	}
-	return location, endpoint{Address: netip.AddrPortFrom(address, uint16(port)), HasTLS: location.Scheme == "https"}, nil
+	return location, dial.Endpoint{Address: netip.AddrPortFrom(address, uint16(port)), HasTLS: location.Scheme == "https"}, nil
 }
 
 var errInvalidHandler = errors.New("zm_lookup_handlers has a URL without a valid host and port")

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -63,7 +64,7 @@ func observeSaslauthd(ctx context.Context, host checks.Host, _ localTarget) (sas
 		defer conn.Close()
 		defer context.AfterFunc(ctx, func() { conn.Close() })()
 
-		result, err := classifyDialogueError(ctx, sendEmptyLogin(conn))
+		result, err := dial.ClassifyDialogueError(ctx, sendEmptyLogin(conn))
 		data.Contact = result.Contact
 		return data, err
 	case errors.Is(err, syscall.EACCES) && host.DialAsUser != nil:
@@ -106,7 +107,7 @@ func sendEmptyLogin(conn io.ReadWriter) error {
 		return err
 	}
 	if verdict := string(start[2:]); verdict != "NO" && verdict != "OK" {
-		return unexpectedReplyError("saslauthd")
+		return dial.UnexpectedReplyError("saslauthd")
 	}
 	return nil
 }

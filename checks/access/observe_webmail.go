@@ -14,31 +14,21 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
 )
 
-// These are the paths that the probe requests. Their routes are in nginx.conf.web.https.default.template of
-// carbonio-proxy, and in the template for virtual hosts beside it.
-const (
-	// startPath redirects a browser without a session to loginPath, or to carbonioWebUILoginURL if that is set.
-	startPath = "/"
-	// loginPath is served by nginx itself, from webRoot.
-	loginPath = "/static/login/"
-	// clientPath is the web client, which nginx serves itself to a browser with any value in sessionCookie, and redirects
-	// to the login otherwise. Without the client's files, try_files loops, and nginx returns 500.
-	clientPath = "/carbonio/"
-	// mailboxPath is passed to a mailbox, which returns 200 if it reaches its database, and 500 if not
-	// (HealthServlet.java in carbonio-mailbox).
-	mailboxPath = "/service/health/ready"
-)
+// mailboxPath is passed to a mailbox, which returns 200 if it reaches its database, and 500 if not (HealthServlet.java in
+// carbonio-mailbox).
+const mailboxPath = "/service/health/ready"
 
 const (
 	httpsPort = 443
-	// sessionCookie holds no token. It is sent only for clientPath, so no mailbox sees it.
-	sessionCookie = "ZM_AUTH_TOKEN=none"
+	// sessionCookie holds no token. It is sent only for the web client, so no mailbox sees it.
+	sessionCookie = webpage.SessionCookie + "=none"
 	// mailboxTimeout leaves nginx the time to give up on one dead mailstore.
 	mailboxTimeout = 30 * time.Second
 )
@@ -50,7 +40,7 @@ type webmailParams struct {
 }
 
 type webmailData struct {
-	Endpoint endpoint
+	Endpoint dial.Endpoint
 	// ConfigError is set if nginx's configuration could not be read. Endpoint is then Carbonio's default.
 	ConfigError *checks.ProbeError `json:",omitempty"`
 	// IsUnconfigured is set if the configuration has no server for webmail. Endpoint is then Carbonio's default.
@@ -72,7 +62,7 @@ func (d webmailData) isCertain() bool {
 
 // A webResponse is the result of one request.
 type webResponse struct {
-	outcome
+	dial.Outcome
 	// Status is zero if there was no response.
 	Status int `json:",omitempty"`
 	// IsRestricted is set if a rule in nginx's configuration explains the result.
@@ -119,14 +109,14 @@ func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[
 	if site.server == nil {
 		data.IsUnconfigured = err == nil
 		site.server = &nginxServer{}
-		site.endpoint = endpoint{Address: netip.AddrPortFrom(own.primary, httpsPort), HasTLS: true}
+		site.endpoint = dial.Endpoint{Address: netip.AddrPortFrom(own.primary, httpsPort), HasTLS: true}
 	}
 	data.Endpoint = site.endpoint
 
-	if data.Login, err = site.get(ctx, loginPath, replyTimeout); err != nil || data.Login.State != peer.Open {
+	if data.Login, err = site.get(ctx, webpage.Login, replyTimeout); err != nil || data.Login.State != peer.Open {
 		return data, err
 	}
-	if data.Client, err = site.get(ctx, clientPath, replyTimeout); err != nil {
+	if data.Client, err = site.get(ctx, webpage.Client, replyTimeout); err != nil {
 		return data, err
 	}
 	if data.Login.Status == http.StatusForbidden || data.Client.Status == http.StatusForbidden {
@@ -136,8 +126,8 @@ func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[
 		return data, err
 	}
 
-	start, err := site.get(ctx, startPath, replyTimeout)
-	data.HasOutsideLogin = start.location != nil && !isOwnPage(start.location)
+	start, err := site.get(ctx, webpage.Start, replyTimeout)
+	data.HasOutsideLogin = start.location != nil && !webpage.IsOwn(start.location)
 	return data, err
 }
 
@@ -147,12 +137,7 @@ type website struct {
 	name     string
 	config   nginxConfig
 	server   *nginxServer
-	endpoint endpoint
-}
-
-// isOwnPage reports whether a redirect leads to Carbonio's login page or web client, under whichever name.
-func isOwnPage(location *url.URL) bool {
-	return strings.HasPrefix(location.Path, strings.TrimSuffix(loginPath, "/")) || strings.HasPrefix(location.Path, "/carbonio")
+	endpoint dial.Endpoint
 }
 
 // get requests a path on a new connection, and looks for the reason if that fails.
@@ -161,7 +146,7 @@ func (w website) get(ctx context.Context, path string, timeout time.Duration) (w
 
 	var response webResponse
 	var err error
-	response.outcome, err = w.endpoint.converse(ctx, w.host.Network, w.name, timeout, func(conn net.Conn) error {
+	response.Outcome, err = w.endpoint.Converse(ctx, w.host.Network, w.name, timeout, func(conn net.Conn) error {
 		return w.exchange(conn, path, &response)
 	})
 	if err != nil || response.Status > 0 && response.Status < http.StatusBadRequest {
@@ -187,18 +172,18 @@ func (w website) get(ctx context.Context, path string, timeout time.Duration) (w
 // exchange sends the request, and records the status and the target of a redirect. It does not read the body.
 func (w website) exchange(conn net.Conn, path string, response *webResponse) error {
 	request := newRequest(w.name, w.endpoint.Address.Port(), path)
-	if path == clientPath {
+	if path == webpage.Client {
 		request.Header.Set("Cookie", sessionCookie)
 	}
 
-	reply, err := sendRequest(conn, request) //nolint:bodyclose // See sendRequest.
+	reply, err := dial.SendRequest(conn, request) //nolint:bodyclose // See dial.SendRequest.
 	if err != nil {
 		return err
 	}
 
 	response.Status = reply.StatusCode
 	response.location, _ = reply.Location() // A response without a valid location is no redirect.
-	if path == loginPath {
+	if path == webpage.Login {
 		response.Certificate = examineCertificate(conn, w.name)
 	}
 	return nil

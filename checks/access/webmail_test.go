@@ -20,6 +20,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/model/webpage"
 )
 
 // servePlainPages responds as Carbonio's nginx does, except for the paths in replies. An empty reply hangs up.
@@ -36,10 +37,10 @@ func servePlainPages(replies map[string]string) func(net.Conn) {
 			reply = "400 Bad Request"
 		case isSet && reply == "":
 			return
-		case request.URL.Path != clientPath && request.Header.Get("Cookie") != "":
+		case request.URL.Path != webpage.Client && request.Header.Get("Cookie") != "":
 			reply = "500 A Mailbox Got The Cookie"
-		case !isSet && request.URL.Path == startPath, request.URL.Path == clientPath && len(request.CookiesNamed("ZM_AUTH_TOKEN")) == 0:
-			reply = "307 Temporary Redirect\r\nLocation: https://" + request.Host + loginPath
+		case !isSet && request.URL.Path == webpage.Start, request.URL.Path == webpage.Client && len(request.CookiesNamed("ZM_AUTH_TOKEN")) == 0:
+			reply = "307 Temporary Redirect\r\nLocation: https://" + request.Host + webpage.Login
 		case !isSet:
 			reply = "200 OK"
 		}
@@ -69,35 +70,35 @@ func TestWebmailResponses(t *testing.T) {
 		"healthy":                           {want: "pass works"},
 		"wrong upstream":                    {replies: replies{mailboxPath: "502 Bad Gateway"}, want: "fail broken"},
 		"mailbox without database":          {replies: replies{mailboxPath: "500 Server Error"}, want: "fail broken"},
-		"unreadable login page":             {replies: replies{loginPath: "403 Forbidden"}, want: "fail broken"},
-		"missing login page":                {replies: replies{loginPath: "404 Not Found"}, want: "fail broken"},
-		"missing web client":                {replies: replies{clientPath: "404 Not Found"}, want: "fail broken"},
-		"web client in a loop of try_files": {replies: replies{clientPath: "500 Server Error"}, want: "fail broken"},
-		"web client verifies the session":   {replies: replies{clientPath: "307 Moved\r\nLocation: " + loginPath}, want: "pass works"},
-		"hangs up":                          {replies: replies{loginPath: ""}, want: "fail broken"},
-		"no HTTP":                           {replies: replies{loginPath: "nonsense"}, want: "fail broken"},
+		"unreadable login page":             {replies: replies{webpage.Login: "403 Forbidden"}, want: "fail broken"},
+		"missing login page":                {replies: replies{webpage.Login: "404 Not Found"}, want: "fail broken"},
+		"missing web client":                {replies: replies{webpage.Client: "404 Not Found"}, want: "fail broken"},
+		"web client in a loop of try_files": {replies: replies{webpage.Client: "500 Server Error"}, want: "fail broken"},
+		"web client verifies the session":   {replies: replies{webpage.Client: "307 Moved\r\nLocation: " + webpage.Login}, want: "pass works"},
+		"hangs up":                          {replies: replies{webpage.Login: ""}, want: "fail broken"},
+		"no HTTP":                           {replies: replies{webpage.Login: "nonsense"}, want: "fail broken"},
 		"another server as upstream":        {replies: replies{mailboxPath: "404 Not Found"}, want: "warn not-seen"},
 		"hidden health path":                {replies: replies{mailboxPath: "403 Forbidden"}, want: "skip not-seen"},
-		"client certificate":                {replies: replies{loginPath: "400 Bad Request", mailboxPath: "400 Bad Request"}, want: "skip not-seen"},
-		"basic authentication":              {replies: replies{loginPath: "401 Unauthorized"}, want: "skip not-seen"},
-		"redirect to an identity provider":  {replies: replies{loginPath: "302 Found\r\nLocation: https://sso.example.com/"}, want: "skip not-seen"},
-		"custom login URL":                  {replies: replies{startPath: "307 Moved\r\nLocation: https://sso.example.com/"}, want: "skip not-seen"},
+		"client certificate":                {replies: replies{webpage.Login: "400 Bad Request", mailboxPath: "400 Bad Request"}, want: "skip not-seen"},
+		"basic authentication":              {replies: replies{webpage.Login: "401 Unauthorized"}, want: "skip not-seen"},
+		"redirect to an identity provider":  {replies: replies{webpage.Login: "302 Found\r\nLocation: https://sso.example.com/"}, want: "skip not-seen"},
+		"custom login URL":                  {replies: replies{webpage.Start: "307 Moved\r\nLocation: https://sso.example.com/"}, want: "skip not-seen"},
 		"single sign-on without a mailbox": {
-			replies: replies{loginPath: "302 Found\r\nLocation: https://sso.example.com/", mailboxPath: "502 Bad Gateway"},
+			replies: replies{webpage.Login: "302 Found\r\nLocation: https://sso.example.com/", mailboxPath: "502 Bad Gateway"},
 			want:    "fail broken",
 		},
 
-		"deny in the location":     {replies{loginPath: "403 Forbidden"}, staticLocation, "allow 192.0.2.0/24; deny all;", "skip not-seen"},
-		"deny of the web client":   {replies{clientPath: "403 Forbidden"}, serverName, "location /carbonio { deny all; }", "pass works"},
-		"deny in the server":       {replies{loginPath: "403 Forbidden"}, serverName, "deny all;", "skip not-seen"},
-		"deny for all servers":     {replies{loginPath: "403 Forbidden"}, "server_tokens off;", "deny all;", "skip not-seen"},
-		"return by country":        {replies{loginPath: "404 Not Found"}, serverName, "if ($foreign) { return 404; }", "skip not-seen"},
-		"hang-up by country":       {replies{loginPath: ""}, serverName, "if ($foreign) { return 444; }", "skip not-seen"},
-		"deny for the Admin Panel": {replies{loginPath: "403 Forbidden"}, "alias /opt/zextras/admin/$1;", "deny all;", "fail broken"},
-		"deny in a comment":        {replies{loginPath: "403 Forbidden"}, serverName, "# deny all;", "fail broken"},
-		"deny of another path":     {replies{loginPath: "403 Forbidden"}, serverName, "location /static/x { deny all; }", "fail broken"},
-		"deny explains no 404":     {replies{loginPath: "404 Not Found"}, serverName, "deny all;", "fail broken"},
-		"maintenance page":         {replies{loginPath: "503 Unavailable"}, serverName, "return 503;", "fail broken"},
+		"deny in the location":     {replies{webpage.Login: "403 Forbidden"}, staticLocation, "allow 192.0.2.0/24; deny all;", "skip not-seen"},
+		"deny of the web client":   {replies{webpage.Client: "403 Forbidden"}, serverName, "location /carbonio { deny all; }", "pass works"},
+		"deny in the server":       {replies{webpage.Login: "403 Forbidden"}, serverName, "deny all;", "skip not-seen"},
+		"deny for all servers":     {replies{webpage.Login: "403 Forbidden"}, "server_tokens off;", "deny all;", "skip not-seen"},
+		"return by country":        {replies{webpage.Login: "404 Not Found"}, serverName, "if ($foreign) { return 404; }", "skip not-seen"},
+		"hang-up by country":       {replies{webpage.Login: ""}, serverName, "if ($foreign) { return 444; }", "skip not-seen"},
+		"deny for the Admin Panel": {replies{webpage.Login: "403 Forbidden"}, "alias /opt/zextras/admin/$1;", "deny all;", "fail broken"},
+		"deny in a comment":        {replies{webpage.Login: "403 Forbidden"}, serverName, "# deny all;", "fail broken"},
+		"deny of another path":     {replies{webpage.Login: "403 Forbidden"}, serverName, "location /static/x { deny all; }", "fail broken"},
+		"deny explains no 404":     {replies{webpage.Login: "404 Not Found"}, serverName, "deny all;", "fail broken"},
+		"maintenance page":         {replies{webpage.Login: "503 Unavailable"}, serverName, "return 503;", "fail broken"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := newTestServer()
@@ -163,16 +164,16 @@ func TestWebmailFailureQuotesTheErrorOfItsOwnRequest(t *testing.T) {
 	server.editNginx(t, "server_tokens off;", "deny 198.51.100.7;")
 	disk := checkstest.NewDisk(t, map[string]string{
 		"opt/zextras/conf/nginx.conf": string(server.files["opt/zextras/conf/nginx.conf"].Data),
-		"opt/zextras/log/nginx.log":   fmt.Sprintf(format, "an error of yesterday", loginPath),
+		"opt/zextras/log/nginx.log":   fmt.Sprintf(format, "an error of yesterday", webpage.Login),
 	})
 
 	server.handlers[ownAddress(443)] = func(conn net.Conn) {
 		log, err := os.OpenFile(filepath.Join(string(disk), nginxLogPath), os.O_APPEND|os.O_WRONLY, 0)
 		if assert.NoError(t, err) {
-			fmt.Fprintf(log, format+format, denied, loginPath, "an error of a user", "/home/ann@example.com/inbox")
+			fmt.Fprintf(log, format+format, denied, webpage.Login, "an error of a user", "/home/ann@example.com/inbox")
 			assert.NoError(t, log.Close())
 		}
-		servePages(map[string]string{loginPath: "403 Forbidden"})(conn)
+		servePages(map[string]string{webpage.Login: "403 Forbidden"})(conn)
 	}
 	host := server.host(t)
 	host.Files = disk.Files()
@@ -230,7 +231,7 @@ func FuzzNginxConfig(f *testing.F) {
 
 		config.findIMAP(ownAddresses{})
 		if server, _ := config.findWebmail(publicName, ownAddresses{}); server != nil {
-			config.hasRuleFor(server, loginPath, http.StatusForbidden)
+			config.hasRuleFor(server, webpage.Login, http.StatusForbidden)
 		}
 	})
 }

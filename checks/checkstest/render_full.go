@@ -105,6 +105,7 @@ func (p *paragraph) addMarks(marks mark.Set) {
 func (p *paragraph) addEffect(effect userservice.Effect) {
 	p.add("effect", string(effect.Service), string(effect.State), effect.Evidence, string(effect.Role), effect.Node,
 		textIf(effect.TurnsClientsAway, "turns clients away"),
+		textIf(effect.IsFirstHand, "first hand"),
 		textIf(!effect.At.IsZero(), effect.At.UTC().Format(time.RFC3339)))
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/read/postqueue"
 )
 
 // A queue below the size limits is judged by the reasons for which its messages are deferred.
@@ -71,7 +72,7 @@ func TestShortQueueIsJudgedByDeferralReason(t *testing.T) {
 	for name, test := range tests {
 		output := map[string]string{}
 		for _, reason := range test.reasons {
-			output[postqueuePath+" -j"] += postqueueLine(deferredQueueName, int(now.Add(-test.age).Unix()), reason)
+			output[postqueue.Path+" -j"] += postqueueLine(deferredQueueName, int(now.Add(-test.age).Unix()), reason)
 		}
 
 		finding := findingOnMTA(t, queueCheck, checks.Host{

@@ -21,6 +21,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	recorded "carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
+	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -69,7 +70,7 @@ func TestMaildrop(t *testing.T) {
 		output := recorded.Output("postqueue/maildrop", "1798107107", strconv.FormatInt(arrival, 10))
 		host := checks.Host{
 			Files:   checkstest.FakeFiles(nil),
-			Zextras: checkstest.FakeCommands(map[string]string{postqueuePath + " -j": output}),
+			Zextras: checkstest.FakeCommands(map[string]string{postqueue.Path + " -j": output}),
 		}
 		assert.Equal(t, []checks.Status{want}, statusesOnMTA(t, queueCheck, host))
 	}

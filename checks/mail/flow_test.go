@@ -225,6 +225,6 @@ func TestMailboxServerForms(t *testing.T) {
 
 		session, err := openIMAPSession(t.Context(), host, account)
 		require.NoError(t, err, server)
-		session.close()
+		session.Close()
 	}
 }

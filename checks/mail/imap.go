@@ -1,55 +1,37 @@
 package mail
 
 import (
-	"bufio"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/textproto"
+	"strconv"
 	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/probe/imapclient"
 	"carbonio-check/internal/read/mailserver"
-	"carbonio-check/internal/x/lazyregexp"
 )
 
 const (
-	imapCommandTimeout  = 5 * time.Second
-	maxIMAPSessionBytes = 4 << 20
+	imapCommandTimeout = 5 * time.Second
 	// maxStaleTestMessages limits how many test messages of earlier runs are removed from one folder.
 	maxStaleTestMessages = 100
-
-	inboxFolder = "INBOX"
 )
 
 // testMessageFolders are the IMAP folders in which a test message may arrive, including Junk, because the message may
 // be classified as spam.
-var testMessageFolders = []string{inboxFolder, "Junk"}
+var testMessageFolders = []string{imapclient.Inbox, imapclient.Junk}
 
-var (
-	uidNextPattern    = lazyregexp.New(`\[UIDNEXT (\d+)\]`)
-	fetchedUIDPattern = lazyregexp.New(`\bUID (\d+)`)
-)
-
-// imapSession is an authenticated connection to an IMAP server (RFC 3501).
+// imapSession is an authenticated connection to the mailbox of --mail-flow.
 type imapSession struct {
-	conn         net.Conn
-	reader       *textproto.Reader
-	commandCount int
+	*imapclient.Session
 	// firstNewUID maps each folder to the UID of the first message that arrives after the login.
-	firstNewUID map[string]string
+	firstNewUID map[string]int
 }
-
-// imapRefusedError is the status line with which an IMAP server rejected a command.
-type imapRefusedError string
-
-func (e imapRefusedError) Error() string { return "the IMAP server answers: " + string(e) }
 
 // openIMAPSession logs in to the account and returns the session. It sends the password only if the certificate is
 // valid for the server's name. The context limits the connection and the TLS handshake, not the later commands.
@@ -68,10 +50,7 @@ func openIMAPSession(ctx context.Context, host checks.Host, account testaccount.
 		return nil, err
 	}
 
-	conn := tls.Client(tcpConn, &tls.Config{
-		ServerName:         server.Host,
-		InsecureSkipVerify: true, //nolint:gosec // The certificate is verified below.
-	})
+	conn := dial.UnverifiedTLS(tcpConn, server.Host)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		tcpConn.Close()
 		return nil, fmt.Errorf("TLS handshake with %s: %w", account.Server, server.Explain(err))
@@ -85,13 +64,9 @@ func openIMAPSession(ctx context.Context, host checks.Host, account testaccount.
 			account.Server, certificate.DescribeFault(time.Now(), server.Host))
 	}
 
-	session := &imapSession{
-		conn:        conn,
-		reader:      textproto.NewReader(bufio.NewReader(io.LimitReader(conn, maxIMAPSessionBytes))),
-		firstNewUID: map[string]string{},
-	}
+	session := &imapSession{Session: imapclient.New(conn, imapCommandTimeout), firstNewUID: map[string]int{}}
 	if err := session.login(account.User, password); err != nil {
-		session.close()
+		session.Close()
 		return nil, err
 	}
 	return session, nil
@@ -99,30 +74,22 @@ func openIMAPSession(ctx context.Context, host checks.Host, account testaccount.
 
 // login authenticates, records where new messages will begin in each folder, and removes stale test messages.
 func (s *imapSession) login(user, password string) error {
-	// The error is ignored, because the next read fails too if the deadline cannot be set.
-	_ = s.conn.SetDeadline(time.Now().Add(imapCommandTimeout))
-	if greeting, err := s.reader.ReadLine(); err != nil || !strings.HasPrefix(greeting, "* OK") {
+	if err := s.ReadGreeting(); err != nil {
 		return errors.Join(errors.New("the server sent no IMAP greeting"), err)
 	}
-
-	if _, err := s.runCommand("LOGIN " + quoteIMAPString(user) + " " + quoteIMAPString(password)); err != nil {
+	if err := s.LogIn(user, password); err != nil {
 		return err
 	}
 
-	for _, folder := range testMessageFolders {
-		response, err := s.runCommand("SELECT " + folder)
-		if errors.As(err, new(imapRefusedError)) && folder != inboxFolder {
+	for _, name := range testMessageFolders {
+		folder, err := s.Select(name)
+		if errors.As(err, new(imapclient.RefusedError)) && name != imapclient.Inbox {
 			continue // The mailbox has no spam folder.
 		}
 		if err != nil {
 			return err
 		}
-
-		match := uidNextPattern.FindStringSubmatch(response)
-		if match == nil {
-			return errors.New("the IMAP server did not report UIDNEXT")
-		}
-		s.firstNewUID[folder] = match[1]
+		s.firstNewUID[name] = folder.NextUID
 
 		if err := s.removeStaleMessages(); err != nil {
 			return err
@@ -136,17 +103,15 @@ func (s *imapSession) login(user, password string) error {
 // Only messages that are at least a day old are deleted, because a concurrent run may be waiting for a newer message.
 func (s *imapSession) removeStaleMessages() error {
 	yesterday := time.Now().AddDate(0, 0, -1).Format("2-Jan-2006")
-	search := fmt.Sprintf("UID SEARCH BEFORE %s SUBJECT %s", yesterday, quoteIMAPString(testMessageSubject))
-	response, err := s.runCommand(search)
+	uids, err := s.Search("BEFORE " + yesterday + " SUBJECT " + imapclient.Quote(testMessageSubject))
 	if err != nil {
 		return err
 	}
 
-	uids := strings.Fields(strings.TrimPrefix(strings.TrimSpace(response), "* SEARCH"))
 	for _, uid := range uids[:min(len(uids), maxStaleTestMessages)] {
 		matchedUID, err := s.findByMessageID(uid, "<"+testMessageIDPrefix)
 		if err == nil && matchedUID == uid {
-			err = s.removeMessage(uid)
+			err = s.Remove(uid)
 		}
 		if err != nil {
 			return err
@@ -156,16 +121,15 @@ func (s *imapSession) removeStaleMessages() error {
 }
 
 // findNewMessage returns the folder and UID of the message with the given ID, or "" if it has not arrived.
-// It fetches the headers instead of searching, because the server's search index may lag behind.
 func (s *imapSession) findNewMessage(messageID string) (folder, uid string, err error) {
 	for _, folder := range testMessageFolders {
-		if s.firstNewUID[folder] == "" {
+		if s.firstNewUID[folder] == 0 {
 			continue
 		}
-		if _, err := s.runCommand("SELECT " + folder); err != nil {
+		if _, err := s.Select(folder); err != nil {
 			return "", "", err
 		}
-		if uid, err = s.findByMessageID(s.firstNewUID[folder]+":*", messageID); uid != "" || err != nil {
+		if uid, err = s.findByMessageID(strconv.Itoa(s.firstNewUID[folder])+":*", messageID); uid != "" || err != nil {
 			return folder, uid, err
 		}
 	}
@@ -174,60 +138,12 @@ func (s *imapSession) findNewMessage(messageID string) (folder, uid string, err 
 
 // findByMessageID returns the UID of the first message whose Message-ID header contains the given substring.
 // It searches only the messages with the given UIDs, and returns "" if none matches.
-func (s *imapSession) findByMessageID(uidSet, substring string) (string, error) {
-	response, err := s.runCommand("UID FETCH " + uidSet + " (UID BODY.PEEK[HEADER.FIELDS (MESSAGE-ID)])")
-	for message := range strings.SplitSeq("\n"+response, "\n* ") {
-		match := fetchedUIDPattern.FindStringSubmatch(message)
-		if match != nil && strings.Contains(message, substring) {
-			return match[1], err
+func (s *imapSession) findByMessageID(uids, substring string) (string, error) {
+	messages, err := s.FetchByUID(uids)
+	for _, message := range messages {
+		if strings.Contains(message.Header.Get("Message-ID"), substring) {
+			return strconv.Itoa(message.UID), err
 		}
 	}
 	return "", err
-}
-
-// removeMessage deletes one message from the selected folder. It uses UID EXPUNGE (RFC 4315), which leaves other
-// messages alone even if they are marked as deleted.
-func (s *imapSession) removeMessage(uid string) error {
-	if _, err := s.runCommand("UID STORE " + uid + ` +FLAGS.SILENT (\Deleted)`); err != nil {
-		return err
-	}
-	_, err := s.runCommand("UID EXPUNGE " + uid)
-	return err
-}
-
-// runCommand sends an IMAP command and returns the lines that precede the server's status line.
-func (s *imapSession) runCommand(command string) (string, error) {
-	s.commandCount++
-	tag := fmt.Sprintf("c%d ", s.commandCount)
-
-	// The error is ignored, because the next write fails too if the deadline cannot be set.
-	_ = s.conn.SetDeadline(time.Now().Add(imapCommandTimeout))
-	if _, err := io.WriteString(s.conn, tag+command+"\r\n"); err != nil {
-		return "", err
-	}
-
-	var response strings.Builder
-	for {
-		line, err := s.reader.ReadLine()
-		if err != nil {
-			return "", err
-		}
-		if status, done := strings.CutPrefix(line, tag); done {
-			if !strings.HasPrefix(status, "OK") {
-				return "", imapRefusedError(checks.TruncateErrorDetail(status))
-			}
-			return response.String(), nil
-		}
-		response.WriteString(line + "\n")
-	}
-}
-
-func (s *imapSession) close() {
-	_, _ = s.runCommand("LOGOUT") // The connection is closed even if the logout fails.
-	s.conn.Close()
-}
-
-// quoteIMAPString returns text as a quoted string (RFC 3501, section 4.3), without any line breaks.
-func quoteIMAPString(text string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\r", "", "\n", "").Replace(text) + `"`
 }

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/imapclient"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/platform"
@@ -66,7 +67,7 @@ func judgeMailFlow(result checks.ProbeResult[testaccount.Account, testDeliveryDa
 			// One message does not show an outage, because the test mailbox may be full.
 			Shows(incomingMail.notSeenAt(mta, "the test message did not arrive")...).
 			WithRemedy(traceMessageRemedy(mta, delivery.ID))
-	case delivery.Folder != inboxFolder:
+	case delivery.Folder != imapclient.Inbox:
 		remedy := checks.Fixf("Check the log to see why amavis classified the message as spam.").
 			InspectOn(mta, "grep amavis %s | tail", mailLogPath)
 		return mailFlowCheck.Warn(result, mta,

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -233,11 +234,11 @@ func (q queueJudge) minUntriedMessages() int {
 // was hijacked, so the messages may be spam, or a mix of spam and wanted mail.
 var heldMailRemedy = checks.Fixf("Before you release or delete any messages, find out who put them on hold and why. The messages "+
 	"may be spam. This command lists them with their senders.").
-	InspectHere("%s | grep -F '!'", fix.AsZextras(postqueuePath+" -p"))
+	InspectHere("%s | grep -F '!'", fix.AsZextras(postqueue.Path+" -p"))
 
 var dominantSenderRemedy = checks.Fixf("Check whether the sender meant to send this mail. If not, lock the account and "+
 	"change its password. This command counts the queued messages of each sender.").
-	InspectHere(`%s | grep -o '"sender": "[^"]*"' | sort | uniq -c | sort -rn | head`, fix.AsZextras(postqueuePath+" -j"))
+	InspectHere(`%s | grep -o '"sender": "[^"]*"' | sort | uniq -c | sort -rn | head`, fix.AsZextras(postqueue.Path+" -j"))
 
 // findSetAsideMail returns the warnings about held and corrupt messages, and about one sender who fills the queue.
 func (q queueJudge) findSetAsideMail() []mailProblem {

@@ -22,6 +22,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/internal/x/xslices"
@@ -60,14 +61,13 @@ var allChecks = []*checks.Check{
 
 // These are the ports of Postfix, the mailstore, LDAP and ClamAV, and the paths of Carbonio's Postfix.
 const (
-	smtpPort      = 25
-	lmtpPort      = 7025
-	ldapPort      = 389
-	clamdPort     = 3310
-	clamdAddress  = "127.0.0.1:3310"
-	postqueuePath = "/opt/zextras/common/sbin/postqueue"
-	spoolDir      = "/opt/zextras/data/postfix/spool"
-	mailLogPath   = "/var/log/carbonio.log"
+	smtpPort     = 25
+	lmtpPort     = 7025
+	ldapPort     = 389
+	clamdPort    = 3310
+	clamdAddress = "127.0.0.1:3310"
+	spoolDir     = "/opt/zextras/data/postfix/spool"
+	mailLogPath  = "/var/log/carbonio.log"
 )
 
 var (
@@ -381,9 +381,9 @@ var queueCheck = &checks.Check{
 		"The check warns if a provider throttles mail, if messages are on hold, or if one sender fills the queue. " +
 		"Full or locked mailboxes are not counted as stalled delivery. mail.traffic reports a failing next hop without waiting. " +
 		"If the mail log lacks the failures, this check does so, with the same thresholds.",
-	Manual: "su - zextras -c '" + postqueuePath + " -p' | tail -n 50\nls " + spoolDir + "/corrupt",
+	Manual: "su - zextras -c '" + postqueue.Path + " -p' | tail -n 50\nls " + (spoolDir + "/corrupt"),
 	Remedy: checks.Fixf("List the waiting messages, with the reason for each delay.").
-		InspectHere("%s | tail -n 50", fix.AsZextras(postqueuePath+" -p")),
+		InspectHere("%s | tail -n 50", fix.AsZextras(postqueue.Path+" -p")),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourcePostfixDocs.WithDetail("postqueue.1.html"),

@@ -22,6 +22,7 @@ import (
 	"carbonio-check/fixtures/fakemail"
 	"carbonio-check/fixtures/provisioningtest"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/platform"
 )
 
@@ -109,7 +110,7 @@ func TestObserveQueue(t *testing.T) {
 			wantErr: "cannot be read: {}",
 		},
 		"the system is down": {
-			err:     &checks.ExitError{Name: postqueuePath, Code: 69, Stderr: "mail system is down"},
+			err:     &checks.ExitError{Name: postqueue.Path, Code: 69, Stderr: "mail system is down"},
 			want:    queueData{},
 			wantErr: "mail system is down",
 		},

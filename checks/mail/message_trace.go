@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -51,8 +52,8 @@ type tracedMessage struct {
 	isExplained bool
 	// sentData is set if the client's session has ended, and came as far as the content of a message.
 	sentData bool
-	// isTest is set for a message of carbonio-check itself.
-	isTest bool
+	// hasTestID is set for a Message-ID of carbonio-check.
+	hasTestID bool
 	// parent is the message that a filter has turned into this one.
 	parent   *tracedMessage
 	hasChild bool
@@ -124,6 +125,7 @@ func (a *tracedAttempt) isRepeatedFromMemory() bool {
 // mailTrace holds the delivery attempts in the log, each with its message.
 type mailTrace struct {
 	classifyClient func(netip.Addr) clientKind
+	testAccounts   testaccount.Names
 
 	messages map[string]*tracedMessage
 	attempts []*tracedAttempt
@@ -140,8 +142,20 @@ type mailTrace struct {
 	lastRelease time.Time
 }
 
-func newMailTrace(classifyClient func(netip.Addr) clientKind) *mailTrace {
-	return &mailTrace{classifyClient: classifyClient, messages: map[string]*tracedMessage{}, sessions: map[string]*smtpSession{}}
+func newMailTrace(classifyClient func(netip.Addr) clientKind, testAccounts testaccount.Names) *mailTrace {
+	return &mailTrace{
+		classifyClient: classifyClient,
+		testAccounts:   testAccounts,
+		messages:       map[string]*tracedMessage{},
+		sessions:       map[string]*smtpSession{},
+	}
+}
+
+// isTest reports whether an attempt concerns a message of carbonio-check itself, or the bounce of one. Webmail chooses the
+// Message-ID, and a refused message has none, so those are known by the account.
+func (t *mailTrace) isTest(attempt *tracedAttempt) bool {
+	message := attempt.message
+	return message.hasTestID || t.testAccounts.Has(cmp.Or(message.sender, attempt.recipient))
 }
 
 func (t *mailTrace) add(line logLine) {
@@ -159,7 +173,7 @@ func (t *mailTrace) add(line logLine) {
 		t.addDeniedClient(line)
 	case line.queueID == "":
 	case line.service == "cleanup" && strings.HasPrefix(line.text, "message-id=<"+testMessageIDPrefix):
-		t.messageOf(line).isTest = true
+		t.messageOf(line).hasTestID = true
 	case line.service == "cleanup":
 		t.addRefusal(line)
 	case line.service == "pickup":
@@ -235,6 +249,6 @@ func (t *mailTrace) linkByEnvelope() {
 func (t *mailTrace) countOutsideArrivals(after time.Time) int {
 	return len(xslices.Filter(t.attempts, func(attempt *tracedAttempt) bool {
 		message := attempt.message
-		return attempt.status == statusQueued && message.client == outsideClient && !message.isTest && message.arrival.After(after)
+		return attempt.status == statusQueued && message.client == outsideClient && !t.isTest(attempt) && message.arrival.After(after)
 	}))
 }

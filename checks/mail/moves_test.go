@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/read/postqueue"
 )
 
 // logged returns a line that a Postfix service wrote on the MTA some time ago.
@@ -114,7 +115,7 @@ func TestQueueIsJudgedWithTheLog(t *testing.T) {
 	}
 
 	for name, test := range tests {
-		finding := findingOnMTA(t, queueCheck, mtaWithLog(test.log, map[string]string{postqueuePath + " -j": test.listing}))
+		finding := findingOnMTA(t, queueCheck, mtaWithLog(test.log, map[string]string{postqueue.Path + " -j": test.listing}))
 		assert.Equal(t, test.want, finding.Status, "%s: %s", name, finding.Message)
 	}
 }
@@ -123,7 +124,7 @@ func TestFailedLookupsNeedABrokenResolver(t *testing.T) {
 	listing := queued(3, "deferred", "Host or domain name not found. Name service error for name=d#.example.net type=MX: Host not found, try again")
 
 	for lookupErr, want := range map[error]checks.Status{nil: checks.Pass, &net.DNSError{IsTemporary: true}: checks.Fail} {
-		host := mtaWithLog("", map[string]string{postqueuePath + " -j": listing})
+		host := mtaWithLog("", map[string]string{postqueue.Path + " -j": listing})
 		host.Network = checkstest.FakeNetwork{LookupFunc: func(context.Context, string) ([]netip.Addr, error) { return nil, lookupErr }}
 		assert.Equal(t, want, findingOnMTA(t, queueCheck, host).Status)
 	}
@@ -132,7 +133,7 @@ func TestFailedLookupsNeedABrokenResolver(t *testing.T) {
 func TestOnlyALocalSenderIsKept(t *testing.T) {
 	for domain, want := range map[string]senderCount{"example.com": {"ann@example.com", 50}, "example.net": {}} {
 		data, err := observeQueue(t.Context(), mtaWithLog("", map[string]string{
-			postqueuePath + " -j": queued(50, "deferred", "host a[192.0.2.1] said: 450 <bob@example.org> later"),
+			postqueue.Path + " -j": queued(50, "deferred", "host a[192.0.2.1] said: 450 <bob@example.org> later"),
 			carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains mydestination": "virtual_mailbox_domains = " +
 				domain + "\nvirtual_alias_domains =\nmydestination =\n",
 		}), targetWithoutParams{})
@@ -330,7 +331,7 @@ func TestMailForHostedDomainsWaitsWithoutAHop(t *testing.T) {
 			"mail was just released":   {queued(13, "deferred", reason), longLog + deferred + released, checks.Pass},
 		} {
 			finding := findingOnMTA(t, queueCheck, mtaWithLog(test.log, map[string]string{
-				postqueuePath + " -j": test.listing,
+				postqueue.Path + " -j": test.listing,
 				carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains": "virtual_mailbox_domains = " +
 					"example.org\nvirtual_alias_domains =\n",
 			}))
@@ -340,7 +341,7 @@ func TestMailForHostedDomainsWaitsWithoutAHop(t *testing.T) {
 
 	// Mail to a mistyped domain can have such a reason too.
 	listing := queued(13, "deferred", "unable to look up host example.org: Temporary failure in name resolution")
-	finding := findingOnMTA(t, queueCheck, mtaWithLog("", map[string]string{postqueuePath + " -j": listing}))
+	finding := findingOnMTA(t, queueCheck, mtaWithLog("", map[string]string{postqueue.Path + " -j": listing}))
 	assert.Equal(t, checks.Pass, finding.Status)
 }
 
@@ -351,14 +352,14 @@ func TestFixPointsToTheStalledHop(t *testing.T) {
 		"SASL authentication failed; server a.example.net[192.0.2.1] said: 535": "smtp_sasl_password_maps",
 		"mail transport unavailable":                                            "defer_transports",
 	} {
-		host := mtaWithLog("", map[string]string{postqueuePath + " -j": queued(12, "deferred", reason)})
+		host := mtaWithLog("", map[string]string{postqueue.Path + " -j": queued(12, "deferred", reason)})
 		assert.Contains(t, findingOnMTA(t, queueCheck, host).Remedy.String(), want)
 	}
 }
 
 func TestFixForADominantSenderCountsSenders(t *testing.T) {
 	finding := findingOnMTA(t, queueCheck, mtaWithLog("", map[string]string{
-		postqueuePath + " -j": queued(501, "deferred", "host a[192.0.2.1] said: 451 4.2.0 Greylisted"),
+		postqueue.Path + " -j": queued(501, "deferred", "host a[192.0.2.1] said: 451 4.2.0 Greylisted"),
 		carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains mydestination": "virtual_mailbox_domains = " +
 			"example.com\nvirtual_alias_domains =\nmydestination =\n",
 	}))

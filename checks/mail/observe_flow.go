@@ -12,13 +12,14 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/probe/roundtrip"
 )
 
 // These texts identify a test message. The search for old test messages uses the subject.
 // A message that the search finds is deleted only if its Message-ID also contains testMessageIDPrefix.
 const (
 	testMessageSubject  = "carbonio-check: test message"
-	testMessageIDPrefix = "carbonio-check-"
+	testMessageIDPrefix = roundtrip.MessageIDPrefix
 )
 
 // testMessageCleanupGrace is the extra time for removing a test message that is still in transit when the probe ends.
@@ -58,7 +59,7 @@ func observeMailFlow(
 	if err != nil {
 		return testDeliveryData{OpenErr: checks.ClassifyError(err)}, ctx.Err()
 	}
-	defer session.close()
+	defer session.Close()
 
 	messageID := testMessageIDPrefix + strings.ToLower(rand.Text())
 	delivery, err := sendTestMessage(ctx, host, target.Address, target.Ask.User, messageID)
@@ -90,7 +91,7 @@ func (d *testDeliveryData) awaitAndRemoveMessage(ctx context.Context, session *i
 		if uid != "" {
 			d.Folder = folder
 			d.ArrivedAfter = time.Since(sentAt)
-			err = session.removeMessage(uid)
+			err = session.Remove(uid)
 		}
 
 		d.CleanupErr = checks.ClassifyError(err)

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/judge/testaccount"
 )
 
 // trafficWindow is the period for which messages are counted.
@@ -18,6 +19,8 @@ const trafficWindow = streak.MaxSuccessAge
 type trafficParams struct {
 	// Nodes holds the addresses of all nodes. They are not stored, because the topology is.
 	Nodes []netip.Addr `json:"-"`
+	// testAccounts are left out of the traffic.
+	testAccounts testaccount.Names
 }
 
 // trafficData is what the mail log shows. It holds no email address.
@@ -47,7 +50,7 @@ func observeTraffic(ctx context.Context, host checks.Host, target checks.Target[
 	}
 
 	now := time.Now()
-	trace := newMailTrace(newClientClassifier(mynetworks, target.Ask.Nodes))
+	trace := newMailTrace(newClientClassifier(mynetworks, target.Ask.Nodes), target.Ask.testAccounts)
 	coverage, err := readMailLog(ctx, host, now, trace.add)
 	if err != nil || coverage.Path == "" {
 		return trafficData{Log: coverage}, err

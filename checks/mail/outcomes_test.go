@@ -28,6 +28,7 @@ import (
 	"carbonio-check/fixtures/provisioningtest"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/platform"
 )
 
@@ -62,7 +63,7 @@ func (s mailServer) host() checks.Host {
 
 	domains := "virtual_mailbox_domains = example.com example.org\nvirtual_alias_domains =\n"
 	host := mtaWithLog(s.log, map[string]string{
-		postqueuePath + " -j":                    s.queue,
+		postqueue.Path + " -j":                   s.queue,
 		carbonio.PostconfPath + " -x mynetworks": "mynetworks = 127.0.0.0/8 10.0.0.11/32 10.0.0.40/32",
 		carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains":                                        domains,
 		carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains mydestination":                          domains + "mydestination =\n",

@@ -5,7 +5,6 @@ package mail
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/read/postqueue"
 )
 
 const (
@@ -30,18 +30,8 @@ func listQueue(ctx context.Context, host checks.Host, visit func(queuedMessage))
 	listing, stdout := io.Pipe()
 	defer listing.Close()
 
-	go func() { stdout.CloseWithError(runPostqueue(ctx, host, stdout)) }()
+	go func() { stdout.CloseWithError(postqueue.List(ctx, host, stdout)) }()
 	return parseQueueListing(listing, visit)
-}
-
-func runPostqueue(ctx context.Context, host checks.Host, stdout io.Writer) error {
-	if host.StreamZextras != nil {
-		return host.StreamZextras(ctx, stdout, postqueuePath, "-j")
-	}
-
-	output, commandErr := host.Zextras(ctx, postqueuePath, "-j")
-	_, writeErr := io.WriteString(stdout, output)
-	return cmp.Or(commandErr, writeErr)
 }
 
 // parseQueueListing calls visit for each line, up to the first one that is not the JSON object of a message.

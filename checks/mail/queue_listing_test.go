@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/read/postqueue"
 )
 
 // countListing returns the counts in the output of "postqueue -j".
@@ -141,7 +142,7 @@ func TestSlowRareValuesAreCountedAmongManyOthers(t *testing.T) {
 
 func TestSumOfTheLargestGroupsIsALowerBound(t *testing.T) {
 	listing := queued(2*maxReportedDeferralGroups, "deferred", "host mx#.example.net[192.0.2.1] said: 421 4.7.28 Slow down")
-	finding := findingOnMTA(t, queueCheck, mtaWithLog("", map[string]string{postqueuePath + " -j": listing}))
+	finding := findingOnMTA(t, queueCheck, mtaWithLog("", map[string]string{postqueue.Path + " -j": listing}))
 	assert.Contains(t, finding.Message.String(), "at least 50 messages have been waiting")
 }
 

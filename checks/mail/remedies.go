@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
@@ -17,7 +18,7 @@ import (
 
 var (
 	confirmRepairRemedy = checks.Fixf("Make Postfix retry the waiting mail now, or send a new message. Then run the check again.").
-				RunHere("%s", fix.AsZextras(postqueuePath+" -f"))
+				RunHere("%s", fix.AsZextras(postqueue.Path+" -f"))
 
 	loopRemedy = checks.Fixf("Correct the route that leads back to this MTA. An account's zimbraMailTransport must be lmtp:, "+
 		"its mailstore and port 7025, and the relay host must be another server. Postfix does not retry bounced mail.").
@@ -65,7 +66,7 @@ func (s failureStreak) afterFixRemedy() checks.Remedy {
 		// Flushing the queue makes a provider that throttles the MTA do so for longer.
 		return checks.Fixf("After the fix, send a message, so that the log shows a new attempt.")
 	}
-	return checks.Fixf("After the fix, make Postfix retry the waiting mail.").RunHere("%s", fix.AsZextras(postqueuePath+" -f"))
+	return checks.Fixf("After the fix, make Postfix retry the waiting mail.").RunHere("%s", fix.AsZextras(postqueue.Path+" -f"))
 }
 
 var (

@@ -91,7 +91,7 @@ func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relay
 
 	for position, attempt := range trace.attempts {
 		switch {
-		case attempt.message.isTest, attempt.status == statusHeld && hasLeftHoldQueue(host, attempt.message):
+		case trace.isTest(attempt), attempt.status == statusHeld && hasLeftHoldQueue(host, attempt.message):
 		case attempt.status == statusQueued:
 			sorter.addArrival(position, attempt)
 		case attempt.status == statusRefused, attempt.status == statusUnqueued && !attempt.message.isQueued:

@@ -46,7 +46,8 @@ func trafficTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[trafficP
 	}
 
 	nodes := xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
-	return []checks.Target[trafficParams]{{Name: self.Name, Node: self.Name, Ask: trafficParams{Nodes: nodes}}}, nil
+	params := trafficParams{Nodes: nodes, testAccounts: testaccount.Setting.Value(scope).RoundTripNames()}
+	return []checks.Target[trafficParams]{{Name: self.Name, Node: self.Name, Ask: params}}, nil
 }
 
 // openRelayTargets returns every MTA except the local node, because an MTA always relays for itself.

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/userservice"
 )
 
@@ -185,6 +186,12 @@ var officeNoise = []func(o *office){
 		o.attempt(envelope{"smtpd", webmail, "", officeUser(o.next())}, testMessageIDPrefix+"a", "lmtp", ownStore,
 			replied(ownStore, "554 5.0.0 "+o.invent(), "end of DATA"))
 	},
+	func(o *office) { // The round trips of several accounts fail, and their messages bounce.
+		account := fmt.Sprintf("%s-mbox%d@example.com", testaccount.NamePrefix, o.next())
+		o.refuse(envelope{"submission/smtpd", fromMailClient(0).client, account, account}, "451 4.3.0 "+o.invent())
+		o.store(envelope{"smtpd", webmail, account, account}, replied(ownStore, "554 5.0.0 "+o.invent(), "end of DATA"))
+		o.store(envelope{"smtpd", webmail, "", account}, replied(ownStore, "554 5.0.0 "+o.invent(), "end of DATA"))
+	},
 }
 
 func (o *office) judge(t *testing.T) (problem checks.Finding, states map[userservice.Service][]userservice.State) {
@@ -274,6 +281,9 @@ func TestFailuresAfterASuccessNeverWork(t *testing.T) {
 
 			// A test message that gets through is no success either.
 			o.attempt(envelope{"smtpd", webmail, "", officeUser(0)}, testMessageIDPrefix+"a", "lmtp", ownStore, accepted)
+			account := testaccount.NamePrefix + "@example.com"
+			o.store(envelope{"smtpd", webmail, account, account}, accepted)
+			o.store(envelope{"submission/smtpd", fromMailClient(0).client, account, account}, accepted)
 
 			problem, states := o.judge(t)
 			context := fmt.Sprintf("%s, seed %d, %d failures: %s", name, seed, count, problem.Message)

@@ -72,6 +72,7 @@ func checkFleet(
 	}
 
 	run := func(publisher *reporting.Publisher) error {
+		opts.Probes.RoundTrips = publisher.BeginRoundTrips(opts.Probes.ConfigPaths)
 		record, err := fleetrun.Observe(ctx, env, opts, records.NewMerger(reportOpts.Pseudonymise), names)
 		if err != nil {
 			return err

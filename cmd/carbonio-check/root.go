@@ -145,6 +145,7 @@ func observeAndPublish(
 ) error {
 	ctx, cancel := app.WithDeadline(ctx, opts.probes.Deadline)
 	defer cancel()
+	opts.probes.RoundTrips = publisher.BeginRoundTrips(opts.probes.ConfigPaths)
 	observer, err := observe.NewObserver(ctx, env, opts.probes, names)
 	if err != nil {
 		return err

@@ -43,6 +43,8 @@ var passes = []pass{
 
 	// Before any cause is sought, because a waived failure must hide nothing.
 	{name: "waivers", run: (*diagnosis).applyWaivers},
+	// After waivers, because an accepted fault of a few users must not stand for a new one. Before symptoms, which needs all causes.
+	{name: "results", run: (*diagnosis).explainResults},
 	// After waivers, which it passes on.
 	{name: "symptoms", run: (*diagnosis).waiveSymptoms},
 	// After waivers, because an accepted machine is not unfit. Before root causes, because it names further causes.

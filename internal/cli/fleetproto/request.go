@@ -22,6 +22,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -51,6 +52,19 @@ type Request struct {
 	Bucket platform.Bucket `json:"bucket,omitzero"`
 	// ControlNodeTestsLogins is set if the control node tests the SSH logins itself, so that no node needs to.
 	ControlNodeTestsLogins bool `json:"controlled,omitempty"`
+	// RoundTrips is set for a scheduled run. It holds JSON, in which servers are quoted; see [Request.RoundTripRecords].
+	RoundTrips []byte `json:"round_trips,omitempty"`
+}
+
+// SetRoundTripRecords marks the run as scheduled.
+func (r *Request) SetRoundTripRecords(records roundtrip.Records) {
+	r.RoundTrips, _ = json.Marshal(records) // Records can always be encoded.
+}
+
+// RoundTripRecords returns what earlier scheduled runs have done with the test accounts, and whether this run is one.
+func (r *Request) RoundTripRecords() (records roundtrip.Records, isScheduled bool) {
+	err := json.Unmarshal(r.RoundTrips, &records)
+	return records, err == nil
 }
 
 // An encodedRequest is a Request as it passes through Ansible.

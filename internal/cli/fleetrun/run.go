@@ -61,6 +61,9 @@ func Observe(
 		return runner.MergedRun{}, err
 	}
 	request.ControlNodeTestsLogins = true
+	if trips := opts.Probes.RoundTrips; trips != nil {
+		request.SetRoundTripRecords(trips.Records())
+	}
 	if hasExtraVars(opts.AnsibleArgs) {
 		request.AskAnsibleForVariables()
 	}
@@ -93,6 +96,7 @@ func Observe(
 	}
 
 	nodes, visits := readNodeReplies(request, outcome)
+	opts.Probes.RoundTrips.Note(nodes...)
 	leftovers := LeftoverNotes(outcome, request.RunID)
 	if ctx.Err() != nil && len(nodes) == 0 {
 		env.Warn(leftovers...)

@@ -26,6 +26,7 @@ func NarrowRequest(suite checks.Suite, opts Options, names []string) (*fleetprot
 
 	scope := checks.Scope{Topology: opts.FleetRequest.Inventory.Topology(), Release: platform.Newest}
 	loaded.ApplyTo(&scope)
+	setFleetInputs(&scope.Inputs, opts)
 	if opts.Phase == checks.Upgrade {
 		// The error is ignored, because the node reports it.
 		scope.Upgrade, _ = platform.ParseRelease(opts.UpgradeTo)

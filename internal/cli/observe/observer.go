@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/machine"
 	"carbonio-check/runner"
 )
@@ -85,7 +86,13 @@ func (o *Observer) ObserveWithProgress(
 		Progress: progress,
 		Tool:     o.env.Version,
 	}
-	node := runner.ObserveNode(ctx, o.env.Suite, selection, o.scope, o.host, runnerOpts, o.started)
+
+	scope := o.scope
+	if trips := o.opts.RoundTrips; trips != nil {
+		roundtrip.Schedule.Set(&scope.Inputs, trips.Records())
+	}
+	node := runner.ObserveNode(ctx, o.env.Suite, selection, scope, o.host, runnerOpts, o.started)
+	o.opts.RoundTrips.Note(node) // A retry must know what this attempt has sent.
 
 	if o.opts.FleetRequest != nil {
 		node.Run.ID = o.opts.FleetRequest.RunID

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
 )
@@ -48,6 +49,9 @@ type Options struct {
 	Deadline time.Duration
 	// Parallel is the number of probes that may run at the same time.
 	Parallel int
+
+	// RoundTrips is what earlier scheduled runs have done with the test accounts. It is nil for any other run.
+	RoundTrips *tripstate.State
 
 	// FleetRequest is set on a node of a fleet run. It replaces InventoryPaths and ConfigPaths.
 	FleetRequest *fleetproto.Request

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/ldapurl"
+	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
@@ -86,6 +87,12 @@ func setFleetInputs(inputs *checks.Inputs, opts Options) {
 		// The control node tests the SSH logins, so this node must not test them too, even if it has Ansible. The
 		// module "control" skips its login test when the input FleetVisits is set, even to an empty map.
 		control.FleetVisits.Set(inputs, map[string]control.Visit{})
+	}
+	if request := opts.FleetRequest; request != nil {
+		roundtrip.InFleet.Set(inputs, true)
+		if records, isScheduled := request.RoundTripRecords(); isScheduled {
+			roundtrip.Schedule.Set(inputs, records)
+		}
 	}
 	if opts.ListenFile != "" {
 		network.ListenFile.Set(inputs, opts.ListenFile)

@@ -7,7 +7,10 @@ import (
 
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/output"
+	"carbonio-check/internal/cli/tripstate"
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/secrets/redact"
 	"carbonio-check/internal/x/xslices"
@@ -32,6 +35,8 @@ type Publisher struct {
 	// store holds the earlier runs. It is nil without --changes, or if the state directory is unusable.
 	store      *history.Store
 	comparison previousRunComparison
+	// roundTrips is nil unless the run is scheduled, and has a test account.
+	roundTrips *tripstate.State
 }
 
 // NewPublisher opens the outputs and, with --changes, the state directory. Call it before the probes run,
@@ -104,6 +109,25 @@ func withoutErrorLines(node runner.Node) runner.Node {
 	return node
 }
 
+// BeginRoundTrips returns what earlier runs have done with the test accounts, or nil unless this run has --changes and a
+// round trip. [Publisher.Publish] stores it again.
+func (p *Publisher) BeginRoundTrips(configPaths []string) *tripstate.State {
+	if !p.opts.ChangesOnly {
+		return nil
+	}
+
+	loaded, err := config.Load(p.env.Suite, configPaths...)
+	logins := testaccount.Setting.Value(loaded.Scope()).RoundTripLogins()
+	if err != nil || len(logins) == 0 {
+		return nil // The run itself reports an error in the configuration.
+	}
+
+	if p.roundTrips, err = tripstate.Begin(p.opts.StateDir, logins, loaded.ReadSecret); err != nil {
+		p.env.Warn(err.Error())
+	}
+	return p.roundTrips
+}
+
 // Close closes the outputs and releases the state directory.
 func (p *Publisher) Close() {
 	p.destinations.Close()
@@ -123,6 +147,10 @@ func (p *Publisher) Publish(result report.Report, nodes []runner.Node) error {
 	p.nodes = nodes
 	result.Run.Notes = slices.Concat(p.env.ConfigNotes, result.Run.Notes)
 	p.published = &result
+
+	if err := p.roundTrips.Finish(result); err != nil {
+		p.env.Warn(err.Error())
+	}
 
 	if err := p.write(result); err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
@@ -106,17 +107,24 @@ func collectEvidence(service userservice.Service, g *graph.Graph) serviceEvidenc
 			case effect.State == userservice.Degraded:
 				keepWorst(&evidence.degraded, found)
 			case effect.State == userservice.Works:
-				if evidence.success == nil || effect.At.After(evidence.success.At) {
+				if evidence.success == nil || found.isBetterSuccessThan(*evidence.success) {
 					evidence.success = &found
 				}
 			case finding.IsProblem():
 				keepWorst(&evidence.doubt, found)
-			case evidence.silence == nil:
+			case evidence.silence == nil, effect.IsFirstHand && !evidence.silence.IsFirstHand:
 				evidence.silence = &found
 			}
 		}
 	}
 	return evidence
+}
+
+func (s sign) isBetterSuccessThan(other sign) bool {
+	if s.IsFirstHand != other.IsFirstHand {
+		return s.IsFirstHand
+	}
+	return s.At.After(other.At)
 }
 
 // weight returns how well the sign of a problem explains the state of a service. It prefers one that says whose users are
@@ -162,7 +170,7 @@ func (e serviceEvidence) conclude(scope checks.Scope, selection Selection) Statu
 		status.NeedsTestAccount = e.service == userservice.Webmail || e.service == userservice.MailClients
 	case e.success == nil:
 		status.Evidence = explainMissingEvidence(scope, e.service)
-	case !selection.Has(checks.ServicesUnitsID) || !selection.Has(checks.ServicesPortsID):
+	case !isEnough(*e.success, scope, selection):
 		status.Evidence = e.success.Evidence + ", but this run left out the services that it needs; run carbonio-check all"
 	default:
 		status.State = userservice.Works
@@ -170,6 +178,13 @@ func (e serviceEvidence) conclude(scope checks.Scope, selection Selection) Statu
 		status.LastSuccess = e.success.At
 	}
 	return status
+}
+
+// isEnough reports whether a run has the checks that could refute a success. On a single server, a test account uses all that
+// the users need, so only their own failures can.
+func isEnough(success sign, scope checks.Scope, selection Selection) bool {
+	return selection.Has(checks.ServicesUnitsID) && selection.Has(checks.ServicesPortsID) ||
+		success.IsFirstHand && len(scope.Topology.Nodes) == 1 && selection.Has(checkid.AccessClients)
 }
 
 // explainMissingEvidence returns why no finding says anything about the service.

@@ -198,3 +198,16 @@ func TestOnlyAQuietLoginNeedsATestAccount(t *testing.T) {
 	assert.False(t, needsAccount(quiet, newFinding(checks.Warn, otherRef, clients.NotSeen("a problem"))))
 	assert.False(t, needsAccount(quiet, newFinding(checks.Pass, otherRef, clients.Works(noon, "a login"))))
 }
+
+func TestATestAccountGivesTheBestEvidenceButCancelsNothing(t *testing.T) {
+	conclude := func(selection Selection, effects ...userservice.Effect) Status {
+		findings := xslices.Map(effects, func(effect userservice.Effect) checks.Finding { return newFinding(checks.Pass, otherRef, effect) })
+		statuses := Conclude(newScope("proxy1"), graph.New(findings), selection, nil)
+		return statuses[slices.IndexFunc(statuses, func(status Status) bool { return status.Service == webmail })]
+	}
+	tried := webmail.Works(noon, "tried").AtFirstHand()
+
+	assert.Equal(t, "tried", conclude(selection{}, tried, webmail.Works(noon.Add(time.Hour), "logged")).Evidence)
+	assert.Equal(t, "tried", conclude(selection{}, webmail.NotSeen("logged"), webmail.NotSeen("tried").AtFirstHand()).Evidence)
+	assert.Equal(t, userservice.Degraded, conclude(selection{}, tried, webmail.Degraded("others fail")).State)
+}

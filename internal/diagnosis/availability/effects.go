@@ -128,7 +128,11 @@ func effectOf(harm impact.Harm, fault impact.Fault, affected affectedUsers) (use
 		if harm.Members > 1 && harm.Role.IsShared() {
 			return service.Broken("%s, and no other %s takes over", reason, harm.Role.Name), true
 		}
-		return service.Broken("%s", evidence), true
+		effect := service.Broken("%s", evidence)
+		if harm.Members > 1 {
+			effect.Node = harm.Node // Each member fails its own users.
+		}
+		return effect, true
 	case impact.ItsUsers:
 		if affected.soleNode == fault.Node {
 			reason = fault.Evidence

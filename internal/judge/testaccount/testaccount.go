@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/read/mailserver"
 	"carbonio-check/internal/x/fielderr"
 	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -21,7 +22,7 @@ const NamePrefix = "carbonio-check"
 // maxAccounts limits the messages of one run.
 const maxAccounts = 50
 
-// Setting is the configured accounts. The module mail registers it.
+// Setting is the configured accounts.
 var Setting = &checks.Setting[Mailbox]{
 	Key: "mailbox",
 	Doc: "The test account, which the command test-account creates. With round_trip, each run of access.roundtrip logs in " +
@@ -75,6 +76,21 @@ func (m Mailbox) RoundTripLogins() []Login {
 		return nil
 	}
 	return slices.Concat([]Login{{User: m.User, Password: m.Password}}, m.MoreAccounts)
+}
+
+// Names holds the names of the configured test accounts in lower case.
+type Names []string
+
+// RoundTripNames returns the accounts of the round trip.
+func (m Mailbox) RoundTripNames() Names {
+	return xslices.Map(m.RoundTripLogins(), func(login Login) string { return strings.ToLower(login.User) })
+}
+
+// Has reports whether a name in a log is that of a test account. Another node may have one that is not configured here, so
+// each name counts that the command test-account can give.
+func (n Names) Has(name string) bool {
+	name = strings.ToLower(name)
+	return strings.HasPrefix(name, NamePrefix) || name != "" && slices.Contains(n, name)
 }
 
 // validate returns an error if the accounts are configured incompletely. An empty setting is valid.

@@ -17,7 +17,9 @@ const (
 
 // The checks.
 const (
+	AccessClients    = "access.clients"
 	AccessDomains    = "access.domains"
+	AccessRoundTrip  = "access.roundtrip"
 	AccessWebmail    = "access.webmail"
 	CertificateKey   = "certificate.key"
 	CertificatePEM   = "certificate.pem"

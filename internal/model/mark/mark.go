@@ -33,6 +33,9 @@ const (
 	InTransition Trait = "in transition"
 	// JustStarted marks a transition that is over, except that Consul may not have noticed. It is reported only if so.
 	JustStarted Trait = "just started"
+	// OnlyShowsResult marks the problem of a test that does what a user does. It knows no cause, so any failure that harms
+	// the same service may be that.
+	OnlyShowsResult Trait = "only shows the result"
 	// SparesClusters marks a warning about the loss of a node that would stop an MTA's or a proxy's service, but no cluster.
 	SparesClusters Trait = "spares the clusters"
 	// MeetsSmallerMinimum marks a pass for a size that another edition or role could find too small.

@@ -65,6 +65,8 @@ type Effect struct {
 	Evidence string
 	// At is the time of a success. Reports show the latest one.
 	At time.Time
+	// IsFirstHand is set if the evidence comes from a test account. Reports prefer it to other evidence of the same state.
+	IsFirstHand bool
 	// Role and Node are set if the effect is limited to one of several nodes that can replace each other.
 	Role platform.Component
 	Node string
@@ -100,6 +102,12 @@ func (s Service) NotSeen(format string, args ...any) Effect {
 func (e Effect) Through(role platform.Component, node string) Effect {
 	e.Role = role
 	e.Node = node
+	return e
+}
+
+// AtFirstHand returns the effect as evidence of a test account.
+func (e Effect) AtFirstHand() Effect {
+	e.IsFirstHand = true
 	return e
 }
 

@@ -1,0 +1,304 @@
+package access
+
+// This file judges the attempts of a round trip, each of which uses one way through one node.
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/imapclient"
+	"carbonio-check/internal/probe/roundtrip"
+	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+// A wayInfo describes one way of the round trip.
+type wayInfo struct {
+	component platform.Component
+	service   userservice.Service
+	// origin follows the words "a message".
+	origin string
+}
+
+var ways = map[roundtrip.Way]wayInfo{
+	roundtrip.Webmail:    {platform.ComponentProxy, userservice.Webmail, "from webmail"},
+	roundtrip.IMAP:       {platform.ComponentProxy, userservice.MailClients, ""},
+	roundtrip.Submission: {platform.ComponentMTA, userservice.MailClients, "through submission"},
+	roundtrip.Port25:     {platform.ComponentMTA, userservice.IncomingMail, "to port 25"},
+}
+
+func (j tripJudge) judgeAttempt(attempt roundtrip.Attempt) checks.Finding {
+	target, way := j.targetOf(attempt), ways[attempt.Way]
+	hasLoginFailed := attempt.Login.Outcome == roundtrip.Failed || attempt.Login.Outcome == roundtrip.Denied && !j.IsRefused
+
+	switch gap := j.describeGap(attempt); {
+	case hasLoginFailed && j.isMailboxStarting:
+		return roundTripCheck.Skip(j.result, target, "the mailbox is still starting").
+			Shows(way.service.NotSeen("the mailbox is still starting; run the check again").AtFirstHand())
+	case hasLoginFailed:
+		return j.failForLogin(attempt)
+	case attempt.Send.Outcome == roundtrip.Failed:
+		return j.failForSending(attempt)
+	case gap != "":
+		finding := roundTripCheck.Skip(j.result, target, "%s", gap).Shows(j.listEffects(attempt)...)
+		if step := findUntestedStep(attempt); step.Reply != "" || step.Contact.State != "" {
+			finding = finding.Got("%s", cmp.Or(step.Reply, step.Contact.String()))
+		}
+		return finding
+	}
+
+	var finding checks.Finding
+	switch {
+	case attempt.Way == roundtrip.IMAP:
+		finding = roundTripCheck.Pass(j.result, target, "the test account logged in to IMAP, and opened its inbox")
+	case attempt.Message.Folder == imapclient.Junk:
+		finding = roundTripCheck.Pass(j.result, target, "the test account's message %s arrived in Junk", way.origin)
+	default:
+		finding = roundTripCheck.Pass(j.result, target, "the test account's message %s arrived", way.origin)
+	}
+	return finding.Shows(j.listEffects(attempt)...)
+}
+
+func findUntestedStep(attempt roundtrip.Attempt) roundtrip.Step {
+	for _, step := range []roundtrip.Step{attempt.Login, attempt.Send} {
+		if step.Outcome == roundtrip.Untested {
+			return step
+		}
+	}
+	return roundtrip.Step{}
+}
+
+// describeGap returns why an attempt does not show that its way works, or "" if it does. It quotes no server.
+func (j tripJudge) describeGap(attempt roundtrip.Attempt) string {
+	way := string(attempt.Way)
+
+	switch obstacle := findUntestedStep(attempt).Obstacle; {
+	case j.IsRefused:
+		return "the test account cannot log in"
+	case obstacle == roundtrip.SwitchedOff:
+		return way + " is switched off for the test account"
+	case obstacle == roundtrip.SingleSignOn:
+		return "users log in through single sign-on; try it in a browser"
+	case obstacle == roundtrip.SecondFactor:
+		return "the test account needs a second factor"
+	case obstacle == roundtrip.Policy:
+		return way + " turns the test away by a rule, which may not apply to others"
+	case obstacle == roundtrip.UnknownLogin:
+		return "this release of carbonio-check does not know the reply to the login"
+	case obstacle == roundtrip.NoSafeLogin:
+		return way + " offers no login over TLS to this check"
+	case obstacle == roundtrip.UntrustedCertificate:
+		return "the password was not sent, because the certificate of " + way + " is not trusted"
+	case obstacle == roundtrip.NoPath:
+		return way + " on " + attempt.Node + " cannot be reached from " + j.result.Vantage
+
+	case attempt.Way != roundtrip.Port25 && attempt.Login.Outcome != roundtrip.Succeeded:
+		return "the test account has not logged in to " + way
+	case attempt.Way == roundtrip.IMAP, hasArrived(attempt):
+		return ""
+	case attempt.Send.Outcome == roundtrip.Succeeded:
+		return "the test account's message " + ways[attempt.Way].origin + " has not arrived"
+	}
+	return "the test account has sent no message " + ways[attempt.Way].origin
+}
+
+// describeUnproven returns why no attempt shows that a way works, or "" if one does.
+func (j tripJudge) describeUnproven(way roundtrip.Way) string {
+	gaps := xslices.Map(j.attemptsOf(way), j.describeGap)
+	switch {
+	case len(gaps) == 0:
+		return "no node with " + string(way) + " is known"
+	case slices.Contains(gaps, ""):
+		return ""
+	}
+	return gaps[0]
+}
+
+// listEffects returns what an attempt shows that has not failed. A success cancels no failure of another user.
+func (j tripJudge) listEffects(attempt roundtrip.Attempt) []userservice.Effect {
+	way, gap := ways[attempt.Way], j.describeGap(attempt)
+	evidence, needed := "the test account logged in and sent a message", roundtrip.Webmail
+	if way.service == userservice.MailClients {
+		gap = cmp.Or(gap, j.describeUnproven(roundtrip.IMAP), j.describeUnproven(roundtrip.Submission))
+		evidence, needed = "the test account used IMAP and submission", roundtrip.Submission
+	}
+
+	var effects []userservice.Effect
+	switch {
+	case attempt.Way == roundtrip.Port25:
+	case gap != "":
+		effects = append(effects, way.service.NotSeen("%s", gap))
+	case j.logins.describeFewFailures(way.service) != "":
+		effects = append(effects, way.service.NotSeen("the test account succeeds, but the last attempt of another user failed"))
+	default:
+		works := way.service.Works(attempt.Login.At, "%s%s", evidence, j.describeLimits(needed))
+		effects = append(effects, works.Through(way.component, attempt.Node))
+	}
+
+	if hasArrived(attempt) {
+		effects = append(effects,
+			userservice.IncomingMail.NotSeen("test mail arrives, but mail from the Internet was not tested"),
+			userservice.OutgoingMail.NotSeen("test mail stays inside, so mail to the Internet was not tested"),
+		)
+	}
+	return xslices.Map(effects, userservice.Effect.AtFirstHand)
+}
+
+// describeLimits returns what a success through a way does not show, as the end of a service's line.
+func (j tripJudge) describeLimits(way roundtrip.Way) string {
+	var limits string
+	if i := slices.IndexFunc(j.attemptsOf(way), hasArrived); i >= 0 {
+		if age := j.result.At.Sub(j.attemptsOf(way)[i].Send.At); age > 0 {
+			limits += " (last message " + amount.Age(age).String() + " ago)"
+		}
+	}
+	if j.HasOutsideDirectory {
+		limits += "; logins through the outside directory were not tested"
+	}
+	return limits
+}
+
+// describeFailure returns what went wrong in a step, as a clause that can follow "because".
+func describeFailure(attempt roundtrip.Attempt, step roundtrip.Step) checks.Text {
+	port := strconv.Itoa(attempt.Port)
+
+	switch {
+	case step.Request == "" && step.Reply != "":
+		return checks.Textf("port %s greeted with %s", port, strconv.Quote(step.Reply))
+	case step.Request == "":
+		return checks.Textf("port %s %s", port, step.Contact)
+	case step.Reply != "":
+		return checks.Textf("the reply to %s was %s", step.Request, strconv.Quote(step.Reply))
+	case step.Contact.State == peer.AcceptsButSilent:
+		return checks.Textf("there was no reply to %s", step.Request)
+	case step.Contact.State == peer.HungUp:
+		return checks.Textf("the server closed the connection after %s", step.Request)
+	}
+	return checks.Textf("after %s, the server %s", step.Request, step.Contact)
+}
+
+func (j tripJudge) failForLogin(attempt roundtrip.Attempt) checks.Finding {
+	way, login := ways[attempt.Way], attempt.Login
+
+	finding := roundTripCheck.Fail(j.result, j.targetOf(attempt), "the test account could not log in to %s because %s",
+		attempt.Way, describeFailure(attempt, login))
+	if login.Outcome == roundtrip.Denied {
+		finding = finding.WithEvidence("password", "accepted by another login")
+	}
+
+	// nginx only passes a login on. If it fails through each proxy, the fault may concern just one mailstore.
+	effect := way.service.Broken("the test account cannot log in to %s", attempt.Way)
+	worksElsewhere := slices.ContainsFunc(j.attemptsOf(attempt.Way), func(other roundtrip.Attempt) bool {
+		return other.Login.Outcome == roundtrip.Succeeded
+	})
+	if way.component == platform.ComponentMTA || login.Request == "" || login.Request == roundtrip.LoginPageRequest || worksElsewhere {
+		effect = effect.Through(way.component, attempt.Node)
+		effect.TurnsClientsAway = login.Contact.State == peer.Refused
+	} else {
+		effect = j.atMailstore(effect)
+	}
+
+	return asResult(finding.WithRemedy(j.loginRemedy(attempt)).CausedBy(j.listLoginCauses(attempt)...).Shows(effect))
+}
+
+// atMailstore limits a broken service to the users of the account's mailstore.
+func (j tripJudge) atMailstore(effect userservice.Effect) userservice.Effect {
+	if j.Mailstore == "" {
+		return effect.Service.Degraded("%s", effect.Evidence)
+	}
+	return effect.Through(platform.ComponentMailstore, j.Mailstore)
+}
+
+// listLoginCauses returns where a login goes, and the earlier logins that have failed behind the proxy.
+func (j tripJudge) listLoginCauses(attempt roundtrip.Attempt) []checks.FindingRef {
+	causes := []checks.FindingRef{address.Port(attempt.Node, attempt.Port)}
+	if attempt.Login.Request == "" || attempt.Login.Request == roundtrip.LoginPageRequest {
+		return causes
+	}
+
+	switch attempt.Way {
+	case roundtrip.Submission:
+		causes = append(causes, checks.UnitRef(saslauthdUnit, attempt.Node), clientsCheck.Ref(saslauthdTarget(attempt.Node)))
+		causes = append(causes, mailboxAddresses(j.logins.scope, mailboxLoginPort)...)
+	case roundtrip.IMAP:
+		causes = append(causes, clientsCheck.Ref(routesTarget(attempt.Node)))
+		causes = append(causes, j.mailstoreAddresses(mailboxIMAPPort, mailboxIMAPSPort)...)
+	case roundtrip.Webmail, roundtrip.Port25:
+		causes = append(causes, j.mailstoreAddresses(mailboxHTTPPort)...)
+	}
+
+	for _, earlier := range j.Attempts[:slices.Index(j.Attempts, attempt)] {
+		if login := earlier.Login; earlier.Way == roundtrip.Webmail && login.Outcome == roundtrip.Failed && login.Request != "" &&
+			login.Request != roundtrip.LoginPageRequest {
+			causes = append(causes, roundTripCheck.Ref(j.targetOf(earlier)))
+		}
+	}
+	return causes
+}
+
+func (j tripJudge) mailstoreAddresses(ports ...int) []checks.FindingRef {
+	var addresses []checks.FindingRef
+	for _, mailstore := range j.mailstores() {
+		for _, port := range ports {
+			addresses = append(addresses, address.Port(mailstore, port))
+		}
+	}
+	return addresses
+}
+
+func (j tripJudge) loginRemedy(attempt roundtrip.Attempt) checks.Remedy {
+	if attempt.Way == roundtrip.Submission {
+		return checks.Fixf("Look for the reason in the mail log, and check that saslauthd's zimbra_url leads to port 7073 of a mailstore.").
+			InspectOn(attempt.Node, "grep -iE 'saslauthd|SASL|fatal' %s | tail", maillog.Path).
+			InspectOn(attempt.Node, "grep zimbra_url /opt/zextras/conf/saslauthd.conf")
+	}
+
+	remedy := checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log.").
+		InspectOn(attempt.Node, "grep -E 'error|crit|upstream (sent|timed)' %s | tail -n 5", nginxLogPath)
+	return j.onMailstore(remedy, "grep -E -A 2 ' (WARN|ERROR|FATAL) ' %s | tail -n 30", mailboxLogPath)
+}
+
+func (j tripJudge) failForSending(attempt roundtrip.Attempt) checks.Finding {
+	way, step := ways[attempt.Way], attempt.Send
+	finding := roundTripCheck.Fail(j.result, j.targetOf(attempt), "the test account's message %s was not sent because %s",
+		way.origin, describeFailure(attempt, step))
+	effect := way.service.Broken("a test message %s was not accepted", way.origin)
+
+	switch {
+	case attempt.Way == roundtrip.Webmail:
+		remedy := checks.Fixf("Look for the reason in mailbox.log. The mailbox needs its store, and the MTA at zimbraSmtpHostname " +
+			"and zimbraSmtpPort. After a failure, it avoids that MTA for a minute.")
+		finding = finding.WithRemedy(j.onMailstore(remedy, "grep -iF -A 2 -- %s %s | tail -n 30", j.user, mailboxLogPath)).
+			CausedBy(j.mailstoreAddresses(mailboxHTTPPort)...).
+			Shows(j.atMailstore(effect))
+	case attempt.Way == roundtrip.Port25 && strings.HasPrefix(step.Reply, "5"):
+		// A permanent refusal may concern only some recipients.
+		finding = finding.Shows(way.service.Degraded("%s", effect.Evidence))
+	default:
+		// A mail server tries the next MX after any other failure.
+		effect.TurnsClientsAway = attempt.Way == roundtrip.Port25
+		finding = finding.Shows(effect.Through(way.component, attempt.Node))
+	}
+
+	if way.component == platform.ComponentMTA {
+		finding = finding.CausedBy(address.Port(attempt.Node, attempt.Port)).
+			WithRemedy(checks.Fixf("Look for the reason in the mail log. Postfix logs a warning before it refuses a message for an error of its own.").
+				InspectOn(attempt.Node, "grep -E 'warning:|fatal:|reject' %s | tail", maillog.Path))
+	}
+
+	// Webmail hands its message to port 25, and one fault of Postfix mostly fails both of its ports.
+	for _, later := range slices.Backward(j.Attempts[slices.Index(j.Attempts, attempt)+1:]) {
+		if later.Way != attempt.Way && later.Send.Outcome == roundtrip.Failed && (attempt.Way == roundtrip.Webmail || later.Node == attempt.Node) {
+			finding = finding.CausedBy(roundTripCheck.Ref(j.targetOf(later)))
+		}
+	}
+	return j.withAge(asResult(finding), step, roundtrip.SendInterval)
+}

@@ -1,0 +1,574 @@
+package access
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/fakemail"
+	"carbonio-check/fixtures/provisioningtest"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/model/webpage"
+	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/probe/roundtrip"
+	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+var (
+	worksHere = []string{"works " + nodeName}
+	notSeen   = []string{"not-seen"}
+)
+
+// replyWith returns an interceptor that replies to the commands with a prefix, on the ports with a suffix.
+func replyWith(port, prefix, reply string) func(server, command string) string {
+	return func(server, command string) string {
+		if strings.HasSuffix(server, port) && strings.HasPrefix(command, prefix) {
+			return reply
+		}
+		return ""
+	}
+}
+
+func respond(status int, body string, header ...string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		for pair := range slices.Chunk(header, 2) {
+			w.Header().Set(pair[0], pair[1])
+		}
+		w.WriteHeader(status)
+		fmt.Fprint(w, body)
+	}
+}
+
+func (l *tripLab) failRequest(name string, err error) {
+	l.mailstore.Intercept = func(_ fakemail.Client, request string) error {
+		l.note(request)
+		if request == name {
+			return err
+		}
+		return nil
+	}
+}
+
+func (l *tripLab) loseMail(origin string) {
+	l.route = func(message string) (fakemail.Folder, time.Duration) {
+		if strings.Contains(fakemail.Message{Text: message}.Header("X-Origin"), origin) {
+			return 0, 0
+		}
+		return fakemail.Inbox, time.Second
+	}
+}
+
+func TestHealthyRoundTrip(t *testing.T) {
+	inTripLab(t, func(t *testing.T, l *tripLab) {
+		l.mailstore.ChecksCSRFToken = true
+		began := time.Now()
+		report := l.run()
+
+		assert.Less(t, time.Since(began), 2*time.Second, "it waits no longer than needed")
+		assert.Empty(t, report.problems())
+		assert.Equal(t, worksHere, report.effects(userservice.Webmail))
+		assert.Equal(t, worksHere, report.effects(userservice.MailClients))
+		assert.Equal(t, notSeen, report.effects(userservice.IncomingMail))
+		assert.Equal(t, notSeen, report.effects(userservice.OutgoingMail))
+
+		assert.ElementsMatch(t, []string{"webmail", nodeName + ":587", nodeName + ":25"}, l.eventsOf("message "))
+		assert.ElementsMatch(t, []string{"<>", "<" + tripUser + ">"}, l.eventsOf("MAIL FROM:"))
+		assert.Equal(t, []string{tripUser + ">", tripUser + ">", tripUser}, append(l.eventsOf("RCPT TO:<"), l.eventsOf("recipient ")...))
+		assert.Len(t, l.eventsOf("EndSessionRequest"), 1)
+		assert.Equal(t, fakemail.FirstMessageID+4, l.stores[tripUser].NextID(), "three messages, and a copy in Sent")
+		assert.Empty(t, l.stores[tripUser].Messages())
+
+		var imapNames []string
+		for range 3 {
+			imapNames = append(imapNames, l.eventsOf("login imap ")...)
+			l.run()
+		}
+		assert.Greater(t, len(xslices.SortedUnique(imapNames)), 1, "nginx has cached the route of a name that it has seen")
+	})
+}
+
+func TestRoundTripSituations(t *testing.T) {
+	const (
+		login  = "fail: the test account could not log in to "
+		unsent = "fail: the test account's message "
+	)
+	broken := []string{"broken " + nodeName}
+	brokenOrNotSeen := []string{"broken " + nodeName, "not-seen"}
+	advanced := func(l *tripLab, login http.HandlerFunc) {
+		l.pages = map[string]http.HandlerFunc{"/zx/login/supported": respond(200, `{"minApiVersion":1,"maxApiVersion":1}`), "/zx/auth/v2/login": login}
+	}
+
+	for name, test := range map[string]struct {
+		change           func(*tripLab)
+		problems         []string
+		webmail, clients []string
+		// says is a part of some finding.
+		says string
+	}{
+		"mail goes to Junk": {
+			change: func(l *tripLab) {
+				l.route = func(string) (fakemail.Folder, time.Duration) { return fakemail.Junk, 50 * time.Second }
+			},
+			webmail: worksHere, clients: worksHere, says: "arrived in Junk",
+		},
+		"only the other ports are open": {
+			change: func(l *tripLab) {
+				l.dialErrors = map[string]error{nodeName + ":993": syscall.ECONNREFUSED, nodeName + ":587": syscall.ECONNREFUSED}
+			},
+			webmail: worksHere, clients: worksHere,
+		},
+		"users log in through an outside directory": {
+			change: func(l *tripLab) {
+				l.ldap.Domains["example.org"] = ldapValues{provisioning.AuthMech: {"ad"}, provisioning.AuthLdapURL: {"ldap://ad.example.org"}}
+			},
+			webmail: worksHere, clients: worksHere, says: "logins through the outside directory were not tested",
+		},
+		"port 25 has a policy": {
+			change: func(l *tripLab) {
+				l.intercept = replyWith(":25", "RCPT", "554 5.7.1 <>: Sender address rejected: Access denied")
+			},
+			webmail: worksHere, clients: worksHere, says: "port 25 turns the test away by a rule",
+		},
+		"port 25 greylists": {
+			change:  func(l *tripLab) { l.intercept = replyWith(":25", "RCPT", "451 4.7.1 Greylisting in action") },
+			webmail: worksHere, clients: worksHere, says: "port 25 turns the test away by a rule",
+		},
+		"IMAP is off for the account": {
+			change:  func(l *tripLab) { l.attributes["zimbraImapEnabled"] = "FALSE" },
+			webmail: worksHere, clients: notSeen, says: "IMAP is switched off",
+		},
+		"IMAP is off on the proxy": {
+			change:  func(l *tripLab) { l.ldap.Servers[nodeName][provisioning.ReverseProxyMailEnabled] = []string{"FALSE"} },
+			webmail: worksHere, clients: notSeen, says: "IMAP is switched off",
+		},
+		"submission offers no TLS": {
+			change: func(l *tripLab) {
+				l.intercept = replyWith(":587", "EHLO", "250-mail\r\n250 AUTH PLAIN")
+				l.dialErrors[nodeName+":465"] = syscall.ECONNREFUSED
+			},
+			webmail: worksHere, clients: notSeen, says: "submission offers no login over TLS",
+		},
+		"single sign-on": {
+			change: func(l *tripLab) {
+				l.pages = map[string]http.HandlerFunc{"/": respond(302, "", "Location", "https://sso.example.com/")}
+			},
+			webmail: notSeen, clients: worksHere, says: "single sign-on",
+		},
+		"the login of Advanced": {
+			change: func(l *tripLab) {
+				advanced(l, respond(200, "{}", "Set-Cookie", "ZM_AUTH_TOKEN="+fakemail.NewToken(tripUser)))
+				l.failRequest("AuthRequest", fakemail.ErrAuthRequired)
+			},
+			webmail: worksHere, clients: worksHere,
+		},
+		"a second factor": {
+			change: func(l *tripLab) {
+				advanced(l, respond(200, `{"2FA":true}`))
+				l.intercept = replyWith(":993", "LOGIN", "NO LOGIN failed")
+			},
+			webmail: notSeen, clients: notSeen, says: "needs a second factor",
+		},
+
+		"the mailbox is full": {
+			change:   func(l *tripLab) { l.attributes["zimbraMailQuota"] = "100" },
+			problems: []string{"warn: the test account's mailbox is full, so no test message was sent"},
+			webmail:  notSeen, clients: notSeen,
+		},
+		"nginx reaches no mailbox": {
+			change: func(l *tripLab) {
+				l.pages = map[string]http.HandlerFunc{"/service/soap/AuthRequest": respond(502, "<html>")}
+			},
+			problems: []string{login + `webmail because the reply to the login request was "HTTP 502 Bad Gateway"`},
+			webmail:  broken, clients: worksHere,
+		},
+		"IMAP refuses what webmail accepts": {
+			change:   func(l *tripLab) { l.intercept = replyWith(":993", "LOGIN", "NO LOGIN failed") },
+			problems: []string{login + `IMAP because the reply to LOGIN was "NO LOGIN failed"`},
+			webmail:  worksHere, clients: brokenOrNotSeen,
+		},
+		"the route lookup fails": {
+			change:   func(l *tripLab) { l.intercept = replyWith(":993", "LOGIN", fakemail.Drop) },
+			problems: []string{login + "IMAP because the server closed the connection after LOGIN"},
+			webmail:  worksHere, clients: brokenOrNotSeen,
+		},
+		"the inbox does not open": {
+			change:   func(l *tripLab) { l.intercept = replyWith(":993", "SELECT", "NO SELECT failed") },
+			problems: []string{login + `IMAP because the reply to SELECT was "NO SELECT failed"`},
+			webmail:  worksHere, clients: brokenOrNotSeen,
+		},
+		"saslauthd is frozen": {
+			change: func(l *tripLab) {
+				l.intercept = func(_, command string) string {
+					if strings.HasPrefix(command, "AUTH") {
+						time.Sleep(10 * time.Minute)
+					}
+					return ""
+				}
+			},
+			problems: []string{login + "submission because there was no reply to AUTH"},
+			webmail:  worksHere, clients: brokenOrNotSeen,
+		},
+		"Postfix is stopped": {
+			change: func(l *tripLab) {
+				for _, port := range []string{":25", ":465", ":587"} {
+					l.dialErrors[nodeName+port] = syscall.ECONNREFUSED
+				}
+				l.failRequest("SendMsgRequest", fakemail.ErrNoMTA)
+			},
+			problems: []string{
+				unsent + `from webmail was not sent because the reply to SendMsgRequest was "mail.TRY_AGAIN: try again: Unable to connect to the MTA"`,
+				login + "submission because port 587 refuses connections",
+				unsent + "to port 25 was not sent because port 25 refuses connections",
+			},
+			webmail: broken, clients: brokenOrNotSeen,
+		},
+		"a table daemon is down": {
+			change: func(l *tripLab) {
+				l.intercept = replyWith("", "RCPT", "451 4.3.5 Server configuration error")
+				l.failRequest("SendMsgRequest", fakemail.RecipientRefused(tripUser, "451 4.3.5 Server configuration error"))
+			},
+			problems: []string{
+				unsent + `from webmail was not sent because the reply to SendMsgRequest was "mail.SEND_ABORTED_ADDRESS_FAILURE: 451 4.3.5 Server configuration error"`,
+				unsent + `through submission was not sent because the reply to RCPT was "451 4.3.5 Server configuration error"`,
+				unsent + `to port 25 was not sent because the reply to RCPT was "451 4.3.5 Server configuration error"`,
+			},
+			webmail: broken, clients: brokenOrNotSeen,
+		},
+		"a milter is down": {
+			change: func(l *tripLab) {
+				l.intercept = replyWith(":25", "MAIL", "451 4.7.1 Service unavailable - try again later")
+			},
+			problems: []string{unsent + `to port 25 was not sent because the reply to MAIL was "451 4.7.1 Service unavailable - try again later"`},
+			webmail:  worksHere, clients: worksHere,
+		},
+		"nothing arrives": {
+			change:   func(l *tripLab) { l.loseMail("") },
+			problems: []string{"warn: test mail was accepted, but has not arrived within 1 minute"},
+			webmail:  notSeen, clients: notSeen, says: "incoming-mail, degraded",
+		},
+		"only webmail's message is lost": {
+			change:   func(l *tripLab) { l.loseMail("webmail") },
+			problems: []string{"warn: test mail from webmail was accepted, but has not arrived within 1 minute"},
+			webmail:  []string{"degraded", "not-seen"}, clients: worksHere,
+		},
+		"messages cannot be removed": {
+			change: func(l *tripLab) { l.intercept = replyWith(":993", "UID STORE", "NO STORE failed") },
+			problems: []string{
+				`warn: the test messages could not be found and removed because the IMAP server replied "NO STORE failed"`,
+			},
+			webmail: notSeen, clients: notSeen,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inTripLab(t, func(t *testing.T, l *tripLab) {
+				test.change(l)
+				report := l.run()
+
+				assert.Equal(t, test.problems, report.problems())
+				assert.Equal(t, test.webmail, report.effects(userservice.Webmail))
+				assert.Equal(t, test.clients, report.effects(userservice.MailClients))
+				assert.Contains(t, report.String(), test.says)
+				assert.Equal(t, l.last[tripUser].MailboxError != nil, len(l.stores[tripUser].Messages()) > 0, "only an error leaves a message")
+			})
+		})
+	}
+}
+
+func TestNoLoginFollowsARefusedOne(t *testing.T) {
+	for _, hasSingleSignOn := range []bool{false, true} {
+		inTripLab(t, func(t *testing.T, l *tripLab) {
+			if hasSingleSignOn {
+				l.pages = map[string]http.HandlerFunc{webpage.Login: respond(401, "")}
+			}
+			l.mailstore.LogIn = func(client fakemail.Client, _ string) error {
+				l.note("login")
+				return fakemail.AuthFailed(client.User)
+			}
+			report := l.run()
+
+			assert.Len(t, l.eventsOf("login"), 1)
+			assert.Empty(t, l.eventsOf("message"))
+			require.Len(t, report.problems(), 1)
+			assert.Contains(t, report.problems()[0], "warn: the test account "+tripUser+" cannot log in")
+
+			roundtrip.Schedule.Set(&l.scope.Inputs, roundtrip.Records{tripUser: {Last: l.last[tripUser], RefusedAt: time.Now()}})
+			time.Sleep(roundtrip.RetryInterval - time.Second)
+			assert.Equal(t, report.problems(), l.run().problems())
+			assert.Empty(t, l.eventsOf("connection"))
+
+			time.Sleep(time.Second)
+			l.run()
+			assert.Len(t, l.eventsOf("login"), 1)
+		})
+	}
+}
+
+func TestAMailboxThatHangsIsAskedOnce(t *testing.T) {
+	inTripLab(t, func(t *testing.T, l *tripLab) {
+		l.mailstore.LogIn = func(fakemail.Client, string) error {
+			time.Sleep(10 * time.Minute)
+			return nil
+		}
+
+		began := time.Now()
+		assert.Equal(t, []string{"fail: the test account could not log in to webmail because there was no reply to the login request"}, l.run().problems())
+		assert.Less(t, time.Since(began), 2*roundtrip.ReplyTimeout)
+	})
+}
+
+func TestThePasswordGoesOnlyToATrustedServer(t *testing.T) {
+	const trusted = "opt/zextras/conf/ca/ca.pem"
+
+	for _, test := range []struct {
+		path, name string
+		getsIt     bool
+	}{
+		{trusted, publicName, true},
+		{trusted, nodeName, true},
+		{"opt/zextras/conf/smtpd.crt", "other.example", true},
+		{"opt/zextras/conf/domaincerts/example.com.crt", "other.example", true},
+		{trusted, "other.example", false},
+		{"", publicName, false},
+	} {
+		for _, closedPort := range []string{":993", ":587"} {
+			inTripLab(t, func(t *testing.T, l *tripLab) {
+				l.certificates[nodeName] = l.newCertificate(test.path, test.name)
+				l.dialErrors[nodeName+closedPort] = syscall.ECONNREFUSED
+				report := l.run()
+
+				assert.Empty(t, report.problems())
+				assert.Len(t, l.eventsOf("login"), map[bool]int{true: 3}[test.getsIt], test)
+				assert.Equal(t, test.getsIt, !strings.Contains(report.String(), "the password was not sent"), test)
+			})
+		}
+	}
+}
+
+func TestOnlyOurOwnMessagesAreRemoved(t *testing.T) {
+	subject := roundtrip.SubjectPrefix + strings.Repeat("a", 26)
+	message := func(from, subject string) string {
+		return "From: " + from + "\r\nSubject: " + subject + "\r\n\r\ntext\r\n"
+	}
+
+	for _, imapEnabled := range []string{"TRUE", "FALSE"} {
+		inTripLab(t, func(t *testing.T, l *tripLab) {
+			l.attributes["zimbraImapEnabled"] = imapEnabled
+			store, stale := l.stores[tripUser], time.Now().Add(-roundtrip.MinStaleAge)
+
+			for _, folder := range fakemail.Folders {
+				for range 300 {
+					store.AddAt(stale, folder, message(tripUser, subject))
+				}
+				store.AddAt(stale, folder, message("<"+tripUser+">", "***UNCHECKED*** "+subject))
+			}
+			kept := []int{
+				store.AddAt(stale.Add(time.Minute), fakemail.Inbox, message(tripUser, subject)),
+				store.AddAt(stale, fakemail.Inbox, message("ann@example.com", subject)),
+				store.AddAt(stale, fakemail.Sent, message(tripUser, "Fwd: "+subject)),
+				store.AddAt(stale, fakemail.Inbox, message(tripUser, "carbonio-check: test message")),
+				store.AddAt(stale, fakemail.Junk, message(tripUser, "Holidays")),
+			}
+
+			assert.Empty(t, l.run().problems())
+			assert.Equal(t, kept, xslices.Map(store.Messages(), func(message fakemail.Message) int { return message.ID }))
+		})
+	}
+}
+
+func TestAnInterruptedRoundTripCleansUp(t *testing.T) {
+	inTripLab(t, func(t *testing.T, l *tripLab) {
+		targets, err := tripTargets(l.scope, checks.Host{})
+		require.NoError(t, err)
+
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(time.Second/2, cancel)
+		_, err = observeRoundTrip(ctx, l.host(), targets[0])
+
+		require.ErrorIs(t, err, context.Canceled)
+		time.Sleep(time.Minute)
+		assert.Len(t, l.eventsOf("message"), 3)
+		assert.Len(t, l.eventsOf("EndSessionRequest"), 1)
+		assert.Empty(t, l.stores[tripUser].Messages())
+	})
+}
+
+// queuedLine returns the line of postqueue for a deferred message to the test account.
+func queuedLine(arrival time.Time) string {
+	return fmt.Sprintf(`{"queue_name": "deferred", "arrival_time": %d, "recipients": [{"address": %q, "delay_reason": "no filter"}]}`+"\n",
+		arrival.Unix(), tripUser)
+}
+
+func TestNobodyWaitsForDeferredMail(t *testing.T) {
+	inTripLab(t, func(t *testing.T, l *tripLab) {
+		l.loseMail("")
+		began := time.Now()
+
+		l.queue = strings.Repeat(queuedLine(began), 3)
+		assert.Equal(t, []string{`warn: test mail has not arrived because Postfix has deferred it with "no filter"`}, l.run().problems())
+		assert.Less(t, time.Since(began), 5*time.Second)
+
+		assert.Contains(t, l.run().problems()[0], "within 1 minute", "those messages are of an earlier run")
+	})
+}
+
+func TestScheduledRoundTrips(t *testing.T) {
+	inTripLab(t, func(t *testing.T, l *tripLab) {
+		sent := func() int { return len(l.eventsOf("message")) }
+
+		l.runOnSchedule(0)
+		require.Equal(t, 3, sent())
+
+		report := l.runOnSchedule(58 * time.Minute)
+		assert.Zero(t, sent())
+		assert.Len(t, l.eventsOf("login"), 3)
+		assert.Equal(t, worksHere, report.effects(userservice.Webmail))
+		assert.Contains(t, report.String(), "last message 58 minutes ago")
+
+		l.failRequest("SendMsgRequest", fakemail.ErrCannotSave)
+		failures := l.runOnSchedule(2 * time.Minute).problems()
+		require.Len(t, failures, 1)
+
+		l.failRequest("", nil)
+		assert.Equal(t, failures, l.runOnSchedule(time.Minute).problems(), "it stands until an attempt succeeds")
+		assert.Zero(t, sent())
+
+		l.loseMail("")
+		late := l.runOnSchedule(time.Hour).problems()
+		require.Len(t, late, 1)
+
+		l.loseMail("none")
+		l.queue = queuedLine(time.Now())
+		assert.Equal(t, late, l.runOnSchedule(48*time.Hour).problems())
+		assert.Zero(t, sent())
+
+		l.queue = ""
+		assert.Empty(t, l.runOnSchedule(0).problems())
+		assert.Equal(t, 3, sent())
+
+		l.route = func(string) (fakemail.Folder, time.Duration) { return fakemail.Inbox, 5 * time.Minute }
+		require.Len(t, l.runOnSchedule(time.Hour).problems(), 1)
+		assert.Empty(t, l.runOnSchedule(5*time.Minute).problems(), "the late messages have arrived")
+		assert.Len(t, l.stores[tripUser].Messages(), 3)
+
+		l.runOnSchedule(roundtrip.MinStaleAge)
+		assert.Empty(t, l.stores[tripUser].Messages())
+	})
+}
+
+const secondTripUser = "carbonio-check-mbox2@example.com"
+
+func inHALab(t *testing.T, test func(*testing.T, *tripLab)) {
+	inTripLab(t, func(t *testing.T, l *tripLab) {
+		l.ldap.Accounts[tripUser] = provisioningtest.SystemAccount("mbox1")
+		l.ldap.Accounts[secondTripUser] = provisioningtest.SystemAccount("mbox2")
+		test(t, l)
+	},
+		checkstest.Node("edge1", "10.0.0.31", platform.ComponentProxy, platform.ComponentMTA),
+		checkstest.Node("edge2", "10.0.0.32", platform.ComponentProxy, platform.ComponentMTA),
+		checkstest.Node("mbox1", "10.0.0.21", platform.ComponentMailstore),
+		checkstest.Node("mbox2", "10.0.0.22", platform.ComponentMailstore),
+	)
+}
+
+func TestEachNodeIsUsedOnce(t *testing.T) {
+	for nodeCount := 1; nodeCount <= 5; nodeCount++ {
+		for accountCount := 1; accountCount <= 5; accountCount++ {
+			nodes := make([]platform.Node, nodeCount)
+			for i := range nodes {
+				nodes[i].Name = fmt.Sprint(i)
+			}
+
+			var used []string
+			for position := range accountCount {
+				own, _ := share(nodes, position, accountCount)
+				require.NotEmpty(t, own)
+				used = append(used, xslices.Map(own, func(node platform.Node) string { return node.Name })...)
+			}
+			assert.Len(t, used, max(nodeCount, accountCount))
+			assert.Len(t, xslices.SortedUnique(used), nodeCount)
+		}
+	}
+
+	inHALab(t, func(t *testing.T, l *tripLab) {
+		l.setAccounts(tripUser, secondTripUser)
+		report := l.run()
+
+		assert.Equal(t, []string{"works edge1", "works edge2"}, report.effects(userservice.MailClients))
+		assert.ElementsMatch(t, []string{"webmail", "webmail", "edge1:25", "edge2:25", "edge1:587", "edge2:587"}, l.eventsOf("message "))
+		assert.Len(t, l.eventsOf("login"), 6)
+	})
+}
+
+func TestAFailedLoginIsBlamedOnItsProxyOrItsMailstore(t *testing.T) {
+	inHALab(t, func(t *testing.T, l *tripLab) {
+		l.setAccounts(tripUser, secondTripUser)
+
+		l.intercept = replyWith("edge2:993", "LOGIN", fakemail.Drop)
+		assert.Equal(t, []string{"broken edge2", "works edge1", "works edge2"}, l.run().effects(userservice.MailClients))
+
+		l.intercept = func(_, command string) string {
+			return replyWith("", `LOGIN "`+strings.ToUpper(secondTripUser), fakemail.Drop)("", strings.ToUpper(command))
+		}
+		assert.Equal(t, []string{"broken mbox2", "not-seen", "works edge1"}, l.run().effects(userservice.MailClients))
+	})
+}
+
+func TestAFirewallBetweenNodesIsNoFault(t *testing.T) {
+	inHALab(t, func(t *testing.T, l *tripLab) {
+		for _, port := range []string{"25", "143", "443", "465", "587", "993"} {
+			l.dialErrors["edge2:"+port] = os.ErrDeadlineExceeded
+		}
+		report := l.run()
+
+		assert.Empty(t, report.problems())
+		assert.Equal(t, []string{"not-seen", "works edge1"}, report.effects(userservice.Webmail))
+		assert.Contains(t, report.String(), "webmail on edge2 cannot be reached from edge1")
+	})
+}
+
+func TestALateMessageMayBeInAnotherQueue(t *testing.T) {
+	inHALab(t, func(t *testing.T, l *tripLab) {
+		l.loseMail("edge2:25")
+		l.runOnSchedule(0)
+
+		l.runOnSchedule(2 * time.Hour)
+		assert.Empty(t, l.eventsOf("message"))
+		l.runOnSchedule(roundtrip.MaxUnseenQueueTime)
+		assert.Len(t, l.eventsOf("message"), 6)
+	})
+}
+
+func TestOneNodeOfAFleetMakesTheRoundTrip(t *testing.T) {
+	inHALab(t, func(t *testing.T, l *tripLab) {
+		roundtrip.InFleet.Set(&l.scope.Inputs, true)
+		makers := func() []string {
+			return xslices.Filter([]string{"edge1", "edge2", "mbox1"}, func(node string) bool {
+				l.scope.Vantages[0].Node = node
+				assert.Empty(t, l.run().problems())
+				return len(l.eventsOf("login")) > 0
+			})
+		}
+
+		assert.Equal(t, []string{"edge1"}, makers())
+		assert.Empty(t, secrets.FindRefsOfProbe(tripProbe, l.scope), "a mailstore does not get the password")
+
+		l.scope.Vantages[0].Node = "edge2"
+		assert.Len(t, secrets.FindRefsOfProbe(tripProbe, l.scope), 1)
+		l.dialErrors["edge1:443"] = syscall.EHOSTUNREACH
+		l.run()
+		assert.NotEmpty(t, l.eventsOf("login"))
+	})
+}

@@ -1,0 +1,177 @@
+// Package tripstate keeps, in the state directory, what scheduled runs have done with the test accounts. The package
+// roundtrip decides from it whether a run may log in, and send.
+package tripstate
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/probe/roundtrip"
+	"carbonio-check/internal/x/safepath"
+	"carbonio-check/platform"
+	"carbonio-check/report"
+	"carbonio-check/runner"
+)
+
+const (
+	fileName     = "round-trips.json"
+	tempFileName = ".round-trips.json"
+	maxFileBytes = 4 << 20
+)
+
+// A State belongs to one scheduled run, which holds the lock of the state directory. A nil State records nothing.
+type State struct {
+	dir      string
+	accounts map[string]*account
+}
+
+type account struct {
+	roundtrip.Record
+	// Checksum shows that the password has changed. Its 16 bits are too few to find the password.
+	Checksum [2]byte
+
+	// wasTried is set if this run has a result for the account.
+	wasTried bool
+}
+
+// Begin returns the state of the accounts, which is usable even with an error. It marks the run as unfinished, so that the
+// next one holds back if this one is killed. If it cannot, this one does, or a full disk would let every run send.
+func Begin(dir string, logins []testaccount.Login, readSecret func(platform.SecretRef) (string, error)) (*State, error) {
+	stored, readErr := read(dir)
+
+	state := &State{dir: dir, accounts: map[string]*account{}}
+	marked := map[string]*account{}
+	for _, login := range logins {
+		current := stored[login.User]
+		password, _ := readSecret(login.Password) // The probe reports an error.
+		if hash := sha256.Sum256([]byte(password)); [2]byte(hash[:]) != current.Checksum {
+			current.Checksum = [2]byte(hash[:])
+			current.RefusedAt = time.Time{}
+		}
+
+		state.accounts[login.User] = new(current)
+		if current.IsSendingDue() {
+			current.UnfinishedAt = time.Now().UTC()
+		}
+		marked[login.User] = &current
+	}
+
+	if err := write(dir, marked); err != nil {
+		state.accounts = marked
+		return state, fmt.Errorf("no test message is sent, because %s cannot be written: %w", fileName, err)
+	}
+	return state, readErr
+}
+
+// Records returns the record of each account.
+func (s *State) Records() roundtrip.Records {
+	records := roundtrip.Records{}
+	for user, account := range s.accounts {
+		records[user] = account.Record
+	}
+	return records
+}
+
+// Note takes the results of the round trips from the nodes' observations.
+func (s *State) Note(nodes ...runner.Node) {
+	if s == nil {
+		return
+	}
+
+	for _, node := range nodes {
+		for _, observation := range node.Observations {
+			account := s.accounts[observation.Target.Name]
+
+			var data roundtrip.Data
+			if observation.Kind != roundtrip.ProbeKind || account == nil || json.Unmarshal(observation.Data, &data) != nil ||
+				len(data.Attempts) == 0 {
+				continue
+			}
+
+			// The steps of a round trip that was cut short must not replace a failure.
+			if observation.Unseen == nil {
+				account.Last = data
+				account.wasTried = true
+			}
+			account.Last.SentAt = data.SentAt
+		}
+	}
+}
+
+// Finish stores the state. A refusal counts against the account only if the report has found no other cause for it.
+func (s *State) Finish(result report.Report) error {
+	if s == nil {
+		return nil
+	}
+
+	for user, account := range s.accounts {
+		isWarning := func(finding report.Result) bool {
+			return finding.Check == checkid.AccessRoundTrip && finding.Target == user && finding.Status == checks.Warn
+		}
+
+		switch {
+		case !account.wasTried:
+		case account.Last.IsRefused && slices.ContainsFunc(result.Findings, isWarning):
+			account.RefusedAt = account.Last.Refusal().Login.At
+		default:
+			account.RefusedAt = time.Time{}
+		}
+	}
+
+	if err := write(s.dir, s.accounts); err != nil {
+		return fmt.Errorf("%s cannot be written: %w", fileName, err)
+	}
+	return nil
+}
+
+func read(path string) (map[string]account, error) {
+	var accounts map[string]account
+	err := withDir(path, func(dir *safepath.Dir) error {
+		file, err := dir.OpenFile(fileName, os.O_RDONLY)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		return json.NewDecoder(io.LimitReader(file, maxFileBytes)).Decode(&accounts)
+	})
+
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%s cannot be read, and is started anew: %w", fileName, err)
+	}
+	return accounts, nil
+}
+
+func write(path string, accounts map[string]*account) error {
+	return withDir(path, func(dir *safepath.Dir) error {
+		_ = dir.Remove(tempFileName) // A run that was killed may have left it.
+		file, err := dir.OpenFile(tempFileName, os.O_WRONLY|os.O_CREATE|os.O_EXCL)
+		if err != nil {
+			return err
+		}
+
+		if err := cmp.Or(json.NewEncoder(file).Encode(accounts), file.Sync(), file.Close()); err != nil {
+			return err
+		}
+		return dir.Rename(tempFileName, fileName)
+	})
+}
+
+func withDir(path string, use func(*safepath.Dir) error) error {
+	dir, err := safepath.OpenDir(path)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return use(dir)
+}

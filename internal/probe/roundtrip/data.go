@@ -1,0 +1,117 @@
+package roundtrip
+
+import (
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+)
+
+// Data is what one round trip has found.
+type Data struct {
+	// Attempts are in the order of the logins.
+	Attempts []Attempt `json:",omitempty"`
+	// IsRefused is set if the first login was denied, after which nothing else was tried.
+	IsRefused bool `json:",omitempty"`
+	// IsFull is set if the account's quota has no room for the messages, so none was sent.
+	IsFull bool `json:",omitempty"`
+	// SentAt is when a server last accepted a message of this run, or of an earlier scheduled run.
+	SentAt time.Time `json:",omitzero"`
+	// MailboxError is set if the messages could not be listed or removed.
+	MailboxError *checks.ProbeError `json:",omitempty"`
+}
+
+// Refusal returns the attempt whose login was the first, and was denied. It is zero unless IsRefused is set.
+func (d Data) Refusal() Attempt {
+	for _, attempt := range d.Attempts {
+		if d.IsRefused && attempt.Login.Outcome == Denied {
+			return attempt
+		}
+	}
+	return Attempt{}
+}
+
+// A Way is how a user or a mail server gets into the platform.
+type Way string
+
+// The ways.
+const (
+	Webmail    Way = "webmail"
+	IMAP       Way = "IMAP"
+	Submission Way = "submission"
+	Port25     Way = "port 25"
+)
+
+// An Attempt is the use of one way through one node. Its steps are zero unless they were tried.
+type Attempt struct {
+	Way  Way
+	Node string
+	// Port is the last one that was tried.
+	Port int `json:",omitempty"`
+
+	Login Step `json:",omitzero"`
+	// Send and Message may be those of an earlier scheduled run.
+	Send    Step    `json:",omitzero"`
+	Message Message `json:",omitzero"`
+}
+
+// IsLate reports whether the attempt's message was accepted, and has not arrived in time.
+func (a Attempt) IsLate() bool { return a.Message.Folder == "" && a.Message.Waited > 0 }
+
+// A Message is a test message that a server has accepted.
+type Message struct {
+	// Tag ends its subject.
+	Tag string
+	// Folder is empty unless it was seen to arrive.
+	Folder string `json:",omitempty"`
+	// Waited is how long it was looked for in vain.
+	Waited time.Duration `json:",omitempty"`
+	// Deferral is Postfix's reason, if the wait has ended because it had deferred all missing messages.
+	Deferral string `json:",omitempty"`
+}
+
+// A Step is a login, or the sending of a message.
+type Step struct {
+	At      time.Time
+	Outcome Outcome
+	// Request names the part that did not succeed, such as "RCPT". It is empty up to the server's greeting.
+	Request string `json:",omitempty"`
+	// Reply is the server's refusal. If there is none, Contact says what became of the connection.
+	Reply   string       `json:",omitempty"`
+	Contact peer.Contact `json:",omitzero"`
+	// Obstacle is set if the outcome is Untested.
+	Obstacle Obstacle `json:",omitempty"`
+}
+
+// An Outcome says how a step has ended.
+type Outcome string
+
+// The outcomes.
+const (
+	Succeeded Outcome = "succeeded"
+	// Denied is a login that was refused as for a wrong password or the account's status. Faults of servers look alike.
+	Denied Outcome = "denied"
+	Failed Outcome = "failed"
+	// Untested means that an obstacle kept the step from showing whether the way works for users.
+	Untested Outcome = "untested"
+)
+
+// An Obstacle stands in the way of a step, and need not be a fault.
+type Obstacle string
+
+// The obstacles.
+const (
+	SwitchedOff  Obstacle = "switched off"
+	SingleSignOn Obstacle = "single sign-on"
+	SecondFactor Obstacle = "second factor"
+	Policy       Obstacle = "policy"
+	// UnknownLogin is a reply of Advanced's login that its public login page does not explain.
+	UnknownLogin Obstacle = "unknown login"
+	// NoSafeLogin means that the server offers no TLS, or no login that this package knows.
+	NoSafeLogin          Obstacle = "no safe login"
+	UntrustedCertificate Obstacle = "untrusted certificate"
+	// NoPath means that another node could not be reached. The way of its users may be open.
+	NoPath Obstacle = "no path"
+)
+
+func (o Obstacle) Error() string { return string(o) }

@@ -1,0 +1,202 @@
+package roundtrip
+
+// This file sends the test messages, finds them, and removes them. Webmail lets a client choose no header but the subject,
+// so that is what identifies a message.
+
+import (
+	"context"
+	"crypto/rand"
+	"net/mail"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/probe/imapclient"
+	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/x/xtime"
+)
+
+const (
+	// SubjectPrefix is followed by the message's tag.
+	SubjectPrefix = "carbonio-check: round trip "
+	body          = "carbonio-check has sent this message to test the platform. It may be deleted."
+
+	// MessageIDPrefix shows any MTA that a message is ours, even without the setting.
+	MessageIDPrefix = "carbonio-check-"
+
+	// MinStaleAge is the age from which no other run can be waiting for a message.
+	MinStaleAge = 15 * time.Minute
+	// MaxListedMessages is how many of the newest messages in a folder are searched.
+	MaxListedMessages = 1000
+
+	// firstQueueLook is longer than most messages need.
+	firstQueueLook  = 3 * time.Second
+	minPollInterval = 100 * time.Millisecond
+	maxPollInterval = 2 * time.Second
+)
+
+var (
+	tagPattern = lazyregexp.New(SubjectPrefix + `([a-z2-7]{26})`)
+	// unchangedSubjectPattern allows for a filter's remark, such as "***UNCHECKED***", but not for a person's "Re:" or "Fwd:".
+	unchangedSubjectPattern = lazyregexp.New(`^(?:\W.*\W ?)?` + SubjectPrefix + `[a-z2-7]{26}$`)
+)
+
+// A mailbox shows the messages in the account's Inbox, Junk and Sent.
+type mailbox interface {
+	// list may leave out the messages that it has returned before.
+	list() ([]storedMessage, error)
+	remove([]storedMessage) error
+}
+
+type storedMessage struct {
+	// folder has its name in IMAP.
+	folder, id    string
+	from, subject string
+	received      time.Time
+}
+
+// exchangeMessages sends the messages, waits for them, and removes them. It returns the mailbox's error.
+func (t *trip) exchangeMessages(ctx context.Context, mailbox mailbox) error {
+	// This shows, before anything is sent, that the mailbox can be read.
+	if err := t.collect(mailbox, nil); err != nil {
+		return err
+	}
+	if t.data.IsFull || t.Schedule != nil && !t.maySendOnSchedule(ctx) || ctx.Err() != nil {
+		return nil
+	}
+
+	began := time.Now()
+	tags, missing := t.send()
+	sentAt, nextQueueLook := time.Now(), firstQueueLook
+	for {
+		if err := t.collect(mailbox, tags); err != nil {
+			return err
+		}
+		if missing = slices.DeleteFunc(missing, func(leg *leg) bool { return leg.Message.Folder != "" }); len(missing) == 0 {
+			return nil
+		}
+
+		waited := time.Since(sentAt)
+		var deferral string
+		if waited >= nextQueueLook {
+			deferral = t.findDeferral(ctx, began, len(missing))
+			nextQueueLook *= 3
+		}
+		if deferral != "" || waited >= MaxTransitTime {
+			for _, leg := range missing {
+				leg.Message.Waited, leg.Message.Deferral = waited, deferral
+			}
+			return nil
+		}
+
+		if !t.pause(waited) {
+			return nil
+		}
+	}
+}
+
+// pause reports whether the mailbox may be read again, which an interrupted run does for its grace period. The mailbox logs
+// each look, so they become rarer.
+func (t *trip) pause(waited time.Duration) bool {
+	return xtime.Sleep(t.lifetime, min(max(waited/4, minPollInterval), maxPollInterval, MaxTransitTime-waited))
+}
+
+// findDeferral returns Postfix's reason if it has deferred so many of the messages since a time, or else "". It tries again
+// only after minutes, so there is no point in waiting for them.
+func (t *trip) findDeferral(ctx context.Context, since time.Time, count int) string {
+	queued, _ := t.listQueue(ctx)
+	deferred := xslices.Filter(queued, func(message QueuedMessage) bool {
+		return message.Deferral != "" && !message.Arrival.Before(since.Truncate(time.Second))
+	})
+
+	if len(deferred) < count {
+		return ""
+	}
+	return checks.TruncateErrorDetail(deferred[0].Deferral)
+}
+
+// listQueue returns the account's messages in this node's queue, and whether those are all. Other checks report an error.
+func (t *trip) listQueue(ctx context.Context) (_ []QueuedMessage, isKnown bool) {
+	if t.ListQueue == nil {
+		return nil, false
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, ReplyTimeout)
+	defer cancel()
+	queued, err := t.ListQueue(ctx)
+	return queued, err == nil
+}
+
+// send sends a message on each leg that can. It returns the tags of all of them, because even a message that was refused
+// may have left a copy, and the legs whose message was accepted.
+func (t *trip) send() (tags []string, accepted []*leg) {
+	var sending sync.WaitGroup
+	var tried []*leg
+	for _, leg := range t.legs {
+		sender, canSend := leg.session.(sender)
+		if leg.Way == Port25 {
+			sender, canSend = port25{t, server{Endpoint: leg.route.Endpoints[0], node: leg.Node}}, true
+			leg.Port = int(leg.route.Endpoints[0].Address.Port())
+		}
+		if !canSend {
+			continue
+		}
+
+		tag := strings.ToLower(rand.Text()[:26])
+		tags = append(tags, tag)
+		tried = append(tried, leg)
+		leg.Message = Message{Tag: tag}
+		sending.Go(func() { leg.Send = t.describe(leg.Node, sender.send(SubjectPrefix+tag)) })
+	}
+	sending.Wait()
+
+	for _, leg := range tried {
+		if leg.Send.Outcome != Succeeded {
+			leg.Message = Message{}
+			continue
+		}
+		t.data.SentAt = leg.Send.At
+		accepted = append(accepted, leg)
+	}
+	return tags, accepted
+}
+
+// collect notes the messages that have arrived. It removes those with the tags, and the stale ones of other runs.
+func (t *trip) collect(mailbox mailbox, tags []string) error {
+	messages, err := mailbox.list()
+	if err != nil {
+		return err
+	}
+
+	var removable []storedMessage
+	for _, message := range messages {
+		match := tagPattern.FindStringSubmatch(message.subject)
+		if match == nil {
+			continue
+		}
+
+		for _, leg := range t.legs {
+			if leg.Message.Tag == match[1] && message.folder != imapclient.Sent {
+				leg.Message = Message{Tag: match[1], Folder: message.folder}
+			}
+		}
+		if slices.Contains(tags, match[1]) || t.isStale(message) {
+			removable = append(removable, message)
+		}
+	}
+
+	if len(removable) == 0 {
+		return nil
+	}
+	return mailbox.remove(removable)
+}
+
+// isStale reports whether a test message is from the account itself, and no run is waiting for it.
+func (t *trip) isStale(message storedMessage) bool {
+	from, err := mail.ParseAddress(message.from)
+	return err == nil && strings.EqualFold(from.Address, t.User) && unchangedSubjectPattern.MatchString(message.subject) &&
+		!message.received.IsZero() && time.Since(message.received) >= MinStaleAge
+}
