@@ -4,6 +4,7 @@ package mail
 // Carbonio sends its users' mail to amavis in this way (postfix_tag_as_originating.re.in in carbonio-mta).
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -40,10 +41,16 @@ func findTableFilters(host checks.Host, mainCF string) []mailFilter {
 	filters := parseFilterActions(mainCF)
 	for _, file := range xslices.SortedUnique(files) {
 		content, _ := host.ReadFile(file)
-		filters = append(filters, parseFilterActions(content)...)
+		for _, filter := range parseFilterActions(content) {
+			filter.IsForOutsideMail = path.Base(file) == foreignTable
+			filters = append(filters, filter)
+		}
 	}
 	return filters
 }
+
+// foreignTable is the last of Carbonio's sender restrictions, which users and the platform's own networks never reach.
+const foreignTable = "tag_as_foreign.re"
 
 // parseFilterActions returns the filters in the FILTER actions of a table. It leaves out other mail servers, because
 // the action also serves to send some mail through a relay host.

@@ -164,14 +164,14 @@ func TestFiltersInAccessTablesAreProbed(t *testing.T) {
 			carbonio.PostconfPath + " -nx": "header_checks = pcre:/headers\n" +
 				"own_class = check_client_access static:{FILTER scan:[::1]:10041}, check_recipient_access proxy:lmdb:/recipients\n" +
 				"smtpd_sender_restrictions = check_sender_access regexp:/own.re, permit_mynetworks, " +
-				"check_sender_access regexp:/foreign.re, check_sender_access lmdb:/missing\n",
+				"check_sender_access regexp:/tag_as_foreign.re, check_sender_access lmdb:/missing\n",
 		}),
 		Files: checkstest.FakeFiles(map[string]string{
-			"own.re":     "/^/  FILTER smtp-amavis:[127.0.0.1]:10026\n",
-			"foreign.re": "# /^/ FILTER old:[127.0.0.1]:10099\n/^/  FILTER smtp-amavis:[127.0.0.1]:10024\n",
-			"recipients": "a.example filter scan:[10.0.0.9]:10040\nb.example FILTER smtp:[relay.example.net]:587\nc.example FILTER slow:\n",
-			"headers":    "/^X-Scan:/ FILTER scan:localhost:10042\n",
-			"unused.re":  "/^/ FILTER scan:[127.0.0.1]:10098\n",
+			"own.re":            "/^/  FILTER smtp-amavis:[127.0.0.1]:10026\n",
+			"tag_as_foreign.re": "# /^/ FILTER old:[127.0.0.1]:10099\n/^/  FILTER smtp-amavis:[127.0.0.1]:10204\n",
+			"recipients":        "a.example filter scan:[10.0.0.9]:10040\nb.example FILTER smtp:[relay.example.net]:587\nc.example FILTER slow:\n",
+			"headers":           "/^X-Scan:/ FILTER scan:localhost:10042\n",
+			"unused.re":         "/^/ FILTER scan:[127.0.0.1]:10098\n",
 		}),
 		Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
 			return nil, syscall.ECONNREFUSED
@@ -181,9 +181,12 @@ func TestFiltersInAccessTablesAreProbed(t *testing.T) {
 	messagesByAddress := map[string]string{}
 	for _, finding := range findingsOnMTA(t, filtersCheck, host) {
 		messagesByAddress[strings.TrimSuffix(finding.Target, " on mta1.example.com")] = finding.Message.String()
+		if strings.Contains(finding.Target, ":10204") {
+			assert.Equal(t, incomingMail.brokenAt("mta1.example.com", "the filter does not respond"), finding.Effects)
+		}
 	}
 
-	assert.ElementsMatch(t, []string{"127.0.0.1:10024", "127.0.0.1:10026", "10.0.0.9:10040", "[::1]:10041", "localhost:10042"},
+	assert.ElementsMatch(t, []string{"127.0.0.1:10024", "127.0.0.1:10204", "127.0.0.1:10026", "10.0.0.9:10040", "[::1]:10041", "localhost:10042"},
 		slices.Collect(maps.Keys(messagesByAddress)))
 	assert.Contains(t, messagesByAddress["127.0.0.1:10026"], "amavis")
 }

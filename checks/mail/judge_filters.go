@@ -30,7 +30,12 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter]) [
 	var findings []checks.Finding
 	for _, filter := range filters {
 		finding := judgeFilter(result, scope.Vantage(node).OS, node, filter)
-		switch services := servicesOfFilter(filter.port(), hasOriginatingFilter); {
+		services := servicesOfFilter(filter.port(), hasOriginatingFilter)
+		if filter.IsForOutsideMail {
+			services = incomingMail
+		}
+
+		switch {
 		case finding.Status == checks.Fail && !filter.Optional:
 			finding = finding.Shows(services.brokenAt(node, filter.daemon().name+" does not respond")...)
 		case finding.Status == checks.Warn:

@@ -27,6 +27,8 @@ type mailFilter struct {
 	Milter bool `json:"milter,omitempty"`
 	// Optional is set if main.cf lets mail pass while the milter is down. The observations of 0.4.0 lack it.
 	Optional bool `json:"optional,omitempty"`
+	// IsForOutsideMail is set if only Carbonio's table for mail from outside names the filter.
+	IsForOutsideMail bool `json:"is_for_outside_mail,omitempty"`
 	peer.Contact
 	// Starting is set if the filter does not respond and systemd is still starting it.
 	Starting bool              `json:"starting,omitempty"`
@@ -139,6 +141,9 @@ func parseFilters(mainConfig map[string]string, masterConfig string, tableFilter
 	for ; len(pending) > 0 && len(filters) < maxFilters; pending = pending[1:] {
 		filter := pending[0]
 		if visited[filter.Address] {
+			if i := slices.IndexFunc(filters, func(known mailFilter) bool { return known.Address == filter.Address }); i >= 0 {
+				filters[i].IsForOutsideMail = filters[i].IsForOutsideMail && filter.IsForOutsideMail
+			}
 			continue
 		}
 		visited[filter.Address] = true
