@@ -64,6 +64,11 @@ func failForSaslauthd(scope checks.Scope, result checks.LocalResult[saslauthdDat
 		problem = "has a socket that Postfix may not use"
 		remedy = checks.Fixf("Let the user postfix write to the socket, and enter every directory above it.").
 			InspectHere("namei -l %s", data.Socket)
+	case data.State == peer.Refused && data.Socket != defaultSASLSocket:
+		problem = "is not listening at the path that Postfix uses"
+		remedy = checks.Fixf("Compare saslauthd_path with the socket of saslauthd, and correct it. Restart saslauthd only if it has none.").
+			InspectHere("grep saslauthd_path %s", saslConfigPath).
+			InspectHere("ss -lxp | grep saslauthd")
 	case scope.Vantage(node).OS.UsesZmcontrol():
 		remedy = checks.Fixf("Restart saslauthd.").RunHere("%s", fix.AsZextras("zmsaslauthdctl restart"))
 	}
