@@ -10,9 +10,11 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 const (
@@ -57,6 +59,15 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 				InspectHere("grep -E 'postfix/.*warning:' %s | tail", mailLogPath)).
 			CausedBy(address.LDAP(mta)).
 			Shows(incomingMail.brokenAt(mta, "Postfix cannot look up recipients")...)
+	case data.LacksOwner:
+		const evidence = "Postfix does not find who owns an address"
+		return ldapLookupsCheck.Fail(result, mta,
+			"Postfix on %s does not find the owner of an address in %s, so it refuses the mail of users outside mynetworks", mta, data.Domain).
+			Got("no result from %s", ownersParameter).
+			WithRemedy(checks.Fixf("Make sure that this parameter names Carbonio's table ldap-slm.cf. If that was edited, a restart writes it again.").
+				InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, ownersParameter)).
+				Then(postfixDaemon.restartRemedy(scope.Vantage(mta).OS))).
+			Shows(userservice.MailClients.Broken(evidence).Through(platform.ComponentMTA, mta), userservice.OutgoingMail.Degraded(evidence))
 	case data.HasNoTables:
 		return ldapLookupsCheck.Skip(result, mta, "Postfix uses no LDAP table")
 	case data.RecipientErr != checks.ProbeError{}:

@@ -39,7 +39,9 @@ type lookupMTA struct {
 	parameters map[string]string
 	// keysByTable holds what Postfix's LDAP account finds in each table.
 	keysByTable map[string][]string
-	directory   provisioningtest.Directory
+	// value is the result for each of those keys.
+	value     string
+	directory provisioningtest.Directory
 
 	isRoot, isLDAPDown, isAdminLoginDown, hasACL, isPostmapUntrusted bool
 	// errorsByKey holds the standard error of postmap for the keys whose query ends with an error.
@@ -98,7 +100,10 @@ func (m *lookupMTA) commandAs(user string) checks.Command {
 		case name == "test" && m.canRead(user, args[1]), name == postmapPath && strings.HasPrefix(args[2], "static:"):
 			return "", nil
 		case name == postmapPath:
-			return "", m.queryTable(user, args[1], args[2])
+			if err := m.queryTable(user, args[1], args[2]); err != nil {
+				return "", err
+			}
+			return m.value, nil
 		case name == carbonio.PostconfPath && args[0] == "-x":
 			output := ""
 			for _, parameter := range args[1:] {
@@ -322,5 +327,31 @@ func TestARefusalIsNoSecondOutageBesideFailedLookups(t *testing.T) {
 
 		require.Equal(t, acceptanceCheck, findings[0].Check)
 		assert.Equal(t, isOutage, findings[0].Stopped, lookup)
+	}
+}
+
+func TestPostfixMustFindTheOwnerOfAnAddress(t *testing.T) {
+	const table = "proxy:ldap:/" + tableDir + "/ldap-slm.cf"
+
+	for _, test := range []struct {
+		restrictions, tables, owners string
+		want                         checks.Status
+	}{
+		{"permit_mynetworks, reject_sender_login_mismatch", table, "spam.x7, " + spamAccount + "\n", checks.Pass},
+		{"reject_sender_login_mismatch", table, "105d9521-fa4f\n", checks.Fail},
+		{"permit_mynetworks, reject_sender_login_mismatch", table, "", checks.Fail},
+		{"reject_authenticated_sender_login_mismatch", table, "", checks.Fail},
+		{"reject_unauthenticated_sender_login_mismatch", table, "", checks.Pass},
+		{"reject_sender_login_mismatch", "", "", checks.Pass},
+		{"reject_sender_login_mismatch", table + ", lmdb:/opt/zextras/conf/slm", "", checks.Pass},
+	} {
+		m := newLookupMTA()
+		m.setTable("slm", postfixID, 0o640)
+		m.parameters["smtpd_sender_restrictions"], m.parameters[ownersParameter] = test.restrictions, test.tables
+		if m.value = test.owners; m.value != "" {
+			m.keysByTable["slm"] = []string{spamAccount}
+		}
+
+		assert.Equal(t, test.want, findingsOnMTA(t, ldapLookupsCheck, m.host())[0].Status, test)
 	}
 }

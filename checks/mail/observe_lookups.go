@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/read/localuser"
 	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -20,13 +21,21 @@ const (
 	domainsParameter   = "virtual_mailbox_domains"
 	mailboxesParameter = "virtual_mailbox_maps"
 	transportParameter = "transport_maps"
+	// ownersParameter must know who may send as the mailbox, if a restriction compares the sender with the login.
+	ownersParameter = "smtpd_sender_login_maps"
 )
 
 // tableParameters are the Postfix parameters in which Carbonio names LDAP tables (configd.cf in carbonio-core-utils).
 var tableParameters = []string{
 	domainsParameter, mailboxesParameter, transportParameter,
-	"virtual_alias_domains", "virtual_alias_maps", "canonical_maps", "sender_canonical_maps", "smtpd_sender_login_maps",
+	"virtual_alias_domains", "virtual_alias_maps", "canonical_maps", "sender_canonical_maps", ownersParameter,
 }
+
+// restrictionParameters are those in which Carbonio compares the sender with the login.
+var restrictionParameters = []string{"smtpd_sender_restrictions", "smtpd_recipient_restrictions"}
+
+// ownerRestrictionPattern matches the restrictions that refuse a user who has logged in and owns no address.
+var ownerRestrictionPattern = lazyregexp.New(`\breject_(?:authenticated_)?sender_login_mismatch\b`)
 
 const (
 	// nonexistentDomain is the key with which every LDAP table is tested for errors.
@@ -61,6 +70,8 @@ type ldapLookupData struct {
 	MissingFrom []string `json:"missing_from,omitempty"`
 	// FailedIn are the parameters with a table that returned an error for the domain, or the account.
 	FailedIn []string `json:"failed_in,omitempty"`
+	// LacksOwner is set if Postfix needs the owner of a sender address, and does not find the account as its own.
+	LacksOwner bool `json:"lacks_owner,omitempty"`
 	// LookupErr is the reason why postmap could not ask for them.
 	LookupErr checks.ProbeError `json:"lookup_err,omitzero"`
 }
@@ -79,7 +90,7 @@ type closedPath struct {
 // observeLDAPLookup queries Postfix's LDAP tables with postmap. The mail log is no substitute, because it shows only
 // past lookups, and only if mail came in.
 func observeLDAPLookup(ctx context.Context, host checks.Host, _ targetWithoutParams) (ldapLookupData, error) {
-	parameters, err := carbonio.PostfixParameters(ctx, host, append([]string{"mail_owner"}, tableParameters...)...)
+	parameters, err := carbonio.PostfixParameters(ctx, host, slices.Concat([]string{"mail_owner"}, tableParameters, restrictionParameters)...)
 	if err != nil {
 		return ldapLookupData{}, err
 	}
@@ -113,6 +124,7 @@ func observeLDAPLookup(ctx context.Context, host checks.Host, _ targetWithoutPar
 	data.RecipientErr = checks.ClassifyError(err)
 	data.Domain = recipient.domain
 	client.lookUpRecipient(ctx, parameters, recipient, &data)
+	data.LacksOwner = client.lacksOwner(ctx, parameters, recipient.account)
 
 	if ctx.Err() != nil {
 		return ldapLookupData{}, ctx.Err()
@@ -253,6 +265,26 @@ func (c tableClient) lookUpRecipient(
 			data.MissingFrom = append(data.MissingFrom, lookup.parameter)
 		}
 	}
+}
+
+// lacksOwner reports whether Postfix would refuse the account its own address after a login. A round trip cannot show that,
+// because Carbonio permits mynetworks first.
+func (c tableClient) lacksOwner(ctx context.Context, parameters map[string]string, account string) bool {
+	isNeeded := slices.ContainsFunc(restrictionParameters, func(name string) bool { return ownerRestrictionPattern.MatchString(parameters[name]) })
+	tables := splitPostfixList(parameters[ownersParameter])
+
+	// Postfix ignores the restrictions without a table, and one of another kind may list only the real users.
+	if account == "" || !isNeeded || len(tables) != 1 || !strings.HasPrefix(tables[0], proxiedLDAPPrefix) {
+		return false
+	}
+
+	var owners string
+	keepOutput := func(ctx context.Context, name string, args ...string) (_ string, err error) {
+		owners, err = c.runPostmap(ctx, name, args...)
+		return owners, err
+	}
+	_, err := queryTable(ctx, keepOutput, account, tables[0])
+	return err == nil && !slices.Contains(splitPostfixList(strings.ToLower(owners)), strings.ToLower(account))
 }
 
 // searchList reports whether a list of names and tables has the key. If not, the answer is certain only if every entry
