@@ -261,10 +261,10 @@ var domainsCheck = &checks.Check{
 var roundTripCheck = &checks.Check{
 	ID:    checkid.AccessRoundTrip,
 	Title: "A test account logs in, sends mail and receives it",
-	Why: "Only doing what a user does shows that it works, also on a quiet server and after a fault that no other check " +
-		"knows. The check runs if the setting mailbox has round_trip; the command test-account sets that up. It logs in to " +
+	Why: "What fails for the test account most likely fails for the users too. This shows a fault on a quiet server, and one " +
+		"that no other check knows. The check runs if the setting mailbox has round_trip; the command test-account sets that up. It logs in to " +
 		"webmail, IMAP and submission. It sends the account a message from webmail, one through submission and one to port " +
-		"25, waits for them, and removes them. A failed step fails. Late mail warns, and so does an account whose first " +
+		"25, waits for them, and removes them. A failed step fails, and so does the loss of all messages. Late mail warns, and so does an account whose first " +
 		"login is refused. Single sign-on, a second factor, a protocol that is switched off and a refusal by policy on port " +
 		"25 are skipped. See docs/test-account.md.",
 	Manual: "curl --url imaps://PUBLIC_NAME/INBOX --user ACCOUNT\n" +
@@ -276,9 +276,10 @@ var roundTripCheck = &checks.Check{
 	Probes:  []checks.AnyProbe{tripProbe, startupProbe},
 	Wants:   testaccount.Setting,
 	Limits: []string{
-		"It proves neither mail from or to the Internet, nor logins through an outside directory or a load balancer.",
-		limits.Sentence("It waits %s for the messages, and searches the newest %s of Inbox, Junk and Sent.",
-			amount.Period(roundtrip.MaxTransitTime), roundtrip.MaxListedMessages),
+		"It proves neither mail from or to the Internet, nor logins through an outside directory or a load balancer. " +
+			"The node is in mynetworks, so it passes the restrictions that follow permit_mynetworks untested.",
+		limits.Sentence("It waits %s for the messages, and searches the newest %s in each of %s folders.",
+			amount.Period(roundtrip.MaxTransitTime), roundtrip.MaxListedMessages, roundtrip.MaxFolders),
 		"A port of another node that does not respond is skipped, because a firewall may admit only the users.",
 		"The login of Advanced follows its public login page, and has never met the real server.",
 	},

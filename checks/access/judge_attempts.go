@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
@@ -16,9 +17,13 @@ import (
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
+
+// maxMessageAge is how long the message of an earlier scheduled run shows that its way works.
+const maxMessageAge = 2 * roundtrip.SendInterval
 
 // A wayInfo describes one way of the round trip.
 type wayInfo struct {
@@ -59,8 +64,8 @@ func (j tripJudge) judgeAttempt(attempt roundtrip.Attempt) checks.Finding {
 	switch {
 	case attempt.Way == roundtrip.IMAP:
 		finding = roundTripCheck.Pass(j.result, target, "the test account logged in to IMAP, and opened its inbox")
-	case attempt.Message.Folder == imapclient.Junk:
-		finding = roundTripCheck.Pass(j.result, target, "the test account's message %s arrived in Junk", way.origin)
+	case attempt.Message.Folder != imapclient.Inbox:
+		finding = roundTripCheck.Pass(j.result, target, "the test account's message %s arrived in %s", way.origin, attempt.Message.Folder)
 	default:
 		finding = roundTripCheck.Pass(j.result, target, "the test account's message %s arrived", way.origin)
 	}
@@ -100,8 +105,10 @@ func (j tripJudge) describeGap(attempt roundtrip.Attempt) string {
 	case obstacle == roundtrip.NoPath:
 		return way + " on " + attempt.Node + " cannot be reached from " + j.result.Vantage
 
-	case attempt.Way != roundtrip.Port25 && attempt.Login.Outcome != roundtrip.Succeeded:
+	case attempt.Way != roundtrip.Port25 && !hasLoggedIn(attempt):
 		return "the test account has not logged in to " + way
+	case hasArrived(attempt) && j.result.At.Sub(attempt.Send.At) > maxMessageAge:
+		return "the test account's last message is old, and no new one could be sent"
 	case attempt.Way == roundtrip.IMAP, hasArrived(attempt):
 		return ""
 	case attempt.Send.Outcome == roundtrip.Succeeded:
@@ -160,21 +167,31 @@ func (j tripJudge) describeLimits(way roundtrip.Way) string {
 			limits += " (last message " + amount.Age(age).String() + " ago)"
 		}
 	}
+	if len(j.untestedMailstores) > 0 {
+		limits += "; the users of " + english.ListUpTo(j.untestedMailstores, maxListed) + " were not tested"
+	}
 	if j.HasOutsideDirectory {
 		limits += "; logins through the outside directory were not tested"
 	}
 	return limits
 }
 
-// describeFailure returns what went wrong in a step, as a clause that can follow "because".
+// describeFailure returns what went wrong in a step of an attempt, as a clause that can follow "because".
 func describeFailure(attempt roundtrip.Attempt, step roundtrip.Step) checks.Text {
-	port := strconv.Itoa(attempt.Port)
-
-	switch {
-	case step.Request == "" && step.Reply != "":
+	switch port := strconv.Itoa(attempt.Port); {
+	case step.Request != "":
+		return describeReply(step)
+	case step.Reply != "":
 		return checks.Textf("port %s greeted with %s", port, strconv.Quote(step.Reply))
-	case step.Request == "":
+	default:
 		return checks.Textf("port %s %s", port, step.Contact)
+	}
+}
+
+func describeReply(step roundtrip.Step) checks.Text {
+	switch {
+	case step.Request == "":
+		return checks.Textf("the server %s", step.Contact)
 	case step.Reply != "":
 		return checks.Textf("the reply to %s was %s", step.Request, strconv.Quote(step.Reply))
 	case step.Contact.State == peer.AcceptsButSilent:
@@ -188,17 +205,15 @@ func describeFailure(attempt roundtrip.Attempt, step roundtrip.Step) checks.Text
 func (j tripJudge) failForLogin(attempt roundtrip.Attempt) checks.Finding {
 	way, login := ways[attempt.Way], attempt.Login
 
-	finding := roundTripCheck.Fail(j.result, j.targetOf(attempt), "the test account could not log in to %s because %s",
-		attempt.Way, describeFailure(attempt, login))
+	reason := describeFailure(attempt, login)
 	if login.Outcome == roundtrip.Denied {
-		finding = finding.WithEvidence("password", "accepted by another login")
+		reason = checks.Textf("%s, although its password is right", reason)
 	}
+	finding := roundTripCheck.Fail(j.result, j.targetOf(attempt), "the test account could not log in to %s because %s", attempt.Way, reason)
 
 	// nginx only passes a login on. If it fails through each proxy, the fault may concern just one mailstore.
 	effect := way.service.Broken("the test account cannot log in to %s", attempt.Way)
-	worksElsewhere := slices.ContainsFunc(j.attemptsOf(attempt.Way), func(other roundtrip.Attempt) bool {
-		return other.Login.Outcome == roundtrip.Succeeded
-	})
+	worksElsewhere := slices.ContainsFunc(j.attemptsOf(attempt.Way), hasLoggedIn)
 	if way.component == platform.ComponentMTA || login.Request == "" || login.Request == roundtrip.LoginPageRequest || worksElsewhere {
 		effect = effect.Through(way.component, attempt.Node)
 		effect.TurnsClientsAway = login.Contact.State == peer.Refused
@@ -268,30 +283,15 @@ func (j tripJudge) loginRemedy(attempt roundtrip.Attempt) checks.Remedy {
 
 func (j tripJudge) failForSending(attempt roundtrip.Attempt) checks.Finding {
 	way, step := ways[attempt.Way], attempt.Send
-	finding := roundTripCheck.Fail(j.result, j.targetOf(attempt), "the test account's message %s was not sent because %s",
-		way.origin, describeFailure(attempt, step))
+	finding := roundTripCheck.Fail(j.result, j.targetOf(attempt), "the test account could not send a message %s because %s",
+		way.origin, describeFailure(attempt, step)).
+		WithRemedy(j.sendingRemedy(attempt))
 	effect := way.service.Broken("a test message %s was not accepted", way.origin)
 
-	switch {
-	case attempt.Way == roundtrip.Webmail:
-		remedy := checks.Fixf("Look for the reason in mailbox.log. The mailbox needs its store, and the MTA at zimbraSmtpHostname " +
-			"and zimbraSmtpPort. After a failure, it avoids that MTA for a minute.")
-		finding = finding.WithRemedy(j.onMailstore(remedy, "grep -iF -A 2 -- %s %s | tail -n 30", j.user, mailboxLogPath)).
-			CausedBy(j.mailstoreAddresses(mailboxHTTPPort)...).
-			Shows(j.atMailstore(effect))
-	case attempt.Way == roundtrip.Port25 && strings.HasPrefix(step.Reply, "5"):
-		// A permanent refusal may concern only some recipients.
-		finding = finding.Shows(way.service.Degraded("%s", effect.Evidence))
-	default:
-		// A mail server tries the next MX after any other failure.
-		effect.TurnsClientsAway = attempt.Way == roundtrip.Port25
-		finding = finding.Shows(effect.Through(way.component, attempt.Node))
-	}
-
-	if way.component == platform.ComponentMTA {
-		finding = finding.CausedBy(address.Port(attempt.Node, attempt.Port)).
-			WithRemedy(checks.Fixf("Look for the reason in the mail log. Postfix logs a warning before it refuses a message for an error of its own.").
-				InspectOn(attempt.Node, "grep -E 'warning:|fatal:|reject' %s | tail", maillog.Path))
+	if attempt.Way == roundtrip.Webmail {
+		finding = finding.CausedBy(j.mailstoreAddresses(mailboxHTTPPort)...).Shows(j.atMailstore(effect))
+	} else {
+		finding = finding.CausedBy(address.Port(attempt.Node, attempt.Port)).Shows(j.listEffectsOfMTA(attempt, effect)...)
 	}
 
 	// Webmail hands its message to port 25, and one fault of Postfix mostly fails both of its ports.
@@ -301,4 +301,45 @@ func (j tripJudge) failForSending(attempt roundtrip.Attempt) checks.Finding {
 		}
 	}
 	return j.withAge(asResult(finding), step, roundtrip.SendInterval)
+}
+
+// listEffectsOfMTA returns what it means that an MTA has not accepted a message, given the effect on the way's own service.
+func (j tripJudge) listEffectsOfMTA(attempt roundtrip.Attempt, broken userservice.Effect) []userservice.Effect {
+	isPermanent := strings.HasPrefix(attempt.Send.Reply, "5")
+
+	// A mail server tries the next MX after any other failure.
+	broken.TurnsClientsAway = attempt.Way == roundtrip.Port25 && !isPermanent
+	effects := []userservice.Effect{broken.Through(platform.ComponentMTA, attempt.Node)}
+
+	isRefusedOnPort25 := func(other roundtrip.Attempt) bool {
+		return other.Node == attempt.Node && other.Send.Outcome == roundtrip.Failed
+	}
+	switch {
+	case attempt.Way == roundtrip.Port25 && isPermanent && attempt.Send.Request == roundtrip.RecipientRequest:
+		effects[0] = broken.Service.Degraded("%s", broken.Evidence) // That may concern only some recipients.
+	case attempt.Way == roundtrip.Submission && slices.ContainsFunc(j.attemptsOf(roundtrip.Port25), isRefusedOnPort25):
+		effects = append(effects, userservice.OutgoingMail.Broken("Postfix accepts no test message").Through(platform.ComponentMTA, attempt.Node))
+	}
+
+	// The mailbox picks any MTA, so its own message may have missed this one. After a temporary error, a user tries again.
+	if isPermanent && len(j.logins.scope.Topology.NodesWith(platform.ComponentMTA)) > 1 {
+		effects = append(effects, userservice.Webmail.MayBeAffectedBy("the MTA %s refuses test mail", attempt.Node))
+	}
+	return effects
+}
+
+func (j tripJudge) sendingRemedy(attempt roundtrip.Attempt) checks.Remedy {
+	switch reply := attempt.Send.Reply; {
+	case strings.HasPrefix(reply, roundtrip.HTTPReplyPrefix):
+		return j.loginRemedy(attempt)
+	case attempt.Way == roundtrip.Webmail:
+		remedy := checks.Fixf("Look for the reason in mailbox.log. The mailbox needs its store, and the MTA at zimbraSmtpHostname " +
+			"and zimbraSmtpPort. After a failure, it avoids that MTA for a minute.")
+		return j.onMailstore(remedy, "grep -iF -A 2 -- %s %s | tail -n 30", j.user, mailboxLogPath)
+	case strings.Contains(reply, " 5.3.4 "):
+		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit). Its unit is bytes, and the test message has about 500.").
+			InspectOn(attempt.Node, "%s", fix.AsZextras("postconf message_size_limit"))
+	}
+	return checks.Fixf("Look for the reason in the mail log. Postfix logs a warning before it refuses a message for an error of its own.").
+		InspectOn(attempt.Node, "grep -E 'warning:|fatal:|reject' %s | tail", maillog.Path)
 }

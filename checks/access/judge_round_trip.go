@@ -2,7 +2,6 @@ package access
 
 import (
 	"slices"
-	"strconv"
 	"time"
 
 	"carbonio-check/checks"
@@ -12,10 +11,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/roundtrip"
-	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
-	"carbonio-check/internal/words/english"
-	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -28,6 +24,8 @@ type tripJudge struct {
 
 	logins            loginsJudge
 	isMailboxStarting bool
+	// untestedMailstores are those on which no account has logged in.
+	untestedMailstores []string
 }
 
 type tripJudges []tripJudge
@@ -36,11 +34,37 @@ func newTripJudges(scope checks.Scope, observations checks.Observations, logins 
 	isMailboxStarting := findStartingUnits(observations).hasMailbox(scope)
 
 	var judges tripJudges
+	untested := xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) string { return node.Name })
 	for result := range tripProbe.Results(observations) {
 		data, _ := result.Data()
-		judges = append(judges, tripJudge{data, result, result.Target.Name, logins, isMailboxStarting})
+		data.Attempts = withoutFalsePolicies(data.Attempts)
+		judges = append(judges, tripJudge{
+			tripData: data, result: result, user: result.Target.Name, logins: logins, isMailboxStarting: isMailboxStarting,
+		})
+
+		// An account whose mailstore is unknown may be on any.
+		if slices.ContainsFunc(data.Attempts, hasLoggedIn) {
+			untested = xslices.Filter(untested, func(mailstore string) bool { return data.Mailstore != "" && mailstore != data.Mailstore })
+		}
+	}
+
+	for i := range judges {
+		judges[i].untestedMailstores = untested
 	}
 	return judges
+}
+
+// withoutFalsePolicies returns the attempts, in which a refusal on port 25 has failed if the same MTA has given the same
+// reply to a user who had logged in. A rule for strangers would not.
+func withoutFalsePolicies(attempts []roundtrip.Attempt) []roundtrip.Attempt {
+	return xslices.Map(attempts, func(attempt roundtrip.Attempt) roundtrip.Attempt {
+		if attempt.Send.Obstacle == roundtrip.Policy && slices.ContainsFunc(attempts, func(other roundtrip.Attempt) bool {
+			return other.Node == attempt.Node && other.Send.Outcome == roundtrip.Failed && other.Send.Reply == attempt.Send.Reply
+		}) {
+			attempt.Send.Outcome, attempt.Send.Obstacle = roundtrip.Failed, ""
+		}
+		return attempt
+	})
 }
 
 func (judges tripJudges) judge() []checks.Finding {
@@ -48,15 +72,20 @@ func (judges tripJudges) judge() []checks.Finding {
 }
 
 // describeUnprovenWebmail returns why no account has shown that webmail works, or "" if one has, or none has tried.
-// A page that loads without a login then proves too little.
+// A page that loads without a login then proves too little. A message that is late has left webmail, and has its own warning.
 func (judges tripJudges) describeUnprovenWebmail() string {
 	var reason string
 	for _, j := range judges {
 		if len(j.attemptsOf(roundtrip.Webmail)) == 0 || !j.result.Proof().IsComplete() {
 			continue
 		}
-		if reason = j.describeUnproven(roundtrip.Webmail); reason == "" {
-			break
+
+		reason = j.describeUnproven(roundtrip.Webmail)
+		hasLeft := func(attempt roundtrip.Attempt) bool {
+			return hasLoggedIn(attempt) && attempt.IsLate() && !attempt.Message.IsLost
+		}
+		if reason == "" || slices.ContainsFunc(j.attemptsOf(roundtrip.Webmail), hasLeft) {
+			return ""
 		}
 	}
 	return reason
@@ -77,7 +106,7 @@ func (j tripJudge) judge() []checks.Finding {
 		findings = append(findings, finding)
 	}
 	if late := xslices.Filter(j.Attempts, roundtrip.Attempt.IsLate); len(late) > 0 {
-		findings = append(findings, j.warnOfLateMail(late))
+		findings = append(findings, j.judgeMissingMail(late))
 	}
 	return findings
 }
@@ -114,13 +143,26 @@ func (j tripJudge) onMailstore(remedy checks.Remedy, format shell.Format, args .
 	return remedy
 }
 
-// withAge returns the finding with the age of a step that an earlier scheduled run has made.
+// withAge returns the finding with the age of a step that an earlier scheduled run has made. That is a part of the fix,
+// because new evidence would report the problem as changed.
 func (j tripJudge) withAge(finding checks.Finding, step roundtrip.Step, interval time.Duration) checks.Finding {
 	if !step.At.Before(j.result.At) {
 		return finding
 	}
-	return finding.WithEvidence("tried", "%s ago; scheduled runs wait at least %s, but a run without --changes tries at once",
+
+	age := checks.Fixf("This was tried %s ago, and scheduled runs wait at least %s. To try now, run carbonio-check access.",
 		amount.Age(j.result.At.Sub(step.At)), amount.Period(interval))
+	return finding.WithRemedy(age.Then(finding.Remedy))
+}
+
+// afterFailedSends returns the finding with the messages that could not be sent as its possible causes.
+func (j tripJudge) afterFailedSends(finding checks.Finding) checks.Finding {
+	for _, attempt := range j.Attempts {
+		if attempt.Send.Outcome == roundtrip.Failed {
+			finding = finding.CausedBy(roundTripCheck.Ref(j.targetOf(attempt)))
+		}
+	}
+	return finding
 }
 
 // judgeAccount returns the finding on the account itself, if it has a problem.
@@ -132,16 +174,15 @@ func (j tripJudge) judgeAccount() (_ checks.Finding, isNeeded bool) {
 		remedy := checks.Fixf("Log in to webmail with the test account and delete its mail, or raise its zimbraMailQuota.")
 		return roundTripCheck.Warn(j.result, j.user, "the test account's mailbox is full, so no test message was sent").
 			WithRemedy(j.onMailstore(remedy, "%s", fix.AsZextras("carbonio prov gmi %s", j.user))), true
-	case j.MailboxError != nil:
+	case j.Mailbox.Outcome == roundtrip.Failed:
 		remedy := checks.Fixf("Look for the reason in mailbox.log. A later run removes the messages that are left.")
-		finding := roundTripCheck.Warn(j.result, j.user, "the test messages could not be found and removed because %s",
-			errortext.Clause(j.MailboxError.String())).
+		finding := roundTripCheck.Warn(j.result, j.user, "the test messages could not be found and removed because %s", describeReply(j.Mailbox)).
 			WithRemedy(j.onMailstore(remedy, "grep -iF -- %s %s | tail", j.user, mailboxLogPath)).
 			Shows(
 				userservice.Webmail.MayBeAffectedBy("the test account's mailbox returns an error"),
 				userservice.MailClients.MayBeAffectedBy("the test account's mailbox returns an error"),
 			)
-		return asResult(finding), true
+		return asResult(j.afterFailedSends(finding)), true
 	}
 	return checks.Finding{}, false
 }
@@ -198,46 +239,6 @@ func asResult(finding checks.Finding) checks.Finding {
 	return finding
 }
 
+func hasLoggedIn(attempt roundtrip.Attempt) bool { return attempt.Login.Outcome == roundtrip.Succeeded }
+
 func hasArrived(attempt roundtrip.Attempt) bool { return attempt.Message.Folder != "" }
-
-// warnOfLateMail returns one finding for all messages that have not arrived. If others have, the fault lies on their own ways.
-func (j tripJudge) warnOfLateMail(late []roundtrip.Attempt) checks.Finding {
-	const evidence = "a test message has not arrived"
-	isPartial := slices.ContainsFunc(j.Attempts, hasArrived)
-
-	affected := []userservice.Service{userservice.IncomingMail}
-	if isPartial {
-		affected = xslices.SortedUnique(xslices.Map(late, func(attempt roundtrip.Attempt) userservice.Service { return ways[attempt.Way].service }))
-	}
-	effects := xslices.Map(affected, func(service userservice.Service) userservice.Effect { return service.Degraded(evidence) })
-	if slices.ContainsFunc(late, func(attempt roundtrip.Attempt) bool { return attempt.Way != roundtrip.Port25 }) {
-		effects = append(effects, userservice.OutgoingMail.MayBeAffectedBy(evidence))
-	}
-
-	subject := "test mail"
-	if isPartial {
-		origins := xslices.SortedUnique(xslices.Map(late, func(attempt roundtrip.Attempt) string { return ways[attempt.Way].origin }))
-		subject += " " + english.List(origins)
-	}
-	message := checks.Textf("%s was accepted, but has not arrived within %s", subject, amount.Period(roundtrip.MaxTransitTime))
-	if deferral := late[0].Message.Deferral; deferral != "" {
-		message = checks.Textf("%s has not arrived because Postfix has deferred it with %s", subject, strconv.Quote(deferral))
-	}
-
-	remedy := checks.Fixf("Find the test account's messages in the mail log. The text after status= shows where they wait, or why they were lost.")
-	for _, mta := range j.logins.scope.Topology.NodesWith(platform.ComponentMTA) {
-		remedy = remedy.InspectOn(mta.Name, "grep -iF -- %s %s | grep status= | tail", j.user, maillog.Path)
-	}
-
-	nodes := xslices.Map(late, func(attempt roundtrip.Attempt) string { return string(attempt.Way) + " on " + attempt.Node })
-	finding := roundTripCheck.Warn(j.result, j.qualify("test mail"), "%s", message).
-		WithEvidence("sent through", "%s", english.ListUpTo(nodes, maxListed)).
-		WithRemedy(remedy).
-		Shows(effects...)
-	for _, attempt := range j.Attempts {
-		if attempt.Send.Outcome == roundtrip.Failed {
-			finding = finding.CausedBy(roundTripCheck.Ref(j.targetOf(attempt)))
-		}
-	}
-	return j.withAge(asResult(finding), late[0].Send, roundtrip.SendInterval)
-}

@@ -103,7 +103,7 @@ func TestHealthyRoundTrip(t *testing.T) {
 func TestRoundTripSituations(t *testing.T) {
 	const (
 		login  = "fail: the test account could not log in to "
-		unsent = "fail: the test account's message "
+		unsent = "fail: the test account could not send a message "
 	)
 	broken := []string{"broken " + nodeName}
 	brokenOrNotSeen := []string{"broken " + nodeName, "not-seen"}
@@ -123,6 +123,25 @@ func TestRoundTripSituations(t *testing.T) {
 				l.route = func(string) (fakemail.Folder, time.Duration) { return fakemail.Junk, 50 * time.Second }
 			},
 			webmail: worksHere, clients: worksHere, says: "arrived in Junk",
+		},
+		"a rule files the mail elsewhere": {
+			change: func(l *tripLab) {
+				l.route = func(string) (fakemail.Folder, time.Duration) { return fakemail.Trash, time.Second }
+				l.intercept = func(_, command string) string {
+					if strings.HasPrefix(command, "LIST") && len(l.eventsOf("message")) == 0 {
+						return "OK The folder does not exist yet."
+					}
+					return ""
+				}
+			},
+			webmail: worksHere, clients: worksHere, says: "arrived in Trash",
+		},
+		"nginx refuses a request after the login": {
+			change: func(l *tripLab) {
+				l.pages = map[string]http.HandlerFunc{"/service/soap/SendMsgRequest": respond(403, "<html>")}
+			},
+			problems: []string{unsent + `from webmail because the reply to SendMsgRequest was "HTTP 403 Forbidden"`},
+			webmail:  broken, clients: worksHere,
 		},
 		"only the other ports are open": {
 			change: func(l *tripLab) {
@@ -196,7 +215,7 @@ func TestRoundTripSituations(t *testing.T) {
 		},
 		"IMAP refuses what webmail accepts": {
 			change:   func(l *tripLab) { l.intercept = replyWith(":993", "LOGIN", "NO LOGIN failed") },
-			problems: []string{login + `IMAP because the reply to LOGIN was "NO LOGIN failed"`},
+			problems: []string{login + `IMAP because the reply to LOGIN was "NO LOGIN failed", although its password is right`},
 			webmail:  worksHere, clients: brokenOrNotSeen,
 		},
 		"the route lookup fails": {
@@ -229,9 +248,9 @@ func TestRoundTripSituations(t *testing.T) {
 				l.failRequest("SendMsgRequest", fakemail.ErrNoMTA)
 			},
 			problems: []string{
-				unsent + `from webmail was not sent because the reply to SendMsgRequest was "mail.TRY_AGAIN: try again: Unable to connect to the MTA"`,
+				unsent + `from webmail because the reply to SendMsgRequest was "mail.TRY_AGAIN: try again: Unable to connect to the MTA"`,
 				login + "submission because port 587 refuses connections",
-				unsent + "to port 25 was not sent because port 25 refuses connections",
+				unsent + "to port 25 because port 25 refuses connections",
 			},
 			webmail: broken, clients: brokenOrNotSeen,
 		},
@@ -241,9 +260,9 @@ func TestRoundTripSituations(t *testing.T) {
 				l.failRequest("SendMsgRequest", fakemail.RecipientRefused(tripUser, "451 4.3.5 Server configuration error"))
 			},
 			problems: []string{
-				unsent + `from webmail was not sent because the reply to SendMsgRequest was "mail.SEND_ABORTED_ADDRESS_FAILURE: 451 4.3.5 Server configuration error"`,
-				unsent + `through submission was not sent because the reply to RCPT was "451 4.3.5 Server configuration error"`,
-				unsent + `to port 25 was not sent because the reply to RCPT was "451 4.3.5 Server configuration error"`,
+				unsent + `from webmail because the reply to SendMsgRequest was "mail.SEND_ABORTED_ADDRESS_FAILURE: 451 4.3.5 Server configuration error"`,
+				unsent + `through submission because the reply to RCPT was "451 4.3.5 Server configuration error"`,
+				unsent + `to port 25 because the reply to RCPT was "451 4.3.5 Server configuration error"`,
 			},
 			webmail: broken, clients: brokenOrNotSeen,
 		},
@@ -251,23 +270,39 @@ func TestRoundTripSituations(t *testing.T) {
 			change: func(l *tripLab) {
 				l.intercept = replyWith(":25", "MAIL", "451 4.7.1 Service unavailable - try again later")
 			},
-			problems: []string{unsent + `to port 25 was not sent because the reply to MAIL was "451 4.7.1 Service unavailable - try again later"`},
+			problems: []string{unsent + `to port 25 because the reply to MAIL was "451 4.7.1 Service unavailable - try again later"`},
 			webmail:  worksHere, clients: worksHere,
 		},
 		"nothing arrives": {
-			change:   func(l *tripLab) { l.loseMail("") },
+			change: func(l *tripLab) {
+				l.loseMail("")
+				l.queue = strings.ReplaceAll(queuedLine(time.Now()), "deferred", "active")
+			},
 			problems: []string{"warn: test mail was accepted, but has not arrived within 1 minute"},
 			webmail:  notSeen, clients: notSeen, says: "incoming-mail, degraded",
 		},
+		"all mail is discarded": {
+			change:   func(l *tripLab) { l.loseMail("") },
+			problems: []string{"fail: all test mail was accepted and then lost; it is in no queue, and has not arrived"},
+			webmail:  notSeen, clients: notSeen, says: "incoming-mail, broken",
+		},
+		"the size limit is tiny": {
+			change: func(l *tripLab) { l.intercept = replyWith("", ".", "552 5.3.4 Error: message file too big") },
+			problems: []string{
+				unsent + `through submission because the reply to the end of DATA was "552 5.3.4 Error: message file too big"`,
+				unsent + `to port 25 because the reply to the end of DATA was "552 5.3.4 Error: message file too big"`,
+			},
+			webmail: worksHere, clients: brokenOrNotSeen, says: "outgoing-mail, broken",
+		},
 		"only webmail's message is lost": {
 			change:   func(l *tripLab) { l.loseMail("webmail") },
-			problems: []string{"warn: test mail from webmail was accepted, but has not arrived within 1 minute"},
+			problems: []string{"warn: test mail from webmail was accepted, but is in no queue, and has not arrived"},
 			webmail:  []string{"degraded", "not-seen"}, clients: worksHere,
 		},
 		"messages cannot be removed": {
 			change: func(l *tripLab) { l.intercept = replyWith(":993", "UID STORE", "NO STORE failed") },
 			problems: []string{
-				`warn: the test messages could not be found and removed because the IMAP server replied "NO STORE failed"`,
+				`warn: the test messages could not be found and removed because the reply to the request to delete them was "NO STORE failed"`,
 			},
 			webmail: notSeen, clients: notSeen,
 		},
@@ -281,7 +316,7 @@ func TestRoundTripSituations(t *testing.T) {
 				assert.Equal(t, test.webmail, report.effects(userservice.Webmail))
 				assert.Equal(t, test.clients, report.effects(userservice.MailClients))
 				assert.Contains(t, report.String(), test.says)
-				assert.Equal(t, l.last[tripUser].MailboxError != nil, len(l.stores[tripUser].Messages()) > 0, "only an error leaves a message")
+				assert.Equal(t, l.last[tripUser].Mailbox.Outcome == roundtrip.Failed, len(l.stores[tripUser].Messages()) > 0, "only an error leaves a message")
 			})
 		})
 	}
@@ -306,7 +341,9 @@ func TestNoLoginFollowsARefusedOne(t *testing.T) {
 
 			roundtrip.Schedule.Set(&l.scope.Inputs, roundtrip.Records{tripUser: {Last: l.last[tripUser], RefusedAt: time.Now()}})
 			time.Sleep(roundtrip.RetryInterval - time.Second)
-			assert.Equal(t, report.problems(), l.run().problems())
+			repeated := l.run()
+			assert.Equal(t, report.problems(), repeated.problems())
+			assert.Equal(t, report[len(report)-1].Evidence, repeated[len(repeated)-1].Evidence, "it would be reported as changed")
 			assert.Empty(t, l.eventsOf("connection"))
 
 			time.Sleep(time.Second)
@@ -369,7 +406,7 @@ func TestOnlyOurOwnMessagesAreRemoved(t *testing.T) {
 			store, stale := l.stores[tripUser], time.Now().Add(-roundtrip.MinStaleAge)
 
 			for _, folder := range fakemail.Folders {
-				for range 300 {
+				for range 200 {
 					store.AddAt(stale, folder, message(tripUser, subject))
 				}
 				store.AddAt(stale, folder, message("<"+tripUser+">", "***UNCHECKED*** "+subject))
@@ -458,6 +495,10 @@ func TestScheduledRoundTrips(t *testing.T) {
 		assert.Empty(t, l.runOnSchedule(0).problems())
 		assert.Equal(t, 3, sent())
 
+		l.queue = queuedLine(time.Now())
+		assert.Equal(t, notSeen, l.runOnSchedule(3*time.Hour).effects(userservice.Webmail), "an old success proves nothing")
+
+		l.queue = ""
 		l.route = func(string) (fakemail.Folder, time.Duration) { return fakemail.Inbox, 5 * time.Minute }
 		require.Len(t, l.runOnSchedule(time.Hour).problems(), 1)
 		assert.Empty(t, l.runOnSchedule(5*time.Minute).problems(), "the late messages have arrived")
@@ -466,6 +507,19 @@ func TestScheduledRoundTrips(t *testing.T) {
 		l.runOnSchedule(roundtrip.MinStaleAge)
 		assert.Empty(t, l.stores[tripUser].Messages())
 	})
+}
+
+func TestOnlyARefusedMessageIsTriedAgainAtOnce(t *testing.T) {
+	for reply, isRepeated := range map[string]bool{"451 4.3.0 Error: queue file write error": true, fakemail.Drop: false} {
+		inTripLab(t, func(t *testing.T, l *tripLab) {
+			l.failRequest("SendMsgRequest", fakemail.ErrNoMTA)
+			l.intercept = replyWith("", ".", reply)
+			l.runOnSchedule(0)
+
+			l.runOnSchedule(time.Minute)
+			assert.Equal(t, isRepeated, len(l.eventsOf("DATA")) > 0, reply)
+		})
+	}
 }
 
 const secondTripUser = "carbonio-check-mbox2@example.com"
@@ -523,6 +577,22 @@ func TestAFailedLoginIsBlamedOnItsProxyOrItsMailstore(t *testing.T) {
 			return replyWith("", `LOGIN "`+strings.ToUpper(secondTripUser), fakemail.Drop)("", strings.ToUpper(command))
 		}
 		assert.Equal(t, []string{"broken mbox2", "not-seen", "works edge1"}, l.run().effects(userservice.MailClients))
+	})
+}
+
+func TestAnMTAThatRefusesAllMailMayAffectWebmail(t *testing.T) {
+	inHALab(t, func(t *testing.T, l *tripLab) {
+		l.intercept = func(server, command string) string {
+			if strings.HasPrefix(server, "edge2") && command == "." {
+				return "550 5.7.1 message content rejected"
+			}
+			return ""
+		}
+		report := l.run()
+
+		assert.Len(t, report.problems(), 2, "it is no policy of port 25")
+		assert.Contains(t, report.String(), "webmail, not-seen, the MTA edge2 refuses test mail")
+		assert.Contains(t, report.String(), "the users of mbox2 were not tested")
 	})
 }
 

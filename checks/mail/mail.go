@@ -371,7 +371,7 @@ var policyServicesCheck = &checks.Check{
 }
 
 var queueCheck = &checks.Check{
-	ID:    "mail.queue",
+	ID:    checkid.MailQueue,
 	Title: "No mail is stuck in the MTA queue",
 	Why: "Mail in the queue has not reached its recipients, and the senders are not aware of the delay. " +
 		"Postfix retries for five days before it returns a message, and never retries held or corrupt messages. " +
@@ -416,6 +416,7 @@ var ldapLookupsCheck = &checks.Check{
 		"Postfix keeps running and its queue is empty, but each sender gets \"451 Temporary lookup failure\" and gives up " +
 		"after a few days. The check queries each LDAP table as Postfix's own user. The domain, mailbox and transport " +
 		"tables must return a system account and its domain, which the check confirms with another LDAP login. " +
+		"So must the table of the senders' owners, if a restriction uses it. " +
 		"Without root, the check queries as zextras, and compares the owner and mode of each table with Postfix's user.",
 	Manual: fix.AsUser(defaultMailOwner, "%s -q example.com %s", postmapPath, domainLookupTable).String() +
 		"     # with your domain; prints the domain",

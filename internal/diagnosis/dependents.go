@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
@@ -54,7 +55,7 @@ func (d *diagnosis) findListedCause(v *graph.Vertex, failures unitFailures) *gra
 		// The incident of a unit is that of its failure's cause. A warning that explains nothing is a fault of its own.
 		return d.findListedRoot(failures[failedUnits[0]])
 	}
-	return d.findDeclaredCause(v)
+	return cmp.Or(d.findDeclaredCause(v), d.findExplainingWarning(v))
 }
 
 // findListedRoot returns the first root cause of v that can share an incident with it, or nil.

@@ -33,9 +33,7 @@ func (d *diagnosis) explainResults() {
 
 		// A warning, such as of late mail, can only guess which service is affected. Its cause knows.
 		if result.Status == checks.Warn && len(causes) > 0 {
-			result.Effects = xslices.Map(result.Effects, func(effect userservice.Effect) userservice.Effect {
-				return effect.Service.MayBeAffectedBy("the test with an account has not succeeded")
-			})
+			result.Effects = nil
 		}
 	}
 }
@@ -55,4 +53,20 @@ func accountsFor(failure, result *graph.Vertex) bool {
 		}
 	}
 	return false
+}
+
+// findExplainingWarning returns a warning that the judge of a result has named, such as of the mail that an MTA holds.
+func (d *diagnosis) findExplainingWarning(v *graph.Vertex) *graph.Vertex {
+	if !onlyShowsResult(v) {
+		return nil
+	}
+
+	for _, ref := range v.Needs {
+		for _, warning := range d.graph.Find(ref, checks.Warn) {
+			if warning.IsListed() && warning.IsWaived() == v.IsWaived() {
+				return warning
+			}
+		}
+	}
+	return nil
 }

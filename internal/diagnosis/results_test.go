@@ -4,8 +4,10 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
@@ -45,5 +47,15 @@ func TestTheCauseOfLateMailDecidesWhichServiceIsAffected(t *testing.T) {
 
 	result := diagnose(failure("a.signing").Shows(userservice.OutgoingMail.Broken("down")), late)
 	assert.Len(t, result.Incidents.Open, 1)
-	assert.Equal(t, userservice.NotSeen, result.Services[0].State)
+	assert.Equal(t, -1, result.Services[0].Finding, "no problem decides the state of incoming mail")
+}
+
+func TestLateMailSharesTheEntryOfTheQueuesWarning(t *testing.T) {
+	queue := newFinding(checks.Warn, "a.queue")
+	queue.Vantage = "svc2"
+
+	late := newResult(checks.Warn, userservice.IncomingMail.Degraded("late")).CausedBy(fault.RefOf(&queue))
+	result := diagnose(late, queue)
+	require.Len(t, result.Incidents.Open, 1)
+	assert.Equal(t, "a.queue", result.Findings[result.Incidents.Open[0].Head.Finding].Check.ID)
 }

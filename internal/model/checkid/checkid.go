@@ -28,6 +28,7 @@ const (
 	MailAccepts      = "mail.accepts"
 	MailFilters      = "mail.filters"
 	MailLookups      = "mail.lookups"
+	MailQueue        = "mail.queue"
 	MeshServices     = "mesh.services"
 	NetworkFirewall  = "network.firewall"
 	NetworkInterface = "network.interface"

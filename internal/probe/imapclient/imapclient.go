@@ -88,6 +88,7 @@ var (
 	uidNextPattern = lazyregexp.New(`\[UIDNEXT (\d{1,10})\]`)
 	uidPattern     = lazyregexp.New(`\bUID (\d{1,10})`)
 	datePattern    = lazyregexp.New(`\bINTERNALDATE "([^"]*)"`)
+	listPattern    = lazyregexp.New(`^\* LIST \(([^)]*)\) \S+ (?:"([^"\\]+)"|([^\s"{]+))$`)
 	literalPattern = lazyregexp.New(`\{(\d{1,9})\}$`)
 )
 
@@ -101,9 +102,22 @@ func findNumber(pattern *lazyregexp.Regexp, text string) int {
 	return number
 }
 
+// ListFolders returns the names of the folders that can be selected. It leaves out those that the server sends as literals.
+func (s *Session) ListFolders() ([]string, error) {
+	responses, err := s.run(`LIST "" *`)
+
+	var names []string
+	for _, response := range responses {
+		if match := listPattern.FindStringSubmatch(response.text); match != nil && !strings.Contains(strings.ToLower(match[1]), `\noselect`) {
+			names = append(names, match[2]+match[3])
+		}
+	}
+	return names, err
+}
+
 // Select makes a folder the subject of the following commands.
 func (s *Session) Select(name string) (Folder, error) {
-	responses, err := s.run("SELECT " + name)
+	responses, err := s.run("SELECT " + Quote(name))
 
 	var folder Folder
 	for _, response := range responses {

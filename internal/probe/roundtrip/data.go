@@ -3,7 +3,6 @@ package roundtrip
 import (
 	"time"
 
-	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 )
 
@@ -15,10 +14,10 @@ type Data struct {
 	IsRefused bool `json:",omitempty"`
 	// IsFull is set if the account's quota has no room for the messages, so none was sent.
 	IsFull bool `json:",omitempty"`
-	// SentAt is when a server last accepted a message of this run, or of an earlier scheduled run.
+	// SentAt is when a server may last have accepted a message of this run, or of an earlier scheduled run.
 	SentAt time.Time `json:",omitzero"`
-	// MailboxError is set if the messages could not be listed or removed.
-	MailboxError *checks.ProbeError `json:",omitempty"`
+	// Mailbox is the step that lists and removes the messages.
+	Mailbox Step `json:",omitzero"`
 }
 
 // Refusal returns the attempt whose login was the first, and was denied. It is zero unless IsRefused is set.
@@ -68,9 +67,11 @@ type Message struct {
 	Waited time.Duration `json:",omitempty"`
 	// Deferral is Postfix's reason, if the wait has ended because it had deferred all missing messages.
 	Deferral string `json:",omitempty"`
+	// IsLost is set if it was in no queue at the end of the wait.
+	IsLost bool `json:",omitempty"`
 }
 
-// A Step is a login, or the sending of a message.
+// A Step is a login, the sending of a message, or the work in the mailbox.
 type Step struct {
 	At      time.Time
 	Outcome Outcome

@@ -17,8 +17,6 @@ import (
 // maxUIDsPerCommand keeps a command below the mailbox's limit of 10 KB (zimbraImapMaxRequestSize).
 const maxUIDsPerCommand = 500
 
-var folders = []string{imapclient.Inbox, imapclient.Junk, imapclient.Sent}
-
 type imapSession struct {
 	*imapclient.Session
 	// nextUID holds, for each folder that was listed, the lowest UID that a new message can have.
@@ -101,10 +99,10 @@ func mixCase(name string) string {
 
 func (s imapSession) list() ([]storedMessage, error) {
 	var messages []storedMessage
-	for _, name := range folders {
+	for _, name := range s.listFolders() {
 		fetched, err := s.fetchNew(name)
 		if err != nil {
-			return nil, err
+			return nil, during("the request for the messages", asRefusal(err))
 		}
 
 		for _, message := range fetched {
@@ -118,6 +116,20 @@ func (s imapSession) list() ([]storedMessage, error) {
 		}
 	}
 	return messages, nil
+}
+
+// listFolders returns the usual folders, and some more, because a rule of the domain may file mail anywhere. It creates
+// its folder with the first message.
+func (s imapSession) listFolders() []string {
+	folders := []string{imapclient.Inbox, imapclient.Junk, imapclient.Sent}
+
+	listed, _ := s.ListFolders() // A lost connection shows at the next command.
+	for _, name := range listed {
+		if len(folders) < MaxFolders && !slices.Contains(folders, name) {
+			folders = append(folders, name)
+		}
+	}
+	return folders
 }
 
 // decodeHeader returns the text of a header field, which a filter may have encoded to add its remark (RFC 2047).
@@ -144,14 +156,15 @@ func (s imapSession) fetchNew(name string) ([]imapclient.Message, error) {
 }
 
 func (s imapSession) remove(messages []storedMessage) error {
-	for _, name := range folders {
+	for _, name := range xslices.SortedUnique(xslices.Map(messages, func(message storedMessage) string { return message.folder })) {
 		inFolder := xslices.Filter(messages, func(message storedMessage) bool { return message.folder == name })
 		for chunk := range slices.Chunk(inFolder, maxUIDsPerCommand) {
-			if _, err := s.Select(name); err != nil {
-				return err
+			_, err := s.Select(name)
+			if err == nil {
+				err = s.Remove(joinIDs(chunk))
 			}
-			if err := s.Remove(joinIDs(chunk)); err != nil {
-				return err
+			if err != nil {
+				return during("the request to delete them", asRefusal(err))
 			}
 		}
 	}

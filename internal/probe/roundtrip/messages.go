@@ -31,6 +31,8 @@ const (
 	MinStaleAge = 15 * time.Minute
 	// MaxListedMessages is how many of the newest messages in a folder are searched.
 	MaxListedMessages = 1000
+	// MaxFolders limits the folders that are searched by IMAP.
+	MaxFolders = 20
 
 	// firstQueueLook is longer than most messages need.
 	firstQueueLook  = 3 * time.Second
@@ -44,7 +46,7 @@ var (
 	unchangedSubjectPattern = lazyregexp.New(`^(?:\W.*\W ?)?` + SubjectPrefix + `[a-z2-7]{26}$`)
 )
 
-// A mailbox shows the messages in the account's Inbox, Junk and Sent.
+// A mailbox shows the messages in the account's folders.
 type mailbox interface {
 	// list may leave out the messages that it has returned before.
 	list() ([]storedMessage, error)
@@ -71,7 +73,9 @@ func (t *trip) exchangeMessages(ctx context.Context, mailbox mailbox) error {
 	began := time.Now()
 	tags, missing := t.send()
 	sentAt, nextQueueLook := time.Now(), firstQueueLook
-	for {
+
+	var fate Message
+	for isOver := false; ; {
 		if err := t.collect(mailbox, tags); err != nil {
 			return err
 		}
@@ -79,21 +83,24 @@ func (t *trip) exchangeMessages(ctx context.Context, mailbox mailbox) error {
 			return nil
 		}
 
-		waited := time.Since(sentAt)
-		var deferral string
-		if waited >= nextQueueLook {
-			deferral = t.findDeferral(ctx, began, len(missing))
-			nextQueueLook *= 3
-		}
-		if deferral != "" || waited >= MaxTransitTime {
+		if isOver {
 			for _, leg := range missing {
-				leg.Message.Waited, leg.Message.Deferral = waited, deferral
+				fate.Tag = leg.Message.Tag
+				leg.Message = fate
 			}
 			return nil
 		}
 
-		if !t.pause(waited) {
+		if !t.pause(time.Since(sentAt)) {
 			return nil
+		}
+
+		// The queue is read before the mailbox, so that a message which moves between them is not taken for lost.
+		if waited := time.Since(sentAt); waited >= min(nextQueueLook, MaxTransitTime) {
+			fate = t.findFate(ctx, began, len(missing))
+			fate.Waited = waited
+			isOver = fate.Deferral != "" || waited >= MaxTransitTime
+			nextQueueLook *= 3
 		}
 	}
 }
@@ -104,18 +111,18 @@ func (t *trip) pause(waited time.Duration) bool {
 	return xtime.Sleep(t.lifetime, min(max(waited/4, minPollInterval), maxPollInterval, MaxTransitTime-waited))
 }
 
-// findDeferral returns Postfix's reason if it has deferred so many of the messages since a time, or else "". It tries again
-// only after minutes, so there is no point in waiting for them.
-func (t *trip) findDeferral(ctx context.Context, since time.Time, count int) string {
-	queued, _ := t.listQueue(ctx)
+// findFate returns what the queue shows about so many messages that were sent since a time. If Postfix has deferred them all,
+// it tries again only after minutes, so there is no point in waiting.
+func (t *trip) findFate(ctx context.Context, since time.Time, count int) Message {
+	queued, isKnown := t.listQueue(ctx)
 	deferred := xslices.Filter(queued, func(message QueuedMessage) bool {
 		return message.Deferral != "" && !message.Arrival.Before(since.Truncate(time.Second))
 	})
 
-	if len(deferred) < count {
-		return ""
+	if len(deferred) >= count {
+		return Message{Deferral: checks.TruncateErrorDetail(deferred[0].Deferral)}
 	}
-	return checks.TruncateErrorDetail(deferred[0].Deferral)
+	return Message{IsLost: isKnown && len(queued) == 0 && !t.HasSeveralMTAs}
 }
 
 // listQueue returns the account's messages in this node's queue, and whether those are all. Other checks report an error.
@@ -154,12 +161,16 @@ func (t *trip) send() (tags []string, accepted []*leg) {
 	sending.Wait()
 
 	for _, leg := range tried {
-		if leg.Send.Outcome != Succeeded {
-			leg.Message = Message{}
-			continue
+		// A server that has not replied may still deliver the message.
+		if leg.Send.Outcome == Succeeded || leg.Send.Request != "" && leg.Send.Reply == "" {
+			t.data.SentAt = leg.Send.At
 		}
-		t.data.SentAt = leg.Send.At
-		accepted = append(accepted, leg)
+
+		if leg.Send.Outcome == Succeeded {
+			accepted = append(accepted, leg)
+		} else {
+			leg.Message = Message{}
+		}
 	}
 	return tags, accepted
 }

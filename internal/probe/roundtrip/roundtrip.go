@@ -118,7 +118,7 @@ func Run(ctx context.Context, host checks.Host, plan Plan) (Data, error) {
 
 	t.logIn(ctx)
 	if mailbox := t.chooseMailbox(); mailbox != nil {
-		t.data.MailboxError = dial.OptionalError(t.exchangeMessages(ctx, mailbox))
+		t.data.Mailbox = t.describe(t.Self, t.exchangeMessages(ctx, mailbox))
 	}
 
 	for _, leg := range t.legs {

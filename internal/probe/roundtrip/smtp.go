@@ -18,6 +18,9 @@ import (
 )
 
 const (
+	// RecipientRequest names the command whose refusal may concern only the account.
+	RecipientRequest = "RCPT"
+
 	errNotSMTP = dial.UnexpectedReplyError("working mail server")
 
 	replyBadCredentials = "535"
@@ -138,7 +141,7 @@ func (s *smtpSession) send(subject string) error {
 	if _, err := s.run("MAIL", "MAIL FROM:<"+s.sender+">", 250); err != nil {
 		return err
 	}
-	if _, err := s.run("RCPT", "RCPT TO:<"+s.user+">", 25); err != nil {
+	if _, err := s.run(RecipientRequest, "RCPT TO:<"+s.user+">", 25); err != nil {
 		return err
 	}
 	if _, err := s.run("DATA", "DATA", 354); err != nil {

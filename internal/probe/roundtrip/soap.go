@@ -3,6 +3,7 @@ package roundtrip
 // This file holds the requests that the web client sends to the mailbox (store/docs/soap.txt in carbonio-mailbox).
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -105,7 +106,7 @@ func (w *webSession) send(subject string) error {
 	}
 }
 
-// list searches only by folder, which needs no index.
+// list has no search term, and so needs no index.
 func (w *webSession) list() ([]storedMessage, error) {
 	var response struct {
 		Messages []struct {
@@ -121,14 +122,19 @@ func (w *webSession) list() ([]storedMessage, error) {
 	}
 	err := w.call("Search", mailNamespace, element{
 		"types":  "message",
-		"query":  "inid:2 OR inid:4 OR inid:5",
+		"query":  "is:anywhere",
 		"sortBy": "dateDesc",
 		"limit":  MaxListedMessages,
 	}, &response)
 
 	var messages []storedMessage
 	for _, found := range response.Messages {
-		message := storedMessage{folder: foldersByID[found.Folder], id: found.ID, subject: found.Subject, received: time.UnixMilli(found.Received)}
+		message := storedMessage{
+			folder:   cmp.Or(foldersByID[found.Folder], "folder "+found.Folder),
+			id:       found.ID,
+			subject:  found.Subject,
+			received: time.UnixMilli(found.Received),
+		}
 		for _, address := range found.Addresses {
 			if address.Type == "f" {
 				message.from = address.Address
@@ -136,11 +142,12 @@ func (w *webSession) list() ([]storedMessage, error) {
 		}
 		messages = append(messages, message)
 	}
-	return messages, err
+	return messages, during("SearchRequest", err)
 }
 
 func (w *webSession) remove(messages []storedMessage) error {
-	return w.call("MsgAction", mailNamespace, element{"action": element{"op": "delete", "id": joinIDs(messages)}}, new(struct{}))
+	request := element{"action": element{"op": "delete", "id": joinIDs(messages)}}
+	return during("MsgActionRequest", w.call("MsgAction", mailNamespace, request, new(struct{})))
 }
 
 // close removes the token from LDAP. If that fails, the token expires by itself.
@@ -173,6 +180,9 @@ func (w *webSession) call(name, namespace string, request element, response any)
 	switch {
 	case decoded.Body["Fault"] != nil:
 		return parseFault(decoded.Body["Fault"])
+	case reply.status/100 != 2 && w.token != "":
+		// This node was let in, so no rule for its address explains that.
+		return refusal{reply: reply.formatStatus(), outcome: Failed}
 	case reply.status/100 != 2:
 		return reply.asError()
 	case json.Unmarshal(decoded.Body[name+"Response"], response) != nil:

@@ -26,6 +26,9 @@ const (
 	// authRequest names the request with the password, in either edition.
 	authRequest = "the login request"
 
+	// HTTPReplyPrefix starts a reply that has only a status, which is mostly that of nginx.
+	HTTPReplyPrefix = "HTTP "
+
 	advancedVersionsPath = "/zx/login/supported"
 	advancedLoginPath    = "/zx/auth/v2/login"
 
@@ -143,7 +146,7 @@ type webResponse struct {
 func (r webResponse) isRedirect() bool { return r.status/100 == 3 }
 
 func (r webResponse) formatStatus() string {
-	return strings.TrimSpace("HTTP " + strconv.Itoa(r.status) + " " + http.StatusText(r.status))
+	return strings.TrimSpace(HTTPReplyPrefix + strconv.Itoa(r.status) + " " + http.StatusText(r.status))
 }
 
 // asError returns the error for a response that is not the expected one. A rule of nginx may admit users, but not this node.

@@ -1,0 +1,81 @@
+package access
+
+import (
+	"slices"
+	"strconv"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/roundtrip"
+	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+// judgeMissingMail returns one finding for all messages that have not arrived. If others have, the fault lies on their own
+// ways. Late mail only warns, but a platform that loses each message on several ways has failed.
+func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
+	const evidence = "a test message has not arrived"
+	target, first := j.qualify("test mail"), late[0]
+	nodes := xslices.Map(late, func(attempt roundtrip.Attempt) string { return string(attempt.Way) + " on " + attempt.Node })
+
+	subject := target
+	effects := []userservice.Effect{userservice.IncomingMail.Degraded(evidence)}
+	isPartial := slices.ContainsFunc(j.Attempts, hasArrived)
+	if isPartial {
+		subject += " " + english.List(xslices.SortedUnique(xslices.Map(late, func(a roundtrip.Attempt) string { return ways[a.Way].origin })))
+		services := xslices.SortedUnique(xslices.Map(late, func(a roundtrip.Attempt) userservice.Service { return ways[a.Way].service }))
+		effects = xslices.Map(services, func(service userservice.Service) userservice.Effect { return service.Degraded(evidence) })
+	}
+
+	var finding checks.Finding
+	switch {
+	// Only webmail shows that the account's quota is not the reason.
+	case first.Message.IsLost && !isPartial && len(late) > 1 && slices.ContainsFunc(j.attemptsOf(roundtrip.Webmail), hasLoggedIn):
+		finding = roundTripCheck.Fail(j.result, target, "all %s was accepted and then lost; it is in no queue, and has not arrived", subject)
+		const loss = "test mail is accepted and then lost"
+		effects = []userservice.Effect{j.atMailstore(userservice.IncomingMail.Broken(loss)), userservice.MailClients.MayBeAffectedBy(loss)}
+	case first.Message.IsLost:
+		finding = roundTripCheck.Warn(j.result, target, "%s was accepted, but is in no queue, and has not arrived", subject)
+	case first.Message.Deferral != "":
+		finding = roundTripCheck.Warn(j.result, target, "%s has not arrived because Postfix has deferred it with %s",
+			subject, strconv.Quote(first.Message.Deferral))
+	default:
+		finding = roundTripCheck.Warn(j.result, target, "%s was accepted, but has not arrived within %s",
+			subject, amount.Period(roundtrip.MaxTransitTime))
+	}
+	if slices.ContainsFunc(late, func(attempt roundtrip.Attempt) bool { return attempt.Way != roundtrip.Port25 }) {
+		effects = append(effects, userservice.OutgoingMail.MayBeAffectedBy(evidence))
+	}
+
+	finding = j.afterFailedSends(finding)
+	remedy := checks.Fixf("Find the test account's messages in the mail log. The last lines show where they wait, or what has dropped them.")
+	for _, mta := range j.listMTAsOf(late) {
+		remedy = remedy.InspectOn(mta, "grep -iF -- %s %s | tail -n 20", j.user, maillog.Path)
+		if !first.Message.IsLost {
+			finding = finding.CausedBy(fault.Ref(checkid.MailQueue, mta))
+		}
+	}
+	if first.Message.IsLost {
+		remedy = j.onMailstore(remedy.Then(checks.Fixf("If Postfix has delivered them, look for a filter rule of the account or its domain.")),
+			"grep -iF -- %s %s | tail -n 20", j.user, mailboxLogPath)
+	}
+
+	finding = finding.WithEvidence("sent through", "%s", english.ListUpTo(nodes, maxListed)).WithRemedy(remedy).Shows(effects...)
+	return j.withAge(asResult(finding), first.Send, roundtrip.SendInterval)
+}
+
+// listMTAsOf returns the MTAs that may have the attempts' messages. Webmail's may have gone to any.
+func (j tripJudge) listMTAsOf(attempts []roundtrip.Attempt) []string {
+	var mtas []string
+	for _, mta := range j.logins.scope.Topology.NodesWith(platform.ComponentMTA) {
+		if slices.ContainsFunc(attempts, func(a roundtrip.Attempt) bool { return a.Way == roundtrip.Webmail || a.Node == mta.Name }) {
+			mtas = append(mtas, mta.Name)
+		}
+	}
+	return mtas
+}
