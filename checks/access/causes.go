@@ -7,6 +7,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -25,12 +26,21 @@ func listenerCauses(scope checks.Scope, node, unit string, port int) []checks.Fi
 	return append(causes, fault.OwnAddressCauses(scope, node)...)
 }
 
+func listMailstores(scope checks.Scope) []string {
+	return xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) string { return node.Name })
+}
+
 // mailboxAddresses returns the ports on every mailstore, because a proxy does not show which one it has tried.
 func mailboxAddresses(scope checks.Scope, ports ...int) []checks.FindingRef {
+	return portAddresses(listMailstores(scope), ports...)
+}
+
+// portAddresses returns each of the ports on each of the nodes.
+func portAddresses(nodes []string, ports ...int) []checks.FindingRef {
 	var addresses []checks.FindingRef
-	for _, mailstore := range scope.Topology.NodesWith(platform.ComponentMailstore) {
+	for _, node := range nodes {
 		for _, port := range ports {
-			addresses = append(addresses, address.Port(mailstore.Name, port))
+			addresses = append(addresses, address.Port(node, port))
 		}
 	}
 	return addresses

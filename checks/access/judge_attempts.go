@@ -245,9 +245,9 @@ func (j tripJudge) listLoginCauses(attempt roundtrip.Attempt) []checks.FindingRe
 		causes = append(causes, mailboxAddresses(j.logins.scope, mailboxLoginPort)...)
 	case roundtrip.IMAP:
 		causes = append(causes, clientsCheck.Ref(routesTarget(attempt.Node)))
-		causes = append(causes, j.mailstoreAddresses(mailboxIMAPPort, mailboxIMAPSPort)...)
+		causes = append(causes, portAddresses(j.mailstores(), mailboxIMAPPort, mailboxIMAPSPort)...)
 	case roundtrip.Webmail, roundtrip.Port25:
-		causes = append(causes, j.mailstoreAddresses(mailboxHTTPPort)...)
+		causes = append(causes, portAddresses(j.mailstores(), mailboxHTTPPort)...)
 	}
 
 	for _, earlier := range j.Attempts[:slices.Index(j.Attempts, attempt)] {
@@ -257,16 +257,6 @@ func (j tripJudge) listLoginCauses(attempt roundtrip.Attempt) []checks.FindingRe
 		}
 	}
 	return causes
-}
-
-func (j tripJudge) mailstoreAddresses(ports ...int) []checks.FindingRef {
-	var addresses []checks.FindingRef
-	for _, mailstore := range j.mailstores() {
-		for _, port := range ports {
-			addresses = append(addresses, address.Port(mailstore, port))
-		}
-	}
-	return addresses
 }
 
 func (j tripJudge) loginRemedy(attempt roundtrip.Attempt) checks.Remedy {
@@ -289,7 +279,7 @@ func (j tripJudge) failForSending(attempt roundtrip.Attempt) checks.Finding {
 	effect := way.service.Broken("a test message %s was not accepted", way.origin)
 
 	if attempt.Way == roundtrip.Webmail {
-		finding = finding.CausedBy(j.mailstoreAddresses(mailboxHTTPPort)...).Shows(j.atMailstore(effect))
+		finding = finding.CausedBy(portAddresses(j.mailstores(), mailboxHTTPPort)...).Shows(j.atMailstore(effect))
 	} else {
 		finding = finding.CausedBy(address.Port(attempt.Node, attempt.Port)).Shows(j.listEffectsOfMTA(attempt, effect)...)
 	}

@@ -13,7 +13,6 @@ import (
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform"
 )
 
 // A tripJudge judges the round trip of one account.
@@ -34,7 +33,7 @@ func newTripJudges(scope checks.Scope, observations checks.Observations, logins 
 	isMailboxStarting := findStartingUnits(observations).hasMailbox(scope)
 
 	var judges tripJudges
-	untested := xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) string { return node.Name })
+	untested := listMailstores(scope)
 	for result := range tripProbe.Results(observations) {
 		data, _ := result.Data()
 		data.Attempts = withoutFalsePolicies(data.Attempts)
@@ -54,8 +53,8 @@ func newTripJudges(scope checks.Scope, observations checks.Observations, logins 
 	return judges
 }
 
-// withoutFalsePolicies returns the attempts, in which a refusal on port 25 has failed if the same MTA has given the same
-// reply to a user who had logged in. A rule for strangers would not.
+// withoutFalsePolicies turns a refusal by policy on port 25 into a failure, if the MTA has given the same reply after a login.
+// A rule for strangers would have spared that message.
 func withoutFalsePolicies(attempts []roundtrip.Attempt) []roundtrip.Attempt {
 	return xslices.Map(attempts, func(attempt roundtrip.Attempt) roundtrip.Attempt {
 		if attempt.Send.Obstacle == roundtrip.Policy && slices.ContainsFunc(attempts, func(other roundtrip.Attempt) bool {
@@ -132,7 +131,7 @@ func (j tripJudge) mailstores() []string {
 	if j.Mailstore != "" {
 		return []string{j.Mailstore}
 	}
-	return xslices.Map(j.logins.scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) string { return node.Name })
+	return listMailstores(j.logins.scope)
 }
 
 // onMailstore returns a fix with a command for the account's mailstore.

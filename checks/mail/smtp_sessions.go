@@ -107,6 +107,7 @@ func (t *mailTrace) addDeniedClient(line logLine) {
 // maxTableFailureLead is how long before a refusal the warning about a table may be logged.
 const maxTableFailureLead = 2 * time.Second
 
+// addUnqueued records why a message did not get into the queue, with the table that has failed just before.
 func (t *mailTrace) addUnqueued(line logLine, message *tracedMessage, attempt deliveryAttempt) {
 	message.isExplained = true
 

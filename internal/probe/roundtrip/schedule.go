@@ -40,7 +40,8 @@ type Record struct {
 	UnfinishedAt time.Time `json:",omitzero"`
 }
 
-// isWithin reports whether less than the period has passed since a time. A clock that was set back ends the period as well.
+// isWithin reports whether a time is less than the period away. It may be in the future, if the clock was set back, and must
+// not hold the runs back for longer then.
 func isWithin(period time.Duration, since time.Time) bool {
 	return !since.IsZero() && time.Since(since).Abs() < period
 }
