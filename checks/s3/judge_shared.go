@@ -27,10 +27,17 @@ type sharedBucketResult struct {
 }
 
 // judgeBucketSharing returns one finding for each bucket, based on the results of all mailstores.
+// It skips the other nodes.
 func judgeBucketSharing(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	byBucket := map[string][]sharedBucketResult{}
 	var vantages []string
+	var findings []checks.Finding
 	for result := range sharedBucketProbe.Results(observations) {
+		if !isMailstore(scope, result.Vantage) {
+			findings = append(findings, sharedBucketCheck.Skip(result, result.Target.Name, "only mailstores must share the bucket"))
+			continue
+		}
+
 		data, _ := result.Data()
 		vantages = append(vantages, result.Vantage)
 		byBucket[result.Target.Name] = append(byBucket[result.Target.Name], sharedBucketResult{result, data})
@@ -39,7 +46,6 @@ func judgeBucketSharing(scope checks.Scope, observations checks.Observations) []
 	chosen := xslices.Filter(mailstoreNames(scope), func(name string) bool { return !pernode.IsExcluded(scope, name) })
 	expected := xslices.SortedUnique(slices.Concat(chosen, vantages))
 
-	var findings []checks.Finding
 	for _, bucket := range slices.Sorted(maps.Keys(byBucket)) {
 		if len(vantages) == 1 {
 			findings = append(findings, skipSingleMailstore(byBucket[bucket][0]))

@@ -55,9 +55,13 @@ func benchmarkTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[benchm
 }
 
 // sharedBucketTargets returns the buckets to probe, each with the names of the mailstores that should share it.
+// A node that is no mailstore shares it with nobody. Such a node runs the probe if the user has named the check.
 func sharedBucketTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[sharedBucketParams], error) {
 	self := scope.Self().Node
-	others := xslices.Filter(mailstoreNames(scope), func(name string) bool { return name != self })
+	var others []string
+	if isMailstore(scope, self) {
+		others = xslices.Filter(mailstoreNames(scope), func(name string) bool { return name != self })
+	}
 
 	var targets []checks.Target[sharedBucketParams]
 	for _, bucket := range BucketsSetting.Value(scope) {
@@ -74,6 +78,11 @@ func mailstoreNames(scope checks.Scope) []string {
 	return xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) string {
 		return node.Name
 	})
+}
+
+func isMailstore(scope checks.Scope, name string) bool {
+	node, _ := scope.Topology.Node(name)
+	return node.Has(platform.ComponentMailstore)
 }
 
 // carbonioTargets returns this node as the one to probe if Carbonio is installed on it, and nothing otherwise.
