@@ -31,12 +31,14 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	machines := collectControllerResults(scope, observations)
 
 	working := findWorkingLogin(observations)
+	unknownKeys := findUnknownHostKeys(observations)
 
 	triedLogins := map[string]bool{}
 	for result := range loginProbe.Results(observations) {
 		if machines[result.Vantage].skipReason == "" {
 			triedLogins[result.Vantage] = true
-			findings = append(findings, judgeLogin(result, working, verdictForPlaybookBlocker(scope, result.Vantage, sshCheck)))
+			keyVerdict := verdictForPlaybookBlocker(scope, result.Vantage, sshCheck)
+			findings = append(findings, judgeLogin(result, working, unknownKeys[result.Vantage], keyVerdict))
 		}
 	}
 

@@ -15,7 +15,7 @@ type loginResult = checks.ProbeResult[loginParams, loginOutcome]
 // A problem that locks out every client is always a failure. Such a failure refers to the network finding that may be
 // its cause.
 // For a problem with this user's keys, the function keyVerdict creates the finding, as a warning or as a failure.
-func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc) checks.Finding {
+func judgeLogin(result loginResult, working workingLogin, unknownKeys []loginParams, keyVerdict verdictFunc) checks.Finding {
 	node := result.Target.Name
 	params := result.Target.Ask
 	port := cmp.Or(params.Port, defaultSSHPort)
@@ -75,7 +75,7 @@ func judgeLogin(result loginResult, working workingLogin, keyVerdict verdictFunc
 	case loginOtherError:
 		return sshCheck.Unknown(result, node, "ssh failed with an unexpected error while logging in to %s", node).Got("%s", outcome.Message)
 	default:
-		return judgeSSHKeyProblem(result, outcome, keyVerdict)
+		return judgeSSHKeyProblem(result, outcome, unknownKeys, keyVerdict)
 	}
 }
 
@@ -100,8 +100,23 @@ func (o loginOutcome) downNodeRefs(node string) []checks.FindingRef {
 	return fault.DownNodeRefs(node)
 }
 
+// findUnknownHostKeys returns the logins that failed because the node's host key is unknown, by control node.
+func findUnknownHostKeys(observations checks.Observations) map[string][]loginParams {
+	logins := map[string][]loginParams{}
+	for result := range loginProbe.Results(observations) {
+		params := result.Target.Ask
+		isConclusive := len(params.Unsupported) == 0 && params.Vault == ""
+		if outcome, _ := result.Data(); isConclusive && outcome.State == loginHostKeyUnknown {
+			logins[result.Vantage] = append(logins[result.Vantage], params)
+		}
+	}
+	return logins
+}
+
 // judgeSSHKeyProblem judges a login that failed because of the node's host key or the user's keys.
-func judgeSSHKeyProblem(result loginResult, outcome loginOutcome, verdict verdictFunc) checks.Finding {
+// All unknown host keys get the same fix, so that the report shows them as one problem. A changed key needs a decision
+// for each node.
+func judgeSSHKeyProblem(result loginResult, outcome loginOutcome, unknownKeys []loginParams, verdict verdictFunc) checks.Finding {
 	node := result.Target.Name
 	params := result.Target.Ask
 
@@ -110,11 +125,10 @@ func judgeSSHKeyProblem(result loginResult, outcome loginOutcome, verdict verdic
 		return verdict(result, node, "the SSH host key of %s has changed", node).
 			Got("%s", outcome.Message).
 			Want("the host key matches the one in known_hosts, unless the node was reinstalled").
-			WithRemedy(forgetHostKeyRemedy(params).Then(acceptHostKeyRemedy(params)))
+			WithRemedy(forgetHostKeyRemedy(params).Then(acceptHostKeysRemedy(params)))
 	case loginHostKeyUnknown:
 		return verdict(result, node, "the SSH host key of %s is unknown, so Ansible will prompt for confirmation", node).
-			Got("%s", outcome.Message).
-			WithRemedy(acceptHostKeyRemedy(params))
+			WithRemedy(acceptHostKeysRemedy(unknownKeys...))
 
 	case loginTooManyKeys:
 		return verdict(result, node, "%s closed the connection because ssh offered too many keys", node).

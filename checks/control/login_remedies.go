@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 )
 
 const defaultSSHPort = 22
@@ -112,9 +113,12 @@ func silentNodeRemedy(node string, params loginParams) checks.Remedy {
 			cmp.Or(params.Port, defaultSSHPort)))
 }
 
-func acceptHostKeyRemedy(params loginParams) checks.Remedy {
+func acceptHostKeysRemedy(logins ...loginParams) checks.Remedy {
+	commands := xslices.Map(logins, func(p loginParams) shell.Command { return shell.Commandf("ssh %s true", p.sshDestination()) })
+
+	// The shell must read all lines first, or ssh would take the next pasted line as the answer to its prompt.
 	return checks.Fixf("Log in once, and verify the node's fingerprint before you accept it.").
-		RunHere("ssh %s true", params.sshDestination())
+		RunHere("%s", shell.Join("; \\\n", commands...))
 }
 
 func forgetHostKeyRemedy(params loginParams) checks.Remedy {
