@@ -66,7 +66,7 @@ func (v probingNode) judgePublicName(name string) checks.Finding {
 		queryPublicDNS := checks.Fixf("Look up the name on a machine outside your network. If it resolves to a public "+
 			"address there, nothing needs to change.").
 			Inspect("getent ahostsv4 %s", name)
-		return webmailNameCheck.Warn(basis, name, "on this node, %s resolves to an address that is not public", name).
+		return webmailNameCheck.Warn(basis, name, "%s resolves to an address that is not public", name).
 			Got("%s", answer.describe()).
 			Want("%s", want).
 			WithRemedy(queryPublicDNS)
