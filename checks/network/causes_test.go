@@ -67,9 +67,17 @@ func TestDescribeFault(t *testing.T) {
 
 func TestBlackHolesAndPacketLossAreFailures(t *testing.T) {
 	diagnosis := testDiagnosis(3, nil)
-	edges := []trafficEdge{{0, 1, trafficLargePacket}}
+	edges := []trafficEdge{{0, 1, trafficLargePacket}, {0, 2, trafficLargePacket}}
+	diagnosis.largePacketLosses = map[trafficEdge]*largePacketLoss{
+		{from: 0, to: 1}: {triedBytes: 1500, arrivedBytes: 1450},
+		{from: 0, to: 2}: {triedBytes: 1500, arrivedBytes: 1400},
+	}
+
 	for _, kind := range []faultKind{faultPartition, faultPlatformWide, faultAtNode} {
-		assert.Equal(t, checks.Fail, diagnosis.describeMTUBlackHole(networkFault{kind: kind}, edges).Status, kind)
+		finding := diagnosis.describeMTUBlackHole(networkFault{kind: kind}, edges)
+		assert.Equal(t, checks.Fail, finding.Status, kind)
+		assert.Contains(t, finding.Evidence["seen"].String(), "up to 1400 bytes", kind)
+		assert.Contains(t, finding.Remedy.String(), "to 1400, and set policy.mtu to the same value", kind)
 	}
 	assert.Equal(t, checks.Fail, diagnosis.describePacketLoss(diagnosis.nodes[0], edges).Status)
 }

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -153,12 +154,15 @@ func (d *networkDiagnosis) describeSenderBlock(node *indexedNode, edges []traffi
 // describeMTUBlackHole returns the finding for a fault that drops large packets without an ICMP error.
 func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []trafficEdge) checks.Finding {
 	node := d.nodes[fault.node]
-	example := edges[0]
-	triedBytes := minMTUSetting.Value(d.scope)
-	if loss := d.largePacketLosses[trafficEdge{from: example.from, to: example.to}]; loss != nil {
-		triedBytes = loss.triedBytes
+	lossOn := func(edge trafficEdge) *largePacketLoss {
+		return d.largePacketLosses[trafficEdge{from: edge.from, to: edge.to}]
 	}
 
+	// Only the size that passes the narrowest link is safe for all.
+	example := slices.MinFunc(edges, func(a, b trafficEdge) int { return lossOn(a).arrivedBytes - lossOn(b).arrivedBytes })
+	loss := lossOn(example)
+
+	affected := shell.Sentencef("each node")
 	var finding checks.Finding
 	switch fault.kind {
 	case faultPartition:
@@ -166,6 +170,7 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 			"large packets between groups of nodes are being silently dropped").
 			WithRemedy(d.inspectPathRemedy("the groups", example))
 	case faultNodeDown, faultAtNode:
+		affected = shell.Sentencef("%s", node.Name)
 		showMTU := checks.Fixf("Set the MTU of the interface of %s, its switch port and any tunnel to the value that "+
 			"the other nodes use.",
 			node.Name).InspectOn(node.Name, "ip link")
@@ -179,9 +184,10 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 	}
 
 	return finding.
-		Got("only small packets arrive, for example from %s to %s, and no router reports an error",
-			d.nodes[example.from].Name, d.nodes[example.to].Name).
-		Want("packets of %d bytes arrive", triedBytes)
+		Got("only packets of up to %d bytes arrive, for example from %s to %s, and no router reports an error",
+			loss.arrivedBytes, d.nodes[example.from].Name, d.nodes[example.to].Name).
+		Want("packets of %d bytes arrive", loss.triedBytes).
+		WithRemedy(lowerMTURemedy(affected, loss.arrivedBytes, minMTUSetting.Value(d.scope)).Then(finding.Remedy))
 }
 
 func (d *networkDiagnosis) describePacketLoss(node *indexedNode, edges []trafficEdge) checks.Finding {

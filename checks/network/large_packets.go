@@ -10,6 +10,8 @@ import "carbonio-check/checks"
 type largePacketLoss struct {
 	// triedBytes is the size of the packets that were lost.
 	triedBytes int
+	// arrivedBytes is the size of the largest packet that arrived.
+	arrivedBytes int
 	// reverse is the measurement from the destination to the source, or nil if there is none.
 	reverse *checks.MTU
 }
@@ -28,7 +30,7 @@ func (p *platformIndex) collectLargePacketLosses(observations checks.Observation
 
 	forEachMeasurement(func(edge trafficEdge, params pingTraceMTUParams, mtu *checks.MTU) {
 		if mtu.BlackHole {
-			losses[edge] = &largePacketLoss{triedBytes: params.largestSize()}
+			losses[edge] = &largePacketLoss{triedBytes: params.largestSize(), arrivedBytes: mtu.Bytes}
 		}
 	})
 	if len(losses) > 0 {

@@ -62,6 +62,9 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 			if finding.Status == checks.Fail && service.Port == smtpPort {
 				finding = fault.NoWayForMail.On(vantage.Node).Mark(finding)
 			}
+			if finding.Status == checks.Fail && slices.Contains(keyServers, finding.Target) {
+				finding = fault.NoKeyServer.On(vantage.Node).Mark(finding)
+			}
 			if !slices.ContainsFunc(findings, func(other checks.Finding) bool { return other.Target == finding.Target }) {
 				findings = append(findings, finding)
 			}

@@ -132,6 +132,16 @@ func (d *networkDiagnosis) inspectPathRemedy(endpoints string, example trafficEd
 	return remedy
 }
 
+// lowerMTURemedy returns the advice for a network that carries only packets of the given size.
+func lowerMTURemedy(nodes shell.Command, arrivedBytes, requiredBytes int) checks.Remedy {
+	var policy shell.Command
+	if arrivedBytes < requiredBytes {
+		policy = shell.Sentencef(", and set policy.mtu to the same value")
+	}
+	return checks.Fixf("If the network cannot carry larger packets, as is common with tunnels and virtual switches, "+
+		"lower the MTU of the interface of %s to %d%s. Otherwise, repair the path.", nodes, arrivedBytes, policy)
+}
+
 // deadLinkRemedy returns the remedy for two nodes between which no packets get through, not even replies. The likely
 // cause is a firewall rule that blocks a whole node, so the remedy does not try to open ports.
 func (d *networkDiagnosis) deadLinkRemedy(edge trafficEdge) checks.Remedy {

@@ -183,8 +183,11 @@ func (d *diagnosis) withPrerequisitesFirst(drafts []*draft) []*draft {
 // findPrerequisites returns the problems that v names as possible causes, and those whose fix its own fix needs.
 func (d *diagnosis) findPrerequisites(v *graph.Vertex) []*graph.Vertex {
 	refs := v.Dependencies()
-	if checkid.SubjectOf(v.Check.ID) == checkid.Hosts {
+	switch checkid.SubjectOf(v.Check.ID) {
+	case checkid.Hosts:
 		refs = append(slices.Clip(refs), fault.Ref(checkid.SystemHostname, v.Vantage))
+	case checkid.Repository:
+		refs = append(slices.Clip(refs), fault.NoKeyServer.On(v.Vantage).Ref())
 	}
 
 	var prerequisites []*graph.Vertex

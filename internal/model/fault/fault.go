@@ -36,6 +36,8 @@ const (
 	NoWayOut Kind = "no way out"
 	// NoWayForMail means that the node cannot connect to port 25 of a server on the Internet.
 	NoWayForMail Kind = "no way for mail"
+	// NoKeyServer means that the node cannot download the signing key of a package repository.
+	NoKeyServer Kind = "no key server"
 	// NoResolver means that none of the node's DNS resolvers responds.
 	NoResolver Kind = "no resolver"
 	// WrongHostname means that the node must get another name before the installation. A hostname that only /etc/hosts
