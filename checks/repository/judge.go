@@ -15,13 +15,18 @@ import (
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
 	var findings []checks.Finding
 	var nodes []nodeSources
+	for result := range sourcesProbe.Results(observations) {
+		nodes = append(nodes, newNodeSources(result, scope))
+	}
+	channel := choosePlatformChannel(scope, nodes)
+
 	sourcesByNode := map[string]nodeSources{}
 	findingsByNode := map[string][]checks.Finding{}
-	for result := range sourcesProbe.Results(observations) {
-		node := newNodeSources(result, scope)
-		nodes = append(nodes, node)
-		sourcesByNode[result.Vantage] = node
-		findingsByNode[result.Vantage] = node.judgeNode()
+	for i := range nodes {
+		node := &nodes[i]
+		node.channel = channel
+		sourcesByNode[node.Vantage] = *node
+		findingsByNode[node.Vantage] = node.judgeNode()
 	}
 
 	var downloadFindings []checks.Finding

@@ -30,10 +30,7 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 		return channelCheck.Warn(n, entry.String(), "the node uses the RC channel, which is not suitable for production").
 			Got("%s", urls).
 			Want("the RELEASE channel").
-			WithRemedy(n.propose(
-				checks.Fixf("Unless this node tests release candidates, change the channel in %s from \"rc\" to "+
-					"\"release\". Installed packages keep their versions.", entry.File),
-				n.replaceURLSegment(entry, channelRC, channelRelease)))
+			WithRemedy(n.leaveRCRemedy(entry))
 
 	case len(unknownChannels) > 0:
 		return channelCheck.Warn(n, entry.String(), "the node uses the %s channel, not RELEASE",
@@ -45,6 +42,23 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 		return channelCheck.Pass(n, entry.String(), "the node uses the RELEASE channel")
 	}
 	return channelCheck.Skip(n, entry.String(), "the repository URL does not include a channel").Got("%s", urls)
+}
+
+// leaveRCRemedy returns the remedy that changes an entry from the RC channel to RELEASE. It has no command while another
+// remedy gives RC to a node, because the two together would mix the channels.
+func (n nodeSources) leaveRCRemedy(entry repoEntry) checks.Remedy {
+	if n.channel.name == channelRC && n.channel.isAwaited {
+		return checks.Fixf("Unless the platform tests release candidates, change the channel from \"rc\" to \"release\" " +
+			"on all nodes, once each has one Carbonio entry.")
+	}
+
+	sentence := checks.Fixf("Unless this node tests release candidates, change the channel in %s from \"rc\" to "+
+		"\"release\". Installed packages keep their versions.", entry.File)
+	if n.channel.isShared {
+		sentence = checks.Fixf("Unless the platform tests release candidates, change the channel in %s from \"rc\" to "+
+			"\"release\". All nodes must use the same channel. Installed packages keep their versions.", entry.File)
+	}
+	return n.propose(sentence, n.replaceURLSegment(entry, channelRC, channelRelease))
 }
 
 // channelsInUse returns the distinct channels of the node's Carbonio entries, sorted.

@@ -152,7 +152,7 @@ var disableModuleRemedy = checks.Fixf("If nothing on this node uses the distribu
 // addPGDGRemedy returns a remedy that configures PostgreSQL's repository on a node that has none.
 func (n nodeSources) addPGDGRemedy() checks.Remedy {
 	if n.usesApt {
-		action := n.addAptRepository(postgres, pgdgListPath, pgdgAptLineFormat)
+		action := n.addAptRepository(postgres, pgdgListPath, pgdgAptLineFormat, pgdgAptURL)
 		return n.addRepositoryRemedy(shell.Sentencef("the PostgreSQL repository.%s", keyNote(action.key)), action)
 	}
 	if !n.isSupportedRelease() {

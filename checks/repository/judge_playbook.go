@@ -43,6 +43,7 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 	})
 
 	var failures []checks.Finding
+	var withoutURL []nodeSources
 	nodesByURL := map[string][]string{}
 	for _, n := range nodes {
 		urls := n.urlsRecognisedByPlaybook()
@@ -59,7 +60,10 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 				WithRemedy(n.keepOneEntryRemedy()))
 
 		case isUpgrade && len(n.carbonioEntries) == 0:
-			failures = append(failures, n.missingRepositoryFailure(findings))
+			failures = append(failures, mixedChannelsCheck.Fail(n, n.Vantage,
+				"the node has no Carbonio repository, so the Ansible playbooks will fail").
+				CausedBy(n.findMissingRepositoryCauses(findings)...).
+				WithRemedy(sourceFileCheck.Remedy))
 
 		case isUpgrade, n.dnfOutputMentionsZextras():
 			failures = append(failures, mixedChannelsCheck.Fail(n, n.Vantage,
@@ -70,15 +74,10 @@ func predictPlaybookFailures(scope checks.Scope, nodes []nodeSources, findings [
 					"URL on every node.")))
 
 		case slices.ContainsFunc(nodes, n.sharesManagerWithConfiguredNode):
-			url := n.installerDefaultURL()
-			nodesByURL[url] = append(nodesByURL[url], n.Vantage)
+			withoutURL = append(withoutURL, n)
 		}
 	}
-
-	if len(nodesByURL) > 1 {
-		failures = append(failures, differentURLsFailure(nodes, nodesByURL))
-	}
-	return failures
+	return append(failures, compareURLs(nodes, withoutURL, nodesByURL, findings)...)
 }
 
 // sharesManagerWithConfiguredNode reports whether the other node has the same package manager and a URL that the playbook
@@ -96,30 +95,50 @@ func (n nodeSources) dnfOutputMentionsZextras() bool {
 	})
 }
 
-// missingRepositoryFailure returns the failure for a node without a usable Carbonio entry.
-// It names as its causes the node's failures of the checks "repository.file" and "repository.syntax".
-func (n nodeSources) missingRepositoryFailure(findings []checks.Finding) checks.Finding {
-	failure := mixedChannelsCheck.Fail(n, n.Vantage, "the node has no Carbonio repository, so the Ansible playbooks will fail").
-		WithRemedy(sourceFileCheck.Remedy)
-
+// findMissingRepositoryCauses returns the failures that explain why the node has no usable Carbonio entry.
+func (n nodeSources) findMissingRepositoryCauses(findings []checks.Finding) []checks.FindingRef {
+	var causes []checks.FindingRef
 	for _, other := range findings {
 		mayExplain := other.Check == sourceFileCheck || other.Check == syntaxCheck
 		if mayExplain && other.Vantage == n.Vantage && other.Status == checks.Fail {
-			failure = failure.CausedBy(other.Check.Ref(other.Target))
+			causes = append(causes, other.Check.Ref(other.Target))
 		}
 	}
-	return failure
+	return causes
 }
 
-func differentURLsFailure(nodes []nodeSources, nodesByURL map[string][]string) checks.Finding {
+// compareURLs returns a failure unless all nodes will have the same URL when the playbook compares them. The installer
+// gives the RELEASE channel to the nodes in withoutURL, on which it recognises no repository.
+func compareURLs(nodes, withoutURL []nodeSources, nodesByURL map[string][]string, findings []checks.Finding) []checks.Finding {
 	evidence := xslices.Map(slices.Sorted(maps.Keys(nodesByURL)), func(url string) string {
 		return truncateQuotedText(url) + " on " + listNames(nodesByURL[url])
 	})
+	outliers := xslices.Filter(withoutURL, func(n nodeSources) bool { return nodesByURL[n.carbonioURL(channelRelease)] == nil })
+	basis := checks.Combine(nodes...).PlatformWide()
 
-	return mixedChannelsCheck.Fail(checks.Combine(nodes...).PlatformWide(), allNodesTarget,
-		"the nodes use %d different Carbonio repository URLs, but Carbonio's playbooks require the same URL on all nodes", len(nodesByURL)).
-		Got("%s", strings.Join(evidence, "\n")).
-		Want("the same URL on all nodes")
+	var failure checks.Finding
+	switch {
+	case len(nodesByURL) > 1:
+		failure = mixedChannelsCheck.Fail(basis, allNodesTarget,
+			"the nodes use %d different Carbonio repository URLs, but Carbonio's playbooks require the same URL on all nodes", len(nodesByURL))
+
+	case len(outliers) > 0:
+		names := xslices.Map(outliers, func(n nodeSources) string { return n.Vantage })
+		evidence = append(evidence, "no URL that the installer recognizes on "+listNames(names))
+		failure = mixedChannelsCheck.Fail(basis, allNodesTarget,
+			"Carbonio's installer would add the RELEASE channel on %s, and then stop because the other nodes use another URL",
+			listInSentence(names))
+
+		// A node with a mirror that the installer does not recognise is a problem of its own.
+		causes := xslices.Map(outliers, func(n nodeSources) []checks.FindingRef { return n.findMissingRepositoryCauses(findings) })
+		if xslices.All(causes, func(refs []checks.FindingRef) bool { return len(refs) > 0 }) {
+			failure = failure.CausedBy(slices.Concat(causes...)...)
+		}
+
+	default:
+		return nil
+	}
+	return []checks.Finding{failure.Got("%s", strings.Join(evidence, "\n")).Want("the same URL on all nodes")}
 }
 
 // aptPrintedURLPattern captures the parts of an HTTP URL that "apt update" prints: the scheme, and the rest without the
@@ -148,12 +167,4 @@ func (n nodeSources) urlsRecognisedByPlaybook() []string {
 		}
 	}
 	return xslices.SortedUnique(urls)
-}
-
-// installerDefaultURL returns the URL that the installer assumes for a node on which it finds no Carbonio repository.
-func (s packageSystem) installerDefaultURL() string {
-	if s.usesApt {
-		return "https://repo.zextras.io/release/ubuntu"
-	}
-	return "https://repo.zextras.io/release/rhel" + s.osRelease
 }

@@ -40,7 +40,7 @@ func (n nodeSources) judgeSyntax(file parsedFile) checks.Finding {
 		return syntaxCheck.Skip(n, file.Path, "the file has no enabled entry, and %s is used instead", n.carbonioEntries[0].File)
 	}
 	return syntaxCheck.Fail(n, file.Path, "the repository file contains only comments or disabled entries").
-		Want("%s", n.sampleCarbonioEntry()).
+		Want("%s", n.sampleCarbonioEntry(n.channel.name)).
 		WithRemedy(n.enableEntryRemedy(file))
 }
 
@@ -213,8 +213,8 @@ func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected reject
 		return finding.Want("%s", repairedLine).WithRemedy(n.withRefresh(repair).Or(disable))
 
 		// A correct entry can be rejected for a reason outside it, such as a conflict with another entry.
-	case n.isCarbonioFile(file) && strings.TrimSpace(rejected.Raw) != n.sampleCarbonioEntry():
-		return finding.Want("%s", n.sampleCarbonioEntry()).WithRemedy(disable)
+	case n.isCarbonioFile(file) && strings.TrimSpace(rejected.Raw) != n.sampleCarbonioEntry(n.channel.name):
+		return finding.Want("%s", n.sampleCarbonioEntry(n.channel.name)).WithRemedy(disable)
 	}
 	return finding.WithRemedy(disable)
 }

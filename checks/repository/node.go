@@ -28,6 +28,8 @@ type nodeSources struct {
 	postgresEntries []repoEntry
 	// incompleteReason explains why the probe may have missed some entries. It is empty if every file was read.
 	incompleteReason string
+	// channel is the same on all nodes.
+	channel platformChannel
 }
 
 // A parsedFile is a source file together with its entries.

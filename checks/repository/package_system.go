@@ -69,16 +69,23 @@ func (s packageSystem) managerName() string {
 // readsFile reports whether a source file belongs to this package manager and not to the other one.
 func (s packageSystem) readsFile(file string) bool { return isRepoFile(file) != s.usesApt }
 
+// carbonioURL returns the URL that the manual gives for a channel.
+func (s packageSystem) carbonioURL(channel string) string {
+	if s.usesApt {
+		return "https://repo.zextras.io/" + channel + "/ubuntu"
+	}
+	return "https://repo.zextras.io/" + channel + "/rhel" + s.osRelease
+}
+
 // sampleCarbonioEntry returns Carbonio's entry as the manual prints it. For an unsupported system it uses the newest
 // release.
-func (s packageSystem) sampleCarbonioEntry() string {
-	release := s.osRelease
+func (s packageSystem) sampleCarbonioEntry(channel string) string {
 	if !s.isSupportedRelease() {
-		release = s.supportedReleases[len(s.supportedReleases)-1]
+		s.osRelease = s.supportedReleases[len(s.supportedReleases)-1]
 	}
 
 	if s.usesApt {
-		return fmt.Sprintf(zextrasAptLineFormat, zextras.keyringPath, release)
+		return fmt.Sprintf(zextrasAptLineFormat, zextras.keyringPath, s.carbonioURL(channel), s.osRelease)
 	}
-	return "[zextras]\nname=zextras\nbaseurl=https://repo.zextras.io/release/rhel" + release + "\nenabled=1"
+	return "[zextras]\nname=zextras\nbaseurl=" + s.carbonioURL(channel) + "\nenabled=1"
 }

@@ -75,28 +75,29 @@ func (a addRepository) Automation() checks.Automation {
 	return write
 }
 
-// addCarbonioRepository returns the action that adds the manual's entry for Carbonio.
+// addCarbonioRepository returns the action that adds the manual's entry for Carbonio, with the platform's channel.
 // For dnf, the standard file must be empty or disabled by then.
 func (n nodeSources) addCarbonioRepository() addRepository {
+	url := n.carbonioURL(n.channel.name)
 	if !n.usesApt {
 		return addRepository{path: n.standardPath, lines: []string{
 			"[zextras]",
 			"name=zextras",
-			"baseurl=https://repo.zextras.io/release/rhel" + n.osRelease,
+			"baseurl=" + url,
 			"enabled=1",
 			"repo_gpgcheck=1",
 			"gpgcheck=0",
 			"gpgkey=" + zextrasDNFKeyURL,
 		}}
 	}
-	return n.addAptRepository(zextras, n.standardPath, zextrasAptLineFormat)
+	return n.addAptRepository(zextras, n.standardPath, zextrasAptLineFormat, url)
 }
 
 // addAptRepository returns the action that adds a vendor's entry to a file. The verbs of lineFormat stand for the
-// keyring and the codename.
-func (n nodeSources) addAptRepository(vendor vendor, file, lineFormat string) addRepository {
+// keyring, the URL and the codename.
+func (n nodeSources) addAptRepository(vendor vendor, file, lineFormat, url string) addRepository {
 	keyringPath, provideKey := n.provideKey(vendor)
-	line := fmt.Sprintf(lineFormat, keyringPath, n.osRelease)
+	line := fmt.Sprintf(lineFormat, keyringPath, url, n.osRelease)
 
 	return addRepository{
 		path:    file,
@@ -171,8 +172,16 @@ func (n nodeSources) addCarbonioRemedy() checks.Remedy {
 		return n.replaceFileRemedy(n.standardPath)
 	}
 
+	if n.channel.nodeWithOwnURL != "" {
+		return n.channel.copyEntryRemedy()
+	}
+
 	action := n.addCarbonioRepository()
-	return n.addRepositoryRemedy(shell.Sentencef("the Carbonio repository with the RELEASE channel.%s", keyNote(action.key)), action)
+	remedy := n.addRepositoryRemedy(shell.Sentencef("%s%s", n.channel.describe(), keyNote(action.key)), action)
+	if n.channel.doubt != (shell.Command{}) {
+		return withoutAutomation(remedy)
+	}
+	return remedy
 }
 
 // restoreCarbonioRemedy returns the steps that follow when a remedy has disabled Carbonio's last entry.
@@ -186,8 +195,11 @@ func (n nodeSources) restoreCarbonioRemedy(disabledFile string) checks.Remedy {
 		disableStandardFile = checks.Fixf("Also disable %s, which has no usable entry.", action.path).Do(n.guard(disableFile{action.path}))
 	}
 
-	sentence := checks.Fixf("Unless this node should use a mirror, add the Carbonio repository again with the RELEASE channel.%s",
-		keyNote(action.key))
+	if n.channel.nodeWithOwnURL != "" && n.channel.nodeWithOwnURL != n.Vantage {
+		return disableStandardFile.Then(n.channel.copyEntryRemedy())
+	}
+
+	sentence := checks.Fixf("Unless this node should use a mirror, add %s%s", n.channel.describe(), keyNote(action.key))
 	return disableStandardFile.Then(sentence.Do(action), n.disableRivalsRemedy(action))
 }
 
@@ -327,12 +339,13 @@ func isSystemSourceFile(file string) bool {
 	return file == aptSourcesListPath || strings.HasPrefix(path.Base(file), "ubuntu")
 }
 
-// enableEntryRemedy returns the remedy that enables the file's disabled Carbonio entry, or else adds a new entry.
+// enableEntryRemedy returns the remedy that enables the file's disabled Carbonio entry if it has the platform's channel,
+// or else adds a new entry.
 func (n nodeSources) enableEntryRemedy(file parsedFile) checks.Remedy {
 	disabled := xslices.Filter(file.entries, func(entry repoEntry) bool { return entry.Disabled })
 	sentence := checks.Fixf("Enable the Carbonio entry in %s, unless it was disabled on purpose.", file.Path)
 
-	i := slices.IndexFunc(disabled, repoEntry.isCarbonio)
+	i := slices.IndexFunc(disabled, func(entry repoEntry) bool { return entry.isCarbonio() && n.channel.fits(entry) })
 	switch {
 	case i < 0 && !n.usesApt:
 		return n.replaceFileRemedy(file.Path)
@@ -396,9 +409,12 @@ func (n nodeSources) keepOneEntryRemedy() checks.Remedy {
 }
 
 // rankEntry returns a higher number for an entry that is more worth keeping.
-// The release channel matters most, then the right suite, then the file name that the manual uses.
+// The platform's channel matters most, then RELEASE, then the right suite, then the file name that the manual uses.
 func (n nodeSources) rankEntry(entry repoEntry) int {
 	rank := 0
+	if n.channel.fits(entry) {
+		rank += 8
+	}
 	if slices.Equal(entry.channels(), []string{channelRelease}) {
 		rank += 4
 	}

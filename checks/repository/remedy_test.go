@@ -37,7 +37,8 @@ func pasteRemedy(t *testing.T, disk checkstest.Disk, remedy checks.Remedy) {
 		"mkdir -p /var/cache/apt/archives/partial",
 		` /usr/lib/apt/apt-helper() { printf '\x99\x02\x0d\x04 a key \x52\xfd\x40\x24\x3e\x58\x4a\x21' > "$3"; }`,
 		`gpg() { [ "$1" != --dearmor ] || cat; }`,
-		"diff() { cat >/dev/null; }")
+		"diff() { cat >/dev/null; }",
+		`dnf() { [ "$3" != --setopt=zextras.enabled=1 ] || sed -i s/enabled=0/enabled=1/ /etc/yum.repos.d/zextras.repo; }`)
 }
 
 // pasteAllRemedies returns a disk with the files, after the remedies of all their problems were pasted twice.

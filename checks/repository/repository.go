@@ -82,6 +82,8 @@ var sourceFileCheck = &checks.Check{
 		"A mirror without \"carbonio\" in its name is recognized by carbonio-core in its package list. With dnf, that " +
 			"works only before the installation, and not for lists that are compressed with zstd. The suite, channel and " +
 			"key of such a mirror are not checked.",
+		"The fix adds the channel that the other nodes use, or RELEASE if none has a repository. It is not automated " +
+			"if they disagree, use a mirror or were not all checked.",
 		mirrorFixesLimit,
 	},
 }
@@ -195,9 +197,11 @@ const (
 	zextrasDNFKeyURL = "https://repo.zextras.io/repomd.xml.key"
 	pgdgListPath     = aptSourcesDir + "/pgdg.list"
 
-	// The verbs of these formats stand for the keyring and the codename.
-	zextrasAptLineFormat = "deb [arch=amd64 signed-by=%s] https://repo.zextras.io/release/ubuntu %s main"
-	pgdgAptLineFormat    = "deb [signed-by=%s] https://apt.postgresql.org/pub/repos/apt %s-pgdg main"
+	pgdgAptURL = "https://apt.postgresql.org/pub/repos/apt"
+
+	// The verbs of these formats stand for the keyring, the URL and the codename.
+	zextrasAptLineFormat = "deb [arch=amd64 signed-by=%s] %s %s main"
+	pgdgAptLineFormat    = "deb [signed-by=%s] %s %s-pgdg main"
 
 	// The verb of this format stands for RHEL's major version.
 	pgdgRepoPackageFormat = "https://download.postgresql.org/pub/repos/yum/reporpms/EL-%s-x86_64/pgdg-redhat-repo-latest.noarch.rpm"

@@ -110,11 +110,8 @@ func (n nodeSources) correctZextrasPath(entry repoEntry, url string) string {
 	}
 
 	channel, dir := match[1], match[2]
-	switch {
-	case n.usesApt && len(entry.Components) > 0 && dir != "ubuntu":
-		return "https://repo.zextras.io/" + channel + "/ubuntu"
-	case !n.usesApt && !rhelDirPattern.MatchString(dir):
-		return "https://repo.zextras.io/" + channel + "/rhel" + n.osRelease
+	if n.usesApt && len(entry.Components) > 0 && dir != "ubuntu" || !n.usesApt && !rhelDirPattern.MatchString(dir) {
+		return n.carbonioURL(channel)
 	}
 	return ""
 }

@@ -1,0 +1,138 @@
+package repository
+
+// All nodes must install from the same place. So a remedy that adds, enables or keeps a Carbonio entry takes the channel
+// from the whole platform, and never from its own node alone.
+
+import (
+	"slices"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/x/xslices"
+)
+
+// A platformChannel is the channel that a node gets if it has none, or several.
+type platformChannel struct {
+	// name is channelRelease or channelRC.
+	name string
+	// isDefault is set if no entry on any node points to a channel.
+	isDefault bool
+	// nodeWithOwnURL is a node whose URL is not one that the manual gives, such as a mirror's. No remedy can write that.
+	nodeWithOwnURL string
+	// doubt is the reason why a person must confirm the channel, as a clause. It is empty if there is none.
+	doubt shell.Command
+	// isAwaited is set if some node does not have exactly one channel, and so gets this one from its remedy.
+	isAwaited bool
+	// isShared is set if the platform has several nodes.
+	isShared bool
+}
+
+// choosePlatformChannel returns the channel of the nodes that have exactly one. Without such nodes, it follows the
+// entries that are disabled or broken. Wherever that leaves a choice, it takes RELEASE.
+func choosePlatformChannel(scope checks.Scope, nodes []nodeSources) platformChannel {
+	chosen := platformChannel{name: channelRelease, isShared: len(scope.Topology.Nodes) > 1 || len(nodes) > 1}
+
+	var inUse, mentioned []string
+	for _, node := range nodes {
+		channels := documentedChannels(node.carbonioEntries)
+
+		switch {
+		case node.CarbonioMirror != "", slices.Equal(channels, []string{channelUnnamed}):
+			chosen.nodeWithOwnURL = node.Vantage
+		case len(channels) == 1:
+			inUse = append(inUse, channels[0])
+		case node.isFullyObserved() && node.isUbuntuOrRHEL():
+			chosen.isAwaited = true
+			mentioned = append(mentioned, documentedChannels(xslices.Filter(node.entries, repoEntry.isCarbonio))...)
+		}
+	}
+	inUse = xslices.SortedUnique(inUse)
+	mentioned = xslices.SortedUnique(xslices.Filter(mentioned, func(channel string) bool { return channel != channelUnnamed }))
+
+	switch {
+	case len(inUse) > 1:
+		chosen.doubt = shell.Sentencef("the other nodes use both RC and RELEASE")
+	case len(inUse) == 1:
+		chosen.name = inUse[0]
+	case slices.Equal(mentioned, []string{channelRC}):
+		chosen.name = channelRC
+		fallthrough
+	case slices.Contains(mentioned, channelRC):
+		chosen.doubt = shell.Sentencef("an existing entry names the RC channel")
+	default:
+		chosen.isDefault = len(mentioned) == 0
+	}
+
+	if chosen.isShared && chosen.doubt == (shell.Command{}) && isAnyNodeUnseen(scope, nodes) {
+		chosen.doubt = shell.Sentencef("not all nodes were checked")
+	}
+	return chosen
+}
+
+// isAnyNodeUnseen reports whether a Carbonio node may have entries that were not recorded. That includes the nodes that
+// --limit has left out, and all other nodes if only one was checked.
+func isAnyNodeUnseen(scope checks.Scope, nodes []nodeSources) bool {
+	isSeen := map[string]bool{}
+	for _, node := range nodes {
+		isSeen[strings.ToLower(node.Vantage)] = node.isFullyObserved()
+	}
+
+	for _, node := range scope.Topology.Nodes {
+		if len(node.Components) > 0 && !isSeen[strings.ToLower(node.Name)] {
+			return true
+		}
+	}
+	return false
+}
+
+// documentedChannels returns the distinct channels of the entries, sorted. An entry whose URL is not one that the manual
+// gives counts as channelUnnamed. The playbooks compare whole URLs, so that includes plain HTTP.
+func documentedChannels(entries []repoEntry) []string {
+	var channels []string
+	for _, entry := range entries {
+		if len(entry.URIs) == 0 {
+			// The parser gives up at a syntax error.
+			entry.URIs = urlInTextPattern.FindAllString(entry.Raw, -1)
+		}
+		hasOwnURL := entry.isForeign() || slices.ContainsFunc(entry.URIs, func(uri string) bool { return strings.HasPrefix(uri, "http://") })
+
+		for _, channel := range entry.channels() {
+			if hasOwnURL || channel != channelRelease && channel != channelRC {
+				channel = channelUnnamed
+			}
+			channels = append(channels, channel)
+		}
+	}
+	return xslices.SortedUnique(channels)
+}
+
+// fits reports whether enabling the entry would bring its node into line with the others.
+func (c platformChannel) fits(entry repoEntry) bool {
+	channels := documentedChannels([]repoEntry{entry})
+	if c.nodeWithOwnURL != "" {
+		return slices.Equal(channels, []string{channelUnnamed})
+	}
+	return c.isDefault || len(channels) == 0 || slices.Equal(channels, []string{c.name})
+}
+
+// describe returns the words for the repository that a remedy adds, up to the end of the sentence.
+func (c platformChannel) describe() shell.Command {
+	repository := shell.Sentencef("the Carbonio repository with the %s channel", strings.ToUpper(c.name))
+
+	switch {
+	case c.doubt != shell.Command{} && c.isShared:
+		return shell.Sentencef("%s. First make sure that all nodes are to use this channel, because %s.", repository, c.doubt)
+	case c.doubt != shell.Command{}:
+		return shell.Sentencef("%s. First make sure that you want this channel, because %s.", repository, c.doubt)
+	case c.name == channelRC:
+		return shell.Sentencef("%s, which the other nodes use.", repository)
+	}
+	return shell.Sentencef("%s.", repository)
+}
+
+// copyEntryRemedy returns the remedy for a node that must get the URL of nodeWithOwnURL.
+func (c platformChannel) copyEntryRemedy() checks.Remedy {
+	return checks.Fixf("Add the Carbonio repository with the URL that all nodes are to use. %s has a mirror or another "+
+		"URL of its own, so copy the entry and the key from there if that is the right one.", c.nodeWithOwnURL)
+}
