@@ -40,8 +40,8 @@ func WriteGitHub(w io.Writer, report Report) error {
 	}
 
 	verdict := verdictHeadline(report) + partialRunSuffix(report) + ": " + describeCounts(report)
-	if limits := describeVerdictLimits(report); limits != "" {
-		verdict += "\n" + limits
+	for _, limit := range describeVerdictLimits(report) {
+		verdict += "\n" + limit
 	}
 	_, err := fmt.Fprintf(w, "%s%s::notice title=carbonio-check::%s\n",
 		joinGitHubAnnotations(errorLines, "::error"),

@@ -43,8 +43,8 @@ type markdownWriter struct {
 func (w *markdownWriter) writeVerdict(report Report) {
 	fmt.Fprintf(w, "**%s**%s: %s\n", verdictHeadline(report), escapeMarkdown(partialRunSuffix(report)), describeCounts(report))
 
-	if limits := describeVerdictLimits(report); limits != "" {
-		w.WriteString("\n" + escapeMarkdown(limits) + "\n")
+	for _, limit := range describeVerdictLimits(report) {
+		w.WriteString("\n" + escapeMarkdown(limit) + "\n")
 	}
 	for _, outage := range w.describeWaivedOutages(report.overview().waivedOutages) {
 		w.WriteString("\n" + escapeMarkdown(outage) + "\n")

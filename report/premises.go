@@ -81,9 +81,21 @@ func (p *terminalPage) drawPremises() {
 	}
 }
 
-// describeVerdictLimits returns the line beside the verdict that names the essential checks that did not run, and the
-// nodes that were checked without root. It returns "" if there are none.
-func describeVerdictLimits(report Report) string {
+// describeVerdictLimits returns the lines beside the verdict: one for each way of installing that will fail, and one for
+// what was not checked.
+func describeVerdictLimits(report Report) []string {
+	lines := xslices.Map(report.Run.FailingMethods, func(failing preinstall.FailingMethod) string {
+		return failing.Method.Describe() + " will fail (see " + listWithAnd(failing.Checks, maxNamesInList) + ")"
+	})
+	if unchecked := describeUnchecked(report); unchecked != "" {
+		lines = append(lines, unchecked)
+	}
+	return lines
+}
+
+// describeUnchecked returns the line that names the omissions, and the nodes that were checked without root.
+// It returns "" if there are none.
+func describeUnchecked(report Report) string {
 	var parts []string
 	if omissions := report.Run.NotChecked; len(omissions) > 0 {
 		parts = append(parts, "not checked: "+describeOmissions(omissions))

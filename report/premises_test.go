@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/preinstall"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/premise"
 	"carbonio-check/report/terminal"
 )
@@ -27,6 +28,10 @@ func TestReportsShowWhatTheVerdictRestsOn(t *testing.T) {
 
 	run := RunInfo{
 		Vantages: []checks.Vantage{{Node: fqdn("svc1"), Unprivileged: true}},
+		FailingMethods: []preinstall.FailingMethod{
+			{Method: preinstall.Ansible, Checks: []string{"storage.tmp"}},
+			{Method: preinstall.Manual, Checks: []string{"repository.pgdg"}},
+		},
 		NotChecked: []preinstall.Omission{
 			{Name: "PTR", Reason: "a relay sends"},
 			{Name: "memory", Reason: "unreadable"},
@@ -47,11 +52,38 @@ func TestReportsShowWhatTheVerdictRestsOn(t *testing.T) {
 			"mail.example.com (from the inventory)",
 			"unknown (see public",
 			"the server is behind NAT",
+			"an installation with Ansible will fail (see storage.tmp)",
+			"a manual installation will fail (see repository.pgdg)",
 			"not checked: PTR and port 25 (a relay sends), memory (unreadable); not run as root",
 		} {
 			assert.Equal(t, 1, strings.Count(text, once), "%s in %s", once, text)
 		}
 	}
+}
+
+func TestLinesBesideTheVerdictFitTheScreen(t *testing.T) {
+	r := faultsScenario().report(Options{})
+	r.Run.FailingMethods = []preinstall.FailingMethod{
+		{Method: preinstall.Ansible, Checks: []string{"network.outbound", "storage.tmp", "system.locale", "system.os"}},
+		{Method: preinstall.Manual, Checks: []string{"repository.pgdg"}},
+	}
+	r.Run.NotChecked = []preinstall.Omission{{Name: "nftables rules for ports 25, 443, 587 and 993", Reason: strings.Repeat("long ", 90)}}
+
+	var ending strings.Builder
+	require.NoError(t, WriteEnding(&ending, r, terminal.Terminal{Width: 80}, nil))
+	assert.LessOrEqual(t, strings.Count(ending.String(), "\n"), screenRows)
+	assert.Regexp(t, `(?s)with Ansible will fail.*manual installation will fail.*587 and 993`, ending.String())
+}
+
+func TestASubjectWithAnOmissionGetsNoTick(t *testing.T) {
+	firewall := newFinding(checks.Pass, "network.firewall", "svc1", "fine")
+	firewall.Marks.SetOmission(mark.Omission{Name: "nftables rules"})
+	report := reportOfFindings(Options{}, firewall, newFinding(checks.Pass, "dns.mx", "example.com", "fine"))
+
+	var output strings.Builder
+	require.NoError(t, WriteTerminal(&output, report, terminal.Terminal{Width: 80}))
+	assert.Contains(t, output.String(), "– network")
+	assert.Contains(t, output.String(), "✓ dns")
 }
 
 func TestPremisesOfSeveralNodes(t *testing.T) {

@@ -84,8 +84,10 @@ type RunInfo struct {
 	// Premises are the mail domain, the public name and the public address against which the checks were judged.
 	// [New] takes them from the findings.
 	Premises []premise.Premise `json:"premises,omitempty"`
-	// NotChecked lists the essential checks that did not run before the installation.
+	// NotChecked lists the essential checks that did not run before the installation, and rules that were not interpreted.
 	NotChecked []preinstall.Omission `json:"not_checked,omitempty"`
+	// FailingMethods lists the ways of installing that will fail, although their problems are only warnings.
+	FailingMethods []preinstall.FailingMethod `json:"failing_methods,omitempty"`
 }
 
 // An AnsibleLogin holds the login options of the Ansible that "carbonio-check fleet" ran.

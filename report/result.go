@@ -88,6 +88,8 @@ type Result struct {
 	errorLines []string
 	// screenSubject is the subject under which the screen counts the result, or "" for that of its check.
 	screenSubject string
+	// hasOmission is set if the result has left something unchecked that is named beside the verdict.
+	hasOmission bool
 	// declared is the finding of a problem or a consequence. Read it through the method declarations. It is not
 	// sanitized, so no format may show it.
 	declared *checks.Finding
@@ -192,6 +194,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	}
 
 	result.screenSubject = finding.Marks.Subject()
+	result.hasOmission = finding.Marks.Omission() != nil
 	result.setSources(finding)
 	result.setRootCause(finding)
 	return result.sanitized()

@@ -56,6 +56,12 @@ func sanitizeRunInfo(run RunInfo) RunInfo {
 		omission := &run.NotChecked[i]
 		sanitizeInPlace(&omission.Name, &omission.Check, &omission.Reason)
 	}
+	run.FailingMethods = slices.Clone(run.FailingMethods)
+	for i := range run.FailingMethods {
+		failing := &run.FailingMethods[i]
+		sanitizeInPlace((*string)(&failing.Method))
+		failing.Checks = sanitizeLines(failing.Checks)
+	}
 
 	vantages := make([]checks.Vantage, len(run.Vantages))
 	for i, vantage := range run.Vantages {

@@ -28,6 +28,8 @@ const (
 	stateWaived       subjectState = "waived" // it has a waived failure or unknown, or nothing but waived results
 	statePassed       subjectState = "pass"
 	stateInapplicable subjectState = "skip"
+	// statePartlyChecked is only shown to people, because the states in JSON are promised.
+	statePartlyChecked subjectState = "partial"
 )
 
 // affectedSymbol marks a subject or a node that is affected by another problem.
@@ -38,7 +40,7 @@ func (s subjectState) symbol() terminal.Span {
 	switch s {
 	case stateAffected:
 		return terminal.Span{Text: affectedSymbol, Style: terminal.StyleYellow}
-	case stateWaived:
+	case stateWaived, statePartlyChecked:
 		return statusSymbol(checks.Skip)
 	}
 	return statusSymbol(checks.Status(s))
@@ -57,6 +59,7 @@ type resultTotals struct {
 	// hasFoldedFailure is set if a consequence of Causes is worse than a warning, even if it is waived.
 	hasFoldedFailure bool
 	hasWaivedFailure bool
+	hasOmission      bool
 	skipReason       string
 	passMessages     []string
 }
@@ -80,6 +83,14 @@ func (t *resultTotals) State() subjectState {
 		return statePassed
 	}
 	return stateInapplicable
+}
+
+// ShownState is like [resultTotals.State], but gives no tick if a result has left something unchecked.
+func (t *resultTotals) ShownState() subjectState {
+	if state := t.State(); state != statePassed || !t.hasOmission {
+		return state
+	}
+	return statePartlyChecked
 }
 
 // Applies reports whether there is a result other than "does not apply".
@@ -166,6 +177,7 @@ func (t *resultTotals) includes(checkID string) bool {
 
 func (t *resultTotals) addResult(result Result, maintenance maintenanceIndex) {
 	t.add(result)
+	t.hasOmission = t.hasOmission || result.hasOmission
 	t.hasWaivedFailure = t.hasWaivedFailure || result.Waived != nil && judged.Severity(result.Status) > judged.Severity(checks.Warn)
 	if result.Status == checks.Skip && t.skipReason == "" {
 		t.skipReason = result.Message

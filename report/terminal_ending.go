@@ -129,8 +129,8 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 
 	p.drawStartHere(e)
 	p.drawVerdictLine(report)
-	if limits := describeVerdictLimits(report); limits != "" {
-		p.drawClipped(e.rowsPerRemark, entryIndent, limits, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
+	for _, limit := range describeVerdictLimits(report) {
+		p.drawClipped(e.rowsPerRemark, entryIndent, limit, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
 	}
 	if report.Verdict == runner.VerdictNothingChecked {
 		p.WriteParagraph(2, 4, plainSpan("To see which checks apply here, run"), commandSpan(" carbonio-check list"))

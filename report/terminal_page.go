@@ -181,7 +181,7 @@ func (p *terminalPage) drawSubjects(overview *overview) {
 	var cells [][]terminal.Span
 	var inapplicable []string
 	for _, subject := range overview.screenSubjects {
-		if state := subject.State(); state == stateInapplicable {
+		if state := subject.ShownState(); state == stateInapplicable {
 			inapplicable = append(inapplicable, subject.Name)
 		} else {
 			cells = append(cells, []terminal.Span{state.symbol(), plainSpan(" " + subject.Name)})
@@ -202,7 +202,7 @@ func (p *terminalPage) drawSubjects(overview *overview) {
 
 // drawTroubledSubjects draws the subjects that have not passed as running text, and counts the others if they are many.
 func (p *terminalPage) drawTroubledSubjects(overview *overview) {
-	passed := xslices.Filter(overview.screenSubjects, func(subject *resultTotals) bool { return subject.State() == statePassed })
+	passed := xslices.Filter(overview.screenSubjects, func(subject *resultTotals) bool { return subject.ShownState() == statePassed })
 	countsPassed := len(passed) > maxNamesInSummary
 
 	var spans []terminal.Span
@@ -211,7 +211,7 @@ func (p *terminalPage) drawTroubledSubjects(overview *overview) {
 		spans = append(spans, terminal.Span{Text: "  " + symbol.Text + " " + text, Style: symbol.Style, Whole: true})
 	}
 	for _, subject := range overview.screenSubjects {
-		if state := subject.State(); state != stateInapplicable && (state != statePassed || !countsPassed) {
+		if state := subject.ShownState(); state != stateInapplicable && (state != statePassed || !countsPassed) {
 			add(state, subject.Name)
 		}
 	}

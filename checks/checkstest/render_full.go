@@ -96,6 +96,9 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	if obstacle := marks.Obstacle(); obstacle != nil {
 		p.add("obstacle", obstacle.Check, obstacle.Target, textIf(obstacle.IsReportedHere, "reported here"))
 	}
+	if omission := marks.Omission(); omission != nil {
+		p.add("not checked", omission.Name, omission.Reason)
+	}
 	if layout := marks.Layout(); layout != nil && layout.Entrance != nil {
 		p.add("preferred entrance", layout.Entrance.Preferred...)
 		p.add("standby entrance", layout.Entrance.Standbys...)

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
 )
@@ -162,11 +163,13 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 			WithSources(service.Sources...).
 			WithRemedy(checks.Fixf("Run this version of carbonio-check on the node, because it also tries a direct connection."))
 	case data.IsOnlyForApt:
-		return outboundCheck.Warn(origin, target,
+		finding := outboundCheck.Warn(origin, target,
 			"%s is reachable only through the proxy %s, which the installer does not use to fetch keys",
 			subject, data.Proxy).
 			WithSources(service.Sources...).
 			WithRemedy(installerProxyRemedy(service))
+		finding.Marks.Add(mark.StopsAnsibleInstallation)
+		return finding
 	case data.State == peer.Open && data.Proxy != "":
 		return outboundCheck.Pass(origin, target, "%s is reachable through the proxy %s", subject, data.Proxy)
 	case data.State == peer.Open:

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/dnfconf"
 	"carbonio-check/internal/remedy/managed"
 )
@@ -56,10 +57,12 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 	if n.usesApt {
 		server = "apt.postgresql.org"
 	}
-	return pgdgCheck.Warn(n, pgdgTarget,
+	finding := pgdgCheck.Warn(n, pgdgTarget,
 		"PostgreSQL's repository is missing and must be added unless you use Carbonio's Ansible installer").
 		Want("%s", server).
 		WithRemedy(n.addPGDGRemedy())
+	finding.Marks.Add(mark.StopsManualInstallation)
+	return finding
 }
 
 // judgeAptPGDG returns a failure unless the entries have this system's suite and the component main for amd64.
@@ -121,11 +124,13 @@ func (n nodeSources) judgeDNFPGDG() checks.Finding {
 			WithRemedy(disableModuleRemedy)
 
 	case moduleState != "disabled" && n.osRelease == "8":
-		return pgdgCheck.Warn(n, pgdgTarget,
+		finding := pgdgCheck.Warn(n, pgdgTarget,
 			"the distribution's postgresql module overrides the PostgreSQL repository and must be disabled unless you "+
 				"use Carbonio's Ansible installer").
 			Want("state=disabled in %s", postgresModulePath).
 			WithRemedy(disableModuleRemedy)
+		finding.Marks.Add(mark.StopsManualInstallation)
+		return finding
 	}
 	return pgdgCheck.Pass(n, pgdgTarget, "the PostgreSQL repository is configured at %s", n.postgresEntries[0])
 }

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/mark"
 )
 
 // tmpMountData describes the mount that holds /tmp. Only its current state matters, because the playbooks do not reboot.
@@ -38,6 +39,7 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 		Got("noexec on %s", data.Point).
 		Want("exec").
 		WithRemedy(remountExecRemedy(data.Point))
+	finding.Marks.Add(mark.StopsAnsibleInstallation)
 
 	if soleserver.IsScenarioGuessed(scope, result.Vantage) {
 		return soleserver.AsWarning(finding)

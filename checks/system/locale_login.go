@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
 
@@ -56,7 +57,13 @@ func isNonUSLocale(key, value string) bool {
 // changelog announces that 26.12 will refuse it.
 func judgeLoginLocale(result pernode.Result[localeData], files []localeFile) checks.Finding {
 	const refused = ", which Carbonio's installer rejects in 26.12 and later"
-	source := platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale")
+	warn := func(format string, args ...any) checks.Finding {
+		finding := localeCheck.Warn(result, result.Vantage, format, args...)
+		if !result.Node.Release.Before(platform.Release{Year: 26, Month: 12}) {
+			finding.Marks.Add(mark.StopsAnsibleInstallation)
+		}
+		return finding.WithSources(platform.SourceInstallPlaybookGates.WithDetail("validate_system_locale"))
+	}
 
 	pass := localeCheck.Pass(result, result.Vantage, "the system locale is en_US.UTF-8")
 	if result.Node.Phase != checks.Preinstall {
@@ -65,11 +72,10 @@ func judgeLoginLocale(result pernode.Result[localeData], files []localeFile) che
 
 	for _, file := range files {
 		if key := firstNonUSLocaleVariable(file.Vars); key != "" {
-			return localeCheck.Warn(result, result.Vantage, "%s is set to a language other than US English"+refused, key).
+			return warn("%s is set to a language other than US English"+refused, key).
 				Got("%s=%s in %s", key, file.Vars[key], file.Path).
 				Want("%s unset or set to en_US", key).
-				WithRemedy(disableOverridesRemedy(files)).
-				WithSources(source)
+				WithRemedy(disableOverridesRemedy(files))
 		}
 	}
 
@@ -82,9 +88,8 @@ func judgeLoginLocale(result pernode.Result[localeData], files []localeFile) che
 		"that it began with. Ansible reuses its sessions until they have been idle for a minute. Otherwise SSH has forwarded " +
 		"the locale, so reset it in the shell that you connect from, and log in or run Carbonio's installer from there.").
 		Run(`unset LANGUAGE "${!LC_@}"` + "\nexport LANG=en_US.UTF-8")
-	return localeCheck.Warn(result, result.Vantage, "this SSH session uses a locale other than en_US.UTF-8"+refused).
+	return warn("this SSH session uses a locale other than en_US.UTF-8"+refused).
 		Got("%s=%s", key, result.Data.Login[key]).
 		Want("en_US.UTF-8").
-		WithSources(source).
 		WithRemedy(remedy)
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
@@ -153,6 +154,7 @@ func judgeOtherRHELRebuild(result pernode.Result[osData], name string) checks.Fi
 		WithSources(platform.SourceInstallPlaybook.WithDetail("set-repos")).
 		WithRemedy(checks.Fixf("Reinstall the node with Ubuntu Server, RHEL or Rocky Linux, which erases it, or install " +
 			"Carbonio manually."))
+	finding.Marks.Add(mark.StopsAnsibleInstallation)
 
 	if soleserver.IsScenarioGuessed(result.Scope, result.Vantage) {
 		return soleserver.AsWarning(finding)

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
@@ -156,12 +157,14 @@ func (input judgeInput) judgeRHELRepositories(result pernode.Result[[]string]) c
 	}
 
 	if len(missing) == 0 && input.stopsAtSubscription(result.Node) {
-		return rhelRepositoriesCheck.Warn(result, result.Vantage,
+		finding := rhelRepositoriesCheck.Warn(result, result.Vantage,
 			"the repositories are enabled, but the node has no subscription, so Carbonio's installer will fail when it "+
 				"runs subscription-manager").
 			WithRemedy(checks.Fixf("If a cloud provider or a mirror serves all of this node's repositories, turn off the " +
 				"subscription's repositories. Otherwise, register the node.").
 				RunHere("subscription-manager config --rhsm.manage_repos=0"))
+		finding.Marks.Add(mark.StopsAnsibleInstallation)
+		return finding
 	}
 
 	// If the repository list is incomplete, the Pass method returns an unknown finding instead of a pass.

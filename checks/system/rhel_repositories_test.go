@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
 
@@ -61,6 +62,7 @@ func TestRHELRepositoriesDependOnTheSituation(t *testing.T) {
 		finding := pernode.Judge(scope, input.observations, rhelRepositoriesCheck, rhelRepositoriesProbe, input.judgeRHELRepositories, onlyRHEL)[0]
 
 		assert.Equal(t, test.want, finding.Status, name)
+		assert.Equal(t, name == "no subscription", finding.Marks.Has(mark.StopsAnsibleInstallation), name)
 		for _, step := range finding.Remedy {
 			assert.Nil(t, step.Automation, name)
 		}

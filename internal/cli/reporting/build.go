@@ -22,6 +22,7 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 
 	header := buildReportHeader(record, configPaths)
 	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)
+	header.FailingMethods = preinstall.ListFailingMethods(record.Scope, judgement.Findings)
 	explainConfiguredSkips(suite, record, &header, &judgement.Coverage)
 	return report.New(header, record.Scope.Topology.Nodes, judgement, opts.reportOptions())
 }

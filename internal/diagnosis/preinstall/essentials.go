@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/words/english"
 )
 
 // An essential is something without which READY says little about a server.
@@ -29,15 +30,15 @@ var essentials = []essential{
 	{name: "repositories", checkID: checks.RepositoryDownloadID},
 }
 
-// An Omission is an essential check that was selected but did not run.
+// An Omission is an essential check that was selected but did not run, or a part of a check that was left out.
 type Omission struct {
 	Name   string `json:"name"`
 	Check  string `json:"check"`
 	Reason string `json:"reason"`
 }
 
-// ListOmissions returns the essential checks that did not run on the nodes that are not installed yet.
-// The findings must have their root causes.
+// ListOmissions returns what the judges have marked as unchecked on any node, and then the essential checks that did not
+// run on the nodes that are not installed yet. The findings must have their root causes.
 func ListOmissions(scope checks.Scope, findings []checks.Finding) []Omission {
 	isCandidate := map[string]bool{}
 	for _, vantage := range scope.PlatformVantages() {
@@ -54,10 +55,36 @@ func ListOmissions(scope checks.Scope, findings []checks.Finding) []Omission {
 		}
 	}
 
-	var omissions []Omission
+	omissions := listMarkedOmissions(scope, findings)
 	for _, e := range essentials {
 		if reason := e.explainOmission(scope, findingsByCheck[e.checkID]); reason != "" {
 			omissions = append(omissions, Omission{Name: e.name, Check: e.checkID, Reason: reason})
+		}
+	}
+	return omissions
+}
+
+// maxNamedNodes limits the nodes that the reason for an omission names.
+const maxNamedNodes = 3
+
+// listMarkedOmissions returns the distinct omissions in the marks of the findings.
+func listMarkedOmissions(scope checks.Scope, findings []checks.Finding) []Omission {
+	var omissions []Omission
+	nodes := map[Omission][]string{}
+	for i := range findings {
+		finding := &findings[i]
+		if marked := finding.Marks.Omission(); marked != nil {
+			omission := Omission{Name: marked.Name, Check: finding.Check.ID, Reason: marked.Reason}
+			if nodes[omission] == nil {
+				omissions = append(omissions, omission)
+			}
+			nodes[omission] = append(nodes[omission], finding.Vantage)
+		}
+	}
+
+	if len(scope.Vantages) > 1 {
+		for i, omission := range omissions {
+			omissions[i].Reason += " on " + english.ListUpTo(nodes[omission], maxNamedNodes)
 		}
 	}
 	return omissions

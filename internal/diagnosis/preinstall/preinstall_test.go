@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -133,4 +134,39 @@ func TestListOmissions(t *testing.T) {
 			assert.ElementsMatch(t, test.want, got)
 		})
 	}
+}
+
+func TestMarkedOmissionsNameTheirNodesInEveryPhase(t *testing.T) {
+	first := newFinding(checks.Pass, "network.firewall", server, "")
+	first.Marks.SetOmission(mark.Omission{Name: "rules", Reason: "a table drops"})
+	second := first
+	second.Vantage = "mta.example.com"
+
+	scope := newScope(checks.Health, second.Vantage)
+	scope.Vantages = append(scope.Vantages, checks.Vantage{Node: second.Vantage, Phase: checks.Health})
+
+	assert.Equal(t,
+		[]Omission{{Name: "rules", Check: "network.firewall", Reason: "a table drops on " + server + ", mta.example.com"}},
+		ListOmissions(scope, []checks.Finding{first, second}))
+}
+
+func TestListFailingMethods(t *testing.T) {
+	marked := func(status checks.Status, checkID string, trait mark.Trait) checks.Finding {
+		finding := newFinding(status, checkID, server, "")
+		finding.Marks.Add(trait)
+		return finding
+	}
+	tmp := marked(checks.Warn, "storage.tmp", mark.StopsAnsibleInstallation)
+	waived := marked(checks.Warn, "system.locale", mark.StopsAnsibleInstallation)
+	waived.Waived = &checks.Waived{}
+	findings := []checks.Finding{
+		marked(checks.Warn, "repository.pgdg", mark.StopsManualInstallation),
+		marked(checks.Fail, "system.os", mark.StopsAnsibleInstallation),
+		tmp, tmp, waived,
+	}
+
+	assert.Equal(t,
+		[]FailingMethod{{Ansible, []string{"storage.tmp"}}, {Manual, []string{"repository.pgdg"}}},
+		ListFailingMethods(newScope(checks.Preinstall), findings))
+	assert.Empty(t, ListFailingMethods(newScope(checks.Health), findings))
 }

@@ -1,5 +1,6 @@
 // Package preinstall draws the conclusions that span several modules before the installation: which problems no longer
-// matter because the machine must be replaced or reinstalled, and which essential checks did not run.
+// matter because the machine must be replaced or reinstalled, which essential checks did not run, and which way of
+// installing will fail.
 package preinstall
 
 import (

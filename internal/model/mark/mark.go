@@ -40,7 +40,19 @@ const (
 	SparesClusters Trait = "spares the clusters"
 	// MeetsSmallerMinimum marks a pass for a size that another edition or role could find too small.
 	MeetsSmallerMinimum Trait = "meets a smaller minimum"
+	// WasWarning marks a failure that earlier releases reported as a warning.
+	WasWarning Trait = "was a warning"
+	// StopsAnsibleInstallation marks a problem at which Carbonio's playbook fails, but a manual installation does not.
+	StopsAnsibleInstallation Trait = "stops an installation with Ansible"
+	// StopsManualInstallation marks a problem that Carbonio's playbook corrects by itself.
+	StopsManualInstallation Trait = "stops a manual installation"
 )
+
+// An Omission is something that a finding has left unchecked, although it may keep the node from serving users.
+type Omission struct {
+	// Name is a noun phrase, and Reason is a clause.
+	Name, Reason string
+}
 
 // An Obstacle names the failure that refutes a promise of redundancy.
 type Obstacle struct {

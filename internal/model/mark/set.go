@@ -13,6 +13,7 @@ type content struct {
 	obstacle *Obstacle
 	subject  string
 	layout   *Layout
+	omission *Omission
 }
 
 func (s Set) read() content {
@@ -60,6 +61,12 @@ func (s Set) Layout() *Layout { return s.read().layout }
 
 // SetLayout sets what the finding shows about the members of a role.
 func (s *Set) SetLayout(layout Layout) { s.detach().layout = &layout }
+
+// Omission returns nil unless the finding has left something unchecked that belongs beside the verdict.
+func (s Set) Omission() *Omission { return s.read().omission }
+
+// SetOmission sets what the finding has left unchecked.
+func (s *Set) SetOmission(omission Omission) { s.detach().omission = &omission }
 
 // Subject returns the subject under which the screen counts the finding, or "" for that of its check.
 func (s Set) Subject() string { return s.read().subject }
