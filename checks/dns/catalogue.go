@@ -114,9 +114,10 @@ var forwardLookupCheck = &checks.Check{
 		platform.SourceBootstrapScript.WithDetail("lookupHostName"),
 		platform.SourcePostfixDocs.WithDetail("postconf.5.html, lmtp_host_lookup"),
 	},
-	Probes: slices.Concat(recordProbes, []checks.AnyProbe{lmtpRouteProbe}),
+	Probes: slices.Concat(recordProbes, []checks.AnyProbe{lmtpRouteProbe, ownIPv6Probe}),
 	Limits: []string{
-		"AAAA records are not checked.",
+		"Each node checks the AAAA records of its own hostname only. An address that is neither on its interfaces nor in " +
+			"public_address or mail_addresses causes a warning. Whether IPv6 reaches the node is not tested.",
 		"Behind NAT, a single server's A record is taken for its public address, so a record that points to another " +
 			"machine is found only if public_address is set. Port forwarding is not tested.",
 		"Another node's public address is recognized only if that node ran the checks too.",
@@ -206,7 +207,11 @@ var spfCheck = &checks.Check{
 		platform.SourceRFC7208.WithDetail("§3.2, §4.5, §4.6.4"),
 	},
 	Probes: recordProbes,
-	Limits: []string{splitDNSLimit, mailDomainsLimit},
+	Limits: []string{
+		"On a single server, the check is skipped if the record refers to a name that a local resolver such as dnsmasq answers itself.",
+		splitDNSLimit,
+		mailDomainsLimit,
+	},
 }
 
 var dmarcCheck = &checks.Check{

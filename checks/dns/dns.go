@@ -77,6 +77,13 @@ var (
 		Targets:  externalNamesTargets,
 		Observe:  observeExternalNames,
 	}
+	// ownIPv6Probe is separate from resolverProbe, whose data must stay the same on all nodes.
+	ownIPv6Probe = &checks.LocalProbe[ownIPv6Data]{
+		Kind:     "own-ipv6",
+		Optional: true,
+		Targets:  ownIPv6Targets,
+		Observe:  observeOwnIPv6,
+	}
 	// lmtpRouteProbe only decides whether a mailstore's public address in DNS is a problem.
 	lmtpRouteProbe = &checks.Probe[[]mailstoreAddress, []lmtpRoute]{
 		Kind:     "lmtp",

@@ -35,6 +35,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		tally.Add(vantage.withPremises(slices.Concat(vantage.judgePublicPTRs(), vantage.judgePublicNames(), vantage.judgeMailDomain()))...)
 	}
 
+	for result := range ownIPv6Probe.Results(observations) {
+		tally.Add(findProbingNode(vantages, result.Vantage).judgeOwnIPv6(result)...)
+	}
+
 	tally.Add(judgeDKIMWithoutDomain(scope, setup)...)
 	for result := range dkimProbe.Results(observations) {
 		strictAlignment := findProbingNode(vantages, result.Vantage).requiresStrictDKIM(result.Target.Ask.Domain)

@@ -1,6 +1,7 @@
 package dns
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -295,9 +296,9 @@ type mailPolicyRecordKind struct {
 	// versionPattern matches the version tag with which a record of this kind begins.
 	versionPattern *lazyregexp.Regexp
 	// evaluate validates a domain's SPF or DMARC record. The first result describes a mistake in the record. If no
-	// mistake was found, the second result is any name in the record whose lookup failed. Both results are empty if the
-	// record is valid.
-	evaluate func(v probingNode, domain, record string) (problem checks.Text, unresolved string)
+	// mistake was found, the second result is any question of the record that DNS did not answer. Both results are empty
+	// if the record is valid.
+	evaluate func(v probingNode, domain, record string) (problem checks.Text, unresolved dnsQuestion)
 }
 
 var (
@@ -311,8 +312,8 @@ var (
 		check:          dmarcCheck,
 		label:          "DMARC",
 		versionPattern: dmarcVersionPattern,
-		evaluate: func(_ probingNode, _, record string) (checks.Text, string) {
-			return checks.Textf("%s", findDMARCProblem(record)), ""
+		evaluate: func(_ probingNode, _, record string) (checks.Text, dnsQuestion) {
+			return checks.Textf("%s", findDMARCProblem(record)), dnsQuestion{}
 		},
 	}
 )
@@ -340,12 +341,15 @@ func (v probingNode) judgePolicyRecord(kind mailPolicyRecordKind, domain, want s
 		}
 
 		problem, unresolved := kind.evaluate(v, name, records[0])
-		if problem.String() != "" {
+		switch {
+		case problem.String() != "":
 			return check.Warn(basis, domain, "the %s record of %s %s", kind.label, name, problem).Got("%s", evidence)
-		}
-		if unresolved != "" {
+		case v.resolvesFromHostsFile(unresolved.Type, unresolved.Name):
+			subject := fmt.Sprintf("the %s record's reference to %s", kind.label, unresolved.Name)
+			return v.unansweredFinding(check, domain, unresolved, subject).Got("%s", evidence)
+		case unresolved.Name != "":
 			return check.Unknown(basis, domain,
-				"the %s record of %s refers to %s, which could not be looked up", kind.label, name, unresolved).
+				"the %s record of %s refers to %s, which could not be looked up", kind.label, name, unresolved.Name).
 				Got("%s", evidence)
 		}
 		return check.Pass(basis, domain, "%s has one %s record", name, kind.label).Got("%s", evidence)

@@ -253,8 +253,8 @@ func TestSPF(t *testing.T) {
 			}.evaluateSPF("example.com", record)
 
 			got := problem.String()
-			if unresolved != "" {
-				got = "could not: " + unresolved
+			if unresolved.Name != "" {
+				got = "could not: " + unresolved.Name
 			}
 
 			require.Equal(t, want == "", got == "", got)

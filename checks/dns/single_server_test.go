@@ -156,6 +156,10 @@ func renderWithPremises(findings []checks.Finding) string {
 	return checkstest.RenderFindings(findings) + "\n" + strings.Join(xslices.SortedUnique(lines), "\n")
 }
 
+func withAAAA(addresses ...string) fakedns.Zone {
+	return fakedns.Zone{"AAAA " + serverName: records(xslices.Map(addresses, func(address string) string { return "AAAA " + address })...)}
+}
+
 var serverCases = map[string]serverCase{
 	"healthy with a public address": {
 		shows: []string{
@@ -177,6 +181,57 @@ var serverCases = map[string]serverCase{
 			"skip dns.forward [mail.acme.net]", "skip dns.hosts-agree [mail.acme.net]", "skip dns.reverse [mail.acme.net]",
 			"pass dns.reverse [203.0.113.10]",
 		},
+	},
+	"an AAAA record of another machine": {
+		moreOwn:  "2001:db8::10/64",
+		changes:  withAAAA("2001:db8::10", "2001:db8::99"),
+		problems: []string{"warn dns.forward AAAA of mail.acme.net"},
+		shows:    []string{"points to 2001:db8::99, which", "want: 2001:db8::10 or no AAAA record"},
+	},
+	"an AAAA record without IPv6, after the installation": {
+		isInstalled: true,
+		changes:     withAAAA("2001:db8::99"),
+		problems:    []string{"warn dns.forward AAAA of mail.acme.net"},
+	},
+	"healthy with several IPv6 addresses": {
+		moreOwn: "fd00::1/64 2001:db8::10/64 2001:db8::11/64",
+		changes: withAAAA("2001:db8::10", "2001:db8::11"),
+		shows:   []string{"pass dns.forward [AAAA of mail.acme.net]"},
+	},
+	"healthy with a forwarded IPv6 address": {
+		settings: checks.Settings{"mail_addresses": []string{publicAddress, "2001:DB8::99"}, "relay_host": "relay.acme.net"},
+		changes:  withAAAA("2001:db8::99"),
+	},
+	"healthy with DNS64": {
+		changes: withAAAA("64:ff9b::c000:201", "2001:db8:64::cb00:710a", "2001:db8:64:cb:0:710a::"),
+		omits:   []string{"AAAA"},
+	},
+	"a local resolver takes an IPv6 address from /etc/hosts": {
+		resolver: "127.0.0.1", hasNoStub: true,
+		changes: fakedns.Zone{"AAAA " + serverName: localAnswer("AAAA 2001:db8::99")},
+	},
+	"a web proxy has both kinds of records": {
+		changes:  fakedns.Zone{serverName: records("A 192.0.2.1", "A 192.0.2.2", "AAAA 2001:db8::99")},
+		problems: []string{"fail dns.forward mail.acme.net"},
+	},
+	"a web proxy in front of NAT": {
+		shape:    behindNAT,
+		changes:  fakedns.Zone{serverName: records("A 192.0.2.1", "A 192.0.2.2", "AAAA 2001:db8::99")},
+		problems: []string{"fail dns.forward mail.acme.net"},
+	},
+	"SPF refers to a local answer": {
+		resolver: "127.0.0.1", hasNoStub: true,
+		changes: fakedns.Zone{"MX acme.net": localAnswer("MX 10 mail.acme.net.")},
+		shows:   []string{"skip dns.mx [acme.net]", "skip dns.spf [acme.net]"},
+	},
+	"a local answer hides no failed lookup of SPF": {
+		resolver: "127.0.0.1", hasNoStub: true,
+		changes: fakedns.Zone{
+			"MX acme.net":  localAnswer("MX 10 mail.acme.net."),
+			"TXT acme.net": records(`TXT "v=spf1 include:relay.org mx -all"`),
+			"relay.org":    rcode(mdns.RcodeServerFailure),
+		},
+		problems: []string{"unknown dns.spf acme.net"},
 	},
 	"healthy behind NAT without systemd-resolved": {shape: behindNAT, hasNoStub: true},
 	"healthy behind NAT with a VPN":               {shape: behindNAT, moreOwn: "100.101.1.2/32 172.17.0.1/16"},

@@ -23,17 +23,17 @@ type spfEvaluation struct {
 	includePath []string
 	// problem is the first reason found for which receivers reject the record.
 	problem checks.Text
-	// unresolved is a DNS name that the SPF record refers to and whose lookup failed.
-	unresolved string
+	// unresolved is a question that the SPF record leads to, and that has no answer from DNS.
+	unresolved dnsQuestion
 	// allowAnyoneTerm is the first term that lets every sender pass.
 	allowAnyoneTerm string
 	// allowsSomeone is set if any mechanism can let a sender pass.
 	allowsSomeone bool
 }
 
-// evaluateSPF returns the problem of the SPF record of domain, or else a name that the record refers to and that could
-// not be looked up. Both results are empty if the record is valid.
-func (v probingNode) evaluateSPF(domain, record string) (problem checks.Text, unresolved string) {
+// evaluateSPF returns the problem of the SPF record of domain, or else a question that the record leads to and that has
+// no answer from DNS. Both results are empty if the record is valid.
+func (v probingNode) evaluateSPF(domain, record string) (problem checks.Text, unresolved dnsQuestion) {
 	e := spfEvaluation{vantage: v}
 	e.evaluateRecord(domain, record)
 	if e.lookups > maxSPFLookups {
@@ -45,15 +45,15 @@ func (v probingNode) evaluateSPF(domain, record string) (problem checks.Text, un
 
 	switch {
 	case e.problem.String() != "":
-		return e.problem, ""
+		return e.problem, dnsQuestion{}
 	case e.allowAnyoneTerm != "":
-		return checks.Textf("allows anyone to send mail for the domain: %s", e.allowAnyoneTerm), ""
-	case e.unresolved != "":
+		return checks.Textf("allows anyone to send mail for the domain: %s", e.allowAnyoneTerm), dnsQuestion{}
+	case e.unresolved.Name != "":
 		return checks.Text{}, e.unresolved
 	case !e.allowsSomeone && spfRejectAllPattern.MatchString(record):
-		return checks.Textf("does not allow any server to send mail for the domain"), ""
+		return checks.Textf("does not allow any server to send mail for the domain"), dnsQuestion{}
 	}
-	return checks.Text{}, ""
+	return checks.Text{}, dnsQuestion{}
 }
 
 // recordProblem records a problem of the SPF record, unless an earlier problem is already recorded.
@@ -103,7 +103,10 @@ func (e *spfEvaluation) evaluateTerm(domain string, term spfTerm) {
 	replies, _ := e.vantage.repliesTo(recordType, target)
 	i := slices.IndexFunc(replies, resolverReply.isConclusive)
 	if i < 0 {
-		e.unresolved = target
+		// A local answer must not hide a lookup that has failed.
+		if e.unresolved.Name == "" || !e.vantage.resolvesFromHostsFile(recordType, target) {
+			e.unresolved = dnsQuestion{recordType, target}
+		}
 		return
 	}
 
