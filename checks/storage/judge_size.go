@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/sizing"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -23,6 +24,9 @@ const (
 	// minUsableSmallDiskFraction applies instead to the sizes of Community Edition and of the smallest role. The
 	// partitions for EFI and swap take a larger share of such a small disk.
 	minUsableSmallDiskFraction = 0.90
+
+	// minInstallableDiskGB is the disk of the smallest role. A single server has that role too.
+	minInstallableDiskGB = 30
 )
 
 // A diskRequirement is the disk space that some of a node's file systems must have together.
@@ -30,6 +34,8 @@ type diskRequirement struct {
 	// system is the node's minimum. It is zero for file systems that hold only mail.
 	system sizing.Minimum
 	mail   mailRequirement
+	// rulesOutInstallation is set for a single server whose disks together are too small to begin with.
+	rulesOutInstallation bool
 }
 
 // A mailRequirement is the disk space for the planned users.
@@ -84,8 +90,14 @@ func (l mountLayout) judgeSize(scope checks.Scope, filesystems []filesystemResul
 		mail = mailRequirement{plannedUsersSetting.Value(scope), userQuotaSetting.Value(scope)}
 	}
 
+	required := diskRequirement{system: system}
+	if scope.IsSingleServer() && scope.Vantage(l.Vantage).Phase == checks.Preinstall {
+		required.rulesOutInstallation = isSmallerThan(filesystems, min(system.DiskGB, minInstallableDiskGB))
+	}
+
 	if l.isOptOnRootDevice() || !l.isMailstore {
-		return []checks.Finding{l.judgeTotalSize("/", filesystems, diskRequirement{system, mail})}
+		required.mail = mail
+		return []checks.Finding{l.judgeTotalSize("/", filesystems, required)}
 	}
 
 	var systemFilesystems, mailFilesystems []filesystemResult
@@ -100,11 +112,24 @@ func (l mountLayout) judgeSize(scope checks.Scope, filesystems []filesystemResul
 		}
 	}
 
-	findings := []checks.Finding{l.judgeTotalSize("/", systemFilesystems, diskRequirement{system: system})}
+	findings := []checks.Finding{l.judgeTotalSize("/", systemFilesystems, required)}
 	if mail.gigabytes() > 0 {
 		findings = append(findings, l.judgeTotalSize(optDir, mailFilesystems, diskRequirement{mail: mail}))
 	}
 	return findings
+}
+
+// isSmallerThan reports whether the file systems together are known to be smaller than a small disk of the given size.
+func isSmallerThan(filesystems []filesystemResult, gigabytes float64) bool {
+	var totalBytes uint64
+	for _, result := range filesystems {
+		usage, hasData := result.Data()
+		if !hasData || usage.isUnreadable() {
+			return false
+		}
+		totalBytes += usage.Total
+	}
+	return float64(totalBytes) < gigabytes*bytesPerGB*minUsableSmallDiskFraction
 }
 
 // judgeTotalSize returns the finding on whether the file systems together meet the requirement.
@@ -153,8 +178,7 @@ func (l mountLayout) judgeTotalSize(
 	}
 
 	verdict, need := diskSizeCheck.Warn, required.describe()
-	smallestGB := required.system.SmallestRole.DiskGB
-	if float64(totalBytes) < smallestGB*bytesPerGB*minUsableSmallDiskFraction {
+	if smallestGB := required.system.SmallestRole.DiskGB; isSmallerThan(filesystems, smallestGB) {
 		verdict, need = diskSizeCheck.Fail, checks.Textf("even the smallest role needs %g GB", smallestGB)
 	}
 
@@ -164,6 +188,11 @@ func (l mountLayout) judgeTotalSize(
 		Want("%g GB (%s)", required.gigabytes(), amount.BinarySize(required.gigabytes()*bytesPerGB)).
 		WithEvidence("sum", "%s", required.calculation()).
 		WithRemedy(l.enlargeRemedy(required, mostGrowable))
+
+	if required.rulesOutInstallation && finding.Status == checks.Warn {
+		finding.Status = checks.Fail
+		finding.Marks.Add(mark.WasWarning)
+	}
 	return required.system.Complete(finding)
 }
 

@@ -283,8 +283,8 @@ var diskSizeCheck = &checks.Check{
 	},
 	Probes: []checks.AnyProbe{mountLayoutProbe, filesystemProbe},
 	Limits: []string{
-		"A small system disk is only a warning, unless the node's roles are unknown and the disk is too small for " +
-			"every role.",
+		limits.Sentence("A small disk is only a warning, except before the installation of a single server or of a node whose "+
+			"roles are unknown. There the check fails below %s GB, of which the file systems may lack a tenth.", minInstallableDiskGB),
 		limits.CommunitySize,
 	},
 }

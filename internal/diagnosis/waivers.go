@@ -25,6 +25,8 @@ const (
 	countsAsSymptom exception = iota + 1
 	// keepsWaiver keeps the waiver of a pass from being reported as stale, which would fail a run with --fail-on warn.
 	keepsWaiver
+	// countsAsWarning lets a waiver that accepts a warning cover a failure.
+	countsAsWarning
 )
 
 // waiverExceptions lists what the waivers that were written for earlier releases need in order to keep their exit status.
@@ -35,6 +37,9 @@ var waiverExceptions = map[mark.Trait]exception{
 
 	// Earlier releases asked for the larger minimum, so there are waivers for sizes that now pass.
 	mark.MeetsSmallerMinimum: keepsWaiver,
+
+	// Releases up to 0.5.0 only warned of a single server's disk, however small it was.
+	mark.WasWarning: countsAsWarning,
 }
 
 func hasException(v *graph.Vertex, wanted exception) bool {
@@ -65,13 +70,18 @@ func activeMaintenance(scope checks.Scope, now time.Time) []checks.Waived {
 func (d *diagnosis) applyWaivers() {
 	isMatched := make([]bool, len(d.waivers))
 	for _, v := range d.listed() {
+		finding := *v.Finding
+		if hasException(v, countsAsWarning) {
+			finding.Status = checks.Warn
+		}
+
 		refusal := ""
 		for i, waiver := range d.waivers {
-			if !waiver.Matches(*v.Finding) {
+			if !waiver.Matches(finding) {
 				continue
 			}
 			isMatched[i] = true
-			if reason := waiver.RefusalReason(*v.Finding, d.Started); reason != "" {
+			if reason := waiver.RefusalReason(finding, d.Started); reason != "" {
 				refusal = reason
 			} else {
 				v.Waived = &checks.Waived{Until: waiver.Until, Reason: waiver.Reason}
