@@ -2,7 +2,8 @@
 //
 // [Read] translates the rules of either program into one [State], which a probe stores. It does not rely on the kernel's
 // rules, because reading them needs CAP_NET_ADMIN, which would also allow changing them. So it does not see rules that
-// were added with nft or iptables; [ReadIPTables] sees the latter. A judge asks the State who can reach a port (access.go).
+// were added with nft or iptables; [ReadIPTables] sees the latter, and [FindDroppingTables] notices the former.
+// A judge asks the State who can reach a port (access.go).
 //
 // [OpenPorts], [OpenToEveryone] and [ClosePorts] are the only fixes that change a firewall. They add rules, and never
 // reload or enable a firewall, because that drops rules that exist only at run time and can lock the administrator out.
@@ -21,7 +22,7 @@ import (
 )
 
 // RootReason explains why [Read] needs root, for use in [checks.Probe.Root].
-const RootReason = "the rules of ufw or firewalld are read"
+const RootReason = "the rules of ufw, firewalld and nftables are read"
 
 // A Program is the program that manages a node's firewall.
 type Program string

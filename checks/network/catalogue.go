@@ -110,16 +110,19 @@ var firewallCheck = &checks.Check{
 		"healthy. The ufw or firewalld rules must open SMTP, HTTPS, submission and IMAP to at least one machine " +
 		"outside the platform, if those services are enabled. Before the installation, all four count as enabled, and the " +
 		"check also reads the chain INPUT of iptables. It cannot detect a firewall in front of the node.",
-	Manual:     "ufw status verbose   # on Ubuntu\nfirewall-cmd --list-all-zones   # on RHEL",
+	Manual:     "ufw status verbose   # on Ubuntu\nfirewall-cmd --list-all-zones   # on RHEL\nnft list ruleset",
 	Remedy:     checks.Fixf("Open the client ports in the node's firewall."),
 	Sources:    []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Components: []platform.Component{platform.ComponentMTA, platform.ComponentProxy},
 	Probes:     []checks.AnyProbe{clientPortsProbe, movedPortsProbe},
 	Local:      true,
 	Limits: []string{
-		"The check reads ufw's configuration files, or queries firewalld 0.9 or later over D-Bus. It does not see " +
+		"The check reads ufw's configuration files, or queries firewalld 0.9 or later over D-Bus. It does not interpret " +
 			"rules that were added with nft or iptables. The exception is the IPv4 chain INPUT before the installation, " +
 			"whose jumps to other chains are not followed.",
+		"Native nftables rules that drop incoming packets by default are named beside the verdict as not checked. Look for " +
+			"the ports in the output of \"nft list ruleset\". The timer's service may not read these rules, so only a run " +
+			"as root by hand names them.",
 		limits.FirewallRules,
 		"The check is skipped if the firewall is unreadable, or if a rule that is not evaluated might open a port.",
 		"One of the ports 587 and 465 is enough, and so is one of 993 and 143. The ports of POP3, HTTP and XMPP need " +

@@ -4,11 +4,13 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/words/english"
@@ -59,6 +61,8 @@ type clientPortsData struct {
 	Firewall  firewall.State `json:"firewall"`
 	// IPTables holds the kernel's rules, if they refuse what they do not list. They apply in addition to Firewall.
 	IPTables firewall.State `json:",omitzero"`
+	// NFTables names the native tables that drop incoming packets by default. Their rules are not interpreted.
+	NFTables []string `json:",omitempty"`
 
 	// moved holds the ports that LDAP has moved. The judge sets it.
 	moved movedports.Table
@@ -77,7 +81,7 @@ func clientPortsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[clie
 
 func observeClientPorts(ctx context.Context, host checks.Host, target checks.Target[clientPortsParams]) (clientPortsData, error) {
 	state, err := firewall.Read(ctx, host)
-	data := clientPortsData{Firewall: state}
+	data := clientPortsData{Firewall: state, NFTables: firewall.FindDroppingTables(ctx, host, state.Program)}
 	if err == nil && target.Ask.ReadsIPTables {
 		data.IPTables = firewall.ReadIPTables(ctx, host)
 	}
@@ -128,6 +132,26 @@ func judgeClientPorts(scope checks.Scope, result clientPortsResult, moved movedp
 
 	if !isInstalled {
 		finding.Effects = nil
+	}
+	return data.withUncheckedNFTables(finding, clientServicesOf(scope, target))
+}
+
+// withUncheckedNFTables returns the finding with the native tables that may close the services' ports, whatever the other
+// firewalls allow. The status stays, because the exit status of a run of this check alone depends on it.
+func (d clientPortsData) withUncheckedNFTables(finding checks.Finding, services []clientService) checks.Finding {
+	if len(d.NFTables) == 0 || len(services) == 0 {
+		return finding
+	}
+
+	ports := xslices.Map(services, func(service clientService) string { return strconv.Itoa(d.moved.Actual(service.ports[0])) })
+	tables := english.Named("table", d.NFTables)
+	finding.Marks.SetOmission(mark.Omission{
+		Name:   "nftables rules for " + english.Named("port", ports),
+		Reason: tables + english.ByCount(len(d.NFTables), " drops", " drop") + " incoming packets by default",
+	})
+
+	if finding.Status != checks.Warn {
+		finding.Message = checks.Textf("%s, but the nftables rules in %s were not checked", finding.Message, tables)
 	}
 	return finding
 }
