@@ -24,7 +24,7 @@ var editedFiles = []string{
 	"/etc/selinux/config", "/etc/iptables/rules.v4", "/etc/sysconfig/iptables",
 	"/etc/haproxy/haproxy.cfg", "/opt/kafka/config/server.properties", "/etc/janus/janus.jcfg",
 	"/etc/habeat/habeat.yml", "/etc/hamon/habeat.yml",
-	"/etc/login.defs", "/etc/*bashrc", "/root/.bashrc",
+	"/etc/login.defs", "/etc/*bashrc", "/root/.bashrc", "/etc/sudoers", "/etc/sudoers-rs",
 	"/etc/pam.d/common-session", "/etc/pam.d/password-auth", "/etc/pam.d/postlogin", "/etc/pam.d/sshd",
 }
 
