@@ -104,6 +104,10 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 		return FleetNodesCheck.Unknown(result, node,
 			"sudo on %s requires a terminal (requiretty), which breaks Ansible's pipelining", node).
 			WithRemedy(visit.withoutPipeliningRemedy())
+	case strings.Contains(visit.Why, "there is nothing to upgrade"):
+		return FleetNodesCheck.Unknown(result, node, "there is nothing to upgrade because Carbonio is not installed on %s", node).
+			WithRemedy(checks.Fixf("Before an installation, run fleet without \"upgrade\". To check only the installed nodes, " +
+				"choose them with Ansible's --limit."))
 	case visit.Silent > 0:
 		finding = FleetNodesCheck.Unknown(result, node, "%s did not respond for %s during the task %q", node, visit.Silent,
 			visit.Task)
