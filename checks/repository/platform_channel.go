@@ -125,7 +125,7 @@ func (c platformChannel) describe() shell.Command {
 		return shell.Sentencef("%s. First make sure that all nodes are to use this channel, because %s.", repository, c.doubt)
 	case c.doubt != shell.Command{}:
 		return shell.Sentencef("%s. First make sure that you want this channel, because %s.", repository, c.doubt)
-	case c.name == channelRC:
+	case c.name == channelRC && c.isShared:
 		return shell.Sentencef("%s, which the other nodes use.", repository)
 	}
 	return shell.Sentencef("%s.", repository)
