@@ -1,6 +1,9 @@
 package checks
 
-import "carbonio-check/platform"
+import (
+	"carbonio-check/internal/model/stage"
+	"carbonio-check/platform"
+)
 
 // A Module checks one subject, such as hosts, dns or network. It has no state.
 type Module struct {
@@ -82,6 +85,9 @@ type Check struct {
 	Sources []platform.Source
 	// Phases limits the check to nodes in one of these phases. If it is empty, the check applies in all phases.
 	Phases []Phase
+	// ReportsStage is set on the check that reports a partial stage of the installation. It applies in that stage whatever
+	// the phase, and runs in place of a requested subject of which the stage leaves nothing to check.
+	ReportsStage stage.Stage
 	// Components limits the check to nodes with one of these components. If it is empty, the check applies to all.
 	Components []platform.Component
 	// Scenarios limits the check to platforms of one of these scenarios. If it is empty, the check applies to all.

@@ -3,6 +3,8 @@ package checks
 import (
 	"net/netip"
 	"strings"
+
+	"carbonio-check/internal/model/stage"
 )
 
 // NodeFacts are the statements of all sources about one node: its name, its addresses, and who else uses it.
@@ -25,6 +27,8 @@ type NodeFacts struct {
 	// InHostsFiles counts, for each address, the nodes whose /etc/hosts gives it to this node.
 	InHostsFiles map[netip.Addr]int
 
+	// Stage is the stage of the installation that the node's observations show.
+	Stage stage.Stage
 	// OtherUse is a clause with the evidence that the machine serves something else than Carbonio, such as "Zimbra is
 	// installed on it". It is empty if there is none.
 	OtherUse string

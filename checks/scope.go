@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -103,6 +104,11 @@ func (s Scope) Node(name string) platform.Node {
 type Vantage struct {
 	Node  string `json:"node"`
 	Phase Phase  `json:"phase"`
+	// Stage is how far the installation has come. It is empty in observations of releases up to 0.5.0. Probes and judges
+	// see the phase Preinstall on a node whose stage is partial.
+	Stage stage.Stage `json:"stage,omitempty"`
+	// IsNamed is set on an unfinished node whose name carbonio-bootstrap has already stored. No fix may rename it.
+	IsNamed bool `json:"is_named,omitempty"`
 	// Release is the Carbonio release that is installed on the node, or is going to be.
 	Release platform.Release `json:"release,omitzero"`
 	// ReleaseFrom tells people where Release was taken from: "/opt/zextras/.version", "--release".

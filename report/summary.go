@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
@@ -177,15 +178,18 @@ func releaseSuffix(release string, vantages []checks.Vantage) string {
 func describeInstallationPhase(vantages []checks.Vantage) string {
 	installed := 0
 	for _, vantage := range vantages {
-		if vantage.Phase == checks.Health {
+		if vantage.Phase == checks.Health && !vantage.Stage.IsPartial() {
 			installed++
 		}
 	}
+	isUnfinished := func(vantage checks.Vantage) bool { return vantage.Stage == stage.Unfinished }
 
-	switch installed {
-	case 0:
+	switch {
+	case installed == 0 && slices.ContainsFunc(vantages, isUnfinished):
+		return "installation unfinished"
+	case installed == 0:
 		return "before installation"
-	case len(vantages):
+	case installed == len(vantages):
 		return "installed"
 	}
 	return fmt.Sprintf("installed on %d of %d", installed, len(vantages))

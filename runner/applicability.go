@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -86,7 +87,11 @@ func phaseSkipReason(check *checks.Check, scope checks.Scope, vantage checks.Van
 	switch {
 	case len(check.Phases) == 0, slices.Contains(check.Phases, vantage.Phase):
 		return ""
-	case vantage.Phase != checks.Health:
+	case vantage.Stage.IsPartial() && check.ReportsStage == vantage.Stage:
+		return ""
+	case vantage.Stage == stage.Unfinished && slices.Contains(check.Phases, checks.Health):
+		return "the installation is not finished"
+	case vantage.Stage != stage.Unfinished && vantage.Phase != checks.Health:
 		return "Carbonio is not installed yet"
 	case !slices.Contains(check.Phases, checks.Upgrade):
 		return "applies only before installation"
@@ -104,7 +109,7 @@ func PredictSkipReasons(
 	ctx context.Context, suite checks.Suite, selection Selection, scope checks.Scope, host checks.Host, options Options,
 ) (map[*checks.Check]string, error) {
 	plan := NewPlan(ctx, suite, selection, scope, host, options.withDefaults().Timeout)
-	self := newProbingNode(scope, scope.Self())
+	self := newProbingNode(scope, withPhasesOfStages(scope).Self())
 
 	merged, err := Merge([]Node{{
 		Asked:        selection,

@@ -37,15 +37,18 @@ type Judgement struct {
 func Judge(suite checks.Suite, run MergedRun) Judgement {
 	run.Asked = run.Asked.withConsulted(suite)
 	c := newFindingCollector(suite, run)
-	c.run.Scope = c.run.Scope.WithSelectedChecks(run.Asked.examines)
 	identities, facts := c.identifyNodes()
+	if adoptStages(suite, &run, facts) {
+		c = newFindingCollector(suite, run)
+		identities, facts = c.identifyNodes()
+	}
 	c.run.Scope.Identities = identities
 
 	result := diagnosis.Diagnose(diagnosis.Run{
 		Collector: c,
 		Suite:     suite,
 		Scope:     c.run.Scope,
-		Selection: run.Asked,
+		Selection: c.run.Asked,
 		Started:   run.Run.Started,
 		Facts:     facts,
 		Outputs:   c.runJudges(),
@@ -86,6 +89,10 @@ type findingCollector struct {
 type moduleAndNode struct{ subject, vantage string }
 
 func newFindingCollector(suite checks.Suite, run MergedRun) *findingCollector {
+	run.Scope = withPhasesOfStages(run.Scope)
+	run.Asked = run.Asked.withStageChecks(suite, run.Scope)
+	run.Scope = run.Scope.WithSelectedChecks(run.Asked.examines)
+
 	subjectKey := func(observation *checks.Observation) string { return observation.Subject }
 	c := &findingCollector{
 		suite:                 suite,

@@ -48,6 +48,11 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 		}
 	}
 
+	// Only the nodes in a partial stage have run an implied check.
+	if slices.Contains(c.run.Asked.implied, check.ID) {
+		return
+	}
+
 	// isCovered reports whether the node has a result. A platform-wide finding counts for every node, but a
 	// platform-wide pass does not count for a node whose probes all failed.
 	isCovered := func(node string) bool {

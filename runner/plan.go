@@ -156,6 +156,8 @@ func NewPlan(
 	ctx context.Context, suite checks.Suite, selection Selection, scope checks.Scope, host checks.Host,
 	timeout time.Duration,
 ) Plan {
+	scope = withPhasesOfStages(scope)
+	selection = selection.withStageChecks(suite, scope)
 	scope = scope.WithSelectedChecks(selection.examines)
 	timerDelays := timerdelay.Start()
 	defer timerDelays.Stop()

@@ -14,6 +14,7 @@ type Selection struct {
 	requested    []string // the module names and check IDs that the user gave
 	dependencies []string // the IDs of the checks whose findings the requested checks are derived from
 	consulted    []string // the IDs of the checks that run only as evidence for the selected ones
+	implied      []string // the IDs of the checks that report why a requested one cannot run; see withStageChecks
 	skipped      []string // the module names and check IDs that are excluded, even if requested
 	retried      []string // during a retry, the IDs of the only checks whose probes run
 	runsAnywhere bool     // whether all selected checks also work on a machine outside the platform
@@ -103,9 +104,10 @@ func (s Selection) HasOnlyModules(subjects ...string) bool {
 func (s Selection) RunsAnywhere() bool { return s.runsAnywhere }
 
 // Has reports whether the check is selected, either because the user requested it, or because a requested check is
-// derived from its findings.
+// derived from its findings or cannot run without it.
 func (s Selection) Has(checkID string) bool {
-	return s.IsRequested(checkID) || slices.Contains(s.dependencies, checkID) && !namesIncludeCheck(s.skipped, checkID)
+	isNeeded := slices.Contains(s.dependencies, checkID) || slices.Contains(s.implied, checkID)
+	return s.IsRequested(checkID) || isNeeded && !namesIncludeCheck(s.skipped, checkID)
 }
 
 // examines reports whether the check is probed and judged, because it is selected or consulted.

@@ -64,7 +64,7 @@ func HostnameRemedy(scope checks.Scope, node, current string) checks.Remedy {
 		return nil
 	case MayRename(scope, node), current == node:
 		return checks.Fixf("Set the host name to the node's full name.").Automate(SetHostname{Name: node, Current: current})
-	case scope.Vantage(node).Phase != checks.Preinstall:
+	case isNameInUse(scope.Vantage(node)):
 		return checks.Fixf("Carbonio works only with the host name that it was installed with. If that name was %s, "+
 			"restore it with hostnamectl. Otherwise correct the inventory.", node).
 			InspectHere("%s", AsZextras("zmlocalconfig zimbra_server_hostname"))
@@ -77,8 +77,11 @@ func HostnameRemedy(scope checks.Scope, node, current string) checks.Remedy {
 // MayRename reports whether a fix may give a machine the name of its node. It may not if the sources contradict each
 // other, or if Carbonio is installed.
 func MayRename(scope checks.Scope, node string) bool {
-	return scope.Identity(node).Conflict == "" && scope.Vantage(node).Phase == checks.Preinstall
+	return scope.Identity(node).Conflict == "" && !isNameInUse(scope.Vantage(node))
 }
+
+// isNameInUse reports whether Carbonio may have been set up under the node's present name.
+func isNameInUse(node checks.Vantage) bool { return node.Phase != checks.Preinstall || node.IsNamed }
 
 // IdentityConflictRemedy returns the remedy for a node whose sources contradict each other; see
 // [checks.Identity.Conflict]. It changes nothing, because only a person knows which source is wrong.

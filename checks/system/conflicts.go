@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -103,14 +104,16 @@ func observeConflictingPackages(ctx context.Context, host checks.Host) ([]string
 }
 
 // observeConflictingProcesses returns the distinct names of the running processes that belong to a conflicting program.
+// It leaves out Carbonio's own Postfix, nginx and MariaDB.
 func observeConflictingProcesses(ctx context.Context, host checks.Host) ([]string, error) {
 	processes, err := host.Machine.Processes(ctx)
 
 	names := []string{}
 	for _, process := range processes {
-		if slices.ContainsFunc(conflictingPrograms, func(p conflictingProgram) bool {
-			return p.ownsProcess(process.Name)
-		}) {
+		if !slices.ContainsFunc(conflictingPrograms, func(p conflictingProgram) bool { return p.ownsProcess(process.Name) }) {
+			continue
+		}
+		if _, isCarbonio := installation.FindProcess(host, process); !isCarbonio {
 			names = append(names, process.Name)
 		}
 	}

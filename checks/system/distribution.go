@@ -27,8 +27,9 @@ func majorVersion(os checks.OS) string {
 	return major
 }
 
-// unlessInstalled returns a chain that does nothing if it is pasted after Carbonio has been installed. The user and
-// the directories that it changes then belong to Carbonio. Every node has the program service-discoverd.
-func unlessInstalled(commands ...shell.Command) shell.Command {
-	return safecmd.Unless(shell.Commandf("test -e /usr/bin/service-discoverd"), commands...)
+// unlessInstalled returns a chain that only prints a reason if it is pasted after Carbonio has been installed. The user and
+// the directories that it changes then belong to Carbonio. coreFile is a file of carbonio-core that the node lacks.
+func unlessInstalled(coreFile string, commands ...shell.Command) shell.Command {
+	return safecmd.Wrap(shell.Commandf("if test -e %s; then\n"+
+		"  echo 'Stopped because Carbonio is installed now.' >&2; false\nelse\n  %s\nfi", coreFile, shell.Join(" &&\n  ", commands...)))
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/probe/installation"
 	"carbonio-check/platform"
 )
 
@@ -75,7 +76,7 @@ func observeHostname(ctx context.Context, host checks.Host, _ checks.Target[chec
 	}
 	data := hostnameData{Kernel: kernelName, Addresses: reachableAddresses(host), Setter: findHostnameSetter(host)}
 
-	data.ServerName, err = readServerName(host)
+	data.ServerName, err = installation.ServerName(host)
 	data.ServerNameError = checks.ClassifyError(err)
 
 	content, err := host.ReadFile("/etc/hostname")

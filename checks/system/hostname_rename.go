@@ -10,15 +10,17 @@ import (
 	"carbonio-check/internal/judge/hostnames"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/read/proxmox"
 	"carbonio-check/platform"
 )
 
 // findWrongName returns what is wrong with the machine's name, unless Carbonio may have been set up under it.
-// That is possible in any phase, because --phase overrides what is installed.
+// That is possible in any phase, because --phase overrides what is installed. The name in remains does not count.
 func findWrongName(result pernode.Result[hostnameData]) (hostnames.WrongName, bool) {
 	data := result.Data
-	if data.ServerName != "" || data.ServerNameError != (checks.ProbeError{}) {
+	mayBeSetUp := data.ServerName != "" || data.ServerNameError != (checks.ProbeError{})
+	if mayBeSetUp && result.Node.Stage != stage.Remains {
 		return hostnames.WrongName{}, false
 	}
 

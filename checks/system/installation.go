@@ -1,18 +1,19 @@
 package system
 
 import (
-	"context"
-	"errors"
-	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/stage"
+	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -20,165 +21,197 @@ import (
 var installationCheck = &checks.Check{
 	ID:    checks.SystemInstallationID,
 	Title: "The Carbonio installation is complete, and all mailstores have the same edition",
-	Why: "After an incomplete installation, services do not start, or they start with an empty configuration. Other " +
-		"problems on the node are usually caused by the incomplete installation. An installation has three steps: " +
-		"installing the packages, running carbonio-bootstrap and running pending-setups.",
+	Why: "Carbonio's services cannot work until every step of the installation is done. The steps are installing the " +
+		"packages, and running carbonio-bootstrap, service-discover setup-wizard and pending-setups. Until then, the node " +
+		"gets the checks for before the installation, and its services are not checked.",
 	Manual: "dpkg --audit     # on Ubuntu\n" +
 		"dnf check        # on RHEL\n" +
 		"cat /opt/zextras/.version\n" +
 		"grep CONFIGURED /opt/zextras/.install_history | tail -1     # END: carbonio-bootstrap was completed\n" +
 		"ls /etc/zextras/pending-setups.d",
-	Remedy: checks.Fixf("Complete the installation. Install the packages, then run carbonio-bootstrap and pending-setups."),
+	Remedy: checks.Fixf("Complete the step of the installation that the message names."),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("setup.pl, getInstallStatus"),
 		platform.SourceCoreRepo.WithDetail("postinst"),
 		platform.SourceManualPendingSetups,
 	},
-	Phases: postInstallPhases,
-	Probes: []checks.AnyProbe{installationProbe},
+	Phases:       postInstallPhases,
+	ReportsStage: stage.Unfinished,
+	Probes:       []checks.AnyProbe{installationProbe},
+	Limits: []string{
+		"A node that has mail, rotated logs or data of an unrecorded bootstrap counts as running, even if a step was never " +
+			"completed. Only its packages are then checked here.",
+		"Without an inventory, the roles of a node are unknown, so a package that was never unpacked is not missed.",
+	},
 }
 
-var installationProbe = checks.NewLocalProbe("installation", observeInstallation)
+var installationProbe = checks.NewLocalProbe("installation", installation.Observe)
 
-// installationData describes how far the installation of Carbonio on a node has come.
-type installationData struct {
-	// Unfinished lists the Carbonio packages that are not fully installed.
-	Unfinished []packages.Package `json:"unfinished,omitempty"`
-	// LockHolders lists the processes that are installing packages. It is collected only if a package is unfinished.
-	LockHolders []packages.LockHolder `json:"busy,omitempty"`
-	// HasCore is set if the package carbonio-core is installed.
-	HasCore bool `json:"core,omitempty"`
-	// HasAdvanced is set if the package carbonio-advanced is installed.
-	HasAdvanced bool `json:"advanced,omitempty"`
-	// HasVersionFile is set if /opt/zextras/.version exists.
-	HasVersionFile bool `json:"version,omitempty"`
-	// Stage is the last stage that carbonio-bootstrap completed. It is "END" after a complete run.
-	Stage string `json:"stage,omitempty"`
-	// HasServerName is set if Carbonio's localconfig has the server name that carbonio-bootstrap writes.
-	// It is collected only if the installation history records no completed stage.
-	HasServerName bool `json:"named,omitempty"`
+// These are the subjects and checks whose failures would make the next step of an installation fail.
+var (
+	setupPrerequisites = []string{
+		checkid.Hosts, checkid.Storage, checkid.SystemHostname, checkid.SystemMemory, userCheck.ID, localeCheck.ID,
+		umaskCheck.ID, selinuxCheck.ID, requiredToolsCheck.ID, conflictingSoftwareCheck.ID, occupiedPortsCheck.ID,
+		sudoCheck.ID, checks.NetworkPingID, checks.NetworkPortID,
+	}
+	packagePrerequisites = append([]string{
+		checkid.Repository, checks.NetworkGatewayID, checks.DNSResolversID, packageManagerCheck.ID,
+	}, setupPrerequisites...)
+)
+
+// judgeInstallations returns a finding on each node's installation.
+func judgeInstallations(in judgeInput) []checks.Finding {
+	findings := pernode.Judge(in.scope, in.observations, installationCheck, installationProbe, judgeRunningInstallation)
+	return in.withFindingsOfStage(stage.Unfinished, findings, in.reportUnfinished)
 }
 
-// bootstrapDoneStage is the stage that carbonio-bootstrap records when it has finished.
-const bootstrapDoneStage = "END"
-
-func observeInstallation(ctx context.Context, host checks.Host) (installationData, error) {
-	var data installationData
-
-	installed, err := packages.InstalledNames(ctx, host)
-	if err != nil {
-		return data, err
-	}
-	data.HasCore = slices.Contains(installed, carbonioCorePackage)
-	data.HasAdvanced = slices.Contains(installed, "carbonio-advanced")
-
-	heldOrIncomplete, err := packages.HeldOrIncomplete(host)
-	if err != nil {
-		return data, err
-	}
-	data.Unfinished = xslices.Filter(heldOrIncomplete, func(p packages.Package) bool {
-		return !p.IsFullyInstalled() && packages.IsCarbonioName(p.Name)
-	})
-	if len(data.Unfinished) > 0 {
-		if data.LockHolders, err = packages.LockHolders(host); err != nil {
-			return data, err
+// withFindingsOfStage returns the findings, with the result of report for each node in the partial stage.
+func (in judgeInput) withFindingsOfStage(
+	partial stage.Stage, findings []checks.Finding, report func(nodeInstallation) checks.Finding,
+) []checks.Finding {
+	findings = slices.DeleteFunc(findings, func(finding checks.Finding) bool { return in.installations[finding.Vantage].stage == partial })
+	for _, name := range slices.Sorted(maps.Keys(in.installations)) {
+		if node := in.installations[name]; node.stage == partial {
+			findings = append(findings, report(node))
 		}
 	}
-
-	if !data.HasCore {
-		return data, nil
-	}
-	if data.HasVersionFile, err = host.Exists("/opt/zextras/.version"); err != nil {
-		return installationData{}, err
-	}
-
-	history, err := host.ReadFile("/opt/zextras/.install_history")
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return installationData{}, err
-	}
-	if data.Stage = lastBootstrapStage(history); data.Stage != "" {
-		return data, nil
-	}
-
-	// The installation history shows no completed stage. The node may still be set up, because a node that was restored
-	// from a backup may have no history. So check whether a server name is configured.
-	serverName, err := carbonio.LocalConfig(host, "zimbra_server_hostname")
-	data.HasServerName = serverName != ""
-	if errors.Is(err, fs.ErrNotExist) {
-		return data, nil
-	}
-	return data, err
+	return findings
 }
 
-// lastBootstrapStage returns the last stage that carbonio-bootstrap completed, according to the installation history.
-// The history has lines such as "1766000000: CONFIGURED configSetupLdap".
-// Like carbonio-bootstrap itself, the function ignores all lines after the stage "END", which marks a finished run.
-func lastBootstrapStage(history string) string {
-	stage := ""
-	for line := range strings.Lines(history) {
-		fields := strings.Fields(line)
-		if len(fields) == 3 && fields[1] == "CONFIGURED" && stage != bootstrapDoneStage {
-			stage = fields[2]
-		}
-	}
-	return stage
-}
-
-// bootstrappedComponents are the components that carbonio-bootstrap configures.
-var bootstrappedComponents = []platform.Component{
-	platform.ComponentDirectory,
-	platform.ComponentMTA,
-	platform.ComponentProxy,
-	platform.ComponentMailstore,
-}
-
-// judgeInstallation returns a failure for the first step of the installation that was not completed.
-func judgeInstallation(result pernode.Result[installationData]) checks.Finding {
-	node, data := result.Vantage, result.Data
-	needsBootstrap := result.Scope.Node(node).Has(bootstrappedComponents...)
-
-	// carbonio-bootstrap rewrites localconfig.xml, which may hold the only copy of the passwords from an earlier attempt.
-	bootstrap := checks.Fixf("Configure the node with carbonio-bootstrap, and then run the pending-setups command.").
-		RunHere("%s", safecmd.Chain(
-			safecmd.BackupIfPresent("/opt/zextras/conf/localconfig.xml"),
-			shell.Commandf("carbonio-bootstrap && pending-setups -a"),
-		))
-	stoppedHalfWay := func(reason string, remedy checks.Remedy) checks.Finding {
-		return installationCheck.Fail(result, node, "the installation on %s is incomplete because %s", node, reason).
-			WithRemedy(remedy)
-	}
+// judgeRunningInstallation returns the finding for a node that may have been in use. Only its packages can be repaired.
+func judgeRunningInstallation(result pernode.Result[installation.Signs]) checks.Finding {
+	node := nodeInstallation{Signs: result.Data, basis: result.Origin, node: result.Vantage}
 
 	switch {
-	case len(data.LockHolders) > 0:
-		holder := data.LockHolders[0]
-		return installationCheck.Unknown(result, node,
-			"packages are currently being installed on %s by process %d (%s)", node, holder.PID, holder.Name)
+	case len(node.LockHolders) > 0 && len(node.Unfinished) > 0:
+		holder := node.LockHolders[0]
+		return installationCheck.Unknown(result, node.node,
+			"packages are currently being installed on %s by process %d (%s)", node.node, holder.PID, holder.Name)
+	case len(node.Unfinished) > 0:
+		return node.reportInterruptedPackages()
+	case needsBootstrap(result.Scope.Node(node.node)) && !node.HasCore:
+		return node.reportMissingPackages([]string{installation.CorePackage})
+	case node.HasCore && !node.HasVersionFile && !node.IsIncomplete:
+		return node.reportMissingVersionFile()
+	case node.MailDir != "" || node.UsedPath != "":
+		return installationCheck.Pass(result, node.node, "the packages on %s are complete, and it has been in use", node.node)
+	case result.Node.Stage == stage.Running && node.Stage() == stage.Unfinished && node.HasCore:
+		return node.reportSetupStep(result.Scope) // --phase has overruled the signs.
+	}
+	return installationCheck.Pass(result, node.node, "the installation on %s is complete", node.node)
+}
 
-	case len(data.Unfinished) > 0:
-		states := xslices.Map(data.Unfinished, func(p packages.Package) string { return p.Name + " is " + p.State })
-		return stoppedHalfWay(states[0], packages.FinishInstallationRemedy).
-			Got("%s", strings.Join(states, "\n")).
-			Want("installed")
+// reportUnfinished returns the failure that names the next step, with the prerequisites of that step.
+func (in judgeInput) reportUnfinished(node nodeInstallation) checks.Finding {
+	if node.Stage() != stage.Unfinished {
+		return installationCheck.Unknown(node.basis, node.node, "the installation on %s has changed during this run", node.node)
+	}
 
-	case needsBootstrap && !data.HasCore:
-		return stoppedHalfWay("carbonio-core is not installed",
-			checks.Fixf("Install the packages for this node's components, or run Carbonio's installer again."))
+	finding, prerequisites := node.reportSetupStep(in.scope), setupPrerequisites
+	if !node.isPastPackages(in.scope) {
+		finding, prerequisites = node.reportPackageStep(in.scope), packagePrerequisites
+	}
+	finding.Marks.SetPrerequisites(prerequisites)
+	return finding
+}
 
-	case data.HasCore && !data.HasVersionFile:
-		reinstall := checks.Fixf("Reinstall carbonio-core.").RunHere("%s", shell.PerOS(
+// isPastPackages reports whether an unfinished installation has all its packages.
+func (n nodeInstallation) isPastPackages(scope checks.Scope) bool {
+	step := n.NextStep()
+	lacksPackages := step == installation.RunBootstrap && len(n.MissingPackages(scope.Node(n.node))) > 0 && scope.Topology.Inventory != nil
+	return n.stage == stage.Unfinished && step >= installation.WaitForBootstrap && !lacksPackages
+}
+
+func (n nodeInstallation) reportIncomplete(format string, args ...any) checks.Finding {
+	return installationCheck.Fail(n.basis, n.node, "the installation on %s is incomplete because %s", n.node, checks.Textf(format, args...))
+}
+
+// reportPackageStep returns the failure for an installation whose packages are not complete.
+func (n nodeInstallation) reportPackageStep(scope checks.Scope) checks.Finding {
+	switch step := n.NextStep(); {
+	case step == installation.WaitForPackages:
+		holder := n.LockHolders[0]
+		return n.reportIncomplete("process %d (%s) is still installing packages", holder.PID, holder.Name).
+			WithRemedy(checks.Fixf("Wait for the package manager to finish, and check again."))
+
+	case step == installation.FinishPackages:
+		finding := n.reportInterruptedPackages()
+		return finding.WithRemedy(finding.Remedy.Then(checks.Fixf("Then repeat the command that installed Carbonio, because " +
+			"some packages may not have been unpacked, and check again.")))
+
+	case step == installation.ReinstallCore:
+		return n.reportMissingVersionFile()
+	case !n.HasCore:
+		return n.reportMissingPackages([]string{installation.CorePackage})
+	}
+	return n.reportMissingPackages(n.MissingPackages(scope.Node(n.node)))
+}
+
+func (n nodeInstallation) reportInterruptedPackages() checks.Finding {
+	states := xslices.Map(n.Unfinished, func(p packages.Package) string { return p.Name + " is " + p.State })
+
+	// The others are only waiting for the package in which dpkg stopped.
+	stoppedAt := slices.IndexFunc(n.Unfinished, func(p packages.Package) bool { return strings.HasPrefix(p.State, "half-") })
+	return n.reportIncomplete("%s", states[max(stoppedAt, 0)]).
+		WithRemedy(packages.FinishInstallationRemedy).
+		Got("%s", strings.Join(states, "\n")).
+		Want("installed")
+}
+
+func (n nodeInstallation) reportMissingPackages(names []string) checks.Finding {
+	finding := n.reportIncomplete("%s is not installed", names[0])
+	if len(names) > 1 {
+		finding = n.reportIncomplete("%s are not installed", english.List(names))
+	}
+	return finding.WithRemedy(checks.Fixf("Install the packages for this node's components, or run Carbonio's installer again."))
+}
+
+func (n nodeInstallation) reportMissingVersionFile() checks.Finding {
+	return n.reportIncomplete("the file /opt/zextras/.version from carbonio-core is missing").
+		WithRemedy(checks.Fixf("Reinstall carbonio-core.").RunHere("%s", shell.PerOS(
 			shell.Commandf("apt-get install --reinstall carbonio-core"),
 			shell.Commandf("dnf reinstall carbonio-core"),
-		))
-		return stoppedHalfWay("the file /opt/zextras/.version from carbonio-core is missing", reinstall)
+		)))
+}
 
-	case needsBootstrap && data.Stage == "" && !data.HasServerName:
-		return stoppedHalfWay("carbonio-bootstrap has not been run", bootstrap)
-
-	case needsBootstrap && data.Stage != "" && data.Stage != bootstrapDoneStage:
-		return stoppedHalfWay("carbonio-bootstrap stopped after the step "+checks.TruncateErrorDetail(data.Stage),
-			bootstrap)
+// reportSetupStep returns the failure for an installation that has its packages.
+func (n nodeInstallation) reportSetupStep(scope checks.Scope) checks.Finding {
+	// The playbook does the remaining steps too, and in the order that the nodes need. But it skips the bootstrap of a node
+	// that has a server name (execute-carbonio-bootstrap.yml).
+	byHandOrPlaybook := func(byHand checks.Remedy) checks.Remedy {
+		if scope.Topology.Inventory == nil {
+			return byHand
+		}
+		return checks.Fixf("If Carbonio's playbook installs this platform, let it finish or run it again. Otherwise do the " +
+			"following, on the Directory Server first.").Then(byHand)
 	}
-	return installationCheck.Pass(result, node, "the installation on %s is complete", node)
+
+	switch step := n.NextStep(); {
+	case step == installation.WaitForBootstrap:
+		return n.reportIncomplete("carbonio-bootstrap is still running").
+			WithRemedy(checks.Fixf("Wait for carbonio-bootstrap to finish, and check again. It may be waiting for an answer " +
+				"in its terminal. Do not start it a second time."))
+
+	case step == installation.ResumeBootstrap:
+		// carbonio-bootstrap rewrites localconfig.xml, which may hold the only copy of the passwords that it has set.
+		return n.reportIncomplete("carbonio-bootstrap stopped after the step %s", checks.TruncateErrorDetail(n.BootstrapStep)).
+			WithRemedy(checks.Fixf("Find the error at the end of /tmp/zmsetup.log and correct its cause. Then run "+
+				"carbonio-bootstrap again, and let it complete the configuration.").
+				RunHere("%s", safecmd.Chain(safecmd.BackupIfPresent(installation.LocalConfigPath), shell.Commandf("carbonio-bootstrap"))))
+
+	case step == installation.SetUpMesh:
+		return n.reportIncomplete("service-discover setup-wizard has not been run").
+			WithRemedy(byHandOrPlaybook(checks.Fixf("Set up Consul, run the pending setups, and check again.").
+				RunHere("service-discover setup-wizard && pending-setups -a")))
+
+	case step == installation.RunPendingSetups:
+		return n.reportIncomplete("pending-setups has not been run").
+			WithRemedy(byHandOrPlaybook(checks.Fixf("Run the pending setups, and check again.").RunHere("pending-setups -a")))
+	}
+
+	return n.reportIncomplete("carbonio-bootstrap has not been run").
+		WithRemedy(byHandOrPlaybook(checks.Fixf("Once all packages for this node are installed, configure it with " +
+			"carbonio-bootstrap, and check again.").RunHere("carbonio-bootstrap")))
 }
 
 // compareCarbonioEditions returns the finding on whether all mailstores have the same edition.
@@ -186,7 +219,7 @@ func judgeInstallation(result pernode.Result[installationData]) checks.Finding {
 func compareCarbonioEditions(input judgeInput) []checks.Finding {
 	const target = "edition"
 
-	var results []checks.LocalResult[installationData]
+	var results []checks.LocalResult[installation.Signs]
 	var withoutAdvanced []string
 	for result := range installationProbe.Results(input.observations) {
 		data, hasData := result.Data()

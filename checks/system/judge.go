@@ -8,6 +8,12 @@ import (
 type judgeInput struct {
 	scope        checks.Scope
 	observations checks.Observations
+	// installations lacks the nodes that have not observed the signs of their installation.
+	installations map[string]nodeInstallation
+}
+
+func newJudgeInput(scope checks.Scope, observations checks.Observations) judgeInput {
+	return judgeInput{scope, observations, findInstallations(scope, observations)}
 }
 
 // usesPlaybooks reports whether Carbonio's Ansible playbooks install and upgrade the platform.

@@ -2,111 +2,166 @@ package system
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/stage"
+	"carbonio-check/internal/probe/installation"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 var installLeftoversCheck = &checks.Check{
 	ID:    "system.leftovers",
-	Title: "No configuration remains from an earlier installation",
+	Title: "Nothing remains from an earlier installation",
 	Why: "If old configuration files remain, Carbonio's installer keeps the old passwords and keys, or stops with an " +
 		"error. Purging the packages does not remove these files. The typical error is \"setup of service-discover " +
 		"already performed\".",
-	Manual: "ls /opt/zextras/conf/localconfig.xml /etc/zextras/service-discover",
+	Manual: "ls /opt/zextras/conf/localconfig.xml /opt/zextras/.install_history /etc/zextras/service-discover\n" +
+		"du -sh /opt/zextras/store",
 	Remedy: checks.Fixf("Rename /opt/zextras, /etc/zextras, /etc/carbonio and /var/lib/service-discover, or reinstall " +
 		"the operating system."),
 	Sources: []platform.Source{
 		platform.SourceInstallPlaybook.WithDetail("bootstrap_carbonio"),
 		platform.SourceServiceDiscoverRepo.WithDetail("setup"),
 	},
-	Phases: preinstallPhases,
-	Probes: []checks.AnyProbe{leftoversProbe},
+	Phases:       preinstallPhases,
+	ReportsStage: stage.Remains,
+	Probes:       []checks.AnyProbe{leftoversProbe},
+	Limits:       []string{"Mail is sought only in /opt/zextras. Empty directories and mount points are no remains."},
 }
 
-var leftoversProbe = checks.NewLocalProbe("leftovers", observeLeftovers)
+var leftoversProbe = checks.NewLocalProbe("leftovers", installation.Observe)
 
-// setupMarkerFiles are the files that make the installer treat a step as done, each with its effect on a new
-// installation.
-var setupMarkerFiles = []struct{ path, effect string }{
-	{"/opt/zextras/conf/localconfig.xml", "the installer will skip carbonio-bootstrap"},
-	{"/etc/zextras/service-discover/cluster-credentials.tar.gpg", "the installer will skip the Consul setup"},
-	{"/etc/zextras/service-discover/main.json", "service-discover will refuse to repeat its setup"},
+// judgeLeftovers returns a failure for each node that has the remains of an earlier installation.
+func judgeLeftovers(in judgeInput) []checks.Finding {
+	findings := pernode.Judge(in.scope, in.observations, installLeftoversCheck, leftoversProbe,
+		func(result pernode.Result[installation.Signs]) checks.Finding {
+			if result.Data.HasPackages {
+				return installLeftoversCheck.Skip(result, result.Vantage, "Carbonio packages are already installed")
+			}
+			return installLeftoversCheck.Pass(result, result.Vantage, "no configuration remains from an earlier installation")
+		})
+	return in.withFindingsOfStage(stage.Remains, findings, in.reportRemains)
 }
 
-// carbonioDataDirs are the directories that remain after Carbonio's packages are purged.
-var carbonioDataDirs = []string{"/opt/zextras", "/etc/zextras", "/etc/carbonio", "/var/lib/service-discover"}
-
-// leftoversData describes the remains of an earlier installation.
-type leftoversData struct {
-	// Paths lists the files and data directories that remain from an earlier Carbonio installation.
-	Paths []string `json:"paths,omitempty"`
-	// Installed is set if Carbonio packages are installed. The probe then does not search for leftovers.
-	Installed bool `json:"installed,omitempty"`
+// remains holds all that an earlier installation has left on a node.
+type remains struct {
+	nodeInstallation
+	hasUser bool
 }
 
-func observeLeftovers(ctx context.Context, host checks.Host) (leftoversData, error) {
-	installed, err := packages.InstalledNames(ctx, host)
-	if err != nil {
-		return leftoversData{}, err
-	}
-	if slices.ContainsFunc(installed, packages.IsCarbonioName) {
-		return leftoversData{Installed: true}, nil
-	}
-
-	candidates := slices.Clone(carbonioDataDirs)
-	for _, marker := range setupMarkerFiles {
-		candidates = append(candidates, marker.path)
-	}
-
-	var data leftoversData
-	var firstErr error
-	for _, candidate := range candidates {
-		exists, err := host.Exists(candidate)
-		firstErr = cmp.Or(firstErr, err)
-		if exists {
-			data.Paths = append(data.Paths, candidate)
+// reportRemains returns the one failure that stands for the files, processes, packages and user of an earlier installation.
+func (in judgeInput) reportRemains(node nodeInstallation) checks.Finding {
+	left := remains{nodeInstallation: node}
+	for result := range userProbe.Results(in.observations) {
+		if user, _ := result.Data(); result.Vantage == node.node {
+			left.hasUser = user.Home == carbonioHome
 		}
 	}
-	return data, firstErr
-}
-
-// judgeLeftovers returns a failure if a leftover file would make the installer treat a step as done.
-// Leftover data directories alone do no harm.
-func judgeLeftovers(result pernode.Result[leftoversData]) checks.Finding {
-	if result.Data.Installed {
-		return installLeftoversCheck.Skip(result, result.Vantage, "Carbonio packages are already installed")
-	}
-	exists := func(path string) bool { return slices.Contains(result.Data.Paths, path) }
-
-	var evidence []string
-	for _, marker := range setupMarkerFiles {
-		if exists(marker.path) {
-			evidence = append(evidence, marker.path+": "+marker.effect)
+	for result := range socketsProbe.Results(in.observations) {
+		if listeners, _ := result.Data(); result.Vantage == node.node {
+			left.addListeners(listeners)
 		}
 	}
-	if len(evidence) == 0 {
-		return installLeftoversCheck.Pass(result, result.Vantage, "no configuration remains from an earlier installation")
+
+	finding := installLeftoversCheck.Fail(node.basis, node.node, "an earlier Carbonio installation remains on %s", node.node).
+		WithRemedy(left.removalRemedy())
+	if node.MailDir != "" {
+		finding = installLeftoversCheck.Fail(node.basis, node.node,
+			"an earlier Carbonio installation remains on %s, and holds mail", node.node).
+			WithRemedy(checks.Fixf("Do not delete anything, and do not run carbonio-bootstrap. Back up %s first. If this "+
+				"server is to serve that mail again, install the packages of the same release over the present files. Otherwise "+
+				"use another machine for the new installation, or stop the old programs and rename those directories once "+
+				"the backup is tested.", english.List(left.dirs())))
+	}
+	return finding.Got("%s", strings.Join(left.describe(), "\n"))
+}
+
+// addListeners adds the processes that only their ports reveal.
+func (r *remains) addListeners(listeners []listenerData) {
+	for _, listener := range listeners {
+		isKnown := func(process installation.Process) bool { return process.Name == listener.Process }
+		if listener.isPartOf(stage.Remains) && !slices.ContainsFunc(r.Processes, isKnown) {
+			r.Processes = append(slices.Clip(r.Processes), installation.Process{Name: listener.Process})
+		}
+	}
+}
+
+func (r remains) dirs() []string {
+	return xslices.Filter(installation.DataDirs, func(dir string) bool { return slices.Contains(r.Paths, dir) })
+}
+
+// describe returns a line for each kind of remains.
+func (r remains) describe() []string {
+	var lines []string
+	add := func(label string, names ...string) {
+		if names = xslices.SortedUnique(names); cmp.Or(names...) != "" {
+			const maxListed = 4
+			lines = append(lines, label+english.ListUpTo(names, maxListed))
+		}
 	}
 
-	moves := xslices.Map(xslices.Filter(carbonioDataDirs, exists), func(dir string) shell.Command {
-		return shell.Commandf("mv -T --backup=numbered %s %s", dir, dir+".old")
-	})
-	remedy := checks.Fixf("If you no longer need the old data, unmount any disks in the old directories and rename the "+
-		"directories. The new installation will start with no data. Skip this step if you have installed Carbonio "+
-		"since this check ran.").
-		RunHere("%s", unlessInstalled(moves...))
+	add("mail in ", r.MailDir)
+	add("still running: ", xslices.Map(r.Processes, func(process installation.Process) string { return process.Name })...)
+	for _, file := range installation.SetupFiles {
+		if slices.Contains(r.Paths, file.Path) {
+			lines = append(lines, file.Path+": "+file.Effect)
+		}
+	}
+	add("signs of use in ", r.UsedPath)
+	add("still installed: ", r.Packages...)
+	add("removed but not purged: ", r.RemovedPackages...)
+	if r.hasUser {
+		lines = append(lines, "the user zextras")
+	}
+	return lines
+}
 
-	return installLeftoversCheck.Fail(result, result.Vantage,
-		"configuration files remain from an earlier Carbonio installation").
-		Got("%s", strings.Join(evidence, "\n")).
-		Want("none of these files").
-		WithRemedy(remedy)
+// removalRemedy returns the steps that make room for a new installation. They delete no data: the directories are renamed
+// before any package can remove a file in them. A package that is not purged would not get its configuration files back.
+func (r remains) removalRemedy() checks.Remedy {
+	var remedy checks.Remedy
+	var units, programs []string
+	for _, process := range r.Processes {
+		if process.Unit != "" {
+			units = append(units, process.Unit)
+		} else {
+			programs = append(programs, process.Name)
+		}
+	}
+	if programs = xslices.SortedUnique(programs); len(programs) > 0 {
+		remedy = checks.Fixf("Stop what still runs from that installation: %s.", english.List(programs)).
+			InspectHere("ps -o pid,user,unit,args -C %s", strings.Join(programs, ","))
+	}
+
+	var commands []shell.Command
+	if len(units) > 0 {
+		// The files of the units may be gone, and "disable --now" then stops nothing.
+		commands = append(commands, shell.Commandf("systemctl stop %s", xslices.SortedUnique(units)))
+	}
+	for _, dir := range r.dirs() {
+		commands = append(commands, shell.Commandf("mv -T --backup=numbered %s %s", dir, dir+".old"))
+	}
+	if names := slices.Concat(r.Packages, r.RemovedPackages); len(names) > 0 {
+		commands = append(commands, shell.PerOS(shell.Commandf("apt-get purge %s", names), shell.Commandf("dnf remove %s", names)))
+	}
+	if r.hasUser {
+		commands = append(commands, renameUserCommands...)
+	}
+	if len(commands) == 0 {
+		return remedy
+	}
+
+	coreFile := installation.VersionPath
+	if r.HasVersionFile {
+		coreFile = installation.BootstrapPath
+	}
+	return remedy.Then(checks.Fixf("If you no longer need the old data, unmount any disks in the old directories and set the "+
+		"remains aside. The new installation will start with no data. Then check again.").
+		RunHere("%s", unlessInstalled(coreFile, commands...)))
 }

@@ -48,7 +48,7 @@ func findOtherUses(input judgeInput) map[string]otherUse {
 		if listeners, _ := result.Data(); isCandidate(result.Vantage) {
 			required := requiredPorts(input.scope, result.Vantage)
 			uses[result.Vantage] = otherUse{listeners: xslices.Filter(listeners, func(listener listenerData) bool {
-				return listener.showsOtherUse(required)
+				return !listener.isPartOf(input.stageOf(result.Vantage)) && listener.showsOtherUse(required)
 			})}
 		}
 	}
@@ -99,10 +99,14 @@ func (u otherUse) describe() string {
 	return fmt.Sprintf("%s listens on port %d", name, first.Port)
 }
 
-// isEndedBy reports whether the finding is about one of the listeners, so that its fix frees the machine.
+// isEndedBy reports whether the finding is about one of the listeners, so that its fix frees the machine. The finding on
+// a partial stage counts too, because its fix changes only what is Carbonio's.
 func (u otherUse) isEndedBy(finding checks.Finding) bool {
 	return !u.hasMailUsers() && slices.ContainsFunc(u.listeners, func(listener listenerData) bool {
-		if finding.Check == occupiedPortsCheck {
+		switch finding.Check {
+		case installationCheck, installLeftoversCheck:
+			return true
+		case occupiedPortsCheck:
 			return finding.Target == listener.portLabel()
 		}
 		return finding.Check == conflictingSoftwareCheck && slices.ContainsFunc(conflictingPrograms, func(p conflictingProgram) bool {
@@ -123,11 +127,15 @@ func markWaysOut(input judgeInput, findings []checks.Finding) []checks.Finding {
 	return findings
 }
 
-// addFacts adds each node's hostname, its other use and its managed files.
+// addFacts adds each node's hostname, its stage, its other use and its managed files.
 func addFacts(scope checks.Scope, observations checks.Observations, facts checks.Facts) {
 	addHostnameFacts(scope, observations, facts)
 
-	for node, use := range findOtherUses(judgeInput{scope, observations}) {
+	input := newJudgeInput(scope, observations)
+	for node, found := range input.installations {
+		facts.About(node).Stage = found.stage
+	}
+	for node, use := range findOtherUses(input) {
 		facts.About(node).OtherUse = use.describe()
 	}
 	for result := range managedFilesProbe.Results(observations) {

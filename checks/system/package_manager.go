@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/internal/x/xslices"
@@ -80,8 +81,11 @@ func mainPackagesOf(components []platform.Component) []string {
 
 // judgePackageManager returns a failure for blocked or half-installed packages, or a warning if the package manager is
 // busy. The warning hides half-installed packages, because a busy package manager may be about to finish those packages.
-func judgePackageManager(result pernode.Result[packageManagerData]) checks.Finding {
+func (in judgeInput) judgePackageManager(result pernode.Result[packageManagerData]) checks.Finding {
 	node, data := result.Vantage, result.Data
+	if in.installations[node].isPastPackages(in.scope) {
+		return packageManagerCheck.Skip(result, node, "Carbonio's packages are already installed")
+	}
 
 	needed := mainPackagesOf(result.Scope.Node(node).Components)
 	blocked := xslices.Filter(data.Blocked, func(b packages.Block) bool { return slices.Contains(needed, b.Package) })
@@ -96,21 +100,36 @@ func judgePackageManager(result pernode.Result[packageManagerData]) checks.Findi
 
 	if len(data.LockHolders) > 0 {
 		holder := data.LockHolders[0]
-		return packageManagerCheck.Warn(result, node,
+		finding := packageManagerCheck.Warn(result, node,
 			"packages are currently being installed or removed by process %d (%s)", holder.PID, holder.Name).
 			WithRemedy(checks.Fixf("Wait for the package manager to finish."))
+		return in.asPartOfInstallation(finding)
 	}
 
 	if len(data.Broken) > 0 {
-		return packageManagerCheck.Fail(result, node,
+		finding := packageManagerCheck.Fail(result, node,
 			"the installation of %s is incomplete",
 			english.List(xslices.Map(data.Broken, func(p packages.Package) string { return p.Name }))).
 			Got("%s", packages.FormatStates(data.Broken)).
 			Want("installed").
 			CausedBy(checks.FreeSpaceRef("/boot"), checks.FreeSpaceRef("/"), checks.FreeSpaceRef("/var"))
+		return in.asPartOfInstallation(finding)
 	}
 
 	message := chooseByDistribution(result.Node.OS,
 		"the package manager is idle, and no package is partly installed", "the package manager is idle")
 	return packageManagerCheck.Pass(result, node, "%s", message)
+}
+
+// asPartOfInstallation returns the finding as a consequence if the package manager works on Carbonio's own packages, or
+// was interrupted in them.
+func (in judgeInput) asPartOfInstallation(finding checks.Finding) checks.Finding {
+	node := in.installations[finding.Vantage]
+	if node.stage != stage.Unfinished || len(node.Unfinished)+len(node.LockHolders) == 0 {
+		return finding
+	}
+
+	finding.Needs = []checks.FindingRef{checks.InstallationRef(finding.Vantage)}
+	finding.MayBeConsequence = true
+	return finding
 }

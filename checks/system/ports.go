@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -43,15 +44,19 @@ type occupiedPort struct {
 
 // judgeOccupiedPorts returns a failure for each occupied port. While the node's roles are unknown, it checks the ports of
 // a single server, and only warns about those that some roles do not need.
-func judgeOccupiedPorts(result pernode.Result[[]listenerData]) []checks.Finding {
+// The ports of an unfinished installation are not occupied, and those of remains are part of that problem.
+func (in judgeInput) judgeOccupiedPorts(result pernode.Result[[]listenerData]) []checks.Finding {
 	needs := "the node's components need"
 	hasUnknownRoles := soleserver.MayBe(result.Scope, result.Vantage)
 	if hasUnknownRoles {
 		needs = "a single server needs"
 	}
 
+	current := in.stageOf(result.Vantage)
+	listeners := xslices.Filter(result.Data, func(l listenerData) bool { return current != stage.Unfinished || !l.isPartOf(current) })
+
 	var findings []checks.Finding
-	for _, port := range findOccupiedPorts(requiredPorts(result.Scope, result.Vantage), result.Data) {
+	for _, port := range findOccupiedPorts(requiredPorts(result.Scope, result.Vantage), listeners) {
 		holder := port.listeners[0].describeProcess()
 		finding := occupiedPortsCheck.Fail(result, port.label,
 			"port %s is in use by %s, but Carbonio needs it for %s", port.label, holder, port.required.Purpose).
@@ -61,6 +66,9 @@ func judgeOccupiedPorts(result pernode.Result[[]listenerData]) []checks.Finding 
 			WithRemedy(port.listeners[0].stopRemedy()).
 			CausedBy(port.conflictingProgramRefs()...)
 
+		if port.listeners[0].isPartOf(current) {
+			finding = finding.CausedBy(installLeftoversCheck.Ref(result.Vantage))
+		}
 		if hasUnknownRoles && port.required.Component != platform.ComponentAny {
 			finding = soleserver.AsWarning(finding)
 		}

@@ -5,15 +5,14 @@ package system
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
-	"carbonio-check/checks/packages"
-	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/model/stage"
+	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -24,6 +23,8 @@ type listenerData struct {
 	Unit string `json:"unit,omitempty"`
 	// OtherProcesses holds the names of the other programs that run in the unit.
 	OtherProcesses []string `json:"other_processes,omitempty"`
+	// IsCarbonio is set if the process is known to be one of Carbonio's.
+	IsCarbonio bool `json:"is_carbonio,omitempty"`
 }
 
 const (
@@ -45,7 +46,7 @@ func observeSockets(ctx context.Context, host checks.Host) ([]listenerData, erro
 	unitsByPID := map[int]string{}
 	namesByUnit := map[string][]string{}
 	for _, process := range processes {
-		if unit := readProcessUnit(host, process.PID); unit != "" {
+		if unit := installation.UnitOf(host, process.PID); unit != "" {
 			unitsByPID[process.PID] = unit
 			namesByUnit[unit] = append(namesByUnit[unit], process.Name)
 		}
@@ -65,23 +66,14 @@ func observeSockets(ctx context.Context, host checks.Host) ([]listenerData, erro
 		others := xslices.SortedUnique(xslices.Filter(namesByUnit[unit], func(name string) bool {
 			return name != socket.Process
 		}))
-		return listenerData{Listener: socket, Unit: unit, OtherProcesses: others[:min(len(others), maxOtherProcesses)]}
+		_, isCarbonio := installation.FindProcess(host, checks.Process{PID: socket.PID})
+		return listenerData{
+			Listener:       socket,
+			Unit:           unit,
+			OtherProcesses: others[:min(len(others), maxOtherProcesses)],
+			IsCarbonio:     isCarbonio,
+		}
 	}), err
-}
-
-// cgroupUnitPattern matches the outermost unit in /proc/PID/cgroup, with either version of control groups:
-//
-//	0::/system.slice/nginx.service
-//	1:name=systemd:/system.slice/system-postfix.slice/postfix@-.service
-var cgroupUnitPattern = lazyregexp.New(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.(?:service|scope))(?:/|$)`)
-
-// readProcessUnit returns the systemd unit in which a process runs, or "".
-func readProcessUnit(host checks.Host, pid int) string {
-	cgroups, _ := host.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
-	if match := cgroupUnitPattern.FindStringSubmatch(cgroups); match != nil {
-		return match[1]
-	}
-	return ""
 }
 
 // findSocketUnit returns the unit of a socket in the output of "systemctl list-sockets --show-types", or "".
@@ -158,8 +150,19 @@ func (l listenerData) stopRemedy() checks.Remedy {
 		Do(fix.DisableUnit{Unit: unit})
 }
 
-func (l listenerData) isCarbonioUnit() bool {
-	return packages.IsCarbonioName(strings.TrimSuffix(l.Unit, ".service"))
+func (l listenerData) isCarbonioUnit() bool { return installation.IsCarbonioUnit(l.Unit) }
+
+// companionUnitPrefixes match the services that are installed for Carbonio, but are not its own packages.
+var companionUnitPrefixes = []string{"postgresql", "epmd", "patroni", "haproxy", "kafka", "zookeeper"}
+
+// isPartOf reports whether the listener belongs to an installation in the given stage, and so is not foreign.
+func (l listenerData) isPartOf(current stage.Stage) bool {
+	isCompanion := slices.ContainsFunc(companionUnitPrefixes, func(prefix string) bool { return strings.HasPrefix(l.Unit, prefix) })
+
+	// The file of a process may be unknown. The distributions' own LDAP server runs in a unit of its name.
+	isStrayLDAP := l.Process == "slapd" && l.Unit != "slapd.service"
+
+	return current.IsPartial() && (l.IsCarbonio || l.isCarbonioUnit() || isStrayLDAP) || current == stage.Unfinished && isCompanion
 }
 
 // unrelatedProcesses returns the other processes of the listener's unit, except for those of the same program.

@@ -4,27 +4,13 @@ package system
 // certificates all use that name, so they fail after the machine has been renamed.
 
 import (
-	"errors"
-	"io/fs"
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/platform"
 )
-
-// readServerName returns Carbonio's name for this node, or "" if Carbonio has not been set up.
-func readServerName(host checks.Host) (string, error) {
-	name, err := carbonio.LocalConfig(host, "zimbra_server_hostname")
-
-	// Until carbonio-bootstrap has run, the name is "localhost".
-	if errors.Is(err, fs.ErrNotExist) || name == "localhost" {
-		return "", nil
-	}
-	return name, err
-}
 
 func isSameHostname(a, b string) bool {
 	return strings.EqualFold(strings.TrimSuffix(a, "."), strings.TrimSuffix(b, "."))
@@ -33,7 +19,7 @@ func isSameHostname(a, b string) bool {
 // findChangedName returns the name that the machine has in place of Carbonio's, or "" if it has not been renamed.
 func findChangedName(result pernode.Result[hostnameData]) string {
 	data := result.Data
-	if data.ServerName == "" || result.Node.Phase != checks.Health {
+	if data.ServerName == "" || result.Node.Phase != checks.Health && !result.Node.IsNamed {
 		return ""
 	}
 

@@ -63,7 +63,7 @@ var catalogue = []*checks.Check{
 // judge returns the findings of every check in this package. Its second result is always nil, because this package
 // examines no clustered service.
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
-	input := judgeInput{scope, observations}
+	input := newJudgeInput(scope, observations)
 
 	return slices.Concat(
 		pernode.Judge(scope, observations, osCheck, osProbe, judgeOS),
@@ -71,22 +71,22 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		pernode.JudgeMany(scope, observations, carbonioReleaseCheck, osProbe, judgeCarbonioRelease),
 		compareCarbonioReleases(input),
 		warnOfNewerCarbonioRelease(input),
-		pernode.Judge(scope, observations, installationCheck, installationProbe, judgeInstallation),
+		markWaysOut(input, judgeInstallations(input)),
 		compareCarbonioEditions(input),
 		pernode.Judge(scope, observations, archCheck, osProbe, judgeArchitecture),
 		pernode.Judge(scope, observations, minimizedUbuntuCheck, osProbe, judgeMinimizedUbuntu, onlyUbuntu),
-		pernode.Judge(scope, observations, userCheck, userProbe, judgeUser),
-		pernode.Judge(scope, observations, installLeftoversCheck, leftoversProbe, judgeLeftovers),
+		pernode.Judge(scope, observations, userCheck, userProbe, input.judgeUser),
+		markWaysOut(input, judgeLeftovers(input)),
 		pernode.Judge(scope, observations, umaskCheck, umaskProbe, judgeUmask),
 		pernode.Judge(scope, observations, sudoCheck, sudoProbe, judgeSudo),
 		pernode.JudgeMany(scope, observations, requiredToolsCheck, toolsProbe, judgeTools),
 		pernode.Judge(scope, observations, localeCheck, localeProbe, judgeLocale),
 		pernode.Judge(scope, observations, hostnameCheck, hostnameProbe, judgeHostname),
 		pernode.Judge(scope, observations, selinuxCheck, selinuxProbe, judgeSELinux, onlyRHEL),
-		pernode.Judge(scope, observations, packageManagerCheck, packageManagerProbe, judgePackageManager),
+		pernode.Judge(scope, observations, packageManagerCheck, packageManagerProbe, input.judgePackageManager),
 		pernode.JudgeMany(scope, observations, autoUpdatesCheck, autoUpdatesProbe, judgeAutoUpdates),
 		markWaysOut(input, judgeConflictingSoftware(input)),
-		markWaysOut(input, pernode.JudgeMany(scope, observations, occupiedPortsCheck, socketsProbe, judgeOccupiedPorts)),
+		markWaysOut(input, pernode.JudgeMany(scope, observations, occupiedPortsCheck, socketsProbe, input.judgeOccupiedPorts)),
 		pernode.Judge(scope, observations, cpuCheck, cpuProbe, judgeCPU),
 		pernode.Judge(scope, observations, memoryCheck, memoryProbe, judgeMemory),
 		pernode.Judge(scope, observations, availableMemoryCheck, memoryUseProbe, judgeAvailableMemory),

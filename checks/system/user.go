@@ -7,6 +7,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/stage"
+	"carbonio-check/internal/probe/installation"
 	"carbonio-check/platform"
 )
 
@@ -20,14 +22,19 @@ var userCheck = &checks.Check{
 	Manual: "grep ^zextras: /etc/passwd",
 	Remedy: checks.Fixf("Rename the user zextras and its group, but only if Carbonio is not installed yet. First move "+
 		"any person, service or cron job that uses this account to another account. The user must not be logged in.").
-		RunHere("%s", unlessInstalled(
-			shell.Commandf("usermod --login zextras-old zextras"),
-			shell.Commandf("groupmod --new-name zextras-old zextras"),
-		)),
+		RunHere("%s", unlessInstalled(installation.VersionPath, renameUserCommands...)),
 	Sources: []platform.Source{platform.SourceManualRequirements},
 	Phases:  preinstallPhases,
 	Probes:  []checks.AnyProbe{userProbe},
 }
+
+var renameUserCommands = []shell.Command{
+	shell.Commandf("usermod --login zextras-old zextras"),
+	shell.Commandf("groupmod --new-name zextras-old zextras"),
+}
+
+// carbonioHome is the home directory that carbonio-core gives to the user zextras.
+const carbonioHome = "/opt/zextras"
 
 // userProbe runs observeUser once on every node. Saved observations identify the probe by its kind, "user".
 var userProbe = checks.NewLocalProbe("user", observeUser)
@@ -63,14 +70,28 @@ func observeUser(_ context.Context, host checks.Host) (passwdEntry, error) {
 	return passwdEntry{}, nil
 }
 
-// judgeUser returns a failure if the user zextras exists. Like every judge, it decides from the data and does no I/O.
-func judgeUser(result pernode.Result[passwdEntry]) checks.Finding {
-	user := result.Data
+// judgeUser returns a failure if the user zextras exists, unless the packages of this installation have created it. Like
+// every judge, it decides from the data and does no I/O.
+func (in judgeInput) judgeUser(result pernode.Result[passwdEntry]) checks.Finding {
+	node, user := result.Vantage, result.Data
 	if user.Name == "" {
-		return userCheck.Pass(result, result.Vantage, "the user zextras does not exist yet")
+		return userCheck.Pass(result, node, "the user zextras does not exist yet")
 	}
 
-	return userCheck.Fail(result, result.Vantage, "the user zextras already exists, but Carbonio's packages must create it").
+	finding := userCheck.Fail(result, node, "the user zextras already exists, but Carbonio's packages must create it").
 		Got("user %s, uid %s, home %s", user.Name, user.UID, user.Home).
 		Want("no such user in /etc/passwd")
+
+	switch current := in.stageOf(node); {
+	case current == stage.Unfinished && user.Home == carbonioHome:
+		return userCheck.Pass(result, node, "Carbonio's packages have created the user zextras")
+	case current == stage.Unfinished:
+		return finding.Want("home %s", carbonioHome).WithRemedy(checks.Fixf("Move any person, service or cron job that uses " +
+			"this account to another account. Then give zextras the home directory /opt/zextras and the shell /bin/bash."))
+	case current == stage.Running:
+		return finding.WithRemedy(checks.Fixf("Keep the user, because Carbonio is installed here. Check this node with --phase health."))
+	case current == stage.Remains && user.Home == carbonioHome:
+		return finding.CausedBy(installLeftoversCheck.Ref(node))
+	}
+	return finding
 }

@@ -17,7 +17,7 @@ func TestUserRemedyRenamesBothOrNeither(t *testing.T) {
 	}{
 		"unused account":        {"true", "usr/bin/bash", true},
 		"logged in":             {"false", "usr/bin/bash", false},
-		"Carbonio is installed": {"true", "usr/bin/service-discoverd", false},
+		"Carbonio is installed": {"true", "opt/zextras/.version", false},
 	}
 
 	for name, test := range tests {

@@ -79,10 +79,11 @@ var foundations = []string{
 	checks.NetworkGatewayID, checks.NetworkPingID, checks.DNSResolversID, checks.SystemInstallationID, checks.DirectoryPasswordsID,
 }
 
-// foundationRank returns a number that is smallest for [checks.Check.FixFirst], and greatest if no other fix needs this one.
+// foundationRank returns a number that is smallest for [checks.Check.FixFirst] and for the next step of an installation,
+// which only its prerequisites precede. It is greatest if no other fix needs this one.
 func (i *draft) foundationRank() int {
 	switch position := slices.Index(foundations, i.head.Check.ID); {
-	case i.head.Check.FixFirst:
+	case i.head.Check.FixFirst, i.head.Marks.Prerequisites() != nil:
 		return -1
 	case position >= 0 && i.Status == checks.Fail:
 		return position
@@ -171,6 +172,13 @@ func (d *diagnosis) withPrerequisitesFirst(drafts []*draft) []*draft {
 				place(earlier)
 			}
 		}
+		if names := next.head.Marks.Prerequisites(); names != nil {
+			for _, earlier := range drafts {
+				if earlier.obstructsStep(next, names) {
+					place(earlier)
+				}
+			}
+		}
 		ordered = append(ordered, next)
 	}
 
@@ -178,6 +186,20 @@ func (d *diagnosis) withPrerequisitesFirst(drafts []*draft) []*draft {
 		place(draft)
 	}
 	return ordered
+}
+
+// obstructsStep reports whether the incident has a failure of the named subjects or checks, on a node that is to take
+// the step of an installation.
+func (i *draft) obstructsStep(step *draft, names []string) bool {
+	if i.head.IsWaived() != step.head.IsWaived() || compareSections(i, step) != 0 {
+		return false
+	}
+
+	return slices.ContainsFunc(i.findings, func(v *graph.Vertex) bool {
+		isNamed := slices.Contains(names, v.Check.ID) || slices.Contains(names, checkid.SubjectOf(v.Check.ID))
+		isOnSameNode := func(other *graph.Vertex) bool { return v.Vantage == "" || v.Vantage == other.Vantage }
+		return isNamed && slices.ContainsFunc(step.findings, isOnSameNode)
+	})
 }
 
 // findPrerequisites returns the problems that v names as possible causes, and those whose fix its own fix needs.

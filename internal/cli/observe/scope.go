@@ -18,6 +18,8 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/ldapurl"
+	"carbonio-check/internal/model/stage"
+	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/machine"
@@ -109,7 +111,7 @@ type scopeBuilder struct {
 
 // build returns a scope with the topology, the releases and the description of this node, but without settings.
 func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
-	installed, err := b.installedComponents(ctx)
+	installed, hasUnpackaged, err := b.installedComponents(ctx)
 	if err != nil {
 		return checks.Scope{}, err
 	}
@@ -121,8 +123,14 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 	}
 
 	vantage := checks.Vantage{Phase: b.nodePhase(isInstalled)}
+	vantage.Stage, vantage.IsNamed = b.nodeStage(ctx, isInstalled, hasUnpackaged)
 	if vantage.Release, vantage.ReleaseFrom, err = b.detectRelease(); err != nil {
 		return checks.Scope{}, err
+	}
+
+	// Some of the packages say nothing about the roles that the node is to have, and there is no platform to discover.
+	if vantage.Stage.IsPartial() {
+		installed = nil
 	}
 
 	var topology platform.Topology
@@ -154,27 +162,49 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 
 // installedComponents returns the Carbonio components that are installed on this machine. If the user gave an inventory
 // and a --phase other than "upgrade", the components are not needed. The function then returns nil, which saves a
-// search of 3 ms.
-func (b scopeBuilder) installedComponents(ctx context.Context) ([]platform.Component, error) {
+// search of 3 ms. hasUnpackaged is set if the machine has a component that is not one of Carbonio's packages.
+func (b scopeBuilder) installedComponents(ctx context.Context) (installed []platform.Component, hasUnpackaged bool, err error) {
 	isPhaseGiven := b.opts.Phase != ""
 	if isPhaseGiven && b.opts.Phase != checks.Upgrade && b.opts.HasInventory() {
-		return nil, nil
+		return nil, false, nil
 	}
 
-	installed, err := machine.InstalledComponents(ctx, b.host)
+	installed, err = machine.InstalledComponents(ctx, b.host)
 	if err != nil && !isPhaseGiven && !selectsOnlyInventoryChecks(b.selection) {
-		return nil, fmt.Errorf("cannot determine whether Carbonio is installed here: %w; use --phase", err)
-	}
-	if b.opts.NoDiscovery {
-		return installed, nil
+		return nil, false, fmt.Errorf("cannot determine whether Carbonio is installed here: %w; use --phase", err)
 	}
 
-	for _, component := range discovery.UnpackagedComponents(ctx, b.host) {
-		if !slices.Contains(installed, component) {
+	unpackaged := discovery.UnpackagedComponents(ctx, b.host)
+	for _, component := range unpackaged {
+		if !b.opts.NoDiscovery && !slices.Contains(installed, component) {
 			installed = append(installed, component)
 		}
 	}
-	return installed, nil
+	return installed, len(unpackaged) > 0, nil
+}
+
+// nodeStage returns the stage of this node's installation, or "" if it is unknown or not needed. The phases health and upgrade
+// state that the node is running. So does Kafka or Patroni on a node without carbonio-core, which needs no bootstrap.
+func (b scopeBuilder) nodeStage(ctx context.Context, isInstalled, hasUnpackaged bool) (current stage.Stage, isNamed bool) {
+	if b.opts.Phase == checks.Health || b.opts.Phase == checks.Upgrade && isInstalled {
+		return stage.Running, false
+	}
+	if selectsOnlyInventoryChecks(b.selection) {
+		return "", false
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(b.opts.Timeout, runner.DefaultTimeout))
+	defer cancel()
+
+	// system.installation or system.leftovers reports the error.
+	signs, err := installation.Observe(ctx, b.host)
+	switch {
+	case hasUnpackaged && !signs.HasCore:
+		return stage.Running, false
+	case err != nil && signs.Stage() == stage.Clean:
+		return "", false
+	}
+	return signs.Stage(), signs.Stage() == stage.Unfinished && signs.BootstrapStep != ""
 }
 
 // upgradeTargetRelease returns the release given with --to, or the zero release outside of --phase upgrade.

@@ -40,7 +40,7 @@ type WrongName struct {
 // name that an inventory states, because the administrator has chosen that name.
 func FindWrongName(scope checks.Scope, machine Machine) (WrongName, bool) {
 	isNamedByMachine := scope.Topology.Assumed != "" && machine.Hostname != ""
-	if !isNamedByMachine || scope.Vantage(machine.Node).Phase != checks.Preinstall {
+	if node := scope.Vantage(machine.Node); !isNamedByMachine || node.Phase != checks.Preinstall || node.IsNamed {
 		return WrongName{}, false
 	}
 

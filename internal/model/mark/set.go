@@ -14,6 +14,8 @@ type content struct {
 	subject  string
 	layout   *Layout
 	omission *Omission
+
+	prerequisites []string
 }
 
 func (s Set) read() content {
@@ -73,3 +75,10 @@ func (s Set) Subject() string { return s.read().subject }
 
 // SetSubject sets the subject of a finding whose check has a promised ID that names another.
 func (s *Set) SetSubject(subject string) { s.detach().subject = subject }
+
+// Prerequisites returns nil unless the finding names the next step of an installation. It then lists the subjects and
+// checks whose failures on the same node would make that step fail.
+func (s Set) Prerequisites() []string { return s.read().prerequisites }
+
+// SetPrerequisites sets the subjects and checks that must be fixed before the finding, without being its cause.
+func (s *Set) SetPrerequisites(names []string) { s.detach().prerequisites = names }

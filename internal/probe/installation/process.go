@@ -1,0 +1,44 @@
+package installation
+
+// This file tells Carbonio's processes from foreign ones of the same name, such as nginx.
+
+import (
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/packages"
+	"carbonio-check/internal/x/lazyregexp"
+)
+
+// FindProcess reports whether a process runs in one of Carbonio's units, or from a file in /opt/zextras, which may have
+// been deleted. Only root can see the file of another user's process.
+func FindProcess(host checks.Host, process checks.Process) (Process, bool) {
+	if unit := UnitOf(host, process.PID); IsCarbonioUnit(unit) {
+		return Process{Name: process.Name, Unit: unit}, true
+	}
+
+	executable, _ := fs.ReadLink(host.Files, fmt.Sprintf("proc/%d/exe", process.PID))
+	return Process{Name: process.Name}, strings.HasPrefix(executable, "/opt/zextras/")
+}
+
+// IsCarbonioUnit reports whether a systemd unit is part of Carbonio. Those that run carbonio-check are not.
+func IsCarbonioUnit(unit string) bool {
+	return packages.IsCarbonioName(unit) && !strings.HasPrefix(unit, "carbonio-check")
+}
+
+// cgroupUnitPattern matches the outermost unit in /proc/PID/cgroup, with either version of control groups:
+//
+//	0::/system.slice/nginx.service
+//	1:name=systemd:/system.slice/system-postfix.slice/postfix@-.service
+var cgroupUnitPattern = lazyregexp.New(`(?m)^\d+:(?:name=systemd)?:(?:/[^/\n]+\.slice)*/([^/\n]+\.(?:service|scope))(?:/|$)`)
+
+// UnitOf returns the systemd unit in which a process runs, or "".
+func UnitOf(host checks.Host, pid int) string {
+	cgroups, _ := host.ReadFile(fmt.Sprintf("/proc/%d/cgroup", pid))
+	if match := cgroupUnitPattern.FindStringSubmatch(cgroups); match != nil {
+		return match[1]
+	}
+	return ""
+}
