@@ -41,7 +41,8 @@ var installationCheck = &checks.Check{
 	Limits: []string{
 		"A node that has mail, rotated logs or data of an unrecorded bootstrap counts as running, even if a step was never " +
 			"completed. Only its packages are then checked here.",
-		"Without an inventory, the roles of a node are unknown, so a package that was never unpacked is not missed.",
+		"Of the packages that were never unpacked, only those of the Directory Server, MTA, Proxy and mailstore are missed, " +
+			"and only if the node's roles are known or it is assumed to be a single server.",
 	},
 }
 
@@ -118,7 +119,7 @@ func (in judgeInput) reportUnfinished(node nodeInstallation) checks.Finding {
 // isPastPackages reports whether an unfinished installation has all its packages.
 func (n nodeInstallation) isPastPackages(scope checks.Scope) bool {
 	step := n.NextStep()
-	lacksPackages := step == installation.RunBootstrap && len(n.MissingPackages(scope.Node(n.node))) > 0 && scope.Topology.Inventory != nil
+	lacksPackages := step == installation.RunBootstrap && len(n.MissingPackages(scope.Node(n.node))) > 0
 	return n.stage == stage.Unfinished && step >= installation.WaitForBootstrap && !lacksPackages
 }
 
@@ -144,7 +145,13 @@ func (n nodeInstallation) reportPackageStep(scope checks.Scope) checks.Finding {
 	case !n.HasCore:
 		return n.reportMissingPackages([]string{installation.CorePackage})
 	}
-	return n.reportMissingPackages(n.MissingPackages(scope.Node(n.node)))
+
+	finding := n.reportMissingPackages(n.MissingPackages(scope.Node(n.node)))
+	if scope.Topology.Inventory != nil {
+		return finding
+	}
+	return finding.WithRemedy(checks.Fixf("Install the missing packages, unless this is one of several servers and does not " +
+		"need them. Then run carbonio-bootstrap, which has not been run yet."))
 }
 
 func (n nodeInstallation) reportInterruptedPackages() checks.Finding {
@@ -186,25 +193,25 @@ func (n nodeInstallation) reportSetupStep(scope checks.Scope) checks.Finding {
 			"following, on the Directory Server first.").Then(byHand)
 	}
 
-	switch step := n.NextStep(); {
-	case step == installation.WaitForBootstrap:
+	switch n.NextStep() {
+	case installation.WaitForBootstrap:
 		return n.reportIncomplete("carbonio-bootstrap is still running").
 			WithRemedy(checks.Fixf("Wait for carbonio-bootstrap to finish, and check again. It may be waiting for an answer " +
 				"in its terminal. Do not start it a second time."))
 
-	case step == installation.ResumeBootstrap:
+	case installation.ResumeBootstrap:
 		// carbonio-bootstrap rewrites localconfig.xml, which may hold the only copy of the passwords that it has set.
 		return n.reportIncomplete("carbonio-bootstrap stopped after the step %s", checks.TruncateErrorDetail(n.BootstrapStep)).
 			WithRemedy(checks.Fixf("Find the error at the end of /tmp/zmsetup.log and correct its cause. Then run "+
 				"carbonio-bootstrap again, and let it complete the configuration.").
 				RunHere("%s", safecmd.Chain(safecmd.BackupIfPresent(installation.LocalConfigPath), shell.Commandf("carbonio-bootstrap"))))
 
-	case step == installation.SetUpMesh:
+	case installation.SetUpMesh:
 		return n.reportIncomplete("service-discover setup-wizard has not been run").
 			WithRemedy(byHandOrPlaybook(checks.Fixf("Set up Consul, run the pending setups, and check again.").
 				RunHere("service-discover setup-wizard && pending-setups -a")))
 
-	case step == installation.RunPendingSetups:
+	case installation.RunPendingSetups:
 		return n.reportIncomplete("pending-setups has not been run").
 			WithRemedy(byHandOrPlaybook(checks.Fixf("Run the pending setups, and check again.").RunHere("pending-setups -a")))
 	}

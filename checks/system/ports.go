@@ -30,6 +30,7 @@ var occupiedPortsCheck = &checks.Check{
 	},
 	Phases: preinstallPhases,
 	Probes: []checks.AnyProbe{socketsProbe},
+	Limits: []string{"In an unfinished installation, a process that cannot be identified without root counts as Carbonio's."},
 }
 
 var socketsProbe = checks.NewLocalProbe("sockets", observeSockets)

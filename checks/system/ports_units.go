@@ -152,17 +152,21 @@ func (l listenerData) stopRemedy() checks.Remedy {
 
 func (l listenerData) isCarbonioUnit() bool { return installation.IsCarbonioUnit(l.Unit) }
 
-// companionUnitPrefixes match the services that are installed for Carbonio, but are not its own packages.
-var companionUnitPrefixes = []string{"postgresql", "epmd", "patroni", "haproxy", "kafka", "zookeeper"}
+// companionPrefixes match the units and programs that are installed for Carbonio, but are not its own packages.
+var companionPrefixes = []string{"postgres", "epmd", "patroni", "haproxy", "kafka", "zookeeper"}
 
 // isPartOf reports whether the listener belongs to an installation in the given stage, and so is not foreign.
 func (l listenerData) isPartOf(current stage.Stage) bool {
-	isCompanion := slices.ContainsFunc(companionUnitPrefixes, func(prefix string) bool { return strings.HasPrefix(l.Unit, prefix) })
+	isCompanion := slices.ContainsFunc(companionPrefixes, func(prefix string) bool {
+		return strings.HasPrefix(l.Unit, prefix) || strings.HasPrefix(l.Process, prefix)
+	})
+	if current == stage.Unfinished && (isCompanion || l.PID == 0) {
+		return true
+	}
 
 	// The file of a process may be unknown. The distributions' own LDAP server runs in a unit of its name.
 	isStrayLDAP := l.Process == "slapd" && l.Unit != "slapd.service"
-
-	return current.IsPartial() && (l.IsCarbonio || l.isCarbonioUnit() || isStrayLDAP) || current == stage.Unfinished && isCompanion
+	return current.IsPartial() && (l.IsCarbonio || l.isCarbonioUnit() || isStrayLDAP)
 }
 
 // unrelatedProcesses returns the other processes of the listener's unit, except for those of the same program.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -17,6 +18,18 @@ import (
 var (
 	noVersionFile = checks.Precondition{
 		Path:         "/opt/zextras/.version",
+		Pattern:      `\S`,
+		MustNotMatch: true,
+		Expected:     "Carbonio is not installed",
+	}
+	noBootstrap = checks.Precondition{
+		Path:         "/opt/zextras/.install_history",
+		Pattern:      `CONFIGURED`,
+		MustNotMatch: true,
+		Expected:     "carbonio-bootstrap has not been run",
+	}
+	noCorePackage = checks.Precondition{
+		Path:         "/usr/bin/carbonio-bootstrap",
 		Pattern:      `\S`,
 		MustNotMatch: true,
 		Expected:     "Carbonio is not installed",
@@ -56,7 +69,15 @@ func (p *Play) require(node string, precondition checks.Precondition) {
 func (p *Play) requireNotInstalled() (rpmNodes []string) {
 	for _, name := range slices.Sorted(maps.Keys(p.nodes)) {
 		node := p.nodes[name]
-		if node.Phase != checks.Preinstall {
+
+		// A node in a partial stage already has some of the packages or files.
+		switch {
+		case node.Stage == stage.Remains:
+			p.require(name, noCorePackage)
+		case node.Stage == stage.Unfinished && !node.IsNamed:
+			p.require(name, noBootstrap)
+		}
+		if node.Phase != checks.Preinstall || node.Stage.IsPartial() {
 			continue
 		}
 
