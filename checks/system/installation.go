@@ -40,7 +40,7 @@ var installationCheck = &checks.Check{
 	Probes:       []checks.AnyProbe{installationProbe},
 	Limits: []string{
 		"A node that has mail, rotated logs or data of an unrecorded bootstrap counts as running, even if a step was never " +
-			"completed. Only its packages are then checked here.",
+			"completed. Only its packages and localconfig.xml are then checked here.",
 		"Of the packages that were never unpacked, only those of the Directory Server, MTA, Proxy and mailstore are missed, " +
 			"and only if the node's roles are known or it is assumed to be a single server.",
 	},
@@ -79,7 +79,7 @@ func (in judgeInput) withFindingsOfStage(
 	return findings
 }
 
-// judgeRunningInstallation returns the finding for a node that may have been in use. Only its packages can be repaired.
+// judgeRunningInstallation returns the finding for a node that may have been in use. It never advises a bootstrap.
 func judgeRunningInstallation(result pernode.Result[installation.Signs]) checks.Finding {
 	node := nodeInstallation{Signs: result.Data, basis: result.Origin, node: result.Vantage}
 
@@ -94,6 +94,10 @@ func judgeRunningInstallation(result pernode.Result[installation.Signs]) checks.
 		return node.reportMissingPackages([]string{installation.CorePackage})
 	case node.HasCore && !node.HasVersionFile && !node.IsIncomplete:
 		return node.reportMissingVersionFile()
+	case node.LacksLocalConfig && node.Stage() == stage.Running && needsBootstrap(result.Scope.Node(node.node)):
+		return installationCheck.Fail(result, node.node, "Carbonio was set up on %s, but %s is missing", node.node, installation.LocalConfigPath).
+			WithRemedy(checks.Fixf("Restore the file from a backup, and do not restart Carbonio until then. Do not set the node " +
+				"up again, because its data needs the passwords in that file."))
 	case node.MailDir != "" || node.UsedPath != "":
 		return installationCheck.Pass(result, node.node, "the packages on %s are complete, and it has been in use", node.node)
 	case result.Node.Stage == stage.Running && node.Stage() == stage.Unfinished && node.HasCore:

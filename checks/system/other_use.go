@@ -99,12 +99,12 @@ func (u otherUse) describe() string {
 	return fmt.Sprintf("%s listens on port %d", name, first.Port)
 }
 
-// isEndedBy reports whether the finding is about one of the listeners, so that its fix frees the machine. The finding on
-// a partial stage counts too, because its fix changes only what is Carbonio's.
+// isEndedBy reports whether the finding is about one of the listeners, so that its fix frees the machine. The next step of
+// an installation counts too, because it is listed after those findings and changes only what is Carbonio's.
 func (u otherUse) isEndedBy(finding checks.Finding) bool {
 	return !u.hasMailUsers() && slices.ContainsFunc(u.listeners, func(listener listenerData) bool {
 		switch finding.Check {
-		case installationCheck, installLeftoversCheck:
+		case installationCheck:
 			return true
 		case occupiedPortsCheck:
 			return finding.Target == listener.portLabel()

@@ -76,7 +76,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		pernode.Judge(scope, observations, archCheck, osProbe, judgeArchitecture),
 		pernode.Judge(scope, observations, minimizedUbuntuCheck, osProbe, judgeMinimizedUbuntu, onlyUbuntu),
 		pernode.Judge(scope, observations, userCheck, userProbe, input.judgeUser),
-		markWaysOut(input, judgeLeftovers(input)),
+		judgeLeftovers(input),
 		pernode.Judge(scope, observations, umaskCheck, umaskProbe, judgeUmask),
 		pernode.Judge(scope, observations, sudoCheck, sudoProbe, judgeSudo),
 		pernode.JudgeMany(scope, observations, requiredToolsCheck, toolsProbe, judgeTools),

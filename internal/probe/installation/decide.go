@@ -53,6 +53,8 @@ type Signs struct {
 	Processes []Process `json:"processes,omitempty"`
 	// IsBootstrapping is set while carbonio-bootstrap runs.
 	IsBootstrapping bool `json:"is_bootstrapping,omitempty"`
+	// LacksLocalConfig is set if localconfig.xml certainly does not exist.
+	LacksLocalConfig bool `json:"lacks_local_config,omitempty"`
 	// LacksMesh is set if Consul has certainly never been set up here, and LacksSetups if scripts wait for
 	// pending-setups, which has certainly never completed one.
 	LacksMesh   bool `json:"lacks_mesh,omitempty"`

@@ -138,6 +138,8 @@ func (s *Signs) readProgress(host checks.Host) error {
 		s.LacksSetups = len(waiting) > 0
 	}
 
+	s.LacksLocalConfig = isAbsent(host, LocalConfigPath)
+
 	// Only root can read the name, and it is needed only if the history records nothing.
 	name, err := ServerName(host)
 	s.HasServerName = name != ""
@@ -174,10 +176,20 @@ func parseHistory(history string) (step string, wasUpgraded bool) {
 	return step, wasUpgraded
 }
 
+// glob is like [checks.Host.Glob], but also returns the error for a plain path that cannot be examined.
+func glob(host checks.Host, pattern string) ([]string, error) {
+	if !strings.Contains(pattern, "*") {
+		if _, err := host.Exists(pattern); err != nil {
+			return nil, err
+		}
+	}
+	return host.Glob(pattern)
+}
+
 // isAbsent reports whether it is certain that none of the patterns matches a file.
 func isAbsent(host checks.Host, patterns ...string) bool {
 	return xslices.All(patterns, func(pattern string) bool {
-		matches, err := host.Glob(pattern)
+		matches, err := glob(host, pattern)
 		return err == nil && len(matches) == 0
 	})
 }
@@ -231,7 +243,7 @@ func (s *Signs) findUse(host checks.Host) error {
 func findContent(host checks.Host, patterns []string) (string, error) {
 	var firstErr error
 	for _, pattern := range patterns {
-		matches, err := host.Glob(pattern)
+		matches, err := glob(host, pattern)
 		firstErr = cmp.Or(firstErr, err)
 
 		for _, match := range matches {
