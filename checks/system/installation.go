@@ -197,6 +197,9 @@ func (n nodeInstallation) reportSetupStep(scope checks.Scope) checks.Finding {
 			"following, on the Directory Server first.").Then(byHand)
 	}
 
+	// carbonio-bootstrap rewrites localconfig.xml, which may hold the only copy of the passwords that it has set.
+	bootstrap := safecmd.Chain(safecmd.BackupIfPresent(installation.LocalConfigPath), shell.Commandf("carbonio-bootstrap"))
+
 	switch n.NextStep() {
 	case installation.WaitForBootstrap:
 		return n.reportIncomplete("carbonio-bootstrap is still running").
@@ -204,11 +207,10 @@ func (n nodeInstallation) reportSetupStep(scope checks.Scope) checks.Finding {
 				"in its terminal. Do not start it a second time."))
 
 	case installation.ResumeBootstrap:
-		// carbonio-bootstrap rewrites localconfig.xml, which may hold the only copy of the passwords that it has set.
 		return n.reportIncomplete("carbonio-bootstrap stopped after the step %s", checks.TruncateErrorDetail(n.BootstrapStep)).
 			WithRemedy(checks.Fixf("Find the error at the end of /tmp/zmsetup.log and correct its cause. Then run "+
 				"carbonio-bootstrap again, and let it complete the configuration.").
-				RunHere("%s", safecmd.Chain(safecmd.BackupIfPresent(installation.LocalConfigPath), shell.Commandf("carbonio-bootstrap"))))
+				RunHere("%s", bootstrap))
 
 	case installation.SetUpMesh:
 		return n.reportIncomplete("service-discover setup-wizard has not been run").
@@ -222,7 +224,7 @@ func (n nodeInstallation) reportSetupStep(scope checks.Scope) checks.Finding {
 
 	return n.reportIncomplete("carbonio-bootstrap has not been run").
 		WithRemedy(byHandOrPlaybook(checks.Fixf("Once all packages for this node are installed, configure it with " +
-			"carbonio-bootstrap, and check again.").RunHere("carbonio-bootstrap")))
+			"carbonio-bootstrap, and check again.").RunHere("%s", bootstrap)))
 }
 
 // compareCarbonioEditions returns the finding on whether all mailstores have the same edition.
