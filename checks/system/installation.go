@@ -223,7 +223,7 @@ func (n nodeInstallation) reportSetupStep(scope checks.Scope) checks.Finding {
 	}
 
 	return n.reportIncomplete("carbonio-bootstrap has not been run").
-		WithRemedy(byHandOrPlaybook(checks.Fixf("Once all packages for this node are installed, configure it with " +
+		WithRemedy(byHandOrPlaybook(checks.Fixf("Once all packages for this node are installed, configure it with "+
 			"carbonio-bootstrap, and check again.").RunHere("%s", bootstrap)))
 }
 
