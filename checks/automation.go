@@ -20,20 +20,29 @@ type FileAction interface {
 	Writes() []string
 }
 
-// An AutomatableAction is an action that the generated playbook can carry out too.
+// An AutomatableAction is an action that the generated playbook and script can carry out too.
 type AutomatableAction interface {
 	Action
 	// Automation returns the same change as Ansible tasks. It has none if this instance needs a person.
 	Automation() Automation
 }
 
-// An Automation is a judge's proposal to carry out a step in the generated playbook.
+// An Automation is a judge's proposal to carry out a step in the generated playbook or script. The playbook runs the
+// tasks, and the script runs the step's own commands.
 // The runner accepts or withholds it once all findings are known.
 type Automation struct {
 	Tasks []Task
 	// Preconditions must hold before the play changes anything. Together they state that what the tasks change is
 	// either as it was observed or already as wanted, so that an outdated playbook stops.
 	Preconditions []Precondition
+
+	// Edits show a person what the step changes in files.
+	Edits []Edit `json:"-"`
+	// HasPlainCommand is set if the step's command is short and needs no guard, so that reports show it and not the edits.
+	HasPlainCommand bool
+	// DoneTest succeeds if the change has been made, and changes nothing. Without it, the script runs the step and
+	// compares the files.
+	DoneTest shell.Command
 
 	// OnlyBeforeInstallation is set if the change would harm a running Carbonio, as a new name, address or time does.
 	OnlyBeforeInstallation bool
@@ -42,6 +51,15 @@ type Automation struct {
 
 	// Withheld is the reason why the step is left to a person after all. The runner sets it.
 	Withheld string
+}
+
+// An Edit is the change of one line of a file. It is made from observed text, and so has no secrets.
+type Edit struct {
+	Path string
+	// Old is empty if the line is added, and New if it is removed.
+	Old, New string
+	// Remark stands in place of both if the line is unknown, or if the file is no text.
+	Remark string
 }
 
 // A NodeAddress is an address that a fix gives to a node's name.

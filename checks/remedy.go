@@ -41,7 +41,7 @@ type Step struct {
 	IdentifiesMachine bool `json:"-"`
 	// IsAside is set for advice on a rare case. The terminal shows it only with --verbose.
 	IsAside bool `json:"-"`
-	// Automation is set if the judge proposes the step for the generated playbook.
+	// Automation is set if the judge proposes the step for the generated playbook and script.
 	Automation *Automation `json:"-"`
 	// State is a shell command that prints what the step changes, such as "cat /etc/hosts". Only modules that were
 	// written for 0.3.0 set it, in place of Automation.
@@ -130,7 +130,7 @@ func (r Remedy) DoOn(node string, action Action) Remedy {
 	return r.withAction(Step{Node: node}, action)
 }
 
-// Automate is like [Remedy.Do], but also proposes the action for the generated playbook.
+// Automate is like [Remedy.Do], but also proposes the action for the generated playbook and script.
 // The action must fix the fault on its own node, stop nothing and need no decision.
 func (r Remedy) Automate(action AutomatableAction) Remedy {
 	automation := action.Automation()

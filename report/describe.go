@@ -33,6 +33,8 @@ type describer struct {
 	isVerbose bool
 	// hidesErrorLines is set for a page that may be sent as a notification.
 	hidesErrorLines bool
+	// automator knows the fixes that are shown by their edits. The zero value knows none.
+	automator automator
 }
 
 func newDescriber(report Report) describer {

@@ -32,7 +32,7 @@ var htmlFuncs = template.FuncMap{
 	"describePremise":        describePremise,
 	"describeVerdictLimits":  describeVerdictLimits,
 	"describeTopologyOrigin": describeTopologyOrigin,
-	"hasPlaybookTasks":       Report.hasPlaybookTasks,
+	"offerFixFile":           Report.offerFixFile,
 	"headerFacts":            headerFacts,
 	"isHTTPS":                func(address string) bool { return strings.HasPrefix(address, "https://") },
 	"join":                   strings.Join,
@@ -106,6 +106,7 @@ func newHTMLPage(report Report, trends []Chart) *htmlPage {
 		Trends:           trends,
 		healthByNode:     map[string]*nodeHealth{},
 	}
+	page.automator = report.recommendedAutomator()
 
 	overview := report.overview()
 	page.WaivedOutages = page.describeWaivedOutages(overview.waivedOutages)

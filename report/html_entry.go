@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -38,13 +40,36 @@ type htmlEntry struct {
 
 	// Remedy holds the steps of all remedies for the problem. If there are many remedies, it holds only the steps of
 	// the first remedy.
-	Remedy checks.Remedy
+	Remedy []htmlStep
 	// FixCount is the number of remedies, and AllFixes is their full text.
 	// Both are set only if there are too many remedies to show at once.
 	FixCount int
 	AllFixes string
 
 	entry *problemEntry
+}
+
+// An htmlStep is one step of a remedy, in the order of its parts. Any of them may be missing.
+type htmlStep struct {
+	Sentence       string
+	Edits          []fixtext.EditLine
+	Remarks        string
+	Node, Commands string
+}
+
+func newHTMLStep(step checks.Step) htmlStep {
+	prepared := htmlStep{Sentence: cmp.Or(step.Summary, step.Advice), Node: step.Node, Commands: step.Run}
+	if step.Automation == nil {
+		return prepared
+	}
+
+	var lines []string
+	prepared.Sentence, lines, prepared.Remarks = fixtext.CutEdits(prepared.Sentence, step.Automation.Edits)
+	prepared.Edits = xslices.Map(lines, func(line string) fixtext.EditLine { return fixtext.EditLine(line) })
+	if len(lines) > 0 && step.Run == "" {
+		prepared.Sentence = fixtext.OnNode(step.Node, prepared.Sentence)
+	}
+	return prepared
 }
 
 // An htmlListItem is one item of a list on the page.
@@ -127,11 +152,11 @@ func (p *htmlPage) newHTMLEntry(entry *problemEntry) *htmlEntry {
 
 func (e *htmlEntry) addRemedies(remedies []checks.Remedy) {
 	if len(remedies) <= maxDetailedItems {
-		e.Remedy = slices.Concat(remedies...)
+		e.Remedy = xslices.Map(slices.Concat(remedies...), newHTMLStep)
 		return
 	}
 
-	e.Remedy = remedies[0]
+	e.Remedy = xslices.Map(remedies[0], newHTMLStep)
 	e.FixCount = len(remedies)
 	e.AllFixes = formatRemedies(remedies)
 }

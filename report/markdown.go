@@ -24,8 +24,9 @@ func WriteMarkdown(w io.Writer, report Report) error {
 	for _, section := range report.overview().sections {
 		writer.writeSection(section.title, section.entries)
 	}
-	if report.hasPlaybookTasks() {
-		fmt.Fprintf(writer, "\n%s `%s`\n", playbookHint, playbookOption)
+	if offer := report.offerFixFile(); offer != nil {
+		fmt.Fprintf(writer, "\n%s\n", offer.Sentence)
+		writer.writeCode(offer.Commands)
 	}
 	writer.writeWaived(report.Findings)
 
@@ -140,9 +141,13 @@ func (w *markdownWriter) writeFix(remedies []checks.Remedy) {
 		fmt.Fprintf(w, "\n%s%s\n", label, strings.Join(xslices.Map(paragraphs, escapeMarkdown), "<br>"))
 		label = ""
 
-		if code := strings.Join(block.Lines, "\n"); code != "" {
-			fmt.Fprintf(w, "%s\n%s\n%[1]s\n", fenceFor(code, "```"), code)
-		}
+		w.writeCode(block.Lines)
+	}
+}
+
+func (w *markdownWriter) writeCode(lines []string) {
+	if code := strings.Join(lines, "\n"); code != "" {
+		fmt.Fprintf(w, "%s\n%s\n%[1]s\n", fenceFor(code, "```"), code)
 	}
 }
 

@@ -3,10 +3,8 @@ package report
 // This file chooses what goes into the generated playbook. Package playbook writes it.
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -30,20 +28,6 @@ func WritePlaybook(w io.Writer, report Report) error {
 	return buildPlaybook(report).play.Write(w, playbookIntroduction(report.Run))
 }
 
-// These are the two parts of the hint that a report gives if its playbook would have tasks.
-const (
-	playbookHint   = "To apply fixes with Ansible:"
-	playbookOption = "-o playbook=fix.yml"
-)
-
-// hasPlaybookTasks reports whether [WritePlaybook] would write at least one task.
-func (r Report) hasPlaybookTasks() bool {
-	hasProposal := func(result Result) bool {
-		return slices.ContainsFunc(result.Steps, func(step checks.Step) bool { return step.Automation != nil || step.State != "" })
-	}
-	return len(r.Run.Inventories) > 0 && slices.ContainsFunc(r.Findings, hasProposal) && buildPlaybook(r).hasTasks
-}
-
 func buildPlaybook(report Report) *playbookBuilder {
 	builder := newPlaybookBuilder(report)
 	for _, entry := range entriesInPlayOrder(report.Findings) {
@@ -55,11 +39,7 @@ func buildPlaybook(report Report) *playbookBuilder {
 func playbookIntroduction(run RunInfo) string {
 	play := "ansible-playbook " + run.ansibleOptions() + " THIS_FILE"
 
-	lines := []string{fmt.Sprintf("Fixes for what carbonio-check %s found on %s.",
-		run.Tool, run.Started.UTC().Format("2006-01-02 at 15:04 UTC"))}
-	if run.Interrupted {
-		lines = append(lines, "That run was interrupted, so there may be more to fix.")
-	}
+	lines := []string{run.describeFixes()}
 	if len(run.Login.Withheld) > 0 {
 		lines = append(lines, "Add these options to the commands below, as in that run: "+strings.Join(run.Login.Withheld, " "))
 	}
@@ -74,52 +54,40 @@ func playbookIntroduction(run RunInfo) string {
 // ansibleOptions returns the options with which Ansible reaches the nodes: the inventories, and the login that
 // "carbonio-check fleet" used. After any other run it logs in as root, like Carbonio's playbooks.
 func (r RunInfo) ansibleOptions() string {
-	inventories := "-i INVENTORY"
-	if shell.IsPlain(r.Inventories...) {
-		inventories = "-i " + strings.Join(r.Inventories, " -i ")
-	}
-
 	if !r.Login.IsKnown {
-		return inventories + " -u root"
+		return r.inventoryOptions() + " -u root"
 	}
-	return strings.Join(append([]string{inventories}, r.Login.Options...), " ")
+	return strings.Join(append([]string{r.inventoryOptions()}, r.Login.Options...), " ")
+}
+
+// inventoryOptions returns the option -i for each of the run's inventories.
+func (r RunInfo) inventoryOptions() string {
+	if !shell.IsPlain(r.Inventories...) {
+		return "-i INVENTORY"
+	}
+	return strings.Join(xslices.Map(r.Inventories, func(path string) string { return "-i " + path }), " ")
 }
 
 // A playbookBuilder turns the problems of a report into a play.
 type playbookBuilder struct {
 	play      playbook.Play
-	hasTasks  bool
 	describer describer
 	vantages  map[string]checks.Vantage
-	// exclusionReasons maps each node of the inventory to the reason why it gets no tasks, or to "" if it may get
-	// tasks.
-	exclusionReasons map[string]string
+	rules     automator
 }
 
 func newPlaybookBuilder(report Report) *playbookBuilder {
 	builder := &playbookBuilder{
-		describer:        newDescriber(report),
-		vantages:         map[string]checks.Vantage{},
-		exclusionReasons: map[string]string{},
+		describer: newDescriber(report),
+		vantages:  map[string]checks.Vantage{},
+		rules:     newAutomator(report, playbookFile),
 	}
 
 	for _, node := range report.Platform.Nodes {
 		builder.vantages[node.Name] = checks.Vantage{Node: node.Name}
-		builder.exclusionReasons[node.Name] = ""
-		if len(node.Components) == 0 {
-			builder.exclusionReasons[node.Name] = "the node is in no Carbonio group"
-		}
-		if looksLikeHostPattern(node.Name) {
-			builder.exclusionReasons[node.Name] = "Ansible would read the node name as a host pattern"
-		}
 	}
 	for _, vantage := range report.Run.Vantages {
 		builder.vantages[vantage.Node] = vantage
-	}
-	for _, result := range report.Findings {
-		if result.Waived != nil && result.Waived.Node != "" {
-			builder.exclusionReasons[result.Waived.Node] = "the node is under maintenance"
-		}
 	}
 	return builder
 }
@@ -129,7 +97,7 @@ func looksLikeHostPattern(node string) bool {
 	return !shell.IsPlain(node) || strings.ContainsAny(node, ",:@") || node == "all"
 }
 
-// entriesInPlayOrder returns the problems in the order in which the playbook fixes them. The problems of checks marked
+// entriesInPlayOrder returns the problems in the order in which the playbook and the script fix them. The problems of checks marked
 // FixFirst come first. The problems of other checks follow in the order of the check catalogue, which puts causes
 // before their effects. Then come the outages that another problem caused, and finally the unknown results.
 func entriesInPlayOrder(results []Result) []*problemEntry {
@@ -181,40 +149,18 @@ func automationKey(steps checks.Remedy) string {
 	return key.String()
 }
 
-// addRemedy adds the tasks and comments for one remedy. A change that a person must make becomes a comment. All later
-// steps of the remedy then become comments too, because they may depend on that change.
+// addRemedy adds the tasks and comments for one remedy. A change that a person must make becomes a comment.
 func (b *playbookBuilder) addRemedy(result Result, remedy *remedyWithNodes) {
-	var automated, manual checks.Remedy
-	needsPerson := result.Status == checks.Unknown
-	for _, step := range remedy.steps {
-		if step.Automation == nil && step.State != "" && step.Repeatable {
-			step.Automation = shellAutomation(result, step)
-		}
+	steps := b.rules.divide(result, remedy.steps)
 
-		needsPerson = needsPerson || isLeftToPerson(step)
-		if needsPerson || step.Automation == nil {
-			manual = append(manual, step)
-		} else {
-			automated = append(automated, step)
-		}
-	}
-
-	b.addTasks(result, automated, remedy.nodes)
+	b.addTasks(result, steps.automated, remedy.nodes)
 	switch {
-	case len(manual) == 0:
-	case len(automated) > 0 && !needsPerson:
-		b.addComment("By hand, if needed:", manual, remedy.nodes)
+	case len(steps.manual) == 0:
+	case len(steps.automated) > 0 && !steps.needsPerson:
+		b.addComment("By hand, if needed:", steps.manual, remedy.nodes)
 	default:
-		b.addComment("Not a task: "+manualFixReason(result, manual), manual, remedy.nodes)
+		b.addComment("Not a task: "+manualFixReason(result, steps.manual), steps.manual, remedy.nodes)
 	}
-}
-
-// isLeftToPerson reports whether the step is a change that has no tasks, or whose tasks were withheld.
-func isLeftToPerson(step checks.Step) bool {
-	if step.Automation != nil {
-		return step.Automation.Withheld != "" || len(step.Automation.Tasks) == 0
-	}
-	return step.Run != "" && !step.Repeatable
 }
 
 // addTasks adds the steps as tasks on the nodes that Ansible may change, and as a comment for each other node.
@@ -233,12 +179,11 @@ func (b *playbookBuilder) addTasks(result Result, steps checks.Remedy, reporting
 	}
 
 	for _, node := range xslices.SortedUnique(nodes) {
-		if reason, isInInventory := b.exclusionReasons[node]; reason != "" || !isInInventory {
-			b.addComment("Not a task: "+cmp.Or(reason, "the node is not in the inventory"), stepsByNode[node], []string{node})
+		if reason := b.rules.exclusionReason(node); reason != "" {
+			b.addComment("Not a task: "+reason, stepsByNode[node], []string{node})
 			continue
 		}
 
-		b.hasTasks = true
 		b.play.AddFix(playbook.Fix{
 			Node:  b.vantages[node],
 			Check: result.Check,
@@ -255,7 +200,7 @@ func (b *playbookBuilder) addTasks(result Result, steps checks.Remedy, reporting
 func (b *playbookBuilder) requireAddresses(addresses []checks.NodeAddress) {
 	for _, written := range addresses {
 		owner := b.vantages[written.Node]
-		if wasProbed := owner.Phase != ""; wasProbed && b.exclusionReasons[written.Node] == "" {
+		if wasProbed := owner.Phase != ""; wasProbed && b.rules.exclusionReasons[written.Node] == "" {
 			b.play.RequireAddress(owner, written.Address)
 		}
 	}

@@ -57,6 +57,7 @@ func textKey(steps checks.Remedy) string {
 func (d describer) distinctRemedies(results []Result) []checks.Remedy {
 	var remedies []checks.Remedy
 	isShown := map[string]bool{}
+	results = xslices.Map(results, func(result Result) Result { return d.automator.withEdits(result, d.isVerbose) })
 	for _, group := range groupNodesByRemedy(results, textKey) {
 		remedy := d.assignRemedyToNodes(group.steps, group.nodes)
 

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/diagnosis/preinstall"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/model/premise"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -43,8 +44,10 @@ type Options struct {
 	FailOnWarn bool // warnings cause a non-zero exit code too
 	// HideErrorLines keeps the lines of [checks.Finding.ErrorLines] out of every format.
 	HideErrorLines bool
-	// WritesPlaybook is set if the playbook is among the outputs, so that the terminal need not recommend it.
+	// WritesPlaybook is set if the playbook is among the outputs, so that the report recommends no script.
 	WritesPlaybook bool
+	// Invocation makes the commands that the report recommends fit the user's command line.
+	Invocation invocation.Invocation
 }
 
 // RunInfo describes the run from which a report was made. It comes from the observations and never from the

@@ -138,12 +138,27 @@ func sanitizeSteps(steps checks.Remedy) checks.Remedy {
 			step.Automation = nil
 		}
 
+		step.Automation = sanitizeEdits(step.Automation)
 		step.Summary = terminal.SanitizeText(step.Summary)
 		step.Node = terminal.SanitizeLine(step.Node)
 		step.Run = terminal.SanitizeText(step.Run)
 		step.Advice = terminal.SanitizeText(step.Advice)
 	}
 	return steps
+}
+
+// sanitizeEdits returns a copy of the automation, which may be nil, with sanitized edits.
+func sanitizeEdits(automation *checks.Automation) *checks.Automation {
+	if automation == nil {
+		return nil
+	}
+
+	sanitized := *automation
+	sanitized.Edits = xslices.Map(automation.Edits, func(edit checks.Edit) checks.Edit {
+		sanitizeInPlace(&edit.Path, &edit.Old, &edit.New, &edit.Remark)
+		return edit
+	})
+	return &sanitized
 }
 
 func sanitizeEvidence(evidence map[string]string) map[string]string {

@@ -47,6 +47,7 @@ type ending struct {
 // WriteEnding writes only the notes and the ending of the terminal report, and names the files that have the rest.
 func WriteEnding(w io.Writer, report Report, term terminal.Terminal, files []string) error {
 	page := newTerminalPage(report, term)
+	page.offerFixes(report)
 	page.drawNotes()
 	page.drawEnding(report, ending{files: files})
 
@@ -128,6 +129,7 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 	}
 
 	p.drawStartHere(e)
+	p.drawHowToFix(report)
 	p.drawVerdictLine(report)
 	for _, limit := range describeVerdictLimits(report) {
 		p.drawClipped(e.rowsPerRemark, entryIndent, limit, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
@@ -164,6 +166,18 @@ func (p *terminalPage) drawStartHere(e ending) {
 	}
 }
 
+// drawHowToFix draws the commands that apply the automated fixes, and where to paste the others.
+func (p *terminalPage) drawHowToFix(report Report) {
+	if p.offer != nil {
+		p.WriteParagraph(0, 2, plainSpan(p.offer.Sentence))
+		p.drawLines(entryIndent, fixtext.Block{Kind: fixtext.Run, Lines: p.offer.Commands})
+	}
+
+	if p.hasCommands && report.options.Invocation.IsUnderSudo {
+		p.WriteParagraph(0, 2, plainSpan("The commands under \"fix\" need a root shell:"), commandSpan(" sudo -i"))
+	}
+}
+
 // drawFirstFix draws the error that the entry's program has logged, and the fix. It draws either all commands or none,
 // because running half of them may do harm.
 func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {
@@ -183,7 +197,11 @@ func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {
 		p.drawClippedRow("fix", advice)
 	}
 	if len(lines) > 0 && p.firstEntryRow > 0 {
-		p.drawLabelled(entryIndent, "", dimSpan("The commands are above, under number 1."))
+		what := "changes"
+		if slices.ContainsFunc(blocks, fixtext.Block.HasCommands) {
+			what = "commands"
+		}
+		p.drawLabelled(entryIndent, "", dimSpan("The "+what+" are above, under number 1."))
 	}
 }
 

@@ -231,8 +231,35 @@ func (p *terminalPage) drawFixBlock(indent int, label string, block fixtext.Bloc
 	if block.CanBeIndented() {
 		commandIndent = indent + labelWidth + 2
 	}
-	for _, line := range block.Lines {
-		p.WriteLine(commandIndent, commandSpan(line))
+	if block.Kind == fixtext.Edits {
+		p.drawEdits(commandIndent, block.Lines)
+		return
+	}
+
+	p.hasCommands = p.hasCommands || block.HasCommands()
+	p.drawLines(commandIndent, block)
+}
+
+// drawLines draws the commands or the text of a block. On a narrow screen, shorter pieces would be no easier to read.
+func (p *terminalPage) drawLines(indent int, block fixtext.Block) {
+	for _, line := range block.FittedLines(max(p.Width(), terminal.DefaultWidth) - indent) {
+		p.WriteLine(indent, commandSpan(line))
+	}
+}
+
+// drawEdits draws removed lines in red and added ones in green. The rest of a long line stands below it, without a sign.
+func (p *terminalPage) drawEdits(indent int, lines []string) {
+	const continuationIndent = 4
+
+	for _, line := range lines {
+		span := plainSpan(line)
+		switch {
+		case fixtext.EditLine(line).IsRemoved():
+			span.Style = terminal.StyleRed
+		case fixtext.EditLine(line).IsAdded():
+			span.Style = terminal.StyleGreen
+		}
+		p.WriteParagraph(indent, indent+continuationIndent, span)
 	}
 }
 

@@ -20,6 +20,7 @@ const maxPageWidth = 120
 // verbose one also gets what was skipped, all evidence, and long lists in full.
 func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
 	page := newTerminalPage(report, term)
+	page.offerFixes(report)
 	if term.Brief {
 		page.drawNotes()
 	} else {
@@ -44,6 +45,10 @@ type terminalPage struct {
 	// firstEntryRow is the row above the entry with the number 1, or 0 if the page does not have that entry.
 	firstEntryRow int
 	shownEdits    shownEdits
+	// offer is nil unless the ending says how to apply the fixes.
+	offer *fixOffer
+	// hasCommands is set once a fix has shown commands.
+	hasCommands bool
 }
 
 func newTerminalPage(report Report, term terminal.Terminal) *terminalPage {
@@ -56,6 +61,14 @@ func newTerminalPage(report Report, term terminal.Terminal) *terminalPage {
 	}
 	page.isVerbose = term.Verbose
 	return page
+}
+
+// offerFixes makes the page show the edits of automated fixes, and how to apply them all. A brief page has no fixes.
+func (p *terminalPage) offerFixes(report Report) {
+	p.automator = report.recommendedAutomator()
+	if !p.term.Brief {
+		p.offer = report.offerFixFile()
+	}
 }
 
 func plainSpan(text string) terminal.Span { return terminal.Span{Text: text} }
@@ -274,10 +287,6 @@ func (p *terminalPage) drawUnexamined() {
 
 // drawHints draws what the reader can do about a problem apart from running its fix.
 func (p *terminalPage) drawHints(report Report) {
-	if report.hasPlaybookTasks() && !report.options.WritesPlaybook {
-		p.WriteParagraph(0, 2, dimSpan(playbookHint), commandSpan(" "+playbookOption))
-	}
-
 	hasEntries := len(report.overview().sections) > 0
 	var hints []string
 	if !p.isVerbose && (hasEntries || p.hasOmissions) {

@@ -305,7 +305,8 @@ func TestTTYCommandsStayWhole(t *testing.T) {
 				"change the line that stands there, and then, after that, change all of the others",
 			)))
 
-	require.Contains(t, got, "fix   Run:\n            "+command+"\n")
+	require.Contains(t, regexp.MustCompile(`\\\n +`).ReplaceAllString(got, ""), "fix   Run:\n            "+command+"\n",
+		"a command is broken only between words, and with a backslash")
 	require.Contains(t, got, "# RHEL: patroni.yml; remove nofailover and failover_priority, then:\n")
 	require.Contains(t, got,
 		"fix   change the line that stands there, and then, after that, change all of\n          the others\n")

@@ -64,7 +64,7 @@ var harmlessCommands = []reviewedCommand{
 	{`apt-get clean$|dnf clean packages$`, "the packages can be downloaded again"},
 	{`ansible-galaxy collection install `, "an observed copy of Carbonio's playbooks is backed up; other collections are published"},
 	{`localectl set-locale LANG=en_US.UTF-8$`, "the fix of a finding backs up the file; the general fix changes one setting"},
-	{`rm -f \$asc$|.* > \$key$|.* "\$(new|dir|dir/new)"$|cat > carbonio-check-\S+$`, "the fix's own temporary file"},
+	{`rm -f "\$asc"$|.* "\$(key|new|dir|dir/new)"$|cat > carbonio-check-\S+$`, "the fix's own temporary file"},
 	{`aws .* > \S+-lifecycle.json$`, "the fix's own download"},
 	{`carbonio-check s3bench clean `, "it prompts, and deletes only objects with our own names"},
 	{`carbonio prov (-l )?ms .* zimbra(MtaLmtpHostLookup|MtaSmtpHeloName|MemcachedBindAddress) `, "one value, which was observed to be wrong"},
@@ -105,7 +105,7 @@ var independentCommands = []reviewedCommand{
 
 // harmlessFollowUps lists the destructive or disruptive commands that may run although an earlier step has failed.
 var harmlessFollowUps = []reviewedCommand{
-	{`rm -f (\$asc|"\$new")$`, "the fix's own temporary file"},
+	{`rm -f "\$(asc|new)"$`, "the fix's own temporary file"},
 	{`mount /`, "it runs only if the mount point is empty"},
 	{`localectl set-locale `, "it refuses a locale that is not installed"},
 	{`zmcertmgr (createca|deployca)$`, "the step is for the other nodes, which take the CA that LDAP has"},
@@ -266,11 +266,10 @@ func commandsByShell(remedy checks.Remedy) map[string][]string {
 // To correct a hazard, use package safecmd, or give advice in place of the command. Add a command to one of the lists
 // above only if it cannot lose anything.
 func TestSlowNoPastedFixCanLoseData(t *testing.T) {
-	suite := programSuite(t)
 	examiner := pasteExaminer{t: t, pastesByText: map[string][][]commandOutcome{}}
 
 	isExamined := map[string]bool{}
-	examine := func(check *checks.Check, remedy checks.Remedy) {
+	forEachRemedy(t, func(check *checks.Check, remedy checks.Remedy) {
 		for _, steps := range commandsByShell(remedy) {
 			script := strings.Join(steps, "\n")
 			if isExamined[script] {
@@ -282,8 +281,12 @@ func TestSlowNoPastedFixCanLoseData(t *testing.T) {
 				t.Errorf("%s\n%s\nin this fix:\n%s", check.ID, strings.Join(hazards, "\n"), script)
 			}
 		}
-	}
+	})
+}
 
+// forEachRemedy calls examine for the general remedy of each check, and for that of each finding in the recorded cases.
+func forEachRemedy(t *testing.T, examine func(*checks.Check, checks.Remedy)) {
+	suite := programSuite(t)
 	for _, module := range suite.Modules() {
 		for _, check := range module.Checks {
 			examine(check, check.Remedy)

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"carbonio-check/fixtures/paste"
-
 	"github.com/stretchr/testify/require"
+
+	"carbonio-check/fixtures/paste"
 )
 
 // A pastedCommand is one command or pipeline of a fix.
@@ -82,7 +82,7 @@ func (s *stubbedScript) addCommand(words []string, step int) {
 	case len(words) == 0:
 	case slices.Contains([]string{"for", "while", "until"}, words[0]), strings.Contains(command.String(), " | while "):
 		s.text += "for _ in 1 2 "
-	case slices.Contains([]string{"break", "continue", "exit"}, words[0]):
+	case slices.Contains([]string{"break", "continue", "exit", "false"}, words[0]):
 		s.text += words[0] + " "
 	case words[0] == "set" && strings.Contains(command.String(), " -e"):
 		s.text += "set -e "

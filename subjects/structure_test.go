@@ -44,7 +44,7 @@ var allowedImports = map[string][]string{
 	"internal/judge":     {"platform", "checks", "internal/model", "internal/probe", "internal/read"},
 	"internal/probe":     {"platform", "checks", "internal/model"},
 	"internal/read":      {"platform", "checks", "internal/secrets"},
-	"internal/remedy":    {"platform", "checks"},
+	"internal/remedy":    {"platform", "checks", "internal/model"},
 	"internal/secrets":   {"platform", "checks", "internal/read/errorlines"},
 	"internal/model":     {"platform", "checks"},
 	"internal/words":     nil,

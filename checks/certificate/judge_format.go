@@ -93,8 +93,12 @@ func judgeSwappedFiles(result certFilesResult) checks.Finding {
 	}
 
 	return finding.WithRemedy(checks.Fixf("Swap the two files.").
-		RunHere("%s", safecmd.Wrap(shell.Commandf("! grep -q CERTIFICATE %s &&\n  mv --backup=numbered %[1]s %[2]s.exchanged &&\n"+
-			"  mv %[2]s %[1]s &&\n  mv %[2]s.exchanged %[2]s", certFile, keyFile))))
+		RunHere("%s", safecmd.Chain(
+			safecmd.Require(shell.Commandf("! grep -q CERTIFICATE %s", certFile), "the files are no longer swapped"),
+			shell.Commandf("mv --backup=numbered %s %s.exchanged", certFile, keyFile),
+			shell.Commandf("mv %s %s", keyFile, certFile),
+			shell.Commandf("mv %[1]s.exchanged %[1]s", keyFile),
+		)))
 }
 
 func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile) checks.Finding {

@@ -110,6 +110,9 @@ func allRemedyText(t *testing.T, remedy checks.Remedy) string {
 		automation, err := json.Marshal(step.Automation)
 		require.NoError(t, err)
 		text += string(automation)
+		if step.Automation != nil {
+			text += step.Automation.DoneTest.String() + step.Automation.DoneTest.OnRHEL()
+		}
 	}
 	return text
 }

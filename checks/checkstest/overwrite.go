@@ -79,6 +79,9 @@ func remedyInputOutputPairs(findings []checks.Finding) map[inputOutputFilePair]b
 	return clashes
 }
 
+// guardMessagePattern matches the part of a guard that prints its reason. The guard fails exactly if its test does.
+var guardMessagePattern = regexp.MustCompile(`\s*\|\|\s*\{ echo Stopped[^;]*;\s+false;[\s\\]*\};[\s\\]*\}`)
+
 // findOverwrittenInput returns the first file that a script reads and later overwrites, or "". Two patterns are allowed.
 // In "convert FILE > NEW && mv NEW FILE", mv or cp replaces the file only if every command since the read has
 // succeeded. In "cp --backup=numbered FILE COPY && convert COPY > FILE", a copy remains.
@@ -86,7 +89,7 @@ func findOverwrittenInput(script string) string {
 	lastReadInChain := map[string]int{}
 	backedUpInChain := map[string]int{}
 	var created []string
-	for _, command := range parseShellCommands(script) {
+	for _, command := range parseShellCommands(guardMessagePattern.ReplaceAllString(script, "")) {
 		if command.isBackup {
 			backedUpInChain[command.reads[0]] = command.chain
 			continue

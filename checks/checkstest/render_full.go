@@ -15,6 +15,7 @@ import (
 	"carbonio-check/internal/model/checklist"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -138,6 +139,11 @@ func (p *paragraph) addStep(label string, step checks.Step) {
 		p.add(label+" requires", condition.Path, condition.Expected, textIf(condition.OfChecksum, "by checksum"),
 			textIf(condition.MustNotMatch, "not"), condition.Pattern)
 	}
+	for _, edit := range automation.Edits {
+		p.add(label+" edits", slices.Concat([]string{edit.Path}, fixtext.EditLines(edit))...)
+	}
+	p.add(label+" is done if", automation.DoneTest.String())
+	p.add(label+" is shown", textIf(automation.HasPlainCommand, "as a command"))
 	for _, task := range automation.Tasks {
 		p.add(label+" task", slices.Concat([]string{task.Module}, renderTaskValues(task.Args), renderTaskValues(task.Keywords))...)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 )
 
 // fieldsNotSetByJudges are set by the runner, or copied from the observation.
@@ -40,6 +41,7 @@ var samples = map[reflect.Type]any{
 	reflect.TypeFor[checks.TaskValue]():  checks.TaskText("sample"),
 	reflect.TypeFor[checks.FindingRef](): checks.UnitRef("sample", "node"),
 	reflect.TypeFor[time.Time]():         time.Unix(1, 0),
+	reflect.TypeFor[shell.Command]():     shell.Commandf("sample"),
 	reflect.TypeFor[netip.Addr]():        netip.IPv6Loopback(),
 }
 

@@ -45,12 +45,14 @@ func (a startTimeService) Automation() checks.Automation {
 	}
 
 	var tasks []checks.Task
+	var isDone shell.Command
 	if a.Package != "" {
 		tasks = fix.InstallPackage{Name: a.Package}.Automation().Tasks
 	}
 
 	if a.Unit != "" {
-		tasks = slices.Concat(tasks, fix.EnableUnit{Unit: a.Unit, Now: true}.Automation().Tasks)
+		enable := fix.EnableUnit{Unit: a.Unit, Now: true}.Automation()
+		tasks, isDone = slices.Concat(tasks, enable.Tasks), enable.DoneTest
 	} else {
 		query := checks.Task{
 			Name:   "Check whether a time service is enabled",
@@ -63,8 +65,12 @@ func (a startTimeService) Automation() checks.Automation {
 			},
 		}
 		tasks = []checks.Task{query, timedatectlTask("Start the time service", "set-ntp", "true"), safecmd.VerifyRunning(timeServiceUnits()...)}
+		isDone = safecmd.Chain(
+			shell.Commandf("timedatectl show --property NTP --value | grep -qx yes"),
+			safecmd.IsRunning(timeServiceUnits()...),
+		)
 	}
-	return checks.Automation{Tasks: tasks, OnlyBeforeInstallation: true}
+	return checks.Automation{Tasks: tasks, DoneTest: isDone, OnlyBeforeInstallation: true}
 }
 
 // timeServiceUnits returns the units of all supported time services, of which timedatectl starts one.
@@ -107,7 +113,10 @@ func (setHardwareClockToUTC) Automation() checks.Automation {
 		},
 	}
 	return checks.Automation{
-		Tasks: []checks.Task{asPreview(edit), timedatectlTask("Set the hardware clock to UTC", "set-local-rtc", "0")},
+		Tasks:           []checks.Task{asPreview(edit), timedatectlTask("Set the hardware clock to UTC", "set-local-rtc", "0")},
+		Edits:           []checks.Edit{{Path: "/etc/adjtime", Old: "LOCAL", New: "UTC"}},
+		HasPlainCommand: true,
+		DoneTest:        shell.Commandf("! grep -qsx LOCAL /etc/adjtime"),
 	}
 }
 
@@ -136,11 +145,12 @@ type insertTimeSection struct{ Path string }
 // Writes implements [checks.FileAction].
 func (a insertTimeSection) Writes() []string { return []string{a.Path} }
 
-// Command implements [checks.Action]. The script keeps the last header in sed's hold space.
+// insertTimeSectionScript keeps the last header in sed's hold space.
+const insertTimeSectionScript = `/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{x; /^\s*\[Time\]\s*$/!{s/.*/[Time]/p}; x}`
+
+// Command implements [checks.Action].
 func (a insertTimeSection) Command() shell.Command {
-	return safecmd.Edit(a.Path,
-		`sed -E -i --follow-symlinks '/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{x; /^\s*\[Time\]\s*$/!{s/.*/[Time]/p}; x}' %s`,
-		a.Path)
+	return safecmd.Edit(a.Path, "sed -E -i --follow-symlinks %s %s", shell.Quote(insertTimeSectionScript), a.Path)
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -155,5 +165,7 @@ func (a insertTimeSection) Automation() checks.Automation {
 			fix.ReplaceTask("Insert the section header", a.Path, "("+otherSection+")("+serverLine+")", `\g<1>[Time]\n\g<2>`),
 		},
 		Preconditions: []checks.Precondition{{Path: a.Path, Pattern: "^" + serverLine, Expected: "it lists time servers"}},
+		Edits:         []checks.Edit{{Path: a.Path, New: "[Time]"}},
+		DoneTest:      safecmd.IsUnchangedBySed(a.Path, insertTimeSectionScript),
 	}
 }

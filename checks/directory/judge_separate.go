@@ -129,12 +129,14 @@ func (d directoryState) separationRemedy(s separation) checks.Remedy {
 // nothing on another node, after an account was created, or when they are pasted a second time. The access log goes
 // too, because the other masters would replay its changes.
 func (d directoryState) emptyServerCommands(server *serverState) []shell.Command {
-	return []shell.Command{
-		fix.AsZextras(`%s &&
+	export := fix.AsZextras(`%s &&
   grep -Fx "entryUUID: %s" $dir/ldap.bak &&
   test $(grep -icx "objectClass: zimbraAccount" $dir/ldap.bak) = %d`,
-			exportEntriesScript, server.directoryID(), server.Accounts.All),
-		shell.Commandf("test -f %s", mainDatabaseFile),
+		exportEntriesScript, server.directoryID(), server.Accounts.All)
+
+	return []shell.Command{
+		safecmd.Require(export, "the export has failed, or LDAP has changed since the check"),
+		safecmd.Require(shell.Commandf("test -f %s", mainDatabaseFile), "the database is not in its usual place"),
 		d.slapdServiceCommand(server, "stop"),
 		safecmd.MoveAside(accessLogDatabaseFile),
 		safecmd.MoveAside(mainDatabaseFile),

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
 )
 
@@ -70,7 +71,9 @@ func (a WriteFile) Automation() checks.Automation {
 	})
 
 	return checks.Automation{
-		Tasks: tasks,
+		Tasks:    tasks,
+		Edits:    xslices.Map(a.Lines, func(line string) checks.Edit { return checks.Edit{Path: a.Path, New: line} }),
+		DoneTest: shell.Commandf(`printf '%%s\n' %s | cmp -s - %s`, a.Lines, a.Path),
 		Preconditions: []checks.Precondition{{
 			Path:     a.Path,
 			Pattern:  `\A(` + regexp.QuoteMeta(content) + `)?\Z`,
@@ -115,9 +118,19 @@ func (a RepairEncoding) Automation() checks.Automation {
 	}
 
 	var class strings.Builder
+	var encodings []string
 	for _, character := range characters {
 		fmt.Fprintf(&class, `\U%08x`, character)
+		encodings = append(encodings, `\x`+strings.ReplaceAll(fmt.Sprintf("% x", string(character)), " ", `\x`))
 	}
-	task := ReplaceTask("Replace unexpected characters", a.Path, "["+class.String()+"]", replacement)
-	return checks.Automation{Tasks: []checks.Task{task}}
+
+	remark := fmt.Sprintf("each %U is replaced with %q", a.Problem.Char, replacement)
+	if replacement == "" {
+		remark = fmt.Sprintf("each %U is removed", a.Problem.Char)
+	}
+	return checks.Automation{
+		Tasks:    []checks.Task{ReplaceTask("Replace unexpected characters", a.Path, "["+class.String()+"]", replacement)},
+		Edits:    []checks.Edit{{Path: a.Path, Remark: remark}},
+		DoneTest: shell.Commandf("! LC_ALL=C grep -qaP %s %s", shell.Quote(strings.Join(encodings, "|")), a.Path),
+	}
 }

@@ -31,6 +31,12 @@ func (a SetHostname) Automation() checks.Automation {
 		return checks.Automation{}
 	}
 
+	// If the kernel has the name already, the file has an unknown one.
+	edit := checks.Edit{Path: "/etc/hostname", New: a.Name}
+	if a.Current != a.Name {
+		edit.Old = a.Current
+	}
+
 	return checks.Automation{
 		Tasks: []checks.Task{{
 			Name:   "Set the host name",
@@ -42,6 +48,9 @@ func (a SetHostname) Automation() checks.Automation {
 			Pattern:  "^(" + regexp.QuoteMeta(a.Current) + "|" + regexp.QuoteMeta(a.Name) + ")$",
 			Expected: "the host name is " + a.Current + ", or already " + a.Name,
 		}},
+		Edits:                  []checks.Edit{edit},
+		HasPlainCommand:        true,
+		DoneTest:               shell.Commandf("grep -qxF %s /etc/hostname && uname -n | grep -qxF %[1]s", a.Name),
 		OnlyBeforeInstallation: true,
 	}
 }

@@ -17,8 +17,11 @@ type ReplaceLine struct{ Path, Old, New string }
 
 // Command implements [checks.Action].
 func (a ReplaceLine) Command() shell.Command {
-	replacement := strings.ReplaceAll(a.New, "%", `\%`)
-	return sedCommand(a.Path, "s%"+sedEntryPattern(a.Old)+"%"+replacement+`\1%`, a.Old, a.New)
+	return sedCommand(a.Path, a.sedScript(), a.Old, a.New)
+}
+
+func (a ReplaceLine) sedScript() string {
+	return "s%" + sedEntryPattern(a.Old) + "%" + strings.ReplaceAll(a.New, "%", `\%`) + `\1%`
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -31,6 +34,8 @@ func (a ReplaceLine) Automation() checks.Automation {
 			Pattern:  EntryPattern(a.Old) + "|" + EntryPattern(a.New),
 			Expected: "the file has the line " + a.Old + ", or already " + a.New,
 		}},
+		Edits:    []checks.Edit{{Path: a.Path, Old: a.Old, New: a.New}},
+		DoneTest: safecmd.IsUnchangedBySed(a.Path, a.sedScript()),
 	}
 }
 
@@ -39,8 +44,10 @@ type CommentOutLine struct{ Path, Line string }
 
 // Command implements [checks.Action].
 func (a CommentOutLine) Command() shell.Command {
-	return sedCommand(a.Path, "s%"+sedEntryPattern(a.Line)+"%# &%", a.Line)
+	return sedCommand(a.Path, a.sedScript(), a.Line)
 }
+
+func (a CommentOutLine) sedScript() string { return "s%" + sedEntryPattern(a.Line) + "%# &%" }
 
 // Automation implements [checks.AutomatableAction].
 func (a CommentOutLine) Automation() checks.Automation {
@@ -51,6 +58,8 @@ func (a CommentOutLine) Automation() checks.Automation {
 			Pattern:  `^[ \t#]*` + wordsPattern(a.Line, `[ \t]+`) + endOfEntryPattern,
 			Expected: "the file has the line " + a.Line + ", possibly commented out",
 		}},
+		Edits:    []checks.Edit{{Path: a.Path, Old: a.Line, New: "# " + a.Line}},
+		DoneTest: safecmd.IsUnchangedBySed(a.Path, a.sedScript()),
 	}
 }
 
@@ -65,8 +74,10 @@ type AddLine struct {
 // Command implements [checks.Action].
 func (a AddLine) Command() shell.Command {
 	// Unlike "echo >>", sed starts a new line even if the file lacks its final newline.
-	return safecmd.Wrap(shell.Commandf("grep -qxF %s %s || { %s; }", a.Line, a.Path, sedCommand(a.Path, "$a "+a.Line, a.Line)))
+	return safecmd.Wrap(shell.Commandf("%s || { %s; }", a.doneTest(), sedCommand(a.Path, "$a "+a.Line, a.Line)))
 }
+
+func (a AddLine) doneTest() shell.Command { return shell.Commandf("grep -qxF %s %s", a.Line, a.Path) }
 
 // Automation implements [checks.AutomatableAction].
 func (a AddLine) Automation() checks.Automation {
@@ -81,6 +92,8 @@ func (a AddLine) Automation() checks.Automation {
 			MustNotMatch: true,
 			Expected:     "the file has no other line for " + a.Key,
 		}},
+		Edits:    []checks.Edit{{Path: a.Path, New: a.Line}},
+		DoneTest: a.doneTest(),
 	}
 }
 

@@ -15,9 +15,15 @@ func (a InstallPackage) Command() shell.Command {
 
 // Automation implements [checks.AutomatableAction].
 func (a InstallPackage) Automation() checks.Automation {
-	return checks.Automation{Tasks: []checks.Task{{
-		Name:   "Install the package",
-		Module: "ansible.builtin.package",
-		Args:   map[string]checks.TaskValue{"name": checks.TaskText(a.Name), "state": checks.TaskText("present")},
-	}}}
+	return checks.Automation{
+		Tasks: []checks.Task{{
+			Name:   "Install the package",
+			Module: "ansible.builtin.package",
+			Args:   map[string]checks.TaskValue{"name": checks.TaskText(a.Name), "state": checks.TaskText("present")},
+		}},
+		DoneTest: shell.PerOS(
+			shell.Commandf("dpkg -s %s | grep -qx 'Status: .* ok installed'", a.Name),
+			shell.Commandf("rpm -q %s", a.Name),
+		),
+	}
 }

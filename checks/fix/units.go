@@ -31,13 +31,19 @@ func (a EnableUnit) Automation() checks.Automation {
 		Module: systemdModule,
 		Args:   map[string]checks.TaskValue{"name": checks.TaskText(a.Unit), "enabled": checks.TaskFlag(true)},
 	}
+
+	// The exit status alone would also accept a unit that is enabled only until the next boot.
+	isEnabled := shell.Commandf("systemctl is-enabled %s | grep -qx enabled", a.Unit)
 	if !a.Now {
-		return checks.Automation{Tasks: []checks.Task{task}}
+		return checks.Automation{Tasks: []checks.Task{task}, DoneTest: isEnabled}
 	}
 
 	task.Name = "Enable and start the unit"
 	task.Args["state"] = checks.TaskText("started")
-	return checks.Automation{Tasks: []checks.Task{task, safecmd.VerifyRunning(a.Unit)}}
+	return checks.Automation{
+		Tasks:    []checks.Task{task, safecmd.VerifyRunning(a.Unit)},
+		DoneTest: safecmd.Chain(isEnabled, safecmd.IsRunning(a.Unit)),
+	}
 }
 
 // StartUnit starts a systemd unit, unless it is running.
@@ -48,11 +54,12 @@ func (a StartUnit) Command() shell.Command { return shell.Commandf("systemctl st
 
 // Automation implements [checks.AutomatableAction].
 func (a StartUnit) Automation() checks.Automation {
-	return checks.Automation{Tasks: []checks.Task{{
+	start := checks.Task{
 		Name:   "Start the unit",
 		Module: systemdModule,
 		Args:   map[string]checks.TaskValue{"name": checks.TaskText(a.Unit), "state": checks.TaskText("started")},
-	}, safecmd.VerifyRunning(a.Unit)}}
+	}
+	return checks.Automation{Tasks: []checks.Task{start, safecmd.VerifyRunning(a.Unit)}, DoneTest: safecmd.IsRunning(a.Unit)}
 }
 
 // DisableUnit stops a systemd unit, and keeps it from starting at boot.

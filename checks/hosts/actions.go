@@ -21,15 +21,18 @@ type substitution struct {
 	// a line break. Observed text in the pattern and the replacement must be plain; see [shell.IsPlain].
 	pattern, replacement string
 	preconditions        []checks.Precondition
+	// oldLine and newLine show the change to a person.
+	oldLine, newLine string
 }
+
+func (a substitution) sedScript() string { return "s/" + a.pattern + "/" + a.replacement + "/" }
 
 // Writes implements [checks.FileAction].
 func (a substitution) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
 func (a substitution) Command() shell.Command {
-	script := shell.Quote("s/" + a.pattern + "/" + a.replacement + "/")
-	return safecmd.Edit(a.path, "sed -E -i --follow-symlinks %s %s", script, a.path)
+	return safecmd.Edit(a.path, "sed -E -i --follow-symlinks %s %s", shell.Quote(a.sedScript()), a.path)
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -38,10 +41,12 @@ func (a substitution) Automation() checks.Automation {
 	return checks.Automation{
 		Tasks:         []checks.Task{fix.ReplaceTask(a.task, a.path, pattern, a.replacement)},
 		Preconditions: a.preconditions,
+		Edits:         []checks.Edit{{Path: a.path, Old: a.oldLine, New: a.newLine}},
+		DoneTest:      safecmd.IsUnchangedBySed(a.path, a.sedScript()),
 	}
 }
 
-// A nameChange marks an action that changes how names resolve. The playbook carries it out only before the installation.
+// A nameChange marks an action that changes how names resolve. It is automated only before the installation.
 type nameChange struct {
 	checks.AutomatableAction
 	path string

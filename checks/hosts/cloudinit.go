@@ -199,6 +199,8 @@ var commentOutHostsModule = substitution{
 	path:        cloudInitConfigPath,
 	pattern:     `^(\s*-\s*update[_-]etc[_-]hosts)`,
 	replacement: `#\1`,
+	oldLine:     " - update_etc_hosts",
+	newLine:     "# - update_etc_hosts",
 }
 
 // isOverriddenByDropIn reports whether the remedy's drop-in takes precedence over a file of cloud-init.

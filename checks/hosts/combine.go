@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -193,8 +194,8 @@ func (n *nodeFix) describe() string {
 		lines = []string{"Set the host name to " + n.observed.Vantage + ", and change these lines in /etc/hosts."}
 	}
 
-	for _, line := range n.draft.diff(n.changes) {
-		lines = append(lines, line.describe()...)
+	for _, edit := range n.edits() {
+		lines = append(lines, fixtext.EditLines(edit)...)
 	}
 	lines = append(lines, "All comments and other lines stay.")
 

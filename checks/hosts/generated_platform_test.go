@@ -171,6 +171,11 @@ func (n generatedNode) hostname(t *testing.T) string {
 // judge observes all nodes as they are now, and returns the findings of a run with the platform's options.
 func (p generatedPlatform) judge(t *testing.T) []checks.Finding {
 	t.Helper()
+	return p.judgement(t).Findings
+}
+
+func (p generatedPlatform) judgement(t *testing.T) runner.Judgement {
+	t.Helper()
 	run := runner.MergedRun{Scope: p.scope}
 	for i, node := range p.nodes {
 		scope := p.scope
@@ -196,7 +201,7 @@ func (p generatedPlatform) judge(t *testing.T) []checks.Finding {
 		waiver := checks.Waiver{Check: p.waived, Accept: checks.Fail, Reason: "known", Until: until}
 		run.Scope.Settings = checks.Settings{checks.Waivers.Key: []checks.Waiver{waiver}}
 	}
-	return runner.Judge(suite, run).Findings
+	return runner.Judge(suite, run)
 }
 
 // allProblems returns the key of each problem that any check of the lines has now, be it a consequence or not.

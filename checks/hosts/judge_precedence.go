@@ -171,8 +171,7 @@ func (o nssLookupOrder) filesFirstRemedy(isDotLocal bool) checks.Remedy {
 		return remedy.Then(checks.Fixf("The current hosts line contains a word that is not a valid service name. If " +
 			"that word is a typo, add the correct service name to the new line."))
 	}
-	observedNames := xslices.Map(observed, func(service nssService) string { return service.Name })
-	return remedy.Automate(nameChange{setLookupOrder(observedNames, wanted, hasComment), nsswitchPath})
+	return remedy.Automate(nameChange{setLookupOrder(observed, wanted, hasComment), nsswitchPath})
 }
 
 // withFilesFirst returns the services with "files" first, and with "dns" before "myhostname". The others keep their
@@ -231,14 +230,17 @@ func (s nssService) format() string {
 }
 
 // setLookupOrder returns the action that replaces the observed services on the hosts line with the wanted text.
-func setLookupOrder(observed []string, wanted string, hasComment bool) substitution {
+func setLookupOrder(services []nssService, wanted string, hasComment bool) substitution {
 	const separator = `([ \t]|\[.*?\])+` // Actions in brackets may stand between the services.
 
+	observed := xslices.Map(services, func(service nssService) string { return service.Name })
 	action := substitution{
 		task:        "Look up names in /etc/hosts first",
 		path:        nsswitchPath,
 		pattern:     `^\s*hosts(:|\s)[^#]*`,
 		replacement: "hosts: " + wanted,
+		oldLine:     "hosts: " + strings.Join(xslices.Map(services, nssService.format), " "),
+		newLine:     "hosts: " + wanted,
 		preconditions: []checks.Precondition{{
 			Path: nsswitchPath,
 			Pattern: `^[ \t]*hosts[: \t]+(` + strings.Join(observed, separator) + "|" + regexp.QuoteMeta(wanted) +

@@ -21,6 +21,8 @@ import (
 
 func TestPastedFixesAreJudgedByTheirResult(t *testing.T)     { forSeeds(t, 0, 4, testPastedFixes) }
 func TestSlowPastedFixesAreJudgedByTheirResult(t *testing.T) { forSeeds(t, 4, 100, testPastedFixes) }
+func TestScriptsAreJudgedByTheirResult(t *testing.T)         { forSeeds(t, 0, 4, testScripts) }
+func TestSlowScriptsAreJudgedByTheirResult(t *testing.T)     { forSeeds(t, 4, 60, testScripts) }
 func TestTasksAreRightForAnyChoiceOfTags(t *testing.T)       { forSeeds(t, 0, 4, testChoicesOfTags) }
 func TestSlowTasksAreRightForAnyChoiceOfTags(t *testing.T)   { forSeeds(t, 4, 100, testChoicesOfTags) }
 

@@ -20,6 +20,9 @@ import (
 
 var hostsBackupPath = safecmd.BackupPath(hostsPath)
 
+// printChecksum prints the SHA-256 of the file's entries.
+var printChecksum = shell.Commandf("cut -d# -f1 %s | tr -cd '[:graph:]' | sha256sum", hostsPath)
+
 // maxCommandBytes keeps the command below the 4 KiB at which reports cut a text.
 const maxCommandBytes = 4000
 
@@ -49,15 +52,19 @@ func (a rewriteHosts) Command() shell.Command {
 	}
 
 	steps := shell.Join(" &&\n  ", writeSteps(a.draft.diff(a.changes), rename)...)
-	observed := checksum(visibleASCII(a.draft.entriesAfter(nil)))
-	wanted := checksum(visibleASCII(a.draft.entriesAfter(a.changes)))
+
+	observed, wanted := a.checksumAfter(nil), a.checksumAfter(a.changes)
+	var skipIfDone shell.Command
+	if wanted != observed {
+		skipIfDone = shell.Commandf("%s*) ;; # already done", wanted)
+	}
 
 	command := shell.Lines(
 		create,
-		shell.Commandf("case $(cut -d# -f1 %s | tr -cd '[:graph:]' | sha256sum) in", hostsPath),
+		shell.Commandf("case $(%s) in", printChecksum),
 		shell.Commandf("%s*)\n  %s ;;", observed, steps),
-		shell.Commandf("%s*) ;; # already done", wanted),
-		shell.Commandf("*) echo '%s has changed, so check again' >&2; false ;;", hostsPath),
+		skipIfDone,
+		shell.Commandf("*) %s ;;", safecmd.Stop("%s has changed since the check", hostsPath)),
 		shell.Commandf("esac"),
 	)
 	if len(command.String()) <= maxCommandBytes { // The entries of a thousand nodes are not worth wrapping.
@@ -69,9 +76,20 @@ func (a rewriteHosts) Command() shell.Command {
 	return command
 }
 
+func (n *nodeFix) checksumAfter(changes []change) string {
+	return checksum(visibleASCII(n.draft.entriesAfter(changes)))
+}
+
+// doneTest returns the test for the wanted file. The checksum cannot tell if only spaces or odd characters change.
+func (n *nodeFix) doneTest() shell.Command {
+	if wanted := n.checksumAfter(n.changes); wanted != n.checksumAfter(nil) {
+		return shell.Commandf("%s | grep -q ^%s", printChecksum, wanted)
+	}
+	return sedCommand(n.draft.diff(n.changes), shell.Commandf("| cmp -s - %s", hostsPath))
+}
+
 // writeSteps returns the commands that rename the machine, back up the file and change it.
 func writeSteps(diffs []lineDiff, rename shell.Command) []shell.Command {
-	const continuation = " \\\n    "
 	backup := safecmd.Backup(hostsPath)
 
 	// Appending never leaves a running service with an empty file, and also works on one, which sed would not.
@@ -82,12 +100,19 @@ func writeSteps(diffs []lineDiff, rename shell.Command) []shell.Command {
 		return []shell.Command{rename, backup, appendEntries}
 	}
 
+	return safecmd.ReplaceSteps(hostsPath, backup, sedCommand(diffs, shell.Commandf(`> "$new"`)), rename)
+}
+
+// continuation joins the arguments of a long command.
+const continuation = " \\\n    "
+
+// sedCommand returns the command that prints the changed file, followed by a redirection or a pipe.
+func sedCommand(diffs []lineDiff, destination shell.Command) shell.Command {
 	commands := []shell.Command{shell.Commandf("LC_ALL=C sed -E")}
 	for _, operation := range operationsFor(diffs) {
 		commands = append(commands, shell.Commandf("-e %s", shell.Quote(operation.sedScript())))
 	}
-	edit := shell.Join(continuation, append(commands, shell.Commandf(`%s > "$new"`, hostsPath))...)
-	return safecmd.ReplaceSteps(hostsPath, backup, edit, rename)
+	return shell.Join(continuation, append(commands, shell.Commandf("%s %s", hostsPath, destination))...)
 }
 
 // Automation implements [checks.AutomatableAction]. A change that needs a person is left out. If all do, the tasks are
@@ -112,6 +137,11 @@ func (a rewriteHosts) Automation() checks.Automation {
 
 	automation.Preconditions = append(automation.Preconditions, a.entriesPrecondition())
 	automation.Addresses = addressesOf(changes)
+	automation.DoneTest = a.doneTest()
+	automation.Edits = a.edits()
+	if a.draft.renamesMachine() {
+		automation.Edits = append(automation.Edits, a.rename().Automation().Edits...)
+	}
 	automation.OnlyBeforeInstallation = a.isBeforeInstallation() && !xslices.All(changes, func(c change) bool { return c.isHarmless })
 	return automation
 }
@@ -125,7 +155,7 @@ func (n *nodeFix) isBeforeInstallation() bool {
 }
 
 func (n *nodeFix) isConfirmed(written checks.NodeAddress) bool {
-	return isConfirmed(n.observed.scope, written)
+	return safecmd.MayWriteAddress(n.observed.scope, written)
 }
 
 func (n *nodeFix) canBeTask(c change) bool { return n.reasonAgainstTask(c) == "" }
@@ -180,20 +210,28 @@ func (n *nodeFix) entriesPrecondition() checks.Precondition {
 
 func (d lineDiff) isAddition() bool { return d.before == "" }
 
-// describe returns the difference for a person to read.
-func (d lineDiff) describe() []string {
-	before := "- " + visibleEntry(d.before)
-	switch {
-	case d.isAddition():
-		return []string{"+ " + d.after}
-	case d.isRepetition:
-		return []string{before + " (a repetition)"}
-	case d.after == "":
-		return []string{before}
-	case d.movesComment:
-		return []string{before + " # COMMENT", "+ " + d.after, "+ # COMMENT"}
+// edits returns the lines that the whole fix changes in /etc/hosts.
+func (n *nodeFix) edits() []checks.Edit {
+	var edits []checks.Edit
+	add := func(before, after string) {
+		edits = append(edits, checks.Edit{Path: hostsPath, Old: before, New: after})
 	}
-	return []string{before, "+ " + d.after}
+
+	for _, d := range n.draft.diff(n.changes) {
+		before := visibleEntry(d.before)
+		switch {
+		case d.isRepetition:
+			add(before+" (a repetition)", "")
+		case d.movesComment && d.after != "":
+			add(before+" # COMMENT", d.after)
+			add("", "# COMMENT")
+		case before == d.after:
+			add(before+" (with an invisible character)", d.after)
+		default:
+			add(before, d.after)
+		}
+	}
+	return edits
 }
 
 // visibleEntry returns an entry as it appears in an editor.

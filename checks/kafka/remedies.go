@@ -73,7 +73,8 @@ func reformatStorageRemedy(broker brokerState, clusterID string) checks.Remedy {
 	)
 
 	commands := safecmd.Chain(
-		shell.Commandf("grep -qxF cluster.id=%s %s/meta.properties", broker.ClusterID, kafkaDataDir),
+		safecmd.Require(shell.Commandf("grep -qxF cluster.id=%s %s/meta.properties", broker.ClusterID, kafkaDataDir),
+			"the cluster ID has changed since the check"),
 		// The user creates its directories itself, so that root changes no owner on a path that the user controls.
 		fix.AsUser(kafkaUser, "mkdir %s", movedDir),
 		shell.Commandf("systemctl stop %s", kafkaUnit),

@@ -186,7 +186,7 @@ func (s meshState) judgeNodeIDConflict() checks.Finding {
 	remedy := checks.Fixf("Give the agent a new node ID, because this machine is probably a clone of the member that has "+
 		"the same ID. The commands do nothing if node-id.cloned exists already.").
 		RunHere("%s", safecmd.Chain(
-			shell.Commandf("test ! -e %s/node-id.cloned", consulDataDir),
+			safecmd.Require(shell.Commandf("test ! -e %s/node-id.cloned", consulDataDir), "the ID has been replaced before"),
 			shell.Commandf("mv %[1]s/node-id %[1]s/node-id.cloned", consulDataDir),
 			shell.Commandf(restartAgentCommand),
 		))

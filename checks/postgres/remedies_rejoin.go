@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -52,7 +53,8 @@ func (c clusterState) startPatroniRemedy(summary checks.Remedy, node string, sta
 			"on the other nodes before you start it there, because Patroni discards commits that the leader lacks.", c.leaderDataDir())
 	}
 
-	return summary.RunOn(node, "test -e %s/standby.signal &&\n%s", c.leaderDataDir(), start).
+	isReplica := safecmd.Require(shell.Commandf("test -e %s/standby.signal", c.leaderDataDir()), "this node was not a replica")
+	return summary.RunOn(node, "%s &&\n%s", isReplica, start).
 		Then(checks.Fixf("This starts only a replica. On a former leader, back up %s and then start Patroni yourself, "+
 			"because it discards the commits that the new leader lacks.", c.leaderDataDir()))
 }

@@ -35,6 +35,8 @@ type substitution struct {
 	replacement string
 	// resultPattern matches the changed line. If it is empty, the substitution is right for any content of the file.
 	resultPattern string
+	// recordedText holds the lines from which the edits are shown. It is empty if they were not recorded.
+	recordedText string
 }
 
 // Writes implements [checks.FileAction].
@@ -45,7 +47,34 @@ func (s substitution) Command() shell.Command {
 	if s.pattern == "" {
 		return shell.Refused
 	}
-	return sedCommand(s.path, "s%"+escapeSedDelimiter(s.pattern)+"%"+escapeSedDelimiter(s.replacement)+"%")
+	return sedCommand(s.path, s.sedScript())
+}
+
+func (s substitution) sedScript() string {
+	return "s%" + escapeSedDelimiter(s.pattern) + "%" + escapeSedDelimiter(s.replacement) + "%"
+}
+
+// edits returns the recorded lines that the substitution changes.
+func (s substitution) edits() []checks.Edit {
+	unknownLines := []checks.Edit{{Path: s.path, Remark: "the lines are not shown, because they may have a password"}}
+	matcher, err := regexp.Compile(s.pattern)
+	if err != nil {
+		return unknownLines
+	}
+	template := groupReferencePattern.ReplaceAllString(s.replacement, `$${$1}`)
+
+	var edits []checks.Edit
+	for line := range strings.SplitSeq(s.recordedText, "\n") {
+		if match := matcher.FindStringSubmatchIndex(line); match != nil {
+			changed := line[:match[0]] + string(matcher.ExpandString(nil, template, line, match)) + line[match[1]:]
+			edits = append(edits, checks.Edit{Path: s.path, Old: strings.TrimSpace(line), New: strings.TrimSpace(changed)})
+		}
+	}
+
+	if len(edits) == 0 {
+		return unknownLines
+	}
+	return edits
 }
 
 // groupReferencePattern matches a reference to a group in a replacement.
@@ -57,7 +86,9 @@ func (s substitution) Automation() checks.Automation {
 	replacement := groupReferencePattern.ReplaceAllString(s.replacement, `\g<$1>`)
 
 	automation := checks.Automation{
-		Tasks: []checks.Task{fix.ReplaceTask(s.taskName, s.path, pythonPattern(s.pattern), replacement)},
+		Tasks:    []checks.Task{fix.ReplaceTask(s.taskName, s.path, pythonPattern(s.pattern), replacement)},
+		Edits:    s.edits(),
+		DoneTest: safecmd.IsUnchangedBySed(s.path, s.sedScript()),
 	}
 	if s.resultPattern != "" {
 		automation.Preconditions = []checks.Precondition{{
@@ -142,6 +173,7 @@ func replaceLine(file, raw, newLine string) substitution {
 		pattern:       pattern,
 		replacement:   replacement,
 		resultPattern: withEitherChannel(linePattern(newLine)),
+		recordedText:  raw,
 	}
 }
 
@@ -306,6 +338,7 @@ func commentOutLine(file, raw string) substitution {
 		pattern:       `^\s*(` + entry + `)` + endOfEntryPattern,
 		replacement:   `# \1\2`,
 		resultPattern: `^#\s*` + entry,
+		recordedText:  raw,
 	}
 }
 
@@ -332,9 +365,12 @@ func (a commentOutRepetitions) Command() shell.Command {
 	if !isWritable(a.raw) {
 		return shell.Refused
 	}
+	return sedCommand(a.path, a.sedScript())
+}
 
+func (a commentOutRepetitions) sedScript() string {
 	// The empty pattern stands for the previous one.
-	return sedCommand(a.path, `0,\%`+escapeSedDelimiter(linePattern(a.raw))+`% b; // s/^/# /`)
+	return `0,\%` + escapeSedDelimiter(linePattern(a.raw)) + `% b; // s/^/# /`
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -343,7 +379,9 @@ func (a commentOutRepetitions) Automation() checks.Automation {
 	isRepeatedLater := line + `(?=[\s\S]*` + line + `)`
 
 	return checks.Automation{
-		Tasks: []checks.Task{fix.ReplaceTask("Comment out a repeated entry", a.path, isRepeatedLater, `# \g<0>`)},
+		Tasks:    []checks.Task{fix.ReplaceTask("Comment out a repeated entry", a.path, isRepeatedLater, `# \g<0>`)},
+		Edits:    []checks.Edit{{Path: a.path, Old: a.raw, New: "# " + a.raw}},
+		DoneTest: safecmd.IsUnchangedBySed(a.path, a.sedScript()),
 	}
 }
 

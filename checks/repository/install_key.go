@@ -85,18 +85,21 @@ func (a installKey) Command() shell.Command {
 	download := "/var/cache/apt/archives/partial/" + name + ".asc"
 	candidate := "/var/cache/apt/" + name + ".key"
 
-	write := shell.Commandf("install -CD -m 644 --backup=numbered $key %s", a.path)
+	write := shell.Commandf(`install -CD -m 644 --backup=numbered "$key" %s`, a.path)
 	if a.exists {
-		write = safecmd.Unless(shell.Commandf("cmp -s $key %s", a.path), safecmd.Backup(a.path), shell.Commandf("cp $key %s", a.path))
+		write = safecmd.Unless(shell.Commandf(`cmp -s "$key" %s`, a.path), safecmd.Backup(a.path), shell.Commandf(`cp "$key" %s`, a.path))
 	}
+
+	hasOnlyVendorsKey := shell.Commandf(`gpg --show-keys --with-colons "$key" %s 2>/dev/null |`+"\n  "+
+		primaryFingerprintsFilter+" | uniq | diff - <(echo %s)", a.path, a.vendor.fingerprint)
 
 	// The first "gpg --show-keys" fails for a download without a key, which the comparison would miss if the keyring has it.
 	return safecmd.Chain(
 		shell.Commandf("asc=%s key=%s", download, candidate),
 		shell.Commandf("url=%s", a.vendor.keyURL),
-		shell.Commandf(`rm -f $asc && /usr/lib/apt/apt-helper download-file "$url" $asc && %s < $asc > $key`, a.converter()),
-		shell.Commandf("gpg --show-keys $key && gpg --show-keys --with-colons $key %s 2>/dev/null |\n  "+
-			primaryFingerprintsFilter+" | uniq | diff - <(echo %s)", a.path, a.vendor.fingerprint),
+		shell.Commandf(`rm -f "$asc" && /usr/lib/apt/apt-helper download-file "$url" "$asc" && %s < "$asc" > "$key"`, a.converter()),
+		shell.Commandf(`gpg --show-keys "$key"`),
+		safecmd.Require(hasOnlyVendorsKey, "the download or the keyring has another key"),
 		write,
 	)
 }
@@ -132,11 +135,12 @@ cmp -s key "$keyring" && exit
 echo "changed: $keyring"
 `
 
-// Automation implements [checks.AutomatableAction]. It needs no precondition, because the script examines the keyring.
+// Automation implements [checks.AutomatableAction]. It needs no precondition, because the task and the command examine
+// the keyring. Only the download can tell whether that is up to date, so there is no test for it either.
 func (a installKey) Automation() checks.Automation {
 	script := shell.Commandf(installKeyScript, a.path, a.vendor.fingerprint, a.vendor.keyURL, a.converter())
 
-	return checks.Automation{Tasks: []checks.Task{{
+	task := checks.Task{
 		Name:   "Install the signing key of " + a.vendor.name + " after checking its fingerprint",
 		Module: "ansible.builtin.shell",
 		Args:   map[string]checks.TaskValue{"cmd": checks.TaskText(script.String())},
@@ -146,7 +150,9 @@ func (a installKey) Automation() checks.Automation {
 			"register":     checks.TaskExpression("signing_key"),
 			"changed_when": checks.TaskExpression("signing_key.stdout is search('(?m)^changed: ')"),
 		},
-	}}}
+	}
+	remark := "gets the signing key of " + a.vendor.name + ", if the download has the fingerprint " + a.vendor.fingerprint
+	return checks.Automation{Tasks: []checks.Task{task}, Edits: []checks.Edit{{Path: a.path, Remark: remark}}}
 }
 
 // copyKey copies a public keyring to a file that everybody may read, unless that file exists.
@@ -162,7 +168,7 @@ func (a copyKey) Command() shell.Command {
 
 // Automation implements [checks.AutomatableAction].
 func (a copyKey) Automation() checks.Automation {
-	return checks.Automation{Tasks: []checks.Task{{
+	task := checks.Task{
 		Name:   "Copy the signing key to a file that apt can use",
 		Module: "ansible.builtin.copy",
 		Args: map[string]checks.TaskValue{
@@ -172,7 +178,12 @@ func (a copyKey) Automation() checks.Automation {
 			"mode":       checks.TaskText("0644"),
 			"force":      checks.TaskFlag(false),
 		},
-	}}}
+	}
+	return checks.Automation{
+		Tasks:    []checks.Task{task},
+		Edits:    []checks.Edit{{Path: a.path, Remark: "becomes a copy of " + a.source}},
+		DoneTest: shell.Commandf("test -e %s", a.path),
+	}
 }
 
 // makeReadable lets all users read a keyring.

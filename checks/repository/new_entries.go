@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -53,8 +54,9 @@ func (g newEntryGuard) command() shell.Command {
 	}
 
 	exclusions := xslices.Map(g.knownFiles, func(name string) shell.Command { return shell.Commandf("--exclude=%s", name) })
-	return shell.Commandf("! grep -Rls --include='*.list' --include='*.sources' %s %s %s",
+	hasNoEntry := shell.Commandf("! grep -Rls --include='*.list' --include='*.sources' %s %s %s",
 		shell.Join(" ", exclusions...), shell.Quote(g.pattern()), aptConfigDir)
+	return safecmd.Require(hasNoEntry, "another file has got the repository since the check")
 }
 
 // tasks returns the same test as a task.

@@ -33,10 +33,17 @@ func (s sequence) Writes() []string {
 // Automation implements [checks.AutomatableAction].
 func (s sequence) Automation() checks.Automation {
 	var all checks.Automation
+	var doneTests []shell.Command
 	for _, action := range s {
 		automation := action.Automation()
 		all.Tasks = slices.Concat(all.Tasks, automation.Tasks)
 		all.Preconditions = slices.Concat(all.Preconditions, automation.Preconditions)
+		all.Edits = slices.Concat(all.Edits, automation.Edits)
+		doneTests = append(doneTests, automation.DoneTest)
+	}
+
+	if !slices.Contains(doneTests, shell.Command{}) {
+		all.DoneTest = safecmd.Chain(doneTests...)
 	}
 	return all
 }
@@ -60,7 +67,21 @@ func (n nodeSources) automate(sentence checks.Remedy, action checks.AutomatableA
 	if n.editsForeignEntry(action) {
 		return foreignEntryAdvice(sentence)
 	}
-	return n.withRefresh(sentence.Automate(action).Or(sentence))
+	return n.withRefresh(sentence.Automate(n.withRecordedText(action)).Or(sentence))
+}
+
+// withRecordedText returns the action with the text of each file that it substitutes in, so that it can show its edits.
+func (n nodeSources) withRecordedText(action checks.AutomatableAction) checks.AutomatableAction {
+	switch action := action.(type) {
+	case sequence:
+		return sequence(xslices.Map(action, n.withRecordedText))
+	case substitution:
+		if i := slices.IndexFunc(n.Files, func(file sourceFile) bool { return file.Path == action.path }); i >= 0 {
+			action.recordedText = n.Files[i].Text
+		}
+		return action
+	}
+	return action
 }
 
 // propose is like automate for an action that a person must approve, because it discards configuration or chooses a

@@ -39,7 +39,7 @@ func (a addRepository) Writes() []string { return append(a.key.Writes(), a.path)
 func (a addRepository) Command() shell.Command {
 	if a.appends {
 		return safecmd.Chain(
-			shell.Commandf("! grep -qxF %s %s", a.lines[0], a.path),
+			safecmd.Require(shell.Commandf("! grep -qxF %s %s", a.lines[0], a.path), "%s already has the entry", a.path),
 			a.guard.command(),
 			a.key.Command(),
 			// The entry starts a new line even if the file lacks its final newline.
@@ -48,7 +48,7 @@ func (a addRepository) Command() shell.Command {
 	}
 
 	return safecmd.Chain(
-		shell.Commandf("test ! -s %s", a.path),
+		safecmd.Require(shell.Commandf("test ! -s %s", a.path), "%s has been written since the check", a.path),
 		a.guard.command(),
 		a.key.Command(),
 		shell.Commandf(`printf '%%s\n' %s > %s`, a.lines, a.path),
@@ -70,7 +70,9 @@ func (a addRepository) Automation() checks.Automation {
 	}
 	write.Tasks[0].Name = "Add the repository"
 
-	write.Tasks = slices.Concat(a.guard.tasks(), a.key.Automation().Tasks, write.Tasks)
+	key := a.key.Automation()
+	write.Tasks = slices.Concat(a.guard.tasks(), key.Tasks, write.Tasks)
+	write.Edits = slices.Concat(key.Edits, write.Edits)
 	write.OnlyBeforeInstallation = true
 	return write
 }

@@ -17,7 +17,7 @@ func keyNote(install sequence) shell.Command {
 	if len(install) == 0 {
 		return shell.Command{}
 	}
-	return shell.Sentencef(" The commands stop if the key does not have the expected fingerprint.")
+	return shell.Sentencef(" The fix stops if the key does not have the expected fingerprint.")
 }
 
 // keyringDirs are the directories that exist for apt's public keys.

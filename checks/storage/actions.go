@@ -57,20 +57,25 @@ func (a setFstabField) Command() shell.Command {
 	if !isOldValuePlain || !shell.IsPlain(a.Fields[pointSetting.fstabField], a.Value) {
 		return shell.Refused
 	}
+	return safecmd.Edit(fstabPath, "sed -E -i --follow-symlinks %s %s", shell.Quote(a.sedScript()), fstabPath)
+}
 
+func (a setFstabField) sedScript() string {
 	// No plain value contains the delimiter "!".
 	before, old, after := a.patterns()
 	script := fmt.Sprintf(`s!(%s)%s(%s)!\1%s\2!`, before, old, after, a.Value)
 
 	// sed sees one line at a time, so the shorter \s cannot match a newline there.
-	script = strings.ReplaceAll(script, `[ \t]`, `\s`)
-	return safecmd.Edit(fstabPath, "sed -E -i --follow-symlinks %s %s", shell.Quote(script), fstabPath)
+	return strings.ReplaceAll(script, `[ \t]`, `\s`)
 }
 
 // Automation implements [checks.AutomatableAction].
 func (a setFstabField) Automation() checks.Automation {
 	before, old, after := a.patterns()
 	pattern := fmt.Sprintf("(%s)%s(%s)", before, old, after)
+
+	changed := slices.Clone(a.Fields)
+	changed[a.Index] = a.Value
 
 	return checks.Automation{
 		Tasks: []checks.Task{fix.ReplaceTask("Correct the entry in /etc/fstab", fstabPath, pattern, `\g<1>`+a.Value+`\g<2>`)},
@@ -80,6 +85,8 @@ func (a setFstabField) Automation() checks.Automation {
 			Expected: "the entry for " + a.Fields[pointSetting.fstabField] + " has not changed since the check, or " +
 				"already has " + a.Value,
 		}},
+		Edits:    []checks.Edit{{Path: fstabPath, Old: strings.Join(a.Fields, " ") + " …", New: strings.Join(changed, " ") + " …"}},
+		DoneTest: safecmd.IsUnchangedBySed(fstabPath, a.sedScript()),
 	}
 }
 
@@ -113,15 +120,17 @@ func (a mountAtBoot) Command() shell.Command {
 // Automation implements [checks.AutomatableAction]. The module systemd cannot enable a unit that has no section [Install].
 func (a mountAtBoot) Automation() checks.Automation {
 	unit := pathToUnitName(a.Point, ".mount")
+	link := "/etc/systemd/system/local-fs.target.wants/" + unit
 
-	return checks.Automation{Tasks: []checks.Task{{
+	task := checks.Task{
 		Name:   "Mount the file system at boot",
 		Module: "ansible.builtin.command",
 		Args: map[string]checks.TaskValue{
 			"argv":    checks.TaskList{"systemctl", "add-wants", "local-fs.target", unit},
-			"creates": checks.TaskText("/etc/systemd/system/local-fs.target.wants/" + unit),
+			"creates": checks.TaskText(link),
 		},
-	}}}
+	}
+	return checks.Automation{Tasks: []checks.Task{task}, DoneTest: shell.Commandf("test -L %s", shell.Quote(link))}
 }
 
 // remount lifts restrictions of a mount until the next boot.
@@ -169,5 +178,8 @@ func (a remount) Automation() checks.Automation {
 			"changed_when": checks.TaskFlag(true),
 		},
 	}
-	return checks.Automation{Tasks: []checks.Task{query, change}}
+	return checks.Automation{
+		Tasks:    []checks.Task{query, change},
+		DoneTest: shell.Commandf("! findmnt --mountpoint %s --options %s", a.Point, restrictions),
+	}
 }

@@ -94,7 +94,7 @@ func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 
 	device := "/dev/" + group + "/opt"
 	commands := safecmd.Chain(
-		isEmptyCommand(optDir),
+		requireEmpty(optDir),
 		shell.Commandf("lvcreate --extents 100%%FREE --name opt %s", group),
 		shell.Commandf("mkfs.ext4 %s", device),
 		shell.Commandf(`printf '\n%%s\n' %s >> %s`, device+" /opt ext4 defaults 0 2", fstabPath),

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -161,7 +162,7 @@ func mountIfEmptyRemedy(point string) checks.Remedy {
 	return checks.Fixf("Move the files in %s to another directory, then mount the file system. The second command "+
 		"mounts it only if the mount point is empty.", point).
 		InspectHere("ls -A %s", point).
-		RunHere("%s && mount %s", isEmptyCommand(point), point)
+		RunHere("%s &&\nmount %s", requireEmpty(point), point)
 }
 
 // attachDiskRemedy returns the remedy for a mount whose configured disk does not exist.
@@ -170,8 +171,10 @@ func attachDiskRemedy(point string, boot nextBootMount) checks.Remedy {
 		Then(mountIfEmptyRemedy(point))
 }
 
-// isEmptyCommand returns a command that succeeds if the directory is empty.
-func isEmptyCommand(dir string) shell.Command { return shell.Commandf(`test -z "$(ls -A %s)"`, dir) }
+// requireEmpty returns a guard that stops unless the directory is empty.
+func requireEmpty(dir string) shell.Command {
+	return safecmd.Require(shell.Commandf(`test -z "$(ls -A %s)"`, dir), "%s is not empty", dir)
+}
 
 // replaceFilesystemRemedy returns the remedy for a file system whose type cannot hold Carbonio.
 // It has no command that formats, because that would erase the disk.

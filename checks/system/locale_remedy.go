@@ -82,8 +82,7 @@ func (generateLocale) Command() shell.Command {
 // The first task makes the change to /etc/locale.gen that locale-gen would make, but with a diff and a backup.
 func (generateLocale) Automation() checks.Automation {
 	enable := localeLineTask(localeGenPath, `^[# \t]*en_US\.UTF-8 UTF-8`, "en_US.UTF-8 UTF-8")
-
-	return checks.Automation{Tasks: []checks.Task{enable, {
+	generate := checks.Task{
 		Name:   "Generate the locale",
 		Module: "ansible.builtin.command",
 		Args:   map[string]checks.TaskValue{"cmd": checks.TaskText("locale-gen --keep-existing en_US.UTF-8")},
@@ -91,7 +90,14 @@ func (generateLocale) Automation() checks.Automation {
 			"register":     checks.TaskText("locale_gen"),
 			"changed_when": checks.TaskExpression("'en_US.UTF-8...' in locale_gen.stdout"),
 		},
-	}}}
+	}
+
+	return checks.Automation{
+		Tasks:           []checks.Task{enable, generate},
+		Edits:           []checks.Edit{{Path: localeGenPath, New: "en_US.UTF-8 UTF-8"}},
+		HasPlainCommand: true,
+		DoneTest:        shell.Commandf("locale -a | grep -qxF en_US.utf8"),
+	}
 }
 
 // setSystemLocale sets LANG to en_US.UTF-8 in one of the system's locale files.
@@ -116,9 +122,15 @@ func (a setSystemLocale) Automation() checks.Automation {
 		return checks.Automation{}
 	}
 
+	edit := checks.Edit{Path: a.File.Path, New: "LANG=en_US.UTF-8"}
+	if observed != "" {
+		edit.Old = "LANG=" + observed
+	}
 	return checks.Automation{
 		Tasks:         []checks.Task{localeLineTask(a.File.realPath(), assignmentPattern("LANG"), "LANG=en_US.UTF-8")},
 		Preconditions: []checks.Precondition{requireVariable(a.File.Path, "LANG", observed)},
+		Edits:         []checks.Edit{edit},
+		DoneTest:      shell.Commandf(`grep -E '^\s*(export )?LANG=' %s | tail -n 1 | grep -qF en_US.UTF-8`, a.File.Path),
 	}
 }
 
@@ -152,8 +164,12 @@ func (a commentOutVariables) Writes() []string { return []string{a.Path} }
 
 // Command implements [checks.Action].
 func (a commentOutVariables) Command() shell.Command {
+	return safecmd.Edit(a.Path, `sed -E -i --follow-symlinks 's/%s/# &/' %s`, a.sedPattern(), a.Path)
+}
+
+func (a commentOutVariables) sedPattern() shell.Command {
 	names := xslices.Map(a.names(), func(name string) shell.Command { return shell.Commandf("%s", name) })
-	return safecmd.Edit(a.Path, `sed -E -i --follow-symlinks 's/^\s*(export )?(%s)=/# &/' %s`, shell.Join("|", names...), a.Path)
+	return shell.Commandf(`^\s*(export )?(%s)=`, shell.Join("|", names...))
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -168,6 +184,11 @@ func (a commentOutVariables) Automation() checks.Automation {
 		Preconditions: xslices.Map(a.names(), func(name string) checks.Precondition {
 			return requireVariable(a.Path, name, a.Observed[name])
 		}),
+		Edits: xslices.Map(a.names(), func(name string) checks.Edit {
+			line := name + "=" + a.Observed[name]
+			return checks.Edit{Path: a.Path, Old: line, New: "# " + line}
+		}),
+		DoneTest: shell.Commandf("! grep -qE '%s' %s", a.sedPattern(), a.Path),
 	}
 }
 

@@ -85,18 +85,29 @@ func addProbeFlags(cmd *cobra.Command, suite checks.Suite, opts *observe.Options
 	setFlagChoices(cmd, "phase", string(checks.Preinstall), string(checks.Health), string(checks.Upgrade))
 }
 
-// addDomainFlag adds --domain, which stores its value in settings. The value is stored under the setting's key, to
-// override the configuration, and under the flag's name, by which reports show its origin and fleet passes it on.
+// addDomainFlag adds --domain, which stores its value in settings.
 func addDomainFlag(flags *pflag.FlagSet, settings checks.Settings) {
-	setting := mailsetup.Domain
-	flags.Func(setting.Flag, setting.Doc, func(domain string) error {
-		if domain != "" {
-			settings[setting.Key] = domain
-			settings["--"+setting.Flag] = domain
-		}
-		return setting.Check(domain)
-	})
+	flags.Var(domainValue(settings), mailsetup.Domain.Flag, mailsetup.Domain.Doc)
 }
+
+// A domainValue stores the value of --domain under the setting's key, to override the configuration, and under the flag's
+// name, by which reports show its origin and fleet passes it on.
+type domainValue checks.Settings
+
+func (v domainValue) Set(domain string) error {
+	if domain != "" {
+		v[mailsetup.Domain.Key] = domain
+		v["--"+mailsetup.Domain.Flag] = domain
+	}
+	return mailsetup.Domain.Check(domain)
+}
+
+func (v domainValue) String() string {
+	domain, _ := v[mailsetup.Domain.Key].(string)
+	return domain
+}
+
+func (domainValue) Type() string { return "string" }
 
 // addSettingFlags adds the remaining flags that the check modules declare for their settings, such as --trace. Call the
 // returned function after the command line has been parsed, to get the settings that the user gave as flags.

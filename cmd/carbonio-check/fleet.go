@@ -13,6 +13,8 @@ import (
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
+	"carbonio-check/internal/model/invocation"
+	"carbonio-check/report"
 )
 
 func newFleetCommand(suite checks.Suite) *cobra.Command {
@@ -39,6 +41,7 @@ are still checked.`,
 				names, opts.AnsibleArgs = args[:dash], args[dash:]
 			}
 			opts.Probes, names = observe.ExpandUpgrade(opts.Probes, names)
+			reportOpts.Invocation = invocation.Invocation{Command: repeatCommand(cmd), IsUnderSudo: isUnderSudo()}
 			env := newConfiguredEnv(cmd, suite, &opts.Probes.ConfigPaths)
 			return checkFleet(cmd.Context(), env, opts, reportOpts, names)
 		},
@@ -69,6 +72,9 @@ func checkFleet(
 ) error {
 	if err := cmp.Or(reportOpts.Validate(), opts.Probes.Validate()); err != nil {
 		return err
+	}
+	if reportOpts.HasFormat("script") {
+		return report.ErrSeveralNodes
 	}
 
 	run := func(publisher *reporting.Publisher) error {

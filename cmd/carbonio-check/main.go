@@ -37,7 +37,10 @@ var release string
 // node, on which they run the example commands from the manual.
 var newLocalHost = machine.Local
 
-func main() { os.Exit(runCommandLine(os.Args[1:])) }
+func main() {
+	programName = os.Args[0]
+	os.Exit(runCommandLine(os.Args[1:]))
+}
 
 // runCommandLine runs the command line args and returns the exit status.
 func runCommandLine(args []string) int {

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
+	"carbonio-check/internal/model/invocation"
 	"carbonio-check/platform"
 	"carbonio-check/report"
 	"carbonio-check/runner"
@@ -71,6 +72,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 				return app.ExitCannotRun
 			}
 			opts.probes, names = observe.ExpandUpgrade(opts.probes, names)
+			opts.report.Invocation = invocation.Invocation{Command: repeatCommand(cmd), IsUnderSudo: isUnderSudo()}
 			env := newConfiguredEnv(cmd, suite, &opts.probes.ConfigPaths)
 			return checkThisNode(cmd.Context(), env, opts, names)
 		},
@@ -135,6 +137,7 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 	if err := opts.validate(); err != nil {
 		return err
 	}
+	opts.report.Invocation.Machine = observe.IdentifyMachine(env, opts.probes)
 
 	run := func(publisher *reporting.Publisher) error { return observeAndPublish(ctx, env, opts, names, publisher) }
 	return reporting.PublishAndNotify(ctx, env, opts.report, opts.probes.ConfigPaths, run)
@@ -151,7 +154,6 @@ func observeAndPublish(
 		return err
 	}
 
-	publisher.MachineFingerprint = observe.MachineFingerprint(env, opts.probes)
 	merger := records.NewMerger(opts.report.Pseudonymise)
 
 	if opts.allowsLazyGuards(observer.Selection) {

@@ -41,11 +41,11 @@ func assertScreen(t *testing.T, name, commandLine string, maxLines int) {
 
 func TestScreensOfASingleServer(t *testing.T) {
 	assertScreen(t, "stopped-service", "demo --single --installed --broken", 24)
-	assertScreen(t, "stock-server", "demo --single --broken", 74)
+	assertScreen(t, "stock-server", "demo --single --broken", 60)
 }
 
 func TestSlowScreensOfAPlatform(t *testing.T) {
-	assertScreen(t, "broken-platform", "demo --installed --broken", 203)
+	assertScreen(t, "broken-platform", "demo --installed --broken", 210)
 	assertScreen(t, "upgrade", "demo --upgrade", 120)
 }
 

@@ -1,7 +1,7 @@
 
 const all = (selector, within = document) => [...within.querySelectorAll(selector)];
 
-for (const fix of all(".fix pre")) {
+for (const fix of all(".fix pre:not(.edits)")) {
   const button = document.createElement("button");
   button.type = "button";
   button.textContent = "Copy";

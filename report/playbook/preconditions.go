@@ -5,87 +5,40 @@ package playbook
 import (
 	"maps"
 	"net/netip"
-	"regexp"
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/stage"
+	"carbonio-check/internal/remedy/precondition"
 	"carbonio-check/internal/x/xslices"
-)
-
-// The preconditions of a node that was checked before the installation. Carbonio's packages are named as
-// packages.IsCarbonioName says.
-var (
-	noVersionFile = checks.Precondition{
-		Path:         "/opt/zextras/.version",
-		Pattern:      `\S`,
-		MustNotMatch: true,
-		Expected:     "Carbonio is not installed",
-	}
-	noBootstrap = checks.Precondition{
-		Path:         "/opt/zextras/.install_history",
-		Pattern:      `CONFIGURED`,
-		MustNotMatch: true,
-		Expected:     "carbonio-bootstrap has not been run",
-	}
-	noCorePackage = checks.Precondition{
-		Path:         "/usr/bin/carbonio-bootstrap",
-		Pattern:      `\S`,
-		MustNotMatch: true,
-		Expected:     "Carbonio is not installed",
-	}
-	noDebianPackages = checks.Precondition{
-		Path:         "/var/lib/dpkg/status",
-		Pattern:      `^Package: (carbonio(?!-check$)|service-discover).*\nStatus: \w+ ok (?!config-files|not-installed)`,
-		MustNotMatch: true,
-		Expected:     "Carbonio is not installed",
-	}
 )
 
 // RequireAddress makes the play stop unless the node still has the address, which tasks write on any node.
 // The node becomes a host of the play, even if it has no task.
 func (p *Play) RequireAddress(node checks.Vantage, address netip.Addr) {
 	p.addNode(node)
-	p.require(node.Node, checks.Precondition{
-		// The kernel lists each address of the machine there, followed by its routes.
-		Path:     "/proc/net/fib_trie",
-		Pattern:  `-- ` + regexp.QuoteMeta(address.String()) + `\n( +/.*\n)*? +/32 host LOCAL`,
-		Expected: "the node has the address " + address.String(),
-	})
+	p.require(node.Node, precondition.HasAddress(address))
 }
 
-func (p *Play) require(node string, precondition checks.Precondition) {
+func (p *Play) require(node string, condition checks.Precondition) {
 	if p.nodesByPrecondition == nil {
 		p.nodesByPrecondition = map[checks.Precondition][]string{}
 	}
-	if p.nodesByPrecondition[precondition] == nil {
-		p.preconditions = append(p.preconditions, precondition)
+	if p.nodesByPrecondition[condition] == nil {
+		p.preconditions = append(p.preconditions, condition)
 	}
-	p.nodesByPrecondition[precondition] = append(p.nodesByPrecondition[precondition], node)
+	p.nodesByPrecondition[condition] = append(p.nodesByPrecondition[condition], node)
 }
 
 // requireNotInstalled adds the precondition that Carbonio has not been installed since the check. It returns the nodes
 // that must ask rpm, whose database is no text file.
 func (p *Play) requireNotInstalled() (rpmNodes []string) {
 	for _, name := range slices.Sorted(maps.Keys(p.nodes)) {
-		node := p.nodes[name]
-
-		// A node in a partial stage already has some of the packages or files.
-		switch {
-		case node.Stage == stage.Remains:
-			p.require(name, noCorePackage)
-		case node.Stage == stage.Unfinished && !node.IsNamed:
-			p.require(name, noBootstrap)
+		conditions, needsRPM := precondition.NotInstalled(p.nodes[name])
+		for _, condition := range conditions {
+			p.require(name, condition)
 		}
-		if node.Phase != checks.Preinstall || node.Stage.IsPartial() {
-			continue
-		}
-
-		p.require(name, noVersionFile)
-		if node.OS.Family() == "rhel" {
+		if needsRPM {
 			rpmNodes = append(rpmNodes, name)
-		} else {
-			p.require(name, noDebianPackages)
 		}
 	}
 	return rpmNodes
@@ -98,7 +51,7 @@ func (p *Play) writePreconditions(out *yamlWriter) {
 		out.lines(taskIndent, `
 - name: Stop if Carbonio has been installed since the check  # noqa: command-instead-of-module
   tags: [always]
-  ansible.builtin.command: rpm -qa --qf '%{NAME}\n' 'carbonio*' 'service-discover*'
+  ansible.builtin.command: `+precondition.ListRPMPackages+`
   register: carbonio_packages
   check_mode: false
   changed_when: false
@@ -111,7 +64,7 @@ func (p *Play) writePreconditions(out *yamlWriter) {
 		return
 	}
 
-	paths := xslices.Map(p.preconditions, func(precondition checks.Precondition) string { return precondition.Path })
+	paths := xslices.Map(p.preconditions, func(condition checks.Precondition) string { return condition.Path })
 	out.lines(taskIndent, `
 - name: Read the files that were checked
   tags: [always]
@@ -150,17 +103,17 @@ func (p *Play) writeExpectedState(out *yamlWriter) {
 	}
 
 	out.lines(indentStep, "vars:\n  expected_state:")
-	for _, precondition := range p.preconditions {
+	for _, condition := range p.preconditions {
 		fields := []field{
-			{"path", checks.TaskText(precondition.Path)},
-			{"expected", checks.TaskText(precondition.Expected)},
-			{"pattern", checks.TaskText(precondition.Pattern)},
-			{"must_match", checks.TaskFlag(!precondition.MustNotMatch)},
+			{"path", checks.TaskText(condition.Path)},
+			{"expected", checks.TaskText(condition.Expected)},
+			{"pattern", checks.TaskText(condition.Pattern)},
+			{"must_match", checks.TaskFlag(!condition.MustNotMatch)},
 		}
-		if precondition.OfChecksum {
+		if condition.OfChecksum {
 			fields = append(fields, field{"of_checksum", checks.TaskFlag(true)})
 		}
-		if nodes := xslices.SortedUnique(p.nodesByPrecondition[precondition]); len(nodes) < len(p.nodes) {
+		if nodes := xslices.SortedUnique(p.nodesByPrecondition[condition]); len(nodes) < len(p.nodes) {
 			fields = append(fields, field{"nodes", checks.TaskList(nodes)})
 		}
 		out.listItem(keywordIndent, fields)

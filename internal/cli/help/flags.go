@@ -33,6 +33,9 @@ func GroupFlags(flags *pflag.FlagSet, title string) {
 	})
 }
 
+// GroupOf returns the title of a flag's group, or "".
+func GroupOf(flag *pflag.Flag) string { return strings.Join(flag.Annotations[groupAnnotation], "") }
+
 // flags adds a table for each group of the command's flags, and one for the flags without a group.
 func (p *Page) flags(cmd *cobra.Command) {
 	var titles []string

@@ -2,13 +2,12 @@ package observe
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -37,21 +36,18 @@ func kernelHostname(host checks.Host) string {
 	return "localhost"
 }
 
-// MachineFingerprint returns an identifier of this machine that survives a change of its hostname, or "" if the
-// machine has no ID. It is a digest of /etc/machine-id, because that ID is confidential (machine-id(5)).
-func MachineFingerprint(env app.Env, opts Options) string {
+// IdentifyMachine returns what tells this machine from others. Its fingerprint survives a change of the hostname.
+func IdentifyMachine(env app.Env, opts Options) invocation.Machine {
 	host, err := openHost(env, opts, runner.Selection{})
 	if err != nil {
-		return ""
+		return invocation.Machine{}
 	}
 
-	machineID, err := host.ReadFile("etc/machine-id")
-	if err != nil || len(strings.TrimSpace(machineID)) != machineIDLength {
-		return ""
+	identified := invocation.Machine{Hostname: kernelHostname(host)}
+	if machineID, err := host.ReadFile("etc/machine-id"); err == nil && len(strings.TrimSpace(machineID)) == machineIDLength {
+		identified.Fingerprint = invocation.Fingerprint(machineID)
 	}
-
-	digest := sha256.Sum256([]byte("carbonio-check " + machineID))
-	return hex.EncodeToString(digest[:8])
+	return identified
 }
 
 // findNodeName returns the inventory's name for the machine with the given hostname. If no node has exactly that name,

@@ -42,6 +42,7 @@ func ReportFormats() []Format[report.Report] {
 		PlainFormat("checkmk", report.WriteCheckmk),
 		PlainFormat("prometheus", report.WritePrometheus),
 		PlainFormat("playbook", report.WritePlaybook),
+		PlainFormat("script", report.WriteScript),
 	}
 }
 

@@ -80,14 +80,14 @@ func (p *Publisher) writeAndStore(result report.Report) error {
 }
 
 func (p *Publisher) compareWithPrevious(result report.Report) {
-	previous, damagedFiles, err := p.store.LastComparableRun(result, p.MachineFingerprint)
+	previous, damagedFiles, err := p.store.LastComparableRun(result, p.opts.Invocation.Machine.Fingerprint)
 	p.env.Warn(damagedFiles...)
 	if err != nil {
 		p.warnNotCompared(err)
 	}
 
 	current, changes := previous.Advance(result, p.opts.RemindAfter)
-	current.Machine = p.MachineFingerprint
+	current.Machine = p.opts.Invocation.Machine.Fingerprint
 	p.comparison = previousRunComparison{isValid: err == nil, previous: previous, current: current, changes: changes}
 }
 

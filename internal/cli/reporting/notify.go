@@ -82,7 +82,7 @@ func (p *Publisher) updateChannel(ctx context.Context, channel notify.Channel, r
 	store, stateErr := history.Open(filepath.Join(p.opts.StateDir, channelStateDir, channel.ID))
 	if stateErr == nil {
 		defer store.Close()
-		previous, _, stateErr = store.LastComparableRun(result, p.MachineFingerprint)
+		previous, _, stateErr = store.LastComparableRun(result, p.opts.Invocation.Machine.Fingerprint)
 	}
 
 	var details strings.Builder
@@ -104,7 +104,7 @@ func (p *Publisher) updateChannel(ctx context.Context, channel notify.Channel, r
 	}
 
 	if store != nil {
-		current.Machine = p.MachineFingerprint
+		current.Machine = p.opts.Invocation.Machine.Fingerprint
 		current.Measured = nil
 		if err := store.Replace(current); err != nil {
 			p.env.Warn(channel.Name + ": " + err.Error())

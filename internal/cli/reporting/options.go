@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/model/invocation"
 	"carbonio-check/report"
 )
 
@@ -59,6 +60,10 @@ type Options struct {
 	StateDir string
 	// RemindAfter is the time after which ChangesOnly reports an unchanged problem again.
 	RemindAfter time.Duration
+
+	// Invocation describes the command line. Its machine also identifies the node in the stored state, so that a renamed
+	// node is still compared with its earlier runs.
+	Invocation invocation.Invocation
 }
 
 // Validate returns an error if an option is invalid or contradicts another.
@@ -84,7 +89,11 @@ const hideErrorLinesVariable = "CARBONIO_CHECK_HIDE_ERROR_LINES"
 // reportOptions returns the options of the report. With --changes no output has the error lines of programs, because
 // the outputs of a scheduled run are mailed, or kept in the state directory.
 func (o Options) reportOptions() report.Options {
+	invoked := o.Invocation
+	invoked.ScriptPath, invoked.PlaybookPath = o.pathOf("script"), o.pathOf("playbook")
+
 	return report.Options{
+		Invocation:     invoked,
 		FailOnWarn:     o.FailOn == FailOnWarn,
 		WritesPlaybook: o.HasFormat("playbook"),
 		HideErrorLines: o.Pseudonymise || o.ChangesOnly || os.Getenv(hideErrorLinesVariable) != "",
@@ -97,6 +106,16 @@ func (o Options) HasFormat(name string) bool {
 		format, _, _ := strings.Cut(spec, "=")
 		return format == name
 	})
+}
+
+// pathOf returns the file that an output with the named format goes to, or "".
+func (o Options) pathOf(name string) string {
+	for _, spec := range o.Outputs {
+		if path, hasFormat := strings.CutPrefix(spec, name+"="); hasFormat {
+			return path
+		}
+	}
+	return ""
 }
 
 // isNagiosPlugin reports whether Nagios is the only reader of the report.

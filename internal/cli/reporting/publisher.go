@@ -20,10 +20,6 @@ import (
 
 // A Publisher writes the report of one run to its outputs.
 type Publisher struct {
-	// MachineFingerprint identifies the probed machine in the stored state, so that a renamed node is still
-	// compared with its earlier runs. It is empty if the observations come from other machines.
-	MachineFingerprint string
-
 	env          app.Env
 	opts         Options
 	destinations *output.Destinations[report.Report]

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 )
 
@@ -104,12 +105,12 @@ func reasonToWithhold(scope checks.Scope, node string, phase checks.Phase, autom
 	if conflict := scope.Identity(node).Conflict; conflict != "" {
 		return conflict
 	}
-	if automation.OnlyBeforeInstallation && phase != checks.Preinstall {
+	if automation.OnlyBeforeInstallation && (phase != checks.Preinstall || scope.Vantage(node).IsNamed) {
 		return "Carbonio is installed and depends on the node's names, addresses and clock"
 	}
 
 	for _, written := range automation.Addresses {
-		if identity := scope.Identity(written.Node); !identity.IsConfirmed || identity.Address != written.Address {
+		if !safecmd.MayWriteAddress(scope, written) {
 			return fmt.Sprintf("no independent source confirms that %s is the address of %s", written.Address, written.Node)
 		}
 	}

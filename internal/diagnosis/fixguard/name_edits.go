@@ -37,7 +37,7 @@ func toAdvice(step checks.Step, advice string) checks.Step {
 	replacement := checks.Step{Node: step.Node, Here: step.Here, Advice: advice}
 	if step.Automation != nil {
 		reason := cmp.Or(step.Automation.Withheld, "it could break a name that resolves correctly now")
-		replacement.Automation = &checks.Automation{Withheld: reason}
+		replacement.Automation = &checks.Automation{Withheld: reason, Edits: step.Automation.Edits}
 	}
 	return replacement
 }

@@ -7,16 +7,19 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
 
-// A Kind says what the lines of a block are for. The values are labels.
+// A Kind says what the lines of a block are for. Those for commands are labels.
 type Kind string
 
 // The kinds of lines.
 const (
 	// Text is lines for a file or a DNS zone, which the sentence before them introduces.
 	Text Kind = ""
+	// Edits is the lines that the fix changes; see [FormatEdits].
+	Edits Kind = "Edits"
 	// Inspect is commands that only look.
 	Inspect Kind = "Inspect"
 	// Run is commands that change something.
@@ -34,20 +37,39 @@ type Block struct {
 	Kind  Kind
 	// Nodes are the machines on which the lines run. There are none if any machine will do.
 	Nodes []string
-	// Lines must not be wrapped.
+	// Lines must not be wrapped like prose.
 	Lines []string
 }
 
 // Label returns the words that stand before the lines, such as "Run on svc1:", or "" if they need none.
 func (b Block) Label() string {
 	switch {
-	case len(b.Lines) == 0 || b.Kind == Text:
+	case len(b.Lines) == 0 || b.Kind == Text || b.Kind == Edits:
 		return ""
 	case len(b.Nodes) == 0:
 		return string(b.Kind) + ":"
 	}
 	return string(b.Kind) + " on " + strings.Join(b.Nodes, ", ") + ":"
 }
+
+// HasCommands reports whether the lines are meant for a shell.
+func (b Block) HasCommands() bool { return b.Label() != "" }
+
+// FittedLines returns the lines, with commands broken to fit the width where that is possible between words.
+func (b Block) FittedLines(width int) []string {
+	if !b.HasCommands() {
+		return b.Lines
+	}
+	if !xslices.All(b.Lines, isComment) {
+		return strings.Split(safecmd.WrapBetweenWords(strings.Join(b.Lines, "\n"), width), "\n")
+	}
+
+	commands := xslices.Map(b.Lines, func(line string) string { return strings.TrimPrefix(line, commentPrefix) })
+	wrapped := safecmd.WrapBetweenWords(strings.Join(commands, "\n"), width-len(commentPrefix))
+	return xslices.Map(strings.Split(wrapped, "\n"), func(line string) string { return commentPrefix + line })
+}
+
+func isComment(line string) bool { return strings.HasPrefix(line, commentPrefix) }
 
 // CanBeIndented reports whether the lines still work if they are pasted with spaces before them. A here-document would
 // never end.
@@ -61,25 +83,52 @@ func Arrange(remedy checks.Remedy) []Block {
 	var blocks []Block
 	lastProse := ""
 	for _, step := range remedy {
-		block := newBlock(step)
-		if block.Prose == lastProse {
-			block.Prose = ""
+		parts := newBlocks(step)
+		if parts[0].Prose == lastProse && len(parts) == 1 {
+			parts[0].Prose = ""
 		}
-		lastProse = cmp.Or(block.Prose, lastProse)
+		lastProse = cmp.Or(parts[0].Prose, lastProse)
 
-		if len(blocks) == 0 || !blocks[len(blocks)-1].absorb(block) {
-			blocks = append(blocks, block)
+		for _, block := range parts {
+			if len(blocks) == 0 || !blocks[len(blocks)-1].absorb(block) {
+				blocks = append(blocks, block)
+			}
 		}
 	}
 	return blocks
 }
 
+// newBlocks returns the block of a step, after one for the edits if its prose shows any.
+func newBlocks(step checks.Step) []Block {
+	if step.Automation == nil {
+		return []Block{newBlock(step)}
+	}
+	before, lines, after := CutEdits(cmp.Or(step.Summary, step.Advice), step.Automation.Edits)
+	if len(lines) == 0 {
+		return []Block{newBlock(step)}
+	}
+
+	edits := Block{Prose: before, Kind: Edits, Lines: lines}
+	if step.Run == "" {
+		edits.Prose = OnNode(step.Node, before)
+		step.Node = ""
+	}
+	step.Summary, step.Advice = after, ""
+	return []Block{edits, newBlock(step)}
+}
+
+// OnNode returns prose that names the node, which may be empty.
+func OnNode(node, prose string) string {
+	if node == "" || strings.Contains(" "+prose, " "+node) {
+		return prose
+	}
+	return strings.TrimSpace("On " + node + ": " + prose)
+}
+
 func newBlock(step checks.Step) Block {
 	block := Block{Prose: cmp.Or(step.Summary, step.Advice)}
 	if step.Run == "" {
-		if step.Node != "" && !strings.Contains(" "+block.Prose, " "+step.Node) {
-			block.Prose = "On " + step.Node + ": " + block.Prose
-		}
+		block.Prose = OnNode(step.Node, block.Prose)
 		return block.withQuotedCommand()
 	}
 
@@ -91,7 +140,7 @@ func newBlock(step checks.Step) Block {
 	switch {
 	case step.IsText:
 		block.Lines = xslices.Map(block.Lines, func(line string) string { return strings.TrimPrefix(line, commentPrefix) })
-	case xslices.All(block.Lines, func(line string) bool { return strings.HasPrefix(line, commentPrefix) }):
+	case xslices.All(block.Lines, isComment):
 		block.Kind = Guarded
 		if strings.Contains(block.Prose, "#") { // The sentence has explained the sign.
 			block.Kind = Run

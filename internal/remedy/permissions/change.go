@@ -107,9 +107,13 @@ func (c Change) Automation() checks.Automation {
 		return checks.Automation{}
 	}
 
-	return checks.Automation{Tasks: []checks.Task{{
+	task := checks.Task{
 		Name:   c.TaskName,
 		Module: "ansible.builtin.file",
 		Args:   map[string]checks.TaskValue{"path": checks.TaskText(c.Targets[0].Path), "mode": checks.TaskText(c.Mode)},
-	}}}
+	}
+	return checks.Automation{
+		Tasks:    []checks.Task{task},
+		DoneTest: shell.Commandf("find -H %s -maxdepth 0 -perm %s | grep -q .", c.Targets[0].Path, c.Mode),
+	}
 }

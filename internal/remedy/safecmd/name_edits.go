@@ -24,6 +24,17 @@ func NameEditCaution(scope checks.Scope, node string) string {
 	return ""
 }
 
+// MayWriteAddress reports whether a generated file may give a node's name an address. That needs an independent source.
+// A new single server is exempt, because it has no peers that could expect another of its addresses, and behind NAT
+// no source could confirm its own.
+func MayWriteAddress(scope checks.Scope, written checks.NodeAddress) bool {
+	identity := scope.Identity(written.Node)
+	isNewSingleServer := scope.Topology.Assumed != "" && len(scope.Topology.Nodes) == 1 &&
+		scope.Vantage(written.Node).Phase == checks.Preinstall
+
+	return identity.Address == written.Address && (identity.IsConfirmed || isNewSingleServer)
+}
+
 // SettleFirst returns the caution for an edit that concerns a node whose sources contradict each other.
 func SettleFirst(node string) string {
 	return fmt.Sprintf("First find out why the sources disagree about %s, and make the following change only if it "+

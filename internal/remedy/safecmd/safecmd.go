@@ -8,8 +8,10 @@ package safecmd
 
 import (
 	"slices"
+	"strings"
 
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/x/xslices"
 )
 
 // backupSuffix is more than ".bak", because administrators often have a FILE.bak of their own. It must end in ".bak":
@@ -25,6 +27,32 @@ func Chain(commands ...shell.Command) shell.Command { return Wrap(shell.Join(" &
 // Unless returns a chain of the commands that is skipped if the test succeeds.
 func Unless(test shell.Command, commands ...shell.Command) shell.Command {
 	return Wrap(shell.Commandf("if ! %s; then\n  %s\nfi", test, shell.Join(" &&\n  ", commands...)))
+}
+
+// StopPrefix starts the line by which a guard explains why it has stopped a chain.
+const StopPrefix = "Stopped because "
+
+// Require returns a guard for a chain, which fails with the reason unless the test succeeds. The reason is a clause; see
+// [shell.Sentencef] for its arguments.
+func Require(test shell.Command, reason shell.Format, args ...any) shell.Command {
+	return shell.Commandf("{ %s ||\n  { %s; }; }", test, Stop(reason, args...))
+}
+
+// Stop returns the commands that print the reason and fail. Unlike exit, they leave a terminal open.
+func Stop(reason shell.Format, args ...any) shell.Command {
+	sentence := shell.Sentencef(StopPrefix+reason+".", args...)
+	if sentence.IsRefused() {
+		return sentence
+	}
+
+	// As separate words, the sentence can be wrapped readably.
+	words := xslices.Map(strings.Fields(sentence.String()), shell.Quote)
+	return shell.Commandf("echo %s >&2; false", shell.Join(" ", words...))
+}
+
+// IsUnchangedBySed returns a test that succeeds if a script for "sed -E" would leave the file as it is.
+func IsUnchangedBySed(file, script string) shell.Command {
+	return shell.Commandf("sed -E %s %s | cmp -s - %[2]s", shell.Quote(script), file)
 }
 
 // Edit returns a chain that backs up a file and then changes it. The command must leave the file alone if it
@@ -46,9 +74,10 @@ func Write(file string, makeContent ...shell.Command) shell.Command {
 // ReplaceSteps returns the commands that make a file's new content in the temporary file "$new", back up the file, and
 // only then overwrite it. That keeps its links, mode, owner and label, and also works if it is a mount point.
 func ReplaceSteps(file string, backup shell.Command, makeContent ...shell.Command) []shell.Command {
+	hasContent := Require(shell.Commandf(`test -s "$new"`), "the result is empty")
 	// cp has its path because root's alias on RHEL would prompt.
-	putInPlace := shell.Commandf(`test -s "$new" && /bin/cp "$new" %s && rm -f "$new"`, file)
-	return slices.Concat([]shell.Command{shell.Commandf("new=$(mktemp)")}, makeContent, []shell.Command{backup, putInPlace})
+	putInPlace := shell.Commandf(`/bin/cp "$new" %s && rm -f "$new"`, file)
+	return slices.Concat([]shell.Command{shell.Commandf("new=$(mktemp)")}, makeContent, []shell.Command{hasContent, backup, putInPlace})
 }
 
 // BackupPath returns the name of a file's newest backup.

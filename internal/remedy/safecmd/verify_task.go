@@ -2,7 +2,15 @@ package safecmd
 
 // This file has the playbook's task that follows the start of a service.
 
-import "carbonio-check/checks"
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+)
+
+// IsRunning returns a test that succeeds if one of the units is running.
+func IsRunning(units ...string) shell.Command {
+	return shell.Commandf("systemctl is-active --quiet %s", units)
+}
 
 // VerifyRunning returns a task that fails unless one of the units is active within about ten seconds. The start itself
 // proves nothing, because timedatectl and some kinds of units report success before the service has read its

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/x/lazyregexp"
 )
 
 // maxWidth is the room for a command on a screen of 80 columns, where a report indents it by up to 14.
@@ -46,12 +47,25 @@ func Wrap(command shell.Command) shell.Command {
 	}
 
 	wrap := func(script string) shell.Command {
-		return shell.Commandf(shell.Format(strings.ReplaceAll(wrapScript(script), "%", "%%")))
+		wrapped := wrapScript(script, maxWidth, insideWord)
+		return shell.Commandf(shell.Format(strings.ReplaceAll(wrapped, "%", "%%")))
 	}
 	return shell.PerOS(wrap(command.String()), wrap(command.OnRHEL()))
 }
 
-func wrapScript(script string) string {
+// WrapBetweenWords is like [Wrap] for a screen of any width, but leaves a line too long before it breaks a word.
+func WrapBetweenWords(script string, width int) string {
+	return wrapScript(script, width, betweenWords)
+}
+
+// brokenWordPattern matches what [Wrap] inserts into a word.
+var brokenWordPattern = lazyregexp.New(`'\$\(\n *\)'|"\$\(\n *\)"|\$\(\n *\)`)
+
+// JoinBrokenWords undoes the breaks inside words, which a file does not need.
+func JoinBrokenWords(script string) string { return brokenWordPattern.ReplaceAllString(script, "") }
+
+// wrapScript uses no break that is less readable than worst.
+func wrapScript(script string, width int, worst breakKind) string {
 	if strings.Contains(script, "<<") {
 		return script
 	}
@@ -59,26 +73,27 @@ func wrapScript(script string) string {
 	var scanner breakScanner
 	lines := strings.Split(script, "\n")
 	for i, line := range lines {
-		lines[i] = wrapLine(line, scanner.findBreaks(line))
+		breaks := slices.DeleteFunc(scanner.findBreaks(line), func(candidate lineBreak) bool { return candidate.kind < worst })
+		lines[i] = wrapLine(line, breaks, width)
 	}
 	return strings.Join(lines, "\n")
 }
 
-func wrapLine(line string, breaks []lineBreak) string {
+func wrapLine(line string, breaks []lineBreak, width int) string {
 	indent := strings.Repeat(" ", len(line)-len(strings.TrimLeft(line, " "))+2)
 
 	wordEnd := len(line)
 	for i, candidate := range slices.Backward(breaks) {
 		if candidate.kind >= betweenWords {
-			breaks[i].startsLongWord = candidate.kind == betweenWords && len(indent)+wordEnd-candidate.at > maxWidth
+			breaks[i].startsLongWord = candidate.kind == betweenWords && len(indent)+wordEnd-candidate.at > width
 			wordEnd = candidate.at + len(candidate.end)
 		}
 	}
 
 	var wrapped strings.Builder
 	prefix, from := "", 0
-	for len(prefix)+len(line)-from > maxWidth && len(breaks) > 0 {
-		i := chooseBreak(breaks, from+maxWidth-len(prefix))
+	for len(prefix)+len(line)-from > width && len(breaks) > 0 {
+		i := chooseBreak(breaks, from+width-len(prefix), width)
 		chosen := breaks[i]
 		wrapped.WriteString(strings.TrimRight(prefix+line[from:chosen.at]+chosen.end, " ") + "\n")
 
@@ -89,11 +104,11 @@ func wrapLine(line string, breaks []lineBreak) string {
 }
 
 // chooseBreak returns the index of the last of the most readable breaks that end the line by the limit, or else 0.
-func chooseBreak(breaks []lineBreak, limit int) int {
+func chooseBreak(breaks []lineBreak, limit, width int) int {
 	best := 0
 	for i := 0; i < len(breaks) && breaks[i].at <= limit; i++ {
 		// A break that leaves more than half of the line empty is only worth it if it keeps the next word whole.
-		isBestTooEarly := breaks[best].at < limit-maxWidth/2 && (breaks[best].kind < betweenWords || breaks[best].startsLongWord)
+		isBestTooEarly := breaks[best].at < limit-width/2 && (breaks[best].kind < betweenWords || breaks[best].startsLongWord)
 		if breaks[i].at+len(breaks[i].end) <= limit && (breaks[i].kind >= breaks[best].kind || isBestTooEarly) {
 			best = i
 		}

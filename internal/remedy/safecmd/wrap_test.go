@@ -70,6 +70,6 @@ func FuzzWrap(f *testing.F) {
 	f.Add(strings.Repeat(`sed 's/a b/\1/' "$new" /etc/a.conf && `, 9) + "# a 'comment")
 	f.Fuzz(func(t *testing.T, script string) {
 		withoutBreaks := strings.NewReplacer(" ", "", "\n", "", `\`, "", "'", "", `"`, "", "$", "", "(", "", ")", "").Replace
-		assert.Equal(t, withoutBreaks(script), withoutBreaks(wrapScript(script)))
+		assert.Equal(t, withoutBreaks(script), withoutBreaks(wrapScript(script, maxWidth, insideWord)))
 	})
 }

@@ -1,4 +1,4 @@
-package playbook
+package precondition
 
 import (
 	"testing"
@@ -9,8 +9,8 @@ import (
 	"carbonio-check/internal/model/stage"
 )
 
-// A play must accept the packages that were already there, and refuse the step that has followed since.
-func TestPlayStopsIfTheInstallationHasMovedOn(t *testing.T) {
+// A play or a script must accept the packages that were already there, and refuse the step that has followed since.
+func TestInstallationMustNotHaveMovedOn(t *testing.T) {
 	for name, test := range map[string]struct {
 		node checks.Vantage
 		want []checks.Precondition
@@ -22,8 +22,7 @@ func TestPlayStopsIfTheInstallationHasMovedOn(t *testing.T) {
 		"remains":     {checks.Vantage{Phase: checks.Health, Stage: stage.Remains}, []checks.Precondition{noCorePackage}},
 		"running":     {checks.Vantage{Phase: checks.Health, Stage: stage.Running}, nil},
 	} {
-		play := Play{nodes: map[string]checks.Vantage{"mail": test.node}}
-		play.requireNotInstalled()
-		assert.Equal(t, test.want, play.preconditions, name)
+		conditions, _ := NotInstalled(test.node)
+		assert.Equal(t, test.want, conditions, name)
 	}
 }

@@ -1,0 +1,74 @@
+package report
+
+// This file chooses what goes into the generated script. Package script writes it.
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"carbonio-check/internal/remedy/script"
+)
+
+// ErrSeveralNodes is returned by [WriteScript] for a run that was not on one node.
+var ErrSeveralNodes = errors.New("--output script fixes only the node on which the checks run; " +
+	"for several nodes, use carbonio-check fleet with --output playbook=fix.yml")
+
+// WriteScript writes the remedies of one node as a bash script. It makes the steps that [WritePlaybook] would turn into
+// tasks, and lists the other problems.
+func WriteScript(w io.Writer, report Report) error {
+	vantages := report.platformVantages()
+	if len(vantages) != 1 {
+		return ErrSeveralNodes
+	}
+
+	fixes := script.Script{
+		Title:        vantages[0].Node + "\n" + report.Run.describeFixes(),
+		Node:         vantages[0],
+		Machine:      report.options.Invocation.Machine,
+		CheckCommand: report.checkCommand(scriptFile),
+	}
+
+	rules, describer := newAutomator(report, scriptFile), newDescriber(report)
+	for _, entry := range entriesInPlayOrder(report.Findings) {
+		for _, line := range entry.lines {
+			problem := describer.describeLine(line, maxNamesInList) + " (" + line.check + ")"
+			for _, result := range line.results {
+				fixes.AddFix(problem, rules.automatedSteps(result))
+			}
+		}
+	}
+
+	for _, entry := range report.overview().entries() {
+		for _, item := range listLeftOver(entry, rules, describer) {
+			fixes.AddLeftOver(item)
+		}
+	}
+	return fixes.Write(w)
+}
+
+// listLeftOver returns what the script leaves of an entry: the problem, or only the steps that follow the automated ones.
+func listLeftOver(entry *problemEntry, rules automator, describer describer) []string {
+	var items []string
+	for _, result := range entry.resultsToFix() {
+		steps := rules.divide(result, result.Steps)
+		if len(steps.automated) == 0 || steps.needsPerson {
+			return []string{describer.summarizeEntry(entry) + " (" + entry.lines[0].check + ")"}
+		}
+
+		for _, step := range steps.manual {
+			items = append(items, strings.TrimSpace(step.Summary+step.Advice+"\n"+step.Run))
+		}
+	}
+	return items
+}
+
+// describeFixes returns the sentences that introduce a generated file.
+func (r RunInfo) describeFixes() string {
+	text := fmt.Sprintf("Fixes for what carbonio-check %s found on %s.", r.Tool, r.Started.UTC().Format("2006-01-02 at 15:04 UTC"))
+	if r.Interrupted {
+		text += "\nThat run was interrupted, so there may be more to fix."
+	}
+	return text
+}
