@@ -30,6 +30,6 @@ func majorVersion(os checks.OS) string {
 // unlessInstalled returns a chain that only prints a reason if it is pasted after Carbonio has been installed. The user and
 // the directories that it changes then belong to Carbonio. coreFile is a file of carbonio-core that the node lacks.
 func unlessInstalled(coreFile string, commands ...shell.Command) shell.Command {
-	return safecmd.Wrap(shell.Commandf("if test -e %s; then\n"+
-		"  echo 'Stopped because Carbonio is installed now.' >&2; false\nelse\n  %s\nfi", coreFile, shell.Join(" &&\n  ", commands...)))
+	return safecmd.Wrap(shell.Commandf("if test -e %s; then\n  %s\nelse\n  %s\nfi",
+		coreFile, safecmd.Stop("Carbonio is installed now"), shell.Join(" &&\n  ", commands...)))
 }

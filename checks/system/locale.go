@@ -17,8 +17,8 @@ import (
 var localeCheck = &checks.Check{
 	ID:    "system.locale",
 	Title: "The system locale is en_US.UTF-8, and that locale is installed",
-	Why: "Other locales change PostgreSQL's sort order and can break scripts. Carbonio's scripts depend on the " +
-		"output that commands have with en_US.UTF-8. " +
+	Why: "A locale other than en_US.UTF-8 changes PostgreSQL's sort order and the command output that Carbonio's " +
+		"scripts depend on. " +
 		"From release 26.12, Carbonio's installer also rejects other values of LANGUAGE, and other locales in its SSH " +
 		"session. SSH forwards the locale of the control node.",
 	Manual: "cat /etc/default/locale /etc/locale.conf; locale; locale -a | grep en_US",

@@ -41,7 +41,7 @@ func assertScreen(t *testing.T, name, commandLine string, maxLines int) {
 
 func TestScreensOfASingleServer(t *testing.T) {
 	assertScreen(t, "stopped-service", "demo --single --installed --broken", 24)
-	assertScreen(t, "stock-server", "demo --single --broken", 60)
+	assertScreen(t, "stock-server", "demo --single --broken", 61)
 }
 
 func TestSlowScreensOfAPlatform(t *testing.T) {

@@ -220,14 +220,17 @@ remember_files() {
 
 # list_backups names the backup of each file that has changed, and makes one if the commands have not.
 list_backups() {
-  local i path old backup
+  local i path old backup listed=''
   for i in "${!paths[@]}"; do
     path=${paths[i]} old=$work/$1.$i backup=${paths[i]}.before-fix.bak
-    if [ ! -e "$old" ]; then
+    if [ "$path" -ef "$listed" ]; then
+      continue # It is another name of the same file.
+    elif [ ! -e "$old" ]; then
       [ ! -e "$path" ] || echo "new file: $path"
     elif ! cmp -s -- "$old" "$path"; then
       [ "$(identify "$backup")" != "${backups[i]}" ] || cp -p --backup=numbered -- "$old" "$backup" || continue
       echo "backup: $backup"
+      listed=$path
     fi
   done
 }
