@@ -39,7 +39,7 @@ func newAutomator(report Report, file fixFile) automator {
 			a.exclusionReasons[node.Name] = "it is for another node"
 		case file == playbookFile && looksLikeHostPattern(node.Name):
 			a.exclusionReasons[node.Name] = "Ansible would read the node name as a host pattern"
-		case len(node.Components) == 0:
+		case len(node.Components) == 0 && len(report.Run.Inventories) > 0:
 			a.exclusionReasons[node.Name] = "the node is in no Carbonio group"
 		default:
 			a.exclusionReasons[node.Name] = ""
@@ -112,6 +112,16 @@ func (a automator) isLeftToPerson(result Result, step checks.Step) bool {
 		return true
 	}
 	return a.file == scriptFile && !a.makesWholeStep(result, step)
+}
+
+// findWithheldReason returns why the diagnosis has withheld one of the steps, or "".
+func findWithheldReason(steps checks.Remedy) string {
+	for _, step := range steps {
+		if step.Automation != nil && step.Automation.Withheld != "" {
+			return step.Automation.Withheld
+		}
+	}
+	return ""
 }
 
 // makesWholeStep reports whether the file makes all that the commands of an automated step would. It does not if they

@@ -92,6 +92,27 @@ func TestScreenAgreesWithTheOfferedFile(t *testing.T) {
 	}
 }
 
+func TestScriptSaysWhatItLeavesAndWhy(t *testing.T) {
+	withheld := editRemedy()
+	withheld[0].Automation.Withheld = "the sources disagree"
+	withFollowUp := editRemedy().Then(checks.Fixf("Then look.").InspectHere("cat /etc/table"))
+
+	script := render(t, WriteScript, reportOnNodes(nil, []string{"a"},
+		failureOn("a", "hosts.self", withheld), failureOn("a", "system.locale", withFollowUp)))
+	assert.Contains(t, script, "follow_ups=(\n  'Then look.\ncat /etc/table'\n)")
+	assert.Contains(t, script, "(hosts.self)\nThe script does not fix this, because the sources disagree.'\n)")
+}
+
+// Without an inventory, another host in /etc/hosts makes the roles of all nodes unknown.
+func TestScriptServesANodeOfUnknownRoles(t *testing.T) {
+	report := reportOnNodes(nil, []string{"a"}, failureOn("a", "hosts.self", editRemedy()))
+	report.Platform.Nodes[0].Components = nil
+	assert.Contains(t, render(t, WriteScript, report), "apply_1()")
+
+	report.Run.Inventories = []string{"inventory"}
+	assert.NotContains(t, render(t, WriteScript, report), "apply_1()")
+}
+
 func TestScriptLeavesOutWaivedProblems(t *testing.T) {
 	waived := failureOn("a", "hosts.self", editRemedy())
 	waived.Waived = &checks.Waived{Reason: "known"}

@@ -235,10 +235,8 @@ func shellAutomation(result Result, step checks.Step) *checks.Automation {
 
 // manualFixReason returns why the steps of the result's remedy are left to a person.
 func manualFixReason(result Result, steps checks.Remedy) string {
-	for _, step := range steps {
-		if step.Automation != nil && step.Automation.Withheld != "" {
-			return step.Automation.Withheld
-		}
+	if reason := findWithheldReason(steps); reason != "" {
+		return reason
 	}
 
 	switch {

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"carbonio-check/internal/remedy/script"
+	"carbonio-check/internal/x/xslices"
 )
 
 // ErrSeveralNodes is returned by [WriteScript] for a run that was not on one node.
@@ -41,27 +41,30 @@ func WriteScript(w io.Writer, report Report) error {
 	}
 
 	for _, entry := range report.overview().entries() {
-		for _, item := range listLeftOver(entry, rules, describer) {
-			fixes.AddLeftOver(item)
-		}
+		problem := describer.summarizeEntry(entry) + " (" + entry.lines[0].check + ")"
+		addManualPart(&fixes, problem, xslices.Map(entry.resultsToFix(), func(result Result) dividedRemedy {
+			return rules.divide(result, result.Steps)
+		}))
 	}
 	return fixes.Write(w)
 }
 
-// listLeftOver returns what the script leaves of an entry: the problem, or only the steps that follow the automated ones.
-func listLeftOver(entry *problemEntry, rules automator, describer describer) []string {
-	var items []string
-	for _, result := range entry.resultsToFix() {
-		steps := rules.divide(result, result.Steps)
-		if len(steps.automated) == 0 || steps.needsPerson {
-			return []string{describer.summarizeEntry(entry) + " (" + entry.lines[0].check + ")"}
+// addManualPart adds what the script leaves of a problem: the problem itself, or only the steps that follow its own.
+func addManualPart(fixes *script.Script, problem string, remedies []dividedRemedy) {
+	for _, remedy := range remedies {
+		if len(remedy.automated) > 0 && !remedy.needsPerson {
+			for _, step := range remedy.manual {
+				fixes.AddFollowUp(step)
+			}
+			continue
 		}
 
-		for _, step := range steps.manual {
-			items = append(items, strings.TrimSpace(step.Summary+step.Advice+"\n"+step.Run))
+		if reason := findWithheldReason(remedy.manual); reason != "" {
+			problem += "\nThe script does not fix this, because " + reason + "."
 		}
+		fixes.AddLeftOver(problem)
+		return
 	}
-	return items
 }
 
 // describeFixes returns the sentences that introduce a generated file.

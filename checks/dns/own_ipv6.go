@@ -94,7 +94,7 @@ func lookUpIPv6Addresses(ctx context.Context, host checks.Host, name string) ([]
 func (v probingNode) judgeOwnIPv6(result checks.LocalResult[ownIPv6Data]) []checks.Finding {
 	data, _ := result.Data()
 	name := result.Target.Name
-	target := "AAAA of " + name
+	target := "AAAA record of " + name
 
 	published := xslices.Filter(data.InDNS, func(address string) bool { return !v.isMadeByDNS64(name, address) })
 	if len(published) == 0 {

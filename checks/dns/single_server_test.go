@@ -185,18 +185,18 @@ var serverCases = map[string]serverCase{
 	"an AAAA record of another machine": {
 		moreOwn:  "2001:db8::10/64",
 		changes:  withAAAA("2001:db8::10", "2001:db8::99"),
-		problems: []string{"warn dns.forward AAAA of mail.acme.net"},
+		problems: []string{"warn dns.forward AAAA record of mail.acme.net"},
 		shows:    []string{"points to 2001:db8::99, which", "want: 2001:db8::10 or no AAAA record"},
 	},
 	"an AAAA record without IPv6, after the installation": {
 		isInstalled: true,
 		changes:     withAAAA("2001:db8::99"),
-		problems:    []string{"warn dns.forward AAAA of mail.acme.net"},
+		problems:    []string{"warn dns.forward AAAA record of mail.acme.net"},
 	},
 	"healthy with several IPv6 addresses": {
 		moreOwn: "fd00::1/64 2001:db8::10/64 2001:db8::11/64",
 		changes: withAAAA("2001:db8::10", "2001:db8::11"),
-		shows:   []string{"pass dns.forward [AAAA of mail.acme.net]"},
+		shows:   []string{"pass dns.forward [AAAA record of mail.acme.net]"},
 	},
 	"healthy with a forwarded IPv6 address": {
 		settings: checks.Settings{"mail_addresses": []string{publicAddress, "2001:DB8::99"}, "relay_host": "relay.acme.net"},

@@ -22,7 +22,7 @@ import (
 )
 
 // RootReason explains why [Read] needs root, for use in [checks.Probe.Root].
-const RootReason = "the rules of ufw, firewalld and nftables are read"
+const RootReason = "the rules of ufw or firewalld are read"
 
 // A Program is the program that manages a node's firewall.
 type Program string

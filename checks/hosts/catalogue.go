@@ -41,7 +41,7 @@ var localhostCheck = &checks.Check{
 		"release 25.12, the installer " +
 		"requires exactly one line with the word localhost. Services can fail if localhost is also on the ::1 line. " +
 		"Before release 26.6, zmconfigd does not start on a mailstore unless localhost has the address 127.0.0.1. The package " +
-		"carbonio-core adds localhost to the ::1 line again, so repeat this check after the installation.",
+		"carbonio-core adds localhost to the ::1 line again. That is only a warning, unless an unfinished playbook would stop at it.",
 	Manual: `grep -Pc '^(?!\s*#).*(?:^|\s)localhost(?:\s|$)' /etc/hosts   # exactly 1` + "\n" + `grep -E '^127\.0\.0\.1\s.*\blocalhost\b' /etc/hosts`,
 	Remedy: checks.Fixf("Keep localhost only on the line for 127.0.0.1. The line for ::1 can keep the names ip6-localhost " +
 		"and ip6-loopback."),

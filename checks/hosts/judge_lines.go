@@ -82,7 +82,11 @@ func (f nodeHostsFile) judgeLocalhost() checks.Finding {
 	missing := len(correct) == 0
 	counted := xslices.Filter(f.lines, playbookCountsAsLocalhost)
 
-	serious, problems := f.localhostProblems(missing, counted)
+	serious, problems := f.localhostProblems(missing, slices.DeleteFunc(slices.Clone(counted), f.isToleratedCoreLine))
+	if slices.ContainsFunc(counted, f.isToleratedCoreLine) {
+		problems = append(problems, checks.Textf("the package carbonio-core has added localhost to the ::1 line in /etc/hosts, "+
+			"but Carbonio's documentation advises against that"))
+	}
 	if len(problems) == 0 {
 		return localhostCheck.Pass(f, "localhost", "localhost resolves only to 127.0.0.1")
 	}
@@ -91,6 +95,17 @@ func (f nodeHostsFile) judgeLocalhost() checks.Finding {
 		Got("%s", cmp.Or(formatLines(counted...), formatLines(correct...), "no localhost")).
 		Want("127.0.0.1 localhost")
 	return f.withSyntaxCauses(f.withCorrection(finding, f.correctLocalhost(counted)), "localhost")
+}
+
+// coreLocalhostEntry is what the postinst of carbonio-core makes of Ubuntu Server's ::1 line (core/PKGBUILD).
+const coreLocalhostEntry = "::1 ip6-localhost ip6-loopback localhost"
+
+// isToleratedCoreLine reports whether the line comes from carbonio-core, and stops nothing. Every default installation
+// runs with it, but a playbook that has not finished would stop at it when it is started again.
+func (f nodeHostsFile) isToleratedCoreLine(line platform.HostsLine) bool {
+	vantage := f.scope.Vantage(f.Vantage)
+	isTolerated := vantage.Phase == checks.Health || vantage.Stage.IsPartial() && f.scope.Topology.Inventory == nil
+	return isTolerated && entryText(line.Raw) == coreLocalhostEntry
 }
 
 // localhostProblems returns the problems of the localhost lines, and whether any of them is serious.
@@ -131,7 +146,7 @@ func (f nodeHostsFile) localhostProblems(
 func (f nodeHostsFile) judgeIPv6() []checks.Finding {
 	var problems []checks.Finding
 	for _, line := range f.lines {
-		if line.IsUsedByResolver() && line.Address.Is6() && !isDistroDefaultIPv6Line(line) {
+		if line.IsUsedByResolver() && line.Address.Is6() && !isDistroDefaultIPv6Line(line) && !f.isToleratedCoreLine(line) {
 			problems = append(problems, f.judgeIPv6Line(line))
 		}
 	}

@@ -6,10 +6,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/stage"
 	"carbonio-check/platform"
 )
 
@@ -59,5 +61,35 @@ func TestOnlyTheNameLocalhostLeavesTheIPv6Line(t *testing.T) {
 		removal := findings[0].Remedy[len(findings[0].Remedy)-1]
 		require.Contains(t, removal.Summary, "\n+ ::1 "+others+"\n")
 		require.True(t, removal.Automation.OnlyBeforeInstallation)
+	}
+}
+
+// The postinst of carbonio-core writes this line. Only a playbook that is started again stops at it.
+func TestLocalhostThatCarbonioCoreHasAdded(t *testing.T) {
+	host := checks.Host{
+		Files:   checkstest.FakeFiles(map[string]string{"etc/hosts": localLine + nodeLines + "::1     ip6-localhost ip6-loopback localhost\n"}),
+		Machine: coreMachine(),
+	}
+
+	for name, test := range map[string]struct {
+		stage     stage.Stage
+		inventory *platform.Inventory
+		want      checks.Status
+	}{
+		"before the packages":      {stage.Clean, nil, checks.Fail},
+		"manual installation":      {stage.Unfinished, nil, checks.Warn},
+		"installation by playbook": {stage.Unfinished, &platform.Inventory{}, checks.Fail},
+	} {
+		scope := coreScope()
+		scope.Vantages[0].Stage, scope.Topology.Inventory = test.stage, test.inventory
+
+		for _, finding := range checkstest.ObserveAndJudge(t, Module, scope, host) {
+			if finding.Check == localhostCheck {
+				assert.Equal(t, test.want, finding.Status, name)
+			}
+			if finding.Check == ipv6Check {
+				assert.Equal(t, test.want == checks.Fail, finding.Status == checks.Fail, name)
+			}
+		}
 	}
 }

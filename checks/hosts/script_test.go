@@ -10,7 +10,6 @@ import (
 	"carbonio-check/fixtures/sandbox"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform"
 	"carbonio-check/report"
 )
 
@@ -21,9 +20,7 @@ func (p generatedPlatform) script(t *testing.T, i int) (script string, offers []
 	alone.nodes, alone.scope.Vantages = p.nodes[i:i+1], p.scope.Vantages[i:i+1]
 
 	options := report.Options{Invocation: invocation.Invocation{Machine: invocation.Machine{Hostname: p.nodes[i].hostname(t)}}}
-	member := p.nodes[i].Node
-	member.Components = []platform.Component{platform.ComponentMTA}
-	result := report.New(report.RunInfo{Vantages: alone.scope.Vantages}, []platform.Node{member}, alone.judgement(t), options)
+	result := report.New(report.RunInfo{Vantages: alone.scope.Vantages}, p.scope.Topology.Nodes, alone.judgement(t), options)
 
 	var text strings.Builder
 	require.NoError(t, report.WriteScript(&text, result))

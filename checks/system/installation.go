@@ -178,6 +178,17 @@ func (n nodeInstallation) reportMissingPackages(names []string) checks.Finding {
 }
 
 func (n nodeInstallation) reportMissingVersionFile() checks.Finding {
+	if n.stage == stage.Unfinished && n.LacksLocalConfig {
+		// Without --force-confmiss, dpkg would respect the deletion of localconfig.xml, which carbonio-bootstrap needs.
+		reinstall := shell.PerOS(
+			shell.Commandf("apt-get install --reinstall -o Dpkg::Options::=--force-confmiss %s", n.Packages),
+			shell.Commandf("dnf reinstall %s", n.Packages),
+		)
+		return n.reportIncomplete("its packages are installed, but their files in /opt/zextras are missing").
+			WithRemedy(checks.Fixf("If /opt/zextras is on a disk that is not mounted, mount it and check again. If the files "+
+				"were deleted, reinstall all of Carbonio's packages.").RunHere("%s", reinstall))
+	}
+
 	return n.reportIncomplete("the file /opt/zextras/.version from carbonio-core is missing").
 		WithRemedy(checks.Fixf("Reinstall carbonio-core.").RunHere("%s", shell.PerOS(
 			shell.Commandf("apt-get install --reinstall carbonio-core"),

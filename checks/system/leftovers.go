@@ -75,7 +75,8 @@ func (in judgeInput) reportRemains(node nodeInstallation) checks.Finding {
 		finding = installLeftoversCheck.Fail(node.basis, node.node,
 			"an earlier Carbonio installation remains on %s, and holds mail", node.node).
 			WithRemedy(checks.Fixf("Do not delete anything, and do not run carbonio-bootstrap. Back up %s first. If this "+
-				"server is to serve that mail again, install the packages of the same release over the present files. Otherwise "+
+				"server is to serve that mail again, install the packages of the same release over the present files, and "+
+				"restore conf/localconfig.xml from a backup if it is gone, because it has the passwords. Otherwise "+
 				"use another machine for the new installation, or stop the old programs and rename those directories once "+
 				"the backup is tested.", english.List(left.dirs())))
 	}

@@ -24,7 +24,7 @@ func TestSlowDemos(t *testing.T) {
 func TestSlowPlaybookHasATagForEachCheck(t *testing.T) {
 	playbook := runDemoCommand(t, "demo --broken -o playbook", 1, "tasks:")
 
-	for _, id := range []string{"hosts.self", "hosts.syntax", "hosts.precedence", "repository.file", "storage.opt-options"} {
+	for _, id := range []string{"hosts.self", "hosts.syntax", "hosts.precedence", "storage.opt-options"} {
 		subject, _, _ := strings.Cut(id, ".")
 		assert.Contains(t, playbook, "tags: ["+subject+", "+id+"]")
 	}

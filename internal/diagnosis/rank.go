@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/checklist"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 )
@@ -79,10 +80,13 @@ var foundations = []string{
 	checks.NetworkGatewayID, checks.NetworkPingID, checks.DNSResolversID, checks.SystemInstallationID, checks.DirectoryPasswordsID,
 }
 
-// foundationRank returns a number that is smallest for [checks.Check.FixFirst] and for the next step of an installation,
-// which only its prerequisites precede. It is greatest if no other fix needs this one.
+// foundationRank returns a number that is smallest for what frees a machine for Carbonio. Next are
+// [checks.Check.FixFirst] and the next step of an installation, which only its prerequisites precede. The number is
+// greatest if no other fix needs this one.
 func (i *draft) foundationRank() int {
 	switch position := slices.Index(foundations, i.head.Check.ID); {
+	case i.head.Marks.Has(mark.EndsOtherUse) && i.head.Marks.Prerequisites() == nil:
+		return -2 // Until then, all other fixes of the machine are withheld.
 	case i.head.Check.FixFirst, i.head.Marks.Prerequisites() != nil:
 		return -1
 	case position >= 0 && i.Status == checks.Fail:

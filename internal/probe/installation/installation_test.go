@@ -103,6 +103,7 @@ func TestStageAndNextStep(t *testing.T) {
 		"mail, and mesh lost":         {layers: []files{server, core, complete, named, mail}, stage: stage.Running},
 		"localconfig.xml lost":        {layers: []files{server, core, complete}, stage: stage.Running},
 		"restored without a history":  {layers: []files{server, core, named}, stage: stage.Running},
+		"/opt is not mounted":         {layers: []files{server, mesh, setUp}, stage: stage.Running},
 		"only mail is left":           {layers: []files{server, core, mail}, stage: stage.Running},
 		"only LDAP's data is left":    {layers: []files{server, core, ldap}, stage: stage.Running},
 		"only a log is left":          {layers: []files{server, core, log}, stage: stage.Running},

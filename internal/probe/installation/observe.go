@@ -136,6 +136,9 @@ func (s *Signs) readProgress(host checks.Host) error {
 		s.LacksMesh = isAbsent(host, meshConfigPath, meshCredentialsPath, "/var/lib/service-discover/data/*")
 		waiting, _ := host.Glob("/etc/zextras/pending-setups.d/*.sh")
 		s.LacksSetups = len(waiting) > 0
+	} else if s.HasCore && !s.HasVersionFile && history == "" {
+		// The node was set up, and has lost /opt/zextras since. Its disk may only be unmounted.
+		s.UsedPath = path.Dir(doneSetupsPattern)
 	}
 
 	s.LacksLocalConfig = isAbsent(host, LocalConfigPath)

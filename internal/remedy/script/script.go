@@ -34,6 +34,7 @@ type Script struct {
 
 	steps         []*step
 	preconditions []checks.Precondition
+	followUps     []string
 	leftOver      []string
 	// oldHostname is set if a step renames the machine.
 	oldHostname string
@@ -76,12 +77,16 @@ func (s *Script) AddFix(problem string, remedy checks.Remedy) {
 	}
 }
 
-// AddLeftOver adds an item to the list of what a person must still do, unless it is there.
-func (s *Script) AddLeftOver(item string) {
-	if !slices.Contains(s.leftOver, item) {
-		s.leftOver = append(s.leftOver, item)
+// AddFollowUp adds a step that a person makes after the automated ones, unless it has been added before.
+func (s *Script) AddFollowUp(followUp checks.Step) {
+	text := strings.TrimSpace(followUp.Summary + followUp.Advice + "\n" + followUp.Run)
+	if !slices.Contains(s.followUps, text) {
+		s.followUps = append(s.followUps, text)
 	}
 }
+
+// AddLeftOver adds a problem that the script does not solve.
+func (s *Script) AddLeftOver(problem string) { s.leftOver = append(s.leftOver, problem) }
 
 // require adds what must be true of the node before an automated step.
 func (s *Script) require(automation *checks.Automation) {
@@ -219,7 +224,7 @@ func (s *Script) Write(w io.Writer) error {
 	notInstalled, needsRPM := precondition.NotInstalled(s.Node)
 	return page.Execute(w, struct {
 		*Script
-		Hostnames, LeftOver                            []string
+		Hostnames, FollowUps, LeftOver                 []string
 		Steps                                          []*step
 		NotInstalled, Preconditions                    []checks.Precondition
 		NeedsRPM                                       bool
@@ -228,6 +233,7 @@ func (s *Script) Write(w io.Writer) error {
 	}{
 		Script:            s,
 		Hostnames:         s.hostnames(),
+		FollowUps:         s.followUps,
 		LeftOver:          s.leftOver,
 		Steps:             s.steps,
 		NotInstalled:      notInstalled,

@@ -88,6 +88,9 @@ apply_3() {
 ############################################################################
 # What the script leaves to a person.
 
+follow_ups=(
+)
+
 left_over=(
   'the MX record is missing'
 )
@@ -300,12 +303,18 @@ confirm() {
   exit 1
 }
 
-print_ending() {
+# print_list HEADING ITEM... prints nothing if there is no item.
+print_list() {
   local item
-  ((${#left_over[@]} == 0)) || printf '\nLeft for you to do:\n'
-  for item in "${left_over[@]}"; do
+  (($# == 1)) || printf '\n%s\n' "$1"
+  for item in "${@:2}"; do
     say '  * ' "$item"
   done
+}
+
+print_ending() {
+  ((pending == 0)) || print_list 'After these changes, as root:' "${follow_ups[@]}"
+  print_list 'Left for you to do; the report has the fixes:' "${left_over[@]}"
   printf '\nCheck again, because one problem can hide another:\n  %s\n' "$check_command"
 }
 
