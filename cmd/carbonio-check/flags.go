@@ -149,6 +149,9 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 	flags.SortFlags = false
 
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(output.ReportFormats()))
+	// Programs take the list for the formats that work in any run.
+	outputFlag := flags.Lookup("output")
+	outputFlag.Usage = strings.TrimSuffix(outputFlag.Usage, ", script") + ". For one node there is also script, which saves its fixes for bash"
 	flags.BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show the fixes of warnings, skipped subjects, all evidence, and long lists in full")
 	flags.BoolVar(&opts.Brief, "brief", false, "Show only the end of the report, with one line for every problem and warning")
 	flags.StringVar(&opts.FailOn, "fail-on", reporting.FailOnFail,

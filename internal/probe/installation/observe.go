@@ -181,12 +181,14 @@ func parseHistory(history string) (step string, wasUpgraded bool) {
 
 // glob is like [checks.Host.Glob], but also returns the error for a plain path that cannot be examined.
 func glob(host checks.Host, pattern string) ([]string, error) {
-	if !strings.Contains(pattern, "*") {
-		if _, err := host.Exists(pattern); err != nil {
-			return nil, err
-		}
+	if strings.Contains(pattern, "*") {
+		return host.Glob(pattern)
 	}
-	return host.Glob(pattern)
+
+	if exists, err := host.Exists(pattern); !exists {
+		return nil, err
+	}
+	return []string{strings.TrimPrefix(pattern, "/")}, nil
 }
 
 // isAbsent reports whether it is certain that none of the patterns matches a file.
