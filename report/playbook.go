@@ -97,9 +97,9 @@ func looksLikeHostPattern(node string) bool {
 	return !shell.IsPlain(node) || strings.ContainsAny(node, ",:@") || node == "all"
 }
 
-// entriesInPlayOrder returns the problems in the order in which the playbook and the script fix them. The problems of checks marked
-// FixFirst come first. The problems of other checks follow in the order of the check catalogue, which puts causes
-// before their effects. Then come the outages that another problem caused, and finally the unknown results.
+// entriesInPlayOrder returns the problems in the order in which the playbook and the script fix them. The problems of
+// checks marked FixFirst come first. The problems of other checks follow in the order of the check catalogue, which puts
+// causes before their effects. Then come the outages that another problem caused, and finally the unknown results.
 func entriesInPlayOrder(results []Result) []*problemEntry {
 	positions := map[string]int{} // maps a check ID to its sort position
 	for i, result := range results {

@@ -44,7 +44,7 @@ func (o ownership) objectToMachine(node string, endsOtherUse bool) (objection, b
 	}
 
 	return objection{
-		reason: fmt.Sprintf("%s is left as it is while %s", node, state),
+		reason: fmt.Sprintf("no fix may change %s while %s", node, state),
 		advice: fmt.Sprintf("Leave %s as it is while %s. The following applies only to a machine that is free for Carbonio.",
 			node, state),
 	}, true

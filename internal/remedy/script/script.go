@@ -45,8 +45,9 @@ type step struct {
 	Number int
 	// Follows is the number of the step that must have succeeded, or 0.
 	Follows int
-	Problem string
-	Summary string
+	// Problems are all that the step solves.
+	Problems []string
+	Summary  string
 	// Changes show a person what the step does.
 	Changes []string
 	Files   []string
@@ -64,7 +65,7 @@ func (s *Script) AddFix(problem string, remedy checks.Remedy) {
 
 	var previous *step
 	for _, parts := range splitAtSentences(remedy) {
-		next := s.newStep(problem, parts)
+		next := s.newStep(parts)
 		if previous != nil {
 			next.Follows = previous.Number
 		}
@@ -74,6 +75,9 @@ func (s *Script) AddFix(problem string, remedy checks.Remedy) {
 			i, s.steps = len(s.steps), append(s.steps, next)
 		}
 		previous = s.steps[i]
+		if !slices.Contains(previous.Problems, problem) {
+			previous.Problems = append(previous.Problems, problem)
+		}
 	}
 }
 
@@ -123,9 +127,9 @@ func splitAtSentences(remedy checks.Remedy) []checks.Remedy {
 	return groups
 }
 
-func (s *Script) newStep(problem string, parts checks.Remedy) *step {
+func (s *Script) newStep(parts checks.Remedy) *step {
 	sentence, _, remarks := fixtext.CutEdits(parts[0].Summary, parts[0].Automation.Edits)
-	next := &step{Number: len(s.steps) + 1, Problem: problem, Summary: strings.TrimSpace(sentence + "\n" + remarks)}
+	next := &step{Number: len(s.steps) + 1, Summary: strings.TrimSpace(sentence + "\n" + remarks)}
 
 	for i, part := range parts {
 		automation := part.Automation

@@ -219,6 +219,11 @@ func TestStoppedStepStopsOnlyItsOwnFix(t *testing.T) {
     backup: /etc/table.before-fix.bak
  5. Change nothing.
     already done
+
+These steps have stopped; the reasons are above:
+  * Step 1: Pass a guard.
+  * Step 2: Go on.
+  * Step 3: Download.
 `)
 }
 

@@ -19,13 +19,13 @@
 
 title='Fixes for the test.'
 check_command='sudo carbonio-check all'
-declare -a problem summary changes files follows
+declare -a problems summary changes files follows
 
 ############################################################################
 # The steps. Delete those that you do not want.
 
 # ---- Step 1
-problem[1]='the hostname is short'
+problems[1]='the hostname is short'
 summary[1]='Set the host name.'
 changes[1]='/etc/hostname
 - ubuntu
@@ -43,7 +43,8 @@ apply_1() {
 }
 
 # ---- Step 2
-problem[2]='red is wrong'
+problems[2]='red is wrong
+red is wrong in another way'
 summary[2]='Correct the table.'
 changes[2]='/etc/table
 - red 1
@@ -62,7 +63,7 @@ apply_2() {
 }
 
 # ---- Step 3
-problem[3]='red is wrong'
+problems[3]='red is wrong'
 summary[3]='Add the list.'
 changes[3]='/etc/list
 + a
@@ -196,14 +197,16 @@ becomes_done() {
 
 # list_steps prints the steps, and counts those that are not done yet.
 list_steps() {
-  local n
+  local n problem
   for n in "${!summary[@]}"; do
     echo
     say "$(printf '%2d. ' "$n")" "${summary[n]}"
     if is_done "$n"; then
       echo '    already done'
     else
-      say '    Problem: ' "${problem[n]}"
+      while IFS= read -r problem; do
+        say '    Problem: ' "$problem"
+      done <<<"${problems[n]}"
       print_changes "${changes[n]}"
       pending=$((pending + 1))
     fi
@@ -313,6 +316,13 @@ print_list() {
 }
 
 print_ending() {
+  local n
+  local -a unfinished=()
+  for n in "${!stopped[@]}"; do
+    unfinished+=("Step $n: ${summary[n]%%$'\n'*}")
+  done
+
+  print_list 'These steps have stopped; the reasons are above:' "${unfinished[@]}"
   ((pending == 0)) || print_list 'After these changes, as root:' "${follow_ups[@]}"
   print_list 'Left for you to do; the report has the fixes:' "${left_over[@]}"
   printf '\nCheck again, because one problem can hide another:\n  %s\n' "$check_command"
