@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
@@ -106,8 +107,11 @@ func judgeFormat(basis checks.Basis, file observedFile, allFiles []observedFile)
 
 	switch {
 	case file.format == formatMissing:
-		return pemCheck.Fail(basis, name, "%s does not exist", name).
-			WithRemedy(restoreFileRemedy(name))
+		finding := pemCheck.Fail(basis, name, "%s does not exist", name).WithRemedy(restoreFileRemedy(name))
+		if strings.HasPrefix(name, "/opt/zextras/") {
+			return finding.CausedBy(checks.InstallationRef(finding.Vantage))
+		}
+		return finding
 	case file.format == formatEmpty:
 		return pemCheck.Fail(basis, name, "%s is empty", name).
 			WithRemedy(restoreFileRemedy(name))

@@ -19,9 +19,15 @@ func (m aptManager) Held(context.Context) ([]Package, error) {
 	return xslices.Filter(packages, func(p Package) bool { return p.Want == wantHold }), err
 }
 
+// Incomplete returns the packages that are only in dpkg's journal if no other one shows that dpkg was interrupted.
 func (m aptManager) Incomplete(context.Context) ([]Package, error) {
 	packages, err := readDpkgState(m.host.Files)
-	return slices.DeleteFunc(packages, Package.IsFullyInstalled), err
+
+	incomplete := slices.DeleteFunc(packages, Package.IsFullyInstalled)
+	if xslices.All(incomplete, Package.IsOnlyInJournal) {
+		return incomplete, err
+	}
+	return slices.DeleteFunc(incomplete, Package.IsOnlyInJournal), err
 }
 
 // NeedsReboot looks for the file that Ubuntu's packages create if they need a reboot.

@@ -126,19 +126,21 @@ func TestDuplicatesOfRPM(t *testing.T) {
 // If dpkg is killed, its database still shows the state from before.
 func TestDpkgJournal(t *testing.T) {
 	entry := func(name, state string) string { return "Package: " + name + "\nStatus: install ok " + state + "\n\n" }
-	host := checks.Host{Files: checkstest.FakeFiles(map[string]string{
-		dpkgStatusPath:            entry("bash", "installed") + entry("old", "installed") + entry("done", "installed"),
+	incomplete := func(files map[string]string) string {
+		files[dpkgStatusPath] = entry("bash", "installed") + entry("old", "installed") + entry("done", "installed")
+		got, err := ManagerOf(checks.Host{Files: checkstest.FakeFiles(files)}).Incomplete(t.Context())
+		require.NoError(t, err)
+		return FormatStates(got)
+	}
+
+	assert.Equal(t, "old: half-configured\nnew: half-installed", incomplete(map[string]string{
 		dpkgJournalDir + "/0000":  entry("old", "unpacked"),
 		dpkgJournalDir + "/0001":  entry("old", "half-configured"),
 		dpkgJournalDir + "/0002":  entry("new", "half-installed"),
 		dpkgJournalDir + "/0003":  entry("done", "installed"),
 		dpkgJournalDir + "/tmp.i": entry("bash", "unpacked"),
-	})}
-
-	got, err := ManagerOf(host).Incomplete(t.Context())
-
-	require.NoError(t, err)
-	assert.Equal(t, "old: half-configured\ndone: not recorded by dpkg\nnew: half-installed", FormatStates(got))
+	}))
+	assert.Equal(t, "done: not recorded by dpkg", incomplete(map[string]string{dpkgJournalDir + "/0000": entry("done", "installed")}))
 }
 
 func TestRebootAfterRPMUpdates(t *testing.T) {

@@ -47,6 +47,10 @@ func (p Package) IsFullyInstalled() bool {
 	return p.State == stateInstalled || strings.HasPrefix(p.State, "triggers-")
 }
 
+// IsOnlyInJournal reports whether the package was installed by a run of dpkg that was interrupted later. "dpkg -l" shows
+// it as installed, but apt refuses to work until that run is finished.
+func (p Package) IsOnlyInJournal() bool { return p.State == stateUnrecorded }
+
 func packageName(p Package) string { return p.Name }
 
 // JoinNames returns the names of the packages, separated by commas: "nginx, perl".

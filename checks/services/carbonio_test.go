@@ -217,7 +217,7 @@ func TestUnitsInTransition(t *testing.T) {
 		unitInState("waiting", "carbonio-nginx.service"), unitInState("waiting", "carbonio.target")))
 
 	require.Len(t, findings, 3)
-	assert.Empty(t, findings[0].Needs, "the hanging unit is the root cause")
+	assert.Equal(t, []checks.FindingRef{checks.InstallationRef("a")}, findings[0].Needs, "no other unit explains the hanging one")
 
 	for _, finding := range findings[1:] {
 		want := []checks.FindingRef{checks.UnitRef("carbonio-configd", "a")}

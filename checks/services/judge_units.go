@@ -133,7 +133,7 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 	for _, service := range xslices.Filter(down, serviceStatus.mayHaveCrashed) {
 		finding = finding.CausedBy(dataDiskRefs(service.unit, n.Node)...)
 	}
-	return finding
+	return finding.CausedBy(checks.InstallationRef(n.Node))
 }
 
 // findFirstFailure returns the service that a start of all would fail on first. The others may be down only because
@@ -215,6 +215,11 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	}
 	if service.unit == meshAgentUnit && service.problem == problemRestartLoop {
 		finding = finding.CausedBy(checks.MeshLDAPRef(n.Node))
+	}
+
+	// An upgrade stops the services, and they must not be started until it has been finished.
+	if !finding.ExplainsUnits {
+		finding = finding.CausedBy(checks.InstallationRef(n.Node))
 	}
 	return finding
 }

@@ -128,7 +128,7 @@ var (
 )
 
 var optMountCheck = &checks.Check{
-	ID:    "storage.opt-mount",
+	ID:    checkid.StorageOptMount,
 	Title: "On a mailstore, /opt is a separate mount, now and after a reboot",
 	Why: "Without a separate /opt, mail can fill the system disk, and if /opt is not mounted after a reboot, mail is " +
 		"unavailable. Carbonio's documentation requires a separate /opt only for HA. On other platforms with several " +
@@ -159,7 +159,7 @@ var (
 )
 
 var dataDisksCheck = &checks.Check{
-	ID:    "storage.disks",
+	ID:    checkid.StorageDisks,
 	Title: "The disks under /opt and /var are mounted, now and after a reboot",
 	Why: "If a data disk is not mounted, its service fails or starts with an empty directory. Anything that the " +
 		"service writes there is hidden when the disk is mounted again. Mail volumes, Kafka, ZooKeeper, PostgreSQL " +

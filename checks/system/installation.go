@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/remedy/safecmd"
@@ -159,10 +160,14 @@ func (n nodeInstallation) reportPackageStep(scope checks.Scope) checks.Finding {
 }
 
 func (n nodeInstallation) reportInterruptedPackages() checks.Finding {
-	states := xslices.Map(n.Unfinished, func(p packages.Package) string { return p.Name + " is " + p.State })
+	unfinished := slices.DeleteFunc(slices.Clone(n.Unfinished), packages.Package.IsOnlyInJournal)
+	if len(unfinished) == 0 {
+		return n.reportIncomplete("dpkg was interrupted").WithRemedy(packages.FinishInstallationRemedy)
+	}
+	states := xslices.Map(unfinished, func(p packages.Package) string { return p.Name + " is " + p.State })
 
 	// The others are only waiting for the package in which dpkg stopped.
-	stoppedAt := slices.IndexFunc(n.Unfinished, func(p packages.Package) bool { return strings.HasPrefix(p.State, "half-") })
+	stoppedAt := slices.IndexFunc(unfinished, func(p packages.Package) bool { return strings.HasPrefix(p.State, "half-") })
 	return n.reportIncomplete("%s", states[max(stoppedAt, 0)]).
 		WithRemedy(packages.FinishInstallationRemedy).
 		Got("%s", strings.Join(states, "\n")).
@@ -178,15 +183,8 @@ func (n nodeInstallation) reportMissingPackages(names []string) checks.Finding {
 }
 
 func (n nodeInstallation) reportMissingVersionFile() checks.Finding {
-	if n.stage == stage.Unfinished && n.LacksLocalConfig {
-		// Without --force-confmiss, dpkg would respect the deletion of localconfig.xml, which carbonio-bootstrap needs.
-		reinstall := shell.PerOS(
-			shell.Commandf("apt-get install --reinstall -o Dpkg::Options::=--force-confmiss %s", n.Packages),
-			shell.Commandf("dnf reinstall %s", n.Packages),
-		)
-		return n.reportIncomplete("its packages are installed, but their files in /opt/zextras are missing").
-			WithRemedy(checks.Fixf("If /opt/zextras is on a disk that is not mounted, mount it and check again. If the files "+
-				"were deleted, reinstall all of Carbonio's packages.").RunHere("%s", reinstall))
+	if n.LacksLocalConfig {
+		return n.reportMissingFiles()
 	}
 
 	return n.reportIncomplete("the file /opt/zextras/.version from carbonio-core is missing").
@@ -194,6 +192,25 @@ func (n nodeInstallation) reportMissingVersionFile() checks.Finding {
 			shell.Commandf("apt-get install --reinstall carbonio-core"),
 			shell.Commandf("dnf reinstall carbonio-core"),
 		)))
+}
+
+// reportMissingFiles returns the failure for a node that has lost all of /opt/zextras.
+func (n nodeInstallation) reportMissingFiles() checks.Finding {
+	const mountAdvice = "If /opt/zextras is on a disk that is not mounted, mount it and check again."
+	finding := n.reportIncomplete("its packages are installed, but their files in /opt/zextras are missing").
+		CausedBy(fault.Ref(checkid.StorageOptMount, "/opt"), fault.Ref(checkid.StorageDisks, carbonioHome))
+	if n.stage != stage.Unfinished {
+		return finding.WithRemedy(checks.Fixf(mountAdvice + " If the files were deleted, restore them from a backup. Do not set " +
+			"the node up again."))
+	}
+
+	// Without --force-confmiss, dpkg would respect the deletion of localconfig.xml, which carbonio-bootstrap needs.
+	reinstall := shell.PerOS(
+		shell.Commandf("apt-get install --reinstall -o Dpkg::Options::=--force-confmiss %s", n.Packages),
+		shell.Commandf("dnf reinstall %s", n.Packages),
+	)
+	return finding.WithRemedy(checks.Fixf(mountAdvice+" If the files were deleted, reinstall all of Carbonio's packages.").
+		RunHere("%s", reinstall))
 }
 
 // reportSetupStep returns the failure for an installation that has its packages.

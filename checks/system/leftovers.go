@@ -52,15 +52,16 @@ func judgeLeftovers(in judgeInput) []checks.Finding {
 // remains holds all that an earlier installation has left on a node.
 type remains struct {
 	nodeInstallation
-	hasUser bool
+	// user is zero unless Carbonio's packages have created it.
+	user passwdEntry
 }
 
 // reportRemains returns the one failure that stands for the files, processes, packages and user of an earlier installation.
 func (in judgeInput) reportRemains(node nodeInstallation) checks.Finding {
 	left := remains{nodeInstallation: node}
 	for result := range userProbe.Results(in.observations) {
-		if user, _ := result.Data(); result.Vantage == node.node {
-			left.hasUser = user.Home == carbonioHome
+		if user, _ := result.Data(); result.Vantage == node.node && user.Home == carbonioHome {
+			left.user = user
 		}
 	}
 	for result := range socketsProbe.Results(in.observations) {
@@ -117,7 +118,7 @@ func (r remains) describe() []string {
 	add("signs of use in ", r.UsedPath)
 	add("still installed: ", r.Packages...)
 	add("removed but not purged: ", r.RemovedPackages...)
-	if r.hasUser {
+	if r.user.Name != "" {
 		lines = append(lines, "the user zextras")
 	}
 	return lines
@@ -151,8 +152,8 @@ func (r remains) removalRemedy() checks.Remedy {
 	if names := slices.Concat(r.Packages, r.RemovedPackages); len(names) > 0 {
 		commands = append(commands, shell.PerOS(shell.Commandf("apt-get purge %s", names), shell.Commandf("dnf remove %s", names)))
 	}
-	if r.hasUser {
-		commands = append(commands, renameUserCommands...)
+	if r.user.Name != "" {
+		commands = append(commands, r.user.renameCommands()...)
 	}
 	if len(commands) == 0 {
 		return remedy

@@ -19,18 +19,11 @@ var userCheck = &checks.Check{
 	Title: "The user zextras does not exist before the installation",
 	Why: "An existing zextras user keeps its old home directory, shell and resource limits, so Carbonio's services " +
 		"do not start.",
-	Manual: "grep ^zextras: /etc/passwd",
-	Remedy: checks.Fixf("Rename the user zextras and its group, but only if Carbonio is not installed yet. First move "+
-		"any person, service or cron job that uses this account to another account. The user must not be logged in.").
-		RunHere("%s", unlessInstalled(installation.VersionPath, renameUserCommands...)),
+	Manual:  "grep ^zextras: /etc/passwd",
+	Remedy:  passwdEntry{}.renameRemedy(),
 	Sources: []platform.Source{platform.SourceManualRequirements},
 	Phases:  preinstallPhases,
 	Probes:  []checks.AnyProbe{userProbe},
-}
-
-var renameUserCommands = []shell.Command{
-	shell.Commandf("usermod --login zextras-old zextras"),
-	shell.Commandf("groupmod --new-name zextras-old zextras"),
 }
 
 // carbonioHome is the home directory that carbonio-core gives to the user zextras.
@@ -80,7 +73,8 @@ func (in judgeInput) judgeUser(result pernode.Result[passwdEntry]) checks.Findin
 
 	finding := userCheck.Fail(result, node, "the user zextras already exists, but Carbonio's packages must create it").
 		Got("user %s, uid %s, home %s", user.Name, user.UID, user.Home).
-		Want("no such user in /etc/passwd")
+		Want("no such user in /etc/passwd").
+		WithRemedy(user.renameRemedy())
 
 	switch current := in.stageOf(node); {
 	case current == stage.Unfinished && user.Home == carbonioHome:
@@ -94,4 +88,23 @@ func (in judgeInput) judgeUser(result pernode.Result[passwdEntry]) checks.Findin
 		return finding.CausedBy(installLeftoversCheck.Ref(node))
 	}
 	return finding
+}
+
+func (user passwdEntry) renameRemedy() checks.Remedy {
+	return checks.Fixf("Rename the user zextras and its group, but only if Carbonio is not installed yet. First move "+
+		"any person, service or cron job that uses this account to another account. The user must not be logged in.").
+		RunHere("%s", unlessInstalled(installation.VersionPath, user.renameCommands()...))
+}
+
+// renameCommands returns the commands that free the name zextras. The new name has the UID, because the user of a still
+// earlier installation may have been renamed too.
+func (user passwdEntry) renameCommands() []shell.Command {
+	name := strings.TrimSuffix("zextras-old-"+user.UID, "-")
+
+	renameUser := shell.Commandf("usermod --login %s zextras", name)
+	if user.Home == carbonioHome {
+		// Otherwise deleting this user with its home would delete the new installation.
+		renameUser = shell.Commandf("usermod --login %s --home /nonexistent zextras", name)
+	}
+	return []shell.Command{renameUser, shell.Commandf("groupmod --new-name %s zextras", name)}
 }
