@@ -163,6 +163,7 @@ func TestSlowCausesReferToExistingFindings(t *testing.T) {
 // targetsWithoutCase are mount points, servers and files that real machines have, but no case of the owning check.
 var targetsWithoutCase = []checks.FindingRef{
 	checks.FreeSpaceRef("/tmp"),
+	fault.Ref("storage.disks", "/opt/zextras"),
 	checks.OutboundRef("archive.ubuntu.com:80"),
 	checks.OutboundRef("security.ubuntu.com:80"),
 	fault.Ref("certificate.pem", "/opt/zextras/conf/smtpd.crt"),
