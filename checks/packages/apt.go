@@ -19,7 +19,8 @@ func (m aptManager) Held(context.Context) ([]Package, error) {
 	return xslices.Filter(packages, func(p Package) bool { return p.Want == wantHold }), err
 }
 
-// Incomplete returns the packages that are only in dpkg's journal if no other one shows that dpkg was interrupted.
+// Incomplete returns the packages that are not fully installed. It includes those that are only in dpkg's journal if they
+// are the only sign that dpkg was interrupted.
 func (m aptManager) Incomplete(context.Context) ([]Package, error) {
 	packages, err := readDpkgState(m.host.Files)
 

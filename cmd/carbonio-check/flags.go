@@ -149,7 +149,7 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 	flags.SortFlags = false
 
 	addOutputFlag(cmd, &opts.Outputs, output.FormatNames(output.ReportFormats()))
-	// Programs take the list for the formats that work in any run.
+	// "script" stands outside the list of formats, because programs read that list and expect each to work in any run.
 	outputFlag := flags.Lookup("output")
 	outputFlag.Usage = strings.TrimSuffix(outputFlag.Usage, ", script") + ". For one node there is also script, which saves its fixes for bash"
 	flags.BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show the fixes of warnings, skipped subjects, all evidence, and long lists in full")

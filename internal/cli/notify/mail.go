@@ -93,7 +93,7 @@ func (m Mail) send(ctx context.Context, readSecret SecretReader, recipient strin
 	}
 
 	if err := submit(ctx, server, m.User, password, email); err != nil {
-		// A server may repeat the login in its reply.
+		// A server may repeat the password in its reply.
 		var known secrets.Set
 		known.Add(password)
 		return fmt.Errorf("%s: %s", m.Server, known.RedactText(err.Error()))

@@ -86,8 +86,8 @@ func cautionAboutOtherMachines(scope checks.Scope, nodesInDoubt []string, findin
 	}
 }
 
-// nodesOfStep returns the nodes on which a step has commands. A finding that merges those of many nodes does not name
-// them, so its commands count for all nodes in doubt.
+// nodesOfStep returns the nodes on which a step has commands. A finding that was merged from many nodes has no vantage.
+// Its commands then count for all of nodesInDoubt, which are the nodes that may be another machine than expected.
 func nodesOfStep(step checks.Step, vantage string, nodesInDoubt []string) []string {
 	switch {
 	case step.Run == "":

@@ -141,7 +141,7 @@ var (
 
 // addLDAP adds what the LDAP servers' lane shows about LDAP's clusters, which only LDAP servers and mailstores check. A
 // replica is no spare for the writes of the last master, without which nobody can change a password or a setting.
-func (m Model) addLDAP(impact *Impact, s situation) {
+func (m Model) addLDAP(impact *Impact, s lossSimulation) {
 	l := m.lane(webmail, ldap)
 	isMaster := func(server *member) bool { return m.scope.Node(server.node).Has(platform.ComponentDirectory) }
 	isLeft := func(server *member) bool { return !s.severity(server).isDown() }

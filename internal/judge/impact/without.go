@@ -64,7 +64,7 @@ func (h Harm) IsProven() bool {
 
 // Without returns what does not work once the nodes are taken away. Without nodes, that is what does not work now.
 func (m Model) Without(nodes ...string) Impact {
-	s := situation{isGone: map[string]bool{}, cutOff: map[*member]cutOffMember{}}
+	s := lossSimulation{isGone: map[string]bool{}, cutOff: map[*member]cutOffMember{}}
 	for _, node := range nodes {
 		s.isGone[node] = true
 	}
@@ -88,8 +88,8 @@ func (m Model) Without(nodes ...string) Impact {
 	return impact
 }
 
-// A situation is a model from which some nodes are gone.
-type situation struct {
+// A lossSimulation is a model from which some nodes are gone.
+type lossSimulation struct {
 	gone   []string
 	isGone map[string]bool
 	// cutOff holds the members whose route has no server left, and cutOffInOrder lists them.
@@ -103,7 +103,7 @@ type cutOffMember struct {
 }
 
 // followRoute cuts off the route's callers if all its servers are down.
-func (s *situation) followRoute(r route) {
+func (s *lossSimulation) followRoute(r route) {
 	if !xslices.All(r.servers, func(server *member) bool { return s.severity(server).isDown() }) {
 		return
 	}
@@ -120,7 +120,7 @@ func (s *situation) followRoute(r route) {
 	}
 }
 
-func (s *situation) severity(m *member) severity {
+func (s *lossSimulation) severity(m *member) severity {
 	if s.isGone[m.node] {
 		return closed
 	}
@@ -128,12 +128,12 @@ func (s *situation) severity(m *member) severity {
 }
 
 // faultsFrom returns the member's faults that have at least the given severity.
-func (s *situation) faultsFrom(least severity, m *member) []Fault {
+func (s *lossSimulation) faultsFrom(least severity, m *member) []Fault {
 	return slices.Concat(xslices.Filter(m.faults, func(fault Fault) bool { return fault.severity >= least }), s.cutOff[m].faults)
 }
 
 // troubled returns the lane's members that may not be up.
-func (s *situation) troubled(l *lane) []*member {
+func (s *lossSimulation) troubled(l *lane) []*member {
 	members := slices.Clone(l.troubled)
 	isListed := func(m *member) bool { return len(m.faults) > 0 || len(m.cuts) > 0 }
 
@@ -156,13 +156,13 @@ func anyUsed(l *lane, holds func(*member) bool) bool {
 }
 
 // hasClients reports whether clients come to the member and stay with it.
-func (s *situation) hasClients(p place) bool {
+func (s *lossSimulation) hasClients(p place) bool {
 	isPreferredAndOpen := func(m *member) bool { return !m.isStandby && s.severity(m) != closed }
 	return !p.isUnused && s.severity(p.member) != closed && (!p.isStandby || !anyUsed(p.lane, isPreferredAndOpen))
 }
 
 // countUp returns the number of used members that are up, but stops at two.
-func (s *situation) countUp(l *lane) int {
+func (s *lossSimulation) countUp(l *lane) int {
 	up := 0
 	anyUsed(l, func(m *member) bool {
 		if m.wasSeen && s.severity(m) == faultless {
@@ -174,7 +174,7 @@ func (s *situation) countUp(l *lane) int {
 }
 
 // weighAnyMember returns the harms in a lane in which any member suffices.
-func (s *situation) weighAnyMember(l *lane) []Harm {
+func (s *lossSimulation) weighAnyMember(l *lane) []Harm {
 	troubled := s.troubled(l)
 	if len(troubled) == 0 {
 		return nil
@@ -209,7 +209,7 @@ func (s *situation) weighAnyMember(l *lane) []Harm {
 }
 
 // extentOfLoss returns how far the loss of a member goes in a lane in which any member suffices.
-func (s *situation) extentOfLoss(p place, up int, areAllDown bool) Extent {
+func (s *lossSimulation) extentOfLoss(p place, up int, areAllDown bool) Extent {
 	switch {
 	case p.isUnused:
 		return NoSpare
@@ -224,7 +224,7 @@ func (s *situation) extentOfLoss(p place, up int, areAllDown bool) Extent {
 }
 
 // weighOwnUsers returns the harms in a lane in which each member has its own users.
-func (s *situation) weighOwnUsers(l *lane) []Harm {
+func (s *lossSimulation) weighOwnUsers(l *lane) []Harm {
 	troubled := s.troubled(l)
 	if len(troubled) == 0 {
 		return nil
@@ -263,7 +263,7 @@ func (s *situation) weighOwnUsers(l *lane) []Harm {
 }
 
 // isCutFromAll reports whether the connections to the server fail from every caller that has clients.
-func (s *situation) isCutFromAll(server *member) bool {
+func (s *lossSimulation) isCutFromAll(server *member) bool {
 	if len(server.cuts) == 0 {
 		return false
 	}
