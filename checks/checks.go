@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/platform"
 )
@@ -73,6 +74,8 @@ type Check struct {
 	ID string
 	// Title states the condition under which the check passes: "Every node resolves on every resolver".
 	Title string
+	// Headline says in a few words that the check has a problem, or has none any more, for the subject of a message.
+	Headline Headline
 	// Why explains what breaks if the check fails.
 	Why string
 	// Limits states in whole sentences what the check cannot see, and how much it reads at most.
@@ -140,6 +143,9 @@ type Check struct {
 	// Comparing each field with this copy reveals which field a caller has changed since then.
 	assembledProbes []AnyProbe
 }
+
+// A Headline states a problem and its repair in a few words each; see [Check.Headline].
+type Headline = mark.Headline
 
 // A Phase is a stage in the life of a node.
 type Phase string

@@ -14,6 +14,8 @@ type content struct {
 	subject  string
 	layout   *Layout
 	omission *Omission
+	reserve  *Reserve
+	headline Headline
 
 	prerequisites []string
 }
@@ -69,6 +71,18 @@ func (s Set) Omission() *Omission { return s.read().omission }
 
 // SetOmission sets what the finding has left unchecked.
 func (s *Set) SetOmission(omission Omission) { s.detach().omission = &omission }
+
+// Reserve returns nil unless the finding is a warning about free space.
+func (s Set) Reserve() *Reserve { return s.read().reserve }
+
+// SetReserve sets the free space that the finding warns about.
+func (s *Set) SetReserve(reserve Reserve) { s.detach().reserve = &reserve }
+
+// Headline returns the zero value unless the finding has a more specific headline than its check.
+func (s Set) Headline() Headline { return s.read().headline }
+
+// SetHeadline sets the finding's own headline.
+func (s *Set) SetHeadline(headline Headline) { s.detach().headline = headline }
 
 // Subject returns the subject under which the screen counts the finding, or "" for that of its check.
 func (s Set) Subject() string { return s.read().subject }
