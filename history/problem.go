@@ -4,6 +4,10 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 )
 
@@ -13,131 +17,174 @@ type Problem struct {
 	Since    time.Time `json:"since"`    // when the problem began, or last came back
 	Reported time.Time `json:"reported"` // when the problem was last shown to the user
 	// Past has one character for each recent run that checked for the problem, the newest last.
-	// An "x" means that the problem was present, and a "." that it was absent.
+	// An "x" means that the problem was present, and a "." that it was absent or waived.
 	Past     string `json:"past"`
 	Flapping bool   `json:"flapping,omitempty"`
-	// Unchecked is set once the user has been told that the problem's check no longer runs.
-	Unchecked bool `json:"unchecked,omitempty"`
+	// Unchecked is set if the problem's check no longer runs.
+	Unchecked bool        `json:"unchecked,omitempty"`
+	Course    news.Course `json:"course,omitzero"`
 }
 
 // These characters record in Problem.Past whether a run found the problem.
 const (
 	problemPresentMark = "x"
 	problemAbsentMark  = "."
+	maxPastRuns        = 10
 )
 
+// A problem is flapping from its third onset within an hour, until it has neither come nor gone for half an hour.
+// Daily runs therefore never hold a problem back.
 const (
-	// flappingWindowRuns is how many runs decide whether a problem is flapping. Icinga uses 20
-	// (https://icinga.com/docs/icinga-2/latest/doc/08-advanced-topics/), which would be three weeks of nightly runs.
-	flappingWindowRuns = 10
-	// flappingStartThreshold is the share of recent runs in which a problem must have appeared or disappeared to count
-	// as flapping. Newer runs weigh more.
-	flappingStartThreshold = 0.30
-	// flappingStopThreshold decides when a problem no longer counts as flapping (coming and going). The share of recent
-	// runs in which the problem appeared or disappeared must fall below this value. Newer runs weigh more.
-	flappingStopThreshold = 0.25
-	// stoppedFlappingSuffix is how Problem.Past ends if the problem was present in the last three runs.
-	// Such a problem is not flapping.
-	stoppedFlappingSuffix = problemPresentMark + problemPresentMark + problemPresentMark
+	flappingOnsets = 3
+	flappingWindow = time.Hour
+	stablePeriod   = 30 * time.Minute
 )
 
-// wasPresentInLastRun reports whether the problem was present in the last run that checked for it.
-func (p *Problem) wasPresentInLastRun() bool { return strings.HasSuffix(p.Past, problemPresentMark) }
+// isOpen reports whether the problem was present in the last run that checked for it.
+func (p *Problem) isOpen() bool { return strings.HasSuffix(p.Past, problemPresentMark) }
 
-// wasRecentlyPresent reports whether the problem was present in any of the last flappingWindowRuns runs.
-// If not, the history drops it.
-func (p *Problem) wasRecentlyPresent() bool { return strings.Contains(p.Past, problemPresentMark) }
+// isActive reports whether the user has yet to hear of the problem's end.
+func (p *Problem) isActive() bool { return p.isOpen() || p.Flapping }
 
-// applyRunResult updates the problem with one more run, and returns the change to show to the user, if there is one.
-// The parameter change is the difference that report.Compare found, or nil. isPresent says whether the run found the
-// problem.
-func (p *Problem) applyRunResult(
-	change *report.Change, isPresent bool, now time.Time, remindAfter time.Duration,
-) (toShow report.Change, show bool) {
-	wasOpen, wasFlapping := p.wasPresentInLastRun(), p.Flapping
+// isStable reports whether the problem has neither come nor gone lately. A turn in the future means that the clock was
+// set back.
+func (p *Problem) isStable(now time.Time) bool {
+	return now.Sub(p.Course.Turned) >= stablePeriod || p.Course.Turned.After(now)
+}
 
-	if change != nil && change.Kind == report.ChangeUnchecked {
-		// This run did not check for the problem. Show nothing if the user has already been told that the check no
-		// longer runs, or if the problem was already gone.
-		if p.Unchecked || !wasOpen {
-			return report.Change{}, false
-		}
-		p.Unchecked = true
-		return p.markReported(*change, now), true
+func (p *Problem) recentOnsets(now time.Time) []time.Time {
+	return xslices.Filter(p.Course.Onsets, func(onset time.Time) bool {
+		return !onset.After(now) && now.Sub(onset) <= flappingWindow
+	})
+}
+
+func (p *Problem) recordRun(presence string) {
+	p.Unchecked = false
+	p.Past += presence
+	p.Past = p.Past[max(0, len(p.Past)-maxPastRuns):]
+}
+
+// recordUnchecked notes that the problem's check no longer runs, and reports whether that is news.
+func (p *Problem) recordUnchecked() bool {
+	isNews := p.isOpen() && !p.Unchecked && !p.News.IsEvent
+	p.Unchecked = true
+	return isNews
+}
+
+// recordWaiver notes that a waiver covers the problem. It is still present, so the end of the waiver will be no onset.
+func (p *Problem) recordWaiver(waived report.Result) {
+	p.Result = waived
+	p.Flapping = false
+	p.Course = news.Course{Onsets: p.Course.Onsets}
+	p.recordRun(problemAbsentMark)
+}
+
+// recordAbsence notes that the problem is fixed or gone, and reports whether that is news.
+func (p *Problem) recordAbsence(now time.Time) bool {
+	p.Flapping = p.Flapping && !p.isStable(now)
+	if p.isOpen() {
+		p.Course.Turned = now
 	}
+	p.recordRun(problemAbsentMark)
 
-	// The run neither found the problem nor showed that it is gone, because its check was unknown or blocked by another
-	// failure. Such a run is not recorded in the problem's history.
-	if change == nil && !isPresent && (wasOpen || wasFlapping) {
-		return report.Change{}, false
+	isSilent := p.Flapping || p.Course.IsEndTold || p.News.IsEvent && !p.Course.IsUntold
+	p.Course = news.Course{Onsets: p.Course.Onsets, Turned: p.Course.Turned}
+	return !isSilent
+}
+
+// recordPresence notes that a run has found the problem, and returns the kind of change to show, or "" if there is none.
+// The parameter difference is what report.Compare has made of it.
+func (p *Problem) recordPresence(current report.Known, difference report.ChangeKind, now time.Time, rules news.Rules) report.ChangeKind {
+	wasOpen, wasFlapping := p.isOpen(), p.Flapping
+	staysFlapping := wasFlapping && !p.isStable(now)
+
+	p.Flapping = staysFlapping
+	if !wasOpen && p.Waived == nil {
+		p.recordOnset(now)
 	}
+	p.recordRun(problemPresentMark)
 
-	p.recordRun(isPresent, now)
-	isReminderDue := isPresent && now.Sub(p.Reported) >= remindAfter
+	hasShrunk := p.recordReserve(current.News.Reserve)
+	isWorse := difference == report.ChangeNew || hasShrunk || harmsMore(current.News, p.News)
+	isMilder := harmsMore(p.News, current.News) && !current.News.IsSecondary && !current.News.IsEvent
+	isUntold := p.Course.IsUntold
+	p.Known = current
+	p.Course.IsUntold, p.Course.IsEndTold = false, false
+	isReminderDue := p.isReminderDue(now, rules)
 
 	switch {
-	case wasFlapping && change != nil && change.Kind == report.ChangeNew: // The flapping problem has become worse.
-		toShow = *change
-	case p.Flapping && (!wasFlapping || isReminderDue):
-		toShow = report.Change{Kind: report.ChangeFlapping, Result: p.Result}
+	case p.Flapping && !staysFlapping:
+		return report.ChangeFlapping
+	case isWorse, isUntold, !wasOpen && !p.Flapping:
+		return report.ChangeNew
+	case p.Flapping && isReminderDue:
+		return report.ChangeFlapping
 	case p.Flapping:
-		return report.Change{}, false
-	case wasFlapping && isPresent:
-		toShow = report.Change{Kind: report.ChangeSettled, Result: p.Result}
-	case change != nil:
-		toShow = *change
+		return noChange
+	case wasFlapping:
+		return report.ChangeSettled
+	case difference == report.ChangeModified, isMilder:
+		return report.ChangeModified
 	case isReminderDue:
-		toShow = report.Change{Kind: report.ChangeReminder, Result: p.Result}
-	default:
-		return report.Change{}, false
+		return report.ChangeReminder
 	}
-	return p.markReported(toShow, now), true
+	return noChange
 }
 
-// recordRun adds a run that checked for the problem to its history, and decides again whether it is flapping.
-func (p *Problem) recordRun(isPresent bool, now time.Time) {
-	p.Unchecked = false
-	if isPresent && !p.wasPresentInLastRun() {
+func (p *Problem) recordOnset(now time.Time) {
+	if !p.Flapping {
 		p.Since = now
 	}
-	if p.Reported.After(now) { // A time in the future means that the clock was set back.
-		p.Reported = now
-	}
-
-	if isPresent {
-		p.Past += problemPresentMark
-	} else {
-		p.Past += problemAbsentMark
-	}
-	p.Past = p.Past[max(0, len(p.Past)-flappingWindowRuns):]
-	p.Flapping = isFlapping(p.Past, p.Flapping)
+	p.Course.Turned = now
+	p.Course.Onsets = append(p.recentOnsets(now), now)
+	p.Flapping = p.Flapping || len(p.Course.Onsets) >= flappingOnsets
 }
 
-// markReported records that the change is shown to the user, and returns it with the time when the problem began.
-func (p *Problem) markReported(change report.Change, now time.Time) report.Change {
-	p.Reported = now
-	p.Result = change.Result
-	change.Since = p.Since
-	return change
-}
-
-// isFlapping reports whether a problem with this history comes and goes. It follows Icinga's method: recent state
-// changes weigh more than old ones, and the threshold to stop flapping is lower than the threshold to start.
-func isFlapping(past string, wasFlapping bool) bool {
-	if strings.HasSuffix(past, stoppedFlappingSuffix) {
+// recordReserve reports whether the free space has halved since it was last news, or has begun to run out.
+func (p *Problem) recordReserve(current *mark.Reserve) bool {
+	told := p.Course.ToldReserve
+	if told == nil || current == nil {
+		p.Course.ToldReserve = current
 		return false
 	}
 
-	changeShare := 0.0
-	for i := 1; i < len(past); i++ {
-		if past[i] != past[i-1] {
-			age := float64(len(past)-1-i) / (flappingWindowRuns - 1)
-			changeShare += (1.15 - 0.35*age) / flappingWindowRuns
-		}
+	hasHalved := current.Bytes <= told.Bytes/2 && current.Bytes < told.Bytes
+	if !hasHalved && (told.IsRunningOut || !current.IsRunningOut) {
+		return false
 	}
 
-	if wasFlapping {
-		return changeShare >= flappingStopThreshold
+	p.Course.ToldReserve = &mark.Reserve{Bytes: min(current.Bytes, told.Bytes), IsRunningOut: told.IsRunningOut || current.IsRunningOut}
+	return true
+}
+
+func (p *Problem) isReminderDue(now time.Time, rules news.Rules) bool {
+	if p.Reported.After(now) { // The clock was set back.
+		p.Reported = now
 	}
-	return changeShare > flappingStartThreshold
+
+	if p.News.Harm.IsOutage() {
+		return now.Sub(p.Reported) >= rules.RemindOfOutageAfter
+	}
+	return !p.News.IsEvent && now.Sub(p.Reported) >= rules.RemindAfter
+}
+
+// harmsMore reports whether a problem has done more harm in one run than in another. That is news only for the causes
+// of an incident.
+func harmsMore(one, other news.Facts) bool {
+	if !one.AreKnown() || !other.AreKnown() || one.IsSecondary {
+		return false
+	}
+	return one.Harm.Exceeds(other.Harm) || one.Harm == other.Harm && len(one.Services) > len(other.Services)
+}
+
+// withProvenHarm returns the current problem with its earlier harm, if the run cannot show that the harm has ended.
+func (p *Problem) withProvenHarm(current report.Known, isPartialRun bool) report.Known {
+	hasImproved := p.Status == checks.Fail && current.Status == checks.Warn
+	isInDoubt := current.Status == checks.Unknown || isPartialRun && !hasImproved
+
+	isMilder := p.News.Harm.Exceeds(current.News.Harm) || len(p.News.Services) > len(current.News.Services)
+	if p.isOpen() && isInDoubt && isMilder && !current.News.Harm.Exceeds(p.News.Harm) {
+		current.News.Harm, current.News.Services = p.News.Harm, p.News.Services
+	}
+	return current
 }

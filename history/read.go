@@ -208,6 +208,11 @@ func decodeRunV1(content []byte) (Run, error) {
 		problem := &run.Problems[i]
 		problem.Result = problem.UpgradeStored()
 		problem.Past = terminal.SanitizeLine(problem.Past)
+
+		// Releases up to 0.5.0 took a problem for flapping over ten days. If it is present, the user knows that.
+		if problem.Course.Turned.IsZero() && problem.isOpen() {
+			problem.Flapping = false
+		}
 	}
 	return run, err
 }

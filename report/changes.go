@@ -3,6 +3,7 @@ package report
 // This file draws the changes between two runs for a terminal.
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -193,8 +194,8 @@ func (p *terminalPage) drawCurrentProblems(kind ChangeKind, changes []Change, re
 }
 
 // drawPastProblems briefly lists problems that are no longer reported, such as fixed ones. Each line starts with the
-// symbol for symbolStatus, and shows the message from the earlier run. Changes with the same Reason are listed
-// together.
+// symbol for symbolStatus, and shows the message from the earlier run. That of a fixed problem stands below what is true
+// now. Changes with the same Reason are listed together.
 func (p *terminalPage) drawPastProblems(kind ChangeKind, symbolStatus checks.Status, changes []Change) {
 	changes = changesOfKind(changes, kind)
 	if len(changes) == 0 {
@@ -222,7 +223,11 @@ func (p *terminalPage) drawPastProblems(kind ChangeKind, symbolStatus checks.Sta
 // drawPastProblemLines draws one line for each distinct problem among the changes, with the date on which it began.
 func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Status, changes []Change) {
 	firstFound := map[string]time.Time{} // maps a check ID to the time when its oldest problem began
+	repairs := map[string]string{}       // maps the key of a fixed problem to what is true now
 	for _, change := range changes {
+		if change.Kind == ChangeFixed {
+			repairs[change.Key()] = cmp.Or(terminal.SanitizeLine(change.News.Headline.Repair), "the check passes")
+		}
 		if earliest := firstFound[change.Check]; earliest.IsZero() || change.Since.Before(earliest) {
 			firstFound[change.Check] = change.Since
 		}
@@ -243,14 +248,20 @@ func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Stat
 	}
 
 	for _, line := range lines {
-		prefix := "  was: "
+		pastLabel, fixedLabel := "was: ", "was: "
 		if since := firstFound[line.check]; !since.IsZero() {
-			prefix = "  since " + since.UTC().Format(time.DateOnly) + ": "
+			date := since.UTC().Format(time.DateOnly)
+			pastLabel, fixedLabel = "since "+date+": ", "was, since "+date+": "
 		}
+
+		repair, isFixed := repairs[line.results[0].Key()]
 		p.WriteParagraph(indent, indent+4,
 			statusSymbol(symbolStatus),
 			boldSpan(" "+line.check),
-			plainSpan(prefix+p.lineText(line)),
+			plainSpan("  "+cmp.Or(repair, pastLabel+p.lineText(line))),
 		)
+		if isFixed {
+			p.WriteParagraph(indent+4, indent+4, dimSpan(fixedLabel+p.lineText(line)))
+		}
 	}
 }

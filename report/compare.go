@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -50,6 +51,10 @@ type Change struct {
 	// Predecessors are the problems as which another release reported this one. They get no ChangeGone or ChangeFixed,
 	// unless they pass.
 	Predecessors []Known
+	// News are the facts of Result, and FormerNews those of the same problem in the earlier run.
+	News, FormerNews news.Facts
+	// IsLate is set if the problem has ended, and the message about its start could not be delivered.
+	IsLate bool
 }
 
 // A Known is a problem that an earlier run reported, with some facts about that run. If a later run no longer reports
@@ -66,6 +71,8 @@ type Known struct {
 	// Entry is the same for the problems that shared an entry, so that they also count as one when they end. It decides
 	// no kind of change, and is empty in the state of releases up to 0.5.0.
 	Entry string `json:"entry,omitempty"`
+	// News is what a message needs to know about the problem.
+	News news.Facts `json:"news,omitzero"`
 	// BlockedInRun is the [Summary.Blocked] of the earlier run, and so the same for all its problems.
 	BlockedInRun int `json:"-"`
 }
@@ -79,13 +86,14 @@ func (r Report) KnownProblems() []Known {
 		}
 	}
 
-	overview := r.overview()
+	overview, facts := r.overview(), r.newsFactsByKey()
 	return xslices.Map(r.Problems(), func(problem Result) Known {
 		return Known{
 			Result:       problem,
 			Alone:        !hasPass[problem.checkAndNodeKey()],
 			Given:        r.Run.optionalInputNames(),
 			Entry:        nameEntryAfter(overview.entryOf(&problem).headline()),
+			News:         facts[problem.Key()],
 			BlockedInRun: r.Summary.Blocked,
 		}
 	})
@@ -176,8 +184,17 @@ func listChanges(earlier []Known, current Report, predecessors map[string][]Know
 		}
 	}
 
-	for i := range changes {
-		changes[i].earlierEntry = earlierByKey[changes[i].Key()].Entry
+	facts := current.newsFactsByKey()
+	for change := range xslices.Pointers(changes) {
+		if problem, wasKnown := earlierByKey[change.Key()]; wasKnown {
+			change.earlierEntry = problem.Entry
+			change.FormerNews = current.formerNewsFacts(problem)
+		}
+
+		var isPresent bool
+		if change.News, isPresent = facts[change.Key()]; !isPresent {
+			change.News = change.FormerNews
+		}
 	}
 	return changes
 }
@@ -188,7 +205,7 @@ func compareResults(earlier, current Result, nodes nodeNameSet) Change {
 	switch {
 	case current.Waived != nil:
 		return Change{Kind: ChangeWaived, Result: current}
-	case !current.IsProblem() && current.BlockedBy != nil:
+	case !current.IsProblem() && current.BlockedBy != nil, current.sawNothing:
 		return Change{}
 	case current.Status == checks.Skip:
 		return Change{Kind: ChangeUnchecked, Result: earlier, Reason: current.Message}
@@ -216,13 +233,13 @@ type checkSummary struct {
 	hasPass          bool
 	hasCountedPasses bool // some passes are reported only as a count, without their targets
 	hasProblem       bool // at least one result is a warning or failure that is not waived
-	hasUnknown       bool // at least one result is unknown, or blocked by a root cause
+	hasUnknown       bool // at least one result is unknown, is blocked by a root cause, or saw nothing
 	skipReason       string
 }
 
 func (o checkSummary) withResult(result Result) checkSummary {
 	switch {
-	case result.Status == checks.Unknown, result.BlockedBy != nil:
+	case result.Status == checks.Unknown, result.BlockedBy != nil, result.sawNothing:
 		o.hasUnknown = true
 	case result.Status == checks.Skip:
 		o.skipReason = result.Message
@@ -293,6 +310,8 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 	case len(missingInputs) > 0:
 		return ChangeUnchecked, "not configured: no " + strings.Join(missingInputs, ", no ")
 	case outcome.hasPass && problem.Alone, outcome.hasCountedPasses && isAboutKnownNode:
+		return ChangeFixed, ""
+	case problem.Alone && problem.News.IsOfUnit: // While another unit fails, there is no pass for those that run.
 		return ChangeFixed, ""
 	}
 	return ChangeGone, ""

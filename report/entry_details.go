@@ -14,6 +14,11 @@ import (
 
 // detailRows returns the rows between the heading of an entry and its fix.
 func (d describer) detailRows(entry *problemEntry) []detailRow {
+	return append(d.factRows(entry), d.consequenceRows(entry)...)
+}
+
+// factRows returns the entry's causes, its evidence and its related problems.
+func (d describer) factRows(entry *problemEntry) []detailRow {
 	evidence := entry.sharedEvidence()
 	if entry.isConsequence() {
 		delete(evidence, diagnosis.CausesEvidence)
@@ -41,8 +46,7 @@ func (d describer) detailRows(entry *problemEntry) []detailRow {
 	if row, ok := entry.errorLinesRow(); ok && !d.hidesErrorLines {
 		rows = append(rows, row)
 	}
-	rows = append(rows, d.limitRows(d.relatedRows(entry, d.limit(maxNamesInList)))...)
-	return append(rows, d.consequenceRows(entry)...)
+	return append(rows, d.limitRows(d.relatedRows(entry, d.limit(maxNamesInList)))...)
 }
 
 // consequenceRows returns why the problem matters, what it puts at risk, and the checks that it blocks.

@@ -35,7 +35,7 @@ func (p *htmlPage) assignProblemsToNodes() {
 		if result.Waived == nil {
 			continue
 		}
-		for _, node := range p.nodesAtFault(result) {
+		for _, node := range result.nodesAtFault(p.isNode) {
 			p.HealthOf(node).hasWaivedProblem = true
 		}
 	}
@@ -54,7 +54,7 @@ func (p *htmlPage) assignEntryToNodes(entry *htmlEntry) {
 
 	isAssigned := map[string]bool{}
 	for _, result := range results {
-		nodes := p.nodesAtFault(result)
+		nodes := result.nodesAtFault(p.isNode)
 		if nodes == nil && result.Status == checks.Unknown && p.isNode[result.Vantage] {
 			nodes = []string{result.Vantage}
 		}

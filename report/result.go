@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/checklist"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report/terminal"
 )
@@ -90,6 +91,8 @@ type Result struct {
 	screenSubject string
 	// hasOmission is set if the result has left something unchecked that is named beside the verdict.
 	hasOmission bool
+	// sawNothing is set for a pass that does not show an earlier problem to be fixed; see [mark.SawNothing].
+	sawNothing bool
 	// declared is the finding of a problem or a consequence. Read it through the method declarations. It is not
 	// sanitized, so no format may show it.
 	declared *checks.Finding
@@ -195,6 +198,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 
 	result.screenSubject = finding.Marks.Subject()
 	result.hasOmission = finding.Marks.Omission() != nil
+	result.sawNothing = finding.Marks.Has(mark.SawNothing)
 	result.setSources(finding)
 	result.setRootCause(finding)
 	return result.sanitized()

@@ -172,14 +172,14 @@ func (s *nodeAndPathIndex) isPathBroken(pair nodePair) bool {
 
 // nodesAtFault returns the nodes that have the result's problem.
 // A node that merely reports a problem of a cluster, a bucket or a DNS zone is not among them.
-func (s *nodeAndPathIndex) nodesAtFault(result Result) []string {
+func (r Result) nodesAtFault(all nodeNameSet) []string {
 	switch {
-	case result.isAboutProbingNode():
-		return []string{result.Vantage}
-	case result.moduleDefinition().BlamesNoNode:
+	case r.isAboutProbingNode():
+		return []string{r.Vantage}
+	case r.moduleDefinition().BlamesNoNode:
 		return nil
 	}
-	if nodes := s.isNode.namedIn(result.Target); nodes != nil {
+	if nodes := all.namedIn(r.Target); nodes != nil {
 		return nodes
 	}
 
@@ -187,8 +187,8 @@ func (s *nodeAndPathIndex) nodesAtFault(result Result) []string {
 	// also names the nodes that merely saw the problem. The remedy alone is not enough, because it may run on any
 	// cluster member that has the tools.
 	var nodes []string
-	for _, step := range result.Steps {
-		if slices.Contains(s.isNode.namedIn(result.Message), step.Node) {
+	for _, step := range r.Steps {
+		if slices.Contains(all.namedIn(r.Message), step.Node) {
 			nodes = append(nodes, step.Node)
 		}
 	}
@@ -199,7 +199,7 @@ func (s *nodeAndPathIndex) nodesAtFault(result Result) []string {
 // For a broken network path, that is the node that tried to connect.
 func (s *nodeAndPathIndex) nodesAffected(result Result) []string {
 	if !result.moduleDefinition().ChecksPaths || result.isAboutProbingNode() {
-		return s.nodesAtFault(result)
+		return result.nodesAtFault(s.isNode)
 	}
 
 	destinations := s.isNode.namedIn(result.Target)

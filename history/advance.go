@@ -1,0 +1,251 @@
+package history
+
+// This file decides which differences between two runs are news.
+
+import (
+	"slices"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/report"
+)
+
+const noChange report.ChangeKind = ""
+
+// Advance compares the current report with r, the previous run. It returns the new run to store, and the changes to
+// show. A lasting problem is shown again once remindAfter has passed since it was last shown.
+func (r Run) Advance(current report.Report, remindAfter time.Duration) (Run, []report.Change) {
+	return r.AdvanceBy(current, news.Rules{RemindAfter: remindAfter, RemindOfOutageAfter: remindAfter})
+}
+
+// AdvanceBy is like [Run.Advance], but takes all rules of a scheduled run.
+func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.Change) {
+	next := Run{
+		Schema:   Schema,
+		Started:  current.Run.Started,
+		Tool:     current.Run.Tool,
+		Nodes:    current.VantageNames(),
+		Verdict:  current.Verdict,
+		Summary:  current.Summary,
+		Told:     current.Run.Started,
+		Measured: collectMeasurements(current),
+	}
+
+	c := comparison{run: current.Run, rules: rules, updates: r.matchProblemsWithReport(current)}
+	c.forgetUnrequestedChecks(current)
+	for _, update := range c.updates {
+		c.apply(update)
+	}
+	if rules.ByIncident || rules.OnlyHarm {
+		c.silenceSecondaryProblems()
+		c.closeEndedIncidents()
+	}
+
+	var changes []report.Change
+	for _, update := range c.updates {
+		problem := &update.problem
+		if update.isShown {
+			problem.Reported = next.Started
+			update.change.Since = problem.Since
+			changes = append(changes, update.change)
+		}
+		if problem.isActive() || update.isWaived && problem.Waived != nil || len(problem.recentOnsets(next.Started)) > 0 {
+			next.Problems = append(next.Problems, *problem)
+		}
+	}
+	return next, changes
+}
+
+// A comparison takes the stored problems through one more run.
+type comparison struct {
+	run     report.RunInfo
+	rules   news.Rules
+	updates []*problemUpdate
+}
+
+func (c comparison) isPartialRun() bool { return len(c.run.Asked) > 0 }
+
+// forgetUnrequestedChecks removes the changes that only say that the run has left a check out. A run of some checks says
+// nothing about the others.
+func (c comparison) forgetUnrequestedChecks(current report.Report) {
+	if !c.isPartialRun() && len(c.run.Skipped) == 0 {
+		return
+	}
+
+	hasRun := map[string]bool{}
+	for _, result := range current.Findings {
+		hasRun[result.Check] = true
+	}
+
+	for _, update := range c.updates {
+		if update.change.Kind == report.ChangeUnchecked && (!hasRun[update.problem.Check] || c.rules.OnlyHarm) {
+			update.change = report.Change{}
+			update.problem.Unchecked = update.problem.Unchecked || !c.isPartialRun() // It may be skipped for good.
+		}
+	}
+}
+
+// apply updates a problem with what the run says about it, and decides whether to show that.
+func (c comparison) apply(update *problemUpdate) {
+	problem, change := &update.problem, &update.change
+	if c.rules.OnlyHarm && !update.concernsUsers() {
+		return
+	}
+
+	switch {
+	case update.current != nil:
+		c.applyPresence(update)
+	case change.Kind == noChange: // The check was unknown, blocked by another failure, or left out.
+	case change.Kind == report.ChangeUnchecked:
+		update.isShown = problem.recordUnchecked()
+	case change.Kind == report.ChangeWaived:
+		update.isShown = !c.rules.OnlyHarm && !problem.Course.IsUntold
+		problem.recordWaiver(change.Result)
+	default:
+		change.IsLate = problem.Course.IsUntold
+		if problem.News.IsEvent {
+			change.Kind = report.ChangeGone
+		}
+		update.isShown = problem.recordAbsence(c.run.Started)
+	}
+}
+
+func (c comparison) applyPresence(update *problemUpdate) {
+	problem, change := &update.problem, &update.change
+	stored := *problem
+	current := problem.withProvenHarm(*update.current, c.isPartialRun())
+
+	difference := change.Kind
+	if c.rules.OnlyHarm {
+		// This run sees less than a complete one, and so may word the same problem differently.
+		current.Fingerprint = ""
+		if difference == report.ChangeModified {
+			difference = noChange
+		}
+	}
+
+	change.Kind = problem.recordPresence(current, difference, c.run.Started, c.rules)
+	change.Result, change.News = update.current.Result, update.current.News
+	if stored.isActive() && stored.News.AreKnown() {
+		change.FormerNews = stored.News
+	}
+	update.isShown = change.Kind != noChange
+
+	if !c.rules.OnlyHarm {
+		return
+	}
+	if stored.isOpen() && (change.Kind == noChange || change.Kind == report.ChangeReminder) {
+		problem.Known = stored.Known
+	}
+	if !stored.isActive() {
+		c.attachToUnseenCause(update)
+	}
+}
+
+// attachToUnseenCause silences a new problem if a complete run has reported it as the consequence of a cause that this run
+// does not check.
+func (c comparison) attachToUnseenCause(update *problemUpdate) {
+	key := update.problem.Key()
+	for _, other := range c.updates {
+		cause := &other.problem
+		if other.isUndecided() && !cause.Course.IsUntold && slices.Contains(cause.News.Explains, key) {
+			cause.News.Explains = xslices.Filter(cause.News.Explains, func(explained string) bool { return explained != key })
+			update.problem.Entry = cause.Entry
+			update.problem.Reported = cause.Reported
+			update.isShown = false
+		}
+	}
+}
+
+// silenceSecondaryProblems hides the changes of secondary problems whose cause goes on without news.
+func (c comparison) silenceSecondaryProblems() {
+	hasQuietCause, hasNews := map[string]bool{}, map[string]bool{}
+	for _, update := range c.updates {
+		if update.isSecondary() {
+			continue
+		}
+		for _, entry := range update.entries() {
+			hasNews[entry] = hasNews[entry] || update.isShown
+			hasQuietCause[entry] = hasQuietCause[entry] || update.current != nil || update.problem.Flapping
+		}
+	}
+
+	for _, update := range c.updates {
+		isQuiet := func(entry string) bool { return hasQuietCause[entry] && !hasNews[entry] }
+		if update.isShown && update.isSecondary() && slices.ContainsFunc(update.entries(), isQuiet) {
+			update.isShown = false
+			update.problem.Reported = c.run.Started
+		}
+	}
+}
+
+// closeEndedIncidents notes the end of an incident's harm in those of its problems that this run could not check, so that a
+// later run does not report that end again.
+func (c comparison) closeEndedIncidents() {
+	hasEnded, goesOn := map[string]bool{}, map[string]bool{}
+	for _, update := range c.updates {
+		isEnd := update.isShown && !update.problem.isOpen() && !update.isWaived && update.problem.News.Harm != news.Harmless
+		for _, entry := range update.entries() {
+			hasEnded[entry] = hasEnded[entry] || isEnd
+			goesOn[entry] = goesOn[entry] || update.current != nil && update.current.News.Harm != news.Harmless
+		}
+	}
+
+	for _, update := range c.updates {
+		if problem := &update.problem; update.isUndecided() && hasEnded[problem.Entry] && !goesOn[problem.Entry] {
+			problem.Course.IsEndTold = true
+			problem.News.Harm, problem.News.Services, problem.News.Explains = news.Harmless, nil, nil
+		}
+	}
+}
+
+// WithChangesUnreported returns a copy of the run whose list of problems is taken from the previous run. Store this
+// copy if the run's changes were not shown to anybody. The next run then reports the same changes as new.
+func (r Run) WithChangesUnreported(previous Run) Run {
+	r.Told = previous.Told
+	r.Problems = previous.Problems
+	return r
+}
+
+// WithChangesUndelivered is like [Run.WithChangesUnreported], but keeps the new failures, harm and events. A later run
+// reports them even if they have ended by then.
+func (r Run) WithChangesUndelivered(previous Run) Run {
+	isKnown := map[string]bool{}
+	for _, problem := range previous.Problems {
+		isKnown[problem.Key()] = problem.isActive()
+	}
+
+	var untold []Problem
+	isUntold := map[string]bool{}
+	for _, problem := range r.Problems {
+		matters := problem.Status == checks.Fail || problem.News.Harm != news.Harmless || problem.News.IsEvent
+		if problem.isOpen() && matters && !isKnown[problem.Key()] {
+			problem.Flapping = false
+			problem.Course.IsUntold = true
+			untold = append(untold, problem)
+			isUntold[problem.Key()] = true
+		}
+	}
+
+	r = r.WithChangesUnreported(previous)
+	r.Problems = append(xslices.Filter(r.Problems, func(problem Problem) bool { return !isUntold[problem.Key()] }), untold...)
+	return r
+}
+
+// OpenIncidents returns the leading problem of each incident that still needs a fix, also from checks that the run has
+// left out.
+func (r Run) OpenIncidents() []report.Known {
+	var open []report.Known
+	isListed := map[string]bool{}
+	for _, problem := range r.Problems {
+		isOver := !problem.isOpen() || problem.Unchecked || problem.Course.IsEndTold || problem.News.IsEvent
+		if isOver || problem.News.IsSecondary || problem.Entry != "" && isListed[problem.Entry] {
+			continue
+		}
+		isListed[problem.Entry] = true
+		open = append(open, problem.Known)
+	}
+	return open
+}

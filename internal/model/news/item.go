@@ -1,0 +1,49 @@
+package news
+
+import (
+	"time"
+
+	"carbonio-check/checks"
+)
+
+// An Item is the news about one incident.
+type Item struct {
+	Kind   Kind
+	Status checks.Status
+	// Facts are those of the problem that leads the item, with the nodes of all its problems.
+	Facts
+	// Former are that problem's facts in the earlier run.
+	Former Facts
+	// Since is when the problem began, or zero if that is not known.
+	Since time.Time
+	// IsLate is set if the problem has ended, and the reader has never heard of it.
+	IsLate bool
+
+	// Details and Fix are plain text whose sentences are not wrapped. They may quote files and servers.
+	Details, Fix string
+}
+
+// A Kind says what has happened to an incident.
+type Kind int
+
+// The kinds, in the order in which they stand for an incident that has several.
+const (
+	Began Kind = iota // it is new, or has become worse
+	KeepsFailing
+	Changed
+	Lasts
+	Repaired
+	Gone // it is no longer found, although no check has shown that it is repaired
+	Waived
+)
+
+// IsOpen reports whether the incident still needs a fix.
+func (k Kind) IsOpen() bool { return k <= Lasts }
+
+// EndsHarm reports whether the item is the end of an outage or of a degraded service. The problem itself may remain.
+func (i Item) EndsHarm() bool {
+	if i.Former.Harm == Harmless || i.Kind == Waived {
+		return false
+	}
+	return !i.Kind.IsOpen() || i.Kind == Changed && i.Harm == Harmless && i.Status != checks.Unknown
+}

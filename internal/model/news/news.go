@@ -1,0 +1,88 @@
+// Package news defines what scheduled runs keep about a problem, to decide when to report it and in which words.
+//
+// The report derives the [Facts] of each problem from its incident. The history follows the problem's [Course] by the
+// [Rules] of the run, and returns the changes to report. The report groups those into an [Item] for each incident, from
+// which the messages are made. The state stores Facts and Course, so their keys and values are promised.
+package news
+
+import (
+	"slices"
+	"time"
+
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/userservice"
+)
+
+// Facts describe a problem for a message, also after it has ended. The state of releases up to 0.5.0 has none.
+type Facts struct {
+	Headline mark.Headline `json:"headline"`
+	// Nodes are the nodes that have the fault. There are none for a fault of DNS, a bucket or a whole cluster.
+	Nodes []string `json:"nodes,omitempty"`
+
+	// Harm is that of the problem's incident, and Services are those whose users suffer from it.
+	Harm     Harm                  `json:"harm,omitempty"`
+	Services []userservice.Service `json:"services,omitempty"`
+	// Explains holds the keys of the failures that are folded into an incident which harms users, if this is its head.
+	// A run without the head's check finds them as problems of their own.
+	Explains []string `json:"explains,omitempty"`
+
+	// IsSecondary is set if the problem only follows from the head of its incident, and so is no news by itself.
+	IsSecondary bool `json:"secondary,omitempty"`
+	// IsOfUnit is set if the problem belongs to a systemd unit.
+	IsOfUnit bool `json:"of_unit,omitempty"`
+	// IsEvent and IsInTransition hold the traits [mark.Event] and [mark.InTransition].
+	IsEvent        bool          `json:"event,omitempty"`
+	IsInTransition bool          `json:"in_transition,omitempty"`
+	Reserve        *mark.Reserve `json:"reserve,omitempty"`
+}
+
+// AreKnown reports whether the facts come from a release that records them.
+func (f Facts) AreKnown() bool { return f.Headline != mark.Headline{} }
+
+// HarmsUsers reports whether one of the four services fails for some or all of its users.
+func (f Facts) HarmsUsers() bool { return len(f.Services) > 0 }
+
+// A Harm says how much an incident has stopped.
+type Harm string
+
+// The harms.
+const (
+	Harmless Harm = ""
+	Degraded Harm = "degraded" // a service fails for some of its users
+	Stopped  Harm = "stopped"  // something that the platform needs has stopped, such as a cluster, but no service is broken
+	Broken   Harm = "broken"   // users cannot use a service
+)
+
+var harmsMildestFirst = []Harm{Harmless, Degraded, Stopped, Broken}
+
+// Exceeds reports whether the harm is worse than the other.
+func (h Harm) Exceeds(other Harm) bool {
+	return slices.Index(harmsMildestFirst, h) > slices.Index(harmsMildestFirst, other)
+}
+
+// IsOutage reports whether something has stopped altogether.
+func (h Harm) IsOutage() bool { return h.Exceeds(Degraded) }
+
+// A Course is how a problem has developed, and what its reader knows of that.
+type Course struct {
+	// Onsets are the times at which the problem has lately appeared.
+	Onsets []time.Time `json:"onsets,omitempty"`
+	// Turned is when the problem last appeared or disappeared.
+	Turned time.Time `json:"turned,omitzero"`
+	// ToldReserve is the free space when the problem was last news.
+	ToldReserve *mark.Reserve `json:"told_reserve,omitempty"`
+	// IsUntold is set if the message about the problem's start could not be delivered.
+	IsUntold bool `json:"untold,omitempty"`
+	// IsEndTold is set if the end of the problem's incident was reported by a run that could not check this problem.
+	IsEndTold bool `json:"end_told,omitempty"`
+}
+
+// Rules say what a reader wants to hear.
+type Rules struct {
+	// RemindAfter is the time after which a lasting problem is reported again. Outages have a time of their own.
+	RemindAfter, RemindOfOutageAfter time.Duration
+	// ByIncident leaves out the changes of secondary problems, unless their incident has news too.
+	ByIncident bool
+	// OnlyHarm reports only the start, the lasting and the end of harm to users. It leaves all other news to a later run.
+	OnlyHarm bool
+}

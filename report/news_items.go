@@ -1,0 +1,159 @@
+package report
+
+// This file groups the changes between two runs by incident, and words them for a message. The text is not wrapped,
+// because a phone wraps it again.
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"carbonio-check/internal/diagnosis/incident"
+	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/report/terminal"
+)
+
+// newsKinds has the kinds of change that are news. A check that no longer runs is none.
+var newsKinds = map[ChangeKind]news.Kind{
+	ChangeNew:      news.Began,
+	ChangeFlapping: news.KeepsFailing,
+	ChangeModified: news.Changed,
+	ChangeSettled:  news.Lasts,
+	ChangeReminder: news.Lasts,
+	ChangeFixed:    news.Repaired,
+	ChangeGone:     news.Gone,
+	ChangeWaived:   news.Waived,
+}
+
+// ListNews returns an item for each incident that has changes: the open ones in the report's order, and then the others.
+func ListNews(report Report, changes []Change) []news.Item {
+	open := map[string]Change{}
+	var pastEntries []string
+	past := map[string][]Change{}
+	for _, change := range changes {
+		switch kind, isNews := newsKinds[change.Kind]; {
+		case !isNews:
+		case kind.IsOpen():
+			open[change.Key()] = change
+		default:
+			entry := cmp.Or(change.earlierEntry, change.Key())
+			if past[entry] == nil {
+				pastEntries = append(pastEntries, entry)
+			}
+			past[entry] = append(past[entry], change)
+		}
+	}
+
+	page := newTerminalPage(report, terminal.Terminal{Width: terminal.DefaultWidth})
+	page.hidesErrorLines = true
+	results, incidents := report.Findings, report.overview().incidents
+	changeOf := func(member incident.Member) Change { return open[results[member.Finding].Key()] }
+
+	var items []news.Item
+	for _, part := range incident.Select(incidents, func(member incident.Member) bool { return changeOf(member).Kind != noChange }) {
+		entry := newPartialEntry(part, incidents[part.Number-1].Head, results)
+		item := newItem(xslices.Map(part.All(), changeOf))
+		item.Status = part.Status
+		item.Details = page.describeOpenEntry(entry)
+		item.Fix = page.describeFix(entry)
+		items = append(items, item)
+	}
+
+	for _, entry := range pastEntries {
+		changes := past[entry]
+		if head := slices.IndexFunc(changes, Change.WasHead); head > 0 {
+			changes[0], changes[head] = changes[head], changes[0]
+		}
+
+		item := newItem(changes)
+		item.Details = describePastEntry(report, changes)
+		items = append(items, item)
+	}
+	return items
+}
+
+// newItem returns the item for the changes of one incident, whose head comes first.
+func newItem(changes []Change) news.Item {
+	if primary := xslices.Filter(changes, func(change Change) bool { return !change.News.IsSecondary }); len(primary) > 0 {
+		changes = primary
+	}
+	lead := slices.MinFunc(changes, func(a, b Change) int { return cmp.Compare(newsKinds[a.Kind], newsKinds[b.Kind]) })
+
+	item := news.Item{
+		Kind:   newsKinds[lead.Kind],
+		Status: lead.Status,
+		Facts:  lead.News,
+		Former: lead.FormerNews,
+		Since:  lead.Since,
+		IsLate: lead.IsLate,
+	}
+
+	var nodes []string
+	for _, change := range changes {
+		if change.Kind == lead.Kind {
+			nodes = append(nodes, change.News.Nodes...)
+		}
+	}
+	item.Nodes = xslices.SortedUnique(nodes)
+	return item
+}
+
+// describeOpenEntry returns the entry's messages and evidence, one a line.
+func (p *terminalPage) describeOpenEntry(entry *problemEntry) string {
+	describe := func(line *entryLine) string { return p.lineText(line) + " (" + line.check + ")" }
+	lines := english.Truncate(xslices.Map(summarizeLocalFaults(entry.lines), describe), maxItemsPerEntry)
+
+	for _, row := range p.factRows(entry) {
+		lines = append(lines, strings.TrimPrefix(row.label+": "+row.text, ": "))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// describeFix returns the entry's fix, with each command on a line of its own.
+func (p *terminalPage) describeFix(entry *problemEntry) string {
+	remedies := p.remediesOnScreen(entry)
+	shown := min(len(remedies), maxItemsPerEntry)
+
+	var lines []string
+	for _, block := range p.arrangeFix(remedies[:shown]) {
+		if prose := strings.TrimSpace(block.Prose + " " + block.Label()); prose != "" {
+			lines = append(lines, prose)
+		}
+
+		indent := ""
+		if block.CanBeIndented() {
+			indent = "  "
+		}
+		for _, line := range block.FittedLines(terminal.DefaultWidth - len(indent)) {
+			lines = append(lines, indent+line)
+		}
+	}
+
+	if omitted := len(remedies) - shown; omitted > 0 {
+		lines = append(lines, fmt.Sprintf("The report has %d more.", omitted))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// describePastEntry returns what the checks report now about the problems of an entry, and what they had found.
+func describePastEntry(report Report, changes []Change) string {
+	lead := changes[0]
+	if lead.Kind == ChangeWaived {
+		return lead.Message + " (" + lead.Check + ")\n" + lead.Waived.String()
+	}
+
+	var lines []string
+	if i := slices.IndexFunc(report.Findings, func(result Result) bool { return result.Key() == lead.Key() }); i >= 0 && lead.Kind == ChangeFixed {
+		lines = append(lines, "now: "+report.Findings[i].Message)
+	}
+
+	before := "before: " + lead.Message + " (" + lead.Check + ")"
+	return strings.Join(append(lines, before+similarSuffix(countPeers(changes)-1)), "\n")
+}
+
+func countPeers(changes []Change) int {
+	return max(1, len(xslices.Filter(changes, func(change Change) bool { return !change.News.IsSecondary })))
+}
