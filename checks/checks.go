@@ -10,6 +10,9 @@ import (
 type Module struct {
 	// Name is the module's name, such as "dns". The ID of each of its checks starts with this name.
 	Name string
+	// Topic names what the module checks, to follow "cannot check" in the subject of a message: "DNS", "the disks".
+	// If it is empty, Name is used.
+	Topic string
 	// Checks lists the module's checks, in the order in which reports show them.
 	Checks []*Check
 	// Settings are the values that a user can change for this module.
@@ -75,6 +78,7 @@ type Check struct {
 	// Title states the condition under which the check passes: "Every node resolves on every resolver".
 	Title string
 	// Headline says in a few words that the check has a problem, or has none any more, for the subject of a message.
+	// Its problem must be true of every warning and failure. If it is empty, the subject has the ID.
 	Headline Headline
 	// Why explains what breaks if the check fails.
 	Why string

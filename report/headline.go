@@ -2,11 +2,30 @@ package report
 
 import (
 	"cmp"
+	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 )
 
-// newsHeadline returns the words for a problem in the subject of a message.
+// newsHeadline returns the words for a problem in the subject of a message. Both parts are always valid, even for a
+// module of another project. The check's headline states a fault, so it does not apply to a result that is unknown.
 func (r Result) newsHeadline() checks.Headline {
-	return cmp.Or(r.declarations().Marks.Headline(), r.checkDefinition().Headline)
+	candidates := []checks.Headline{r.declarations().Marks.Headline()}
+
+	if r.foldedStatus() == checks.Unknown {
+		topic := cmp.Or(r.moduleDefinition().Topic, r.Subject())
+		candidates = append(candidates,
+			checks.Headline{Problem: "cannot check " + topic, Repair: "can check " + topic + " again"},
+			checks.Headline{Problem: "a check has no result", Repair: "the check has a result again"})
+	} else {
+		candidates = append(candidates,
+			r.checkDefinition().Headline,
+			checks.Headline{Problem: r.Check + " reports a problem", Repair: r.Check + " passes again"},
+			checks.Headline{Problem: "a check reports a problem", Repair: "the check passes again"})
+	}
+
+	return candidates[slices.IndexFunc(candidates, func(candidate checks.Headline) bool {
+		return headline.IsValid(candidate.Problem) && headline.IsValid(candidate.Repair)
+	})]
 }

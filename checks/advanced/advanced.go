@@ -16,6 +16,7 @@ import (
 // Module holds the checks of Carbonio Advanced and their judge.
 var Module = &checks.Module{
 	Name:     "advanced",
+	Topic:    "Carbonio Advanced",
 	Checks:   []*checks.Check{modulesCheck, licenceCheck},
 	Settings: []checks.AnySetting{carbonio.LicenceWarnDaysSetting},
 	Judge:    judge,
@@ -42,8 +43,9 @@ var (
 )
 
 var modulesCheck = &checks.Check{
-	ID:    checks.AdvancedModulesID,
-	Title: "Carbonio Advanced responds, and all licensed modules that are in use are running",
+	ID:       checks.AdvancedModulesID,
+	Title:    "Carbonio Advanced responds, and all licensed modules that are in use are running",
+	Headline: checks.Headline{Problem: "Carbonio Advanced is not fully up", Repair: "Carbonio Advanced runs again"},
 	Why: "Logins, mail storage and backups depend on the Carbonio Advanced modules. The modules run inside the mailbox service. That service is " +
 		"reported as running even if no module has started.",
 	Manual: "su - zextras -c 'carbonio core getAllServicesStatus'",
@@ -57,8 +59,9 @@ var modulesCheck = &checks.Check{
 }
 
 var licenceCheck = &checks.Check{
-	ID:    checks.AdvancedLicenceID,
-	Title: "The license is valid, covers all accounts, and does not expire soon",
+	ID:       checks.AdvancedLicenceID,
+	Title:    "The license is valid, covers all accounts, and does not expire soon",
+	Headline: checks.Headline{Problem: "the license needs attention", Repair: "the license is valid"},
 	Why: "Licensed features, such as backups and ActiveSync, need a valid license. A service provider license must " +
 		"also be validated online before each deadline.",
 	Manual: "su - zextras -c 'carbonio core getLicenseInfo'",

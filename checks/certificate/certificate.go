@@ -19,6 +19,7 @@ import (
 // Module holds the certificate checks and their judge.
 var Module = &checks.Module{
 	Name:     "certificate",
+	Topic:    "certificates",
 	Checks:   catalogue,
 	Settings: []checks.AnySetting{certToDeploySetting, expiryWarnDaysSetting, expiryFailDaysSetting},
 	Judge:    judge,
@@ -86,8 +87,9 @@ var filesPerDirLimit = limits.Sentence("The certificate checks examine at most %
 	maxFilesPerDir)
 
 var pemCheck = &checks.Check{
-	ID:    checkid.CertificatePEM,
-	Title: "Certificates and keys are in PEM format",
+	ID:       checkid.CertificatePEM,
+	Title:    "Certificates and keys are in PEM format",
+	Headline: checks.Headline{Problem: "a certificate or key file is unusable", Repair: "the certificate files are usable"},
 	Why: "Carbonio's services read only valid PEM files, so a damaged file or another format prevents them from " +
 		"starting. Email programs and editors often damage PEM files by adding blank lines or indentation, or by " +
 		"saving them as UTF-16.",
@@ -103,8 +105,9 @@ var pemCheck = &checks.Check{
 }
 
 var keyCheck = &checks.Check{
-	ID:    checkid.CertificateKey,
-	Title: "Each private key matches its certificate and is readable by the service that uses it",
+	ID:       checkid.CertificateKey,
+	Title:    "Each private key matches its certificate and is readable by the service that uses it",
+	Headline: checks.Headline{Problem: "a certificate's key is unusable", Repair: "the certificate's key is usable"},
 	Why: "A service does not start if its key does not match the certificate, has a passphrase, or is not " +
 		"readable. nginx and slapd run as the user zextras, so they cannot use a key that only root can read.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
@@ -120,8 +123,9 @@ var keyCheck = &checks.Check{
 }
 
 var chainCheck = &checks.Check{
-	ID:    "certificate.chain",
-	Title: "Each certificate chain is complete and in the correct order",
+	ID:       "certificate.chain",
+	Title:    "Each certificate chain is complete and in the correct order",
+	Headline: checks.Headline{Problem: "a certificate chain is faulty", Repair: "the certificate chain is correct"},
 	Why: "If the chain is incomplete or ends at a test CA, browsers, phones or mail servers refuse to connect. Clients store only " +
 		"root certificates, so the server must send the intermediate certificates. Some clients still connect because they have cached the missing certificate.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\n" +
@@ -140,8 +144,9 @@ var chainCheck = &checks.Check{
 }
 
 var hostnamesCheck = &checks.Check{
-	ID:    "certificate.names",
-	Title: "The certificate is valid for the public webmail hostname",
+	ID:       "certificate.names",
+	Title:    "The certificate is valid for the public webmail hostname",
+	Headline: checks.Headline{Problem: "certificate is for the wrong name", Repair: "certificate has the right name"},
 	Why: "If the certificate does not cover the hostname, browsers show a warning and mobile apps refuse to " +
 		"connect.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -ext subjectAltName",
@@ -161,8 +166,9 @@ var remainingValidityMetric = &checks.Metric{
 }
 
 var expiryCheck = &checks.Check{
-	ID:    checks.CertificateExpiryID,
-	Title: "No certificate has expired or is about to expire",
+	ID:       checks.CertificateExpiryID,
+	Title:    "No certificate has expired or is about to expire",
+	Headline: checks.Headline{Problem: "certificate is invalid or expiring", Repair: "certificate is valid and current"},
 	Why: "Clients and other services refuse to connect to a service whose certificate has expired. Carbonio's " +
 		"internal CA signs the LDAP, mailbox and MTA certificates of all nodes, so these services stop trusting each " +
 		"other when that CA expires. zmcertmgr does not check the expiry of that CA or of domain certificates.",
@@ -182,8 +188,9 @@ var expiryCheck = &checks.Check{
 }
 
 var renewalCheck = &checks.Check{
-	ID:    "certificate.renewal",
-	Title: "Certificates from Carbonio's certbot are renewed automatically",
+	ID:       "certificate.renewal",
+	Title:    "Certificates from Carbonio's certbot are renewed automatically",
+	Headline: checks.Headline{Problem: "certificate renewal does not work", Repair: "certificate renewal works again"},
 	Why: "Without automatic renewal, a Let's Encrypt certificate expires within three months and clients refuse to " +
 		"connect. The carbonio-certbot package does not enable its renewal timer.",
 	Manual: "su - zextras -c 'certbot certificates'\nsystemctl status carbonio-certbot.timer",
@@ -200,8 +207,9 @@ var renewalCheck = &checks.Check{
 }
 
 var strengthCheck = &checks.Check{
-	ID:    "certificate.strength",
-	Title: "Keys and signatures are strong enough for current clients",
+	ID:       "certificate.strength",
+	Title:    "Keys and signatures are strong enough for current clients",
+	Headline: checks.Headline{Problem: "a certificate is too weak", Repair: "the certificate is strong enough"},
 	Why: "Current clients refuse to connect if an RSA key has fewer than 2048 bits or a signature uses SHA-1 or " +
 		"MD5.",
 	Manual: "openssl x509 -noout -text -in commercial.crt | grep -E 'Signature Algorithm|Public-Key'",
@@ -216,8 +224,9 @@ var strengthCheck = &checks.Check{
 }
 
 var servedCertificateCheck = &checks.Check{
-	ID:    "certificate.served",
-	Title: "Each service presents the deployed certificate",
+	ID:       "certificate.served",
+	Title:    "Each service presents the deployed certificate",
+	Headline: checks.Headline{Problem: "a service uses an old certificate", Repair: "services use the current certificate"},
 	Why: "A service keeps presenting its old certificate until it is reloaded, so clients get errors when the old " +
 		"one expires.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -enddate\n" +

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 )
 
 // An observedCertificate is a certificate together with where and when it was observed.
@@ -26,6 +27,15 @@ func (c observedCertificate) String() string {
 		return "the CA " + c.Ending + " in the chain of " + c.target
 	}
 	return describeCertificate(c.target).String()
+}
+
+// withHeadline returns the finding with a headline that says what is wrong with the certificate's validity period.
+func (c observedCertificate) withHeadline(finding checks.Finding, problem string) checks.Finding {
+	name := "certificate"
+	if c.use == purposeCarbonioCA {
+		name = "Carbonio's CA"
+	}
+	return headline.Mark(finding, name+" "+problem, name+" is valid and current")
 }
 
 // judgeFileExpiry judges the validity period of the certificate in a file.
@@ -78,17 +88,21 @@ func judgeValidityPeriod(node nodeCertificates, basis checks.Basis, cert observe
 	switch {
 	case cert.observedAt.After(cert.Until):
 		finding = expiryCheck.Fail(basis, cert.target, "%s expired on %s", cert, date)
+		finding = cert.withHeadline(finding, "has expired")
 	case cert.observedAt.Before(cert.From):
 		validFrom := checks.Amount(cert.FormatValidFrom(cert.observedAt))
 		finding = expiryCheck.Fail(basis, cert.target, "%s is not valid before %s", cert, validFrom)
+		finding = cert.withHeadline(finding, "is not valid yet")
 		return finding.WithEvidence("issuer", "%s", cert.Issuer).
 			CausedBy(checks.ClockOffsetRef(finding.Vantage)).
 			WithRemedy(checks.Fixf("Check the system clock. If it is correct, wait until the certificate becomes valid.").
 				InspectHere("date -u"))
 	case daysLeft < min(expiryFailDaysSetting.Value(node.scope), cert.LifetimeDays/8):
 		finding = expiryCheck.Fail(basis, cert.target, "%s expires in %s, on %s", cert, timeLeft, date)
+		finding = cert.withHeadline(finding, "expires in "+string(timeLeft))
 	case daysLeft < warningDays(node.scope, cert.LifetimeDays):
 		finding = expiryCheck.Warn(basis, cert.target, "%s expires in %s, on %s", cert, timeLeft, date)
+		finding = cert.withHeadline(finding, "expires in "+string(timeLeft))
 	default:
 		return expiryCheck.Pass(basis, cert.target, "%s is valid until %s", cert, date)
 	}

@@ -22,6 +22,7 @@ import (
 // Module holds the clock checks and their judge.
 var Module = &checks.Module{
 	Name:     checkid.Clock,
+	Topic:    "the clock",
 	Checks:   catalogue,
 	Judge:    judge,
 	Settings: []checks.AnySetting{ntpServersSetting, warnOffsetSetting, failOffsetSetting},
@@ -52,8 +53,9 @@ var (
 )
 
 var timeServiceCheck = &checks.Check{
-	ID:    "clock.service",
-	Title: "Exactly one time service is running on the node",
+	ID:       "clock.service",
+	Title:    "Exactly one time service is running on the node",
+	Headline: checks.Headline{Problem: "time service missing or duplicated", Repair: "one time service is running"},
 	Why: "Without a time service the clock drifts by seconds each week, and two time services interfere with each " +
 		"other. Carbonio's documentation requires one only for HA. In other scenarios, a missing service is a warning " +
 		"as long as the clock is correct.",
@@ -65,11 +67,12 @@ var timeServiceCheck = &checks.Check{
 }
 
 var timeSourcesCheck = &checks.Check{
-	ID:     "clock.sources",
-	Title:  "The node has time servers, and they respond",
-	Why:    "If no time server responds, the clock drifts, and the time service does not report an error.",
-	Manual: "chronyc sources     # chrony\nntpq -p             # ntpd\ntimedatectl timesync-status",
-	Remedy: checks.Fixf("Allow outgoing 123/udp to the time servers in the firewall, or configure servers that respond."),
+	ID:       "clock.sources",
+	Title:    "The node has time servers, and they respond",
+	Headline: checks.Headline{Problem: "a time source is missing or unusable", Repair: "the time servers are usable"},
+	Why:      "If no time server responds, the clock drifts, and the time service does not report an error.",
+	Manual:   "chronyc sources     # chrony\nntpq -p             # ntpd\ntimedatectl timesync-status",
+	Remedy:   checks.Fixf("Allow outgoing 123/udp to the time servers in the firewall, or configure servers that respond."),
 	Sources: []platform.Source{
 		platform.SourcePolicy,
 		platform.SourceManualScenarioHA.WithDetail("the clocks must be synchronized"),
@@ -79,8 +82,9 @@ var timeSourcesCheck = &checks.Check{
 }
 
 var synchronizedCheck = &checks.Check{
-	ID:    "clock.synchronized",
-	Title: "The system clock is synchronized",
+	ID:       "clock.synchronized",
+	Title:    "The system clock is synchronized",
+	Headline: checks.Headline{Problem: "the clock is not synchronized", Repair: "the clock is synchronized again"},
 	Why: "A drifting clock breaks Active Directory logins, LDAP replication and certificate validation. Outside the " +
 		"HA scenario, this is a warning as long as the clock is correct.",
 	Manual: "timedatectl | grep synchronized",
@@ -98,8 +102,9 @@ var offsetMetric = &checks.Metric{
 }
 
 var offsetCheck = &checks.Check{
-	ID:    checks.ClockOffsetID,
-	Title: "The clock is correct and consistent across all nodes",
+	ID:       checks.ClockOffsetID,
+	Title:    "The clock is correct and consistent across all nodes",
+	Headline: checks.Headline{Problem: "the clock may be wrong", Repair: "the clock is correct again"},
 	Why: "If a clock is wrong, LDAP replicates changes in the wrong order, and logs from different nodes cannot be " +
 		"correlated. Kerberos rejects a difference of 5 minutes, and S3 rejects a difference of 15 minutes.",
 	Manual: "chronyc tracking\ntimedatectl timesync-status\nchronyd -Q 'server NAME iburst'     # does not " +
@@ -113,8 +118,9 @@ var offsetCheck = &checks.Check{
 }
 
 var rtcCheck = &checks.Check{
-	ID:    "clock.rtc",
-	Title: "The hardware clock is set to UTC",
+	ID:       "clock.rtc",
+	Title:    "The hardware clock is set to UTC",
+	Headline: checks.Headline{Problem: "the hardware clock is not on UTC", Repair: "the hardware clock is on UTC"},
 	Why: "A hardware clock in local time can be wrong by an hour at the first boot after a daylight saving time " +
 		"change. Carbonio's documentation requires UTC only for HA, so this is a warning in other scenarios.",
 	Manual:  "timedatectl | grep 'RTC in local TZ'",
@@ -124,8 +130,9 @@ var rtcCheck = &checks.Check{
 }
 
 var timezoneCheck = &checks.Check{
-	ID:    "clock.timezone",
-	Title: "All nodes use the same time zone",
+	ID:       "clock.timezone",
+	Title:    "All nodes use the same time zone",
+	Headline: checks.Headline{Problem: "time zones differ between nodes", Repair: "all nodes use the same time zone"},
 	Why: "Logs in different time zones are hard to compare. In addition, carbonio-bootstrap uses the system's time " +
 		"zone for the default class of service.",
 	Manual: "timedatectl | grep 'Time zone'",

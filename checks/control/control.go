@@ -24,6 +24,7 @@ const moduleName = "control"
 // Module holds the control node checks and their judge.
 var Module = &checks.Module{
 	Name:         moduleName,
+	Topic:        "the Ansible setup",
 	Checks:       catalogue,
 	Judge:        judge,
 	RunsAnywhere: true,
@@ -60,8 +61,9 @@ var (
 )
 
 var ansibleCheck = &checks.Check{
-	ID:    "control.ansible",
-	Title: "The control node has a supported version of the full Ansible package",
+	ID:       "control.ansible",
+	Title:    "The control node has a supported version of the full Ansible package",
+	Headline: checks.Headline{Problem: "Ansible is outdated or incomplete", Repair: "Ansible is ready to use"},
 	Why: "If Ansible is too old or only ansible-core is installed, Carbonio's playbooks stop partway or skip " +
 		"tasks.",
 	Manual:  "ansible --version; ansible-community --version",
@@ -71,8 +73,9 @@ var ansibleCheck = &checks.Check{
 }
 
 var collectionsCheck = &checks.Check{
-	ID:    "control.collections",
-	Title: "The Carbonio collections match the release that will be installed",
+	ID:       "control.collections",
+	Title:    "The Carbonio collections match the release that will be installed",
+	Headline: checks.Headline{Problem: "an Ansible collection needs a fix", Repair: "the Ansible collections are correct"},
 	Why: "A collection for a different release writes a configuration that does not match the installed packages. The " +
 		"repository always provides the newest packages. If a collection is installed more than once, Ansible uses the " +
 		"first copy in its search path, even if it is older.",
@@ -87,8 +90,9 @@ var collectionsCheck = &checks.Check{
 }
 
 var sshCheck = &checks.Check{
-	ID:    "control.ssh",
-	Title: "The control node can log in to every node over SSH without a prompt",
+	ID:       "control.ssh",
+	Title:    "The control node can log in to every node over SSH without a prompt",
+	Headline: checks.Headline{Problem: "the SSH login fails", Repair: "the SSH login works again"},
 	Why: "Ansible skips a node that it cannot log in to, and configures the other nodes without it. A password prompt or " +
 		"an unknown host key is enough to cause this. The check uses the SSH keys of the current user, so run it as " +
 		"the user who runs the playbooks.",
@@ -104,10 +108,11 @@ var sshCheck = &checks.Check{
 
 // FleetNodesCheck is the check control.nodes, which reports the nodes on which "carbonio-check fleet" could not run.
 var FleetNodesCheck = &checks.Check{
-	ID:     checks.ControlNodesID,
-	Title:  "The fleet command can run its checks on every node",
-	Why:    "Problems on a node that could not be checked are missing from the report.",
-	Manual: "ansible all -i carbonio-inventory -u root -m ping",
+	ID:       checks.ControlNodesID,
+	Title:    "The fleet command can run its checks on every node",
+	Headline: checks.Headline{Problem: "cannot run checks on the node", Repair: "checks run on the node again"},
+	Why:      "Problems on a node that could not be checked are missing from the report.",
+	Manual:   "ansible all -i carbonio-inventory -u root -m ping",
 	Remedy: checks.Fixf("On the control node, run Ansible's ping module for this node with verbose output, to see where " +
 		"Ansible fails."),
 	Sources:  []platform.Source{platform.SourceManualAnsibleSetup.WithDetail("requirements")},
@@ -133,8 +138,9 @@ func installAnsibleRemedy(ubuntuPython string) checks.Remedy {
 }
 
 var inventoryCheck = &checks.Check{
-	ID:    "control.inventory",
-	Title: "Ansible and carbonio-check find the same hosts in the inventory",
+	ID:       "control.inventory",
+	Title:    "Ansible and carbonio-check find the same hosts in the inventory",
+	Headline: checks.Headline{Problem: "Ansible misreads the inventory", Repair: "Ansible reads the inventory correctly"},
 	Why: "If Ansible rejects the inventory or reads it differently, the installation will not match the platform that was " +
 		"checked. All other checks depend on how carbonio-check reads the inventory.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",

@@ -59,7 +59,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range fleetVisitProbe.Results(observations) {
 		// Up to version 0.4.0, fleet also visited 127.0.0.1.
 		if _, isNode := scope.Topology.Node(result.Target.Name); isNode || !xnetip.IsLocalhost(result.Target.Name) {
-			findings = append(findings, judgeFleetVisit(scope, result))
+			findings = append(findings, withVisitHeadline(judgeFleetVisit(scope, result), result.Target.Ask))
 		}
 	}
 	return findings, nil

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 )
 
 type loginResult = checks.ProbeResult[loginParams, loginOutcome]
@@ -53,6 +54,7 @@ func judgeLogin(result loginResult, working workingLogin, unknownKeys []loginPar
 			Got("%s", outcome.Message).
 			CausedBy(address.Port(node, port))
 		if outcome.isSilence() {
+			finding = headline.MarkSilentNode(finding)
 			return finding.CausedBy(fault.DownNodeRefs(node)...).WithRemedy(silentNodeRemedy(node, params))
 		}
 

@@ -156,8 +156,12 @@ type loginOutcome struct {
 // isSilence reports whether nothing came back from the node. A refusal, or a connection without a greeting, shows that
 // the node is running.
 func (o loginOutcome) isSilence() bool {
-	return o.State == loginUnreachable && strings.Contains(o.Message, "ssh: connect to host") &&
-		!strings.Contains(o.Message, "Connection refused")
+	return o.State == loginUnreachable && reportsSilence(o.Message)
+}
+
+// reportsSilence reports whether an error of ssh says that nothing came back from the host.
+func reportsSilence(message string) bool {
+	return strings.Contains(message, "ssh: connect to host") && !strings.Contains(message, "Connection refused")
 }
 
 // A loginState classifies how an SSH login ended.

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -120,6 +121,16 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 		CausedBy(fault.DownNodeRefs(node)...).
 		CausedBy(checks.HostsEntryRef(node), fault.SharedMachine.On(node).Ref(), sshCheck.Ref(node)).
 		WithRemedy(remedy)
+}
+
+// withVisitHeadline returns the finding on a failed visit with a headline of its own. It is unknown, so it would otherwise
+// get that of the whole module.
+func withVisitHeadline(finding checks.Finding, visit Visit) checks.Finding {
+	if visit.Silent > 0 || reportsSilence(visit.Why) {
+		return headline.MarkSilentNode(finding)
+	}
+	finding.Marks.SetHeadline(FleetNodesCheck.Headline)
+	return finding
 }
 
 // ansibleRemedy returns the sentence followed by a command that runs an Ansible module on the hosts, with the options

@@ -27,6 +27,7 @@ import (
 // Module holds the LDAP checks, their settings and their judge.
 var Module = &checks.Module{
 	Name:   "directory",
+	Topic:  "LDAP",
 	Checks: allChecks,
 	Settings: []checks.AnySetting{
 		loginSetting,
@@ -193,8 +194,9 @@ const clientToolsNote = "# Run the ldap commands on an LDAP server. Other nodes 
 var serversProbeList = []checks.AnyProbe{serversProbe}
 
 var reachableCheck = &checks.Check{
-	ID:    checks.DirectoryReachableID,
-	Title: "Every LDAP server responds on port 389, with working TLS where that is required",
+	ID:       checks.DirectoryReachableID,
+	Title:    "Every LDAP server responds on port 389, with working TLS where that is required",
+	Headline: checks.Headline{Problem: "connections to LDAP fail", Repair: "connections to LDAP work again"},
 	Why: "Without LDAP, users cannot log in and mail cannot be routed. service-discover also queries LDAP when it " +
 		"starts, and restarts every 15 seconds until LDAP responds. By default Carbonio uses no TLS towards LDAP, so " +
 		"a fault of the certificate fails only if localconfig.xml or a replication agreement requires TLS. " + responsetime.Rule,
@@ -222,8 +224,9 @@ var reachableCheck = &checks.Check{
 }
 
 var passwordsCheck = &checks.Check{
-	ID:    checks.DirectoryPasswordsID,
-	Title: "LDAP accepts the passwords that are stored on each node",
+	ID:       checks.DirectoryPasswordsID,
+	Title:    "LDAP accepts the passwords that are stored on each node",
+	Headline: checks.Headline{Problem: "LDAP rejects a service password", Repair: "LDAP accepts the service passwords"},
 	Why: "With an outdated LDAP password, a node's services fail the next time they connect to LDAP. Each node " +
 		"stores a copy of the passwords, which becomes outdated if the node is restored from an old backup or " +
 		"missed during a password change. Where user management has an LDAP account, its password in Consul is tried too.",
@@ -246,8 +249,9 @@ var passwordsCheck = &checks.Check{
 }
 
 var serverIDCheck = &checks.Check{
-	ID:    "directory.serverid",
-	Title: "Every LDAP master has a unique server ID",
+	ID:       "directory.serverid",
+	Title:    "Every LDAP master has a unique server ID",
+	Headline: checks.Headline{Problem: "an LDAP server ID is wrong", Repair: "the LDAP server IDs are unique"},
 	Why: "If two masters share a server ID, changes are lost permanently although everything looks healthy. The ID " +
 		"identifies the master that made a change, and a master never fetches changes that carry its own ID.",
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com -D cn=config -W -s base -b cn=config olcServerID   # on each master",
@@ -264,8 +268,9 @@ var serverIDCheck = &checks.Check{
 }
 
 var syncAgreementsCheck = &checks.Check{
-	ID:    "directory.agreements",
-	Title: "Each LDAP master replicates from all other masters, and each replica replicates from a master",
+	ID:       "directory.agreements",
+	Title:    "Each LDAP master replicates from all other masters, and each replica replicates from a master",
+	Headline: checks.Headline{Problem: "LDAP replication is misconfigured", Repair: "LDAP replication is set up correctly"},
 	Why: "If a replication agreement is missing, changes from the other server never arrive, and no error is " +
 		"logged. Each agreement works in one direction only.",
 	Manual: "su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'   # on each master",
@@ -282,8 +287,9 @@ var syncAgreementsCheck = &checks.Check{
 }
 
 var writableCheck = &checks.Check{
-	ID:    "directory.writable",
-	Title: "No LDAP master is set to read-only",
+	ID:       "directory.writable",
+	Title:    "No LDAP master is set to read-only",
+	Headline: checks.Headline{Problem: "LDAP is read-only", Repair: "LDAP accepts changes again"},
 	Why: "If only a read-only master is left, nobody can change a password, and no account can be created or moved. " +
 		"Such a master still responds and replicates, so the problem stays hidden until the other master fails.",
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=config '(|(olcReadOnly=TRUE)(olcRestrict=*))' olcReadOnly olcRestrict   # on each master",
@@ -300,8 +306,9 @@ var writableCheck = &checks.Check{
 }
 
 var databaseSpaceCheck = &checks.Check{
-	ID:    "directory.space",
-	Title: "No LDAP database is full",
+	ID:       "directory.space",
+	Title:    "No LDAP database is full",
+	Headline: checks.Headline{Problem: "an LDAP database is short of space", Repair: "the LDAP databases have space again"},
 	Why: "A server with a full LDAP database cannot store changes or pass them on, so password and account changes " +
 		"fail or are lost. If the main database is full, the server accepts no changes from clients or other " +
 		"servers. If the access log is full, the server accepts changes, but they never reach the other servers.",
@@ -318,8 +325,9 @@ var databaseSpaceCheck = &checks.Check{
 }
 
 var futureCSNCheck = &checks.Check{
-	ID:    "directory.clock",
-	Title: "No LDAP change is dated in the future",
+	ID:       "directory.clock",
+	Title:    "No LDAP change is dated in the future",
+	Headline: checks.Headline{Problem: "an LDAP change is dated in the future", Repair: "LDAP changes have valid dates"},
 	Why: "After a master has dated a change in the future, the other servers ignore its later changes. LDAP orders " +
 		"changes by the clock of the master that made them, so the later changes look older once the clock is " +
 		"corrected.",
@@ -346,8 +354,9 @@ var lagMetric = &checks.Metric{
 }
 
 var csnCheck = &checks.Check{
-	ID:    "directory.csn",
-	Title: "Every LDAP server has received the latest change from every master",
+	ID:       "directory.csn",
+	Title:    "Every LDAP server has received the latest change from every master",
+	Headline: checks.Headline{Problem: "LDAP replication is behind", Repair: "LDAP replication has caught up"},
 	Why: "An LDAP server that is behind, or holds other data, misroutes mail and rejects valid passwords. A delay of a " +
 		"second or two is normal, so a server that is behind is queried again before it is reported. This check " +
 		"compares only the latest changes (contextCSN); directory.contents compares the entries. It also fails for a " +
@@ -381,8 +390,9 @@ var entryCountMetric = &checks.Metric{
 }
 
 var entryCountCheck = &checks.Check{
-	ID:    "directory.entries",
-	Title: "All LDAP servers have the same number of entries",
+	ID:       "directory.entries",
+	Title:    "All LDAP servers have the same number of entries",
+	Headline: checks.Headline{Problem: "LDAP servers differ in entry count", Repair: "LDAP servers have equal entry counts"},
 	Why: "Accounts and settings that are missing on one LDAP server do not work for the clients of that server. " +
 		"Entries can be missing although the servers agree on the latest change, for example after a duplicate " +
 		"server ID or an interrupted initial copy. Replication does not repair this.",
@@ -399,8 +409,9 @@ var entryCountCheck = &checks.Check{
 }
 
 var contentsCheck = &checks.Check{
-	ID:    "directory.contents",
-	Title: "All LDAP masters have the same version of every entry",
+	ID:       "directory.contents",
+	Title:    "All LDAP masters have the same version of every entry",
+	Headline: checks.Headline{Problem: "the LDAP masters hold different data", Repair: "the LDAP masters hold the same data"},
 	Why: "If the masters differ, a password or an account setting depends on which master handles the request. " +
 		"Replication does not repair such differences, which can appear after a master is restored from a snapshot. " +
 		"The check compares entryUUID and entryCSN, and ignores entries that were changed in the last ten minutes " +
@@ -426,8 +437,9 @@ var contentsCheck = &checks.Check{
 }
 
 var replicationLinksCheck = &checks.Check{
-	ID:    "directory.monitor",
-	Title: "Every LDAP replication connection is up",
+	ID:       "directory.monitor",
+	Title:    "Every LDAP replication connection is up",
+	Headline: checks.Headline{Problem: "an LDAP replication link is not ready", Repair: "the LDAP replication links are up"},
 	Why: "While a replication connection is down, new passwords and accounts do not reach that server. As long as " +
 		"nothing changes, a broken connection looks the same as an idle one.",
 	Manual:     "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(objectClass=olmSyncReplInstance)'",
@@ -440,8 +452,9 @@ var replicationLinksCheck = &checks.Check{
 }
 
 var replicationToolsCheck = &checks.Check{
-	ID:    "directory.tools",
-	Title: "Carbonio's replication tools report that LDAP is in sync",
+	ID:       "directory.tools",
+	Title:    "Carbonio's replication tools report that LDAP is in sync",
+	Headline: checks.Headline{Problem: "LDAP replication reports a problem", Repair: "LDAP replication is in sync"},
 	Why: "If these tools report a problem, LDAP is out of sync or Carbonio is configured with the wrong LDAP " +
 		"servers. zmreplchk and zmldapmmrtool read the same local configuration as Carbonio. Their exit status is 0 " +
 		"even if the servers are out of sync, so their output is checked instead.",
@@ -459,8 +472,9 @@ var replicationToolsCheck = &checks.Check{
 }
 
 var canaryCheck = &checks.Check{
-	ID:    "directory.canary",
-	Title: "A test entry that is written on one LDAP master reaches every server",
+	ID:       "directory.canary",
+	Title:    "A test entry that is written on one LDAP master reaches every server",
+	Headline: checks.Headline{Problem: "an LDAP test entry did not replicate", Repair: "LDAP test entries replicate again"},
 	Why: "If the test entry does not arrive, new passwords and accounts do not reach that server either. Only " +
 		"this test proves that replication works right now, and it also measures how long a change takes.",
 	Manual: clientToolsNote +
@@ -488,8 +502,9 @@ var canaryCheck = &checks.Check{
 }
 
 var failureToleranceCheck = &checks.Check{
-	ID:    "directory.tolerance",
-	Title: "LDAP keeps working if one more server fails",
+	ID:       "directory.tolerance",
+	Title:    "LDAP keeps working if one more server fails",
+	Headline: checks.Headline{Problem: "LDAP has no server to spare", Repair: "LDAP is redundant again"},
 	Why: "If the last LDAP server fails, Carbonio stops, and if the last master fails, accounts and passwords " +
 		"cannot be changed. Clients use the first server that responds, but only a master accepts changes.",
 	Manual: clientToolsNote +

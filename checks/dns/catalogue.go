@@ -66,8 +66,9 @@ var senderIPsSetting = &checks.Setting[[]string]{
 const exampleDomain = "example.com"
 
 var resolversCheck = &checks.Check{
-	ID:    "dns.resolvers",
-	Title: "Every configured resolver responds quickly",
+	ID:       "dns.resolvers",
+	Title:    "Every configured resolver responds quickly",
+	Headline: checks.Headline{Problem: "a DNS resolver is slow or unusable", Repair: "the DNS resolvers work again"},
 	Why: "Mail delivery and logins depend on DNS, so they fail or slow down when a resolver does not work. If the " +
 		"first resolver is down, every lookup waits for seconds before the next one is tried. A resolver that fails " +
 		"only for external names is a failure if network.outbound needs such a name, so an air-gapped platform passes.",
@@ -99,8 +100,9 @@ var (
 )
 
 var forwardLookupCheck = &checks.Check{
-	ID:    "dns.forward",
-	Title: "Every resolver returns the correct address for every node",
+	ID:       "dns.forward",
+	Title:    "Every resolver returns the correct address for every node",
+	Headline: checks.Headline{Problem: "a node's DNS record is wrong or missing", Repair: "DNS resolves the nodes correctly"},
 	Why: "Postfix and carbonio-bootstrap ignore /etc/hosts, so they cannot reach a node whose DNS record is missing " +
 		"or wrong. A name that is only in /etc/hosts works for some programs and fails for others. " +
 		"A single server or an installed node behind NAT may have its public address in DNS. For an installed mailstore, the check then looks the name up " +
@@ -126,19 +128,21 @@ var forwardLookupCheck = &checks.Check{
 }
 
 var hostsFileAgreementCheck = &checks.Check{
-	ID:      "dns.hosts-agree",
-	Title:   "/etc/hosts and DNS have the same address for every node",
-	Why:     "If /etc/hosts and DNS disagree, programs that use the same hostname may connect to different machines.",
-	Manual:  "getent ahostsv4 mbox1.example.com\ndig +short mbox1.example.com",
-	Remedy:  checks.Fixf("Correct the node's line in /etc/hosts, or its A record on the DNS server."),
-	Sources: []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
-	Needs:   []*checks.Check{forwardLookupCheck},
-	Probes:  recordProbes,
+	ID:       "dns.hosts-agree",
+	Title:    "/etc/hosts and DNS have the same address for every node",
+	Headline: checks.Headline{Problem: "/etc/hosts and DNS disagree", Repair: "/etc/hosts and DNS agree again"},
+	Why:      "If /etc/hosts and DNS disagree, programs that use the same hostname may connect to different machines.",
+	Manual:   "getent ahostsv4 mbox1.example.com\ndig +short mbox1.example.com",
+	Remedy:   checks.Fixf("Correct the node's line in /etc/hosts, or its A record on the DNS server."),
+	Sources:  []platform.Source{platform.SourceManualScenarioHA, platform.SourceManualRequirements},
+	Needs:    []*checks.Check{forwardLookupCheck},
+	Probes:   recordProbes,
 }
 
 var reverseLookupCheck = &checks.Check{
-	ID:    checkid.DNSReverse,
-	Title: "Every node's address has a PTR record with the node's name",
+	ID:       checkid.DNSReverse,
+	Title:    "Every node's address has a PTR record with the node's name",
+	Headline: checks.Headline{Problem: "a PTR record is wrong or missing", Repair: "the PTR records are correct"},
 	Why: "Many mail servers reject mail from an address without a matching PTR record. The platform's logs and " +
 		"services also use PTR records to identify other nodes. On a single server, only the public address counts. Behind " +
 		"NAT, a missing or wrong record is a warning if that address is inferred from DNS, and a failure if it is configured. " +
@@ -158,8 +162,9 @@ var reverseLookupCheck = &checks.Check{
 }
 
 var mxCheck = &checks.Check{
-	ID:    checkid.DNSMX,
-	Title: "The mail domain has an MX record that resolves to an address",
+	ID:       checkid.DNSMX,
+	Title:    "The mail domain has an MX record that resolves to an address",
+	Headline: checks.Headline{Problem: "the MX record is wrong or missing", Repair: "the MX record is valid"},
 	Why: "Other servers deliver the domain's mail only to the hosts in its valid MX records. When run manually, " +
 		"carbonio-bootstrap prints DNS ERROR and pauses if none of them is this server. Before a single server is installed, the check " +
 		"warns if the preferred MX record leads neither to that server nor to the configured mail_gateway.",
@@ -181,8 +186,9 @@ var mxCheck = &checks.Check{
 }
 
 var webmailNameCheck = &checks.Check{
-	ID:    checks.DNSPublicID,
-	Title: "The public webmail name resolves to a public address",
+	ID:       checks.DNSPublicID,
+	Title:    "The public webmail name resolves to a public address",
+	Headline: checks.Headline{Problem: "webmail has no public address in DNS", Repair: "webmail has a public address in DNS"},
 	Why: "If this name does not resolve, users and mobile clients cannot reach webmail. The name is also used in " +
 		"certificates and in the proxy configuration.",
 	Manual: "host -t A mail.example.com",
@@ -196,8 +202,9 @@ var webmailNameCheck = &checks.Check{
 }
 
 var spfCheck = &checks.Check{
-	ID:    "dns.spf",
-	Title: "The mail domain has one valid SPF record",
+	ID:       "dns.spf",
+	Title:    "The mail domain has one valid SPF record",
+	Headline: checks.Headline{Problem: "the SPF record is invalid or missing", Repair: "the SPF record is valid"},
 	Why: "Receivers are more likely to treat mail as forged if the domain's SPF record is missing, invalid or omits the sender. " +
 		"Before a single server is installed, the record must also allow its public address, unless relay_host is set.",
 	Manual: "host -t TXT example.com",
@@ -215,11 +222,12 @@ var spfCheck = &checks.Check{
 }
 
 var dmarcCheck = &checks.Check{
-	ID:     "dns.dmarc",
-	Title:  "The mail domain has one valid DMARC record",
-	Why:    "Without DMARC, anyone can forge mail from the domain, and large providers may reject its bulk mail.",
-	Manual: "dig +short TXT _dmarc.example.com",
-	Remedy: dmarcRemedy(exampleDomain),
+	ID:       "dns.dmarc",
+	Title:    "The mail domain has one valid DMARC record",
+	Headline: checks.Headline{Problem: "DMARC record is invalid or missing", Repair: "the DMARC record is valid"},
+	Why:      "Without DMARC, anyone can forge mail from the domain, and large providers may reject its bulk mail.",
+	Manual:   "dig +short TXT _dmarc.example.com",
+	Remedy:   dmarcRemedy(exampleDomain),
 	Sources: []platform.Source{
 		platform.SourceManualPreliminaries.WithDetail("DNS: recommended"),
 		platform.SourceRFC9989,
@@ -230,8 +238,9 @@ var dmarcCheck = &checks.Check{
 }
 
 var dkimCheck = &checks.Check{
-	ID:    "dns.dkim",
-	Title: "The DKIM signing key is published in DNS",
+	ID:       "dns.dkim",
+	Title:    "The DKIM signing key is published in DNS",
+	Headline: checks.Headline{Problem: "DKIM key in DNS is wrong or missing", Repair: "the DKIM key is published in DNS"},
 	Why: "If the DKIM key in DNS is missing or wrong, receivers cannot verify signatures and may treat mail as " +
 		"forged. DMARC accepts only signatures that match the sender's domain.",
 	Manual: "su - zextras -c 'carbonio prov gd example.com DKIMSelector DKIMDomain DKIMPublicKey'\n" +
@@ -249,8 +258,9 @@ var dkimCheck = &checks.Check{
 }
 
 var outgoingMailCheck = &checks.Check{
-	ID:    "dns.outgoing",
-	Title: "Every sending address has a matching PTR record and is allowed by SPF",
+	ID:       "dns.outgoing",
+	Title:    "Every sending address has a matching PTR record and is allowed by SPF",
+	Headline: checks.Headline{Problem: "outgoing mail fails SPF or PTR checks", Repair: "outgoing mail passes SPF and PTR"},
 	Why: "Large providers reject mail from an address that has no matching PTR record or that SPF does not allow. The " +
 		"PTR record should be the MTA's HELO name, and must resolve back to the address.",
 	Manual: "su - zextras -c '" + carbonio.PostconfPath + " -x smtp_helo_name relayhost'\ndig +short -x 203.0.113.124\ndig +short mail.example.com\nhost -t TXT example.com",

@@ -28,6 +28,7 @@ import (
 // Module bundles the probes, the judge and the checks whose IDs start with "dns.".
 var Module = &checks.Module{
 	Name:   "dns",
+	Topic:  "DNS",
 	Checks: allChecks,
 	Settings: []checks.AnySetting{
 		mailsetup.Domain, mailsetup.PublicName, mailsetup.PublicAddress, mailsetup.Gateway, mailsetup.RelayHost,

@@ -19,6 +19,7 @@ import (
 // Module bundles the probes, the judge and the checks whose IDs start with "hosts.".
 var Module = &checks.Module{
 	Name:            checkid.Hosts,
+	Topic:           "/etc/hosts",
 	Checks:          allChecks,
 	AddFacts:        addFacts,
 	Judge:           judge,

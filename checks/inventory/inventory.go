@@ -13,6 +13,7 @@ import (
 // Module holds the inventory checks and their judge.
 var Module = &checks.Module{
 	Name:         "inventory",
+	Topic:        "the inventory",
 	Checks:       catalogue,
 	Judge:        judge,
 	RunsAnywhere: true,
@@ -35,8 +36,9 @@ var secretFilesProbe = &checks.Probe[inventoryParams, secretFilesData]{
 var inventoryProbes = []checks.AnyProbe{secretFilesProbe}
 
 var groupsCheck = &checks.Check{
-	ID:    "inventory.groups",
-	Title: "The inventory declares every group that Carbonio's installer needs",
+	ID:       "inventory.groups",
+	Title:    "The inventory declares every group that Carbonio's installer needs",
+	Headline: checks.Headline{Problem: "the inventory's groups are wrong", Repair: "the inventory's groups are correct"},
 	Why: "Carbonio's installer stops if a group is not declared, and installs nothing on the hosts of a misspelled " +
 		"group. A group must be declared even if it has no hosts.",
 	Manual: "ansible-inventory -i carbonio-inventory --graph",
@@ -49,8 +51,9 @@ var groupsCheck = &checks.Check{
 }
 
 var groupSizesCheck = &checks.Check{
-	ID:    "inventory.sizes",
-	Title: "Every group has the number of hosts that Carbonio's installer expects",
+	ID:       "inventory.sizes",
+	Title:    "Every group has the number of hosts that Carbonio's installer expects",
+	Headline: checks.Headline{Problem: "an inventory group has the wrong size", Repair: "inventory groups have the right size"},
 	Why: "If a group has the wrong number of hosts, Carbonio's installer stops or configures only some of the hosts. " +
 		"HAProxy is configured for two PostgreSQL servers and two LDAP servers, and Consul needs one or three " +
 		"servers.",
@@ -65,8 +68,9 @@ var groupSizesCheck = &checks.Check{
 }
 
 var replicationRolesCheck = &checks.Check{
-	ID:    "inventory.roles",
-	Title: "PostgreSQL and LDAP servers have valid roles, with the leader listed first",
+	ID:       "inventory.roles",
+	Title:    "PostgreSQL and LDAP servers have valid roles, with the leader listed first",
+	Headline: checks.Headline{Problem: "the inventory has a wrong role", Repair: "the inventory's roles are valid"},
 	Why: "If roles are missing, duplicated or swapped, Carbonio's HA playbooks stop or overwrite your data with an " +
 		"empty copy. They copy the data from the first host of a group to the others.",
 	Manual: "grep -E 'patroni_role|ldap_role' carbonio-inventory",
@@ -78,8 +82,9 @@ var replicationRolesCheck = &checks.Check{
 }
 
 var kafkaBrokerIDsCheck = &checks.Check{
-	ID:    "inventory.brokers",
-	Title: "There are three Kafka brokers, with IDs that form a quorum",
+	ID:       "inventory.brokers",
+	Title:    "There are three Kafka brokers, with IDs that form a quorum",
+	Headline: checks.Headline{Problem: "the inventory lists Kafka wrongly", Repair: "the inventory lists Kafka correctly"},
 	Why: "Kafka cannot form a quorum unless there are three brokers with the IDs 1, 2 and 3, listed in that order. " +
 		"Carbonio's HA playbook numbers the voters by their position in the group.",
 	Manual: "sed -n '/^\\[kafka\\]/,/^\\[postgres/p' carbonio-inventory",
@@ -94,18 +99,20 @@ var kafkaBrokerIDsCheck = &checks.Check{
 }
 
 var hostNamesCheck = &checks.Check{
-	ID:      "inventory.hosts",
-	Title:   "Every hostname is fully qualified, spelled consistently and listed once per group",
-	Why:     "Carbonio's installer runs on every host of the inventory, and puts its name into certificates, Consul and Kafka.",
-	Manual:  "ansible all -i carbonio-inventory --list-hosts",
-	Remedy:  checks.Fixf("In the inventory, use the node's fully qualified hostname."),
-	Sources: []platform.Source{platform.SourceManualPreliminaries.WithDetail("naming"), valueValidationSource},
-	Probes:  inventoryProbes,
+	ID:       "inventory.hosts",
+	Title:    "Every hostname is fully qualified, spelled consistently and listed once per group",
+	Headline: checks.Headline{Problem: "an inventory hostname looks wrong", Repair: "the inventory's hostnames are valid"},
+	Why:      "Carbonio's installer runs on every host of the inventory, and puts its name into certificates, Consul and Kafka.",
+	Manual:   "ansible all -i carbonio-inventory --list-hosts",
+	Remedy:   checks.Fixf("In the inventory, use the node's fully qualified hostname."),
+	Sources:  []platform.Source{platform.SourceManualPreliminaries.WithDetail("naming"), valueValidationSource},
+	Probes:   inventoryProbes,
 }
 
 var variableValuesCheck = &checks.Check{
-	ID:    "inventory.values",
-	Title: "The inventory variables have valid values",
+	ID:       "inventory.values",
+	Title:    "The inventory variables have valid values",
+	Headline: checks.Headline{Problem: "an inventory variable looks wrong", Repair: "the inventory's variables are valid"},
 	Why: "Carbonio's installer copies these values into the configuration, so a wrong value breaks mail, webmail or " +
 		"video calls. Common mistakes are a placeholder from the documentation, and a comment after a value in a " +
 		":vars section.",
@@ -117,8 +124,9 @@ var variableValuesCheck = &checks.Check{
 }
 
 var groupConflictsCheck = &checks.Check{
-	ID:    "inventory.conflicts",
-	Title: "No host is in two incompatible groups",
+	ID:       "inventory.conflicts",
+	Title:    "No host is in two incompatible groups",
+	Headline: checks.Headline{Problem: "the inventory's groups conflict", Repair: "no inventory groups conflict"},
 	Why: "If incompatible components share a host, one of them does not start. They either use the same port, or " +
 		"one needs software that is not installed with the other.",
 	Manual: "ansible-inventory -i carbonio-inventory --graph",
@@ -131,8 +139,9 @@ var groupConflictsCheck = &checks.Check{
 }
 
 var secretFilesCheck = &checks.Check{
-	ID:    "inventory.secrets",
-	Title: "The generated password files are next to the inventory, and only their owner can read them",
+	ID:       "inventory.secrets",
+	Title:    "The generated password files are next to the inventory, and only their owner can read them",
+	Headline: checks.Headline{Problem: "a password file is missing or unsafe", Repair: "the password files are safe"},
 	Why: "Carbonio's installer needs these passwords for later runs, and anyone who can read them controls the " +
 		"platform. If a file is missing, installers before 25.12 silently generate a new password that does not " +
 		"work, and later ones stop.",
@@ -147,8 +156,9 @@ var secretFilesCheck = &checks.Check{
 }
 
 var redundancyCheck = &checks.Check{
-	ID:    "inventory.redundancy",
-	Title: "Every component of a redundant platform survives the loss of a node",
+	ID:       "inventory.redundancy",
+	Title:    "Every component of a redundant platform survives the loss of a node",
+	Headline: checks.Headline{Problem: "a component has no redundancy", Repair: "every component is redundant"},
 	Why: "A component that runs on only one node is unavailable when that node fails, even if the other " +
 		"components are redundant.",
 	Manual:  "ansible-inventory -i carbonio-inventory --graph",

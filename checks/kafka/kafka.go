@@ -20,6 +20,7 @@ import (
 // Module holds the Kafka checks and their judge.
 var Module = &checks.Module{
 	Name:        "kafka",
+	Topic:       "Kafka",
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{spaceFreeSetting},
 	Judge:       judgeKafka,
@@ -90,8 +91,9 @@ var (
 )
 
 var brokersCheck = &checks.Check{
-	ID:    checks.KafkaBrokersID,
-	Title: "Every Kafka broker responds and has the expected ID",
+	ID:       checks.KafkaBrokersID,
+	Title:    "Every Kafka broker responds and has the expected ID",
+	Headline: checks.Headline{Problem: "a Kafka broker is down or set up wrongly", Repair: "the Kafka brokers work again"},
 	Why: "Mailstores replicate mailbox changes through Kafka, so a missing broker reduces redundancy and can interrupt " +
 		"replication. A broker that uses another broker's ID cannot join the cluster. " + responsetime.Rule,
 	Manual: "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\n" +
@@ -105,8 +107,9 @@ var brokersCheck = &checks.Check{
 }
 
 var advertisedAddressCheck = &checks.Check{
-	ID:    "kafka.advertised",
-	Title: "Every Kafka broker advertises its node's fully qualified name",
+	ID:       "kafka.advertised",
+	Title:    "Every Kafka broker advertises its node's fully qualified name",
+	Headline: checks.Headline{Problem: "Kafka advertises a wrong address", Repair: "Kafka advertises the right addresses"},
 	Why: "Mailstores cannot reach a broker if its advertised name resolves to the wrong host or does not resolve. A client " +
 		"first connects to any broker and is then redirected to the advertised names. A wrong name therefore breaks the connection even if every port is " +
 		"open.",
@@ -126,8 +129,9 @@ var advertisedAddressCheck = &checks.Check{
 }
 
 var controllerCheck = &checks.Check{
-	ID:    "kafka.controller",
-	Title: "All Kafka brokers belong to one cluster and report the same controller",
+	ID:       "kafka.controller",
+	Title:    "All Kafka brokers belong to one cluster and report the same controller",
+	Headline: checks.Headline{Problem: "the Kafka brokers disagree", Repair: "the Kafka brokers agree again"},
 	Why: "If the brokers form separate clusters or follow different controllers, replicated mailbox changes can be lost. " +
 		"The controller chooses the leader of every partition.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status\n" +
@@ -142,8 +146,9 @@ var controllerCheck = &checks.Check{
 }
 
 var quorumCheck = &checks.Check{
-	ID:    "kafka.quorum",
-	Title: "The KRaft quorum has a leader, and every voter keeps up with it",
+	ID:       "kafka.quorum",
+	Title:    "The KRaft quorum has a leader, and every voter keeps up with it",
+	Headline: checks.Headline{Problem: "Kafka's quorum is not as expected", Repair: "Kafka's quorum is healthy"},
 	Why: "Without a majority of controllers, Kafka cannot create topics or recover from a broker failure. A controller that lags " +
 		"behind the leader cannot take over if the leader fails.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --replication",
@@ -158,8 +163,9 @@ var quorumCheck = &checks.Check{
 }
 
 var partitionsCheck = &checks.Check{
-	ID:    "kafka.partitions",
-	Title: "Every partition has a leader, and all its replicas are in sync",
+	ID:       "kafka.partitions",
+	Title:    "Every partition has a leader, and all its replicas are in sync",
+	Headline: checks.Headline{Problem: "Kafka partitions are degraded", Repair: "Kafka's partitions are in sync again"},
 	Why: "Mailbox replication stops if a partition has no leader, and the next failure can lose data if replicas are out " +
 		"of sync. Replicas that are still being created by a partition reassignment are not reported as a problem.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --under-replicated-partitions\n" +
@@ -174,8 +180,9 @@ var partitionsCheck = &checks.Check{
 }
 
 var replicationFactorCheck = &checks.Check{
-	ID:    "kafka.replication",
-	Title: "Every topic has at least two copies",
+	ID:       "kafka.replication",
+	Title:    "Every topic has at least two copies",
+	Headline: checks.Headline{Problem: "Kafka keeps only one copy of topics", Repair: "Kafka keeps two copies of each topic"},
 	Why: "A topic with only one copy is unavailable while its broker is down, and is lost if that broker's disk fails. " +
 		"Carbonio keeps two copies of each topic across three brokers.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe | grep 'ReplicationFactor: 1'",
@@ -191,8 +198,9 @@ var replicationFactorCheck = &checks.Check{
 }
 
 var transactionLogCheck = &checks.Check{
-	ID:    "kafka.transactions",
-	Title: "Kafka transactions can be committed",
+	ID:       "kafka.transactions",
+	Title:    "Kafka transactions can be committed",
+	Headline: checks.Headline{Problem: "Kafka cannot commit transactions", Repair: "Kafka commits transactions again"},
 	Why: "Clients cannot commit transactions while their partition of the transaction log has too few replicas in sync. " +
 		"Carbonio requires both copies to be in sync (transaction.state.log.min.isr), so losing any broker stops some " +
 		"transactions.",
@@ -209,8 +217,9 @@ var transactionLogCheck = &checks.Check{
 }
 
 var spaceCheck = &checks.Check{
-	ID:    "kafka.space",
-	Title: "Every Kafka broker has free disk space",
+	ID:       "kafka.space",
+	Title:    "Every Kafka broker has free disk space",
+	Headline: checks.Headline{Problem: "Kafka is short of disk space", Repair: "Kafka has free disk space again"},
 	Why: "A broker shuts down when its disk is full, which interrupts mailbox replication. " +
 		"In Kafka 3.3 and later, brokers report their free disk space, so this check can also run on a mailstore.",
 	Manual: "df -h " + kafkaDataDir + "   # on every broker",
@@ -227,9 +236,10 @@ var spaceCheck = &checks.Check{
 }
 
 var failureToleranceCheck = &checks.Check{
-	ID:    "kafka.tolerance",
-	Title: "Kafka can survive the loss of one more broker",
-	Why:   "Without redundancy, the next failure or reboot of a broker stops mailbox replication.",
+	ID:       "kafka.tolerance",
+	Title:    "Kafka can survive the loss of one more broker",
+	Headline: checks.Headline{Problem: "Kafka has no broker to spare", Repair: "Kafka is redundant again"},
+	Why:      "Without redundancy, the next failure or reboot of a broker stops mailbox replication.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe\n" +
 		"/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status",
 	Remedy: checks.Fixf("On a broker, find the replicas that are out of sync. Do not restart a working broker until those replicas have caught up.").

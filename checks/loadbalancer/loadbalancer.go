@@ -18,6 +18,7 @@ import (
 // Module bundles the probes, the judge and the checks whose IDs start with "loadbalancer.".
 var Module = &checks.Module{
 	Name:        "loadbalancer",
+	Topic:       "the load balancer",
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{publicNamesSetting, idleTestSetting},
 	Judge:       judge,

@@ -32,6 +32,7 @@ import (
 // Module holds the mail checks, their settings and their judge.
 var Module = &checks.Module{
 	Name:   "mail",
+	Topic:  "mail delivery",
 	Checks: allChecks,
 	Settings: []checks.AnySetting{
 		deferredWarnSetting, deferredFailSetting, incomingAgeWarnSetting, heldWarnSetting,
@@ -279,8 +280,9 @@ var deferredMessagesMetric = &checks.Metric{
 }
 
 var acceptanceCheck = &checks.Check{
-	ID:    checkid.MailAccepts,
-	Title: "The MTA accepts mail from its own node",
+	ID:       checkid.MailAccepts,
+	Title:    "The MTA accepts mail from its own node",
+	Headline: checks.Headline{Problem: "Postfix does not accept mail", Repair: "Postfix accepts mail again"},
 	Why: "If Postfix refuses mail, users receive no messages, even though the service is running. " +
 		"The check connects to port 25 on the MTA's own address and specifies a sender and a recipient, but sends no message. " +
 		"It uses an enabled system account that LDAP confirms, or the postmaster address if there is none. " +
@@ -301,8 +303,9 @@ var mailLogLimit = limits.Sentence("The check reads at most the last %s of the m
 	amount.BinarySize(maillog.MaxBytes))
 
 var trafficCheck = &checks.Check{
-	ID:    "mail.traffic",
-	Title: "The mail log shows that mail is accepted and delivered",
+	ID:       "mail.traffic",
+	Title:    "The mail log shows that mail is accepted and delivered",
+	Headline: checks.Headline{Problem: "the mail log shows a problem", Repair: "mail is accepted and delivered"},
 	Why: "Only the mail log shows whether messages get through, or are refused, deferred or lost. " +
 		"The check reads this host's Postfix log, and counts the messages that have failed " +
 		"since the last success, whatever the reason. It leaves out what a healthy server does all day, such as refusing " +
@@ -349,8 +352,9 @@ var trafficCheck = &checks.Check{
 }
 
 var policyServicesCheck = &checks.Check{
-	ID:    "mail.policy",
-	Title: "The Postfix policy services respond",
+	ID:       "mail.policy",
+	Title:    "The Postfix policy services respond",
+	Headline: checks.Headline{Problem: "a Postfix policy service fails", Repair: "Postfix's policy services work again"},
 	Why: "While a policy service such as cbpolicyd is down, Postfix refuses mail with a temporary error. " +
 		"Often only outside senders are affected, because local clients are accepted before the service is queried. " +
 		"The check sends a request without a sender or a recipient to each policy service listed in main.cf.",
@@ -371,8 +375,9 @@ var policyServicesCheck = &checks.Check{
 }
 
 var queueCheck = &checks.Check{
-	ID:    checkid.MailQueue,
-	Title: "No mail is stuck in the MTA queue",
+	ID:       checkid.MailQueue,
+	Title:    "No mail is stuck in the MTA queue",
+	Headline: checks.Headline{Problem: "mail is stuck in the queue", Repair: "no mail is stuck in the queue"},
 	Why: "Mail in the queue has not reached its recipients, and the senders are not aware of the delay. " +
 		"Postfix retries for five days before it returns a message, and never retries held or corrupt messages. " +
 		"The check fails if a mailstore, a filter or the relay host has accepted none of its waiting mail for an hour. It also fails " +
@@ -410,8 +415,9 @@ var queueCheck = &checks.Check{
 }
 
 var ldapLookupsCheck = &checks.Check{
-	ID:    checkid.MailLookups,
-	Title: "Postfix can query LDAP",
+	ID:       checkid.MailLookups,
+	Title:    "Postfix can query LDAP",
+	Headline: checks.Headline{Problem: "Postfix's LDAP lookups fail", Repair: "Postfix's LDAP lookups work again"},
 	Why: "Postfix looks up every recipient in LDAP, so it accepts no mail while the lookups fail. " +
 		"Postfix keeps running and its queue is empty, but each sender gets \"451 Temporary lookup failure\" and gives up " +
 		"after a few days. The check queries each LDAP table as Postfix's own user. The domain, mailbox and transport " +
@@ -437,8 +443,9 @@ var ldapLookupsCheck = &checks.Check{
 }
 
 var filtersCheck = &checks.Check{
-	ID:    checkid.MailFilters,
-	Title: "The mail filters respond",
+	ID:       checkid.MailFilters,
+	Title:    "The mail filters respond",
+	Headline: checks.Headline{Problem: "a mail filter does not work", Repair: "the mail filters work again"},
 	Why: "While amavis, OpenDKIM or a milter does not respond, mail waits in the queue or is refused. " +
 		"Each filter can be disabled, so only the filters with a TCP port in the Postfix configuration are tested. " +
 		"That includes the filters that a FILTER action in an access table names. " +
@@ -463,8 +470,9 @@ var filtersCheck = &checks.Check{
 }
 
 var mailstoreCheck = &checks.Check{
-	ID:    "mail.mailstore",
-	Title: "The mailstore can receive, save and send mail",
+	ID:       "mail.mailstore",
+	Title:    "The mailstore can receive, save and send mail",
+	Headline: checks.Headline{Problem: "the mailstore has trouble with mail", Repair: "the mailstore handles mail again"},
 	Why: "A mailbox that cannot save or send messages still reports that it is healthy, while its users get or send no mail. " +
 		"The check tests whether the user zextras can write to the message store. It names a system account as a recipient " +
 		"to the LMTP server, and greets the SMTP servers through which webmail sends. It sends no message.",
@@ -492,8 +500,9 @@ var mailstoreCheck = &checks.Check{
 }
 
 var unixSocketsCheck = &checks.Check{
-	ID:    "mail.sockets",
-	Title: "ClamAV and MariaDB respond on their Unix sockets",
+	ID:       "mail.sockets",
+	Title:    "ClamAV and MariaDB respond on their Unix sockets",
+	Headline: checks.Headline{Problem: "the ClamAV or MariaDB socket fails", Repair: "ClamAV and MariaDB respond again"},
 	Why: "Local programs, such as Carbonio's database tools, connect through these Unix sockets and fail without them. " +
 		"A socket file can be deleted while the server is running, or be left behind after the server is killed. The check therefore connects to each socket.",
 	Manual: "echo PING | nc -U /run/carbonio/clamd.socket     # on an MTA\n" +
@@ -511,8 +520,9 @@ var unixSocketsCheck = &checks.Check{
 }
 
 var antivirusCheck = &checks.Check{
-	ID:    "mail.antivirus",
-	Title: "The virus scanner responds, and its signatures are current",
+	ID:       "mail.antivirus",
+	Title:    "The virus scanner responds, and its signatures are current",
+	Headline: checks.Headline{Problem: "virus scanning is down or outdated", Repair: "virus scanning works and is current"},
 	Why: "Without a working scanner and current signatures, viruses reach the users. " +
 		"Carbonio's amavis does not hold mail back if no scanner works, but delivers it unscanned. " +
 		"A scanner with old signatures looks healthy, but misses new viruses.",
@@ -530,8 +540,9 @@ var antivirusCheck = &checks.Check{
 }
 
 var openRelayCheck = &checks.Check{
-	ID:    "mail.relay",
-	Title: "No MTA is an open relay",
+	ID:       "mail.relay",
+	Title:    "No MTA is an open relay",
+	Headline: checks.Headline{Problem: "the MTA's relay rules are unsafe", Repair: "the MTA's relay rules are safe"},
 	Why: "A wrong relay setting either lets spammers send mail through your server or blocks all incoming mail. " +
 		"Spammers find an open relay within hours, and other servers then block the platform's addresses. " +
 		"An invalid entry in mynetworks makes Postfix defer all mail from outside. " +
@@ -563,8 +574,9 @@ var useLocalDNSResolverRemedy = checks.Fixf(
 		"Remove any blocklist that has shut down.")
 
 var blocklistsCheck = &checks.Check{
-	ID:    "mail.blocklists",
-	Title: "The MTA's DNS blocklists work correctly",
+	ID:       "mail.blocklists",
+	Title:    "The MTA's DNS blocklists work correctly",
+	Headline: checks.Headline{Problem: "a DNS blocklist causes trouble", Repair: "the DNS blocklists cause no trouble"},
 	Why: "A broken blocklist can make Postfix refuse all outside mail, and other servers reject mail from a listed address. " +
 		"Spamhaus returns 127.255.255.254 for every sender if it is queried through a public resolver, and a list that " +
 		"has shut down may return anything. Postfix treats such a reply as a listing. The check also looks up the " +
@@ -584,8 +596,9 @@ var blocklistsCheck = &checks.Check{
 }
 
 var mailFlowCheck = &checks.Check{
-	ID:    "mail.flow",
-	Title: "A test message sent through each MTA arrives in the test mailbox",
+	ID:       "mail.flow",
+	Title:    "A test message sent through each MTA arrives in the test mailbox",
+	Headline: checks.Headline{Problem: "the mail delivery test had a problem", Repair: "test mail is delivered again"},
 	Why: "If the test message does not arrive, your users' mail probably does not arrive either. " +
 		"Even with all services running, mail can wait for a filter, be refused by a mailstore or be classified as spam.",
 	Manual: "printf 'Subject: test\n" +

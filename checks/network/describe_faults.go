@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -74,11 +75,12 @@ func (d *networkDiagnosis) describeDuplicateAddress(node *indexedNode, edges []t
 		findImpostor = findImpostor.InspectOn(d.nodes[misled[0]].Name, "arping -b -c3 %s", node.Address)
 	}
 
-	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("address", node.Name),
+	finding := d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("address", node.Name),
 		"the address of %s (%s) is also in use by %s", node.Name, node.Address, impostor).
 		Got("packets from %s reach the other machine", checks.Amount(d.formatOtherNodes(misled))).
 		Want("one machine for each address").
 		WithRemedy(findImpostor)
+	return headline.Mark(finding, "another machine uses the node's IP", "the node's IP address is unique again")
 }
 
 func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEdge) checks.Finding {
@@ -105,6 +107,7 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 		finding = check.Fail(inferredFromAllNodes, node.Name, "%s is not responding to any node", node.Name).WithRemedy(remedy)
 	}
 
+	finding = headline.MarkSilentNode(finding)
 	if node.Address.IsValid() {
 		finding = finding.WithEvidence("address", "%s", node.formatAddressWithSource(nodeAddress(node.Node)))
 	}
@@ -119,12 +122,13 @@ func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding
 	// List the nodes on each side of the partition. Index 0 is skipped, because it holds the nodes that are on no side.
 	groups := xslices.Map(members[1:], func(group []int) string { return d.formatNodes(group, maxNamesPerPartitionSide) })
 
-	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, "groups of nodes",
+	finding := d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, "groups of nodes",
 		"the network is split into %d groups of nodes that cannot reach each other%s",
 		len(groups), d.failedTrafficMessageSuffix(edges)).
 		Got("%s", strings.Join(groups, "\n")).
 		Want("all nodes reach each other").
 		WithRemedy(d.inspectPathRemedy("the groups", edges[0]))
+	return headline.Mark(finding, "the network between nodes is split", "the nodes reach each other again")
 }
 
 func (d *networkDiagnosis) describePlatformWideFault(edges []trafficEdge) checks.Finding {
@@ -196,11 +200,16 @@ func (d *networkDiagnosis) describePacketLoss(node *indexedNode, edges []traffic
 	measureLoss := checks.Fixf("Measure the packet loss, and then check the cable and the switch port of %s.", node.Name).
 		InspectOn(node.Name, "ip -s link\nping -c50 -i0.2 %s", otherAddress)
 
-	return d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("packet loss", node.Name),
+	finding := d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("packet loss", node.Name),
 		"some packets to and from %s are being lost", node.Name).
 		Got("packet loss on the links to %s", checks.Amount(d.formatOtherNodes(others))).
 		Want("a response to every ping").
 		WithRemedy(measureLoss)
+	return withPacketLossHeadline(finding)
+}
+
+func withPacketLossHeadline(finding checks.Finding) checks.Finding {
+	return headline.Mark(finding, "the network loses packets", "the network loses no more packets")
 }
 
 // describeBlockedNode returns the finding for a node that is partly reachable, but is the source or the destination of

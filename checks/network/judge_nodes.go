@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -66,6 +67,7 @@ func (v *probingNode) judgeIsolation() []checks.Finding {
 		Want("a response from at least one node").
 		WithRemedy(checks.Fixf("Check the addresses, routes and firewall rules of this node.").
 			InspectHere("%s", showNetworkCommands))
+	finding = headline.MarkIsolatedNode(finding)
 	if xslices.All(silent, measuredPeer.hasNoRoute) {
 		finding = finding.CausedBy(checks.DefaultRouteRef(v.Node))
 	}
@@ -205,10 +207,11 @@ func (p measuredPeer) judgePing() checks.Finding {
 		return p.judgeUnansweredPings()
 
 	case ping.Received < ping.Sent:
-		return pingCheck.Warn(p, p.name, "some pings to %s are being lost", p.name).
+		finding := pingCheck.Warn(p, p.name, "some pings to %s are being lost", p.name).
 			Got("%s", p.from.describeLostPings(ping)).
 			Want("a response to every ping").
 			WithRemedy(measureLinkRemedy(p.Target.Address))
+		return withPacketLossHeadline(finding)
 
 	case !p.answersPromptly():
 		maxRTT := formatMillis(time.Duration(maxRTTSetting.Value(p.from.scope)))
@@ -217,6 +220,7 @@ func (p measuredPeer) judgePing() checks.Finding {
 			Got("%s", formatRoundTrips(ping)).
 			Want("at most %s (%s)", maxRTT, maxRTTSetting.Key).
 			WithRemedy(measureLinkRemedy(p.Target.Address))
+		warning = headline.Mark(warning, "the network to the node is slow", "the network to the node is fast again")
 		return fault.Slow.On(p.name).Mark(warning)
 	}
 	return pingCheck.Pass(p, p.name, "%s responds in %s", p.name, formatMillis(ping.Min)).
@@ -246,7 +250,7 @@ func (p measuredPeer) judgeWithoutPing() checks.Finding {
 		Got("no response").
 		Want("a response").
 		WithRemedy(unreachableNodeRemedy(p.name, p.Target.Address))
-	finding = fault.Silent.On(p.name).Mark(finding)
+	finding = headline.MarkSilentNode(fault.Silent.On(p.name).Mark(finding))
 	return withRetirementHint(finding, p.from.nodeNamed(p.name).Node)
 }
 
@@ -293,7 +297,7 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 		}
 		finding = pingCheck.Fail(p, p.name, "%s is not responding (%s)%s", p.name, lost, pathEnd).
 			WithRemedy(unreachableNodeRemedy(p.name, address))
-		finding = fault.Silent.On(p.name).Mark(finding)
+		finding = headline.MarkSilentNode(fault.Silent.On(p.name).Mark(finding))
 		finding = withRetirementHint(finding, p.from.nodeNamed(p.name).Node)
 	}
 

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -64,6 +65,7 @@ func (d *networkDiagnosis) describeWrongAddress(general checks.Finding, node *in
 		Want("an interface with the address %s", node.formatAddressWithSource(node.Address.String())).
 		WithRemedy(remedy).
 		CausedBy(checks.HostsEntryRef(node.Name))
+	finding = headline.Mark(finding, "the node lacks its IP address", "the node has its IP address again")
 
 	if slices.Contains(interfaces.Resolved, node.Address) {
 		finding.Needs = append([]checks.FindingRef{checks.HostsSelfRef(node.Name), interfaceCheck.Ref(node.Name)}, finding.Needs...)

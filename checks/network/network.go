@@ -30,6 +30,7 @@ import (
 // Module bundles the probes, the judge and the checks whose IDs start with "network.".
 var Module = &checks.Module{
 	Name:        "network",
+	Topic:       "the network",
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{maxRTTSetting, minMTUSetting, outboundSetting, alwaysTraceSetting},
 	Judge:       judge,

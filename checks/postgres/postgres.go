@@ -30,6 +30,7 @@ import (
 // Module holds the PostgreSQL checks, their settings and their judge.
 var Module = &checks.Module{
 	Name:   "postgres",
+	Topic:  "PostgreSQL",
 	Checks: allChecks,
 	Settings: []checks.AnySetting{
 		loginSetting,
@@ -230,8 +231,9 @@ var (
 )
 
 var serverCheck = &checks.Check{
-	ID:    checks.PostgresServerID,
-	Title: "PostgreSQL is running on this database node and accepts connections",
+	ID:       checks.PostgresServerID,
+	Title:    "PostgreSQL is running on this database node and accepts connections",
+	Headline: checks.Headline{Problem: "PostgreSQL takes no connections", Repair: "PostgreSQL takes connections again"},
 	Why: "Files, Tasks, Chats and the Advanced modules all fail when PostgreSQL is down, unless another database node takes over. " +
 		"Without a working server, every Consul service whose name ends in -db becomes critical.",
 	Manual: "pg_isready -h 127.0.0.1   # on RHEL, it is in /usr/pgsql-16/bin",
@@ -250,10 +252,11 @@ var serverCheck = &checks.Check{
 }
 
 var memberListAgreementCheck = &checks.Check{
-	ID:     checks.PostgresAgreementID,
-	Title:  "All database nodes respond and report the same cluster",
-	Why:    "A node that is not a working member of the Patroni cluster cannot take over when the leader fails. " + responsetime.Rule,
-	Manual: "curl -s http://svc1.example.com:8008/cluster   # compare the output of all database nodes",
+	ID:       checks.PostgresAgreementID,
+	Title:    "All database nodes respond and report the same cluster",
+	Headline: checks.Headline{Problem: "a Patroni node is down or disagrees", Repair: "all Patroni nodes respond and agree"},
+	Why:      "A node that is not a working member of the Patroni cluster cannot take over when the leader fails. " + responsetime.Rule,
+	Manual:   "curl -s http://svc1.example.com:8008/cluster   # compare the output of all database nodes",
 	Remedy: checks.Fixf("Compare Patroni's state, log and member list with those on the other database nodes.").
 		Inspect("systemctl status patroni\n%s\n%s", showJournalCommand, listMembersCommand),
 	Sources: []platform.Source{
@@ -271,8 +274,9 @@ var memberListAgreementCheck = &checks.Check{
 }
 
 var leaderLockCheck = &checks.Check{
-	ID:    "postgres.unlocked",
-	Title: "Every Patroni member can reach Consul, and one member holds the leader lock",
+	ID:       "postgres.unlocked",
+	Title:    "Every Patroni member can reach Consul, and one member holds the leader lock",
+	Headline: checks.Headline{Problem: "Patroni's leader lock does not work", Repair: "Patroni's leader lock works again"},
 	Why: "If Patroni cannot renew its leader lock in Consul, PostgreSQL becomes read-only after 30 seconds and no other node takes over. " +
 		"Carbonio then loses access to its databases, although PostgreSQL itself is healthy.",
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
@@ -288,8 +292,9 @@ var leaderLockCheck = &checks.Check{
 }
 
 var leaderCheck = &checks.Check{
-	ID:    checks.PostgresLeaderID,
-	Title: "Exactly one database node is the leader",
+	ID:       checks.PostgresLeaderID,
+	Title:    "Exactly one database node is the leader",
+	Headline: checks.Headline{Problem: "PostgreSQL lacks one working leader", Repair: "PostgreSQL has one working leader"},
 	Why: "Carbonio cannot use its databases without a working leader. If there are two leaders, their data becomes inconsistent. The check " +
 		"also fails if the leader is known to refuse writes or new connections.",
 	Manual: manualPatronictl + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
@@ -307,8 +312,9 @@ var replayLagMetric = &checks.Metric{
 }
 
 var replicasCheck = &checks.Check{
-	ID:    checks.PostgresReplicasID,
-	Title: "Every replica streams from the leader and keeps up with it",
+	ID:       checks.PostgresReplicasID,
+	Title:    "Every replica streams from the leader and keeps up with it",
+	Headline: checks.Headline{Problem: "a PostgreSQL replica is not in sync", Repair: "the PostgreSQL replicas are in sync"},
 	Why: "A replica that is disconnected or behind cannot replace the leader. Patroni does not promote a " +
 		"replica that is more than 1 MiB behind. A replica must also replay all the WAL that it has received before it " +
 		"takes over.",
@@ -334,8 +340,9 @@ var replicasCheck = &checks.Check{
 }
 
 var failoverPausedCheck = &checks.Check{
-	ID:    "postgres.paused",
-	Title: "Automatic failover is not paused",
+	ID:       "postgres.paused",
+	Title:    "Automatic failover is not paused",
+	Headline: checks.Headline{Problem: "PostgreSQL failover is paused", Repair: "PostgreSQL failover is active again"},
 	Why: "No replica takes over while Patroni is paused. The databases then stay down until an " +
 		"administrator intervenes.",
 	Manual: manualPatronictl + "list   # reports Maintenance mode: on",
@@ -349,8 +356,9 @@ var failoverPausedCheck = &checks.Check{
 }
 
 var timelineCheck = &checks.Check{
-	ID:    "postgres.timeline",
-	Title: "The leader is on the newest timeline and has not changed recently",
+	ID:       "postgres.timeline",
+	Title:    "The leader is on the newest timeline and has not changed recently",
+	Headline: checks.Headline{Problem: "PostgreSQL's leader has changed", Repair: "PostgreSQL's leader is stable"},
 	Why: "A leader on an old or duplicate PostgreSQL timeline is missing data. Unplanned failovers are an early sign of a failing " +
 		"node. Each failover starts a new timeline. If two nodes started the same timeline, they contain different data even " +
 		"though replication works.",
@@ -365,8 +373,9 @@ var timelineCheck = &checks.Check{
 }
 
 var configurationCheck = &checks.Check{
-	ID:    "postgres.configuration",
-	Title: "Patroni's settings match the values that Carbonio's installer sets",
+	ID:       "postgres.configuration",
+	Title:    "Patroni's settings match the values that Carbonio's installer sets",
+	Headline: checks.Headline{Problem: "Patroni has unexpected settings", Repair: "Patroni has the expected settings"},
 	Why: "Changed settings can cause unnecessary failovers, slow failovers or lost writes. With a shorter ttl or " +
 		"retry_timeout, a brief Consul outage triggers a failover. Longer values delay a failover. A larger " +
 		"maximum_lag_on_failover allows a failover to lose more writes.",
@@ -384,8 +393,9 @@ var configurationCheck = &checks.Check{
 }
 
 var pendingRestartCheck = &checks.Check{
-	ID:    "postgres.pending",
-	Title: "No PostgreSQL restart or switchover is pending or scheduled",
+	ID:       "postgres.pending",
+	Title:    "No PostgreSQL restart or switchover is pending or scheduled",
+	Headline: checks.Headline{Problem: "PostgreSQL awaits a restart or switch", Repair: "PostgreSQL has nothing pending"},
 	Why: "A restart or switchover interrupts all database connections. A changed setting that needs a restart may take " +
 		"effect unexpectedly at the next failover.",
 	Manual: manualPatronictl + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
@@ -403,8 +413,9 @@ const loginLimit = "The check must log in to PostgreSQL. Run it as root on a dat
 	"logins.postgres."
 
 var connectionsCheck = &checks.Check{
-	ID:    "postgres.connections",
-	Title: "PostgreSQL accepts logins and has free connections on every database node",
+	ID:       "postgres.connections",
+	Title:    "PostgreSQL accepts logins and has free connections on every database node",
+	Headline: checks.Headline{Problem: "PostgreSQL is short of connections", Repair: "PostgreSQL has free connections"},
 	Why: "When all connections are in use, Carbonio's services cannot log in to their databases. Patroni keeps its own " +
 		"connection open, so Patroni and HAProxy still report a healthy leader. The connection limits of Carbonio's roles " +
 		"and databases are checked too.",
@@ -425,8 +436,9 @@ var connectionsCheck = &checks.Check{
 }
 
 var writesCheck = &checks.Check{
-	ID:    "postgres.writes",
-	Title: "PostgreSQL and Carbonio's databases accept writes",
+	ID:       "postgres.writes",
+	Title:    "PostgreSQL and Carbonio's databases accept writes",
+	Headline: checks.Headline{Problem: "PostgreSQL does not complete writes", Repair: "PostgreSQL accepts writes again"},
 	Why: "Files, Tasks, Chats and the Advanced modules cannot save anything while their database is read-only or its commits hang. " +
 		"Commits hang while a required synchronous standby is missing. The server still accepts logins, so health checks pass. " +
 		"This check reads the server's settings and state, and writes nothing.",
@@ -448,8 +460,9 @@ var transactionAgeMetric = &checks.Metric{
 }
 
 var wraparoundCheck = &checks.Check{
-	ID:    "postgres.wraparound",
-	Title: "PostgreSQL is not at risk of transaction ID wraparound",
+	ID:       "postgres.wraparound",
+	Title:    "PostgreSQL is not at risk of transaction ID wraparound",
+	Headline: checks.Headline{Problem: "PostgreSQL risks ID wraparound", Repair: "PostgreSQL is safe from wraparound"},
 	Why: "PostgreSQL refuses all writes when its oldest transaction ID is about 2.1 billion transactions old. " +
 		"Autovacuum normally prevents this, but an old transaction or an unused replication slot can block autovacuum's cleanup.",
 	Manual: manualPsql + "-c 'SELECT datname, age(datfrozenxid), mxid_age(datminmxid) FROM pg_database'",
@@ -471,8 +484,9 @@ const blockersQuery = "SELECT pid, usename, datname, state, xact_start FROM pg_s
 	"WHERE pid IN (SELECT unnest(pg_blocking_pids(pid)) FROM pg_locks WHERE NOT granted)"
 
 var locksCheck = &checks.Check{
-	ID:    "postgres.locks",
-	Title: "No transaction blocks other sessions for a long time",
+	ID:       "postgres.locks",
+	Title:    "No transaction blocks other sessions for a long time",
+	Headline: checks.Headline{Problem: "PostgreSQL sessions are blocked", Repair: "no PostgreSQL session is blocked"},
 	Why: "Users' requests hang while their database session waits for a lock, and the waiting sessions can use up all connections. " +
 		"Advisory locks are ignored, and the text of queries is never read.",
 	Manual: manualPsql + "-c '" + blockersQuery + "'",
@@ -487,8 +501,9 @@ var locksCheck = &checks.Check{
 }
 
 var archiveCheck = &checks.Check{
-	ID:    "postgres.archive",
-	Title: "WAL archiving keeps up, if it is enabled",
+	ID:       "postgres.archive",
+	Title:    "WAL archiving keeps up, if it is enabled",
+	Headline: checks.Headline{Problem: "PostgreSQL's WAL archiving is behind", Repair: "PostgreSQL's WAL archiving keeps up"},
 	Why: "PostgreSQL keeps every WAL segment until it is archived, so a broken archiver fills the disk and stops the server. " +
 		"Backups that rely on the archive are also incomplete.",
 	Manual: manualPsql + "-c 'TABLE pg_stat_archiver' -c 'SELECT * FROM pg_ls_archive_statusdir()'",
@@ -503,8 +518,9 @@ var archiveCheck = &checks.Check{
 }
 
 var replicationSlotsCheck = &checks.Check{
-	ID:    "postgres.slots",
-	Title: "Unused replication slots do not retain too much WAL",
+	ID:       "postgres.slots",
+	Title:    "Unused replication slots do not retain too much WAL",
+	Headline: checks.Headline{Problem: "a PostgreSQL slot is far behind", Repair: "PostgreSQL's slots keep up again"},
 	Why: "An unused replication slot retains WAL until the disk is full and PostgreSQL stops. If a slot has lost WAL, its " +
 		"replica can no longer catch up.",
 	Manual: manualPsql + "-c 'SELECT slot_name, active, wal_status, restart_lsn FROM pg_replication_slots'",
@@ -524,8 +540,9 @@ var replicationSlotsCheck = &checks.Check{
 }
 
 var patroniUnitCheck = &checks.Check{
-	ID:    "postgres.service",
-	Title: "PostgreSQL is started by Patroni, not by systemd",
+	ID:       "postgres.service",
+	Title:    "PostgreSQL is started by Patroni, not by systemd",
+	Headline: checks.Headline{Problem: "PostgreSQL is not run by Patroni alone", Repair: "Patroni runs PostgreSQL"},
 	Why: "If systemd starts PostgreSQL outside the cluster, Patroni cannot manage that server, and writes may not be replicated. " +
 		"Patroni itself must be running and enabled at boot.",
 	Manual: "systemctl is-enabled postgresql.service postgresql-16.service patroni.service\n" +
@@ -540,8 +557,9 @@ var patroniUnitCheck = &checks.Check{
 }
 
 var haproxyCheck = &checks.Check{
-	ID:    checkid.PostgresHAProxy,
-	Title: "HAProxy on this node is listening and forwards to the right servers",
+	ID:       checkid.PostgresHAProxy,
+	Title:    "HAProxy on this node is listening and forwards to the right servers",
+	Headline: checks.Headline{Problem: "HAProxy does not reach all its servers", Repair: "HAProxy forwards correctly again"},
 	Why: "Carbonio's services reach PostgreSQL and LDAP through the local HAProxy, so they fail if it is down or " +
 		"misconfigured. HAProxy's configuration must list all database and LDAP servers, and only the leader may receive " +
 		"writes. The check connects through HAProxy as the installed services do, until PostgreSQL asks for a password. It " +
@@ -568,8 +586,9 @@ var haproxyCheck = &checks.Check{
 }
 
 var databaseOwnersCheck = &checks.Check{
-	ID:    "postgres.databases",
-	Title: "Every Carbonio database is owned by the user of the same name",
+	ID:       "postgres.databases",
+	Title:    "Every Carbonio database is owned by the user of the same name",
+	Headline: checks.Headline{Problem: "a database is missing or misowned", Repair: "the databases have the right owners"},
 	Why: "Files, Tasks and Chats fail without their databases, and so does an upgrade if a database has the wrong owner. " +
 		"Each service changes its own tables during an upgrade, and otherwise logs \"permission denied for database\".",
 	Manual:     manualPsql + "-c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
@@ -593,8 +612,9 @@ var databaseOwnersCheck = &checks.Check{
 }
 
 var collationCheck = &checks.Check{
-	ID:    "postgres.collation",
-	Title: "The indexes of every database match the operating system's collation version",
+	ID:       "postgres.collation",
+	Title:    "The indexes of every database match the operating system's collation version",
+	Headline: checks.Headline{Problem: "PostgreSQL has a collation mismatch", Repair: "PostgreSQL's collations match"},
 	Why: "After an operating system upgrade changes the sort order, old indexes can miss rows and allow duplicates. " +
 		"PostgreSQL only logs the warning \"has a collation version mismatch\".",
 	Manual:     manualPsql + "-c '" + collationMismatchQuery + "'",
@@ -609,8 +629,9 @@ var collationCheck = &checks.Check{
 }
 
 var versionCheck = &checks.Check{
-	ID:    "postgres.version",
-	Title: "All database nodes run the same, supported PostgreSQL version",
+	ID:       "postgres.version",
+	Title:    "All database nodes run the same, supported PostgreSQL version",
+	Headline: checks.Headline{Problem: "a database node has a wrong version", Repair: "database nodes have the right version"},
 	Why: "Carbonio supports only one major version of PostgreSQL, and different major versions cannot replicate. If the " +
 		"minor versions differ, a failover also changes the version.",
 	Manual:     manualPsql + "-c 'SHOW server_version'\nls /usr/lib/postgresql   # on Ubuntu\nls -d /usr/pgsql-*   # on RHEL",
@@ -622,10 +643,11 @@ var versionCheck = &checks.Check{
 }
 
 var failureToleranceCheck = &checks.Check{
-	ID:     "postgres.tolerance",
-	Title:  "PostgreSQL can survive the loss of one more database node",
-	Why:    "Without a replica that can take over, the next failure or reboot of the leader stops Carbonio.",
-	Manual: manualPatronictl + "list",
+	ID:       "postgres.tolerance",
+	Title:    "PostgreSQL can survive the loss of one more database node",
+	Headline: checks.Headline{Problem: "PostgreSQL has no node to spare", Repair: "PostgreSQL is redundant again"},
+	Why:      "Without a replica that can take over, the next failure or reboot of the leader stops Carbonio.",
+	Manual:   manualPatronictl + "list",
 	Remedy: checks.Fixf("On a database node, find out which replica cannot take over, and repair it.").
 		Inspect("%s", listMembersCommand),
 	Sources:    []platform.Source{platform.SourceManualHAConfiguration.WithDetail("two database nodes")},

@@ -20,8 +20,9 @@ import (
 )
 
 var downloadCheck = &checks.Check{
-	ID:    checks.RepositoryDownloadID,
-	Title: "The package manager can download from every configured repository",
+	ID:       checks.RepositoryDownloadID,
+	Title:    "The package manager can download from every configured repository",
+	Headline: checks.Headline{Problem: "package downloads fail", Repair: "package downloads work again"},
 	Why: "An installation or upgrade stops if apt or dnf cannot refresh one of its repositories, even an unrelated one. " +
 		"The check downloads each repository's release file with the node's own proxy, credentials and trusted CAs. " +
 		"It then verifies the file's signature with gpgv and the keys that the package manager would use. dnf verifies " +

@@ -15,6 +15,7 @@ import (
 // Module holds the resilience checks, which are derived from the clusters and findings of the other modules.
 var Module = &checks.Module{
 	Name:         "resilience",
+	Topic:        "redundancy",
 	Checks:       []*checks.Check{failureToleranceCheck, restartOrderCheck},
 	Conclude:     concludeResilience,
 	RemedyScope:  checks.RemedyInCluster,
@@ -25,8 +26,9 @@ var Module = &checks.Module{
 var severalServers = []checks.Scenario{checks.MultiServer, checks.HA}
 
 var failureToleranceCheck = &checks.Check{
-	ID:    "resilience.tolerance",
-	Title: "The platform can tolerate the loss of a node as well as a healthy platform can",
+	ID:       "resilience.tolerance",
+	Title:    "The platform can tolerate the loss of a node as well as a healthy platform can",
+	Headline: checks.Headline{Problem: "the platform has lost redundancy", Repair: "the platform is redundant again"},
 	Why: "A node often has several roles, and roles depend on each other, so losing one more node can stop several services at once. " +
 		"For example, PostgreSQL needs Consul to elect its leader, and mail needs the last working MTA. This risk can exist even " +
 		"if everything is currently working.",
@@ -50,8 +52,9 @@ var failureToleranceCheck = &checks.Check{
 // restartOrderCheck is a check and not a separate command because the restart order follows from the clusters that the
 // other checks observe. It therefore also works from a single node, and from recorded observations.
 var restartOrderCheck = &checks.Check{
-	ID:    checks.ResilienceOrderID,
-	Title: "A safe restart order is known for all nodes",
+	ID:       checks.ResilienceOrderID,
+	Title:    "A safe restart order is known for all nodes",
+	Headline: checks.Headline{Problem: "no safe restart order is known", Repair: "a safe restart order is known"},
 	Why: "Restarting the wrong nodes at the same time causes an outage, but restarting all nodes one at a time can take hours. This " +
 		"check lists groups of nodes that can restart together, for example after a kernel update.",
 	Manual:    "carbonio-check resilience     # after each restart, before the next",

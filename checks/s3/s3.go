@@ -24,6 +24,7 @@ import (
 // Module holds the object storage checks and their judge.
 var Module = &checks.Module{
 	Name:             "s3",
+	Topic:            "S3 storage",
 	UserNamesTargets: true,
 	Checks:           catalogue,
 	Settings: []checks.AnySetting{
@@ -171,8 +172,9 @@ var (
 )
 
 var endpointCheck = &checks.Check{
-	ID:    "s3.endpoint",
-	Title: "The S3 endpoint is reachable and has a valid TLS certificate",
+	ID:       "s3.endpoint",
+	Title:    "The S3 endpoint is reachable and has a valid TLS certificate",
+	Headline: checks.Headline{Problem: "S3 endpoint is unusable or insecure", Repair: "the S3 endpoint works"},
 	Why: "If the mailstore cannot reach the object storage or does not trust its certificate, mail cannot be " +
 		"delivered or opened.",
 	Manual: "getent ahosts s3.example.com\n" +
@@ -194,8 +196,9 @@ var endpointCheck = &checks.Check{
 }
 
 var clockSkewCheck = &checks.Check{
-	ID:    "s3.clock",
-	Title: "The clocks of this node and the object storage match",
+	ID:       "s3.clock",
+	Title:    "The clocks of this node and the object storage match",
+	Headline: checks.Headline{Problem: "the node and S3 disagree on the time", Repair: "the node and S3 agree on the time"},
 	Why: "S3 rejects every request if the clocks are more than 15 minutes apart, so mail cannot be stored or read. " +
 		"The error is easy to mistake for a wrong key.",
 	Manual: "curl -sSI https://s3.example.com:9000/ | grep -i ^date; date -u",
@@ -210,6 +213,7 @@ var clockSkewCheck = &checks.Check{
 var regionCheck = &checks.Check{
 	ID:         "s3.region",
 	Title:      "The bucket is in the configured region",
+	Headline:   checks.Headline{Problem: "the S3 region is wrong", Repair: "the S3 region is correct"},
 	Why:        "The region is part of each request's signature, so a wrong region makes every request fail.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-location --bucket carbonio-ha",
 	Remedy:     checks.Fixf("Set the bucket's region both in the carbonio-check configuration and in Carbonio's bucket settings."),
@@ -220,10 +224,11 @@ var regionCheck = &checks.Check{
 }
 
 var credentialsCheck = &checks.Check{
-	ID:     "s3.credentials",
-	Title:  "The object storage accepts the access key and the secret key",
-	Why:    "Without valid keys, Carbonio cannot store or read any message in the bucket.",
-	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha",
+	ID:       "s3.credentials",
+	Title:    "The object storage accepts the access key and the secret key",
+	Headline: checks.Headline{Problem: "S3 rejects the access keys", Repair: "S3 accepts the access keys"},
+	Why:      "Without valid keys, Carbonio cannot store or read any message in the bucket.",
+	Manual:   "aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha",
 	Remedy: checks.Fixf("Create new keys on the object storage, and store them in the files or environment variables that the settings access_key and " +
 		"secret_key refer to."),
 	Sources:    []platform.Source{platform.SourceManualHAObjectStorage, platform.SourceManualCoreModule},
@@ -234,8 +239,9 @@ var credentialsCheck = &checks.Check{
 }
 
 var bucketCheck = &checks.Check{
-	ID:    "s3.bucket",
-	Title: "The bucket exists, accepts data, and has no versioning or object lock",
+	ID:       "s3.bucket",
+	Title:    "The bucket exists, accepts data, and has no versioning or object lock",
+	Headline: checks.Headline{Problem: "an S3 bucket is unusable or unsuitable", Repair: "the S3 bucket is usable"},
 	Why: "Carbonio cannot store mail in a missing or full bucket, and cannot free space in a bucket with versioning or " +
 		"object lock. Carbonio does not create the bucket itself.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api head-bucket --bucket carbonio-ha\n" +
@@ -253,8 +259,9 @@ var bucketCheck = &checks.Check{
 }
 
 var lifecycleCheck = &checks.Check{
-	ID:    "s3.lifecycle",
-	Title: "No lifecycle rule deletes or archives mail",
+	ID:       "s3.lifecycle",
+	Title:    "No lifecycle rule deletes or archives mail",
+	Headline: checks.Headline{Problem: "an S3 lifecycle rule endangers mail", Repair: "no S3 lifecycle rule endangers mail"},
 	Why: "A lifecycle rule that expires or archives objects makes mail disappear or become unreadable, and " +
 		"Carbonio does not notice. Rules that remove only incomplete uploads or old versions are harmless.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-lifecycle-configuration --bucket carbonio-ha",
@@ -271,8 +278,9 @@ var lifecycleCheck = &checks.Check{
 }
 
 var operationsCheck = &checks.Check{
-	ID:    "s3.operations",
-	Title: "The object storage supports every request that Carbonio sends",
+	ID:       "s3.operations",
+	Title:    "The object storage supports every request that Carbonio sends",
+	Headline: checks.Headline{Problem: "S3 refuses some requests", Repair: "S3 accepts all needed requests"},
 	Why: "If the object storage or a proxy refuses one type of request, some mail cannot be stored or read. For " +
 		"example, large messages are uploaded in parts, and a proxy may limit the size of a part.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api create-multipart-upload --bucket carbonio-ha --key probe     # then upload-part and abort-multipart-upload",
@@ -288,8 +296,9 @@ var operationsCheck = &checks.Check{
 }
 
 var permissionsCheck = &checks.Check{
-	ID:    "s3.permissions",
-	Title: "The access keys have all permissions that Carbonio needs",
+	ID:       "s3.permissions",
+	Title:    "The access keys have all permissions that Carbonio needs",
+	Headline: checks.Headline{Problem: "the S3 keys lack a permission", Repair: "the S3 keys have all permissions"},
 	Why: "A missing permission prevents Carbonio from storing, reading or deleting mail. Some effects appear only later. Without DeleteObject, " +
 		"the bucket keeps growing. Without AbortMultipartUpload, incomplete uploads " +
 		"are never removed.",
@@ -306,10 +315,11 @@ var permissionsCheck = &checks.Check{
 var readBackPrerequisites = []*checks.Check{permissionsCheck, bucketCheck, credentialsCheck, regionCheck}
 
 var integrityCheck = &checks.Check{
-	ID:     "s3.integrity",
-	Title:  "Objects are read back exactly as written, both in full and in byte ranges",
-	Why:    "A gateway or cache that changes objects corrupts mail, and nobody notices until the message is opened.",
-	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe - | sha256sum",
+	ID:       "s3.integrity",
+	Title:    "Objects are read back exactly as written, both in full and in byte ranges",
+	Headline: checks.Headline{Problem: "S3 returns corrupted data", Repair: "S3 returns data intact"},
+	Why:      "A gateway or cache that changes objects corrupts mail, and nobody notices until the message is opened.",
+	Manual:   "aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe - | sha256sum",
 	Remedy: checks.Fixf("Repeat the check without any proxy or cache in front of the object storage. If " +
 		"the problem persists, contact the storage vendor."),
 	Sources:    []platform.Source{platform.SourcePolicy},
@@ -320,8 +330,9 @@ var integrityCheck = &checks.Check{
 }
 
 var consistencyCheck = &checks.Check{
-	ID:    "s3.consistency",
-	Title: "Writes and deletions are visible immediately",
+	ID:       "s3.consistency",
+	Title:    "Writes and deletions are visible immediately",
+	Headline: checks.Headline{Problem: "S3 shows changes late", Repair: "S3 shows changes at once"},
 	Why: "If a new object is not visible immediately, users get errors when they open new mail. A common cause is " +
 		"a load balancer in front of separate object stores.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha/probe",
@@ -342,8 +353,9 @@ var writeTimeMetric = &checks.Metric{
 }
 
 var writeTimeCheck = &checks.Check{
-	ID:    "s3.writes",
-	Title: "The object storage accepts small objects quickly",
+	ID:       "s3.writes",
+	Title:    "The object storage accepts small objects quickly",
+	Headline: checks.Headline{Problem: "writes to S3 are slow", Repair: "writes to S3 are fast again"},
 	Why: "Every incoming message is written to the bucket, so slow writes delay delivery and fill the MTA queue. " +
 		"The check uses the median of up to four writes, so a single slow write causes no warning.",
 	Manual:     "time aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe",
@@ -357,9 +369,10 @@ var writeTimeCheck = &checks.Check{
 }
 
 var sharedBucketCheck = &checks.Check{
-	ID:    "s3.shared",
-	Title: "All mailstores use the same bucket and see each other's objects",
-	Why:   "If the mailstores use different buckets, users cannot open their mail after a failover.",
+	ID:       "s3.shared",
+	Title:    "All mailstores use the same bucket and see each other's objects",
+	Headline: checks.Headline{Problem: "the mailstores do not share a bucket", Repair: "the mailstores share one bucket"},
+	Why:      "If the mailstores use different buckets, users cannot open their mail after a failover.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe     # on one mailstore\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe -                 # on the other",
 	Remedy: checks.Fixf("Configure the same endpoint and bucket on every mailstore, then check all mailstores together in a fleet " +
@@ -374,11 +387,12 @@ var sharedBucketCheck = &checks.Check{
 }
 
 var volumesCheck = &checks.Check{
-	ID:     "s3.volumes",
-	Title:  "Every primary volume is centralized, and every mailstore uses the bucket",
-	Why:    "Mail on a local volume is unavailable while its mailstore is down.",
-	Manual: "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio powerstore getAllVolumes'",
-	Remedy: checks.Fixf("On every mailstore, add the centralized volume and make it the current volume."),
+	ID:       "s3.volumes",
+	Title:    "Every primary volume is centralized, and every mailstore uses the bucket",
+	Headline: checks.Headline{Problem: "not all mail is on shared S3 storage", Repair: "mail is on shared S3 storage"},
+	Why:      "Mail on a local volume is unavailable while its mailstore is down.",
+	Manual:   "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio powerstore getAllVolumes'",
+	Remedy:   checks.Fixf("On every mailstore, add the centralized volume and make it the current volume."),
 	Sources: []platform.Source{
 		platform.SourceManualHAObjectStorage,
 		platform.SourceManualCoreModule,
@@ -391,8 +405,9 @@ var volumesCheck = &checks.Check{
 }
 
 var carbonioConnectionCheck = &checks.Check{
-	ID:    checks.S3CarbonioID,
-	Title: "Carbonio itself can use each of its buckets",
+	ID:       checks.S3CarbonioID,
+	Title:    "Carbonio itself can use each of its buckets",
+	Headline: checks.Headline{Problem: "Carbonio cannot use an S3 bucket", Repair: "Carbonio can use its S3 buckets"},
 	Why: "If Carbonio cannot use a bucket, it cannot store or read the mail in it. Carbonio's own test writes, " +
 		"reads and deletes an object with Carbonio's settings, which may differ from the carbonio-check " +
 		"configuration.",
@@ -420,8 +435,9 @@ var readRateMetric = &checks.Metric{
 }
 
 var throughputCheck = &checks.Check{
-	ID:    "s3.throughput",
-	Title: "Reads from the object storage reach 100 MB/s or more",
+	ID:       "s3.throughput",
+	Title:    "Reads from the object storage reach 100 MB/s or more",
+	Headline: checks.Headline{Problem: "reads from S3 are slow", Repair: "reads from S3 are fast enough"},
 	Why: "If reads are slow, opening and moving mail is slow for all users. According to Carbonio's documentation, " +
 		"storage slower than 100 MB/s is suitable only for secondary volumes.",
 	Manual:     benchmarkCommand,
@@ -442,6 +458,7 @@ var firstByteMetric = &checks.Metric{
 var ttfbCheck = &checks.Check{
 	ID:         "s3.ttfb",
 	Title:      "The first byte arrives in less than 50 ms on average",
+	Headline:   checks.Headline{Problem: "S3 responds slowly", Repair: "S3 responds fast enough"},
 	Why:        "A long time to first byte delays users each time they open a message.",
 	Manual:     benchmarkCommand,
 	Remedy:     slowStorageRemedy,
@@ -454,11 +471,12 @@ var ttfbCheck = &checks.Check{
 }
 
 var benchmarkStabilityCheck = &checks.Check{
-	ID:     "s3.stability",
-	Title:  "Throughput and time to first byte remain stable as the number of threads increases",
-	Why:    "Storage that slows down under parallel reads makes mail slow at peak times.",
-	Manual: benchmarkCommand,
-	Remedy: slowStorageRemedy,
+	ID:       "s3.stability",
+	Title:    "Throughput and time to first byte remain stable as the number of threads increases",
+	Headline: checks.Headline{Problem: "S3 slows down under load", Repair: "S3 stays fast under load"},
+	Why:      "Storage that slows down under parallel reads makes mail slow at peak times.",
+	Manual:   benchmarkCommand,
+	Remedy:   slowStorageRemedy,
 	Sources: []platform.Source{
 		platform.SourceManualS3Benchmark.WithDetail("stable with more threads"),
 		platform.SourcePolicy.WithDetail(maxSlowdownUnderLoadSetting.Key),

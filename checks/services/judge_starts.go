@@ -138,6 +138,7 @@ func (n *nodeServices) judgeTransition(service serviceStatus) checks.Finding {
 	}
 
 	finding.Units = []string{service.unit}
+	finding = service.withHeadline(finding)
 	finding.ErrorLines = service.errorLines.Shown()
 	finding.Marks.Add(mark.InTransition)
 	return finding

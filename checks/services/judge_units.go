@@ -48,7 +48,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 
 	for _, service := range running {
 		if service.recoveredFor > 0 {
-			findings = append(findings, n.judgeRecoveredService(service))
+			findings = append(findings, withRecoveryHeadline(n.judgeRecoveredService(service), service.unit))
 		}
 	}
 
@@ -61,7 +61,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 
 	for _, service := range running {
 		if service.justStarted {
-			findings = append(findings, n.judgeJustStarted(service))
+			findings = append(findings, withJustStartedHeadline(n.judgeJustStarted(service), service.unit))
 		}
 	}
 	return findings
@@ -120,6 +120,7 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 		Want("all services are running").
 		WithRemedy(n.startAllRemedy(down))
 	finding.Units = units
+	finding = withNodeWideHeadline(finding, running)
 
 	if failed, ok := n.findFirstFailure(down); ok {
 		finding = finding.WithEvidence("failed", "%s%s", failed.unit, describeHeldPorts(n.heldPorts(failed))).
@@ -180,6 +181,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		// Between two crashes, systemd reports the unit as running.
 		finding = finding.Got("%s, after repeated failures", service.reportedState).Want("running without failures")
 	}
+	finding = service.withHeadline(finding)
 	finding = fault.MarkStopped(finding, n.Node, forwardedPorts...)
 	finding.Units = []string{service.unit}
 	finding.ExplainsUnits = len(held) > 0 || hasKnownError

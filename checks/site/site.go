@@ -16,6 +16,7 @@ import (
 // Module holds the check that runs the administrator's own commands.
 var Module = &checks.Module{
 	Name:             "site",
+	Topic:            "a custom command",
 	UserNamesTargets: true,
 	Checks:           []*checks.Check{commandCheck},
 	Settings:         []checks.AnySetting{siteCommandsSetting},
@@ -52,8 +53,9 @@ var commandProbe = &checks.Probe[commandParams, commandData]{
 }
 
 var commandCheck = &checks.Check{
-	ID:    "site.command",
-	Title: "All custom checks report OK",
+	ID:       "site.command",
+	Title:    "All custom checks report OK",
+	Headline: checks.Headline{Problem: "a custom check reports a problem", Repair: "the custom check reports OK again"},
 	Why: "This custom check tests something that your platform depends on, such as a mail relay or " +
 		"another product. Each Nagios plugin or script in the site section of the configuration is a separate " +
 		"target. Running a command as another user requires root.",

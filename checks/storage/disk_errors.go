@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -158,10 +159,13 @@ func judgeDeadFilesystem(filesystem filesystemResult, filesystems []filesystemRe
 	switch {
 	case usage.HasIOError:
 		finding = diskErrorsCheck.Fail(filesystem, point, "%s cannot be read because of an I/O error on its file system", point)
+		finding = headline.Disk(point).Mark(finding, "has I/O errors", "can be read again")
 	case usage.IsHung:
 		finding = diskErrorsCheck.Fail(filesystem, point, "%s cannot be read because its file system is not responding", point)
+		finding = headline.Disk(point).Mark(finding, "does not respond", "responds again")
 	case usage.IsReadOnly && filesystem.Target.Ask.MustBeWritable:
 		finding = diskErrorsCheck.Fail(filesystem, point, "%s holds service data, but its file system is read-only", point)
+		finding = withReadOnlyHeadline(finding)
 		if isWithin(zextrasDir, point) {
 			finding = finding.CausedBy(optMountOptionsCheck.Ref(optDir), optMountOptionsCheck.Ref(zextrasDir))
 		}
@@ -190,16 +194,18 @@ func judgeExt4Errors(basis checks.Basis, filesystem ext4Errors) checks.Finding {
 	}
 
 	target := cmp.Or(filesystem.Point, filesystem.Source)
-	return diskErrorsCheck.Warn(basis, target, "the kernel has recorded file system errors on %s", target).
+	finding := diskErrorsCheck.Warn(basis, target, "the kernel has recorded file system errors on %s", target).
 		Got("%s%s", checks.CountOf(filesystem.Count, "error"), lastError).
 		WithRemedy(filesystem.repairRemedy())
+	return headline.Disk(filesystem.Point).Mark(finding, "has file system errors", "has no errors any more")
 }
 
 func judgeDegradedArray(basis checks.Basis, array degradedArray) checks.Finding {
 	name := array.Name
 	if array.Rebuilding {
-		return diskErrorsCheck.Warn(basis, name, "the RAID array %s is being rebuilt, so its redundancy is reduced", name).
+		finding := diskErrorsCheck.Warn(basis, name, "the RAID array %s is being rebuilt, so its redundancy is reduced", name).
 			WithRemedy(checks.Fixf("Wait until the array is rebuilt.").InspectHere("cat /proc/mdstat"))
+		return headline.Mark(finding, "a RAID array is being rebuilt", "the RAID array is complete again")
 	}
 
 	// Format the number of missing disks as a string. When findings of two runs are compared, numeric arguments of a
@@ -207,8 +213,9 @@ func judgeDegradedArray(basis checks.Basis, array degradedArray) checks.Finding 
 	missing := strconv.Itoa(array.Missing)
 	remedy := checks.Fixf("Find the failed disk, replace it, and add the new disk to the array with mdadm.").
 		InspectHere("mdadm --detail /dev/%s", name)
-	return diskErrorsCheck.Fail(basis, name, "the RAID array %s is missing %s of its %d disks", name, missing, array.Disks).
+	finding := diskErrorsCheck.Fail(basis, name, "the RAID array %s is missing %s of its %d disks", name, missing, array.Disks).
 		WithRemedy(remedy)
+	return headline.Mark(finding, "a RAID array has lost a disk", "the RAID array is complete again")
 }
 
 // kernelErrorsCommand shows the errors that the kernel has logged.

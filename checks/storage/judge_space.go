@@ -126,6 +126,7 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 		return resource.check.Pass(result, point, "%s has %s", point, summary)
 	}
 
+	finding = resource.withHeadline(finding)
 	usage, _ := result.Data()
 	remedy := usage.growRemedy().Then(
 		checks.Fixf("Find the directories that use the most %s on %s.", resource.name, point).InspectHere("%s", resource.listLargest))

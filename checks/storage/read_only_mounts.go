@@ -57,6 +57,7 @@ func judgeReadOnlyMount(filesystem filesystemResult, mount readOnlyMount) checks
 	finding := diskErrorsCheck.Fail(filesystem, point, "%s holds service data but is mounted read-only", point).
 		WithRemedy(remedy).
 		WithAliases(dataDiskRefs(mount.Stores, filesystem.Vantage)...)
+	finding = withReadOnlyHeadline(finding)
 	if isWithin(zextrasDir, point) {
 		return finding.CausedBy(optMountOptionsCheck.Ref(optDir), optMountOptionsCheck.Ref(zextrasDir))
 	}

@@ -26,6 +26,7 @@ import (
 // Module holds the checks whose IDs begin with "storage.".
 var Module = &checks.Module{
 	Name:   checkid.Storage,
+	Topic:  "the disks",
 	Checks: catalogue,
 	Settings: []checks.AnySetting{
 		spaceFreeSetting, inodesFreeSetting, checks.SizingProfilesSetting, plannedUsersSetting, userQuotaSetting,
@@ -128,8 +129,9 @@ var (
 )
 
 var optMountCheck = &checks.Check{
-	ID:    checkid.StorageOptMount,
-	Title: "On a mailstore, /opt is a separate mount, now and after a reboot",
+	ID:       checkid.StorageOptMount,
+	Title:    "On a mailstore, /opt is a separate mount, now and after a reboot",
+	Headline: checks.Headline{Problem: "/opt is not mounted as required", Repair: "/opt is mounted as required"},
 	Why: "Without a separate /opt, mail can fill the system disk, and if /opt is not mounted after a reboot, mail is " +
 		"unavailable. Carbonio's documentation requires a separate /opt only for HA. On other platforms with several " +
 		"servers, a shared disk causes only a warning. A single server needs no separate /opt, but one that it has must work.",
@@ -159,8 +161,9 @@ var (
 )
 
 var dataDisksCheck = &checks.Check{
-	ID:    checkid.StorageDisks,
-	Title: "The disks under /opt and /var are mounted, now and after a reboot",
+	ID:       checkid.StorageDisks,
+	Title:    "The disks under /opt and /var are mounted, now and after a reboot",
+	Headline: checks.Headline{Problem: "a data disk's mount needs a fix", Repair: "the data disks are mounted correctly"},
 	Why: "If a data disk is not mounted, its service fails or starts with an empty directory. Anything that the " +
 		"service writes there is hidden when the disk is mounted again. Mail volumes, Kafka, ZooKeeper, PostgreSQL " +
 		"and logs often have separate disks.",
@@ -176,8 +179,9 @@ var dataDisksCheck = &checks.Check{
 }
 
 var optMountOptionsCheck = &checks.Check{
-	ID:    "storage.opt-options",
-	Title: "/opt is mounted read-write, with exec and suid, now and after a reboot",
+	ID:       "storage.opt-options",
+	Title:    "/opt is mounted read-write, with exec and suid, now and after a reboot",
+	Headline: checks.Headline{Problem: "/opt has unsuitable mount options", Repair: "/opt has suitable mount options"},
 	Why: "Carbonio's programs run from /opt/zextras, so restrictive mount options on /opt prevent them from being " +
 		"installed or started. The option \"ro\" prevents the installation, and \"noexec\" stops every program. The " +
 		"option \"nosuid\" prevents nginx and slapd from opening ports below 1024.",
@@ -194,8 +198,9 @@ var optMountOptionsCheck = &checks.Check{
 }
 
 var tmpExecutableCheck = &checks.Check{
-	ID:    "storage.tmp",
-	Title: "Carbonio's installer can run its script in /tmp",
+	ID:       "storage.tmp",
+	Title:    "Carbonio's installer can run its script in /tmp",
+	Headline: checks.Headline{Problem: "the installer cannot run in /tmp", Repair: "the installer can run in /tmp"},
 	Why: "If /tmp is mounted with noexec, an installation or upgrade stops with \"Permission denied\" after installing " +
 		"the packages. Carbonio's installer copies apply-pending-setups.sh to /tmp on each node and runs it there. A " +
 		"single server without an inventory gets only a warning, because it can be installed without Ansible.",
@@ -210,8 +215,9 @@ var tmpExecutableCheck = &checks.Check{
 }
 
 var diskErrorsCheck = &checks.Check{
-	ID:    checkid.StorageErrors,
-	Title: "The file systems work and have no errors, and no RAID array is missing a disk",
+	ID:       checkid.StorageErrors,
+	Title:    "The file systems work and have no errors, and no RAID array is missing a disk",
+	Headline: checks.Headline{Problem: "a disk or file system has a fault", Repair: "the disks have no faults"},
 	Why: "A failing disk stops the services that store data on it, and mail can be lost. The check fails if a file system " +
 		"hangs, returns an I/O error, or holds a service's data and is mounted read-only. It also reports the errors that " +
 		"ext4 has recorded and degraded software RAID arrays, which often precede a disk failure.",
@@ -234,8 +240,9 @@ var (
 )
 
 var freeSpaceCheck = &checks.Check{
-	ID:    checks.StorageSpaceID,
-	Title: "The file systems have free space",
+	ID:       checks.StorageSpaceID,
+	Title:    "The file systems have free space",
+	Headline: checks.Headline{Problem: "a disk is short of space", Repair: "the disk has free space again"},
 	Why: "A full file system stops mail delivery, the databases and Consul. The check covers the system directories, " +
 		"the mounts under /opt, and every disk that holds a service's data. The check fails if less than 100 MB is " +
 		"free. On a file system smaller than 1 GB, it fails if less than 10 % is free. If /boot is full, kernel " +
@@ -253,19 +260,21 @@ var freeSpaceCheck = &checks.Check{
 }
 
 var freeInodesCheck = &checks.Check{
-	ID:      "storage.inodes",
-	Title:   "The file systems have free inodes",
-	Why:     "Each message is stored as a file, so no mail can be delivered without free inodes, even if there is free space.",
-	Manual:  "df -i / /opt /var /var/log /boot /usr /tmp",
-	Remedy:  checks.Fixf("Find the directories that contain the most files, or enlarge the file system.").InspectHere("df -i"),
-	Sources: []platform.Source{platform.SourcePolicy.WithDetail("inodes_free")},
-	Probes:  []checks.AnyProbe{filesystemProbe},
-	Limits:  []string{filesystemsLimit, dataDirectoriesLimit},
+	ID:       "storage.inodes",
+	Title:    "The file systems have free inodes",
+	Headline: checks.Headline{Problem: "a disk is short of inodes", Repair: "the disk has free inodes again"},
+	Why:      "Each message is stored as a file, so no mail can be delivered without free inodes, even if there is free space.",
+	Manual:   "df -i / /opt /var /var/log /boot /usr /tmp",
+	Remedy:   checks.Fixf("Find the directories that contain the most files, or enlarge the file system.").InspectHere("df -i"),
+	Sources:  []platform.Source{platform.SourcePolicy.WithDetail("inodes_free")},
+	Probes:   []checks.AnyProbe{filesystemProbe},
+	Limits:   []string{filesystemsLimit, dataDirectoriesLimit},
 }
 
 var diskSizeCheck = &checks.Check{
-	ID:    checkid.StorageSize,
-	Title: "The disks are large enough for the node's components and users",
+	ID:       checkid.StorageSize,
+	Title:    "The disks are large enough for the node's components and users",
+	Headline: checks.Headline{Problem: "the disks are too small", Repair: "the disks are large enough"},
 	Why: "A disk that is too small fills up, which stops mail delivery. The required size is the number of users times " +
 		"their quota, plus space for the system. For example, 150 users with 5 GB each and 30 GB for the system need " +
 		"780 GB. Sizes are in GB of 10^9 bytes, and a disk that is up to 5 % smaller still passes. A single server " +

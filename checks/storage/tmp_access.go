@@ -19,8 +19,9 @@ import (
 )
 
 var tmpAccessCheck = &checks.Check{
-	ID:    "storage.tmp-access",
-	Title: "Ordinary users can create files in /tmp, now and after a reboot",
+	ID:       "storage.tmp-access",
+	Title:    "Ordinary users can create files in /tmp, now and after a reboot",
+	Headline: checks.Headline{Problem: "/tmp has wrong permissions", Repair: "users can write to /tmp"},
 	Why: "If ordinary users cannot write to /tmp, apt cannot verify repositories, so the installation stops at its first step. " +
 		"Carbonio's services and Ansible also write there. At each boot, systemd-tmpfiles sets the mode of /tmp.",
 	Manual: "stat -L -c %a /tmp\nfindmnt -T /tmp\nsystemd-tmpfiles --cat-config | grep ' /tmp '\ngrep /tmp /etc/fstab",

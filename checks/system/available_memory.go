@@ -14,8 +14,9 @@ const containerLimit = "In a container, the check needs the container's control 
 	"the nightly unit does not see the files of LXCFS."
 
 var availableMemoryCheck = &checks.Check{
-	ID:    "system.memory-available",
-	Title: "The node has enough available memory",
+	ID:       "system.memory-available",
+	Title:    "The node has enough available memory",
+	Headline: checks.Headline{Problem: "memory is running low", Repair: "enough memory is available again"},
 	Why: "When memory runs out, the node becomes very slow and the kernel kills services, often ClamAV or the mailbox. " +
 		"Caches that the kernel can free count as available. Used swap space is only reported as a metric.",
 	Manual:  "free -h",

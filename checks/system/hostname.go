@@ -16,8 +16,9 @@ import (
 )
 
 var hostnameCheck = &checks.Check{
-	ID:    checkid.SystemHostname,
-	Title: "The hostname is the node's fully qualified domain name",
+	ID:       checkid.SystemHostname,
+	Title:    "The hostname is the node's fully qualified domain name",
+	Headline: checks.Headline{Problem: "the hostname is not set correctly", Repair: "the hostname is set correctly"},
 	Why: "A wrong hostname breaks the installation, because LDAP, Consul, Kafka and the certificates use it. " +
 		"From release 26.6, Carbonio's installer stops with \"FQDN MISMATCH\". After the installation, the " +
 		"hostname must stay equal to zimbra_server_hostname, which is compared if the check runs as root. The installer " +

@@ -20,8 +20,9 @@ import (
 )
 
 var installationCheck = &checks.Check{
-	ID:    checks.SystemInstallationID,
-	Title: "The Carbonio installation is complete, and all mailstores have the same edition",
+	ID:       checks.SystemInstallationID,
+	Title:    "The Carbonio installation is complete, and all mailstores have the same edition",
+	Headline: checks.Headline{Problem: "the installation is incomplete", Repair: "the installation is complete"},
 	Why: "Carbonio's services cannot work until every step of the installation is done. The steps are installing the " +
 		"packages, and running carbonio-bootstrap, service-discover setup-wizard and pending-setups. Until then, the node " +
 		"gets the checks for before the installation, and its services are not checked.",

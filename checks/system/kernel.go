@@ -12,8 +12,9 @@ import (
 )
 
 var sysctlConsistencyCheck = &checks.Check{
-	ID:    "system.kernel",
-	Title: "Nodes with the same components have the same kernel version and settings",
+	ID:       "system.kernel",
+	Title:    "Nodes with the same components have the same kernel version and settings",
+	Headline: checks.Headline{Problem: "kernels differ between nodes", Repair: "kernels match on all nodes"},
 	Why: "A node with a different kernel or lower limits may not cope with the load when it takes over from a failed " +
 		"node. Typical causes are a limit that was raised on only one node, and a kernel update without a reboot.",
 	Manual: "uname -r; sysctl -a 2>/dev/null | sort > /tmp/sysctl     # on each, and compare with diff",

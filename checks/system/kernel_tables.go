@@ -17,8 +17,9 @@ import (
 )
 
 var kernelTablesCheck = &checks.Check{
-	ID:    "system.kernel-tables",
-	Title: "The kernel's tables have free entries",
+	ID:       "system.kernel-tables",
+	Title:    "The kernel's tables have free entries",
+	Headline: checks.Headline{Problem: "a kernel table is filling up", Repair: "the kernel's tables have room again"},
 	Why: "When a kernel table is full, the node drops new connections, or programs cannot open files or start threads. " +
 		"The check covers tracked connections, open files, threads, ARP entries and the memory maps of Java processes. " +
 		"In a container, the check skips the tables that are shared with the host.",

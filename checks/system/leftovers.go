@@ -16,8 +16,9 @@ import (
 )
 
 var installLeftoversCheck = &checks.Check{
-	ID:    "system.leftovers",
-	Title: "Nothing remains from an earlier installation",
+	ID:       "system.leftovers",
+	Title:    "Nothing remains from an earlier installation",
+	Headline: checks.Headline{Problem: "an earlier installation remains", Repair: "no earlier installation remains"},
 	Why: "If old configuration files remain, Carbonio's installer keeps the old passwords and keys, or stops with an " +
 		"error. Purging the packages does not remove these files. The typical error is \"setup of service-discover " +
 		"already performed\".",

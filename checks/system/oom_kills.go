@@ -20,8 +20,9 @@ import (
 )
 
 var oomKillsCheck = &checks.Check{
-	ID:    "system.oom-kills",
-	Title: "The kernel has not recently killed a program because memory ran out",
+	ID:       "system.oom-kills",
+	Title:    "The kernel has not recently killed a program because memory ran out",
+	Headline: checks.Headline{Problem: "out of memory: a program was killed", Repair: "no recent out-of-memory kills"},
 	Why: "A service that the kernel kills loses its work in progress and will probably be killed again under the same load. " +
 		"systemd restarts most services, so they look healthy afterward. Programs that were killed before the last " +
 		"boot are not counted.",

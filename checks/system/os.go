@@ -17,8 +17,9 @@ import (
 )
 
 var osCheck = &checks.Check{
-	ID:    checks.SystemOSID,
-	Title: "All nodes run the same supported operating system",
+	ID:       checks.SystemOSID,
+	Title:    "All nodes run the same supported operating system",
+	Headline: checks.Headline{Problem: "the OS is unsupported or mixed", Repair: "the OS is supported and uniform"},
 	Why: "Carbonio's packages exist only for the supported distributions. Carbonio's installer expects the same " +
 		"operating system on every node.",
 	Manual: "cat /etc/os-release",
@@ -35,11 +36,12 @@ var osCheck = &checks.Check{
 }
 
 var archCheck = &checks.Check{
-	ID:     checkid.SystemArch,
-	Title:  "The CPU architecture is x86_64",
-	Why:    "Carbonio's packages are available only for x86_64 (amd64).",
-	Manual: "uname -m",
-	Remedy: checks.Fixf("Move the node to an x86_64 machine."),
+	ID:       checkid.SystemArch,
+	Title:    "The CPU architecture is x86_64",
+	Headline: checks.Headline{Problem: "the CPU type is not supported", Repair: "the CPU type is supported"},
+	Why:      "Carbonio's packages are available only for x86_64 (amd64).",
+	Manual:   "uname -m",
+	Remedy:   checks.Fixf("Move the node to an x86_64 machine."),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements2025,
 		platform.SourceManualPreliminaries.WithDetail("arch=amd64"),
@@ -50,8 +52,9 @@ var archCheck = &checks.Check{
 }
 
 var minimizedUbuntuCheck = &checks.Check{
-	ID:    "system.minimized",
-	Title: "Ubuntu Server is not minimized",
+	ID:       "system.minimized",
+	Title:    "Ubuntu Server is not minimized",
+	Headline: checks.Headline{Problem: "Ubuntu is a minimized installation", Repair: "Ubuntu is no longer minimized"},
 	Why: "A minimized Ubuntu system is missing commands that Carbonio's packages need during installation. From release " +
 		"26.6, Carbonio's installer rejects it.",
 	Manual: "ls /etc/update-motd.d/60-unminimize",

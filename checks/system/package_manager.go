@@ -18,8 +18,9 @@ import (
 )
 
 var packageManagerCheck = &checks.Check{
-	ID:    "system.packages",
-	Title: "The package manager is idle, and no package is blocked or partly installed",
+	ID:       "system.packages",
+	Title:    "The package manager is idle, and no package is blocked or partly installed",
+	Headline: checks.Headline{Problem: "package installation is blocked", Repair: "packages can be installed again"},
 	Why: "Carbonio cannot be installed while the package manager is busy, or while a package is blocked or partly installed. " +
 		"Carbonio's installer waits only one minute for another installation, such as Ubuntu's automatic updates after " +
 		"the first boot. apt retries a partly installed package every time, and then fails. " +

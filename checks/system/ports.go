@@ -17,8 +17,9 @@ import (
 )
 
 var occupiedPortsCheck = &checks.Check{
-	ID:    checkid.SystemPorts,
-	Title: "The ports that the node's components need are free",
+	ID:       checkid.SystemPorts,
+	Title:    "The ports that the node's components need are free",
+	Headline: checks.Headline{Problem: "a port that Carbonio needs is in use", Repair: "Carbonio's ports are free"},
 	Why: "A service cannot start if another program uses its port. With Ansible, carbonio-bootstrap prints the " +
 		"conflict but continues the installation.",
 	Manual: "ss -Hlntup",

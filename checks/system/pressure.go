@@ -13,8 +13,9 @@ import (
 )
 
 var pressureCheck = &checks.Check{
-	ID:    "system.pressure",
-	Title: "Programs rarely have to wait for memory or disks",
+	ID:       "system.pressure",
+	Title:    "Programs rarely have to wait for memory or disks",
+	Headline: checks.Headline{Problem: "memory or disks are overloaded", Repair: "memory and disks keep up again"},
 	Why: "When programs are blocked waiting for memory or a disk, mail is delayed, logins time out and clusters lose " +
 		"their leader. " +
 		"The check reads the share of time in which no program could run, which the kernel calls full pressure. " +

@@ -13,8 +13,9 @@ import (
 // carbonioReleaseCheck checks the installed Carbonio release. It needs no probe of its own, because [checks.Scope]
 // already holds each node's release. The check uses the operating system probe only as proof that a node was examined.
 var carbonioReleaseCheck = &checks.Check{
-	ID:    "system.release",
-	Title: "All nodes run the same Carbonio release, and carbonio-check supports it",
+	ID:       "system.release",
+	Title:    "All nodes run the same Carbonio release, and carbonio-check supports it",
+	Headline: checks.Headline{Problem: "Carbonio's release is unexpected", Repair: "Carbonio's release is as expected"},
 	Why: "Nodes with different Carbonio releases may not work together, because only services of the same release are " +
 		"tested together. For a release that is newer than carbonio-check, the expected ports, services and requirements may " +
 		"be out of date.",

@@ -15,10 +15,11 @@ import (
 )
 
 var selinuxCheck = &checks.Check{
-	ID:     "system.selinux",
-	Title:  "SELinux is permissive or disabled",
-	Why:    "Carbonio has no SELinux policy, so enforcing mode blocks its services from using their sockets and files.",
-	Manual: "getenforce; grep ^SELINUX= /etc/selinux/config",
+	ID:       "system.selinux",
+	Title:    "SELinux is permissive or disabled",
+	Headline: checks.Headline{Problem: "SELinux is or will be enforcing", Repair: "SELinux is not enforcing"},
+	Why:      "Carbonio has no SELinux policy, so enforcing mode blocks its services from using their sockets and files.",
+	Manual:   "getenforce; grep ^SELINUX= /etc/selinux/config",
 	Remedy: checks.Fixf("If your security policy allows it, switch SELinux to permissive mode permanently. In this " +
 		"mode, SELinux does not restrict any program on this node.").
 		Do(managed.Edit(shell.Commandf("%s &&\nsetenforce 0", setPermissiveCommand), selinuxConfigPath)),

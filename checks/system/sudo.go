@@ -35,8 +35,9 @@ const (
 )
 
 var sudoCheck = &checks.Check{
-	ID:    "system.sudo",
-	Title: "sudo reads the rules in /etc/sudoers.d",
+	ID:       "system.sudo",
+	Title:    "sudo reads the rules in /etc/sudoers.d",
+	Headline: checks.Headline{Problem: "sudo ignores /etc/sudoers.d", Repair: "sudo reads /etc/sudoers.d"},
 	Why: "Carbonio puts its sudo rules into /etc/sudoers.d, and cannot configure or start Postfix without them. " +
 		"Hardened systems sometimes lack the line that includes this directory.",
 	Manual: "grep includedir /etc/sudoers\ngrep sudoers /etc/nsswitch.conf",

@@ -19,6 +19,7 @@ import (
 // Module holds the checks whose IDs begin with "system.".
 var Module = &checks.Module{
 	Name:   checkid.System,
+	Topic:  "the system",
 	Checks: catalogue,
 	Settings: []checks.AnySetting{
 		checks.SizingProfilesSetting, availableMemorySetting, memoryPressureSetting, ioPressureSetting, oomKillAgeSetting,

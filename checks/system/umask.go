@@ -18,8 +18,9 @@ import (
 )
 
 var umaskCheck = &checks.Check{
-	ID:    "system.umask",
-	Title: "Root's umask lets services read the files that Carbonio's installer creates",
+	ID:       "system.umask",
+	Title:    "Root's umask lets services read the files that Carbonio's installer creates",
+	Headline: checks.Headline{Problem: "root's umask is too strict", Repair: "root's umask is suitable"},
 	Why: "With a strict umask such as 027, services cannot read some of the files that Carbonio's installer creates. " +
 		"These include Patroni's configuration and the repository key.",
 	Manual: "ssh root@svc1.example.com umask     # 0022",

@@ -15,8 +15,9 @@ import (
 // userCheck declares the check that the user zextras does not exist yet.
 // The reports, the command "explain" and the reference pages show its texts.
 var userCheck = &checks.Check{
-	ID:    "system.user",
-	Title: "The user zextras does not exist before the installation",
+	ID:       "system.user",
+	Title:    "The user zextras does not exist before the installation",
+	Headline: checks.Headline{Problem: "the user zextras already exists", Repair: "the user zextras is not in the way"},
 	Why: "An existing zextras user keeps its old home directory, shell and resource limits, so Carbonio's services " +
 		"do not start.",
 	Manual:  "grep ^zextras: /etc/passwd",

@@ -26,7 +26,8 @@ import (
 
 // Module holds the checks whose IDs begin with "upgrade.".
 var Module = &checks.Module{
-	Name: "upgrade",
+	Name:  "upgrade",
+	Topic: "upgrade readiness",
 	Checks: []*checks.Check{
 		upgradePathCheck,
 		manualStepsCheck,
@@ -144,8 +145,9 @@ func newCarbonioCommandProbe[Data any](
 var upgradePhaseList = []checks.Phase{checks.Upgrade}
 
 var upgradePathCheck = &checks.Check{
-	ID:    "upgrade.path",
-	Title: "Every node can be upgraded to the new release on its current operating system",
+	ID:       "upgrade.path",
+	Title:    "Every node can be upgraded to the new release on its current operating system",
+	Headline: checks.Headline{Problem: "the planned upgrade is not possible", Repair: "the planned upgrade is possible"},
 	Why: "If even one node cannot be upgraded, the platform stops working correctly. The packages of a release exist only for the " +
 		"operating systems that it supports. To change the operating system, first upgrade Carbonio, " +
 		"and then upgrade the operating system. Finally, upgrade Carbonio's packages again from the repository for the new operating system.",
@@ -161,8 +163,9 @@ var upgradePathCheck = &checks.Check{
 }
 
 var manualStepsCheck = &checks.Check{
-	ID:    "upgrade.steps",
-	Title: "The upgrade needs no manual steps",
+	ID:       "upgrade.steps",
+	Title:    "The upgrade needs no manual steps",
+	Headline: checks.Headline{Problem: "the upgrade needs a manual step", Repair: "the upgrade needs no manual step"},
 	Why: "The upgrade playbook only upgrades packages, so a missed manual step can leave features broken. The administrator must make all other " +
 		"changes, for example to quotas, Kafka's metadata or the PostgreSQL version. These steps " +
 		"are listed in the release notes of each intermediate release.",
@@ -179,8 +182,9 @@ var manualStepsCheck = &checks.Check{
 }
 
 var licenceCheck = &checks.Check{
-	ID:    "upgrade.licence",
-	Title: "The license is active and covers the new release",
+	ID:       "upgrade.licence",
+	Title:    "The license is active and covers the new release",
+	Headline: checks.Headline{Problem: "the license does not cover the upgrade", Repair: "the license covers the upgrade"},
 	Why: "Without a license for the new release, the upgrade stops at a prompt, and the platform may be " +
 		"unsupported afterward. Since 26.9, the upgrade playbook checks the license on each mailstore. If the license is " +
 		"missing, has expired or covers only older releases, the playbook continues only after someone types IAMSURE.",
@@ -197,8 +201,9 @@ var licenceCheck = &checks.Check{
 }
 
 var s3ConnectorsCheck = &checks.Check{
-	ID:    "upgrade.stores",
-	Title: "The new release supports all configured S3 connector types",
+	ID:       "upgrade.stores",
+	Title:    "The new release supports all configured S3 connector types",
+	Headline: checks.Headline{Problem: "an S3 connector must be migrated", Repair: "no S3 connector must be migrated"},
 	Why: "Mail and backups stored through an unsupported S3 connector may be unavailable after the upgrade. Carbonio 26.9 " +
 		"supports local storage, Standard S3 and Carbonio S3 for AWS. Its release notes require connectors for " +
 		"Custom S3, Scality, Ceph and MinIO to be migrated to Standard S3.",
@@ -212,8 +217,9 @@ var s3ConnectorsCheck = &checks.Check{
 }
 
 var packagesCheck = &checks.Check{
-	ID:    "upgrade.packages",
-	Title: "The package manager is ready for the upgrade, and the previous upgrade is complete",
+	ID:       "upgrade.packages",
+	Title:    "The package manager is ready for the upgrade, and the previous upgrade is complete",
+	Headline: checks.Headline{Problem: "packages are not ready to upgrade", Repair: "packages are ready to upgrade"},
 	Why: "If a package is held, half-configured or locked, this node stays on the old release while the other nodes are " +
 		"upgraded. A pending reboot makes it hard to tell whether a later problem comes from the upgrade or from " +
 		"earlier updates.",
@@ -229,8 +235,9 @@ var packagesCheck = &checks.Check{
 }
 
 var repositoriesCheck = &checks.Check{
-	ID:    "upgrade.repositories",
-	Title: "Only the operating system, Carbonio and PostgreSQL repositories are enabled",
+	ID:       "upgrade.repositories",
+	Title:    "Only the operating system, Carbonio and PostgreSQL repositories are enabled",
+	Headline: checks.Headline{Problem: "extra repositories are enabled", Repair: "no extra repository is enabled"},
 	Why: "The upgrade playbook upgrades packages from every enabled repository, so unrelated software would change " +
 		"at the same time.",
 	Manual:  "# On Ubuntu:\napt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | sort -u\n# On RHEL:\ndnf repolist --enabled",
@@ -241,10 +248,11 @@ var repositoriesCheck = &checks.Check{
 }
 
 var runningOperationsCheck = &checks.Check{
-	ID:     "upgrade.operations",
-	Title:  "No Carbonio operations are running",
-	Why:    "The upgrade restarts every mailstore, which interrupts any running backup, restore, mailbox move or volume move.",
-	Manual: "su - zextras -c 'carbonio core getAllOperations'",
+	ID:       "upgrade.operations",
+	Title:    "No Carbonio operations are running",
+	Headline: checks.Headline{Problem: "operations block the upgrade", Repair: "no operation blocks the upgrade"},
+	Why:      "The upgrade restarts every mailstore, which interrupts any running backup, restore, mailbox move or volume move.",
+	Manual:   "su - zextras -c 'carbonio core getAllOperations'",
 	Remedy: checks.Fixf("Wait until this command lists no operations.").
 		InspectHere("%s", fix.AsZextras("carbonio core getAllOperations")),
 	Sources:    []platform.Source{platform.SourceManualCoreModule},
@@ -254,8 +262,9 @@ var runningOperationsCheck = &checks.Check{
 }
 
 var clustersSettledCheck = &checks.Check{
-	ID:    "upgrade.settled",
-	Title: "The clusters are stable, and each node can be restarted without an unexpected outage",
+	ID:       "upgrade.settled",
+	Title:    "The clusters are stable, and each node can be restarted without an unexpected outage",
+	Headline: checks.Headline{Problem: "clusters are not ready to upgrade", Repair: "clusters are ready to upgrade"},
 	Why: "If a cluster member is down or not ready, restarting another one during the upgrade causes an outage. " +
 		"The upgrade restarts the nodes one at a time. A member is also considered not ready if its replica is still catching up or if it has a pending setup." +
 		"",
@@ -270,8 +279,9 @@ var clustersSettledCheck = &checks.Check{
 }
 
 var backupCheck = &checks.Check{
-	ID:    "upgrade.backup",
-	Title: "A recent LDAP dump exists, and /bck has enough space for the upgrade backup",
+	ID:       "upgrade.backup",
+	Title:    "A recent LDAP dump exists, and /bck has enough space for the upgrade backup",
+	Headline: checks.Headline{Problem: "the pre-upgrade backup is not ready", Repair: "the pre-upgrade backup is ready"},
 	Why: "Without an LDAP dump, you cannot roll back the LDAP upgrade. The upgrade playbook writes a dump and a copy of the " +
 		"configuration to /bck on each node. If that file system fills up, the upgrade stops and the node may stop working.",
 	Manual: "ls -l /bck/*/ldap.bak; df -h /bck /\n" +
@@ -286,8 +296,9 @@ var backupCheck = &checks.Check{
 }
 
 var diskSpaceCheck = &checks.Check{
-	ID:    "upgrade.space",
-	Title: "The file systems have enough space for the new packages",
+	ID:       "upgrade.space",
+	Title:    "The file systems have enough space for the new packages",
+	Headline: checks.Headline{Problem: "too little disk space to upgrade", Repair: "enough disk space to upgrade"},
 	Why: "If a disk fills up during the upgrade, packages are left half installed. All packages are downloaded " +
 		"before the first one is unpacked, and old and new files exist at the same time. If /boot and /var/log " +
 		"are separate file systems, each needs 200 MB.",
@@ -301,8 +312,9 @@ var diskSpaceCheck = &checks.Check{
 }
 
 var maintenanceWindowCheck = &checks.Check{
-	ID:    checks.UpgradeWindowID,
-	Title: "The restart order of the nodes and the impact of each restart are known",
+	ID:       checks.UpgradeWindowID,
+	Title:    "The restart order of the nodes and the impact of each restart are known",
+	Headline: checks.Headline{Problem: "the upgrade will interrupt services", Repair: "the upgrade's restart order is known"},
 	Why: "Users lose access to a service while its nodes restart during the upgrade. The upgrade playbook restarts " +
 		"some nodes one at a time, but it restarts other nodes all at once, even if they are redundant.",
 	Manual:  "ansible-playbook -i carbonio-inventory zxbot.carbonio_upgrade.carbonio_upgrade --list-hosts",

@@ -16,6 +16,7 @@ import (
 // Module holds the ZooKeeper checks and their judge.
 var Module = &checks.Module{
 	Name:        "zookeeper",
+	Topic:       "ZooKeeper",
 	Checks:      allChecks,
 	Judge:       judgeEnsemble,
 	RemedyScope: checks.RemedyInCluster,
@@ -48,8 +49,9 @@ var (
 )
 
 var serverModeCheck = &checks.Check{
-	ID:    "zookeeper.mode",
-	Title: "One ZooKeeper server is the leader, and all others are followers",
+	ID:       "zookeeper.mode",
+	Title:    "One ZooKeeper server is the leader, and all others are followers",
+	Headline: checks.Headline{Problem: "a ZooKeeper server is out of service", Repair: "the ZooKeeper servers work again"},
 	Why: "Kafka cannot recover from a broker failure unless a majority of ZooKeeper servers is working. A server that is " +
 		"down or in standalone mode does not count toward the majority. " + responsetime.Rule,
 	Manual: "echo srvr | nc svc1.example.com 2181\n/opt/zookeeper/bin/zkServer.sh status",
@@ -65,10 +67,11 @@ var serverModeCheck = &checks.Check{
 }
 
 var transactionLagCheck = &checks.Check{
-	ID:     "zookeeper.agreement",
-	Title:  "All ZooKeeper servers are in sync with the leader",
-	Why:    "A follower that is far behind or ahead of its leader returns wrong data to Kafka and cannot take over.",
-	Manual: "echo srvr | nc svc1.example.com 2181 | grep Zxid   # on every server",
+	ID:       "zookeeper.agreement",
+	Title:    "All ZooKeeper servers are in sync with the leader",
+	Headline: checks.Headline{Problem: "ZooKeeper servers are out of sync", Repair: "ZooKeeper servers are in sync again"},
+	Why:      "A follower that is far behind or ahead of its leader returns wrong data to Kafka and cannot take over.",
+	Manual:   "echo srvr | nc svc1.example.com 2181 | grep Zxid   # on every server",
 	Remedy: checks.Fixf("Read the log of the server that is out of sync. Back up its data directory "+
 		"before you restart it, because it then replaces its data with the leader's.").
 		Inspect("%s", showJournalCommand(zookeeperUnit)),
@@ -79,8 +82,9 @@ var transactionLagCheck = &checks.Check{
 }
 
 var registeredBrokersCheck = &checks.Check{
-	ID:    "zookeeper.brokers",
-	Title: "Every Kafka broker is registered with ZooKeeper",
+	ID:       "zookeeper.brokers",
+	Title:    "Every Kafka broker is registered with ZooKeeper",
+	Headline: checks.Headline{Problem: "ZooKeeper's broker list is wrong", Repair: "ZooKeeper lists all Kafka brokers"},
 	Why: "A broker that is not registered is not part of the Kafka cluster and does not replicate any data, even if its port is " +
 		"open.",
 	Manual:     "/opt/zookeeper/bin/zkCli.sh -server 127.0.0.1:2181 ls /brokers/ids",
@@ -92,8 +96,9 @@ var registeredBrokersCheck = &checks.Check{
 }
 
 var failureToleranceCheck = &checks.Check{
-	ID:    "zookeeper.tolerance",
-	Title: "ZooKeeper can survive the loss of one more server",
+	ID:       "zookeeper.tolerance",
+	Title:    "ZooKeeper can survive the loss of one more server",
+	Headline: checks.Headline{Problem: "ZooKeeper has no server to spare", Repair: "ZooKeeper is redundant again"},
 	Why: "Without redundancy, the next failure or reboot stops ZooKeeper, which Kafka depends on. ZooKeeper needs a " +
 		"majority of its servers to work.",
 	Manual: "echo srvr | nc svc1.example.com 2181 | grep Mode   # on every server",

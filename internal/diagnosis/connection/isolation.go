@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -99,7 +100,7 @@ func describeIsolation(check *checks.Check, vantage string, silent []string) che
 		InspectHere("ip -br addr\nip route\nnft list ruleset").
 		Then(checks.Fixf("Find out whether this node reaches any other node.").InspectHere("carbonio-check network"))
 
-	return check.Fail(checks.Inferred(vantage), checks.ServiceTarget("connections", vantage),
+	group := check.Fail(checks.Inferred(vantage), checks.ServiceTarget("connections", vantage),
 		"%s cannot reach the %d other nodes that it tried, so either it is cut off or they are all down",
 		vantage, len(silent)).
 		Got("no response from %s", strings.Join(silent, ", ")).
@@ -109,4 +110,5 @@ func describeIsolation(check *checks.Check, vantage string, silent []string) che
 		WithAliases(xslices.Map(silent, checks.PingRef)...).
 		CausedBy(checks.DefaultRouteRef(vantage)).
 		AsGroup()
+	return headline.MarkIsolatedNode(group)
 }

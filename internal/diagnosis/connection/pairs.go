@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/platform"
 )
 
@@ -105,7 +106,7 @@ func hasOutageCausedBy(output judged.Output, vantage string, cause checks.Findin
 
 // describeBrokenPair returns the group for the failures of several services between two nodes.
 func (r Run) describeBrokenPair(pair nodePair, failures []*checks.Finding) checks.Finding {
-	return r.pingCheckOr(failures[0].Check).Fail(commonVantageOf(failures), pair[0]+" and "+pair[1],
+	group := r.pingCheckOr(failures[0].Check).Fail(commonVantageOf(failures), pair[0]+" and "+pair[1],
 		"%s and %s probably cannot reach each other (both are up, but %d services cannot connect between them)",
 		pair[0], pair[1], len(subjectsOf(failures))).
 		Got("%s", listSymptoms(failures)).
@@ -113,6 +114,7 @@ func (r Run) describeBrokenPair(pair nodePair, failures []*checks.Finding) check
 		WithRemedy(findBlockageRemedy(pair)).
 		Between(pair[0], pair[1]).
 		AsGroup()
+	return headline.Mark(group, "two nodes cannot reach each other", "the two nodes reach each other again")
 }
 
 // pingCheckOr returns the check network.ping if it was selected, and otherwise the fallback.

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 )
 
 // explainSilentNodes returns a group for each node on which several services are silent and nothing responds. The group
@@ -41,13 +42,14 @@ func describeSilentNode(node string, silences []*checks.Finding) checks.Finding 
 		InspectOn(node, "ip -br addr\nip route\nnft list ruleset")
 	target := checks.ServiceTarget("services", node)
 
-	return silences[0].Check.Fail(commonVantageOf(silences), target,
+	group := silences[0].Check.Fail(commonVantageOf(silences), target,
 		"%d %s are not responding, so that node is probably down or unreachable", len(subjectsOf(silences)), target).
 		Got("%s", listSymptoms(silences)).
 		Want("a response").
 		WithRemedy(remedy).
 		WithAliases(checks.PingRef(node)).
 		AsGroup()
+	return headline.MarkSilentNode(group)
 }
 
 // linkToWitnesses completes the causes of the findings that depend on [fault.Down]. One node's failure does not explain

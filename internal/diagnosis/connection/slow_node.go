@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -84,6 +85,7 @@ func describeSlowNode(serviceCount int, symptoms, members []*checks.Finding) che
 		Got("%s", describeSlowness(symptoms)).
 		WithRemedy(remedy).
 		AsGroup()
+	group = headline.Mark(group, "the node responds slowly", "the node responds quickly again")
 
 	for _, member := range members {
 		if member.Status == checks.Fail || member.Status == checks.Unknown && group.Status == checks.Warn {

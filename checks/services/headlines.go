@@ -1,0 +1,41 @@
+package services
+
+import (
+	"cmp"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
+)
+
+// shortProblems holds the words of a headline for those problems whose phrase is too long for one.
+var shortProblems = map[string]string{
+	problemDisabled:      "is stopped and disabled",
+	problemNoMeshToken:   "has no Consul token",
+	problemStartingAgain: "is restarting",
+	problemRepeatsError:  "is stuck starting",
+	problemFailedStart:   "fails to start",
+}
+
+// withHeadline returns the finding on a service that is down or in transition, with a headline that names the service.
+func (s serviceStatus) withHeadline(finding checks.Finding) checks.Finding {
+	if s.problem == problemAdvancedDown {
+		return headline.Mark(finding, "Carbonio Advanced is not running", "Carbonio Advanced runs again")
+	}
+	return headline.Unit(s.unit).Mark(finding, cmp.Or(shortProblems[s.problem], s.problem), "runs again")
+}
+
+// withNodeWideHeadline returns the finding on the services that are down together with its headline.
+func withNodeWideHeadline(finding checks.Finding, running []serviceStatus) checks.Finding {
+	if len(withoutHAProxy(running)) == 0 {
+		return headline.Mark(finding, "all Carbonio services are down", "Carbonio runs again")
+	}
+	return headline.Mark(finding, "all mail services are down", "the mail services run again")
+}
+
+func withRecoveryHeadline(finding checks.Finding, unit string) checks.Finding {
+	return headline.Unit(unit).Mark(finding, "runs after several crashes", "is stable again")
+}
+
+func withJustStartedHeadline(finding checks.Finding, unit string) checks.Finding {
+	return headline.Unit(unit).Mark(finding, "has only just started", "runs again")
+}
