@@ -30,7 +30,7 @@ func newReport(at time.Time, findings ...report.Result) report.Report {
 }
 
 // TestAMonth simulates a month of nightly runs. Each problem is shown when it appears, when it is fixed, and once a
-// week in between. It is not shown while it is flapping or waived.
+// week in between. It is not shown while it is waived.
 func TestAMonth(t *testing.T) {
 	var last Run
 	var got []string
@@ -44,7 +44,7 @@ func TestAMonth(t *testing.T) {
 			disk = checks.Fail
 		}
 
-		if night >= 10 && night <= 20 && night%2 == 0 {
+		if night >= 10 && night <= 12 && night%2 == 0 {
 			queue = checks.Fail
 		}
 
@@ -84,14 +84,12 @@ func TestAMonth(t *testing.T) {
 		"10: new mail.queue fail",
 		"11: fixed mail.queue fail",
 		"12: new mail.queue fail",
-		"13: flapping mail.queue fail",
+		"13: fixed mail.queue fail",
 		"14: fixed storage.space fail",
 		"15: waived certificate.expiry fail",
-		"20: flapping mail.queue fail", // This is the weekly reminder.
 		"24: new certificate.expiry fail",
 		"25: new dns.forward unknown",
 		"26: fixed dns.forward unknown",
-		"28: fixed mail.queue fail", // The status last changed a week ago.
 		"28: new kafka.quorum fail",
 	}, got)
 }
@@ -114,54 +112,6 @@ func TestReminders(t *testing.T) {
 			kind = changes[0].Kind
 		}
 		assert.Equal(t, test.kind, kind, "after %d days", test.days)
-	}
-}
-
-// simulateNights returns the changes that are shown for one problem, night by night. In the pattern, "x" is a
-// failure, "w" a warning, "." a pass, "s" a skip, and "?" an unknown.
-func simulateNights(pattern string) string {
-	var last Run
-	shown := ""
-	for i, night := range pattern {
-		result := newResult("storage.space", checks.Fail, "/opt is full")
-		switch night {
-		case '.':
-			result.Status = checks.Pass
-		case 'w':
-			result.Status = checks.Warn
-		case 's':
-			result.Status = checks.Skip
-		case '?':
-			result.Status, result.BlockedBy = checks.Skip, &report.Ref{Check: "system.os"}
-		}
-
-		next, changes := last.Advance(newReport(firstNight.AddDate(0, 0, i), result), week)
-		for _, c := range changes {
-			shown += fmt.Sprintf("%d %s, ", i+1, c.Kind)
-		}
-
-		last = next
-	}
-
-	return strings.TrimSuffix(shown, ", ")
-}
-
-// A problem is silenced only while it is flapping. A problem that was not checked for a while is not new afterwards.
-func TestNights(t *testing.T) {
-	tests := map[string]string{
-		"x.x.xxxxxxxxxxxx": "1 new, 2 fixed, 3 new, 4 flapping, 7 settled, 14 still",
-		"x.x.x.x.x.x.x.x.": "1 new, 2 fixed, 3 new, 4 flapping, 11 flapping",
-		"w.w.w.x":          "1 new, 2 fixed, 3 new, 4 flapping, 7 new", // The failure is worse than the warnings.
-		"xssx":             "1 new, 2 no longer checked",
-		"xsssssssssssssx":  "1 new, 2 no longer checked, 15 still",
-		"xss.x":            "1 new, 2 no longer checked, 4 fixed, 5 new",
-		"x.x.sss.x":        "1 new, 2 fixed, 3 new, 4 flapping",
-		"x????????x":       "1 new, 10 still",
-		"x????????.":       "1 new, 10 fixed",
-	}
-
-	for pattern, want := range tests {
-		assert.Equal(t, want, simulateNights(pattern), pattern)
 	}
 }
 

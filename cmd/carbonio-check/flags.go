@@ -169,8 +169,23 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 		"Show only the changes since the last run. Print nothing if there are none")
 	addStateDirFlag(cmd, &opts.StateDir)
 	flags.DurationVar(&opts.RemindAfter, "remind", defaultRemindAfter,
-		"With --changes, report an unchanged problem again after `DURATION`")
+		"With --changes, report an unchanged problem again after `DURATION`. Without this option, an outage is repeated daily")
+	opts.RemindOfOutageAfter = reporting.Daily
+	remindFlag := flags.Lookup("remind")
+	remindFlag.Value = &remindValue{Value: remindFlag.Value, opts: opts}
 	help.GroupFlags(flags, scheduledFlagGroup)
+}
+
+// A remindValue is the value of --remind. Once it is given, it also applies to outages.
+type remindValue struct {
+	pflag.Value
+	opts *reporting.Options
+}
+
+func (v *remindValue) Set(typed string) error {
+	err := v.Value.Set(typed)
+	v.opts.RemindOfOutageAfter = v.opts.RemindAfter
+	return err
 }
 
 // addNotifyFlag adds --notify to a command that calls reporting.PublishAndNotify.

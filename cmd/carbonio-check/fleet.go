@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -10,9 +11,11 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/fleetrun"
 	"carbonio-check/internal/cli/help"
+	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
+	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/report"
 )
@@ -77,13 +80,19 @@ func checkFleet(
 		return report.ErrSeveralNodes
 	}
 
-	run := func(publisher *reporting.Publisher) error {
-		opts.Probes.RoundTrips = publisher.BeginRoundTrips(opts.Probes.ConfigPaths)
+	look := func(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (reporting.Outcome, error) {
+		opts.Probes.Deadline, opts.Probes.RoundTrips = timeLimit, roundTrips
 		record, err := fleetrun.Observe(ctx, env, opts, records.NewMerger(reportOpts.Pseudonymise), names)
 		if err != nil {
-			return err
+			return reporting.Outcome{}, err
 		}
-		return publisher.PublishRecord(record, opts.Probes.ConfigPaths)
+		return reporting.Outcome{Report: reporting.Build(env.Suite, record, opts.Probes.ConfigPaths, reportOpts), Nodes: record.Nodes()}, nil
 	}
-	return reporting.PublishAndNotify(ctx, env, reportOpts, opts.Probes.ConfigPaths, run)
+
+	return reporting.PublishAndNotify(ctx, env, reportOpts, reporting.Job{
+		ConfigPaths: opts.Probes.ConfigPaths,
+		Deadline:    cmp.Or(opts.Probes.Deadline, fleetrun.DefaultDeadline),
+		Timer:       notify.FleetTimer,
+		Look:        look,
+	})
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,7 +11,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
-	"carbonio-check/internal/cli/notify"
 )
 
 func newNotifyTestCommand(suite checks.Suite) *cobra.Command {
@@ -19,7 +19,7 @@ func newNotifyTestCommand(suite checks.Suite) *cobra.Command {
 		Use:   "notify-test",
 		Short: "Send a test notification",
 		Long: `Send a test message to each mail recipient and to the webhook in the notify section of
-the configuration. Like the systemd timer, this command reads
+the configuration, and request each heartbeat. Like the systemd timer, this command reads
 ` + config.SystemFile + `, unless you specify another file. It runs no checks.
 
 The exit status is 0 if every message was accepted, and 2 otherwise.`,
@@ -50,10 +50,12 @@ func sendTestNotifications(ctx context.Context, env app.Env, configPaths []strin
 	}
 	env.Warn(loaded.Notes...)
 
-	channels, err := config.LoadChannels(env.Suite, configPaths)
+	settings, err := config.LoadNotify(env.Suite, configPaths)
 	if err != nil {
 		return err
 	}
+	// A monitor may start to expect a heartbeat only once it has had one.
+	channels := slices.Concat(settings.Channels, settings.Heartbeat.Channels(settings.ReadSecret))
 	if len(channels) == 0 {
 		return fmt.Errorf("neither notify.mail nor notify.webhook is set in %s; see man carbonio-check.yaml",
 			strings.Join(configPaths, ", "))
@@ -61,7 +63,7 @@ func sendTestNotifications(ctx context.Context, env app.Env, configPaths []strin
 
 	var status error
 	for _, channel := range channels {
-		if err := channel.Send(ctx, notify.NewTestMessage()); err != nil {
+		if err := channel.Send(ctx, settings.Style.TestMessage()); err != nil {
 			env.Warn(err.Error())
 			status = app.ExitCannotRun
 			continue

@@ -39,6 +39,7 @@ func newNotifyingNode(t *testing.T) notifyingNode {
 	n.write("password", notifySecret)
 	n.write("url", n.webhook.URL+"/"+notifySecret)
 	n.write("config.yaml", `notify:
+  recheck_after: 0s
   webhook: {url: {file: url}}
   mail: {server: "smtp://`+n.mailAddress+`", from: Alerts <alerts@example.org>, to: [ann@example.net, bob@example.net],
     user: alerts, password: {file: password}}
@@ -98,7 +99,9 @@ func TestNotifySendsEachChangeOnce(t *testing.T) {
 func TestNotifyKeepsTrackOfEachChannel(t *testing.T) {
 	n := newNotifyingNode(t)
 	n.refuse(annInbox)
-	n.run(notifyArgs, 2, loginInbox, bobInbox, webhookInbox)
+	_, inboxes := n.run(notifyArgs, 2, loginInbox, bobInbox, webhookInbox)
+	assert.Regexp(t, "new problem.*cannot notify 1 mail recipient", inboxes[webhookInbox])
+	assert.NotContains(t, inboxes[webhookInbox], annInbox)
 	n.run(notifyArgs, 2, loginInbox)
 
 	n.refuse(webhookInbox)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -13,9 +14,11 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/buildinfo"
 	"carbonio-check/internal/cli/help"
+	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/reporting"
+	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/platform"
 	"carbonio-check/report"
@@ -139,39 +142,38 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 	}
 	opts.report.Invocation.Machine = observe.IdentifyMachine(env, opts.probes)
 
-	run := func(publisher *reporting.Publisher) error { return observeAndPublish(ctx, env, opts, names, publisher) }
-	return reporting.PublishAndNotify(ctx, env, opts.report, opts.probes.ConfigPaths, run)
+	look := func(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (reporting.Outcome, error) {
+		opts.probes.Deadline, opts.probes.RoundTrips = timeLimit, roundTrips
+		return observeAndJudge(ctx, env, opts, names)
+	}
+	job := reporting.Job{ConfigPaths: opts.probes.ConfigPaths, Deadline: opts.probes.Deadline, Timer: notify.NodeTimer, Look: look}
+	return reporting.PublishAndNotify(ctx, env, opts.report, job)
 }
 
-func observeAndPublish(
-	ctx context.Context, env app.Env, opts rootOptions, names []string, publisher *reporting.Publisher,
-) error {
+func observeAndJudge(ctx context.Context, env app.Env, opts rootOptions, names []string) (reporting.Outcome, error) {
 	ctx, cancel := app.WithDeadline(ctx, opts.probes.Deadline)
 	defer cancel()
-	opts.probes.RoundTrips = publisher.BeginRoundTrips(opts.probes.ConfigPaths)
 	observer, err := observe.NewObserver(ctx, env, opts.probes, names)
 	if err != nil {
-		return err
+		return reporting.Outcome{}, err
 	}
 
 	merger := records.NewMerger(opts.report.Pseudonymise)
+	build := func(record runner.MergedRun) report.Report {
+		return reporting.Build(env.Suite, record, opts.probes.ConfigPaths, opts.report)
+	}
 
 	if opts.allowsLazyGuards(observer.Selection) {
-		result, err := observer.ReportWithLazyGuards(ctx, merger, func(record runner.MergedRun) report.Report {
-			return reporting.Build(env.Suite, record, opts.probes.ConfigPaths, opts.report)
-		})
-		if err != nil {
-			return err
-		}
-		return publisher.Publish(result, nil)
+		result, err := observer.ReportWithLazyGuards(ctx, merger, build)
+		return reporting.Outcome{Report: result}, err
 	}
 
 	node := observer.Observe(ctx, observer.Selection)
 	record, err := observe.Retry(ctx, env, opts.retry, merger, node, observer.Observe)
 	if err != nil {
-		return err
+		return reporting.Outcome{}, err
 	}
-	return publisher.PublishRecord(record, opts.probes.ConfigPaths)
+	return reporting.Outcome{Report: build(record), Nodes: record.Nodes()}, nil
 }
 
 // explainFlagError returns the error of the flag parser with a hint. For an unknown flag, the hint is the most

@@ -97,7 +97,7 @@ func (d document) normalizeFields(spec valueSpec, node *platform.YAMLNode) error
 		return nil
 	}
 
-	isAboutSecret := decodesIntoType[platform.SecretRef](spec) || spec.key == webhookSetting.Key
+	isAboutSecret := decodesIntoType[platform.SecretRef](spec) || spec.key == webhookSetting.Key || spec.key == heartbeatSetting.Key
 	isGiven := map[string]bool{}
 	for pair := range slices.Chunk(node.Content, 2) {
 		key, value := cmp.Or(pair[0].Alias, pair[0]), pair[1]

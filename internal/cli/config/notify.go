@@ -2,9 +2,11 @@ package config
 
 import (
 	"slices"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/notify"
+	"carbonio-check/platform"
 )
 
 const notifySection = "notify"
@@ -23,26 +25,70 @@ password: {file: /etc/carbonio-check/smtp-password}`,
 
 var webhookSetting = &checks.Setting[notify.Webhook]{
 	Key: notifySection + ".webhook",
-	Doc: "The Slack or Mattermost webhook to which a run with --notify sends a summary of its changes. " +
+	Doc: "The chat webhook, in the form of Slack's, to which a run with --notify sends a summary of its changes. " +
 		"Its HTTPS URL is a secret, so it is read from a file.",
 	Check:  notify.Webhook.Validate,
 	Sample: "url: {file: /etc/carbonio-check/webhook-url}",
 }
 
-// LoadChannels returns the channels of the section "notify". It ignores the rest of the files, so that a mistake
-// there, which stops the checks, can still be reported.
-func LoadChannels(suite checks.Suite, paths []string) ([]notify.Channel, error) {
+var heartbeatSetting = &checks.Setting[notify.Heartbeat]{
+	Key: notifySection + ".heartbeat",
+	Doc: "The URL of a monitor such as healthchecks.io or Uptime Kuma. A run with --notify requests it once it has finished and " +
+		"has delivered all news. The five-minute timer requests only outages_url, and fleet prefers fleet_url. Each URL is " +
+		"a secret, so it is read from a file.",
+	Check: notify.Heartbeat.Validate,
+	Sample: `url: {file: /etc/carbonio-check/heartbeat-url}
+outages_url: {file: /etc/carbonio-check/heartbeat-outages-url}
+fleet_url: {file: /etc/carbonio-check/heartbeat-fleet-url}`,
+}
+
+var styleSetting = &checks.Setting[notify.Style]{
+	Key:     notifySection + ".style",
+	Default: notify.Classic,
+	Doc: "The form of the messages. With news, the subject has the state, the node and what has happened. With classic, " +
+		"it names the checks that have changed.",
+	Check: notify.Style.Validate,
+}
+
+var recheckSetting = &checks.Setting[platform.Duration]{
+	Key:     notifySection + ".recheck_after",
+	Default: platform.Duration(time.Minute),
+	Unit:    "a duration, such as 2m",
+	Doc: "How long a run with --notify waits before it looks again at a new failure or unknown result. With 0s, it reports " +
+		"what it has found at once.",
+	Within: checks.Between(0, platform.Duration(5*time.Minute)),
+}
+
+// Notify holds the settings of the section "notify".
+type Notify struct {
+	Channels     []notify.Channel
+	Style        notify.Style
+	RecheckAfter time.Duration
+	Heartbeat    notify.Heartbeat
+	ReadSecret   notify.SecretReader
+}
+
+// LoadNotify returns the section "notify". It ignores the rest of the files, so that a mistake there, which stops the
+// checks, can still be reported.
+func LoadNotify(suite checks.Suite, paths []string) (Notify, error) {
 	files, err := ReadFiles(paths)
 	if err != nil {
-		return nil, err
+		return Notify{}, err
 	}
 	loaded, err := parseOnly(notifySection, suite, files)
 	if err != nil {
-		return nil, err
+		return Notify{}, err
 	}
 
-	return slices.Concat(
-		webhookSetting.Value(loaded.Scope()).Channels(loaded.ReadSecret),
-		mailSetting.Value(loaded.Scope()).Channels(loaded.ReadSecret),
-	), nil
+	scope := loaded.Scope()
+	return Notify{
+		Channels: slices.Concat(
+			webhookSetting.Value(scope).Channels(loaded.ReadSecret),
+			mailSetting.Value(scope).Channels(loaded.ReadSecret),
+		),
+		Style:        styleSetting.Value(scope),
+		RecheckAfter: time.Duration(recheckSetting.Value(scope)),
+		Heartbeat:    heartbeatSetting.Value(scope),
+		ReadSecret:   loaded.ReadSecret,
+	}, nil
 }

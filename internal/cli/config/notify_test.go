@@ -28,6 +28,11 @@ func TestInvalidNotifyAndSkip(t *testing.T) {
 		`notify: {webhook: {url: {file: "https://a.example.net/hunter2"}}}`:       "url: expected {file: PATH}",
 		`notify: {webhook: {https://a.example.net/hunter2}}`:                      "expected the keys url",
 		`notify: {webhook: {url: {env: URL}}}`:                                    "url: expected {file: PATH}",
+		`notify: {heartbeat: "https://a.example.net/hunter2"}`:                    "expected the keys url",
+		`notify: {heartbeat: {https://a.example.net/hunter2}}`:                    "expected the keys url",
+		`notify: {heartbeat: {outages_url: "https://a.example.net/hunter2"}}`:     "url: expected {file: PATH}",
+		`notify: {style: short}`:                                                  "expected news or classic",
+		`notify: {recheck_after: 1h}`:                                             "out of range",
 		`skip: [{check: dns.dmarc}]`:                                              "needs a check and a reason",
 		`skip: [dns.dmarc]`:                                                       "expected the keys check, reason",
 		`skip: [{check: dns.dmark, reason: none}]`:                                "did you mean dns.dmarc?",
@@ -65,7 +70,7 @@ func TestNotifyOfAnotherUserCannotReadRootsSecret(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "url"), []byte("no URL"), 0o600))
 	require.NoError(t, os.Chown(path, nobodyUID, 0))
 
-	channels, err := LoadChannels(assembleSuite(t), []string{path})
+	settings, err := LoadNotify(assembleSuite(t), []string{path})
 	require.NoError(t, err)
-	assert.ErrorContains(t, channels[0].Send(t.Context(), notify.NewTestMessage()), "nobody")
+	assert.ErrorContains(t, settings.Channels[0].Send(t.Context(), notify.News.TestMessage()), "nobody")
 }

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/mail"
 	"net/netip"
+	"net/textproto"
 	"os"
 	"strings"
 
@@ -96,9 +97,20 @@ func (m Mail) send(ctx context.Context, readSecret SecretReader, recipient strin
 		// A server may repeat the password in its reply.
 		var known secrets.Set
 		known.Add(password)
-		return fmt.Errorf("%s: %s", m.Server, known.RedactText(err.Error()))
+		return markTemporaryIf(isTemporarySMTPError(err), fmt.Errorf("%s: %s", m.Server, known.RedactText(err.Error())))
 	}
 	return nil
+}
+
+// isTemporarySMTPError reports whether the server has replied with 4xx, or not at all.
+func isTemporarySMTPError(err error) bool {
+	if sendErr, ok := errors.AsType[*gomail.SendError](err); ok {
+		return sendErr.IsTemp() || sendErr.ErrorCode() == 0
+	}
+	if reply, ok := errors.AsType[*textproto.Error](err); ok {
+		return reply.Code/100 == 4
+	}
+	return isConnectionProblem(err)
 }
 
 func (m Mail) compose(recipient string, message Message) (*gomail.Msg, error) {
@@ -112,7 +124,7 @@ func (m Mail) compose(recipient string, message Message) (*gomail.Msg, error) {
 	email.SetMessageIDWithValue(rand.Text() + sender[strings.LastIndex(sender, "@"):])
 	email.SetGenHeader("Auto-Submitted", "auto-generated") // This prevents vacation replies (RFC 3834).
 	email.Subject(message.subject)
-	email.SetBodyString(gomail.TypeTextPlain, strings.TrimSpace(message.summary+"\n\n"+message.details)+"\n")
+	email.SetBodyString(gomail.TypeTextPlain, strings.TrimSpace(message.body)+"\n")
 	return email, nil
 }
 

@@ -1,210 +1,137 @@
 package notify
 
 import (
-	"cmp"
+	"fmt"
 	"os"
-	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/incident"
-	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report"
 )
 
-// How many checks are named before the rest is counted.
-const (
-	maxChecksInSubject = 2
-	maxChecksInSummary = 10
-)
-
 // A Message is one notification.
 //
-// Its subject and summary consist of fixed words, numbers, the IDs of our checks and a valid hostname. So they name no
-// account, and no server can add a mail header or mention a chat channel through them.
+// Its subject and summary consist of fixed words, numbers, dates, the IDs of our checks, and validated names of nodes,
+// units and mount points. So they name no account, and no server can add a mail header or mention a chat channel
+// through them.
 type Message struct {
-	subject, summary string
-	// details may hold any text. It appears only in the body of a mail.
-	details string
+	subject string
+	// summary follows the subject in a chat.
+	summary string
+	// body may hold any text. It appears only in a mail.
+	body string
 }
 
-// NewTestMessage returns the message with which an administrator tests the channels.
-func NewTestMessage() Message {
-	return Message{
-		subject: formatSubject(describeThisNode(), "test notification"),
-		summary: "Notifications arrive here. This test did not check anything.",
+// A Style is a form of the messages, and the value of the setting notify.style.
+type Style string
+
+// The styles.
+const (
+	// Classic names the checks that have changed. People filter on its subjects, so they stay as they are.
+	Classic Style = "classic"
+	// News says what has happened to the incidents and the services.
+	News Style = "news"
+)
+
+// Validate returns an error unless the style is known.
+func (s Style) Validate() error {
+	if s != Classic && s != News {
+		return fmt.Errorf("expected %s or %s", News, Classic)
 	}
+	return nil
 }
 
-// NewFailureMessage returns the message about a run that ended with an error.
-func NewFailureMessage(err error) Message {
-	return Message{
-		subject: formatSubject(describeThisNode(), "the run could not finish"),
-		summary: "Problems may go unnoticed until this is fixed. The reason is in the log of the scheduled run.",
-		details: err.Error(),
+// An Update is what a run has found since the last one that a channel has heard of.
+type Update struct {
+	Suite   checks.Suite
+	Report  report.Report
+	Changes []report.Change
+	// Open has a problem for each incident that still needs a fix.
+	Open []report.Known
+	// Since is the start of that earlier run, or zero if there is none.
+	Since time.Time
+	// Note is a remark for the body of a mail. It may be empty.
+	Note      string
+	IsVerbose bool
+}
+
+// Compose returns the message about an update. It returns false if there is no news.
+func (s Style) Compose(update Update) (Message, bool) {
+	if s == News {
+		return composeNews(update)
 	}
+	return composeClassic(update)
 }
 
-// NewChangesMessage returns the message about the changes of a run. The details are those changes in full.
-func NewChangesMessage(suite checks.Suite, result report.Report, changes []report.Change, details string) Message {
-	services := describeImpairedServices(result)
-	groups := groupChanges(suite, result, changes)
+// TestMessage returns the message with which an administrator tests the channels.
+func (s Style) TestMessage() Message {
+	return s.newNotice("test notification", stateTest, "notifications arrive here",
+		"Notifications arrive here. This test did not check anything.", "")
+}
 
-	news := slices.Clone(services[:min(1, len(services))])
-	if len(groups) > 0 {
-		news = append(news, groups[0].describe(maxChecksInSubject))
+// FailureMessage returns the message about a run that ended with an error.
+func (s Style) FailureMessage(err error, isInConfiguration bool) Message {
+	headline := "cannot check, the run has failed"
+	if isInConfiguration {
+		headline = "cannot check, invalid configuration"
+	}
+	return s.newNotice("the run could not finish", stateUnknown, headline,
+		"Problems may go unnoticed until this is fixed. The reason is in the log of the scheduled run.", err.Error())
+}
 
-		// A fix or a warning must not read as if all were well.
-		if len(services) == 0 && groups[0].status != checks.Fail && result.Summary.Fail > 0 {
-			news = append(news, "problems remain")
+// DeadChannelsMessage returns the message that tells a working channel of deliveries that have failed.
+func (s Style) DeadChannelsMessage(failed []*Delivery) Message {
+	var mails int
+	var receivers, reasons []string
+	for _, delivery := range failed {
+		reasons = append(reasons, delivery.Err.Error())
+		if delivery.Channel.ID == webhookID {
+			receivers = append(receivers, "the webhook")
+		} else {
+			mails++
 		}
 	}
+	if mails > 0 {
+		receivers = append(receivers, english.Count(mails, "mail recipient"))
+	}
 
-	lines := services
-	for _, group := range groups {
-		lines = append(lines, group.describe(maxChecksInSummary))
-	}
-	return Message{
-		subject: formatSubject(describeNodes(result.VantageNames()), strings.Join(news, "; ")),
-		summary: "- " + strings.Join(lines, "\n- "),
-		details: details,
-	}
+	headline := "cannot notify " + english.List(receivers)
+	return s.newNotice(headline, stateWarning, headline,
+		"Each run tries again. Once the cause is fixed, test it with carbonio-check notify-test.", strings.Join(reasons, "\n"))
 }
 
-func formatSubject(nodes, news string) string { return "carbonio-check on " + nodes + ": " + news }
-
-func describeThisNode() string {
+// newNotice returns a message about carbonio-check itself. Its subject has either the classic words, or the state and the
+// headline.
+func (s Style) newNotice(classic string, state state, headline, summary, details string) Message {
 	hostname, _ := os.Hostname()
-	return describeNodes([]string{hostname})
+	node := describeNodes([]string{hostname})
+
+	message := Message{subject: formatClassicSubject(node, classic), summary: summary, body: joinParagraphs(summary, details)}
+	if s == News {
+		message.subject = formatNewsLine(state, node, headline)
+	}
+	return message
 }
 
 // describeNodes returns the name of a single node if it is a valid hostname, and otherwise the number of nodes.
 func describeNodes(names []string) string {
-	// A domain is appended, because a short hostname is fine too.
-	if len(names) == 1 && platform.IsValidFQDN(names[0]+".example") {
+	if len(names) == 1 && isValidNodeName(names[0]) {
 		return names[0]
 	}
 	return english.Count(len(names), "node")
 }
 
-// describeImpairedServices returns texts such as "incoming mail, webmail BROKEN", the worst first. It leaves out what
-// the administrator has accepted.
-func describeImpairedServices(result report.Report) []string {
-	var texts []string
-	for _, state := range []userservice.State{userservice.Broken, userservice.Degraded} {
-		var titles []string
-		for _, service := range result.Services {
-			if service.State == state && service.Waived == nil {
-				titles = append(titles, service.Title())
-			}
-		}
-		if len(titles) > 0 {
-			texts = append(texts, strings.Join(titles, ", ")+" "+strings.ToUpper(string(state)))
-		}
-	}
-	return texts
-}
+// isValidNodeName appends a domain to the name, because a short hostname is fine too.
+func isValidNodeName(name string) bool { return platform.IsValidFQDN(name + ".example") }
 
-// A changeGroup names the checks that have the same kind of news.
-type changeGroup struct {
-	label string
-	kinds []report.ChangeKind
-	// status is empty if the group takes changes of any status.
-	status   checks.Status
-	checkIDs []string
-}
+func joinParagraphs(paragraphs ...string) string { return joinFilled("\n\n", paragraphs) }
 
-var (
-	newKinds     = []report.ChangeKind{report.ChangeNew}
-	lastingKinds = []report.ChangeKind{report.ChangeModified, report.ChangeSettled, report.ChangeReminder}
-)
+func joinLines(lines ...string) string { return joinFilled("\n", lines) }
 
-// groupsWorstFirst has an empty group for every change that can occur.
-var groupsWorstFirst = []changeGroup{
-	{label: "new problem in", kinds: newKinds, status: checks.Fail},
-	{label: "still a problem in", kinds: lastingKinds, status: checks.Fail},
-	{label: "cannot check", kinds: newKinds, status: checks.Unknown},
-	{label: "flapping result in", kinds: []report.ChangeKind{report.ChangeFlapping}},
-	{label: "new warning in", kinds: newKinds, status: checks.Warn},
-	{label: "still cannot check", kinds: lastingKinds, status: checks.Unknown},
-	{label: "still a warning in", kinds: lastingKinds, status: checks.Warn},
-	{label: "no longer checking", kinds: []report.ChangeKind{report.ChangeUnchecked}},
-	{label: "target gone in", kinds: []report.ChangeKind{report.ChangeGone}},
-	{label: "problem waived in", kinds: []report.ChangeKind{report.ChangeWaived}},
-	{label: "fixed in", kinds: []report.ChangeKind{report.ChangeFixed}},
-}
-
-func (g changeGroup) describe(maxChecks int) string {
-	return g.label + " " + cmp.Or(english.ListUpTo(g.checkIDs, maxChecks), "a check of another release")
-}
-
-// groupChanges returns the groups that have changes, the worst first.
-func groupChanges(suite checks.Suite, result report.Report, changes []report.Change) []changeGroup {
-	var groups []changeGroup
-	for _, group := range groupsWorstFirst {
-		ofKinds := xslices.Filter(changes, func(change report.Change) bool { return slices.Contains(group.kinds, change.Kind) })
-		items := xslices.Filter(listNews(suite, result, ofKinds), func(item newsItem) bool {
-			return group.status == "" || group.status == item.status
-		})
-
-		for _, item := range items {
-			// The ID of a past problem comes from a file, so it may be any text.
-			if suite.Check(item.checkID) != nil && !slices.Contains(group.checkIDs, item.checkID) {
-				group.checkIDs = append(group.checkIDs, item.checkID)
-			}
-		}
-		if len(items) > 0 {
-			groups = append(groups, group)
-		}
-	}
-	return groups
-}
-
-// A newsItem is a check that a message names, with the status of its entry.
-type newsItem struct {
-	checkID string
-	status  checks.Status
-}
-
-// listNews returns the headlines of the changed entries in the report's order, and then the changes that have no entry,
-// such as fixed problems: the former heads first, and otherwise in the order of the catalogue.
-func listNews(suite checks.Suite, result report.Report, changes []report.Change) []newsItem {
-	hasChanged := map[string]bool{}
-	for _, change := range changes {
-		hasChanged[change.Key()] = true
-	}
-	keyOf := func(member incident.Member) string {
-		return report.Result{Check: member.Check, Target: member.Target, Vantage: member.Vantage}.Key()
-	}
-
-	var items []newsItem
-	hasEntry := map[string]bool{}
-	for _, entry := range incident.Select(result.Entries, func(member incident.Member) bool { return hasChanged[keyOf(member)] }) {
-		for i, member := range entry.All() {
-			hasEntry[keyOf(member)] = true
-			if i == 0 || member.Relation == incident.Similar {
-				items = append(items, newsItem{member.Check, entry.Status})
-			}
-		}
-	}
-
-	positions := map[string]int{}
-	for i, check := range suite.Checks() {
-		positions[check.ID] = i
-	}
-	others := xslices.Filter(changes, func(change report.Change) bool { return !hasEntry[change.Key()] })
-	slices.SortStableFunc(others, func(a, b report.Change) int { return positions[a.Check] - positions[b.Check] })
-
-	var formerMembers []newsItem
-	for _, change := range others {
-		if change.WasHead() {
-			items = append(items, newsItem{change.Check, change.Status})
-		} else {
-			formerMembers = append(formerMembers, newsItem{change.Check, change.Status})
-		}
-	}
-	return append(items, formerMembers...)
+func joinFilled(separator string, texts []string) string {
+	return strings.Join(xslices.Filter(texts, func(text string) bool { return text != "" }), separator)
 }

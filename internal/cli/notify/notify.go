@@ -1,4 +1,5 @@
-// Package notify tells people about the changes that a scheduled run has found, by mail and through a webhook.
+// Package notify tells people about the changes that a scheduled run has found, by mail and through a webhook. A
+// [Style] words the messages, [Deliver] sends them, and a [Heartbeat] tells a monitor that the run is alive.
 //
 // It needs nothing of Carbonio and writes no file, so it also works during an outage and on a full disk. The caller
 // keeps track of what each [Channel] has received.
@@ -27,7 +28,7 @@ var errTimeout = errors.New("the server did not respond in time")
 // A SecretReader returns the secret to which ref refers.
 type SecretReader = func(ref platform.SecretRef) (string, error)
 
-// A Channel is one mail recipient or the webhook.
+// A Channel is one mail recipient, the webhook or a heartbeat.
 type Channel struct {
 	// Name describes the channel to the user. It has no secret.
 	Name string
@@ -49,7 +50,7 @@ func (c Channel) Send(ctx context.Context, message Message) error {
 		return nil
 	}
 	if ctx.Err() != nil {
-		err = context.Cause(ctx)
+		err = temporaryError{context.Cause(ctx)}
 	}
 	if c.explain != nil {
 		err = c.explain(err)

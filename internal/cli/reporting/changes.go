@@ -86,9 +86,19 @@ func (p *Publisher) compareWithPrevious(result report.Report) {
 		p.warnNotCompared(err)
 	}
 
-	current, changes := previous.Advance(result, p.opts.RemindAfter)
+	current, changes := previous.AdvanceBy(result, p.opts.rules())
 	current.Machine = p.opts.Invocation.Machine.Fingerprint
+	current.Vanished = p.vanished
 	p.comparison = previousRunComparison{isValid: err == nil, previous: previous, current: current, changes: changes}
+}
+
+// lastRun returns the previous run, or the zero Run if there is none that can be read.
+func (p *Publisher) lastRun(result report.Report) history.Run {
+	if p.store == nil {
+		return history.Run{}
+	}
+	previous, _, _ := p.store.LastComparableRun(result, p.opts.Invocation.Machine.Fingerprint) // The comparison warns of an error.
+	return previous
 }
 
 // warnNotCompared explains why the whole report is shown.

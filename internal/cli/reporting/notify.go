@@ -3,112 +3,147 @@ package reporting
 import (
 	"context"
 	"errors"
-	"path/filepath"
-	"strings"
+	"time"
 
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/notify"
+	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/x/xtime"
 	"carbonio-check/report"
-	"carbonio-check/report/terminal"
 )
 
-// channelStateDir is the directory, below the state directory, that has a store for each channel. The store holds the
-// last run that the channel is up to date with. So a channel that is new, or that has failed for days, gets what it has
-// missed, and neither another channel nor a run by hand can use up its news.
-const channelStateDir = "notified"
+const (
+	// maxLockWait is how long a run with --notify waits for another one. Two timers share the state, and a run may itself
+	// wait for a starting unit, and then for a mail server.
+	maxLockWait      = 15 * time.Minute
+	lockPollInterval = time.Second
+)
 
-// PublishAndNotify calls run, which makes a report and publishes it. With --notify, it then sends each configured
-// channel its changes, and the error if there was one. A failed delivery overrides the exit status of the verdict.
-func PublishAndNotify(
-	ctx context.Context, env app.Env, opts Options, configPaths []string, run func(*Publisher) error,
-) error {
-	var channels []notify.Channel
+// A Job is what a command does to get its report.
+type Job struct {
+	ConfigPaths []string
+	// Deadline limits all looks together. Zero means no limit.
+	Deadline time.Duration
+	Timer    notify.Timer
+	Look     LookFunc
+}
+
+// A notifier sends the news of one run.
+type notifier struct {
+	env    app.Env
+	opts   Options
+	job    Job
+	config config.Notify
+	// deadline is zero if the job has none.
+	deadline time.Time
+}
+
+// PublishAndNotify does the job and publishes its report. With --notify, it looks again before it believes a new failure.
+// It then sends each configured channel its news, and the error if there was one. If all has been delivered, it requests
+// the heartbeat. A failed delivery overrides the exit status of the verdict.
+func PublishAndNotify(ctx context.Context, env app.Env, opts Options, job Job) error {
+	n := notifier{env: env, opts: opts, job: job}
+	if job.Deadline > 0 {
+		n.deadline = time.Now().Add(job.Deadline)
+	}
 	if opts.Notify {
 		var err error
-		if channels, err = config.LoadChannels(env.Suite, configPaths); err != nil {
+		if n.config, err = config.LoadNotify(env.Suite, job.ConfigPaths); err != nil {
 			return err
 		}
 	}
 
-	isDelivered := true
-	publisher, err := NewPublisher(env, opts)
-	if err == nil {
-		defer publisher.Close()
-		err = run(publisher)
-		isDelivered = publisher.notifyOfChanges(ctx, channels)
+	publisher, err := n.awaitPublisher(ctx)
+	if err != nil {
+		return n.sendFailure(ctx, err)
 	}
+	defer publisher.Close()
 
-	if _, isVerdict := errors.AsType[app.ExitStatus](err); err != nil && !isVerdict {
-		notifyOfFailure(ctx, env, channels, err)
-		return err
+	outcome, err := n.observe(ctx, publisher)
+	if err != nil {
+		return n.sendFailure(ctx, err)
 	}
-	if !isDelivered {
+	err = publisher.Publish(outcome.Report, outcome.Nodes)
+
+	// An interrupted run leaves its changes to the next one.
+	isComplete := !outcome.Report.Run.Interrupted
+	isDelivered := !isComplete || n.sendNews(ctx, *publisher.published)
+	if err != nil && !isExitStatus(err) {
+		return n.sendFailure(ctx, err)
+	}
+	if !isDelivered || isComplete && !n.sendHeartbeat(ctx) {
 		return app.ExitCannotRun
 	}
 	return err
 }
 
-// notifyOfFailure reports the error of a run, because silence would mean that nothing has changed.
-func notifyOfFailure(ctx context.Context, env app.Env, channels []notify.Channel, failure error) {
-	for _, channel := range channels {
-		if err := channel.Send(ctx, notify.NewFailureMessage(failure)); err != nil {
-			env.Warn(err.Error())
+func isExitStatus(err error) bool {
+	_, ok := errors.AsType[app.ExitStatus](err)
+	return ok
+}
+
+// awaitPublisher returns a new Publisher. With --notify, it waits while another run has the state.
+func (n notifier) awaitPublisher(ctx context.Context) (*Publisher, error) {
+	giveUp := time.Now().Add(maxLockWait)
+	if !n.deadline.IsZero() {
+		giveUp = time.Now().Add(min(maxLockWait, n.job.Deadline/2)) // The rest is for the checks.
+	}
+
+	for {
+		publisher, err := NewPublisher(n.env, n.opts)
+		if !n.opts.Notify || !errors.Is(err, history.ErrBusy) || time.Now().After(giveUp) {
+			return publisher, err
+		}
+		if !xtime.Sleep(ctx, lockPollInterval) {
+			return nil, app.ExitInterrupted
 		}
 	}
 }
 
-// notifyOfChanges reports whether every delivery succeeded. An interrupted run leaves its changes to the next one.
-func (p *Publisher) notifyOfChanges(ctx context.Context, channels []notify.Channel) bool {
-	if p.published == nil || p.published.Run.Interrupted {
-		return true
-	}
+func (n notifier) rules() news.Rules {
+	rules := n.opts.rules()
+	rules.ByIncident = n.config.Style == notify.News
+	return rules
+}
 
-	isDelivered := true
-	for _, channel := range channels {
-		if err := p.updateChannel(ctx, channel, *p.published); err != nil {
-			p.env.Warn(err.Error())
-			isDelivered = false
+// sendNews sends each channel what it has not received, and records that. It reports whether every delivery succeeded.
+func (n notifier) sendNews(ctx context.Context, result report.Report) bool {
+	updates := xslices.Map(n.config.Channels, func(channel notify.Channel) *channelUpdate { return n.prepareUpdate(channel, result) })
+
+	var deliveries []*notify.Delivery
+	for _, update := range updates {
+		if update.delivery != nil {
+			deliveries = append(deliveries, update.delivery)
 		}
 	}
+	isDelivered := n.deliver(ctx, deliveries)
+
+	for _, update := range updates {
+		n.recordUpdate(update)
+	}
+	n.tellOfDeadChannels(ctx, deliveries)
 	return isDelivered
 }
 
-// updateChannel sends the changes that the channel has not received, and then records them as delivered.
-// If the channel's state is unusable, every problem counts as new.
-func (p *Publisher) updateChannel(ctx context.Context, channel notify.Channel, result report.Report) error {
-	var previous history.Run
-	store, stateErr := history.Open(filepath.Join(p.opts.StateDir, channelStateDir, channel.ID))
-	if stateErr == nil {
-		defer store.Close()
-		previous, _, stateErr = store.LastComparableRun(result, p.opts.Invocation.Machine.Fingerprint)
-	}
+func (n notifier) sendHeartbeat(ctx context.Context) bool {
+	channels := n.config.Heartbeat.Of(n.job.Timer).Channels(n.config.ReadSecret)
+	return n.deliver(ctx, xslices.Map(channels, func(channel notify.Channel) *notify.Delivery { return &notify.Delivery{Channel: channel} }))
+}
 
-	var details strings.Builder
-	if stateErr != nil {
-		warning := "all problems count as new for " + channel.Name + ": " + stateErr.Error()
-		p.env.Warn(warning)
-		details.WriteString("Note: " + warning + "\n\n")
-	}
+// deliver reports whether all deliveries succeeded, and warns of the others.
+func (n notifier) deliver(ctx context.Context, deliveries []*notify.Delivery) bool {
+	notify.Deliver(ctx, deliveries, n.deadline)
 
-	current, changes := previous.Advance(result, p.opts.RemindAfter)
-	if len(changes) > 0 {
-		page := terminal.Terminal{Width: terminal.DefaultWidth, Verbose: p.opts.Verbose}
-		if err := report.WriteChanges(&details, result, previous.Told, changes, page); err != nil {
-			return err
-		}
-		if err := channel.Send(ctx, notify.NewChangesMessage(p.env.Suite, result, changes, details.String())); err != nil {
-			return err
-		}
+	failed := failedDeliveries(deliveries)
+	for _, delivery := range failed {
+		n.env.Warn(delivery.Err.Error())
 	}
+	return len(failed) == 0
+}
 
-	if store != nil {
-		current.Machine = p.opts.Invocation.Machine.Fingerprint
-		current.Measured = nil
-		if err := store.Replace(current); err != nil {
-			p.env.Warn(channel.Name + ": " + err.Error())
-		}
-	}
-	return nil
+func failedDeliveries(deliveries []*notify.Delivery) []*notify.Delivery {
+	return xslices.Filter(deliveries, func(delivery *notify.Delivery) bool { return delivery.Err != nil })
 }

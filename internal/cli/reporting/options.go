@@ -2,7 +2,7 @@
 //
 // [Build] judges the observations. A [Publisher] writes the report to the outputs. With --changes the Publisher also
 // compares the report with the previous run and stores the run for the next comparison (changes.go).
-// [PublishAndNotify] also sends the changes to people (notify.go).
+// [PublishAndNotify] also looks twice at a new failure (second_look.go), and sends the changes to people (notify.go).
 package reporting
 
 import (
@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"carbonio-check/internal/model/invocation"
+	"carbonio-check/internal/model/news"
 	"carbonio-check/report"
 )
 
@@ -60,10 +61,21 @@ type Options struct {
 	StateDir string
 	// RemindAfter is the time after which ChangesOnly reports an unchanged problem again.
 	RemindAfter time.Duration
+	// RemindOfOutageAfter takes its place for an outage.
+	RemindOfOutageAfter time.Duration
+	// OnlyHarm limits the changes to what users suffer from.
+	OnlyHarm bool
 
 	// Invocation describes the command line. Its machine also identifies the node in the stored state, so that a renamed
 	// node is still compared with its earlier runs.
 	Invocation invocation.Invocation
+}
+
+// Daily is the interval of what is repeated once a day. It is an hour short, because the timer's delay varies that much.
+const Daily = 23 * time.Hour
+
+func (o Options) rules() news.Rules {
+	return news.Rules{RemindAfter: o.RemindAfter, RemindOfOutageAfter: o.RemindOfOutageAfter, OnlyHarm: o.OnlyHarm}
 }
 
 // Validate returns an error if an option is invalid or contradicts another.

@@ -31,6 +31,8 @@ type Publisher struct {
 	// store holds the earlier runs. It is nil without --changes, or if the state directory is unusable.
 	store      *history.Store
 	comparison previousRunComparison
+	// vanished describes the problems that a second look has not found again.
+	vanished []string
 	// roundTrips is nil unless the run is scheduled, and has a test account.
 	roundTrips *tripstate.State
 }
@@ -105,9 +107,9 @@ func withoutErrorLines(node runner.Node) runner.Node {
 	return node
 }
 
-// BeginRoundTrips returns what earlier runs have done with the test accounts, or nil unless this run has --changes and a
+// beginRoundTrips returns what earlier runs have done with the test accounts, or nil unless this run has --changes and a
 // round trip. [Publisher.Publish] stores it again.
-func (p *Publisher) BeginRoundTrips(configPaths []string) *tripstate.State {
+func (p *Publisher) beginRoundTrips(configPaths []string) *tripstate.State {
 	if !p.opts.ChangesOnly {
 		return nil
 	}

@@ -3,32 +3,25 @@
 package tripstate
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"os"
 	"slices"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/cli/statefile"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/roundtrip"
-	"carbonio-check/internal/x/safepath"
 	"carbonio-check/platform"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
 
-const (
-	fileName     = "round-trips.json"
-	tempFileName = ".round-trips.json"
-	maxFileBytes = 4 << 20
-)
+const fileName = "round-trips.json"
 
 // A State belongs to one scheduled run, which holds the lock of the state directory. A nil State records nothing.
 type State struct {
@@ -67,7 +60,7 @@ func Begin(dir string, logins []testaccount.Login, readSecret func(platform.Secr
 		marked[login.User] = &current
 	}
 
-	if err := write(dir, marked); err != nil {
+	if err := statefile.Write(dir, fileName, marked); err != nil {
 		state.accounts = marked
 		return state, fmt.Errorf("no test message is sent, because %s cannot be written: %w", fileName, err)
 	}
@@ -129,49 +122,16 @@ func (s *State) Finish(result report.Report) error {
 		}
 	}
 
-	if err := write(s.dir, s.accounts); err != nil {
+	if err := statefile.Write(s.dir, fileName, s.accounts); err != nil {
 		return fmt.Errorf("%s cannot be written: %w", fileName, err)
 	}
 	return nil
 }
 
-func read(path string) (map[string]account, error) {
-	var accounts map[string]account
-	err := withDir(path, func(dir *safepath.Dir) error {
-		file, err := dir.OpenFile(fileName, os.O_RDONLY)
-		if err != nil {
-			return err
-		}
-		defer file.Close()
-		return json.NewDecoder(io.LimitReader(file, maxFileBytes)).Decode(&accounts)
-	})
-
+func read(dir string) (map[string]account, error) {
+	accounts, err := statefile.Read[map[string]account](dir, fileName)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s cannot be read, and is started anew: %w", fileName, err)
 	}
 	return accounts, nil
-}
-
-func write(path string, accounts map[string]*account) error {
-	return withDir(path, func(dir *safepath.Dir) error {
-		_ = dir.Remove(tempFileName) // A run that was killed may have left it.
-		file, err := dir.OpenFile(tempFileName, os.O_WRONLY|os.O_CREATE|os.O_EXCL)
-		if err != nil {
-			return err
-		}
-
-		if err := cmp.Or(json.NewEncoder(file).Encode(accounts), file.Sync(), file.Close()); err != nil {
-			return err
-		}
-		return dir.Rename(tempFileName, fileName)
-	})
-}
-
-func withDir(path string, use func(*safepath.Dir) error) error {
-	dir, err := safepath.OpenDir(path)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	return use(dir)
 }

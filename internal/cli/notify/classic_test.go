@@ -64,7 +64,7 @@ func TestSubjectHasTheWorstNewsInOurOwnWords(t *testing.T) {
 		result := report.Report{Run: report.RunInfo{Vantages: []checks.Vantage{{Node: "mail.example.com"}}}}
 		require.NoError(t, json.Unmarshal([]byte(test.reportJSON), &result))
 
-		message := NewChangesMessage(suite, result, test.changes, foreignText)
+		message, _ := Classic.Compose(Update{Suite: suite, Report: result, Changes: test.changes, Note: foreignText})
 		assert.Equal(t, "carbonio-check on mail.example.com: "+want, message.subject)
 		assert.NotRegexp(t, `[@<\r]`, message.summary)
 	}
@@ -90,6 +90,7 @@ func TestRepairNamesTheFormerHeadFirst(t *testing.T) {
 	}
 
 	repaired := reportWith(checks.Pass)
-	message := NewChangesMessage(suite, repaired, report.Compare(reportWith(checks.Fail).KnownProblems(), repaired), "")
+	changes := report.Compare(reportWith(checks.Fail).KnownProblems(), repaired)
+	message, _ := Classic.Compose(Update{Suite: suite, Report: repaired, Changes: changes})
 	assert.Equal(t, "carbonio-check on mail.example.com: fixed in certificate.key, services.units", message.subject)
 }

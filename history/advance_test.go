@@ -1,0 +1,189 @@
+package history
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/report"
+	"carbonio-check/runner"
+)
+
+const oneDay = 24 * time.Hour
+
+var (
+	usualRules = news.Rules{RemindAfter: week, RemindOfOutageAfter: oneDay}
+
+	unitCheck  = &checks.Check{ID: "services.units"}
+	causeCheck = &checks.Check{ID: "storage.space"}
+)
+
+// findingFor returns a finding for one character of a pattern:
+//
+//	x  a failure          w  a warning         .  a pass        s  a skip
+//	o  an outage          v  a waived failure  ?  blocked by another failure
+//	e  an event           E  another event     _  a pass that saw nothing
+func findingFor(symbol rune) checks.Finding {
+	finding := checks.Finding{Check: unitCheck, Target: "svc1", Vantage: "svc1", Status: checks.Fail, Message: checks.Textf("is stopped")}
+
+	switch symbol {
+	case 'w':
+		finding.Status = checks.Warn
+	case '.':
+		finding.Status = checks.Pass
+	case 's':
+		finding.Status = checks.Skip
+	case 'o':
+		finding = finding.AsWaivableOutage()
+	case 'v':
+		finding.Waived = &checks.Waived{Reason: "planned"}
+	case '?':
+		finding.Status, finding.Cause = checks.Skip, new(causeCheck.Ref("/"))
+	case 'e', 'E':
+		finding.Status, finding.Message = checks.Warn, checks.Textf("crash %s", string(symbol))
+		finding.Marks.Add(mark.Event)
+	case '_':
+		finding.Status = checks.Pass
+		finding.Marks.Add(mark.SawNothing)
+	}
+	return finding
+}
+
+func reportOf(at time.Time, findings ...checks.Finding) report.Report {
+	run := report.RunInfo{Started: at, Vantages: []checks.Vantage{{Node: "svc1"}}}
+	return report.New(run, nil, runner.Judgement{Findings: findings}, report.Options{})
+}
+
+// simulateRuns returns the changes that are shown for one problem, run by run. A "!" after a character means that the
+// message of its run cannot be delivered.
+func simulateRuns(pattern string, interval time.Duration) string {
+	var last Run
+	var shown []string
+	runs := 0
+	for i, symbol := range pattern {
+		if symbol == '!' {
+			continue
+		}
+		runs++
+
+		next, changes := last.AdvanceBy(reportOf(firstNight.Add(time.Duration(runs)*interval), findingFor(symbol)), usualRules)
+		if strings.HasPrefix(pattern[i+1:], "!") {
+			last = next.WithChangesUndelivered(last)
+			continue
+		}
+
+		for _, change := range changes {
+			shown = append(shown, fmt.Sprintf("%d %s%s", runs, map[bool]string{true: "late "}[change.IsLate], change.Kind))
+		}
+		last = next
+	}
+	return strings.Join(shown, ", ")
+}
+
+func TestDailyRuns(t *testing.T) {
+	for pattern, want := range map[string]string{
+		"x.x.x.x":         "1 new, 2 fixed, 3 new, 4 fixed, 5 new, 6 fixed, 7 new",
+		"wxw":             "1 new, 2 new, 3 changed",
+		"ooo.":            "1 new, 2 still, 3 still, 4 fixed",
+		"xoox":            "1 new, 2 new, 3 still, 4 changed",
+		"xssx":            "1 new, 2 no longer checked",
+		"xsssssssssssssx": "1 new, 2 no longer checked, 15 still",
+		"xss.x":           "1 new, 2 no longer checked, 4 fixed, 5 new",
+		"x????????x":      "1 new, 10 still",
+		"x????????.":      "1 new, 10 fixed",
+		"xvvx.":           "1 new, 2 waived, 4 new, 5 fixed",
+		"xv.x":            "1 new, 2 waived, 4 new",
+		"x__x_.":          "1 new, 6 fixed",
+		"eeeeeeeee.e":     "1 new, 11 new",
+		"eE.":             "1 new, 2 changed",
+		"o!.":             "2 late fixed",
+		"o!o!.!.":         "4 late fixed",
+		"x!x.":            "2 new, 3 fixed",
+		"e!.":             "2 late gone",
+		"w!.":             "",
+		"x.!.":            "1 new, 3 fixed",
+	} {
+		assert.Equal(t, want, simulateRuns(pattern, oneDay), pattern)
+	}
+}
+
+func TestRunsEveryTenMinutes(t *testing.T) {
+	for pattern, want := range map[string]string{
+		"o.o.o.o.o....": "1 new, 2 fixed, 3 new, 4 fixed, 5 flapping, 13 fixed",
+		"o.o.o.oooo.":   "1 new, 2 fixed, 3 new, 4 fixed, 5 flapping, 10 settled, 11 fixed",
+		"o...o...o.":    "1 new, 2 fixed, 5 new, 6 fixed, 9 new, 10 fixed",
+		"w.w.w.x":       "1 new, 2 fixed, 3 new, 4 fixed, 5 flapping, 7 new",
+		"xvxvx.":        "1 new, 2 waived, 3 new, 4 waived, 5 new, 6 fixed",
+	} {
+		assert.Equal(t, want, simulateRuns(pattern, 10*time.Minute), pattern)
+	}
+}
+
+// Whatever happens, and however often it is checked, the reader knows the truth, or has heard that it keeps changing.
+// That may last only while it does.
+func TestTheReaderIsNeverMisled(t *testing.T) {
+	random := rand.New(rand.NewPCG(68, 1))
+	intervals := []time.Duration{time.Minute, 5 * time.Minute, 20 * time.Minute, time.Hour, oneDay}
+
+	for range 50 {
+		var last Run
+		var onsets []time.Time
+		var turned time.Time
+		now, isDown, lastHeard := firstNight, false, report.ChangeFixed
+
+		for range 40 {
+			now = now.Add(intervals[random.IntN(1+random.IntN(len(intervals)))])
+			if random.IntN(2) == 0 {
+				if isDown, turned = !isDown, now; isDown {
+					onsets = append(onsets, now)
+				}
+			}
+
+			var changes []report.Change
+			last, changes = last.AdvanceBy(reportOf(now, findingFor(map[bool]rune{true: 'o', false: '.'}[isDown])), usualRules)
+			for _, change := range changes {
+				lastHeard = change.Kind
+				if change.Kind == report.ChangeFlapping {
+					recent := xslices.Filter(onsets, func(onset time.Time) bool { return now.Sub(onset) <= time.Hour })
+					require.GreaterOrEqual(t, len(recent), 3)
+				}
+			}
+
+			if lastHeard == report.ChangeFlapping {
+				require.Less(t, now.Sub(turned), 30*time.Minute)
+			} else {
+				require.Equal(t, isDown, lastHeard != report.ChangeFixed)
+			}
+		}
+	}
+}
+
+// Release 0.5.0 called a problem flapping that had come and gone within ten days.
+func TestAProblemThatWasFlappingCarriesOn(t *testing.T) {
+	for _, test := range []struct {
+		past   string
+		symbol rune
+		want   []report.ChangeKind
+	}{
+		{"x.x.x", 'x', []report.ChangeKind{}},
+		{"x.x.x", '.', []report.ChangeKind{report.ChangeFixed}},
+		{"x.x.", 'x', []report.ChangeKind{report.ChangeNew}},
+	} {
+		last, err := decodeRunV1(fmt.Appendf(nil, `{"started": %[1]q, "problems": [{"check": "services.units", "target": "svc1",
+			"vantage": "svc1", "status": "fail", "reported": %[1]q, "past": %[2]q, "flapping": true}]}`,
+			firstNight.Format(time.RFC3339), test.past))
+		require.NoError(t, err)
+
+		_, changes := last.AdvanceBy(reportOf(firstNight.Add(oneDay), findingFor(test.symbol)), usualRules)
+		assert.ElementsMatch(t, test.want, xslices.Map(changes, func(change report.Change) report.ChangeKind { return change.Kind }), test.past)
+	}
+}

@@ -1,0 +1,123 @@
+package reporting
+
+// This file keeps track of what each channel has received.
+
+import (
+	"os"
+	"path/filepath"
+
+	"carbonio-check/history"
+	"carbonio-check/internal/cli/notify"
+	"carbonio-check/report"
+)
+
+// channelStateDir is the directory, below the state directory, that has a store for each channel. The store holds the
+// last run that the channel is up to date with. So a channel that is new, or that has failed for days, gets what it has
+// missed, and neither another channel nor a run by hand can use up its news.
+const channelStateDir = "notified"
+
+// spareStateVariable names a directory in memory, and is set by the packaged units. It takes the state of a channel while
+// the disk is full or read-only, or the five-minute timer would report that very outage on each of its runs.
+const spareStateVariable = "CARBONIO_CHECK_SPARE_STATE"
+
+// channelDirs returns the directory of a channel's state, and the spare one, which may be "".
+func (n notifier) channelDirs(channel notify.Channel) (regular, spare string) {
+	if dir := os.Getenv(spareStateVariable); dir != "" {
+		spare = filepath.Join(dir, channelStateDir, channel.ID)
+	}
+	return filepath.Join(n.opts.StateDir, channelStateDir, channel.ID), spare
+}
+
+// readChannelState returns the last run that the channel knows of. It returns the zero Run with an error.
+func (n notifier) readChannelState(channel notify.Channel, result report.Report) (history.Run, error) {
+	read := func(dir string) (history.Run, error) {
+		store, err := history.Open(dir)
+		if err != nil {
+			return history.Run{}, err
+		}
+		defer store.Close()
+
+		run, _, err := store.LastComparableRun(result, n.opts.Invocation.Machine.Fingerprint)
+		return run, err
+	}
+
+	regular, spare := n.channelDirs(channel)
+	if _, err := os.Lstat(spare); err == nil {
+		if run, err := read(spare); err == nil && !run.Started.IsZero() {
+			return run, nil
+		}
+	}
+	return read(regular)
+}
+
+func (n notifier) writeChannelState(channel notify.Channel, run history.Run) error {
+	run.Machine = n.opts.Invocation.Machine.Fingerprint
+	run.Measured = nil
+
+	write := func(dir string) error {
+		store, err := history.Open(dir)
+		if err != nil {
+			return err
+		}
+		defer store.Close()
+		return store.Replace(run)
+	}
+
+	regular, spare := n.channelDirs(channel)
+	switch err := write(regular); {
+	case spare == "":
+		return err
+	case err == nil:
+		return os.RemoveAll(spare)
+	case write(spare) != nil:
+		return err
+	}
+	return nil
+}
+
+// A channelUpdate takes one channel from the last run that it knows of to the current one.
+type channelUpdate struct {
+	channel           notify.Channel
+	previous, current history.Run
+	// delivery is nil if there is no news for the channel.
+	delivery *notify.Delivery
+}
+
+// prepareUpdate compares the report with the channel's state. If that is unusable, every problem counts as new.
+func (n notifier) prepareUpdate(channel notify.Channel, result report.Report) *channelUpdate {
+	var note string
+	previous, err := n.readChannelState(channel, result)
+	if err != nil {
+		warning := "all problems count as new for " + channel.Name + ": " + err.Error()
+		n.env.Warn(warning)
+		note = "Note: " + warning
+	}
+
+	current, changes := previous.AdvanceBy(result, n.rules())
+	update := &channelUpdate{channel: channel, previous: previous, current: current}
+
+	message, hasNews := n.config.Style.Compose(notify.Update{
+		Suite:     n.env.Suite,
+		Report:    result,
+		Changes:   changes,
+		Open:      current.OpenIncidents(),
+		Since:     previous.Told,
+		Note:      note,
+		IsVerbose: n.opts.Verbose,
+	})
+	if hasNews {
+		update.delivery = &notify.Delivery{Channel: channel, Message: message}
+	}
+	return update
+}
+
+func (n notifier) recordUpdate(update *channelUpdate) {
+	run := update.current
+	if update.delivery != nil && update.delivery.Err != nil {
+		run = run.WithChangesUndelivered(update.previous)
+	}
+
+	if err := n.writeChannelState(update.channel, run); err != nil {
+		n.env.Warn(update.channel.Name + ": " + err.Error())
+	}
+}

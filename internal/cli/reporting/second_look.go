@@ -1,0 +1,144 @@
+package reporting
+
+// This file keeps a passing fault from waking anybody. A run with --notify observes everything a second time before it
+// reports a new failure or unknown result.
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/history"
+	"carbonio-check/internal/cli/notify"
+	"carbonio-check/internal/cli/tripstate"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/x/xtime"
+	"carbonio-check/report"
+	"carbonio-check/runner"
+)
+
+// maxStartWait is how long a unit may take to start before that is reported.
+const maxStartWait = 5 * time.Minute
+
+// An Outcome is a report with the observations that it was made from.
+type Outcome struct {
+	Report report.Report
+	Nodes  []runner.Node
+}
+
+// A LookFunc observes and judges once, within timeLimit unless that is zero.
+type LookFunc func(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (Outcome, error)
+
+// observe returns the outcome of the last look that has finished.
+func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, error) {
+	roundTrips := publisher.beginRoundTrips(n.job.ConfigPaths)
+
+	started := time.Now()
+	outcome, err := n.job.Look(ctx, n.timeLeft(), roundTrips)
+	if err != nil || n.config.RecheckAfter == 0 || outcome.Report.Run.Interrupted {
+		return outcome, err
+	}
+	firstEnded := time.Now()
+
+	states := n.readStates(publisher, outcome.Report)
+	first := n.unconfirmedChanges(states, outcome.Report)
+	pause := n.config.RecheckAfter
+	for needsLook := len(first) > 0; needsLook; {
+		later, isFinished := n.lookAgain(ctx, pause, firstEnded.Sub(started), roundTrips)
+		if !isFinished {
+			// Whoever stops the run may be about to stop Carbonio, and expects no message.
+			outcome.Report.Run.Interrupted = ctx.Err() != nil
+			break
+		}
+		outcome = later
+
+		pause = min(pause, maxStartWait-time.Since(firstEnded))
+		isStarting := func(change report.Change) bool { return change.News.IsInTransition }
+		needsLook = pause > 0 && slices.ContainsFunc(n.unconfirmedChanges(states, outcome.Report), isStarting)
+	}
+
+	publisher.vanished = describeVanished(first, outcome.Report)
+	return outcome, nil
+}
+
+// timeLeft returns the time until the deadline, or zero if there is none.
+func (n notifier) timeLeft() time.Duration {
+	if n.deadline.IsZero() {
+		return 0
+	}
+	return max(time.Until(n.deadline).Round(time.Second), min(n.job.Deadline, time.Second))
+}
+
+// lookAgain looks after the pause, which it shortens to leave twice the usual duration of a look before the deadline.
+func (n notifier) lookAgain(ctx context.Context, pause, usual time.Duration, roundTrips *tripstate.State) (later Outcome, isFinished bool) {
+	if !n.deadline.IsZero() {
+		pause = min(pause, time.Until(n.deadline)-2*usual-time.Second)
+	}
+	if pause <= 0 || !xtime.Sleep(ctx, pause) {
+		return Outcome{}, false
+	}
+
+	started, limit := time.Now(), n.timeLeft()
+	later, err := n.job.Look(ctx, limit, roundTrips)
+
+	// The nodes of a fleet end their probes shortly before the limit, to send what they have.
+	wasCutShort := limit > 0 && time.Since(started) >= limit*9/10
+	return later, err == nil && !wasCutShort && !later.Report.Run.Interrupted
+}
+
+// readStates returns the last run that each channel knows of. Without a channel, the news goes to the output.
+func (n notifier) readStates(publisher *Publisher, result report.Report) []history.Run {
+	if len(n.config.Channels) == 0 {
+		return []history.Run{publisher.lastRun(result)}
+	}
+
+	return xslices.Map(n.config.Channels, func(channel notify.Channel) history.Run {
+		run, _ := n.readChannelState(channel, result) // The delivery warns of an error.
+		return run
+	})
+}
+
+// unconfirmedChanges returns the failures and unknown results that would be news to anybody, and that no earlier run has
+// found.
+func (n notifier) unconfirmedChanges(states []history.Run, result report.Report) []report.Change {
+	var unconfirmed []report.Change
+	isListed := map[string]bool{}
+	for _, state := range states {
+		wasConfirmed := map[string]bool{}
+		for _, problem := range state.Problems {
+			wasConfirmed[problem.Key()] = problem.Course.IsUntold
+		}
+
+		_, changes := state.AdvanceBy(result, n.rules())
+		for _, change := range changes {
+			if needsConfirmation(change) && !wasConfirmed[change.Key()] && !isListed[change.Key()] {
+				isListed[change.Key()] = true
+				unconfirmed = append(unconfirmed, change)
+			}
+		}
+	}
+	return unconfirmed
+}
+
+func needsConfirmation(change report.Change) bool {
+	switch change.Kind {
+	case report.ChangeNew, report.ChangeFlapping:
+		return change.Status == checks.Fail || change.Status == checks.Unknown || change.News.HarmsUsers()
+	case report.ChangeModified:
+		return change.Status == checks.Unknown
+	default:
+		return false
+	}
+}
+
+// describeVanished returns the problems of the first look that the last one has not found.
+func describeVanished(first []report.Change, last report.Report) []string {
+	isPresent := map[string]bool{}
+	for _, result := range last.Findings {
+		isPresent[result.Key()] = result.IsProblem() || result.BlockedBy != nil
+	}
+
+	vanished := xslices.Filter(first, func(change report.Change) bool { return !isPresent[change.Key()] && !change.News.IsSecondary })
+	return xslices.Map(vanished, func(change report.Change) string { return change.Check + ": " + change.Message })
+}
