@@ -161,6 +161,9 @@ func resolvePaths(configDir string, value any) (any, error) {
 	case notify.Webhook:
 		resolve(&value.URL.File)
 		return value, err
+	case notify.Heartbeat:
+		resolve(&value.URL.File, &value.FleetURL.File, &value.OutagesURL.File)
+		return value, err
 	case platform.SecretRef:
 		resolve(&value.File)
 		return value, err
