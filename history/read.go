@@ -13,6 +13,7 @@ import (
 	"slices"
 	"time"
 
+	"carbonio-check/internal/model/growth"
 	"carbonio-check/internal/x/safepath"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
@@ -56,6 +57,37 @@ func ReadLatestSummary(dir string) (latest Run, damaged []string, err error) {
 // Problems and measurements are loaded only for the runs that readInFull selects, because for 400 runs of 70 nodes
 // the measurements would take 470 MB.
 func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, err error) {
+	return readRuns(dir, func(summaries []Run) []bool {
+		isSelected := make([]bool, len(summaries))
+		for i := range summaries {
+			isSelected[i] = readInFull(len(summaries)-1-i, len(summaries))
+		}
+		return isSelected
+	})
+}
+
+// ReadDays is like [ReadRuns], but readInFull selects among the days, each of which has one run that stands for it.
+// Frequent runs therefore do not shorten the trends. These runs are always read in full: the newest, those of the days
+// that a forecast of free space needs, and all runs of a history that fits into a sparkline.
+func ReadDays(dir string, readInFull RunFilter) (runs []Run, damaged []string, err error) {
+	return readRuns(dir, func(summaries []Run) []bool {
+		if len(summaries) <= maxSparklinePoints {
+			return slices.Repeat([]bool{true}, len(summaries))
+		}
+
+		isSelected := make([]bool, len(summaries))
+		daily := findDailyRuns(summaries)
+		for day, i := range daily {
+			newer := len(daily) - 1 - day
+			isSelected[i] = newer <= growth.MaxDays || readInFull(newer, len(daily))
+		}
+		isSelected[len(summaries)-1] = true
+		return isSelected
+	})
+}
+
+// readRuns returns the runs in dir. The function selectRuns says for each summary whether to read the whole run.
+func readRuns(dir string, selectRuns func(summaries []Run) []bool) (runs []Run, damaged []string, err error) {
 	opened, err := safepath.OpenDir(dir)
 	if err != nil {
 		return nil, nil, ignoreMissingDir(err)
@@ -63,6 +95,7 @@ func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, e
 	defer opened.Close()
 
 	files, err := listRunFiles(opened)
+	summaries, files, damaged := readSummaries(opened, files)
 
 	// This map interns the names in the measurements.
 	// Most are the same in all runs, so each is kept in memory only once.
@@ -74,13 +107,13 @@ func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, e
 		return names[name]
 	}
 
-	for i, file := range files {
-		decode := decodeRunSummary
-		if readInFull(len(files)-1-i, len(files)) {
-			decode = decodeFullRun
+	for i, isSelected := range selectRuns(summaries) {
+		if !isSelected {
+			runs = append(runs, summaries[i])
+			continue
 		}
 
-		run, err := readRunFile(opened, file, decode)
+		run, err := readRunFile(opened, files[i], decodeFullRun)
 		if err != nil {
 			damaged = append(damaged, err.Error())
 			continue
@@ -92,6 +125,21 @@ func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, e
 		runs = append(runs, run)
 	}
 	return runs, damaged, err
+}
+
+// readSummaries returns the summaries and the names of the readable run files, and a message about each damaged one.
+func readSummaries(dir *safepath.Dir, names []string) (summaries []Run, readable, damaged []string) {
+	for _, name := range names {
+		summary, err := readRunFile(dir, name, decodeRunSummary)
+		switch {
+		case err == nil:
+			summaries = append(summaries, summary)
+			readable = append(readable, name)
+		case !errors.Is(err, fs.ErrNotExist): // Another process may have just pruned the store.
+			damaged = append(damaged, err.Error())
+		}
+	}
+	return summaries, readable, damaged
 }
 
 // ignoreMissingDir returns nil for the error of a store that no run has created yet, and otherwise err.

@@ -24,8 +24,11 @@ import (
 )
 
 const (
-	// maxStoredRuns is enough for more than a year of nightly runs.
+	// maxStoredRuns is how many of the newest runs stay, whenever they took place.
 	maxStoredRuns = 400
+	// maxStoredDays is how many days before those runs keep one run each. Days are counted, and not compared with the
+	// clock, so that a wrong clock cannot wipe the history.
+	maxStoredDays = 400
 	// maxStoreBytes limits the total size of the run files.
 	maxStoreBytes = 64 << 20
 )
@@ -212,16 +215,34 @@ func (r Run) detectNodeRenames(currentNames []string, machine string) report.Nod
 	return renames
 }
 
-// Save adds the run to the store atomically, and removes the oldest runs if the store exceeds its limits.
-func (s *Store) Save(run Run) error { return s.save(run, maxStoredRuns) }
-
-// Replace adds the run to the store atomically, and then removes all earlier runs.
-func (s *Store) Replace(run Run) error { return s.save(run, 1) }
-
-func (s *Store) save(run Run, maxRuns int) error {
-	names, err := listRunFiles(s.dir)
+// Save adds the run to the store atomically, and removes older runs if the store exceeds its limits.
+// One run of each day stays longest.
+func (s *Store) Save(run Run) error {
+	names, err := s.add(run)
 	if err != nil {
 		return err
+	}
+
+	if names, err = s.pruneByCount(names); err != nil {
+		return err
+	}
+	return s.pruneBySize(names)
+}
+
+// Replace adds the run to the store atomically, and then removes all earlier runs.
+func (s *Store) Replace(run Run) error {
+	names, err := s.add(run)
+	if err != nil {
+		return err
+	}
+	return s.removeFiles(names[:len(names)-1])
+}
+
+// add writes the run's file, and returns the names of all run files, the oldest first.
+func (s *Store) add(run Run) ([]string, error) {
+	names, err := listRunFiles(s.dir)
+	if err != nil {
+		return nil, err
 	}
 
 	lastNumber := 0
@@ -231,9 +252,9 @@ func (s *Store) save(run Run, maxRuns int) error {
 	name := fmt.Sprintf(runFileNameFormat, lastNumber+1)
 
 	if err := s.writeRunFile(name, run); err != nil {
-		return fmt.Errorf("the state could not be written, so the next run will report the same changes again: %w", err)
+		return nil, fmt.Errorf("the state could not be written, so the next run will report the same changes again: %w", err)
 	}
-	return s.pruneOldRuns(append(names, name), maxRuns)
+	return append(names, name), nil
 }
 
 // writeRunFile writes the run to a temporary file, and gives that the name once it is safely on disk.
@@ -263,22 +284,65 @@ func (s *Store) writeRunFile(name string, run Run) error {
 	return s.dir.Sync()
 }
 
-// pruneOldRuns removes the oldest of the run files until the rest are within maxRuns and maxStoreBytes.
+// pruneByCount applies maxStoredRuns and maxStoredDays to the run files, and returns the names of those that stay.
+func (s *Store) pruneByCount(names []string) ([]string, error) {
+	firstRecent := max(0, len(names)-maxStoredRuns)
+	older, recent := slices.Clone(names[:firstRecent]), names[firstRecent:]
+
+	// Earlier saves have left one of the older runs for each day, so only the last two can be of the same day.
+	// A few more are read in case a save was killed.
+	const filesToRead = 5
+	spare := s.listSpareFiles(older[max(0, len(older)-filesToRead):])
+	older = slices.DeleteFunc(older, func(name string) bool { return slices.Contains(spare, name) })
+
+	firstDay := max(0, len(older)-maxStoredDays)
+	return slices.Concat(older[firstDay:], recent), s.removeFiles(slices.Concat(spare, older[:firstDay]))
+}
+
+// pruneBySize removes run files until the rest are within maxStoreBytes: first the spare ones, and then the oldest days.
 // It always keeps the newest file.
-func (s *Store) pruneOldRuns(names []string, maxRuns int) error {
+func (s *Store) pruneBySize(names []string) error {
 	var totalBytes int64
-	for i, name := range slices.Backward(names) {
+	sizes := map[string]int64{}
+	for _, name := range names {
 		info, err := s.dir.Stat(name)
 		if err != nil {
 			return err
 		}
+		sizes[name] = info.Size
 		totalBytes += info.Size
+	}
+	if totalBytes <= maxStoreBytes {
+		return nil
+	}
 
-		runCount := len(names) - i
-		if runCount > 1 && (runCount > maxRuns || totalBytes > maxStoreBytes) {
-			if err := s.dir.Remove(name); err != nil {
-				return err
-			}
+	delete(sizes, names[len(names)-1])
+	var excess []string
+	for _, name := range slices.Concat(s.listSpareFiles(names), names) {
+		if size, isRemovable := sizes[name]; isRemovable && totalBytes > maxStoreBytes {
+			excess = append(excess, name)
+			totalBytes -= size
+			delete(sizes, name)
+		}
+	}
+	return s.removeFiles(excess)
+}
+
+// listSpareFiles returns those of the run files that are unreadable or do not stand for a day, the oldest first.
+func (s *Store) listSpareFiles(names []string) []string {
+	runs, readable, _ := readSummaries(s.dir, names)
+
+	isDaily := map[string]bool{}
+	for _, i := range findDailyRuns(runs) {
+		isDaily[readable[i]] = true
+	}
+	return xslices.Filter(names, func(name string) bool { return !isDaily[name] })
+}
+
+func (s *Store) removeFiles(names []string) error {
+	for _, name := range names {
+		if err := s.dir.Remove(name); err != nil {
+			return err
 		}
 	}
 	return nil

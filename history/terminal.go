@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// maxListedRuns is how many of the newest runs are listed, unless the output is verbose.
+	// maxListedRuns is how many runs are listed, unless the output is verbose.
 	maxListedRuns = 14
 	// maxSparklinePoints is how many of a trend's newest values its sparkline shows.
 	maxSparklinePoints = 30
@@ -42,8 +42,9 @@ func drawTitle(canvas *terminal.Canvas, title string) {
 func drawRunList(canvas *terminal.Canvas, runs []Run, term terminal.Terminal) {
 	drawTitle(canvas, "RUNS")
 
-	if omitted := len(runs) - maxListedRuns; omitted > 0 && !term.Verbose {
-		runs = runs[omitted:]
+	if total := len(runs); total > maxListedRuns && !term.Verbose {
+		runs = selectRunsToList(runs)
+		omitted := total - len(runs)
 		hint := fmt.Sprintf("%s not shown (use --verbose)", english.Count(omitted, "earlier run"))
 		canvas.WriteParagraph(2, 4, terminal.Span{Text: hint, Style: terminal.StyleDim})
 	}
@@ -51,6 +52,12 @@ func drawRunList(canvas *terminal.Canvas, runs []Run, term terminal.Terminal) {
 	for _, run := range runs {
 		canvas.WriteLine(2, terminal.Span{Text: run.Started.UTC().Format("2006-01-02 15:04") + "  " + run.String()})
 	}
+}
+
+// selectRunsToList returns one run of each of the last days, and the newest run.
+func selectRunsToList(runs []Run) []Run {
+	indexes := slices.Compact(append(findDailyRuns(runs), len(runs)-1))
+	return xslices.Map(indexes[max(0, len(indexes)-maxListedRuns):], func(i int) Run { return runs[i] })
 }
 
 // String returns the run's verdict and counts, padded so that the lines of several runs align.

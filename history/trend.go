@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/model/growth"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
 )
@@ -26,31 +28,35 @@ type Point struct {
 	Value float64
 }
 
-// Trends returns a trend for each value that the newest run measured.
+// Trends returns a trend for each value that the newest run of all checks, or a later run, measured.
 // They are sorted by metric, and within a metric those that changed most come first.
 func Trends(runs []Run) []Trend {
 	if len(runs) == 0 {
 		return nil
 	}
 	newest := runs[len(runs)-1]
+	firstCurrent := findLastCompleteRun(runs)
 
+	// The newer runs come first, because they decide which trends there are.
 	trendsByKey := map[string]*Trend{}
-	for _, measurement := range newest.Measured {
-		trendsByKey[measurement.seriesKey()] = &Trend{
-			Metric:  terminal.SanitizeLine(measurement.Metric),
-			Target:  terminal.SanitizeLine(measurement.Target),
-			Vantage: terminal.SanitizeLine(measurement.Vantage),
-		}
-	}
-
-	for _, run := range runs {
+	for i, run := range slices.Backward(runs) {
 		renames := run.detectNodeRenames(newest.Nodes, newest.Machine)
 		for _, measurement := range run.Measured {
 			if len(renames) > 0 {
 				measurement.Target = renames.Target(measurement.Target)
 				measurement.Vantage = renames.Node(measurement.Vantage)
 			}
-			if trend := trendsByKey[measurement.seriesKey()]; trend != nil {
+
+			trend := trendsByKey[measurement.seriesKey()]
+			if trend == nil && i >= firstCurrent {
+				trend = &Trend{
+					Metric:  terminal.SanitizeLine(measurement.Metric),
+					Target:  terminal.SanitizeLine(measurement.Target),
+					Vantage: terminal.SanitizeLine(measurement.Vantage),
+				}
+				trendsByKey[measurement.seriesKey()] = trend
+			}
+			if trend != nil {
 				trend.Points = append(trend.Points, Point{run.Started, measurement.Value})
 			}
 		}
@@ -58,10 +64,29 @@ func Trends(runs []Run) []Trend {
 
 	trends := make([]Trend, 0, len(trendsByKey))
 	for _, trend := range trendsByKey {
+		slices.Reverse(trend.Points)
 		trends = append(trends, *trend)
 	}
 	slices.SortStableFunc(trends, compareTrends)
 	return trends
+}
+
+// findLastCompleteRun returns the index of the newest run that has measurements, and is known to be complete or has
+// nearly as many results as any other. It returns 0 if no run has measurements.
+func findLastCompleteRun(runs []Run) int {
+	mostResults := 0
+	for _, run := range runs {
+		if len(run.Measured) > 0 {
+			mostResults = max(mostResults, run.countResults())
+		}
+	}
+
+	for i, run := range slices.Backward(runs) {
+		if len(run.Measured) > 0 && (run.isKnownComplete() || run.countResults() >= mostResults*9/10) {
+			return i
+		}
+	}
+	return 0
 }
 
 func compareTrends(a, b Trend) int {
@@ -169,11 +194,25 @@ func (t Trend) describeLatestAndRange(values []float64) string {
 		text += fmt.Sprintf(" (%s to %s)", lowest, highest)
 	}
 
-	isCapacity := strings.HasSuffix(t.Metric, "_bytes") && !strings.Contains(t.Metric, "lag")
-	if usedUp, ok := t.PredictZero(); ok && isCapacity {
+	if usedUp, ok := t.predictRunningOut(); ok {
 		text += ", expected to run out on " + usedUp.UTC().Format(time.DateOnly)
 	}
 	return text
+}
+
+// predictRunningOut returns when a capacity will be used up. If storage.space names a day, it returns the same.
+func (t Trend) predictRunningOut() (time.Time, bool) {
+	if t.Metric == growth.Metric {
+		samples := xslices.Map(t.Points, func(p Point) growth.Sample { return growth.Sample{At: p.At, FreeBytes: p.Value} })
+		if forecast, isRunningOut := growth.Predict(samples); isRunningOut {
+			return forecast.Full, true
+		}
+	}
+
+	if isCapacity := strings.HasSuffix(t.Metric, "_bytes") && !strings.Contains(t.Metric, "lag"); !isCapacity {
+		return time.Time{}, false
+	}
+	return t.PredictZero()
 }
 
 // describeTarget returns the trend's target, followed by the node that measured it if the two differ.

@@ -29,7 +29,7 @@ var allowedImports = map[string][]string{
 	"fixtures":          append([]string{"machine", "s3bench", "runner"}, forSubjects...),
 	"fixtures/demo":     append([]string{"discovery", "fixtures", "machine", "s3bench", "runner"}, forSubjects...),
 	"fleet":             {"ansible", "report/terminal"},
-	"history":           {"platform", "checks", "runner", "report"},
+	"history":           {"platform", "checks", "runner", "report", "internal/model"},
 	"machine":           {"platform", "checks", "internal/read"},
 	"platform":          {"internal/model"},
 	"report":            {"platform", "checks", "runner", "internal/diagnosis", "internal/model", "internal/remedy"},

@@ -48,7 +48,7 @@ is too old, is dated in the future, or is missing.`,
 
 // showHistory writes the runs that are stored in stateDir, and the trends of their measurements.
 func showHistory(env app.Env, stateDir string, verbose bool) error {
-	runs, damagedFiles, err := history.ReadRuns(stateDir, history.NewestRuns)
+	runs, damagedFiles, err := history.ReadDays(stateDir, history.NewestRuns)
 	if err != nil {
 		return err
 	}

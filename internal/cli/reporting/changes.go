@@ -49,7 +49,7 @@ func (p *Publisher) renderChanges(w io.Writer, result report.Report, screen term
 
 // renderHTMLWithTrends writes the HTML report with charts of the measurements of earlier runs.
 func (p *Publisher) renderHTMLWithTrends(w io.Writer, result report.Report, _ terminal.Terminal) error {
-	runs, _, _ := history.ReadRuns(p.opts.StateDir, history.EvenlySpacedRuns) // If the runs are unreadable, the page has no charts.
+	runs, _, _ := history.ReadDays(p.opts.StateDir, history.EvenlySpacedRuns) // If the runs are unreadable, the page has no charts.
 	return report.WriteHTMLWithTrends(w, result, history.Charts(append(runs, p.comparison.current)))
 }
 

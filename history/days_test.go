@@ -1,0 +1,204 @@
+package history
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/internal/model/growth"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/report"
+	"carbonio-check/report/terminal"
+	"carbonio-check/runner"
+)
+
+func newCompleteRun(at time.Time, measured ...Measurement) Run {
+	return Run{Schema: Schema, Started: at, Verdict: runner.VerdictReady, Summary: report.Summary{Pass: 200}, Measured: measured}
+}
+
+func newPartialRun(at time.Time, measured ...Measurement) Run {
+	return Run{Schema: Schema, Started: at, Verdict: runner.VerdictPassed, Summary: report.Summary{Pass: 50}, Measured: measured}
+}
+
+// fillStore returns a store that holds the runs. It does not prune them, and does not wait for the disk.
+func fillStore(t testing.TB, runs []Run) (store *Store, dir string) {
+	dir = t.TempDir()
+	var file bytes.Buffer
+	compressor := gzip.NewWriter(&file)
+	for i, run := range runs {
+		file.Reset()
+		compressor.Reset(&file)
+		require.NoError(t, errors.Join(json.NewEncoder(compressor).Encode(run), compressor.Close()))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, fmt.Sprintf(runFileNameFormat, i+1)), file.Bytes(), 0o600))
+	}
+
+	store, err := Open(dir)
+	require.NoError(t, err)
+	t.Cleanup(store.Close)
+	return store, dir
+}
+
+// newRunsEvery returns runs at a fixed interval.
+func newRunsEvery(interval time.Duration, count int, start time.Time, newRun func(time.Time, ...Measurement) Run) []Run {
+	runs := make([]Run, count)
+	for i := range runs {
+		runs[i] = newRun(start.Add(time.Duration(i) * interval))
+	}
+	return runs
+}
+
+func startTimes(runs []Run) []time.Time {
+	return xslices.Map(runs, func(run Run) time.Time { return run.Started })
+}
+
+func readStartTimes(t *testing.T, dir string) []time.Time {
+	runs, damaged, err := ReadRuns(dir, NewestRuns)
+	require.NoError(t, err)
+	require.Empty(t, damaged)
+	return startTimes(runs)
+}
+
+func TestOneRunOfEachDayStays(t *testing.T) {
+	at := func(day, hour int) time.Time { return time.Date(2026, 12, day, hour, 0, 0, 0, time.UTC) }
+	undetermined := newCompleteRun(at(2, 6))
+	undetermined.Verdict = runner.VerdictUndetermined
+	large := newPartialRun(at(1, 3))
+	large.Summary.Skip = 500
+
+	runs := []Run{
+		newPartialRun(at(1, 0)), large, newCompleteRun(at(1, 6)), newCompleteRun(at(1, 15)), newPartialRun(at(1, 23)),
+		newPartialRun(at(2, 0)), undetermined, newPartialRun(at(2, 23)),
+		newPartialRun(at(3, 0)), newPartialRun(at(3, 23)),
+		newPartialRun(at(2, 12)), // The clock was set back.
+	}
+	recent := newRunsEvery(5*time.Minute, maxStoredRuns, at(4, 0), newPartialRun)
+	alreadyStored := maxStoredRuns - len(runs)
+
+	store, dir := fillStore(t, append(runs, recent[:alreadyStored]...))
+	for _, run := range recent[alreadyStored:] {
+		require.NoError(t, store.Save(run))
+	}
+	assert.Equal(t, append([]time.Time{at(1, 6), at(2, 6), at(3, 0), at(2, 12)}, startTimes(recent)...), readStartTimes(t, dir))
+}
+
+// A full store loses one run for each new one, whatever the clock says, and however old its runs are.
+func TestAWrongClockWipesNothing(t *testing.T) {
+	runs := newRunsEvery(week, maxStoredRuns+maxStoredDays, firstNight, newCompleteRun)
+	store, dir := fillStore(t, runs)
+
+	for _, years := range []int{100, -50} {
+		runs = append(runs[1:], newCompleteRun(firstNight.AddDate(years, 0, 0)))
+		require.NoError(t, store.Save(runs[len(runs)-1]))
+	}
+	assert.Equal(t, startTimes(runs), readStartTimes(t, dir))
+}
+
+func TestTheSizeLimitTakesTheDaysLast(t *testing.T) {
+	runs := newRunsEvery(24*time.Hour, 3, firstNight, newCompleteRun)
+	runs = append(runs, newRunsEvery(time.Hour, 4, runs[2].Started.Add(time.Hour), newPartialRun)...)
+	store, dir := fillStore(t, runs[:5])
+	inflate := func(number int, size int64) {
+		require.NoError(t, os.Truncate(filepath.Join(dir, fmt.Sprintf(runFileNameFormat, number)), size))
+	}
+	listNumbers := func() string {
+		names, err := listRunFiles(store.dir)
+		require.NoError(t, err)
+		return strings.Join(xslices.Map(names, func(name string) string { return strings.Trim(name, "run-0.jsongz") }), " ")
+	}
+
+	inflate(1, maxStoreBytes/2)
+	inflate(4, maxStoreBytes/2)
+	require.NoError(t, store.Save(runs[5]))
+	assert.Equal(t, "1 2 3 5 6", listNumbers())
+
+	inflate(2, maxStoreBytes/2)
+	require.NoError(t, store.Save(runs[6]))
+	assert.Equal(t, "2 3 7", listNumbers())
+
+	inflate(7, 2*maxStoreBytes)
+	names, _ := listRunFiles(store.dir)
+	require.NoError(t, store.pruneBySize(names))
+	assert.Equal(t, "7", listNumbers(), "the newest file is the state")
+}
+
+func TestHistoryBesideFrequentPartialRuns(t *testing.T) {
+	var runs []Run
+	for day := range 40 {
+		measured := []Measurement{{Metric: "storage_free_ratio", Target: "/opt", Value: float64(day) / 100}}
+		if day < 39 {
+			measured = append(measured, Measurement{Metric: "storage_free_ratio", Target: "/removed"})
+		}
+		runs = append(runs, newCompleteRun(firstNight.AddDate(0, 0, day), measured...))
+	}
+	for range 288 { // They reach into the next day, which has no complete run yet.
+		at := runs[len(runs)-1].Started.Add(5 * time.Minute)
+		runs = append(runs, newPartialRun(at, Measurement{Metric: "mail_deferred_messages", Target: "mta1", Value: 7}))
+	}
+	_, dir := fillStore(t, runs)
+
+	stored, _, err := ReadDays(dir, NewestRuns)
+	require.NoError(t, err)
+	var screen strings.Builder
+	require.NoError(t, WriteTerminal(&screen, stored, terminal.Terminal{Width: 120}))
+
+	assert.Contains(t, screen.String(), "314 earlier runs not shown")
+	assert.Equal(t, 12, strings.Count(screen.String(), " 03:00  ready"))
+	assert.Contains(t, screen.String(), "2027-01-10 03:00  passed")
+	assert.Contains(t, screen.String(), "39 % (11 % to 39 %)  /opt")
+	assert.Contains(t, screen.String(), "7  mta1")
+	assert.NotContains(t, screen.String(), "/removed")
+
+	stored, _, err = ReadDays(dir, EvenlySpacedRuns)
+	require.NoError(t, err)
+	charts := Charts(stored)
+	require.Len(t, charts, 2)
+	assert.Equal(t, 40, charts[1].Curves[0].Runs)
+}
+
+// A line through a long, quiet past would name a much later day.
+func TestTrendsNameTheDayOfTheWarning(t *testing.T) {
+	var runs []Run
+	for day := range 100 {
+		free := Measurement{Metric: growth.Metric, Target: "/opt", Value: float64(52-4*max(0, day-91)) * 1e9}
+		runs = append(runs, newCompleteRun(firstNight.AddDate(0, 0, day), free))
+	}
+	_, dir := fillStore(t, runs)
+
+	stored, _, err := ReadDays(dir, EvenlySpacedRuns)
+	require.NoError(t, err)
+	assert.Contains(t, Charts(stored)[0].Curves[0].Amounts, "run out on "+firstNight.AddDate(0, 0, 104).Format(time.DateOnly))
+}
+
+// BenchmarkFullStore measures what a run with --changes spends on the history of a single server.
+func BenchmarkFullStore(b *testing.B) {
+	runs := newRunsEvery(24*time.Hour, maxStoredDays, firstNight, newCompleteRun)
+	runs = append(runs, newRunsEvery(5*time.Minute, maxStoredRuns, firstNight.AddDate(2, 0, 0), newPartialRun)...)
+	for i := range runs {
+		for n := range 50 {
+			runs[i].Measured = append(runs[i].Measured, Measurement{growth.Metric, fmt.Sprint("/opt/", n), "mail.example.com", 1e9 / float64(n+1)})
+		}
+	}
+	store, dir := fillStore(b, runs)
+
+	b.Run("ReadDays", func(b *testing.B) {
+		for b.Loop() {
+			_, _, err := ReadDays(dir, NewestRuns)
+			require.NoError(b, err)
+		}
+	})
+	b.Run("Save", func(b *testing.B) {
+		for b.Loop() {
+			require.NoError(b, store.Save(runs[len(runs)-1]))
+		}
+	})
+}
