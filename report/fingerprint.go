@@ -3,6 +3,7 @@ package report
 // This file decides whether a problem that two runs both report has changed between them.
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -21,7 +22,7 @@ const fingerprintVersion = 4
 // computeFingerprint returns a hash of the finding's message and evidence, ignoring measured amounts.
 func computeFingerprint(finding checks.Finding) string {
 	digest := sha256.New()
-	fmt.Fprintln(digest, finding.Message.WithoutAmounts())
+	fmt.Fprintln(digest, cmp.Or(finding.Marks.PlainMessage(), finding.Message.WithoutAmounts()))
 	for _, name := range slices.Sorted(maps.Keys(finding.Evidence)) {
 		fmt.Fprintln(digest, name, finding.Evidence[name].WithoutAmounts())
 	}

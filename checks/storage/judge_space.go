@@ -1,9 +1,15 @@
 package storage
 
 import (
+	"fmt"
+	"slices"
+	"time"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/growth"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
 )
@@ -53,24 +59,53 @@ func judgeFreeSpace(
 		limit = min(limit, usage.Total/10)
 	}
 
+	forecast, isRunningOut := predictFull(scope, result, usage)
 	finding := judgeSpaceOrInodes(result, spaceOrInodeUsage{
 		check:          freeSpaceCheck,
 		name:           "space",
 		freePercent:    toPercent(usage.Free, usage.Total),
 		minFreePercent: spaceFreeSetting.Value(scope),
 		isExhausted:    usage.Free < limit || len(starved) > 0,
+		isRunningOut:   isRunningOut,
 		starvedStores:  starved,
 		free:           checks.Amount(amount.Size(usage.Free).String()),
 		summary:        checks.Textf("%s of %s free", amount.Size(usage.Free), amount.Size(usage.Total)),
 		listLargest:    shell.Commandf("du -xh --max-depth=3 %s | sort -h | tail -20", result.Target.Name),
 	})
 
+	if finding.Status == checks.Warn {
+		finding.Marks.SetReserve(mark.Reserve{Bytes: usage.Free, IsRunningOut: isRunningOut})
+		if isRunningOut {
+			finding = withForecast(finding, result.Target.Name, forecast, spaceFreeSetting.Value(scope))
+		}
+	}
 	if result.Target.Name == bootDir && len(finding.Remedy) > 0 {
 		finding = finding.WithRemedy(packages.RemoveOldKernelsRemedy(scope.Vantage(result.Vantage).OS))
 	}
 	return finding.
 		WithMeasurement(freeRatioMetric, float64(usage.Free)/float64(usage.Total)).
 		WithMeasurement(freeBytesMetric, float64(usage.Free))
+}
+
+// predictFull returns the forecast for a file system that is running out of space. Only a run with --changes has one.
+func predictFull(scope checks.Scope, result filesystemResult, usage filesystemData) (growth.Forecast, bool) {
+	history, _ := growth.Input.Value(scope)
+	earlier := history.Samples[growth.Filesystem{Node: result.Vantage, Point: result.Target.Name}]
+	return growth.Predict(append(slices.Clip(earlier), growth.Sample{At: history.Now, FreeBytes: float64(usage.Free)}))
+}
+
+// withForecast returns the warning on free space with the day on which there will be none.
+// It keeps its fingerprint, because the reserve alone decides whether the warning is news again.
+func withForecast(warning checks.Finding, point string, forecast growth.Forecast, minFreePercent float64) checks.Finding {
+	warning.Marks.SetPlainMessage(warning.Message.WithoutAmounts())
+	warning.Marks.SetHeadline(checks.Headline{
+		Problem: point + " will be full on " + forecast.Full.Format("2 Jan"),
+		Repair:  point + " has enough space again",
+	})
+
+	warning.Message = checks.Textf("%s has grown by %s a day for a week, and will be full on %s",
+		point, amount.Size(forecast.BytesPerDay), checks.Amount(forecast.Full.Format(time.DateOnly)))
+	return warning.Want("%s%% free", checks.Amount(fmt.Sprintf("room for %d days, and %g", growth.EndDays, minFreePercent)))
 }
 
 func judgeFreeInodes(
@@ -101,6 +136,7 @@ type spaceOrInodeUsage struct {
 	freePercent    float64
 	minFreePercent float64
 	isExhausted    bool
+	isRunningOut   bool
 	free           checks.Amount
 	summary        checks.Text
 	// starvedStores are the data stores that cannot write if the resource is exhausted.
@@ -109,7 +145,8 @@ type spaceOrInodeUsage struct {
 	listLargest shell.Command
 }
 
-// judgeSpaceOrInodes returns a failure if the resource is exhausted, and a warning if less than the minimum is free.
+// judgeSpaceOrInodes returns a failure if the resource is exhausted.
+// It returns a warning if less than the minimum is free, or if the resource is running out.
 func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) checks.Finding {
 	point := result.Target.Name
 	summary := checks.Textf("%s (%.0f%%)", resource.summary, resource.freePercent)
@@ -119,7 +156,7 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 	case resource.isExhausted:
 		finding = resource.check.Fail(result, point, "%s has run out of %s (%s free)", point, resource.name, resource.free).
 			WithAliases(dataDiskRefs(resource.starvedStores, result.Vantage)...)
-	case resource.freePercent < resource.minFreePercent:
+	case resource.freePercent < resource.minFreePercent, resource.isRunningOut:
 		finding = resource.check.Warn(result, point, "%s has only %.1f%% of its %s free (minimum: %g%%)",
 			point, resource.freePercent, resource.name, resource.minFreePercent)
 	default:

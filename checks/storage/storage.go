@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/sizing"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/growth"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -230,7 +231,7 @@ var diskErrorsCheck = &checks.Check{
 
 var (
 	freeRatioMetric = &checks.Metric{Name: "storage_free_ratio", Doc: "The share of the file system that is free."}
-	freeBytesMetric = &checks.Metric{Name: "storage_free_bytes", Doc: "The free space on the file system."}
+	freeBytesMetric = &checks.Metric{Name: growth.Metric, Doc: "The free space on the file system."}
 )
 
 var freeSpaceCheck = &checks.Check{
@@ -239,8 +240,8 @@ var freeSpaceCheck = &checks.Check{
 	Why: "A full file system stops mail delivery, the databases and Consul. The check covers the system directories, " +
 		"the mounts under /opt, and every disk that holds a service's data. The check fails if less than 100 MB is " +
 		"free. On a file system smaller than 1 GB, it fails if less than 10 % is free. If /boot is full, kernel " +
-		"updates fail and block all later package " +
-		"installations.",
+		"updates fail and block all later package installations. With --changes, the check also warns if a week of " +
+		"steady growth will fill a file system within the next week.",
 	Manual: "df -h / /opt /var /var/log /boot /usr /tmp",
 	Remedy: checks.Fixf("Delete files that you no longer need, or enlarge the file system.").InspectHere("df -h"),
 	Sources: []platform.Source{
@@ -249,7 +250,12 @@ var freeSpaceCheck = &checks.Check{
 	},
 	Probes:  []checks.AnyProbe{filesystemProbe},
 	Metrics: []*checks.Metric{freeRatioMetric, freeBytesMetric},
-	Limits:  []string{filesystemsLimit, dataDirectoriesLimit},
+	Limits: []string{
+		filesystemsLimit,
+		dataDirectoriesLimit,
+		"The forecast needs a run on most days of the last week. It does not see files that exist only between two " +
+			"daily runs, such as a temporary backup.",
+	},
 }
 
 var freeInodesCheck = &checks.Check{

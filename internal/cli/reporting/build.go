@@ -17,6 +17,7 @@ import (
 func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, opts Options) report.Report {
 	record.Scope.EveryPass = opts.EveryPass
 	record.Asked = config.WithoutSkipped(suite, record.Scope, record.Asked)
+	addEarlierFreeSpace(&record, opts)
 	judgement := runner.Judge(suite, record)
 	dropNeedForTestAccount(record, judgement.Services)
 

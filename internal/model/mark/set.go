@@ -18,6 +18,7 @@ type content struct {
 	headline Headline
 
 	prerequisites []string
+	plainMessage  string
 }
 
 func (s Set) read() content {
@@ -83,6 +84,13 @@ func (s Set) Headline() Headline { return s.read().headline }
 
 // SetHeadline sets the finding's own headline.
 func (s *Set) SetHeadline(headline Headline) { s.detach().headline = headline }
+
+// PlainMessage returns "" unless the finding has a more specific message than usual for the same problem.
+func (s Set) PlainMessage() string { return s.read().plainMessage }
+
+// SetPlainMessage sets the usual message, without its amounts. It takes the place of the finding's message in the
+// fingerprint, so that the problem does not count as changed.
+func (s *Set) SetPlainMessage(message string) { s.detach().plainMessage = message }
 
 // Subject returns the subject under which the screen counts the finding, or "" for that of its check.
 func (s Set) Subject() string { return s.read().subject }
