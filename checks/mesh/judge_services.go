@@ -52,8 +52,17 @@ func (s meshState) judgeServices() []checks.Finding {
 	var findings []checks.Finding
 	byName := func(a, b serviceInstance) int { return cmp.Compare(a.String(), b.String()) }
 	for _, instance := range slices.SortedStableFunc(maps.Keys(failing), byName) {
+		// A check that has passed since is still listed, because other nodes may have seen it before that.
+		failures := xslices.Filter(ownFailures(instance, failing), func(check healthCheck) bool {
+			return s.summary.pendingChecks[check.key()] != firstRunPassed
+		})
+
 		switch {
-		case xslices.All(ownFailures(instance, failing), s.isPending):
+		case len(failures) == 0:
+		case xslices.All(failures, s.isDue):
+			findings = append(findings, serviceHealthCheck.Skip(s, instance.String(),
+				"%s was just registered, and Consul runs its first health check within a minute", instance))
+		case xslices.All(failures, s.isPending):
 			finding := serviceHealthCheck.Unknown(s, instance.String(),
 				"the Consul health check for %s has not run yet; try again in a minute", instance)
 			finding.Units = instance.units()
@@ -89,7 +98,13 @@ func (s meshState) judgeServices() []checks.Finding {
 
 // isPending reports whether the check's own agent has not run it yet.
 func (s meshState) isPending(check healthCheck) bool {
-	return slices.Contains(s.summary.pendingChecks, check.key())
+	_, isPending := s.summary.pendingChecks[check.key()]
+	return isPending
+}
+
+// isDue reports whether the check's own agent is about to run it for the first time.
+func (s meshState) isDue(check healthCheck) bool {
+	return s.summary.pendingChecks[check.key()] == firstRunDue
 }
 
 // ownFailures returns the failing checks of an instance. A sidecar's alias check is replaced by the failing checks of

@@ -267,6 +267,9 @@ var serviceHealthCheck = &checks.Check{
 	Limits: []string{
 		"If a service on another node repeats a secret of its Consul definition in a reply, that secret is removed " +
 			"from the report only if a local definition has it too.",
+		limits.Sentence("The check waits for a local health check that has not run yet, if its interval is at most %s. One with "+
+			"an interval of up to %s is skipped. The result is unknown if the first run is overdue or further away.",
+			maxAwaitedInterval, maxCheckInterval),
 	},
 }
 

@@ -210,25 +210,6 @@ func readDefinitionSecrets(host checks.Host) []string {
 	return meshdef.Secrets(services)
 }
 
-// markPendingChecks sets Pending on those checks of the local agent that have not run yet.
-//
-// The catalog alone cannot tell. While a check's status stays the same, its agent sends the output to the catalog only
-// about every five minutes (check_update_interval), so a check that has failed from the start has none there either.
-func markPendingChecks(ctx context.Context, client consulClient, healthChecks []healthCheck) {
-	if !slices.ContainsFunc(healthChecks, healthCheck.mayBePending) {
-		return
-	}
-
-	// If the request fails, no check is marked, and a critical one counts as failed.
-	localChecks := fetchValue[map[string]healthCheck](ctx, client.getWithoutToken, "/v1/agent/checks").Value
-	for i, check := range healthChecks {
-		if local := localChecks[check.CheckID]; check.mayBePending() && local.Node == check.Node {
-			healthChecks[i].Output = local.Output
-			healthChecks[i].Pending = local.Output == ""
-		}
-	}
-}
-
 // httpCheckOutputPattern matches the output of an HTTP check up to the status code, which it captures. Consul goes on
 // with the rest of the status line and the body.
 var httpCheckOutputPattern = lazyregexp.New(`^HTTP \w+ \S+: (\d{3})\b`)

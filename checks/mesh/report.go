@@ -158,12 +158,14 @@ type healthCheck struct {
 	// Pending is set if the check belongs to the probing node, and has not run since its agent was started.
 	// The probe computes it; Consul does not send it.
 	Pending bool `json:"pending,omitempty"`
+	// FirstRun is what the probe has learned since about a pending check. It is empty in observations up to 0.5.0.
+	FirstRun firstRun `json:",omitempty"`
 }
 
 // mayBePending reports whether the check looks like one that has not run yet. Consul makes a check critical until its
 // first run, which may take a minute. A TCP or HTTP check that has run always has an output.
 func (c healthCheck) mayBePending() bool {
-	return c.Output == "" && (c.Type == "tcp" || c.Type == "http")
+	return c.Status == "critical" && c.Output == "" && (c.Type == "tcp" || c.Type == "http")
 }
 
 // healthCheckKey identifies a health check in the mesh.

@@ -63,8 +63,8 @@ type allAgentsSummary struct {
 	// someReplicationProbeFailed is set only by nodes that could read autopilot's report.
 	someReplicationProbeFailed    bool
 	someReplicationProbeSucceeded bool
-	// pendingChecks lists the health checks that have not run yet, according to their own agents.
-	pendingChecks []healthCheckKey
+	// pendingChecks holds the health checks that had not run yet, according to their own agents.
+	pendingChecks map[healthCheckKey]firstRun
 	// failureTolerance is the number of servers that the mesh can lose, according to Consul's autopilot.
 	// It is the lowest value that any node received, or -1 if no node received one.
 	failureTolerance int
@@ -108,7 +108,7 @@ func buildMeshStates(scope checks.Scope, observations checks.Observations) []mes
 	}
 
 	var states []meshState
-	summary := &allAgentsSummary{failureTolerance: -1}
+	summary := &allAgentsSummary{pendingChecks: map[healthCheckKey]firstRun{}, failureTolerance: -1}
 	for result := range agentProbe.Results(observations) {
 		state := newMeshState(scope, result)
 		state.journal = journals[result.Vantage]
@@ -143,7 +143,7 @@ func (m *allAgentsSummary) addAgentReport(state meshState) {
 	}
 	for _, check := range state.Services.Value.Failing {
 		if check.Pending {
-			m.pendingChecks = append(m.pendingChecks, check.key())
+			m.pendingChecks[check.key()] = check.FirstRun
 		}
 	}
 	if state.seesOnlyItself() {
