@@ -170,7 +170,8 @@ var outboundCheck = &checks.Check{
 	Title: "The node reaches the repositories and external services that it needs",
 	Why: "The node needs outside services for its packages, its license and its mail to other domains. " +
 		"Only Carbonio Advanced needs the license server. Many providers block outgoing port 25, which an MTA needs " +
-		"unless it uses a relay (relay_host). The proxy of apt or dnf counts only for repositories and their keys.",
+		"unless it uses a relay (relay_host). The proxy of apt or dnf counts only for repositories and their keys. " +
+		"On an installed node, a built-in HTTPS service that is down while others respond is only a warning, except before an upgrade.",
 	Manual: "curl -sSI https://repo.zextras.io\ncurl -sSI https://api.zextras.io\nnc -zv -w 5 " + platform.PublicMailExchanger + " 25     # on an MTA",
 	Remedy: checks.Fixf("Allow outgoing connections to this host and port in the firewall. For a package " +
 		"repository, you can instead configure a proxy for apt or dnf."),

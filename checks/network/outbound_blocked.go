@@ -31,12 +31,19 @@ type blockedWayOut struct {
 // groupBlockedServices returns the group finding for a firewall that blocks several outside services, if there is one.
 // It makes the findings about those services its members. The default route must work.
 func (v *probingNode) groupBlockedServices(observations checks.Observations, outbound []checks.Finding) []checks.Finding {
-	wayOut := v.examineWayOut(collectOutboundAttempts(observations), outbound)
+	attempts := collectOutboundAttempts(observations)
+	wayOut := v.examineWayOut(attempts, outbound)
 	if len(wayOut.blockedWebServers()) < minBlockedWebServers {
 		return nil
 	}
 
 	group := wayOut.describe(v.Node)
+	outages := findOutagesOfHosts(v.scope, v.Vantage, attempts)
+	if xslices.All(wayOut.blocked, func(finding *checks.Finding) bool { return outages[finding.Target] }) {
+		group.Message = checks.Textf("%s cannot reach %s, although others respond",
+			v.Node, checks.CountOf(len(wayOut.blocked), "external service"))
+		group = group.WithRemedy(outageOfHostRemedy)
+	}
 	if group.Status == checks.Warn && soleserver.MayBe(v.scope, v.Node) {
 		group = soleserver.WithHowToNameRoles(group)
 	}

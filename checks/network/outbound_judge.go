@@ -28,6 +28,8 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 		return nil
 	}
 
+	outages := findOutagesOfHosts(scope, vantage, collectOutboundAttempts(observations))
+
 	var findings []checks.Finding
 	for _, service := range requiredOutboundServices(scope, vantage) {
 		result, wasProbed := results[service.String()]
@@ -55,6 +57,9 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 		// A package mirror may also be listed in the setting policy.outbound.
 		// The loop reports each host and port only once.
 		for _, finding := range judgeServiceOrMirrors(result, service) {
+			if outages[finding.Target] {
+				finding = asOutageOfHost(finding)
+			}
 			if mayBeUnneeded && finding.Status == checks.Warn {
 				finding = finding.WithRemedy(finding.Remedy.Then(checks.Fixf(
 					"Only %s needs this service. If you are installing a different edition, set \"edition\" in the configuration file.",
