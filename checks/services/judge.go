@@ -24,6 +24,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		node := nodes[name]
 		findings = append(findings, node.judgeUnits()...)
+		findings = append(findings, node.judgeCrashes()...)
 		findings = append(findings, node.judgeServiceManager(), node.judgeStartAtBoot(needsInitScript(scope, name)))
 	}
 

@@ -116,6 +116,7 @@ type nodeServices struct {
 	// occupiedPortsByUnit holds the ports on which a program listens, by the finding on the unit that should own them.
 	occupiedPortsByUnit map[checks.FindingRef][]occupiedPort
 	failures            failuresByUnit
+	crashes             crashesByUnit
 	storedErrors        errorsByUnit
 	// refusesHealthRequest holds the units on whose health endpoint nothing listens.
 	refusesHealthRequest map[checks.FindingRef]bool
@@ -141,6 +142,11 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 		failuresByNode[result.Vantage], _ = result.Data()
 	}
 
+	crashesByNode := map[string]crashesByUnit{}
+	for result := range crashesProbe.Results(observations) {
+		crashesByNode[result.Vantage], _ = result.Data()
+	}
+
 	occupiedPorts := findOccupiedPorts(scope, observations)
 	refusesHealthRequest := findUnitsWithClosedHealthEndpoint(observations)
 
@@ -156,6 +162,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 			irreplaceableUnits:  findIrreplaceableUnits(scope, result.Vantage),
 			occupiedPortsByUnit: occupiedPorts,
 			failures:            failuresByNode[result.Vantage],
+			crashes:             crashesByNode[result.Vantage],
 			storedErrors:        errorsByNode[result.Vantage],
 
 			refusesHealthRequest: refusesHealthRequest,

@@ -129,6 +129,14 @@ var (
 		Observe:  observeFailures,
 		Certain:  checks.AlwaysConclusive[failuresByUnit],
 	}
+	crashesProbe = &checks.LocalProbe[crashesByUnit]{
+		Kind:     "crashes",
+		Optional: true,
+		Root:     checks.RootForJournal,
+		Targets:  checks.ThisNode,
+		Observe:  observeCrashes,
+		Certain:  checks.AlwaysConclusive[crashesByUnit],
+	}
 	listenersProbe = &checks.LocalProbe[[]checks.Listener]{
 		Kind:     "listeners",
 		Optional: true,
@@ -155,6 +163,7 @@ var unitsCheck = &checks.Check{
 		"service that is still starting does not fail the check, because the mailbox takes minutes to start. It " +
 		"fails once its start has repeated the same error for a minute. A " +
 		"service that has stayed up clearly longer than between its failures gets a warning for ten minutes. A " +
+		"service that crashed and that systemd restarted gets a warning for 26 hours, which a scheduled run sends once. A " +
 		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition. " +
 		"HAProxy is required on a node that reaches LDAP or PostgreSQL through it.",
 	Manual: listUnitsCommand + "\nsystemctl show -p NRestarts,ActiveState,Result carbonio-appserver\nsu - zextras -c 'zmcontrol status'     # on Ubuntu 22.04 and RHEL 8",
@@ -166,13 +175,16 @@ var unitsCheck = &checks.Check{
 		platform.SourceMailboxRepo.WithDetail("carbonio-appserver.service"),
 	},
 	Phases: healthPhaseList,
-	Probes: []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe, failuresProbe, storedErrorsProbe},
+	Probes: []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe, failuresProbe, crashesProbe, storedErrorsProbe},
 	Limits: []string{
 		limits.Sentence("A service that kept restarting counts as running again once it has been up for twice the "+
 			"longest of its last %s runs, plus %s. Without the journal, it keeps failing for %s.",
 			restartLoopThreshold, recoveryMargin, maxRestartLoopUptime),
 		limits.Sentence("Error lines are read for at most %s units. Without them, as with --pseudonymise or without "+
 			"root, each failed unit is a problem of its own.", maxFailedJournals),
+		limits.Sentence("Crashes are read from the newest %s messages of systemd about Carbonio's services, which needs root. "+
+			"An exit with an error is no crash within %s after any of them was started or stopped, but a fatal signal is. "+
+			"The crashes of services that zmcontrol starts are not seen.", maxCrashEntries, settlingPeriod),
 		"Except during the boot, a service that zmcontrol is still starting counts as down, because zmcontrol reports it so.",
 		limits.Sentence("With more than %s Carbonio units, the result is unknown.", maxUnits),
 	},

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -20,7 +21,7 @@ import (
 )
 
 var oomKillsCheck = &checks.Check{
-	ID:    "system.oom-kills",
+	ID:    checkid.SystemOOMKills,
 	Title: "The kernel has not recently killed a program because memory ran out",
 	Why: "A service that the kernel kills loses its work in progress and will probably be killed again under the same load. " +
 		"systemd restarts most services, so they look healthy afterward. Programs that were killed before the last " +

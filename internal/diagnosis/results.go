@@ -56,8 +56,9 @@ func accountsFor(failure, result *graph.Vertex) bool {
 }
 
 // findExplainingWarning returns a warning that the judge of a result has named, such as of the mail that an MTA holds.
+// An event may name one too, as a crash names the out-of-memory kill.
 func (d *diagnosis) findExplainingWarning(v *graph.Vertex) *graph.Vertex {
-	if !onlyShowsResult(v) {
+	if !onlyShowsResult(v) && !v.Marks.Has(mark.Event) {
 		return nil
 	}
 

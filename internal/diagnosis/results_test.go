@@ -50,6 +50,17 @@ func TestTheCauseOfLateMailDecidesWhichServiceIsAffected(t *testing.T) {
 	assert.Equal(t, -1, result.Services[0].Finding, "no problem decides the state of incoming mail")
 }
 
+func TestCrashSharesTheEntryOfTheOutOfMemoryKill(t *testing.T) {
+	kill := newFinding(checks.Warn, "a.kill")
+	crash := newFinding(checks.Warn, "a.crash").CausedBy(fault.RefOf(&kill))
+	require.Len(t, diagnose(crash, kill).Incidents.Open, 2)
+
+	crash.Marks.Add(mark.Event)
+	result := diagnose(crash, kill)
+	require.Len(t, result.Incidents.Open, 1)
+	assert.Equal(t, "a.kill", result.Findings[result.Incidents.Open[0].Head.Finding].Check.ID)
+}
+
 func TestLateMailSharesTheEntryOfTheQueuesWarning(t *testing.T) {
 	queue := newFinding(checks.Warn, "a.queue")
 	queue.Vantage = "svc2"

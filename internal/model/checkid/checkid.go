@@ -44,6 +44,7 @@ const (
 	SystemCPU        = "system.cpu"
 	SystemHostname   = "system.hostname"
 	SystemMemory     = "system.memory"
+	SystemOOMKills   = "system.oom-kills"
 	SystemPorts      = "system.ports"
 )
 
