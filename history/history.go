@@ -35,6 +35,8 @@ type Run struct {
 	Machine string         `json:"machine,omitempty"`
 	Verdict runner.Verdict `json:"verdict"`
 	Summary report.Summary `json:"summary"`
+	// Vanished describes the problems that had gone when the run looked a second time. Nobody was told about them.
+	Vanished []string `json:"vanished,omitempty"`
 
 	// Told is the start time of the last run whose changes were shown to the user.
 	Told time.Time `json:"told"`
@@ -42,8 +44,6 @@ type Run struct {
 	// appeared in a run whose changes were not shown is left out, so that the next run still reports it as new.
 	Problems []Problem     `json:"problems"`
 	Measured []Measurement `json:"measured"`
-	// Vanished describes the problems that had gone when the run looked a second time. Nobody was told about them.
-	Vanished []string `json:"vanished,omitempty"`
 }
 
 // A Measurement is one value that a check measured.

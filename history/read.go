@@ -192,12 +192,13 @@ func readRunFile(dir *safepath.Dir, name string, decode func(io.Reader) (Run, er
 func decodeRunSummary(input io.Reader) (Run, error) {
 	var run Run
 	destinations := map[string]any{
-		"schema":  &run.Schema,
-		"started": &run.Started,
-		"nodes":   &run.Nodes,
-		"machine": &run.Machine,
-		"verdict": &run.Verdict,
-		"summary": &run.Summary,
+		"schema":   &run.Schema,
+		"started":  &run.Started,
+		"nodes":    &run.Nodes,
+		"machine":  &run.Machine,
+		"verdict":  &run.Verdict,
+		"summary":  &run.Summary,
+		"vanished": &run.Vanished,
 	}
 
 	decoder := json.NewDecoder(input)

@@ -17,9 +17,11 @@ const (
 	maxListedRuns = 14
 	// maxSparklinePoints is how many of a trend's newest values its sparkline shows.
 	maxSparklinePoints = 30
+
+	runTimeFormat = "2006-01-02 15:04"
 )
 
-// WriteTerminal writes the list of runs, the flapping problems and the trends. There must be at least one run.
+// WriteTerminal writes the list of runs, the flapping and vanished problems, and the trends. There must be at least one run.
 func WriteTerminal(w io.Writer, runs []Run, term terminal.Terminal) error {
 	return WriteTerminalWithSuite(w, runs, term, checks.Suite{})
 }
@@ -29,6 +31,7 @@ func WriteTerminalWithSuite(w io.Writer, runs []Run, term terminal.Terminal, sui
 	canvas := terminal.NewCanvas(term)
 	drawRunList(canvas, runs, term)
 	drawFlappingProblems(canvas, runs[len(runs)-1].Problems)
+	drawVanishedProblems(canvas, runs, term)
 	drawTrends(canvas, Trends(runs), term, suite)
 
 	_, err := w.Write(canvas.Bytes())
@@ -50,7 +53,7 @@ func drawRunList(canvas *terminal.Canvas, runs []Run, term terminal.Terminal) {
 	}
 
 	for _, run := range runs {
-		canvas.WriteLine(2, terminal.Span{Text: run.Started.UTC().Format("2006-01-02 15:04") + "  " + run.String()})
+		canvas.WriteLine(2, terminal.Span{Text: run.Started.UTC().Format(runTimeFormat) + "  " + run.String()})
 	}
 }
 
@@ -80,6 +83,28 @@ func drawFlappingProblems(canvas *terminal.Canvas, problems []Problem) {
 			terminal.Span{Text: problem.Check, Style: terminal.StyleBold},
 			terminal.Span{Text: "  " + problem.Past + "  " + problem.Message},
 		)
+	}
+}
+
+// drawVanishedProblems draws the latest problems that a second look has not found again.
+func drawVanishedProblems(canvas *terminal.Canvas, runs []Run, term terminal.Terminal) {
+	var lines []string
+	for _, run := range runs {
+		for _, problem := range run.Vanished {
+			lines = append(lines, run.Started.UTC().Format(runTimeFormat)+"  "+terminal.SanitizeLine(problem))
+		}
+	}
+	if len(lines) == 0 {
+		return
+	}
+	if !term.Verbose {
+		lines = lines[max(0, len(lines)-maxListedRuns):]
+	}
+
+	canvas.WriteNewline()
+	drawTitle(canvas, "GONE AT THE SECOND LOOK")
+	for _, line := range lines {
+		canvas.WriteParagraph(2, 4, terminal.Span{Text: line})
 	}
 }
 

@@ -9,9 +9,10 @@ import (
 	"carbonio-check/runner"
 )
 
-// addEarlierFreeSpace hands the free space of earlier days to storage.space, in a run with --changes.
+// addEarlierFreeSpace hands the free space of earlier days to storage.space, in a run with --changes that would
+// report a forecast.
 func addEarlierFreeSpace(record *runner.MergedRun, opts Options) {
-	if !opts.ChangesOnly || !record.Asked.Has(checks.StorageSpaceID) {
+	if !opts.ChangesOnly || opts.OnlyHarm || !record.Asked.Has(checks.StorageSpaceID) {
 		return
 	}
 

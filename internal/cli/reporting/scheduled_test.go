@@ -17,6 +17,7 @@ import (
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/notify"
+	"carbonio-check/report/terminal"
 )
 
 const (
@@ -137,7 +138,9 @@ func TestWhatHasGoneAtTheSecondLookIsOnlyRecorded(t *testing.T) {
 
 		runs, _, err := history.ReadRuns(s.opts.StateDir, history.NewestRuns)
 		require.NoError(t, err)
-		assert.Equal(t, []string{"services.units: carbonio-postfix on mail.example.com is stopped"}, runs[0].Vanished)
+		var page strings.Builder
+		require.NoError(t, history.WriteTerminal(&page, runs, terminal.Terminal{Width: 120}))
+		assert.Contains(t, page.String(), "SECOND LOOK\n  2027-01-04 06:21  services.units: carbonio-postfix on mail.example.com is stopped\n")
 
 		assert.Equal(t, 1, s.daily(healthy.withDiskAt(92)).looks, "a warning needs no second look")
 		assert.Equal(t, 2, s.daily(postfixStopped).looks)

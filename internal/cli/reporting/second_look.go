@@ -12,14 +12,19 @@ import (
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/tripstate"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
 
-// maxStartWait is how long a unit may take to start before that is reported.
-const maxStartWait = 5 * time.Minute
+const (
+	// maxStartWait is how long a unit may take to start before that is reported.
+	maxStartWait = 5 * time.Minute
+	// maxVanishedProblems limits what a run records, because a fault of the network can show on every node.
+	maxVanishedProblems = 10
+)
 
 // An Outcome is a report with the observations that it was made from.
 type Outcome struct {
@@ -140,5 +145,6 @@ func describeVanished(first []report.Change, last report.Report) []string {
 	}
 
 	vanished := xslices.Filter(first, func(change report.Change) bool { return !isPresent[change.Key()] && !change.News.IsSecondary })
-	return xslices.Map(vanished, func(change report.Change) string { return change.Check + ": " + change.Message })
+	texts := xslices.Map(vanished, func(change report.Change) string { return change.Check + ": " + change.Message })
+	return english.Truncate(texts, maxVanishedProblems)
 }
