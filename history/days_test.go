@@ -103,6 +103,16 @@ func TestAWrongClockWipesNothing(t *testing.T) {
 	assert.Equal(t, startTimes(runs), readStartTimes(t, dir))
 }
 
+func TestAForecastReadsOnlyItsDays(t *testing.T) {
+	runs := newRunsEvery(24*time.Hour, 50, firstNight, newCompleteRun)
+	runs = append(runs, newRunsEvery(time.Minute, maxStoredRuns, runs[49].Started, newPartialRun)...)
+	_, dir := fillStore(t, runs)
+
+	stored, _, err := ReadDays(dir, nil)
+	require.NoError(t, err)
+	assert.Equal(t, runs[49-growth.MaxDays].Started, stored[0].Started)
+}
+
 func TestTheSizeLimitTakesTheDaysLast(t *testing.T) {
 	runs := newRunsEvery(24*time.Hour, 3, firstNight, newCompleteRun)
 	runs = append(runs, newRunsEvery(time.Hour, 4, runs[2].Started.Add(time.Hour), newPartialRun)...)
@@ -168,15 +178,15 @@ func TestHistoryBesideFrequentPartialRuns(t *testing.T) {
 // A line through a long, quiet past would name a much later day.
 func TestTrendsNameTheDayOfTheWarning(t *testing.T) {
 	var runs []Run
-	for day := range 100 {
-		free := Measurement{Metric: growth.Metric, Target: "/opt", Value: float64(52-4*max(0, day-91)) * 1e9}
+	for day := range 200 {
+		free := Measurement{Metric: growth.Metric, Target: "/opt", Value: float64(52-4*max(0, day-191)) * 1e9}
 		runs = append(runs, newCompleteRun(firstNight.AddDate(0, 0, day), free))
 	}
 	_, dir := fillStore(t, runs)
 
 	stored, _, err := ReadDays(dir, EvenlySpacedRuns)
 	require.NoError(t, err)
-	assert.Contains(t, Charts(stored)[0].Curves[0].Amounts, "run out on "+firstNight.AddDate(0, 0, 104).Format(time.DateOnly))
+	assert.Contains(t, Charts(stored)[0].Curves[0].Amounts, "run out on "+firstNight.AddDate(0, 0, 204).Format(time.DateOnly))
 }
 
 // BenchmarkFullStore measures what a run with --changes spends on the history of a single server.
@@ -192,7 +202,7 @@ func BenchmarkFullStore(b *testing.B) {
 
 	b.Run("ReadDays", func(b *testing.B) {
 		for b.Loop() {
-			_, _, err := ReadDays(dir, NewestRuns)
+			_, _, err := ReadDays(dir, nil)
 			require.NoError(b, err)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"slices"
 	"time"
@@ -57,7 +58,7 @@ func ReadLatestSummary(dir string) (latest Run, damaged []string, err error) {
 // Problems and measurements are loaded only for the runs that readInFull selects, because for 400 runs of 70 nodes
 // the measurements would take 470 MB.
 func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, err error) {
-	return readRuns(dir, func(summaries []Run) []bool {
+	return readRuns(dir, math.MaxInt, func(summaries []Run) []bool {
 		isSelected := make([]bool, len(summaries))
 		for i := range summaries {
 			isSelected[i] = readInFull(len(summaries)-1-i, len(summaries))
@@ -69,8 +70,14 @@ func ReadRuns(dir string, readInFull RunFilter) (runs []Run, damaged []string, e
 // ReadDays is like [ReadRuns], but readInFull selects among the days, each of which has one run that stands for it.
 // Frequent runs therefore do not shorten the trends. These runs are always read in full: the newest, those of the days
 // that a forecast of free space needs, and all runs of a history that fits into a sparkline.
+// If readInFull is nil, only those are, and older runs may be left out.
 func ReadDays(dir string, readInFull RunFilter) (runs []Run, damaged []string, err error) {
-	return readRuns(dir, func(summaries []Run) []bool {
+	maxFiles := math.MaxInt
+	if readInFull == nil {
+		maxFiles = maxStoredRuns + growth.MaxDays + 1
+	}
+
+	return readRuns(dir, maxFiles, func(summaries []Run) []bool {
 		if len(summaries) <= maxSparklinePoints {
 			return slices.Repeat([]bool{true}, len(summaries))
 		}
@@ -79,15 +86,16 @@ func ReadDays(dir string, readInFull RunFilter) (runs []Run, damaged []string, e
 		daily := findDailyRuns(summaries)
 		for day, i := range daily {
 			newer := len(daily) - 1 - day
-			isSelected[i] = newer <= growth.MaxDays || readInFull(newer, len(daily))
+			isSelected[i] = newer <= growth.MaxDays || readInFull != nil && readInFull(newer, len(daily))
 		}
 		isSelected[len(summaries)-1] = true
 		return isSelected
 	})
 }
 
-// readRuns returns the runs in dir. The function selectRuns says for each summary whether to read the whole run.
-func readRuns(dir string, selectRuns func(summaries []Run) []bool) (runs []Run, damaged []string, err error) {
+// readRuns returns the runs of the newest maxFiles files in dir.
+// The function selectRuns reports for each summary whether to read the whole run.
+func readRuns(dir string, maxFiles int, selectRuns func(summaries []Run) []bool) (runs []Run, damaged []string, err error) {
 	opened, err := safepath.OpenDir(dir)
 	if err != nil {
 		return nil, nil, ignoreMissingDir(err)
@@ -95,7 +103,7 @@ func readRuns(dir string, selectRuns func(summaries []Run) []bool) (runs []Run, 
 	defer opened.Close()
 
 	files, err := listRunFiles(opened)
-	summaries, files, damaged := readSummaries(opened, files)
+	summaries, files, damaged := readSummaries(opened, files[max(0, len(files)-maxFiles):])
 
 	// This map interns the names in the measurements.
 	// Most are the same in all runs, so each is kept in memory only once.

@@ -16,7 +16,7 @@ func addEarlierFreeSpace(record *runner.MergedRun, opts Options) {
 	}
 
 	// Without readable runs there is no forecast. The comparison with the last run reports an unusable state.
-	runs, _, _ := history.ReadDays(opts.StateDir, func(int, int) bool { return false })
+	runs, _, _ := history.ReadDays(opts.StateDir, nil)
 	nodes := xslices.Map(record.Scope.Vantages, func(vantage checks.Vantage) string { return vantage.Node })
 
 	samples := map[growth.Filesystem][]growth.Sample{}

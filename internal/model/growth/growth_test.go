@@ -2,6 +2,7 @@ package growth
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -61,6 +62,7 @@ func TestPredict(t *testing.T) {
 		{"the same with slow growth", "60 5 59.8 4.8 59.6 4.6 59.4 4.4 59.2 4.2", ".........."},
 		{"a backup that some runs see", "80 79 8 77 76 75 74 73 2 1 70", "..........."},
 		{"a weekly clean-up", "28 24 20 16 12 8 4 28 24 20 16 12 8 4 28", "..............."},
+		{"a clean-up in the middle of the week", "40 30 20 10 40 30 20 9", "........"},
 		{"an enlarged disk", "54 50 46 42 38 34 30 26 122 118 114", ".......!..."},
 		{"a small clean-up", "54 50 46 42 38 34 30 26 40 36 32 28 24 20", ".......!!!!!!!"},
 		{"near the limit", "56 52 48 44 40 36 32 27.5 26.5 21 20 15", ".......!!!!!"},
@@ -81,6 +83,16 @@ func TestAWeekMayBeTwoHoursShort(t *testing.T) {
 	samples[0].At = samples[0].At.Add(time.Hour)
 	samples[7].At = samples[7].At.Add(-time.Hour)
 	assert.Equal(t, ".......!", listWarnings(samples))
+}
+
+func TestARunBetweenDailyRunsIsNoDay(t *testing.T) {
+	samples := parseDays(t, "40 40 - 40 40 30 20 10")
+	soonAfter := Sample{samples[6].At.Add(5 * time.Minute), 9.99e9}
+	assert.Equal(t, ".", markLastSample(append(samples, soonAfter)), "three days of growth")
+
+	samples = parseDays(t, "58 54 50 46 42 38 34 30 29")
+	atNight := Sample{samples[7].At.Add(18 * time.Hour), 26e9}
+	assert.Equal(t, ".", markLastSample(slices.Insert(samples, 8, atNight)), "later runs will not have that sample")
 }
 
 func TestARunWithAWrongClockIsIgnored(t *testing.T) {
