@@ -151,6 +151,7 @@ func (c *findingCollector) runJudge(module *checks.Module) (output judged.Output
 	}()
 	observations := checks.NewObservations(c.observationsBySubject[module.Name])
 	output.Findings, output.Clusters = module.Judge(c.scopeFor(module), observations)
+	c.skipLeftOut(module, output.Findings)
 	return output
 }
 

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -145,6 +146,9 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 		}
 		if observation.Unseen.Code == checks.CodeNotInEdition {
 			return check.Skip(basis, "", "%s", observation.Unseen)
+		}
+		if observation.Unseen.Code == confine.CodeLeftOut {
+			return asLeftOut(check.UnknownFromProbe(basis, ""))
 		}
 		return check.CouldNotCheck(basis, "", "%s", observation.Unseen).WithAnswerSample(observation.Unseen.Sample)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/probe/timerdelay"
@@ -268,12 +269,16 @@ func (o *probeRunner) runProbe(runCtx context.Context, probe scheduledProbe) pro
 		ctx = checks.WithRunDeadline(ctx, runDeadline.Add(-cleanupTime/10))
 	}
 
+	ctx, wasRefused := confine.WatchRefusals(ctx)
 	host := o.host // An abandoned probe may outlive this call, and the field changes before a retry.
 	output, err := callWithRecoverAndTimeout(ctx, cleanupTime+probeAbandonDelay, func() (checks.ProbeOutput, error) {
 		return probe.Run(ctx, host)
 	})
 	attempt.Took = time.Since(attempt.At)
 	attempt.Data = output.JSON
+	if err == nil && wasRefused() {
+		err = confine.ErrLeftOut
+	}
 
 	switch {
 	case err != nil && runCtx.Err() != nil:

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -33,6 +34,10 @@ func judgePublicName(scope checks.Scope, observations checks.Observations) []che
 	results := slices.Collect(publicProbe.Results(observations))
 	if len(results) == 0 {
 		return nil
+	}
+
+	if xslices.All(results, func(r checks.ProbeResult[string, publicData]) bool { return r.ProbeError().Code == confine.CodeLeftOut }) {
+		return []checks.Finding{webmailCheck.UnknownFromProbe(checks.Combine(results...), publicTarget)}
 	}
 
 	// One proxy's responses are enough, and other checks report why another proxy has none.

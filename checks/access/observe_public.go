@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/issuer"
 	"carbonio-check/internal/model/webpage"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/lazyregexp"
@@ -79,6 +80,10 @@ func publicTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[string], 
 
 // observePublicName requests the login page from each address of the public name.
 func observePublicName(ctx context.Context, host checks.Host, target checks.Target[string]) (publicData, error) {
+	if confine.IsConfined(host) {
+		return publicData{}, confine.ErrLeftOut
+	}
+
 	name := target.Ask
 	snapshot, err := provisioning.Read(ctx, host)
 	if err != nil {

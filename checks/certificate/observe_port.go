@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/movedports"
 )
 
@@ -53,6 +54,11 @@ var errNoTLS = errors.New("no TLS is offered")
 
 // observePort connects to the port that LDAP names, or to the target's if LDAP cannot be read in half of the time.
 func observePort(ctx context.Context, host checks.Host, target checks.Target[portParams]) (portData, error) {
+	// Each connection adds lines to Postfix's log, and each new smtpd process reads the certificate file anyway.
+	if target.Ask.Use == purposeMTA && confine.IsConfined(host) {
+		return portData{}, confine.ErrLeftOut
+	}
+
 	address, _, err := net.SplitHostPort(target.Address)
 	if err != nil {
 		return portData{}, checks.ErrNoAddress

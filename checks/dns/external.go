@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -42,6 +43,10 @@ func externalNamesTargets(_ checks.Scope, host checks.Host) ([]checks.Target[che
 func observeExternalNames(
 	ctx context.Context, host checks.Host, target checks.Target[checks.NoParams],
 ) (externalNamesData, error) {
+	if confine.IsConfined(host) {
+		return externalNamesData{}, confine.ErrLeftOut
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, externalQueryTimeout)
 	defer cancel()
 
@@ -60,6 +65,10 @@ type externalNamesResult = checks.LocalResult[externalNamesData]
 // judgeExternalNames returns responds, the finding about whether the node's resolvers respond. If every resolver fails
 // for external names, it qualifies that finding, and adds the group ([checks.Finding.AsGroup]) that reports the failure.
 func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Finding) []checks.Finding {
+	if len(v.externalNames) > 0 && v.externalNames[0].ProbeError().Code == confine.CodeLeftOut {
+		return []checks.Finding{responds, resolversCheck.UnknownFromProbe(v.externalNames[0], checks.ExternalNamesRef(v.Vantage).Target())}
+	}
+
 	failsAll := func(result externalNamesResult) bool {
 		data, _ := result.Data()
 		return len(data.Failures) > 0

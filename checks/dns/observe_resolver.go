@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/probe/timerdelay"
 	"carbonio-check/internal/x/xslices"
@@ -30,6 +31,10 @@ func resolverTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]dn
 	}
 
 	questions := initialQuestions(plannedMailSetup(scope), listInterfaceAddresses(host))
+	if confine.IsConfined(host) {
+		questions = sampleQuestions(questions)
+	}
+
 	var targets []checks.Target[[]dnsQuestion]
 	for _, server := range xslices.SortedUnique(slices.Concat(conf.Servers, conf.Upstream)) {
 		targets = append(targets, checks.Target[[]dnsQuestion]{

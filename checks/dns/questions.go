@@ -67,6 +67,16 @@ func initialQuestions(setup mailSetup, interfaceAddresses []string) []dnsQuestio
 	return questions
 }
 
+// sampleQuestions returns the few initial questions that show whether a resolver responds: one about a node, and one
+// that /etc/hosts cannot answer. A DMARC record serves for that, because its answer leads to no outside name.
+func sampleQuestions(questions []dnsQuestion) []dnsQuestion {
+	sample := []dnsQuestion{questions[slices.IndexFunc(questions, dnsQuestion.isQualified)]}
+	if i := slices.IndexFunc(questions, func(q dnsQuestion) bool { return strings.HasPrefix(q.Name, "_dmarc.") }); i >= 0 {
+		sample = append(sample, questions[i])
+	}
+	return sample
+}
+
 const (
 	// maxValuesForFollowUps limits how many values of one answer lead to follow-up questions.
 	maxValuesForFollowUps = 8

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/platform"
@@ -219,7 +220,7 @@ func failsToResolveMailProvider(ctx context.Context, network checks.Network) boo
 	defer stop()
 
 	_, err := network.Lookup(lookupCtx, platform.PublicMailExchanger+".")
-	return err != nil && !isNameNotFound(err) && !checks.IsResourceExhausted(err) && ctx.Err() == nil
+	return err != nil && !isNameNotFound(err) && !errors.Is(err, confine.ErrLeftOut) && !checks.IsResourceExhausted(err) && ctx.Err() == nil
 }
 
 // isNameNotFound reports whether err is a name server's answer that the name does not exist.

@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/read/procfs"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/x/xslices"
@@ -55,6 +56,8 @@ func observeStore(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 	// Advanced often keeps its mail elsewhere. The query starts a JVM, so it is made only before an alarm.
 	root, err := findPrimaryVolume(ctx, host)
 	switch {
+	case errors.Is(err, confine.ErrLeftOut):
+		return storeData{}, err
 	case err != nil || root == storeDir:
 		return data, nil //nolint:nilerr // A mailbox with a closed store may be down, so the default volume is assumed.
 	case root == "":
