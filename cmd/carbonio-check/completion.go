@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 	"carbonio-check/subjects"
@@ -32,8 +33,11 @@ func addCompletionCommand(root *cobra.Command) {
 
 // completeCheckNames returns a shell completion that offers the names of all modules and checks.
 func completeCheckNames(suite checks.Suite) cobra.CompletionFunc {
-	return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+	return func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
 		candidates := []string{runner.AllChecksKeyword + "\tAll checks"}
+		if !cmd.HasParent() {
+			candidates = append(candidates, observe.OutagesKeyword+"\tOnly whether users can use their mail")
+		}
 		for _, module := range suite.Modules() {
 			candidates = append(candidates, module.Name+"\t"+subjects.Describe(module.Name))
 			for _, check := range module.Checks {

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/help"
+	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 	"carbonio-check/subjects"
@@ -16,6 +17,9 @@ import (
 
 // subjectsTopic is the argument with which the command help lists the subjects.
 const subjectsTopic = "subjects"
+
+const outagesHelp = "Check whether mail, webmail and mail clients work on this node. The run starts no JVM, sends no " +
+	"mail and contacts no outside host, so it can be repeated every few minutes."
 
 // addHelp replaces cobra's help. Besides the commands, it covers "all", the subjects and the checks, which cobra knows
 // only as arguments of the root command.
@@ -37,7 +41,7 @@ func addHelp(root *cobra.Command, suite checks.Suite) {
 			return writeHelp(cmd.OutOrStdout(), topic, names, suite)
 		},
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-			return append(listCommandNames(root), subjectsTopic), cobra.ShellCompDirectiveNoFileComp
+			return append(listCommandNames(root), subjectsTopic, observe.OutagesKeyword), cobra.ShellCompDirectiveNoFileComp
 		},
 	})
 }
@@ -46,7 +50,8 @@ func addHelp(root *cobra.Command, suite checks.Suite) {
 // overview.
 func writeHelp(w io.Writer, cmd *cobra.Command, names []string, suite checks.Suite) error {
 	page := help.NewPage(w)
-	selection, err := runner.Select(suite, names)
+	expanded, checkNames := observe.ExpandOutages(observe.Options{}, names)
+	selection, err := runner.Select(suite, checkNames)
 
 	switch {
 	case cmd.HasParent():
@@ -57,7 +62,12 @@ func writeHelp(w io.Writer, cmd *cobra.Command, names []string, suite checks.Sui
 		writeOverview(page, cmd, suite)
 	case selection.IsAll():
 		page.Command(cmd)
+	case expanded.OnlyOutages:
+		page.Prose("Usage: carbonio-check outages [flags]")
+		page.Prose(outagesHelp)
+		writeSubjectHelp(page, suite, selection)
 	default:
+		page.Prose("Usage: carbonio-check " + strings.Join(selection.RequestedNames(), " ") + " [flags]")
 		writeSubjectHelp(page, suite, selection)
 	}
 	return page.Flush()
@@ -67,6 +77,7 @@ func writeHelp(w io.Writer, cmd *cobra.Command, names []string, suite checks.Sui
 func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
 	mainCommands := []help.Row{
 		{Name: runner.AllChecksKeyword, Text: "Run all checks on this node"},
+		{Name: observe.OutagesKeyword, Text: "Check only whether users can use their mail, at little cost"},
 		{Name: "upgrade", Text: "Check whether Carbonio can be upgraded, and list the manual steps"},
 	}
 	var otherCommands []string
@@ -102,8 +113,6 @@ func writeSubjectList(page *help.Page, suite checks.Suite) {
 
 // writeSubjectHelp describes the selected subjects and lists their selected checks.
 func writeSubjectHelp(page *help.Page, suite checks.Suite, selection runner.Selection) {
-	page.Prose("Usage: carbonio-check " + strings.Join(selection.RequestedNames(), " ") + " [flags]")
-
 	requested := catalogue.RequestedChecks(suite, selection)
 	for _, module := range suite.Modules() {
 		var rows []help.Row

@@ -31,6 +31,7 @@ together with the data of other nodes.`,
 				return writeObservations(cmd.Context(), newCommandEnv(cmd, suite), opts, isFleetNode, names)
 			}
 
+			opts, names = observe.ExpandOutages(opts, names)
 			env := newConfiguredEnv(cmd, suite, &opts.ConfigPaths)
 			env.Warn(env.ConfigNotes...)
 			return writeObservations(cmd.Context(), env, opts, isFleetNode, names)

@@ -72,6 +72,7 @@ func newRootCommand(suite checks.Suite) *cobra.Command {
 				return app.ExitCannotRun
 			}
 			opts.probes, names = observe.ExpandUpgrade(opts.probes, names)
+			opts.probes, names = observe.ExpandOutages(opts.probes, names)
 			opts.report.Invocation = invocation.Invocation{Command: repeatCommand(cmd), IsUnderSudo: isUnderSudo()}
 			env := newConfiguredEnv(cmd, suite, &opts.probes.ConfigPaths)
 			return checkThisNode(cmd.Context(), env, opts, names)

@@ -41,6 +41,8 @@ type Options struct {
 	// NoDiscovery limits a run without an inventory to this node's packages and /etc/hosts.
 	NoDiscovery bool
 
+	// OnlyOutages is set by the name "outages". The run then starts no JVM, and contacts no outside host.
+	OnlyOutages bool
 	// Skip lists the checks and modules to leave out.
 	Skip []string
 	// Timeout limits the duration of one probe.
@@ -106,6 +108,10 @@ func (o Options) readsAnotherRoot() bool { return o.Root != "" && filepath.Clean
 
 // SelectChecks returns the checks that the names of modules and checks select, without the skipped ones.
 func SelectChecks(suite checks.Suite, names, skip []string) (runner.Selection, error) {
+	if slices.Contains(names, OutagesKeyword) {
+		return runner.Selection{}, errOutagesNotAlone
+	}
+
 	skipped, err := config.SelectSkipped(suite, skip)
 	if err != nil {
 		return runner.Selection{}, fmt.Errorf("--skip: %w", err)

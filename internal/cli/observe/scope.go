@@ -19,6 +19,7 @@ import (
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/ldapurl"
 	"carbonio-check/internal/model/stage"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/secrets"
@@ -57,10 +58,21 @@ func BuildScope(
 	if env.DebugRedactor != nil {
 		host = env.DebugRedactor.WatchHost(host)
 	}
+	if opts.OnlyOutages {
+		host = confine.Commands(host)
+	}
 
 	scope, err := scopeBuilder{opts: opts, selection: selection, host: host, settings: loaded.Settings}.build(ctx)
 	if err != nil {
 		return checks.Scope{}, host, err
+	}
+
+	if opts.OnlyOutages {
+		if scope.Self().Phase != checks.Health {
+			return checks.Scope{}, host, errOutagesBeforeInstallation
+		}
+		// The network is confined only now, because the discovery has to find the nodes first.
+		host = confine.Network(host, scope)
 	}
 
 	loaded.ApplyTo(&scope)
