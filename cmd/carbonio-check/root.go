@@ -148,6 +148,9 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 		return observeAndJudge(ctx, env, opts, names)
 	}
 	job := reporting.Job{ConfigPaths: opts.probes.ConfigPaths, Deadline: opts.probes.Deadline, Timer: notify.NodeTimer, Look: look}
+	if opts.probes.OnlyOutages {
+		job.Timer, opts.report.OnlyHarm = notify.OutagesTimer, true
+	}
 	return reporting.PublishAndNotify(ctx, env, opts.report, job)
 }
 
