@@ -69,7 +69,9 @@ const junitPlatformSuiteName = "platform"
 // be too many. A single node that is down would then cause 40 failed tests. The report for 300 nodes would take 171 MB,
 // and GitLab accepts only 30 MB.
 //
-// CI servers identify a test by its suite, class and name, so these three stay the same whether a test passes or fails.
+// CI servers identify a test by its suite, class and name. These follow from the check and the target, and not from the
+// status. But many checks pass for a whole node and fail for a part of it, such as a unit, so the failure is another test
+// than the pass. Both names have been released, and must stay.
 func WriteJUnit(w io.Writer, report Report) error {
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err

@@ -148,7 +148,7 @@ func junitCases(t *testing.T, r Report) map[string]junitCase {
 	return cases
 }
 
-func TestJUnitNamesDoNotDependOnTheOutcome(t *testing.T) {
+func TestJUnitNameOfATargetDoesNotDependOnTheOutcome(t *testing.T) {
 	syntax := &checks.Check{ID: "hosts.syntax", Lines: true}
 
 	tests := map[string]checks.Status{
