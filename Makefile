@@ -104,7 +104,7 @@ test-slow: ## run the tests named TestSlow…, without the race detector
 
 generate: ## rewrite the pages, samples and lists that are generated from the catalogue
 	$(GO) test ./cmd/carbonio-check -run 'Page|Sample|^TestMan[A-Z]' -update
-	$(GO) test ./subjects -run 'Messages|ProbeKinds' -update
+	$(GO) test ./subjects -run 'Messages|ProbeKinds|Headlines' -update
 	$(GO) test ./fixtures/demo -run Everyday -update
 
 record: ## record what this version accepts and writes, in fixtures/released

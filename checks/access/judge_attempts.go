@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/imapclient"
 	"carbonio-check/internal/probe/roundtrip"
@@ -210,6 +211,7 @@ func (j tripJudge) failForLogin(attempt roundtrip.Attempt) checks.Finding {
 		reason = checks.Textf("%s, although its password is right", reason)
 	}
 	finding := roundTripCheck.Fail(j.result, j.targetOf(attempt), "the test account could not log in to %s because %s", attempt.Way, reason)
+	finding = headline.Mark(finding, "the test account cannot log in", "the test account logs in again")
 
 	// nginx only passes a login on. If it fails through each proxy, the fault may concern just one mailstore.
 	effect := way.service.Broken("the test account cannot log in to %s", attempt.Way)
@@ -276,6 +278,7 @@ func (j tripJudge) failForSending(attempt roundtrip.Attempt) checks.Finding {
 	finding := roundTripCheck.Fail(j.result, j.targetOf(attempt), "the test account could not send a message %s because %s",
 		way.origin, describeFailure(attempt, step)).
 		WithRemedy(j.sendingRemedy(attempt))
+	finding = headline.Mark(finding, "the test account cannot send mail", "the test account sends mail again")
 	effect := way.service.Broken("a test message %s was not accepted", way.origin)
 
 	if attempt.Way == roundtrip.Webmail {

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -57,6 +58,7 @@ func judgeDirectory(result directoryResult, directory outsideDirectory) checks.F
 
 	finding := directoryCheck.Fail(result, directory.Domain,
 		"the users of %s cannot log in because their external directory is unreachable", domains)
+	finding = headline.Mark(finding, "logins by outside directory fail", "logins by outside directory work")
 	for _, service := range []userservice.Service{userservice.Webmail, userservice.MailClients} {
 		effect := service.Degraded("the outside directory of some users is unreachable")
 		switch {

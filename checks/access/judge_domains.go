@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/english"
@@ -76,11 +77,12 @@ func failForDomains(basis checks.Basis, node string, domains []inactiveDomain) c
 	}
 
 	statuses := xslices.Map(domains, func(domain inactiveDomain) string { return domain.Name + " (" + string(domain.Status) + ")" })
-	return domainsCheck.Fail(basis, allDomainsTarget, "%s because %s", consequence, reason).
+	finding := domainsCheck.Fail(basis, allDomainsTarget, "%s because %s", consequence, reason).
 		Got("%s", english.ListUpTo(statuses, maxListed)).
 		Want("an active domain with users").
 		WithRemedy(first.remedy(node)).
 		Shows(effects...)
+	return headline.Mark(finding, "no login because no domain is active", "users can log in again")
 }
 
 // isTemporary reports whether the status is meant to end. The others are how a provider parks or dismisses a tenant.

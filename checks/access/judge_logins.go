@@ -286,6 +286,7 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 			finding = finding.CausedBy(cause)
 		}
 	}
+	finding = worst.withHeadline(finding)
 	finding.ErrorLines = worst.ErrorLines.Shown()
 	finding.MayBeConsequence = finding.Status == checks.Warn
 	return finding

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/read/maillog"
@@ -37,6 +38,7 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 	// Only webmail shows that the account's quota is not the reason.
 	case first.Message.IsLost && !isPartial && len(late) > 1 && slices.ContainsFunc(j.attemptsOf(roundtrip.Webmail), hasLoggedIn):
 		finding = roundTripCheck.Fail(j.result, target, "all %s was accepted and then lost; it is in no queue, and has not arrived", subject)
+		finding = headline.Mark(finding, "test mail was accepted and then lost", "test mail arrives again")
 		const loss = "test mail is accepted and then lost"
 		effects = []userservice.Effect{j.atMailstore(userservice.IncomingMail.Broken(loss)), userservice.MailClients.MayBeAffectedBy(loss)}
 	case first.Message.IsLost:

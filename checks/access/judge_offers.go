@@ -105,6 +105,7 @@ func judgeOffer(result offersResult) checks.Finding {
 	if protocol == submission && faulty[0].FailedStep == stepTLS {
 		finding = finding.CausedBy(checks.UnitRef(saslauthdUnit, node), address.Program(node, int(info.tlsPort)), address.LDAP(node))
 	}
+	finding = withOfferHeadline(finding, protocol == submission)
 	finding.Units = []string{info.unit}
 	return finding
 }

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/x/xslices"
@@ -99,6 +100,7 @@ func (j publicJudge) failForExpiry(response publicResponse, isEverywhere bool) c
 		j.site, checks.Amount(response.Certificate.Until.UTC().Format(time.DateOnly))).
 		WithRemedy(checks.Fixf("Renew the certificate on the reverse proxy or load balancer that responds at %s.", response.Address)).
 		Shows(affect("the certificate at %s has expired", j.site))
+	finding = headline.Mark(finding, "webmail's certificate has expired", "webmail's certificate is valid")
 	if slices.ContainsFunc(j.ownCertificates, j.hasExpired) {
 		finding = finding.CausedBy(checks.CertificateExpiryRef(nginxCertificatePath))
 	}
@@ -120,8 +122,10 @@ func (j publicJudge) warnOfServerError(response publicResponse) checks.Finding {
 }
 
 func (j publicJudge) warnOfStaging(response publicResponse) checks.Finding {
-	return webmailCheck.Warn(j.basis, publicTarget, "visitors of %s get a certificate from a staging CA, which no browser trusts", j.site).
+	finding := webmailCheck.Warn(j.basis, publicTarget,
+		"visitors of %s get a certificate from a staging CA, which no browser trusts", j.site).
 		WithRemedy(checks.Fixf("Install a certificate from a production CA on the reverse proxy or load balancer that responds at %s.",
 			response.Address)).
 		Shows(userservice.Webmail.NotSeen("the certificate at %s is from a staging CA; try it in a browser", j.site))
+	return headline.Mark(finding, "webmail's certificate is not trusted", "webmail's certificate is trusted")
 }

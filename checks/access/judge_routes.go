@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -54,9 +55,11 @@ func judgeFaultyHandlers(scope checks.Scope, result routesResult, faulty []looku
 
 	finding := clientsCheck.Fail(result, target, "IMAP logins fail because nginx's route lookup at %s", faulty[0].describeFault()).
 		Shows(userservice.MailClients.Broken("nginx cannot look up the users' mailstores").Through(platform.ComponentProxy, node))
+	finding = headline.Mark(finding, "IMAP logins fail", "IMAP logins work again")
 	if len(faulty) < len(data.Handlers) {
 		finding = clientsCheck.Warn(result, target, "nginx can use only %d of its %d route lookup handlers",
 			len(data.Handlers)-len(faulty), len(data.Handlers))
+		finding = headline.Mark(finding, "nginx has lost a route lookup handler", "nginx has all route lookup handlers")
 		finding.MayBeConsequence = true
 
 		// nginx tries the next handler only if it gets no connection (ngx_zm_lookup.c).

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
@@ -78,6 +79,7 @@ func failForSaslauthd(scope checks.Scope, result checks.LocalResult[saslauthdDat
 		WithRemedy(remedy).
 		CausedBy(checks.UnitRef(saslauthdUnit, node)).
 		Shows(userservice.MailClients.Broken("the login service for sending mail does not respond").Through(platform.ComponentMTA, node))
+	finding = headline.Mark(finding, "logins for sending mail fail", "logins for sending mail work again")
 	if hasTimedOut(data.Contact) {
 		// All processes of saslauthd may be waiting for a mailbox.
 		finding = finding.CausedBy(mailboxAddresses(scope, mailboxLoginPort)...)

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/remedy/permissions"
@@ -141,11 +142,13 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 			Got("%s", login.Contact).
 			CausedBy(certificateCauses(nginxCertificatePath)...).
 			Shows(j.through(userservice.Webmail.Broken("the proxy does not answer")))
+		finding = headline.Mark(finding, "webmail cannot be reached", "webmail works again")
 	default:
 		finding = webmailCheck.Fail(j.result, j.node, "the webmail login page returns %s", login.formatStatus()).
 			Got("%s", login.formatStatus()).
 			WithRemedy(loginPageRemedy(j.data)).
 			Shows(j.through(userservice.Webmail.Broken("the webmail login page returns %s", login.formatStatus())))
+		finding = headline.Mark(finding, "webmail's login page fails", "webmail works again")
 	}
 
 	finding.Units = []string{nginxUnit}
@@ -228,12 +231,14 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 			Got("%s", mailbox.formatStatus()).
 			WithRemedy(upstreamRemedy).
 			Shows(affect("the proxy reaches no mailbox (%s)", mailbox.formatStatus()))
+		finding = headline.Mark(finding, "webmail cannot reach the mailbox", "webmail works again")
 		finding.Units = []string{nginxUnit}
 	case mailbox.Status == 0:
 		finding = webmailCheck.Fail(j.result, j.node, "the mailstore is not responding to webmail requests").
 			Got("%s", mailbox.Contact).
 			WithRemedy(upstreamRemedy).
 			Shows(affect("the mailbox does not answer through the proxy"))
+		finding = headline.Mark(finding, "the mailbox does not answer webmail", "webmail works again")
 	default:
 		finding = webmailCheck.Fail(j.result, j.node, "a webmail request to the mailstore returned %s", mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/amount"
 )
 
@@ -79,10 +80,12 @@ func judgeServices(result checks.LocalResult[servicesData]) checks.Finding {
 	case data.isStopped(backupModuleServiceName):
 		stopped = backupModuleServiceName
 		finding = moduleRunningCheck.Fail(result, node, "the backup module is not running on %s", node).CausedBy(checks.LicenceRef())
+		finding = headline.Mark(finding, "the backup is not running", "the backup runs again")
 	case data.isStopped(smartScanServiceName) && data.isStopped(realtimeScannerServiceName):
 		stopped = smartScanServiceName
 		finding = moduleRunningCheck.Fail(result, node,
 			"neither SmartScan nor the Realtime Scanner is running on %s, so nothing is backed up", node)
+		finding = headline.Mark(finding, "nothing is being backed up", "the backup runs again")
 	case data.isStopped(smartScanServiceName):
 		stopped = smartScanServiceName
 		finding = moduleRunningCheck.Warn(result, node, "SmartScan is not scheduled on %s", node)

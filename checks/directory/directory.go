@@ -196,7 +196,7 @@ var serversProbeList = []checks.AnyProbe{serversProbe}
 var reachableCheck = &checks.Check{
 	ID:       checks.DirectoryReachableID,
 	Title:    "Every LDAP server responds on port 389, with working TLS where that is required",
-	Headline: checks.Headline{Problem: "connections to LDAP fail", Repair: "connections to LDAP work again"},
+	Headline: checks.Headline{Problem: "LDAP is down or has a TLS problem", Repair: "LDAP and its TLS work again"},
 	Why: "Without LDAP, users cannot log in and mail cannot be routed. service-discover also queries LDAP when it " +
 		"starts, and restarts every 15 seconds until LDAP responds. By default Carbonio uses no TLS towards LDAP, so " +
 		"a fault of the certificate fails only if localconfig.xml or a replication agreement requires TLS. " + responsetime.Rule,
@@ -411,7 +411,7 @@ var entryCountCheck = &checks.Check{
 var contentsCheck = &checks.Check{
 	ID:       "directory.contents",
 	Title:    "All LDAP masters have the same version of every entry",
-	Headline: checks.Headline{Problem: "the LDAP masters hold different data", Repair: "the LDAP masters hold the same data"},
+	Headline: checks.Headline{Problem: "data may differ between LDAP masters", Repair: "the LDAP masters hold the same data"},
 	Why: "If the masters differ, a password or an account setting depends on which master handles the request. " +
 		"Replication does not repair such differences, which can appear after a master is restored from a snapshot. " +
 		"The check compares entryUUID and entryCSN, and ignores entries that were changed in the last ten minutes " +
@@ -474,7 +474,7 @@ var replicationToolsCheck = &checks.Check{
 var canaryCheck = &checks.Check{
 	ID:       "directory.canary",
 	Title:    "A test entry that is written on one LDAP master reaches every server",
-	Headline: checks.Headline{Problem: "an LDAP test entry did not replicate", Repair: "LDAP test entries replicate again"},
+	Headline: checks.Headline{Problem: "the LDAP write test had a problem", Repair: "the LDAP write test passes again"},
 	Why: "If the test entry does not arrive, new passwords and accounts do not reach that server either. Only " +
 		"this test proves that replication works right now, and it also measures how long a change takes.",
 	Manual: clientToolsNote +

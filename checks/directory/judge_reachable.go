@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/ldapclient"
 )
 
@@ -37,6 +38,7 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 			Want("LDAP on 389/tcp").
 			CausedBy(checks.PingRef(node)).
 			WithRemedy(d.unresponsiveServerRemedy(server))
+		finding = headline.Mark(finding, "LDAP does not respond", "LDAP responds again")
 		if contact.State == peer.Refused || contact.State == peer.AcceptsButSilent || contact.State == peer.HungUp {
 			// The node itself has replied, so the network is not at fault.
 			finding.Units = []string{slapdUnit}

@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -107,10 +108,12 @@ func (d directoryState) judgeSpareServers(readers, writers cluster.PollResult[*s
 		return unknownServerList(d.scope, failureToleranceCheck, d, directoryTarget)
 	case readers.None() == cluster.Yes:
 		finding := failureToleranceCheck.Fail(d, directoryTarget, "no LDAP server is responding")
+		finding = headline.Mark(finding, "no LDAP server responds", "LDAP responds again")
 		return d.markOutageIfNoneServes(finding, d.serversFromAllVantages)
 	case writers.AtLeast(1) == cluster.No:
 		finding := failureToleranceCheck.Fail(d, directoryTarget,
 			"no LDAP master is accepting changes, so the directory is read-only")
+		finding = headline.Mark(finding, "LDAP is read-only", "LDAP accepts changes again")
 		return d.markOutageIfNoneServes(finding, xslices.Filter(d.serversFromAllVantages, (*serverState).isMaster))
 	case hasSpareReader == cluster.No && d.countUsableFromAnyNode() > 1:
 		return failureToleranceCheck.Fail(d, directoryTarget,

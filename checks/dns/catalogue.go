@@ -188,7 +188,7 @@ var mxCheck = &checks.Check{
 var webmailNameCheck = &checks.Check{
 	ID:       checks.DNSPublicID,
 	Title:    "The public webmail name resolves to a public address",
-	Headline: checks.Headline{Problem: "webmail has no public address in DNS", Repair: "webmail has a public address in DNS"},
+	Headline: checks.Headline{Problem: "webmail's DNS name is wrong or missing", Repair: "webmail's DNS name is correct"},
 	Why: "If this name does not resolve, users and mobile clients cannot reach webmail. The name is also used in " +
 		"certificates and in the proxy configuration.",
 	Manual: "host -t A mail.example.com",
@@ -204,7 +204,7 @@ var webmailNameCheck = &checks.Check{
 var spfCheck = &checks.Check{
 	ID:       "dns.spf",
 	Title:    "The mail domain has one valid SPF record",
-	Headline: checks.Headline{Problem: "the SPF record is invalid or missing", Repair: "the SPF record is valid"},
+	Headline: checks.Headline{Problem: "the SPF record is wrong or missing", Repair: "the SPF record is valid"},
 	Why: "Receivers are more likely to treat mail as forged if the domain's SPF record is missing, invalid or omits the sender. " +
 		"Before a single server is installed, the record must also allow its public address, unless relay_host is set.",
 	Manual: "host -t TXT example.com",
@@ -224,7 +224,7 @@ var spfCheck = &checks.Check{
 var dmarcCheck = &checks.Check{
 	ID:       "dns.dmarc",
 	Title:    "The mail domain has one valid DMARC record",
-	Headline: checks.Headline{Problem: "DMARC record is invalid or missing", Repair: "the DMARC record is valid"},
+	Headline: checks.Headline{Problem: "DMARC is not set up correctly", Repair: "DMARC is set up correctly"},
 	Why:      "Without DMARC, anyone can forge mail from the domain, and large providers may reject its bulk mail.",
 	Manual:   "dig +short TXT _dmarc.example.com",
 	Remedy:   dmarcRemedy(exampleDomain),
@@ -240,7 +240,7 @@ var dmarcCheck = &checks.Check{
 var dkimCheck = &checks.Check{
 	ID:       "dns.dkim",
 	Title:    "The DKIM signing key is published in DNS",
-	Headline: checks.Headline{Problem: "DKIM key in DNS is wrong or missing", Repair: "the DKIM key is published in DNS"},
+	Headline: checks.Headline{Problem: "DKIM is not set up correctly", Repair: "DKIM is set up correctly"},
 	Why: "If the DKIM key in DNS is missing or wrong, receivers cannot verify signatures and may treat mail as " +
 		"forged. DMARC accepts only signatures that match the sender's domain.",
 	Manual: "su - zextras -c 'carbonio prov gd example.com DKIMSelector DKIMDomain DKIMPublicKey'\n" +

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -99,6 +100,7 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 		CausedBy(checks.DefaultRouteRef(v.Vantage)).
 		AsGroup()
 	group.StandsOnUnknowns = true
+	group = headline.Mark(group, "DNS does not resolve outside names", "DNS resolves outside names again")
 
 	switch {
 	case responds.Status != checks.Pass:

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
@@ -130,6 +131,7 @@ func (v probingNode) judgeResolvers(maxLatency time.Duration, typicalLatencies m
 	group := resolversCheck.Fail(checks.Combine(v.effectiveResolvers()...), checks.ServiceTarget("all resolvers", v.Vantage),
 		"%s %s not responding, so %s DNS or all outgoing traffic",
 		english.Named("resolver", servers), english.ByCount(len(servers), "is", "are"), suspect)
+	group = headline.Mark(group, "no DNS resolver responds", "DNS works again")
 	for i, finding := range findings {
 		if slices.Contains(servers, finding.Target) {
 			findings[i] = finding.InGroup(group)
@@ -334,6 +336,7 @@ func (v probingNode) judgeAnyResolverResponds() checks.Finding {
 			len(poll.Yes), checks.CountOf(len(resolvers), "resolver"))
 	case cluster.No:
 		finding := resolversCheck.Fail(basis, v.Vantage, "no resolver is responding, so %s cannot look up names", v.Vantage)
+		finding = headline.Mark(finding, "no DNS resolver responds", "DNS works again")
 		return v.withNoUpstreamCause(cluster.CausedByMembers(finding, resolversCheck, resolvers))
 	}
 	return v.withNoUpstreamCause(resolversCheck.Unknown(basis, v.Vantage, "could not check whether any resolver is responding"))

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -107,6 +108,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 			Want("a majority of controllers").
 			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
 			AsOutage()
+		finding = headline.Mark(finding, "Kafka has lost its quorum", "Kafka has a quorum again")
 		return cluster.CausedByMembers(finding, brokersCheck, xslices.Filter(c.Members, brokerState.isDown))
 	case c.quorum == nil:
 		return quorumCheck.CouldNotCheck(c, clusterTarget, "%s", kraftBrokers[0].QuorumError)

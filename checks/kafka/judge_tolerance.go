@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -197,6 +198,7 @@ func (c clusterState) reportNoSpareBroker(base checks.Cluster, summary checks.Te
 
 	if _, bestCase := cluster.FailureTolerance(base); bestCase < 0 {
 		finding = c.asOutageIfCertain(finding)
+		finding = headline.Mark(finding, "too few Kafka brokers are left", "Kafka has enough brokers again")
 	}
 
 	return cluster.CausedByMembers(finding, brokersCheck, c.lost).CausedBy(

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/amount"
 )
 
@@ -36,6 +37,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 		finding := antivirusCheck.Fail(result, mta, "the virus scanner %s, so mail may be delivered unscanned", clamd.Contact).
 			Want("PONG").
 			WithRemedy(clamdDaemon.restartRemedy(scope.Vantage(mta).OS).InspectHere(clamdLogCommand))
+		finding = headline.Mark(finding, "the virus scanner does not work", "the virus scanner works again")
 		finding.Units = []string{clamdDaemon.unit}
 		return finding
 	case result.ProbeError() != checks.ProbeError{} || clamd.Version == "":

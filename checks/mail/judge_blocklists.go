@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
@@ -26,13 +27,14 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 	}
 
 	if rejecting := data.listsRejectingEveryone(); len(rejecting) > 0 {
-		return blocklistsCheck.Fail(result, mta,
+		finding := blocklistsCheck.Fail(result, mta,
 			"%s is refusing all external mail because every sender appears to be listed by %s",
 			mta, joinBlocklistZones(rejecting)).
 			Got("%s", formatBlocklistReplies(rejecting)).
 			Want("no DNS record for a sender that is not listed").
 			WithRemedy(removeBlocklistsRemedy(mta, rejecting).Then(useLocalDNSResolverRemedy)).
 			Shows(incomingMail.brokenAt(mta, "a blocklist lists every sender")...)
+		return headline.Mark(finding, "a blocklist rejects all incoming mail", "incoming mail is accepted again")
 	}
 
 	listing := xslices.Filter(data.Lists, func(list blocklist) bool { return len(list.OwnListed) > 0 })

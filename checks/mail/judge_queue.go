@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/words/amount"
@@ -101,16 +102,18 @@ func judgeBrokenSpool(basis checks.Basis, system checks.OS, mta string, data que
 		Then(postfixDaemon.restartRemedy(system))
 
 	if data.ListingCrashed {
-		return queueCheck.Fail(basis, mta, "Postfix cannot read its own queue").
+		finding := queueCheck.Fail(basis, mta, "Postfix cannot read its own queue").
 			Got("postqueue: malformed showq server response").
 			WithRemedy(remedy).
 			CausedBy(checks.DataDiskRef(checks.MailQueueData, mta))
+		return headline.Mark(finding, "Postfix cannot read its queue", "Postfix can use its queue again")
 	}
-	return queueCheck.Fail(basis, mta,
+	finding := queueCheck.Fail(basis, mta,
 		"Postfix cannot write to its queue because the owner or mode of the %s %s is wrong",
 		english.ByCount(len(data.UnwritableDirs), "directory", "directories"), english.List(data.UnwritableDirs)).
 		Want("directories in %s that the user postfix can read and write", spoolDir).
 		WithRemedy(remedy)
+	return headline.Mark(finding, "Postfix cannot write to its queue", "Postfix can use its queue again")
 }
 
 // report returns the finding for the problems, of which there may be none.

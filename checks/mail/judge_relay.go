@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -52,23 +53,25 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 	if invalid := xslices.Filter(data.Networks, hasHostBits); len(invalid) > 0 {
 		advice := checks.Fixf("Replace %s in mynetworks with single addresses. If "+
 			"every machine in that network should be allowed to relay mail, you can use the network address instead.", invalid)
-		return openRelayCheck.Fail(result, mta,
+		finding := openRelayCheck.Fail(result, mta,
 			"%s is deferring all external mail because mynetworks has an entry with host bits set (%s)",
 			mta, strings.Join(invalid, ", ")).
 			Got("%s", mynetworks).
 			Want("network addresses whose host bits are zero").
 			WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks).Or(advice)).
 			Shows(incomingMail.brokenAt(mta, "mynetworks is invalid")...)
+		return headline.Mark(finding, "Postfix defers all incoming mail", "Postfix accepts incoming mail again")
 	}
 	if !slices.ContainsFunc(data.Networks, networkIncludesOutsiders) {
 		return judgeTrustedClients(scope, result, mta, data)
 	}
 
 	advice := checks.Fixf("Limit mynetworks to the platform's nodes. Add other machines only if they need to relay mail.")
-	return openRelayCheck.Fail(result, mta, "%s is an open relay because mynetworks includes outside addresses", mta).
+	finding := openRelayCheck.Fail(result, mta, "%s is an open relay because mynetworks includes outside addresses", mta).
 		Got("%s", mynetworks).
 		Want("only the platform's own networks").
 		WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks))
+	return headline.Mark(finding, "Postfix is an open relay", "Postfix is no open relay any more")
 }
 
 // correctMynetworksRemedy returns the advice with a command that replaces each faulty entry of mynetworks by the
@@ -149,11 +152,12 @@ func judgeOpenRelayAttempt(
 	case attempt.Accepted && mynetworks.includesClient(attempt.Source) == cluster.No && len(mynetworks.Networks) > 0:
 		remedy := checks.Fixf("Add reject_unauth_destination to smtpd_relay_restrictions. This command shows the current value.").
 			InspectOn(mta, "%s", fix.AsZextras("%s smtpd_relay_restrictions", carbonio.PostconfPath))
-		return openRelayCheck.Fail(result, mta,
+		finding := openRelayCheck.Fail(result, mta,
 			"%s is an open relay that lets %s send mail to other domains", mta, attempt.Source).
 			Got("mynetworks: %s", strings.Join(mynetworks.Networks, " ")).
 			Want("Relay access denied").
 			WithRemedy(remedy)
+		return headline.Mark(finding, "Postfix is an open relay", "Postfix is no open relay any more")
 	case attempt.Accepted:
 		return openRelayCheck.Skip(result, mta,
 			"%s relays mail for this node, so the open relay test must run on a machine outside mynetworks",

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/errortext"
@@ -213,9 +214,11 @@ func judgeLMTP(result checks.LocalResult[lmtpData]) checks.Finding {
 		finding = mailstoreCheck.Fail(result, target, "the mailstore %s is refusing mail (%s)", node, errortext.Quote(data.Refusal)).
 			Got("%s in reply to %s", data.Refusal, data.Command).
 			Want("250 OK")
+		finding = headline.Mark(finding, "the mailbox refuses incoming mail", "the mailbox accepts mail again")
 	default:
 		finding = mailstoreCheck.Fail(result, target, "the LMTP server on %s:%s %s", node, port, data.Contact).
 			WithEvidence("step", "%s", data.Command)
+		finding = headline.Mark(finding, "the mailbox takes no incoming mail", "the mailbox accepts mail again")
 		finding.Units = []string{mailboxDaemon.unit}
 	}
 

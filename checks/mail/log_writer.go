@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/read/localuser"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/remedy/permissions"
@@ -196,6 +197,7 @@ func judgeLogWriters(scope checks.Scope, observations checks.Observations) []che
 		reason, remedy := log.describeCause()
 		finding := trafficCheck.Warn(result, checks.ServiceTarget("log", mta), "Postfix's lines do not reach %s %s", log.Path, reason).
 			WithRemedy(remedy.OnNode(mta))
+		finding = headline.Mark(finding, "the mail log is not being written", "the mail log is written again")
 		if age := result.At.Sub(log.LastLine); !log.LastLine.IsZero() && age >= time.Minute {
 			finding = finding.Got("the last Postfix line is %s old", amount.Age(age))
 		}

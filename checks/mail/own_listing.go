@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
 )
@@ -78,7 +79,8 @@ func warnOfOwnListing(basis checks.Basis, mta string, lists []blocklist) checks.
 		addresses = append(addresses, xslices.Map(list.OwnListed, netip.Addr.String)...)
 	}
 
-	return blocklistsCheck.Warn(basis, mta, "the MTA's address %s is listed by %s, so other servers may reject its mail",
+	finding := blocklistsCheck.Warn(basis, mta, "the MTA's address %s is listed by %s, so other servers may reject its mail",
 		strings.Join(xslices.SortedUnique(addresses), ", "), joinBlocklistZones(lists)).
 		WithRemedy(checks.Fixf("Look up the reason for the listing on the blocklist's website. Fix the cause, then request removal from the list."))
+	return headline.Mark(finding, "the server is on a spam blocklist", "the server is on no spam blocklist")
 }

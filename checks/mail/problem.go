@@ -94,6 +94,7 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 	finding := withOtherProblems(newFinding(basis, mta, "%s", texts[worst]), others).
 		WithRemedy(remedy.OnNode(mta)).
 		Shows(effects...)
+	finding = problems[worst].withHeadline(finding)
 	finding.ErrorLines = problems[worst].errorLines
 	for _, shown := range faults {
 		finding = shown.Mark(finding)

@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/errortext"
@@ -206,6 +207,7 @@ func (j smtpRouteJudge) judge(isOnlyRoute bool) checks.Finding {
 	leadsToPostfix := slices.ContainsFunc(failed, j.leadsToPostfix)
 
 	finding := mailstoreCheck.Fail(j.basis, j.target(), "%s cannot send mail, because its SMTP server %s", webmail, reason)
+	finding = headline.Mark(finding, "webmail cannot send mail", "webmail can send mail again")
 	switch {
 	case len(failed) < len(j.Servers):
 		finding = mailstoreCheck.Warn(j.basis, j.target(), "%s has lost one of its SMTP servers, because %s", webmail, reason)

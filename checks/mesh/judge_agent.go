@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -42,6 +43,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			Got("connection refused").
 			Want("a response").
 			CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node), checks.UnitRef(agentUnit, node))
+		finding = headline.Mark(finding, "Consul is not running", "Consul runs again")
 		finding.Units = []string{agentUnit}
 		return markAgentStopped(finding, node), "the Consul agent is not running"
 

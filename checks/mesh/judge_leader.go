@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -53,12 +54,13 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 
 		remedy := checks.Fixf("Find out why the two Consul clusters have not joined each other.").
 			InspectHere("consul members\n" + inspectAgentCommand)
-		return leaderCheck.Fail(s, wholeMeshTargetName,
+		finding := leaderCheck.Fail(s, wholeMeshTargetName,
 			"Consul has split into two clusters, with this node in one and %s in the other",
 			english.List(otherMesh)).
 			Got("%s", leaders).
 			Want("one leader").
 			WithRemedy(remedy)
+		return headline.Mark(finding, "Consul has split into two clusters", "Consul is one cluster again")
 	}
 
 	return leaderCheck.Pass(s, wholeMeshTargetName,
@@ -84,6 +86,7 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 		Want("the address of a leader").
 		WithRemedy(runOnServers(diagnoseElectionAdvice, s.servers, inspectAgentCommand).AsReadOnly()).
 		AsOutage()
+	finding = headline.Mark(finding, "Consul has no leader", "Consul has a leader again")
 	if working := s.classifyVotersByHealth(); working.AtLeast(s.quorum()) != cluster.Yes {
 		finding = cluster.CausedByMembers(finding, membersCheck, working.No)
 		finding = cluster.CausedByMembers(finding, agentCheck, working.Unseen)

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -169,6 +170,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses []meshState) checks.Finding {
 	status := formatMemberStatus(member.Status)
 	finding := membersCheck.Fail(s, node, `%s is marked as "%s" in Consul`, node, status).Got("%s", status).Want("alive")
+	finding = headline.Mark(finding, "the node has dropped out of Consul", "the node is back in Consul")
 
 	dissenters := xslices.Filter(witnesses, func(other meshState) bool {
 		return other.Vantage != node && other.preferredMemberOfNode(node).Status == memberStatusAlive

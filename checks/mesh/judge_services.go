@@ -148,6 +148,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		WithRemedy(s.inspectInstanceRemedy(instance))
 	finding = fault.Unhealthy.Of(unit, instance.node).Mark(finding)
 	finding.Units = instance.units()
+	finding = instance.withHeadline(finding)
 
 	if instance.service != "" {
 		finding = finding.CausedBy(fault.OwnHealthRef(instance.service, instance.node))

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -98,10 +99,11 @@ func (s meshState) serverCluster() checks.Cluster {
 // judgeFailureTolerance returns a finding on whether the mesh keeps its quorum if one more server is lost.
 func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding {
 	if reply, leaderless := s.findNoLeaderReply(); leaderless {
-		return failureToleranceCheck.Fail(s, wholeMeshTargetName, "Consul has stopped working").
+		finding := failureToleranceCheck.Fail(s, wholeMeshTargetName, "Consul has stopped working").
 			Got("%s", reply).
 			CausedBy(leaderCheck.Ref(wholeMeshTargetName)).
 			AsOutage()
+		return headline.Mark(finding, "Consul has stopped working", "Consul works again")
 	}
 
 	tolerance, bestCaseTolerance := cluster.FailureTolerance(servers)
@@ -127,6 +129,7 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 			Got("%s", got).
 			WithRemedy(s.inspectFailedServersRemedy()).
 			AsOutage()
+		finding = headline.Mark(finding, "Consul's writes are hanging", "Consul works again")
 		return cluster.CausedByMembers(finding, replicationCheck, s.summary.stalled)
 
 	case len(s.summary.unhealthy) > 0 && s.Autopilot.Value == nil:

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -95,6 +96,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	}
 
 	finding := leaderCheck.Fail(c.provenance, clusterTarget, "the PostgreSQL cluster has no leader%s", c.missingStatusSuffix())
+	finding = headline.Mark(finding, "PostgreSQL has no leader", "PostgreSQL has a leader again")
 	switch {
 	case len(c.membersReportingPause()) > 0:
 		finding = finding.CausedBy(failoverPausedCheck.Ref(clusterTarget)).WithRemedy(c.resumeFailoverRemedy())
@@ -116,6 +118,7 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 		"PostgreSQL is accepting writes on %s at the same time, so the data is diverging", formatNodes(leaders)).
 		Got("%s", c.describeRoles()).
 		Want("one leader")
+	finding = headline.Mark(finding, "PostgreSQL has several leaders", "PostgreSQL has one leader again")
 
 	holder, lockIsHeld := c.lockHolder()
 	if !lockIsHeld || c.isLeader(holder) != cluster.Yes || slices.ContainsFunc(leaders, c.isFromOtherCluster) {

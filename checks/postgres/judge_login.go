@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -142,6 +143,7 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 			Got("%s", refusal.Message).
 			Want("a server that accepts logins").
 			WithRemedy(showLog)
+		warning = headline.Mark(warning, "PostgreSQL refuses logins for now", "PostgreSQL accepts logins again")
 		return markPossibleDemotion(warning, node)
 	case refusal.namesHBA():
 		// The file may keep out only this login, and rightly so. postgres.haproxy tests Carbonio's own roles.
@@ -157,11 +159,12 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 			"PostgreSQL on %s rejected the credentials in logins.postgres", node).
 			Got("%s", refusal.Message)
 	}
-	return connectionsCheck.Fail(result, node, "PostgreSQL on %s is refusing logins", node).
+	finding := connectionsCheck.Fail(result, node, "PostgreSQL on %s is refusing logins", node).
 		Got("%s: %s", refusal.Code, refusal.Message).
 		Want("a server that accepts logins").
 		WithRemedy(showLog).
 		CausedBy(dataDiskRef(node))
+	return headline.Mark(finding, "PostgreSQL refuses logins", "PostgreSQL accepts logins again")
 }
 
 // judgeConnections checks that a server has connections to spare.

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/platform"
 )
 
@@ -235,10 +236,12 @@ func (c clusterState) judgeFailureTolerance(
 	case c.areCommitsBlocked():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"all PostgreSQL writes are stuck waiting for a synchronous standby")
+		failure = headline.Mark(failure, "PostgreSQL's writes are hanging", "PostgreSQL accepts writes again")
 	case c.leaderRefusesWrites():
 		failure = failureToleranceCheck.Fail(c.provenance, clusterTarget,
 			"the PostgreSQL cluster is not accepting writes").
 			CausedBy(leaderCheck.Ref(clusterTarget))
+		failure = headline.Mark(failure, "PostgreSQL accepts no writes", "PostgreSQL accepts writes again")
 		if leader := leaders.Yes[0]; c.isMissingUnmanagedStandby(leader) {
 			failure = failure.CausedBy(writesCheck.Ref(leader.Node()))
 		}

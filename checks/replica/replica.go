@@ -123,7 +123,7 @@ var licenceCheck = &checks.Check{
 var brokersCheck = &checks.Check{
 	ID:       "replica.brokers",
 	Title:    "Carbonio is configured with all Kafka brokers, and this mailstore can reach them",
-	Headline: checks.Headline{Problem: "replication lacks a Kafka broker", Repair: "replication reaches all Kafka brokers"},
+	Headline: checks.Headline{Problem: "replication has a Kafka problem", Repair: "replication reaches all Kafka brokers"},
 	Why: "Mailbox changes reach their replicas through Kafka, so replication stops if no configured broker is " +
 		"available. If only one of three brokers is configured, replication stops when that broker fails.",
 	Manual: "su - zextras -c 'carbonio config get global brokers'\n" +

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/judge/impact"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -262,6 +263,7 @@ func (p platformState) addCausesOfUncheckedMembers(finding checks.Finding, clust
 // outage.
 func (p platformState) reportStoppedServices() checks.Finding {
 	finding := failureToleranceCheck.Fail(p.provenance, platformTarget, "an outage is affecting %s", p.now.Clusters.Describe())
+	finding = headline.Mark(finding, "a cluster has stopped working", "the clusters work again")
 
 	moduleWarned := false
 	for _, service := range p.reportedClusters {

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/judge/impact"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -53,6 +54,7 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 		finding := failureToleranceCheck.Warn(p.provenance, node, "%s, %s will stop working", condition, stops.Describe()).
 			Got("stops %s", stops).
 			Want("stops %s, as on a healthy platform", cmp.Or(byDesign.String(), "nothing"))
+		finding = headline.Mark(finding, "the platform cannot lose this node", "the platform can lose this node")
 		if extra.Clusters.IsEmpty() || len(p.services.describeFailedNodes()) == 0 && len(p.down) > 0 {
 			finding.Marks.Add(mark.SparesClusters)
 		}

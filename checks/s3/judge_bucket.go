@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -172,9 +173,10 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 		remedy := checks.Fixf("List the existing buckets, then correct the bucket name in the configuration "+
 			"or create the bucket.").
 			Inspect("%s s3 ls", b.awsCommand())
-		return bucketCheck.Fail(b, target, "the bucket %s does not exist", config.Bucket).
+		finding := bucketCheck.Fail(b, target, "the bucket %s does not exist", config.Bucket).
 			Got("%s", first.Error).
 			WithRemedy(remedy)
+		return headline.Mark(finding, "the S3 bucket does not exist", "the S3 bucket exists")
 	case first.isServerError():
 		return b.judgeServerErrors([]stepOutcome{first})
 	}
@@ -214,11 +216,12 @@ func (b bucketResult) judgeBucket() checks.Finding {
 	target := b.Target.Name
 
 	if i := slices.IndexFunc(b.Steps, func(step stepOutcome) bool { return step.Full }); i >= 0 {
-		return bucketCheck.Fail(b, target, "the object storage is full (%s)", b.Steps[i].formatStatus()).
+		finding := bucketCheck.Fail(b, target, "the object storage is full (%s)", b.Steps[i].formatStatus()).
 			Got("%s", b.Steps[i].Error).
 			WithRemedy(checks.Fixf("Free up space on the object storage, or raise the quota of bucket %s.", b.Target.Ask.Bucket)).
 			Shows(userservice.IncomingMail.MayBeAffectedBy("the object storage is full")).
 			AsOutage()
+		return headline.Mark(finding, "the S3 storage is full", "the S3 storage accepts data again")
 	}
 
 	failed := xslices.Filter(b.Steps, func(step stepOutcome) bool {
@@ -250,13 +253,14 @@ func (b bucketResult) judgeBucket() checks.Finding {
 func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 	messages := xslices.Map(failed, func(step stepOutcome) string { return step.Error })
 
-	return bucketCheck.Fail(b, b.Target.Name, "the object storage is returning server errors (%s)", failed[0].formatStatus()).
+	finding := bucketCheck.Fail(b, b.Target.Name, "the object storage is returning server errors (%s)", failed[0].formatStatus()).
 		Got("%s", strings.Join(messages, "\n")).
 		Want("every request succeeds").
 		WithRemedy(checks.Fixf("Check that the object storage has started and that enough of its disks and servers are online. On SeaweedFS, also check the bucket quota.")).
 		CausedBy(endpointCheck.Ref(b.Target.Address)).
 		Shows(userservice.IncomingMail.MayBeAffectedBy("the object storage returns errors")).
 		AsOutage()
+	return headline.Mark(finding, "S3 returns server errors", "S3 works again")
 }
 
 // unexpectedSettings returns a line for each problem that the bucket has (object lock, versioning or throttling), and

@@ -2,8 +2,10 @@ package services
 
 import (
 	"cmp"
+	"fmt"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
 )
 
@@ -38,4 +40,25 @@ func withRecoveryHeadline(finding checks.Finding, unit string) checks.Finding {
 
 func withJustStartedHeadline(finding checks.Finding, unit string) checks.Finding {
 	return headline.Unit(unit).Mark(finding, "has only just started", "runs again")
+}
+
+// withHealthHeadline returns a problem of a health endpoint with a headline that names the unit behind it.
+func withHealthHeadline(finding checks.Finding, result healthResult) checks.Finding {
+	name := headline.Unit(checks.UnitOfMeshService(result.Target.Name))
+	reply, _ := result.Data()
+
+	switch {
+	case finding.Status == checks.Warn:
+		return name.Mark(finding, "lacks a dependency", "is healthy again")
+	case finding.Status != checks.Fail:
+		return finding
+	case reply.State != peer.Open:
+		return name.Mark(finding, "does not respond", "responds again")
+	}
+	return name.Mark(finding, "is unhealthy", "is healthy again")
+}
+
+// withPortHeadline returns the failure of a port with a headline that names the unit that owns it, if that is known.
+func withPortHeadline(finding checks.Finding, unit string, port int) checks.Finding {
+	return headline.Unit(unit).Mark(finding, fmt.Sprintf("fails on port %d", port), fmt.Sprintf("responds on port %d again", port))
 }

@@ -29,6 +29,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 	for result := range healthProbe.Results(observations) {
 		finding := nodes.judgeHealth(scope, result)
+		finding = withHealthHeadline(finding, result)
 		unit := checks.UnitOfMeshService(result.Target.Name)
 		if finding.Status == checks.Fail {
 			finding.Units = []string{unit}

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -178,6 +179,7 @@ func (j logJudge) judgeExhaustedResource(result logResult, match logSignatureMat
 		CausedBy(causes...).
 		WithRemedy(remedy)
 	finding.MayBeConsequence = len(causes) > 0
+	finding = headline.Unit(log.unit).Mark(finding, "ran out of "+name, "no longer runs out of "+name)
 	finding.Units = []string{log.unit}
 
 	service, _ := j.nodes.findService(log.unit, node)

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -79,10 +80,11 @@ func failOwnFirewall(node string, blocked []portResult) checks.Finding {
 	remedy := checks.Fixf("Change the firewall rule that blocks connections from the node to its own address.").
 		Do(firewall.ShowRules{})
 
-	return portsCheck.Fail(checks.Combine(blocked...), checks.ServiceTarget("firewall", node),
+	group := portsCheck.Fail(checks.Combine(blocked...), checks.ServiceTarget("firewall", node),
 		"the firewall on %s is blocking the node from reaching its own services", node).
 		Got("blocked TCP ports: %s", strings.Join(xslices.Map(ports, strconv.Itoa), ", ")).
 		Want("the firewall accepts all traffic on the loopback interface").
 		WithRemedy(remedy).
 		AsGroup()
+	return headline.Mark(group, "the firewall blocks local services", "local services are reachable again")
 }

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -90,6 +91,7 @@ func (f portFault) fail(scope checks.Scope, results []portResult) checks.Finding
 			Got("%s on loopback only", ports).
 			Want("%s on %s", ports, scope.Node(f.node).Address).
 			WithRemedy(listenOnNodeAddressRemedy(f.unit))
+		group = headline.Unit(f.unit).Mark(group, "listens only on loopback", "is reachable again")
 		group.ExplainsUnits = true
 	} else {
 		protocols := xslices.Map(results, func(result portResult) string { return result.Target.Ask.Name })
@@ -97,6 +99,7 @@ func (f portFault) fail(scope checks.Scope, results []portResult) checks.Finding
 			Got("no response on %s", ports).
 			Want("%s", strings.Join(xslices.SortedUnique(protocols), ", ")).
 			WithRemedy(correctLoggedErrorRemedy(scope.Vantage(f.node).OS, f.unit))
+		group = headline.Unit(f.unit).Mark(group, "does not respond", "responds again")
 	}
 
 	group.Units = []string{f.unit}

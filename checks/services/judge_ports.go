@@ -176,6 +176,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	if unit != "" {
 		finding.Units = []string{unit}
 	}
+	finding = withPortHeadline(finding, unit, protocol.Port)
 	finding.ErrorLines = reply.ErrorLines.Shown()
 
 	remedy = remedy.InspectHere("ss -ltnp 'sport = :%d'", protocol.Port)

@@ -159,7 +159,7 @@ func judgeDeadFilesystem(filesystem filesystemResult, filesystems []filesystemRe
 	switch {
 	case usage.HasIOError:
 		finding = diskErrorsCheck.Fail(filesystem, point, "%s cannot be read because of an I/O error on its file system", point)
-		finding = headline.Disk(point).Mark(finding, "has I/O errors", "can be read again")
+		finding = headline.Disk(point).Mark(finding, "cannot be read", "can be read again")
 	case usage.IsHung:
 		finding = diskErrorsCheck.Fail(filesystem, point, "%s cannot be read because its file system is not responding", point)
 		finding = headline.Disk(point).Mark(finding, "does not respond", "responds again")

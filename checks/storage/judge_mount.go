@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -183,10 +184,11 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 		return l.judgeFstabEncodingFlaw(intended)
 
 	case boot.effectiveEntry() != nil && boot.isMountedAfterBoot() && !boot.DiskMissing:
-		return optMountCheck.Fail(l, optDir,
+		finding := optMountCheck.Fail(l, optDir,
 			"/opt is not mounted, but %s lists it, so the mount at the next boot will hide the files that are there now",
 			boot.configFilePath()).
 			WithRemedy(mountIfEmptyRemedy(optDir))
+		return headline.Mark(finding, "/opt is not mounted", "/opt is mounted again")
 
 	case l.isOptOnRootDevice() && l.ZextrasMount.Device != l.RootMount.Device:
 		return l.judgeNotSeparate(optMountCheck.Warn,
@@ -237,5 +239,6 @@ func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 			"%s is not mounted because %s refers to %s, which does not exist", point, file, entry.Spec).
 			WithRemedy(attachDiskRemedy(point, boot))
 	}
+	finding = headline.Disk(point).Mark(finding, "is not mounted", "is mounted again")
 	return withStoresBelow(finding, point).Got("%s", missing.ParentMount).Want("%s on %s", entry.Spec, point)
 }

@@ -66,6 +66,9 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 		Got("%s", strings.Join(mount.Options, ",")).
 		Want("%s", joinPermissiveOptions(restrictedNow)).
 		WithRemedy(volume.askIfShared(lift))
+	if restrictedNow[0] == "ro" {
+		finding = withReadOnlyHeadline(finding)
+	}
 	if restrictedNow[0] == "ro" && strings.HasPrefix(mount.Type, "ext") {
 		finding = finding.WithEvidence("note", "the kernel may have made the file system read-only after a disk error")
 	}

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -88,8 +89,8 @@ func judgeFailedUnits(result pernode.Result[failedUnitsData]) []checks.Finding {
 
 			remedy := checks.Fixf("Find the cause in the unit's log, fix it, and restart the unit.").
 				InspectHere("journalctl -n 30 -u %s", name)
-			warnings = append(warnings,
-				failedUnitsCheck.Warn(result, name, "%s has failed, so %s", name, watched.effect).WithRemedy(remedy))
+			warning := failedUnitsCheck.Warn(result, name, "%s has failed, so %s", name, watched.effect).WithRemedy(remedy)
+			warnings = append(warnings, headline.Unit(name).Mark(warning, "has failed", "works again"))
 		}
 	}
 

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -77,6 +78,7 @@ func warnOfNewerCarbonioRelease(input judgeInput) []checks.Finding {
 		"Carbonio %s is newer than this version of carbonio-check, so it is treated as release %s",
 		newest, platform.Newest).
 		WithRemedy(checks.Fixf("Install a newer version of carbonio-check on the machine that generates the report."))
+	finding = headline.Mark(finding, "Carbonio is newer than carbonio-check", "carbonio-check knows this release")
 	return []checks.Finding{finding}
 }
 

@@ -147,7 +147,7 @@ var upgradePhaseList = []checks.Phase{checks.Upgrade}
 var upgradePathCheck = &checks.Check{
 	ID:       "upgrade.path",
 	Title:    "Every node can be upgraded to the new release on its current operating system",
-	Headline: checks.Headline{Problem: "the planned upgrade is not possible", Repair: "the planned upgrade is possible"},
+	Headline: checks.Headline{Problem: "the upgrade path is not supported", Repair: "the upgrade path is supported"},
 	Why: "If even one node cannot be upgraded, the platform stops working correctly. The packages of a release exist only for the " +
 		"operating systems that it supports. To change the operating system, first upgrade Carbonio, " +
 		"and then upgrade the operating system. Finally, upgrade Carbonio's packages again from the repository for the new operating system.",
@@ -184,7 +184,7 @@ var manualStepsCheck = &checks.Check{
 var licenceCheck = &checks.Check{
 	ID:       "upgrade.licence",
 	Title:    "The license is active and covers the new release",
-	Headline: checks.Headline{Problem: "the license does not cover the upgrade", Repair: "the license covers the upgrade"},
+	Headline: checks.Headline{Problem: "the license will stop the upgrade", Repair: "the license covers the upgrade"},
 	Why: "Without a license for the new release, the upgrade stops at a prompt, and the platform may be " +
 		"unsupported afterward. Since 26.9, the upgrade playbook checks the license on each mailstore. If the license is " +
 		"missing, has expired or covers only older releases, the playbook continues only after someone types IAMSURE.",

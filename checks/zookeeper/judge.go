@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -173,10 +174,11 @@ func (e ensembleState) judgeLeader() checks.Finding {
 
 	switch {
 	case len(e.leaders) > 1:
-		return serverModeCheck.Fail(e, ensembleTarget, "%d ZooKeeper servers claim to be the leader", len(e.leaders)).
+		finding := serverModeCheck.Fail(e, ensembleTarget, "%d ZooKeeper servers claim to be the leader", len(e.leaders)).
 			Got("%s", leaderNames).
 			Want("one leader").
 			WithRemedy(showMembershipRemedy(e.leaders...))
+		return headline.Mark(finding, "ZooKeeper has several leaders", "ZooKeeper has one leader again")
 	case !e.knowsAllServers():
 		return e.unknownWithoutInventory(serverModeCheck)
 	case e.isSingleServer():
@@ -363,11 +365,13 @@ func (e ensembleState) judgeFailureTolerance(summary checks.Cluster) checks.Find
 	switch {
 	case spare < 0:
 		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper has lost its quorum and stopped working").AsOutage()
+		finding = headline.Mark(finding, "ZooKeeper has stopped working", "ZooKeeper works again")
 	case spare == 0:
 		finding = failureToleranceCheck.Fail(e, ensembleTarget, "ZooKeeper will stop if one more server fails")
 	default:
 		finding = failureToleranceCheck.Fail(e, ensembleTarget,
 			"%s among the servers in the inventory", e.describeLeaderProblem())
+		finding = headline.Mark(finding, "ZooKeeper has no single leader", "ZooKeeper has one leader again")
 	}
 
 	remedy := checks.Fixf("Restore the servers that are down before you restart any other server.")
