@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/journal"
@@ -165,6 +166,5 @@ func (n *nodeServices) judgeCrash(unit string, latest crash) checks.Finding {
 	}
 
 	finding.Marks.Add(mark.Event)
-	finding.Marks.SetHeadline(mark.Headline{Problem: unit + " crashed and was restarted"})
-	return finding
+	return headline.Unit(unit).Mark(finding, "crashed and restarted", "runs again")
 }

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/growth"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
@@ -98,10 +99,7 @@ func predictFull(scope checks.Scope, result filesystemResult, usage filesystemDa
 // It keeps its fingerprint, because the reserve alone decides whether the warning is news again.
 func withForecast(warning checks.Finding, point string, forecast growth.Forecast, minFreePercent float64) checks.Finding {
 	warning.Marks.SetPlainMessage(warning.Message.WithoutAmounts())
-	warning.Marks.SetHeadline(checks.Headline{
-		Problem: point + " will be full on " + forecast.Full.Format("2 Jan"),
-		Repair:  point + " has enough space again",
-	})
+	warning = headline.Disk(point).Mark(warning, "will be full on "+forecast.Full.Format("2 Jan"), "is no longer filling up")
 
 	warning.Message = checks.Textf("%s has grown by %s a day for a week, and will be full on %s",
 		point, amount.Size(forecast.BytesPerDay), checks.Amount(forecast.Full.Format(time.DateOnly)))

@@ -123,7 +123,7 @@ func (m Mail) compose(recipient string, message Message) (*gomail.Msg, error) {
 	sender := email.GetFrom()[0].Address
 	email.SetMessageIDWithValue(rand.Text() + sender[strings.LastIndex(sender, "@"):])
 	email.SetGenHeader("Auto-Submitted", "auto-generated") // This prevents vacation replies (RFC 3834).
-	email.Subject(message.subject)
+	email.Subject(message.Subject())
 	email.SetBodyString(gomail.TypeTextPlain, strings.TrimSpace(message.body)+"\n")
 	return email, nil
 }

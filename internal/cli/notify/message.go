@@ -26,6 +26,9 @@ type Message struct {
 	body string
 }
 
+// Subject returns the subject of the mail, which is also the first line in a chat.
+func (m Message) Subject() string { return m.subject }
+
 // A Style is a form of the messages, and the value of the setting notify.style.
 type Style string
 

@@ -37,7 +37,7 @@ func (w Webhook) post(ctx context.Context, readSecret SecretReader, message Mess
 	if err != nil {
 		return err
 	}
-	body, err := json.Marshal(map[string]string{"text": joinLines(message.subject, message.summary)})
+	body, err := json.Marshal(map[string]string{"text": joinLines(message.Subject(), message.summary)})
 	if err != nil {
 		return err
 	}

@@ -124,7 +124,7 @@ func TestARunOfSomeChecksSaysNothingAboutTheOthers(t *testing.T) {
 	simulate(t, strings.Replace(mailOnlyConfig, "news", "classic", 1), func(t *testing.T, s *site) {
 		assert.Len(t, s.daily(healthy.withDiskAt(92)).mails, 1)
 
-		result := s.run(t.Context(), notify.NodeTimer, []string{"services", "mail"}, []scene{healthy})
+		result := s.daily(scene{recording: "healthy", only: []string{"services", "mail"}})
 		assert.Empty(t, result.mails)
 		assert.Empty(t, result.stdout)
 		assert.Empty(t, s.daily(healthy.withDiskAt(92)).mails)
@@ -145,6 +145,14 @@ func TestWhatHasGoneAtTheSecondLookIsOnlyRecorded(t *testing.T) {
 		assert.Equal(t, 1, s.daily(healthy.withDiskAt(92)).looks, "a warning needs no second look")
 		assert.Equal(t, 2, s.daily(postfixStopped).looks)
 		assert.Equal(t, 1, s.daily(postfixStopped).looks, "nor does a failure that is known")
+	})
+}
+
+func TestAStartingUnitGetsFiveMinutes(t *testing.T) {
+	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
+		result := s.daily(mailboxStarting)
+		assert.Equal(t, []string{"UNKNOWN mail.example.com: the mailbox is still starting"}, result.subjects())
+		assert.Equal(t, 5*time.Minute, result.took)
 	})
 }
 
@@ -183,7 +191,7 @@ func TestARunThatIsStoppedBetweenItsLooksSendsNothing(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(30*time.Second, cancel)
 
-		result := s.run(ctx, notify.OutagesTimer, outagesChecks, []scene{postfixStopped})
+		result := s.run(ctx, notify.OutagesTimer, []scene{postfixStopped})
 		assert.Equal(t, app.ExitInterrupted, result.err)
 		assert.Empty(t, result.inbox)
 		assert.Equal(t, []string{postfixDown}, s.outages(postfixStopped).subjects())
@@ -220,10 +228,10 @@ func TestTheHeartbeatFollowsNoRedirect(t *testing.T) {
 func TestOneTimerCannotBeatForAnother(t *testing.T) {
 	simulate(t, newsSection+"  heartbeat: {url: {file: daily}}\n", func(t *testing.T, s *site) {
 		assert.Empty(t, s.outages(healthy).heartbeats)
-		assert.Equal(t, []string{"GET /daily"}, s.run(t.Context(), notify.FleetTimer, nil, []scene{healthy}).heartbeats)
+		assert.Equal(t, []string{"GET /daily"}, s.run(t.Context(), notify.FleetTimer, []scene{healthy}).heartbeats)
 
 		s.configure(newsSection + "  heartbeat: {url: {file: daily}, fleet_url: {file: outages}}\n")
-		assert.Equal(t, []string{"GET /outages"}, s.run(t.Context(), notify.FleetTimer, nil, []scene{healthy}).heartbeats)
+		assert.Equal(t, []string{"GET /outages"}, s.run(t.Context(), notify.FleetTimer, []scene{healthy}).heartbeats)
 	})
 }
 

@@ -30,6 +30,7 @@ import (
 	"carbonio-check/fixtures/fakemail"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/notify"
+	"carbonio-check/internal/cli/observe"
 	"carbonio-check/internal/cli/records"
 	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/x/xslices"
@@ -146,10 +147,13 @@ func (s *servers) takeInbox() (received inbox) {
 	return received
 }
 
-// A scene is the state of the server, as a recording in testdata/scheduled with some edits.
+// A scene is the state of the server, as a recording with some edits. The files in testdata/scheduled are the output of
+// "observe all" and "observe outages" on the look-alike of fixtures/real.
 type scene struct {
 	recording string
 	edits     []func(text string) string
+	// only names the checks of a run that does not have all.
+	only []string
 	// takes is the duration of a look.
 	takes time.Duration
 }
@@ -159,6 +163,7 @@ var (
 	postfixStopped = scene{recording: "postfix-stopped"}
 	filesStopped   = scene{recording: "files-stopped"}
 	ldapStopped    = scene{recording: "ldap-stopped"}
+	mailboxStarting = scene{recording: "mailbox-starting"}
 )
 
 func (s scene) replacing(pattern, replacement string) scene {
@@ -180,16 +185,16 @@ func (s scene) withDiskAt(percent int) scene {
 // withCertificateUntil returns the scene with a certificate for webmail that is valid for 90 days.
 func (s scene) withCertificateUntil(end time.Time) scene {
 	from, until := end.Add(-90*day).Format(time.RFC3339), end.Format(time.RFC3339)
-	return s.replacing(`("subject":"CN=webmail[^{}]*"from"):"[^"]+","until":"[^"]+"([^{}]*"end"):"[^"]+"`,
-		fmt.Sprintf(`$1:%q,"until":%q$2:%q`, from, until, until))
+	return s.replacing(`("subject":"CN=webmail[^{}]*"from"):"[^"]+","until":"[^"]+"([^{}]*"end"):"[^"]+","life":\d+`,
+		fmt.Sprintf(`$1:%q,"until":%q$2:%q,"life":90`, from, until, until))
 }
 
 var timePattern = regexp.MustCompile(`20\d\d-\d\d-\d\dT[\d:.]+Z`)
 
 // observedNow returns the scene's observations, with all their times moved so that the run has just started.
-func (s scene) observedNow(t *testing.T) string {
+func (s scene) observedNow(t *testing.T, selection string) string {
 	t.Helper()
-	file, err := os.Open(filepath.Join("testdata/scheduled", s.recording+".jsonl.gz"))
+	file, err := os.Open(filepath.Join("testdata/scheduled", selection+"-"+s.recording+".jsonl.gz"))
 	require.NoError(t, err)
 	defer file.Close()
 	reader, err := gzip.NewReader(file)
@@ -219,7 +224,7 @@ const (
 	webhookSection   = "  webhook: {url: {file: webhook}}\n"
 	heartbeatSection = "  heartbeat: {url: {file: daily}, outages_url: {file: outages}}\n"
 	newsSection      = "notify:\n  style: news\n"
-	skipSection      = "skip: [{check: system.cpu, reason: test}, {check: clock, reason: test}]\n"
+	skipSection      = "skip: [{check: system.cpu, reason: test}, {check: clock, reason: test}, {check: network.outbound, reason: test}]\n"
 
 	mailOnlyConfig = skipSection + newsSection + mailSection + heartbeatSection
 	fullConfig     = mailOnlyConfig + webhookSection
@@ -285,34 +290,36 @@ type runResult struct {
 
 // daily runs the daily timer's command. Each look sees the next scene, and the last one stays.
 func (s *site) daily(scenes ...scene) runResult {
-	return s.run(s.t.Context(), notify.NodeTimer, nil, scenes)
+	return s.run(s.t.Context(), notify.NodeTimer, scenes)
 }
-
-// outagesChecks stands for the checks of the five-minute timer.
-var outagesChecks = []string{"services.units", "services.ports", "mail.accepts", "mail.lookups", "access.webmail"}
 
 func (s *site) outages(scenes ...scene) runResult {
-	return s.run(s.t.Context(), notify.OutagesTimer, outagesChecks, scenes)
+	return s.run(s.t.Context(), notify.OutagesTimer, scenes)
 }
 
-func (s *site) run(ctx context.Context, timer notify.Timer, names []string, scenes []scene) runResult {
+func (s *site) run(ctx context.Context, timer notify.Timer, scenes []scene) runResult {
 	var result runResult
 	var stdout, stderr strings.Builder
 	env, opts := s.env, s.opts
 	env.Stdout, env.Stderr = &stdout, &stderr
-	opts.OnlyHarm = timer == notify.OutagesTimer
+	selection := runner.AllChecksKeyword
+	if timer == notify.OutagesTimer {
+		selection, opts.OnlyHarm = observe.OutagesKeyword, true
+	}
 	configPaths := []string{filepath.Join(s.dir, "config.yaml")}
 
 	look := func(context.Context, time.Duration, *tripstate.State) (Outcome, error) {
 		seen := scenes[min(result.looks, len(scenes)-1)]
 		result.looks++
 
-		env.Stdin = strings.NewReader(seen.observedNow(s.t))
+		env.Stdin = strings.NewReader(seen.observedNow(s.t, selection))
 		record, err := records.Read(env, []string{"-"}, records.ReadOptions{ConfigPaths: configPaths})
 		if err != nil {
 			return Outcome{}, err
 		}
-		record.Asked, err = runner.Select(env.Suite, names)
+		if seen.only != nil {
+			record.Asked, err = runner.Select(env.Suite, seen.only)
+		}
 		s.wait(seen.takes)
 		return Outcome{Report: Build(env.Suite, record, configPaths, opts)}, err
 	}

@@ -31,9 +31,10 @@ func Mark(finding checks.Finding, problem, repair string) checks.Finding {
 	return finding
 }
 
-// MarkSilentNode returns the finding with the headline for a node that does not respond. Several checks can find that.
+// MarkSilentNode returns the finding with the headline for a node that does not respond. Several checks can find that. The
+// words also fit after the names of several nodes.
 func MarkSilentNode(finding checks.Finding) checks.Finding {
-	return Mark(finding, "the node does not respond", "the node responds again")
+	return Mark(finding, "not responding", "responding again")
 }
 
 // MarkIsolatedNode returns the finding with the headline for a running node that reaches no other.

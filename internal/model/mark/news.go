@@ -13,6 +13,6 @@ const (
 // A Reserve is the free space of a file system. A scheduled run reports a lasting problem again if that gets much worse.
 type Reserve struct {
 	Bytes uint64 `json:"bytes"`
-	// IsRunningOut is set if the space will be used up within a week.
+	// IsRunningOut is set while there is a forecast of the day on which the space will be used up.
 	IsRunningOut bool `json:"running_out,omitempty"`
 }

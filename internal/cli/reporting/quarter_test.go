@@ -1,0 +1,178 @@
+package reporting
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+
+	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/fakemail"
+)
+
+// A quarter is a site whose daily timer runs, with a record of all that its administrator gets.
+type quarter struct {
+	*site
+	// mails has the subjects, and "no heartbeat" for each day on which the monitor would raise its alarm.
+	mails []string
+	posts []string
+	// bodies has each mail in full.
+	bodies strings.Builder
+}
+
+// passDay runs the daily timer, whose looks see the scenes, and waits for the next morning. Without a scene nothing runs.
+func (q *quarter) passDay(looks ...scene) {
+	var result runResult
+	if len(looks) > 0 {
+		result = q.daily(looks...)
+	}
+
+	q.mails = append(q.mails, result.subjects()...)
+	if len(result.heartbeats) == 0 {
+		q.mails = append(q.mails, "no heartbeat")
+	}
+	for _, post := range result.posts {
+		subject, _, _ := strings.Cut(post, "\n")
+		q.posts = append(q.posts, subject)
+	}
+	for _, received := range result.mails {
+		fmt.Fprintf(&q.bodies, "== %s\n%s\n", received.subject, received.body)
+	}
+	q.wait(day - result.took)
+}
+
+func (q *quarter) passDays(scenes ...scene) {
+	for _, seen := range scenes {
+		q.passDay(seen)
+	}
+}
+
+func repeated[T any](count int, value T) []T { return slices.Repeat([]T{value}, count) }
+
+const attemptsPerRun = 4
+
+// quarterEvents were written down, with their right messages, by somebody who had not read the code.
+var quarterEvents = []struct {
+	name string
+	play func(*testing.T, *quarter)
+	want []string
+}{
+	{name: "the first run is healthy", play: playDays(healthy)},
+	{name: "a night without mail", play: playDays(healthy)},
+	{name: "mail, a typo, relay attempts and wrong passwords", play: playDays(scene{recording: "mail-with-noise"})},
+	{name: "the log is rotated", play: playDays(scene{recording: "log-rotated"})},
+	{name: "a reboot, 23 minutes before the run", play: playDays(healthy.replacing(`"for":\d+`, `"for":1380000000000`))},
+	{name: "updates want a reboot", play: playDays(scene{recording: "reboot-required"})},
+	{
+		name: "a certificate for 90 days nears its end, and is renewed",
+		play: func(_ *testing.T, q *quarter) {
+			for _, daysLeft := range []time.Duration{29, 20, 19, 6, 1, 90} {
+				q.passDay(healthy.withCertificateUntil(time.Now().Add(daysLeft*day + time.Hour)))
+			}
+		},
+	},
+	{
+		name: "the disk fills, and is cleaned up",
+		play: func(_ *testing.T, q *quarter) {
+			for _, percent := range []int{70, 76, 82, 88, 92, 96, 99, 60} {
+				q.passDay(healthy.withDiskAt(percent))
+			}
+		},
+	},
+	{
+		name: "Postfix is stopped for two runs",
+		play: playDays(postfixStopped, postfixStopped, healthy),
+	},
+	{
+		name: "the resolver is silent for 45 seconds",
+		play: func(_ *testing.T, q *quarter) { q.passDay(scene{recording: "resolver-stopped"}, healthy) },
+	},
+	{
+		name: "the run meets a restart of the mailbox",
+		play: func(_ *testing.T, q *quarter) { q.passDay(mailboxStarting, mailboxStarting, mailboxStarting, healthy) },
+	},
+	{
+		name: "stopped Files is waived, the waiver expires, and Files is repaired",
+		play: func(_ *testing.T, q *quarter) {
+			until := time.Now().Add(15 * day).Format(time.DateOnly)
+			q.configure(fullConfig + "waivers: [{check: services.units, target: '*carbonio-files*', accept: fail, reason: migration, until: " + until + "}]")
+			q.passDays(repeated(17, filesStopped)...)
+
+			q.configure(fullConfig)
+			q.passDay(healthy)
+		},
+	},
+	{
+		name: "Files stops while the webhook returns 503 for two runs",
+		play: func(t *testing.T, q *quarter) {
+			q.posts = nil
+			q.failNext(nil, repeated(2*attemptsPerRun, http.StatusServiceUnavailable))
+			q.passDays(filesStopped, filesStopped, filesStopped, healthy)
+			assert.Equal(t, []string{"PROBLEM mail.example.com: Files is stopped", "OK mail.example.com: Files runs again"}, q.posts)
+		},
+	},
+	{
+		name: "the only channel is the own MTA, which is down for one run",
+		play: func(_ *testing.T, q *quarter) {
+			q.configure(mailOnlyConfig)
+			q.failNext(repeated(attemptsPerRun, fakemail.Drop), nil)
+			q.passDays(postfixStopped, healthy)
+			q.configure(fullConfig)
+		},
+	},
+	{
+		name: "a waiver is misspelt for two runs, and then indented wrongly",
+		play: func(_ *testing.T, q *quarter) {
+			q.configure(fullConfig + "waivers: [{chek: services.units}]")
+			q.passDays(healthy, healthy)
+			q.configure(fullConfig + "waivers:\n  - check: services.units\n   reason: migration\n")
+			q.passDay(healthy)
+			q.configure(fullConfig)
+		},
+	},
+	{
+		name: "a problem stays for a week",
+		play: playDays(append(repeated(8, filesStopped), healthy)...),
+	},
+	{
+		name: "a message for a dead domain waits two days",
+		play: playDays(scene{recording: "mail-deferred"}, scene{recording: "mail-deferred"}),
+	},
+	{
+		name: "LDAP is stopped",
+		play: playDays(ldapStopped, healthy),
+	},
+	{
+		name: "the mailbox is killed, and systemd restarts it",
+		play: playDays(scene{recording: "mailbox-crashed"}, healthy),
+	},
+	{
+		name: "Carbonio is upgraded to 26.12",
+		play: playDays(repeated(3, healthy.replacing(`"26\.9\b`, `"26.12`))...),
+	},
+	{
+		name: "the server is dead",
+		play: func(_ *testing.T, q *quarter) { q.passDay() },
+	},
+}
+
+func playDays(scenes ...scene) func(*testing.T, *quarter) {
+	return func(_ *testing.T, q *quarter) { q.passDays(scenes...) }
+}
+
+// The events follow each other on one state. The golden file has the mails in full.
+func TestSlowAQuarter(t *testing.T) {
+	simulate(t, fullConfig, func(t *testing.T, s *site) {
+		q := &quarter{site: s}
+		for _, event := range quarterEvents {
+			q.mails = nil
+			event.play(t, q)
+			t.Logf("%s: %#v", event.name, q.mails)
+		}
+		checkstest.Golden(t, "testdata/scheduled/quarter.txt", q.bodies.String())
+	})
+}
