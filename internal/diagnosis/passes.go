@@ -29,6 +29,8 @@ var passes = []pass{
 	{name: "addresses", run: func(d *diagnosis) { owners.Resolve(d.Scope, d.Outputs) }},
 	// Before any pass reads the units' states.
 	{name: "starts", run: (*diagnosis).dropCompletedStarts},
+	// After starts, because a start that is over explains nothing.
+	{name: "transitions", run: (*diagnosis).blameTransitions},
 	// Early, because a node that is cut off sees outages that do not exist, and nothing may be concluded from them.
 	{name: "connections", run: (*diagnosis).explainConnections},
 	// Before collect, in which the order of restarts is concluded from the promises that still stand.

@@ -58,6 +58,26 @@ func (d *diagnosis) dropCompletedStarts() {
 	}
 }
 
+// blameTransitions makes a unit that is starting or stopping a possible cause of the failures that name only this unit,
+// unless they explain why it fails.
+func (d *diagnosis) blameTransitions() {
+	isInTransition := map[checks.FindingRef]bool{}
+	for finding := range judged.Findings(d.Outputs) {
+		if finding.Marks.Has(mark.InTransition) {
+			isInTransition[fault.RefOf(finding)] = true
+		}
+	}
+
+	for finding := range judged.Findings(d.Outputs) {
+		if finding.Status != checks.Fail || len(finding.Units) != 1 || finding.ExplainsUnits {
+			continue
+		}
+		if unit := checks.UnitRef(finding.Units[0], nodeOfUnits(finding)); isInTransition[unit] {
+			*finding = finding.CausedBy(unit)
+		}
+	}
+}
+
 // asDoubt returns the effect of a failure that a transition explains. Only a fault breaks or degrades a service.
 func asDoubt(effect userservice.Effect) userservice.Effect {
 	if effect.State != userservice.Broken && effect.State != userservice.Degraded {

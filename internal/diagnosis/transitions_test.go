@@ -49,6 +49,16 @@ func TestStartingUnitExplainsFailuresAndBreaksNothing(t *testing.T) {
 	assert.Equal(t, checks.Fail, statusesOf(diagnose(unitWith(), consul))["a.consul"], "any other unknown explains no failure")
 }
 
+func TestStartingUnitExplainsAFailureThatOnlyNamesIt(t *testing.T) {
+	unit := unitWith(mark.InTransition)
+	scanner := failure("a.scanner")
+	scanner.Units = unit.Units
+	assert.Equal(t, checks.Skip, statusesOf(diagnose(unit, scanner))["a.scanner"])
+
+	scanner.ExplainsUnits = true
+	assert.Equal(t, checks.Fail, statusesOf(diagnose(unit, scanner))["a.scanner"])
+}
+
 func TestCompletedStartIsReportedOnlyIfNothingElseExplainsConsul(t *testing.T) {
 	unit := unitWith(mark.InTransition, mark.JustStarted)
 	consul := fault.Unhealthy.Of(startingUnit, node).Mark(failure("a.consul", unit))
