@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
@@ -43,15 +44,23 @@ type loginsJudge struct {
 	scope        checks.Scope
 	observations checks.Observations
 	streaks      []loginStreak
+	// successes holds when each source of a node last worked.
+	successes map[string]mark.Attempts
 }
 
 func newLoginsJudge(scope checks.Scope, observations checks.Observations) loginsJudge {
-	j := loginsJudge{scope: scope, observations: observations}
+	j := loginsJudge{scope: scope, observations: observations, successes: map[string]mark.Attempts{}}
 	isMailboxStarting := findStartingUnits(observations).hasMailbox(scope)
 
 	var ofMailboxes []loginRecord
 	for result := range loginsProbe.Results(observations) {
+		successes := mark.Attempts{}
+		j.successes[result.Vantage] = successes
+
 		for _, record := range listRecords(result) {
+			if !record.Success.IsZero() {
+				successes[record.key()] = record.Success
+			}
 			if record.mayBeSOAPFaults(scope.Vantage(result.Vantage).Release) {
 				continue
 			}
@@ -63,6 +72,9 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 			isStale := record.Failed.IsStale(result.At)
 			isReachable := record.AreProbed && j.reachesNextHop(failed)
 			isOver := isStale && (isReachable || j.wasMailboxRestarting(record))
+			if isOver {
+				successes[record.key()] = result.At
+			}
 			if (record.Failed.Attempts == 0 || isOver) && !record.HasUnexplained {
 				continue
 			}
@@ -183,6 +195,9 @@ func (s loginSource) service() userservice.Service {
 	return userservice.MailClients
 }
 
+// key returns the source's name in [mark.Attempts].
+func (s loginSource) key() string { return string(s.Protocol) + " at " + string(s.Component) }
+
 // noun returns the name of one attempt, such as "IMAP login".
 func (s loginSource) noun() string {
 	if s.Protocol == webRequest || s.Protocol == webScript {
@@ -209,16 +224,31 @@ func (j loginsJudge) judge() []checks.Finding {
 	for result := range loginsProbe.Results(j.observations) {
 		streaks := xslices.Filter(j.streaks, func(s loginStreak) bool { return s.node == result.Vantage && s.state != userservice.NotSeen })
 		if slices.ContainsFunc(streaks, func(s loginStreak) bool { return s.service() == userservice.MailClients }) {
-			findings = append(findings, j.judgeStreaks(clientsCheck, result, streaks))
+			findings = append(findings, j.markSuccesses(j.judgeStreaks(clientsCheck, result, streaks)))
 			continue
 		}
 
-		findings = append(findings, j.judgeLastLogin(result, doubt))
+		findings = append(findings, j.markSuccesses(j.judgeLastLogin(result, doubt)))
 		if len(streaks) > 0 {
 			findings = append(findings, j.judgeStreaks(webmailCheck, result, streaks))
 		}
 	}
 	return findings
+}
+
+// markSuccesses returns the finding with what its node's logs show about the repair of earlier problems.
+func (j loginsJudge) markSuccesses(finding checks.Finding) checks.Finding {
+	successes := j.successes[finding.Vantage]
+	finding.Marks.AddSuccesses(successes)
+
+	lacksProtocol := slices.ContainsFunc(clientProtocols, func(protocol clientProtocol) bool {
+		source := loginSource{protocols[protocol].component, protocol}
+		return j.scope.Node(finding.Vantage).Has(source.Component) && successes[source.key()].IsZero()
+	})
+	if finding.Status == checks.Skip || finding.Status == checks.Pass && lacksProtocol {
+		finding.Marks.Add(mark.SawNothing)
+	}
+	return finding
 }
 
 // judgeStreaks returns one finding for all protocols of a node, because they mostly fail for one reason.
@@ -285,6 +315,9 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 		if !slices.Contains(finding.Needs, cause) {
 			finding = finding.CausedBy(cause)
 		}
+	}
+	for _, s := range streaks {
+		finding.Marks.AddFailures(mark.Attempts{s.key(): s.Failed.Last})
 	}
 	finding.ErrorLines = worst.ErrorLines.Shown()
 	finding.MayBeConsequence = finding.Status == checks.Warn

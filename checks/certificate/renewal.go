@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
@@ -248,6 +249,11 @@ func (n nodeCertificates) judgeRenewal(result checks.LocalResult[renewalData]) c
 		return certificate.isOverdue(n.scope, result.At) && (!certificate.FailedAt.IsZero() || slices.Contains(data.InUse, certificate.Name))
 	})
 	if len(overdue) == 0 {
+		// The failure to renew a certificate that is not in use may only have left certbot's logs.
+		isOverdue := func(certificate dueCertificate) bool { return certificate.isOverdue(n.scope, result.At) }
+		if finding.Status != checks.Warn && slices.ContainsFunc(data.Due, isOverdue) {
+			finding.Marks.Add(mark.SawNothing)
+		}
 		return finding
 	}
 

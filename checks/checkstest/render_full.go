@@ -93,6 +93,8 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	for _, trait := range marks.Traits() {
 		p.add("trait", string(trait))
 	}
+	p.addAttempts("failed", marks.Failures())
+	p.addAttempts("succeeded", marks.Successes())
 	p.add("shown under", marks.Subject())
 	if obstacle := marks.Obstacle(); obstacle != nil {
 		p.add("obstacle", obstacle.Check, obstacle.Target, textIf(obstacle.IsReportedHere, "reported here"))
@@ -103,6 +105,12 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	if layout := marks.Layout(); layout != nil && layout.Entrance != nil {
 		p.add("preferred entrance", layout.Entrance.Preferred...)
 		p.add("standby entrance", layout.Entrance.Standbys...)
+	}
+}
+
+func (p *paragraph) addAttempts(label string, attempts mark.Attempts) {
+	for _, way := range slices.Sorted(maps.Keys(attempts)) {
+		p.add(label, way, attempts[way].UTC().Format(time.RFC3339))
 	}
 }
 

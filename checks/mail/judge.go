@@ -43,7 +43,8 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	trafficStart := len(findings)
 	for result := range trafficProbe.Results(observations) {
 		mta := result.Target.Name
-		findings = append(findings, queuesByMTA[mta].withdrawSuccesses(judgeTraffic(result, trafficByMTA[mta], queuesByMTA[mta])))
+		finding := queuesByMTA[mta].withdrawSuccesses(judgeTraffic(result, trafficByMTA[mta], queuesByMTA[mta]))
+		findings = append(findings, trafficByMTA[mta].markSuccesses(finding))
 	}
 	trafficEnd := len(findings)
 	findings = append(findings, judgeLogWriters(scope, observations)...)

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
@@ -24,8 +25,11 @@ const (
 	globalUnicastBits = 3
 )
 
+// gatewayExclusion is the name in [mark.Attempts] for keeping the default gateway from relaying.
+const gatewayExclusion = "gateway excluded"
+
 // judgeTrustedClients returns a warning if mynetworks trusts strangers or lacks the MTA itself, and otherwise a skip.
-func judgeTrustedClients(scope checks.Scope, basis checks.Basis, mta string, data mynetworksData) checks.Finding {
+func judgeTrustedClients(scope checks.Scope, basis checks.LocalResult[mynetworksData], mta string, data mynetworksData) checks.Finding {
 	platformAddresses := slices.Concat(data.OwnAddresses,
 		xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address }))
 	shared, foreign := data.classifyPublicEntries(platformAddresses)
@@ -68,6 +72,13 @@ func judgeTrustedClients(scope checks.Scope, basis checks.Basis, mta string, dat
 	if isMissing && len(problems) == 1 {
 		finding = finding.CausedBy(fault.DistrustsOwnNode.On(mta).Ref())
 		finding.MayBeConsequence = true
+	}
+
+	switch now := (mark.Attempts{gatewayExclusion: basis.At}); {
+	case data.GatewaySenders >= minGatewaySenders:
+		finding.Marks.AddFailures(now)
+	case !data.Gateway.IsValid():
+		finding.Marks.AddSuccesses(now)
 	}
 
 	finding = finding.Got("%s", strings.Join(data.Networks, " "))

@@ -78,6 +78,10 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData], traffi
 	}
 
 	problems := slices.Concat(queue.findDeferralProblems(), queue.findUntriedMail(), queue.findSetAsideMail())
+	for problem := range xslices.Pointers(problems) {
+		// The queue also becomes empty when its mail expires or is deleted.
+		problem.failures = problem.failures.With(findProblem(queue.logged, problem.key).failures)
+	}
 	finding := queue.report(result, problems)
 	if !queue.isPartial {
 		finding = finding.WithMeasurement(deferredMessagesMetric, float64(data.deferredCount()))

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
@@ -146,6 +147,9 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 	problem := j.describeStreak(failures)
 	problem.status = checks.Warn
 	problem.isFromLatestAttempts = !j.failsByCounts(failures)
+	if failures.RouteKey != "" {
+		problem.failures = mark.Attempts{failures.RouteKey: failures.Last}
+	}
 
 	sign := j.findSignOfRepair(failures)
 	problem.mayBeRepaired = sign != ""

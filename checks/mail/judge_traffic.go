@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
@@ -100,6 +101,22 @@ func judgeTraffic(result trafficResult, judge trafficJudge, queue queueVerdict) 
 		finding = judge.judgeCounts(result, queue)
 	}
 	return finding.Shows(judge.findEvidence(all, finding.Effects)...)
+}
+
+// markSuccesses returns the finding with what the log shows about the repair of earlier problems.
+func (j trafficJudge) markSuccesses(finding checks.Finding) checks.Finding {
+	if j.Latest != nil {
+		finding.Marks.AddSuccesses(j.Latest.Successes)
+	}
+	if j.Log.Path != "" && j.Log.Path != journalPath {
+		finding.Marks.AddSuccesses(mark.Attempts{logWriting: j.now})
+	}
+
+	lacksDirection := j.lastSuccess(userservice.IncomingMail).IsZero() || j.lastSuccess(userservice.OutgoingMail).IsZero()
+	if finding.Status == checks.Skip || finding.Status == checks.Pass && lacksDirection {
+		finding.Marks.Add(mark.SawNothing)
+	}
+	return finding
 }
 
 // reportTrafficProblems returns one finding for the problems. It names only the causes that explain all of the worst

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/localuser"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/remedy/permissions"
@@ -38,6 +39,9 @@ var logWriterProbe = &checks.LocalProbe[stoppedLog]{
 
 const stoppedLogLimit = "The check warns if the mail log lacks Postfix's latest lines, which only the journal or a change of " +
 	"the queue can show. It does not warn if the syslog daemon sends them elsewhere, or if it is disabled and the journal has them."
+
+// logWriting is the name in [mark.Attempts] for writing the mail log to a file.
+const logWriting = "mail log"
 
 // A logCause is why the mail log has stopped. Observations store the values.
 type logCause string
@@ -196,6 +200,7 @@ func judgeLogWriters(scope checks.Scope, observations checks.Observations) []che
 		reason, remedy := log.describeCause()
 		finding := trafficCheck.Warn(result, checks.ServiceTarget("log", mta), "Postfix's lines do not reach %s %s", log.Path, reason).
 			WithRemedy(remedy.OnNode(mta))
+		finding.Marks.AddFailures(mark.Attempts{logWriting: result.At})
 		if age := result.At.Sub(log.LastLine); !log.LastLine.IsZero() && age >= time.Minute {
 			finding = finding.Got("the last Postfix line is %s old", amount.Age(age))
 		}

@@ -77,6 +77,7 @@ func summarizeTrace(ctx context.Context, host checks.Host, trace *mailTrace, now
 		LastIncoming:   findLastIncoming(ctx, host, sorter.stored),
 		PostponedSince: len(sorter.postponed),
 		Streaks:        slices.Concat(servers, others),
+		Successes:      sorter.listSuccesses(),
 	}
 	outcomes.ArrivalsSince = trace.countOutsideArrivals(outcomes.LastIncoming)
 	if sorter.lastOutgoing >= 0 {

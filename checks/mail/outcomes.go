@@ -12,13 +12,18 @@ import (
 
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/x/xslices"
 )
 
-// maxReportedStreaks limits the failing routes of the platform in an observation.
-const maxReportedStreaks = 50
+const (
+	// maxReportedStreaks limits the failing routes of the platform in an observation.
+	maxReportedStreaks = 50
+	// maxSuccessesOfKind limits the working routes of each kind in an observation. The latest ones are kept.
+	maxSuccessesOfKind = 100
+)
 
 // latestOutcomes says what has last happened on each route that mail takes. A time is zero if the log does not show it.
 type latestOutcomes struct {
@@ -31,6 +36,8 @@ type latestOutcomes struct {
 	// PostponedSince is the number of messages after that which other servers have deferred as if by greylisting.
 	PostponedSince int             `json:"postponed_since,omitempty"`
 	Streaks        []failureStreak `json:"streaks,omitempty"`
+	// Successes holds when each route last worked, or was replaced by one that works. Releases up to 0.5.0 lack it.
+	Successes mark.Attempts `json:"successes,omitempty"`
 }
 
 // A routeKind says where failed mail was going. Observations store the values, so they must not change.
@@ -55,6 +62,8 @@ const (
 // failureStreak counts the attempts on one route that have failed since its last success. It holds no email address.
 type failureStreak struct {
 	Route routeKind `json:"route"`
+	// RouteKey names the route of the last failure in [latestOutcomes.Successes].
+	RouteKey string `json:"route_key,omitempty"`
 	// Streak.Last leaves out the failures that Postfix repeats without trying the server again.
 	streak.Streak
 	// deliveryFailure and IsBounce describe the last failure. For routeOwnMail, the hop is the refused client.
@@ -97,6 +106,7 @@ type failureStreak struct {
 type failedAttempt struct {
 	*tracedAttempt
 	failure deliveryFailure
+	route   route
 	// position is the index of the attempt in the trace.
 	position int
 	doubt
@@ -169,6 +179,9 @@ func (s *outcomeSorter) serverStreaks() []failureStreak {
 		open := xslices.Filter(history.failures, func(attempt failedAttempt) bool {
 			return key.kind != routeMailstore || s.lastStoredFor[attempt.recipient] <= attempt.position
 		})
+		if len(open) == 0 && len(history.failures) > 0 {
+			s.replaced[key] = s.lastStored
+		}
 
 		for _, failures := range s.summarize(key.kind, keepConfirmed(s.dropFewClosedMailboxes(open))) {
 			if key.kind == routeFilter {
@@ -257,11 +270,13 @@ func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []fa
 
 	delivery := s.lastDeliveryBeside(kind, last)
 	if delivery >= 0 && s.trace.attempts[delivery].reloads > failures[len(failures)-1].reloads && s.mayBeReplaced(kind, last) {
+		s.replaced[last.route] = delivery
 		return nil
 	}
 
 	summary := failureStreak{
 		Route:            kind,
+		RouteKey:         last.route.key(),
 		Streak:           s.count(failures, last),
 		deliveryFailure:  last.failure,
 		IsBounce:         last.status != statusDeferred,
@@ -283,6 +298,25 @@ func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []fa
 		summary.Reloaded = s.trace.lastReload.UTC()
 	}
 	return []failureStreak{summary}
+}
+
+// listSuccesses returns when each route last worked. It knows a replaced route only after that was summarized.
+func (s *outcomeSorter) listSuccesses() mark.Attempts {
+	positions := maps.Clone(s.replaced)
+	for key, history := range s.routes {
+		if history.lastSuccess >= 0 {
+			positions[key] = max(positions[key], history.lastSuccess)
+		}
+	}
+
+	successes := mark.Attempts{}
+	counts := map[routeKind]int{}
+	for _, key := range slices.SortedFunc(maps.Keys(positions), func(a, b route) int { return positions[b] - positions[a] }) {
+		if counts[key.kind]++; counts[key.kind] <= maxSuccessesOfKind {
+			successes[key.key()] = s.trace.attempts[positions[key]].at.UTC()
+		}
+	}
+	return successes
 }
 
 // count returns the counts of the failures, with the time and the reason of the last one that Postfix has really tried.

@@ -25,6 +25,8 @@ type mailProblem struct {
 	causes  []checks.FindingRef
 	faults  []fault.Fault
 	effects []userservice.Effect
+	// failures are the attempts in the log that show the problem.
+	failures mark.Attempts
 	// errorLines is what the failing program has logged.
 	errorLines []string
 	// isFromLatestAttempts is set if the totals of the queue and of the log would not show the problem.
@@ -95,6 +97,9 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 		WithRemedy(remedy.OnNode(mta)).
 		Shows(effects...)
 	finding.ErrorLines = problems[worst].errorLines
+	for _, problem := range problems {
+		finding.Marks.AddFailures(problem.failures)
+	}
 	for _, shown := range faults {
 		finding = shown.Mark(finding)
 	}

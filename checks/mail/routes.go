@@ -4,7 +4,9 @@ package mail
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path"
 	"slices"
@@ -27,8 +29,18 @@ type route struct {
 	name string
 }
 
+// key returns the route's name in [mark.Attempts]. A provider is given by a short hash, because an observation must not
+// list whom the users write to.
+func (r route) key() string {
+	if r.kind == routeProvider {
+		return fmt.Sprintf("%s %.3x", r.kind, sha256.Sum256([]byte(r.name)))
+	}
+	return strings.TrimSpace(string(r.kind) + " " + r.name)
+}
+
 // routeHistory is what has happened on one route.
 type routeHistory struct {
+	route route
 	// lastSuccess is the position of the last successful attempt, or -1.
 	lastSuccess int
 	failures    []failedAttempt
@@ -49,7 +61,9 @@ type outcomeSorter struct {
 	redact func(reason string) string
 
 	routes map[route]*routeHistory
-	known  acquaintances
+	// replaced holds the routes whose mail now goes another way, each with the position of such a delivery.
+	replaced map[route]int
+	known    acquaintances
 	// refusedByDomain is kept beside the providers, because one provider may refuse mail for only one of its domains.
 	refusedByDomain map[string][]failedAttempt
 	// firstFailures holds the position of each message's first failure.
@@ -79,6 +93,7 @@ func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relay
 		isSizeLimitTiny: sync.OnceValue(func() bool { return hasTinySizeLimit(ctx, host) }),
 		redact:          func(reason string) string { return secrets.RedactLogLine(ctx, reason) },
 		routes:          map[route]*routeHistory{},
+		replaced:        map[route]int{},
 		known:           newAcquaintances(),
 		refusedByDomain: map[string][]failedAttempt{},
 		firstFailures:   map[*tracedMessage]int{},
@@ -180,7 +195,7 @@ func (s *outcomeSorter) addFinalDelivery(position int, attempt *tracedAttempt, d
 func (s *outcomeSorter) historyOf(kind routeKind, name string) *routeHistory {
 	key := route{kind, name}
 	if s.routes[key] == nil {
-		s.routes[key] = &routeHistory{lastSuccess: -1}
+		s.routes[key] = &routeHistory{route: key, lastSuccess: -1}
 	}
 	return s.routes[key]
 }
@@ -256,7 +271,10 @@ func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
 		delete(s.refusedByDomain, domain)
 
 		// Mail for a hosted domain may be meant for another server, during a migration for example.
-		delete(s.routes, route{routeHosted, domain})
+		if hosted := (route{routeHosted, domain}); s.routes[hosted] != nil {
+			delete(s.routes, hosted)
+			s.replaced[hosted] = position
+		}
 		s.addFinalDelivery(position, attempt, directionLocal, directionOut)
 	}
 }
@@ -298,7 +316,10 @@ func (s *outcomeSorter) addFailure(attempt failedAttempt) {
 	}
 }
 
-func (h *routeHistory) fail(attempt failedAttempt) { h.failures = append(h.failures, attempt) }
+func (h *routeHistory) fail(attempt failedAttempt) {
+	attempt.route = h.route
+	h.failures = append(h.failures, attempt)
+}
 
 // addUnrouted counts a failure for which Postfix has contacted no server.
 func (s *outcomeSorter) addUnrouted(attempt failedAttempt) {
@@ -379,6 +400,7 @@ func (s *outcomeSorter) addOutsideFailure(attempt failedAttempt) {
 		internet.fail(attempt)
 	}
 	if attempt.failure.Reply.Code != 0 {
+		attempt.route = route{routeProvider, attempt.provider()}
 		s.historyOf(routeProvider, attempt.provider()).fail(attempt)
 		s.refusedByDomain[domain] = append(s.refusedByDomain[domain], attempt)
 	}

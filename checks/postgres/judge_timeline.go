@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -40,11 +41,13 @@ func (c clusterState) judgeTimeline() checks.Finding {
 			WithRemedy(c.compareTimelinesRemedy())
 	}
 
-	if recent := c.describeRecentFailovers(history); len(recent) > 0 {
-		return timelineCheck.Warn(c.provenance, clusterTarget,
+	if recent := c.recentFailovers(history); len(recent) > 0 {
+		finding := timelineCheck.Warn(c.provenance, clusterTarget,
 			"the PostgreSQL leader has changed %s in the last 24 hours", formatFailoverCount(len(recent), history)).
-			Got("%s", recent[max(0, len(recent)-maxItemsInMessage):]).
+			Got("%s", describeFailovers(recent[max(0, len(recent)-maxItemsInMessage):])).
 			Want("no change of leader, except for a planned switchover")
+		finding.Marks.Add(mark.Event)
+		return finding
 	}
 
 	if !hasLeaderStatus || c.groupByLeadership().ExactlyOne() != cluster.Yes {
@@ -98,20 +101,23 @@ func (c clusterState) newestTimeline(history []failoverEvent) (timeline int, sou
 	return timeline, source
 }
 
-// describeRecentFailovers returns one line for each failover within recentFailoverWindow of the latest probe.
-func (c clusterState) describeRecentFailovers(history []failoverEvent) checks.TextLines {
+// recentFailovers returns the failovers within recentFailoverWindow.
+func (c clusterState) recentFailovers(history []failoverEvent) []failoverEvent {
 	now := slices.MaxFunc(c.Members, func(a, b clusterMember) int { return a.At.Compare(b.At) }).At
+	return xslices.Filter(history, func(event failoverEvent) bool { return !event.at.IsZero() && now.Sub(event.at) < recentFailoverWindow })
+}
 
-	var lines checks.TextLines
-	for _, event := range history {
-		if event.at.IsZero() || now.Sub(event.at) >= recentFailoverWindow {
-			continue
-		}
-		at := checks.Amount(event.at.UTC().Format(time.RFC3339))
-		lines = append(lines, checks.Textf("%s: timeline %s, leader: %s",
-			at, strconv.Itoa(event.newTimeline()), cmp.Or(event.newLeader, "?")))
+// describeFailovers returns a line for each failover. All but the last count as an amount, so that the finding stays the
+// same while they leave the window.
+func describeFailovers(events []failoverEvent) checks.Text {
+	var text checks.Text
+	var earlier string
+	for _, event := range events {
+		text = checks.Textf("%s: timeline %s, leader: %s",
+			checks.Amount(earlier+event.at.UTC().Format(time.RFC3339)), strconv.Itoa(event.newTimeline()), cmp.Or(event.newLeader, "?"))
+		earlier = text.String() + "\n"
 	}
-	return lines
+	return text
 }
 
 // formatFailoverCount returns the number of recent failovers. The probe records only a limited number of failovers. If

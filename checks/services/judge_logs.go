@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -42,11 +43,26 @@ func (nodes servicesByNode) judgeLogs(scope checks.Scope, observations checks.Ob
 				return earlier.Vantage == finding.Vantage && earlier.Target == finding.Target
 			})
 			if !isReported {
+				finding.Marks.AddSuccesses(judge.listStarted(result))
 				findings = append(findings, finding)
 			}
 		}
 	}
 	return findings
+}
+
+// listStarted returns the running services that a fault in the log would keep from starting.
+func (j logJudge) listStarted(result logResult) mark.Attempts {
+	started := mark.Attempts{}
+	for _, signature := range logSignatures {
+		if signature.log != result.Target.Ask {
+			continue
+		}
+		if service, isObserved := j.nodes.findService(signature.stops, result.Vantage); isObserved && service.state == runStateRunning {
+			started[signature.stops] = result.At
+		}
+	}
+	return started
 }
 
 // judgeLog returns a warning for each known fault message that was found in a log, or a pass if there is none.
@@ -109,6 +125,13 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 		finding.Units, finding.ExplainsUnits = []string{signature.stops}, true
 	case j.hangingUp[checks.UnitRef(signature.makesHangUp, node)]:
 		finding.Units, finding.ExplainsUnits = []string{signature.makesHangUp}, true
+	}
+
+	switch {
+	case signature.stops != "" && isObserved:
+		finding.Marks.AddFailures(mark.Attempts{signature.stops: result.At})
+	case result.Target.Ask.File != pendingSetupsLogDir: // That log does not age, and the next run replaces it.
+		finding.Marks.Add(mark.Event)
 	}
 
 	if signature.closedDir != "" {
@@ -179,6 +202,7 @@ func (j logJudge) judgeExhaustedResource(result logResult, match logSignatureMat
 		WithRemedy(remedy)
 	finding.MayBeConsequence = len(causes) > 0
 	finding.Units = []string{log.unit}
+	finding.Marks.Add(mark.Event)
 
 	service, _ := j.nodes.findService(log.unit, node)
 	finding.ExplainsUnits = service.state == runStateDown && service.mayHaveCrashed() || j.hangingUp[checks.UnitRef(log.unit, node)]

@@ -5,11 +5,13 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
+	"strconv"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -147,13 +149,21 @@ func judgeOOMKills(result pernode.Result[oomKillsData]) checks.Finding {
 
 	case len(recent) > 0:
 		victims := xslices.SortedUnique(xslices.Map(recent, func(kill oomKill) string { return kill.Victim }))
-		return oomKillsCheck.Warn(result, node, "the out-of-memory killer terminated %s in the last %s",
-			english.ListUpTo(victims, 5), amount.Period(maxAge)).
-			Got("%s", checks.CountOf(len(recent), "kill"))
+		lastDay := result.At.Add(-recent[len(recent)-1].Age).UTC().Format(time.DateOnly)
+
+		// Only the last kill identifies the event, because the earlier ones leave the period first.
+		finding := oomKillsCheck.Warn(result, node, "the out-of-memory killer terminated %s in the last %s",
+			checks.Amount(english.ListUpTo(victims, 5)), amount.Period(maxAge)).
+			Got("%s", checks.CountOf(len(recent), "kill")).
+			WithEvidence("last kill", "%s, number %s since the last boot", lastDay, strconv.FormatUint(*data.SinceBoot, 10))
+		finding.Marks.Add(mark.Event)
+		return finding
 
 	case data.Uptime > 0 && data.Uptime <= maxAge:
-		return oomKillsCheck.Warn(result, node, "the out-of-memory killer terminated %s in the last %s",
-			checks.CountOf(int(*data.SinceBoot), "program"), amount.Period(maxAge))
+		finding := oomKillsCheck.Warn(result, node, "the out-of-memory killer terminated %s in the last %s",
+			english.Count(int(*data.SinceBoot), "program"), amount.Period(maxAge))
+		finding.Marks.Add(mark.Event)
+		return finding
 
 	case data.JournalErr != checks.ProbeError{}:
 		return oomKillsCheck.Unknown(result, node,

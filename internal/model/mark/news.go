@@ -1,14 +1,55 @@
 package mark
 
+import (
+	"maps"
+	"time"
+)
+
 // The traits that decide what a scheduled run reports.
 const (
 	// Event marks a problem that only says what has happened, such as a crash. Nothing can show that it is fixed, so a
 	// scheduled run reports it once, and not its end.
 	Event Trait = "is an event"
-	// SawNothing marks a pass that rests on no success, such as on a log without any attempt. It does not show that an
-	// earlier problem of its check is fixed.
+	// SawNothing marks a pass or a skip that rests on no success, such as on a log without any attempt. It does not show
+	// that an earlier problem of its check is fixed. For a problem with [Set.Failures], only those decide.
 	SawNothing Trait = "saw nothing"
 )
+
+// Attempts holds when something last failed, or last succeeded, in each way, such as mail to one provider or a login by
+// IMAP. A success in one way says nothing about another. The state stores the names, so they must not change.
+type Attempts map[string]time.Time
+
+// With returns the latest attempts of both.
+func (a Attempts) With(other Attempts) Attempts {
+	latest := Attempts{}
+	maps.Copy(latest, a)
+	for way, at := range other {
+		if at.After(latest[way]) {
+			latest[way] = at
+		}
+	}
+	return latest
+}
+
+// NotEndedBy returns the failures that no success in the same way has followed.
+func (a Attempts) NotEndedBy(successes Attempts) Attempts {
+	open := maps.Clone(a)
+	maps.DeleteFunc(open, func(way string, failed time.Time) bool { return !successes[way].Before(failed) })
+	return open
+}
+
+// Failures returns the failed attempts that a problem rests on. They leave the log after a time, so the problem is fixed
+// only when the [Set.Successes] of later findings from the same node have ended all of them.
+func (s Set) Failures() Attempts { return s.read().failures }
+
+// AddFailures adds failed attempts to a problem.
+func (s *Set) AddFailures(failures Attempts) { s.detach().failures = s.Failures().With(failures) }
+
+// Successes returns the latest successes that the finding has seen, whatever its status.
+func (s Set) Successes() Attempts { return s.read().successes }
+
+// AddSuccesses adds successful attempts.
+func (s *Set) AddSuccesses(successes Attempts) { s.detach().successes = s.Successes().With(successes) }
 
 // A Reserve is the free space of a file system. A scheduled run reports a lasting problem again if that gets much worse.
 type Reserve struct {

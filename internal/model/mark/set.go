@@ -18,6 +18,8 @@ type content struct {
 	headline Headline
 
 	prerequisites []string
+
+	failures, successes Attempts
 }
 
 func (s Set) read() content {
