@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
 
@@ -48,6 +49,8 @@ func TestWaive(t *testing.T) {
 	}
 
 	passing := ping.Pass(n1, "n1", "fine")
+	betweenEvents := passing
+	betweenEvents.Marks.Add(mark.HasTransientTargets)
 	down := []checks.Finding{ping.Fail(n1, "n2", "no answer"), port.Fail(n1, "n2", "closed")}
 
 	tests := []struct {
@@ -168,6 +171,13 @@ func TestWaive(t *testing.T) {
 			waivers:  waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n3", "n*" }),
 			windows:  nil,
 			want:     []string{"pass n1: fine", "warn n3: the waiver for this check matches no finding"},
+			verdict:  VerdictReady,
+		},
+		{
+			name:     "a waiver is not stale between the events of its target",
+			findings: []checks.Finding{betweenEvents},
+			waivers:  waiver(func(w *checks.Waiver) { w.Target, w.Vantage = "n3", "n*" }),
+			want:     []string{"pass n1: fine"},
 			verdict:  VerdictReady,
 		},
 		{

@@ -48,6 +48,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 	trafficEnd := len(findings)
 	findings = append(findings, judgeLogWriters(scope, observations)...)
+	findings = append(findings, judgeSenders(scope, observations)...)
 
 	for result := range policyServicesProbe.Results(observations) {
 		findings = append(findings, judgePolicyServices(scope, result)...)

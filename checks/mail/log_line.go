@@ -84,10 +84,12 @@ const (
 // deliveryAttempt is a log line about an attempt to deliver a message to one recipient.
 type deliveryAttempt struct {
 	recipient string
-	hop       nextHop // hop is the zero value if Postfix reached no server.
-	status    string
-	reason    string
-	delay     time.Duration // delay is the age of the message.
+	// originalRecipient is the address that the sender gave, if an alias or a list has replaced it.
+	originalRecipient string
+	hop               nextHop // hop is the zero value if Postfix reached no server.
+	status            string
+	reason            string
+	delay             time.Duration // delay is the age of the message.
 }
 
 // deliveryAttempt parses a line such as "to=<…>, relay=mbox1[10.0.0.11]:7025, …, status=sent (250 2.1.5 OK)".
@@ -96,7 +98,7 @@ func (l logLine) deliveryAttempt() (deliveryAttempt, bool) {
 	if !isAttempt {
 		return deliveryAttempt{}, false
 	}
-	_, text, _ = cutAddressField(text, ", orig_to")
+	originalRecipient, text, _ := cutAddressField(text, ", orig_to")
 
 	text, hasRelay := strings.CutPrefix(text, ", relay=")
 	relay, _, _ := strings.Cut(text, ", ")
@@ -111,11 +113,12 @@ func (l logLine) deliveryAttempt() (deliveryAttempt, bool) {
 	}
 
 	attempt := deliveryAttempt{
-		recipient: recipient,
-		hop:       findHop(relay),
-		status:    status,
-		reason:    strings.TrimSuffix(reason, ")"),
-		delay:     parseDelay(fields),
+		recipient:         recipient,
+		originalRecipient: originalRecipient,
+		hop:               findHop(relay),
+		status:            status,
+		reason:            strings.TrimSuffix(reason, ")"),
+		delay:             parseDelay(fields),
 	}
 	return attempt, slices.Contains([]string{statusSent, statusDeferred, statusBounced}, status)
 }

@@ -36,7 +36,7 @@ var Module = &checks.Module{
 	Settings: []checks.AnySetting{
 		deferredWarnSetting, deferredFailSetting, incomingAgeWarnSetting, heldWarnSetting,
 		stalledAgeSetting, stalledMessagesSetting, throttledMessagesSetting, dominantSenderSetting,
-		refusedClientsSetting, bouncedRecipientsSetting,
+		refusedClientsSetting, bouncedRecipientsSetting, hourlyRecipientsSetting,
 		streak.FailedAttempts, streak.FailedPeople, streak.RepeatedFailures, failedProvidersSetting, restartGraceSetting,
 		signatureAgeWarnSetting, signatureAgeFailSetting, testaccount.Setting, mailFlowSetting,
 	},
@@ -48,6 +48,7 @@ var allChecks = []*checks.Check{
 	acceptanceCheck,
 	queueCheck,
 	trafficCheck,
+	sendersCheck,
 	ldapLookupsCheck,
 	filtersCheck,
 	policyServicesCheck,
@@ -89,6 +90,8 @@ var (
 	bouncedRecipientsSetting = streak.NewCountSetting("policy.mail_bounced_recipients", 5, 1, "recipients",
 		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
 			"If you set this, it counts the recipients since the last delivery, and a provider that bounces as many is a warning.")
+	hourlyRecipientsSetting = streak.NewCountSetting("policy.mail_hourly_recipients", 1000, 2*minStoredRecipients, "recipients",
+		"Warn if one account has written to more different outside recipients than this in an hour.")
 	failedProvidersSetting = streak.NewCountSetting("policy.mail_failed_providers", 3, minProvidersForOutage, "providers",
 		"Fail if new messages to this many unrelated providers have failed since another server last accepted one.")
 )
@@ -164,6 +167,14 @@ var (
 		Targets: trafficTargets,
 		Observe: observeTraffic,
 		Certain: checks.AlwaysConclusive[trafficData],
+	}
+	sendersProbe = &checks.Probe[trafficParams, sendersData]{
+		Kind:    "senders",
+		Root:    checks.RootForCarbonioCommands,
+		Timeout: checks.CarbonioCommandTimeout,
+		Targets: trafficTargets,
+		Observe: observeSenders,
+		Certain: checks.AlwaysConclusive[sendersData],
 	}
 	policyServicesProbe = &checks.LocalProbe[[]policyService]{
 		Kind:    "policy",
@@ -345,6 +356,33 @@ var trafficCheck = &checks.Check{
 		"If the log's times have no zone and seem to be in the future, the result is unknown.",
 		"With info_log_address_format = internal, which is not Postfix's default, a recipient address can imitate the " +
 			"fields of a log line.",
+	},
+}
+
+var sendersCheck = &checks.Check{
+	ID:       "mail.senders",
+	Title:    "No account has written to unusually many outside recipients",
+	Headline: checks.Headline{Problem: "an account wrote to very many recipients", Repair: "no account writes to very many recipients"},
+	Why: "Spam that is sent with a stolen password puts the server on blocklists within hours. " +
+		"The check counts the different outside recipients of each account in the mail log, for any hour of the last day. " +
+		"A mail client counts for its login, and webmail for its sender. Deferred and bounced mail counts too. " +
+		"The mail may be a newsletter. In that case, add a waiver with the account as its target.",
+	Manual: "grep -o 'sasl_username=[^,]*' " + mailLogPath + " | sort | uniq -c | sort -rn | head     # messages, not recipients",
+	Remedy: checks.Fixf("Find out whether the account's owner meant to send this mail. If not, lock the account and change its password.").
+		InspectHere("grep sasl_username= %s | tail", mailLogPath),
+	Sources:    []platform.Source{platform.SourcePolicy},
+	Phases:     healthPhaseList,
+	Components: mtaComponentList,
+	Probes:     []checks.AnyProbe{sendersProbe},
+	Limits: []string{
+		limits.Sentence("The check reads the last %s of the mail log with its rotated files, but at most %s. If that shortens "+
+			"the period, a pass and a note say so.", sendersWindow, amount.BinarySize(maxSendersLogBytes)),
+		"A recipient counts once Postfix has tried to pass the message on, so mail on hold does not. A distribution list " +
+			"is a local recipient, whoever its members are. Each alias that logs in or sends through webmail counts by itself.",
+		"Mail from local programs, and from other machines in mynetworks that do not log in, is not counted.",
+		limits.Sentence("With fleet, an account's busiest hours on several MTAs are added if they fall within %s, and each has "+
+			"%s recipients. A recipient may then count twice.", maxCombinedSpan, minStoredRecipients),
+		limits.Sentence("Each MTA reports at most %s accounts, with the latest day (in UTC) on which each exceeded the limit.", maxStoredHours),
 	},
 }
 

@@ -45,6 +45,8 @@ type tracedMessage struct {
 	listener string
 	arrival  time.Time
 	sender   string
+	// login is the name under which the client has logged in, if it has.
+	login string
 	// isQueued is set once the queue manager has the message. A client may leave before it sends one.
 	isQueued  bool
 	isRemoved bool

@@ -41,7 +41,13 @@ func logArgument(path string) shell.Command {
 
 // readMailLog calls visit for each Postfix line of this host in which failures count, from the oldest to the newest.
 func readMailLog(ctx context.Context, host checks.Host, now time.Time, visit func(logLine)) (logCoverage, error) {
-	read, err := maillog.Read(ctx, host, now, streak.Window, func(line maillog.Line) {
+	return readMailLogPeriod(ctx, host, now, streak.Window, maillog.MaxBytes, visit)
+}
+
+func readMailLogPeriod(
+	ctx context.Context, host checks.Host, now time.Time, period time.Duration, maxBytes int64, visit func(logLine),
+) (logCoverage, error) {
+	read, err := maillog.ReadUpTo(ctx, host, now, period, maxBytes, func(line maillog.Line) {
 		if line.IsFromPostfix() {
 			visit(parsePostfixLine(line))
 		}

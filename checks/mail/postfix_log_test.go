@@ -197,7 +197,7 @@ func FuzzStrangersTextInALine(f *testing.F) {
 			">, relay=mx[203.0.113.9]:25, delay=1, dsn=2.0.0, status=sent (" + text + ")"}
 		attempt, ok := line.deliveryAttempt()
 		assert.True(t, ok)
-		assert.Equal(t, deliveryAttempt{address, findHop("mx[203.0.113.9]:25"), statusSent, text, time.Second}, attempt)
+		assert.Equal(t, deliveryAttempt{address, address, findHop("mx[203.0.113.9]:25"), statusSent, text, time.Second}, attempt)
 
 		refusal := "451 4.3.0 <" + text + "@example.net>: Temporary lookup failure; from=<" + address + "> to=<" + address +
 			"> proto=ESMTP helo=<" + helo + ">"

@@ -60,7 +60,9 @@ func (t *mailTrace) addSessionLine(line logLine) {
 
 			// The account stands for the sender, whom only the line of the queue manager names.
 			_, account, _ := strings.Cut(line.text, ", sasl_username=")
-			message.sender, _, _ = strings.Cut(strings.ToLower(account), ",")
+			account, _, _ = strings.Cut(account, ",")
+			message.login = strings.Clone(strings.ToLower(account))
+			message.sender = message.login
 		}
 		if line.queueID != noQueueID {
 			message.queueID = line.queueID

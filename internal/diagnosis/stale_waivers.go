@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
 
@@ -80,7 +81,8 @@ func (d *diagnosis) areWaivedFindingsSkipped(waiver checks.Waiver) bool {
 		}
 
 		switch {
-		case hasException(finding, keepsWaiver) && waiver.Matches(*finding.Finding):
+		case hasException(finding, keepsWaiver) && waiver.Matches(*finding.Finding),
+			finding.Marks.Has(mark.HasTransientTargets):
 			return true
 		case finding.Status != checks.Skip:
 			isJudgedOnNode = true

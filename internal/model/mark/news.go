@@ -10,6 +10,9 @@ const (
 	// Event marks a problem that only says what has happened, such as a crash. Nothing can show that it is fixed, so a
 	// scheduled run reports it once, and not its end.
 	Event Trait = "is an event"
+	// HasTransientTargets marks the findings of a check whose targets exist only while they have an event. A waiver for
+	// such a target matches nothing on most days, and is still needed.
+	HasTransientTargets Trait = "has transient targets"
 	// SawNothing marks a pass or a skip that rests on no success, such as on a log without any attempt. It does not show
 	// that an earlier problem of its check is fixed. For a problem with [Set.Failures], only those decide.
 	SawNothing Trait = "saw nothing"

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
 )
@@ -63,7 +64,7 @@ func FindGap(ctx context.Context, host checks.Host) (Gap, error) {
 }
 
 func findCurrentGap(ctx context.Context, host checks.Host, paths []string, now time.Time) (Gap, error) {
-	file, err := openLatestFile(ctx, host, paths, now, gapPeriod)
+	file, err := openLatestFile(ctx, host, paths, logtail.Query{Now: now, Period: gapPeriod, MaxBytes: MaxBytes})
 	defer file.close()
 	if err != nil && !file.coverage.HasLines() {
 		return Gap{}, err

@@ -42,7 +42,12 @@ func (c Coverage) HasLines() bool { return c.Path != "" || c.IsFromJournal }
 // Read calls visit for this host's lines of the period before now, from the oldest to the newest.
 // It reads the file in which Postfix's lines go on longest, and then the journal if they go on there.
 func Read(ctx context.Context, host checks.Host, now time.Time, period time.Duration, visit func(Line)) (Coverage, error) {
-	file, err := openLatestFile(ctx, host, Paths, now, period)
+	return ReadUpTo(ctx, host, now, period, MaxBytes, visit)
+}
+
+// ReadUpTo is like [Read], with another limit than MaxBytes.
+func ReadUpTo(ctx context.Context, host checks.Host, now time.Time, period time.Duration, maxBytes int64, visit func(Line)) (Coverage, error) {
+	file, err := openLatestFile(ctx, host, Paths, logtail.Query{Now: now, Period: period, MaxBytes: maxBytes})
 	defer file.close()
 
 	gap := file.findGap(ctx, host, now, period)
@@ -91,9 +96,10 @@ type logFile struct {
 
 // openLatestFile returns the file with the latest Postfix line. Of those that end alike, it returns the first.
 // The error is that of the first file that cannot be read, and matters only if no other has lines.
-func openLatestFile(ctx context.Context, host checks.Host, paths []string, now time.Time, period time.Duration) (logFile, error) {
+func openLatestFile(ctx context.Context, host checks.Host, paths []string, query logtail.Query) (logFile, error) {
 	var latest logFile
 	var firstErr error
+	query.CutStamp = logtail.CutSyslogStamp
 
 	for _, path := range paths {
 		after := latest.end.Add(maxWriteDelay)
@@ -102,9 +108,8 @@ func openLatestFile(ctx context.Context, host checks.Host, paths []string, now t
 			continue
 		}
 
-		file, err := openFile(ctx, host, logtail.Query{
-			Path: path, Now: now, Period: period, MaxBytes: MaxBytes, CutStamp: logtail.CutSyslogStamp,
-		})
+		query.Path = path
+		file, err := openFile(ctx, host, query)
 		if firstErr == nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, logtail.ErrNotRegular) {
 			firstErr = err
 		}

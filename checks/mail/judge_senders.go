@@ -1,0 +1,170 @@
+package mail
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/read/logtail"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/limits"
+)
+
+// maxCombinedSpan is the period into which an account's hours on several MTAs must fit to be added. It is more than an
+// hour, because each MTA chooses its own.
+const maxCombinedSpan = 75 * time.Minute
+
+type sendersResult = checks.ProbeResult[trafficParams, sendersData]
+
+// A burst is an account's busiest hour of a day, on all MTAs together.
+type burst struct {
+	busyHour
+	// result is that of the first of mtas, which has seen the most recipients.
+	result sendersResult
+	mtas   []string
+}
+
+// judgeSenders returns a warning for each account that has exceeded the limit, and a finding for each MTA without one.
+func judgeSenders(scope checks.Scope, observations checks.Observations) []checks.Finding {
+	results := slices.Collect(sendersProbe.Results(observations))
+	limit := hourlyRecipientsSetting.Value(scope)
+
+	// Only the latest day is reported, so that an earlier and larger burst cannot hide a new one.
+	latest := map[string]burst{}
+	for _, sum := range addUpHours(results) {
+		if sum.Recipients > limit && sum.First.After(latest[sum.Account].First) {
+			latest[sum.Account] = sum
+		}
+	}
+
+	var findings []checks.Finding
+	reporters := map[string]string{}
+	for _, account := range slices.Sorted(maps.Keys(latest)) {
+		sum := latest[account]
+		findings = append(findings, sum.judge(limit))
+		for _, mta := range sum.mtas {
+			if reporters[mta] != mta {
+				reporters[mta] = sum.mtas[0]
+			}
+		}
+	}
+
+	notes := map[string][]string{}
+	for _, result := range results {
+		mta := result.Target.Name
+		if data, _ := result.Data(); data.Log.IsCut && data.Log.Path != "" {
+			notes[result.Vantage] = []string{fmt.Sprintf("%s could read only the last %s of the mail log on %s; run it more often to miss nothing",
+				sendersCheck.ID, formatSendersPeriod(result), mta)}
+		}
+
+		switch reporters[mta] {
+		case mta:
+		case "":
+			findings = append(findings, judgeQuietSenders(result, limit))
+		default:
+			findings = append(findings, sendersCheck.Skip(result, mta, "the recipients on this MTA are added to those on %s", reporters[mta]))
+		}
+	}
+
+	for i := range findings {
+		findings[i].Notes = notes[findings[i].Vantage]
+		findings[i].Marks.Add(mark.HasTransientTargets)
+	}
+	return findings
+}
+
+// addUpHours returns the hours of all MTAs, with those of one account that coincide as one.
+func addUpHours(results []sendersResult) []burst {
+	var parts []burst
+	for _, result := range results {
+		data, _ := result.Data()
+		for _, hour := range data.Hours {
+			parts = append(parts, burst{busyHour: hour, result: result, mtas: []string{result.Target.Name}})
+		}
+	}
+	slices.SortStableFunc(parts, func(a, b burst) int { return cmp.Or(b.Recipients-a.Recipients, cmp.Compare(a.mtas[0], b.mtas[0])) })
+
+	byAccount := map[string][]burst{}
+	for _, part := range parts {
+		sums := byAccount[part.Account]
+		i := slices.IndexFunc(sums, func(sum burst) bool {
+			return !slices.Contains(sum.mtas, part.mtas[0]) &&
+				max(sum.Last.Sub(part.First), part.Last.Sub(sum.First)) <= maxCombinedSpan
+		})
+		if i < 0 {
+			byAccount[part.Account] = append(sums, part)
+			continue
+		}
+		sums[i].Recipients += part.Recipients
+		sums[i].mtas = append(sums[i].mtas, part.mtas[0])
+	}
+	return slices.Concat(slices.Collect(maps.Values(byAccount))...)
+}
+
+// judge returns the warning. Its day is no amount, so that a burst on another day is another event.
+func (b burst) judge(limit int) checks.Finding {
+	count := limits.Sentence("%s", b.Recipients)
+	when := b.First.UTC().Format("15:04") + " to " + b.Last.UTC().Format("15:04") + " UTC"
+	if len(b.mtas) > 1 {
+		count = "as many as " + count
+		when += ", through " + english.List(b.mtas)
+	}
+
+	data, _ := b.result.Data()
+	finding := sendersCheck.Warn(b.result, b.Account, "%s wrote to %s outside recipients in an hour", b.Account, checks.Amount(count)).
+		WithEvidence("when", "%s, %s", b.day(), checks.Amount(when)).
+		Want("at most %s", checks.Amount(limits.Sentence("%s", limit))).
+		WithRemedy(burstRemedy(b.Account, data.Log.Path).Or(sendersCheck.Remedy))
+	finding.Marks.Add(mark.Event)
+	finding.Marks.SetHeadline(checks.Headline{Problem: "an account wrote to " + count + " recipients in an hour"})
+	return finding
+}
+
+// burstRemedy returns nil for an account whose name is unfit for a command.
+func burstRemedy(account, logPath string) checks.Remedy {
+	if !shell.IsPlain(account) {
+		return nil
+	}
+
+	// The rotated files are read too, and a login may lack the domain.
+	logs := shell.Commandf("%s*", logPath)
+	if logPath == journalPath {
+		logs = logArgument(logPath)
+	}
+	user, _, _ := strings.Cut(account, "@")
+
+	return checks.Fixf("Find out whether the account's owner meant to send this mail. This command shows its latest logins and messages.").
+		InspectHere("zgrep -hiF -e 'sasl_username=%s' -e 'from=<%s>' %s | sort | tail -n 20", user, account, logs).
+		Then(
+			checks.Fixf("If not, lock the account with this command, and change its password before you unlock it.").
+				RunHere("%s", fix.AsZextras("carbonio prov ma %s zimbraAccountStatus locked", account)),
+			checks.Fixf("If it is a newsletter, add a waiver for %s with the account as its target.", sendersCheck.ID))
+}
+
+// judgeQuietSenders returns the finding for an MTA on which no account is known to have exceeded the limit.
+func judgeQuietSenders(result sendersResult, limit int) checks.Finding {
+	mta := result.Target.Name
+	data, ok := result.Data()
+	switch {
+	case !ok:
+		return sendersCheck.UnknownFromProbe(result, mta)
+	case data.Log.Path == "":
+		return sendersCheck.Skip(result, mta, "%s is missing or has no recent Postfix lines from this host", mailLogPath)
+	}
+
+	return sendersCheck.Pass(result, mta, "in the last %s, no account wrote to more than %s outside recipients in an hour",
+		formatSendersPeriod(result), checks.Amount(limits.Sentence("%s", limit)))
+}
+
+// formatSendersPeriod returns the period that was read, such as "26 hours".
+func formatSendersPeriod(result sendersResult) checks.Amount {
+	data, _ := result.Data()
+	return checks.Amount(logtail.Coverage{Start: data.Log.Start}.FormatPeriod(result.At, sendersWindow))
+}
