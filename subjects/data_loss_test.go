@@ -69,6 +69,7 @@ var harmlessCommands = []reviewedCommand{
 	{`carbonio-check s3bench clean `, "it prompts, and deletes only objects with our own names"},
 	{`carbonio prov (-l )?ms .* zimbra(MtaLmtpHostLookup|MtaSmtpHeloName|MemcachedBindAddress) `, "one value, which was observed to be wrong"},
 	{`carbonio prov m[sd] \S+ (zimbraSmtpPort|zimbraDomainStatus) `, "one value, whose old state the finding shows"},
+	{`carbonio prov ma \S+ zimbraAccountStatus locked$`, "the account could log in, and goes on receiving mail while it is locked"},
 	{`carbonio prov mcf -`, "it removes only the value that it names"},
 	{`.* > "\$\(mktemp `, "the file has just been created"},
 	{`find /var/tmp/ -maxdepth 1 -type f -name \S+ ! -newermt \S+ -delete$`, "a stale lock file of habeat, unless it has been written since"},

@@ -26,13 +26,14 @@ func mailing(ago time.Duration, client, from, to string, n int, result string) s
 	first, second := fmt.Sprintf("A%d", ago/time.Second), fmt.Sprintf("B%d", ago/time.Second)
 	to = strings.Replace(to, " via ", ">, orig_to=<", 1)
 	final, _, _ := strings.Cut(to, ">")
+	filtered := message{ago: ago, id: first, to: to, relay: amavis, result: "sent (250 2.0.0 Ok: queued as " + second + ")", by: "smtp"}
 
 	return logged(ago, "smtpd", first+": client="+client) +
 		logged(ago, "qmgr", first+": from=<"+from+">, size=300, nrcpt=1 (queue active)") +
 		logged(ago, "smtpd", second+": client=localhost[127.0.0.1]") +
 		logged(ago, "qmgr", second+": from=<"+from+">, size=500, nrcpt=1 (queue active)") +
 		repeatNumbered(n, message{ago: ago, id: second, to: final, relay: "mx.example.net[203.0.113.9]:25", result: result, by: "smtp"}.attempt()) +
-		repeatNumbered(n, message{ago: ago, id: first, to: to, relay: amavis, result: "sent (250 2.0.0 Ok: queued as " + second + ")", by: "smtp"}.attempt())
+		repeatNumbered(n, filtered.attempt())
 }
 
 func fromAnn(ago time.Duration, to string, n int) string {
@@ -59,6 +60,7 @@ func TestRecipientsOfAnAccountAreCounted(t *testing.T) {
 		warning = "ann@example.com wrote to 101 outside recipients in an hour"
 	)
 	sent := func(client, from, to string) string { return mailing(time.Hour, client, from, to, 101, accepted) }
+	fromBob := mailing(50*time.Minute, webmail, "bob@example.com", "s#@example.net", 60, accepted)
 	inTwoParts := func(pause time.Duration) string {
 		return fromAnn(time.Hour+pause, outside, 60) + fromAnn(time.Hour, "r#@example.info", 41)
 	}
@@ -78,7 +80,7 @@ func TestRecipientsOfAnAccountAreCounted(t *testing.T) {
 		"within any hour":         {inTwoParts(59 * time.Minute), warning},
 		"in more than an hour":    {inTwoParts(61 * time.Minute), ""},
 		"the same people again":   {fromAnn(time.Hour, outside, 60) + fromAnn(50*time.Minute, "R#@example.net", 60), ""},
-		"two accounts":            {fromAnn(time.Hour, outside, 60) + mailing(time.Minute, webmail, "bob@example.com", "s#@example.net", 60, accepted), ""},
+		"two accounts":            {fromAnn(time.Hour, outside, 60) + fromBob, ""},
 		"before the last run":     {fromAnn(25*time.Hour, outside, 101), warning},
 		"two days ago":            {fromAnn(27*time.Hour, outside, 101) + fromAnn(time.Hour, outside, 1), ""},
 		"colleagues":              {fromAnn(time.Hour, "u#@example.com", 101), ""},
