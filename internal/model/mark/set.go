@@ -19,6 +19,8 @@ type content struct {
 
 	prerequisites []string
 	plainMessage  string
+
+	failures, successes Attempts
 }
 
 func (s Set) read() content {
