@@ -84,6 +84,7 @@ func (n notifier) lookAgain(ctx context.Context, pause, usual time.Duration, rou
 		return Outcome{}, false
 	}
 
+	roundTrips.AllowResending()
 	started, limit := time.Now(), n.timeLeft()
 	later, err := n.job.Look(ctx, limit, roundTrips)
 

@@ -102,6 +102,21 @@ func (s *State) Note(nodes ...runner.Node) {
 	}
 }
 
+// AllowResending lets the next round trip send at once if a message was refused or late. Otherwise that failure would
+// stand for an hour, and a second look could only repeat it.
+func (s *State) AllowResending() {
+	if s == nil {
+		return
+	}
+
+	hasFailed := func(attempt roundtrip.Attempt) bool { return attempt.Send.Outcome == roundtrip.Failed || attempt.IsLate() }
+	for _, account := range s.accounts {
+		if slices.ContainsFunc(account.Last.Attempts, hasFailed) {
+			account.Last.SentAt = time.Time{}
+		}
+	}
+}
+
 // Finish stores the state. A refusal counts against the account only if the report has found no other cause for it.
 func (s *State) Finish(result report.Report) error {
 	if s == nil {

@@ -87,6 +87,16 @@ func TestARunThatMayHaveSentHoldsTheNextOneBack(t *testing.T) {
 	assert.False(t, isDue(state))
 }
 
+func TestASecondLookSendsAgainOnlyAfterAFailure(t *testing.T) {
+	for outcome, wantDue := range map[roundtrip.Outcome]bool{roundtrip.Failed: true, roundtrip.Succeeded: false} {
+		state := begin(t, t.TempDir(), "")
+		state.Note(observed(t, roundtrip.Data{SentAt: time.Now(), Attempts: []roundtrip.Attempt{{Send: roundtrip.Step{Outcome: outcome}}}}, nil))
+
+		state.AllowResending()
+		assert.Equal(t, wantDue, state.Records()[user].IsSendingDue(), outcome)
+	}
+}
+
 func TestADamagedFileIsStartedAnew(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, fileName), []byte(`{"a": [`), 0o600))
