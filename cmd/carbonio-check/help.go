@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -77,10 +78,9 @@ func writeHelp(w io.Writer, cmd *cobra.Command, names []string, suite checks.Sui
 func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
 	mainCommands := []help.Row{
 		{Name: runner.AllChecksKeyword, Text: "Run all checks on this node"},
-		{Name: observe.OutagesKeyword, Text: "Check only whether users can use their mail, at little cost"},
 		{Name: "upgrade", Text: "Check whether Carbonio can be upgraded, and list the manual steps"},
 	}
-	var otherCommands []string
+	otherCommands := []string{observe.OutagesKeyword}
 	for _, cmd := range xslices.Filter(root.Commands(), (*cobra.Command).IsAvailableCommand) {
 		switch cmd.Name() {
 		case "explain", "fleet":
@@ -89,6 +89,7 @@ func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
 			otherCommands = append(otherCommands, cmd.Name())
 		}
 	}
+	slices.Sort(otherCommands)
 	subjectNames := xslices.Map(suite.Modules(), func(module *checks.Module) string { return module.Name })
 
 	page.Prose("Check a Carbonio node or platform, and show how to fix each problem.")
