@@ -3,7 +3,6 @@ package history
 // This file decides which differences between two runs are news.
 
 import (
-	"slices"
 	"time"
 
 	"carbonio-check/checks"
@@ -39,8 +38,7 @@ func (r Run) AdvanceBy(current report.Report, rules news.Rules) (Run, []report.C
 		c.apply(update)
 	}
 	if rules.ByIncident || rules.OnlyHarm {
-		c.silenceSecondaryProblems()
-		c.closeEndedIncidents()
+		c.reportByIncident()
 	}
 
 	var changes []report.Change
@@ -98,6 +96,7 @@ func (c comparison) apply(update *problemUpdate) {
 	case update.current != nil:
 		c.applyPresence(update)
 	case change.Kind == noChange: // The check was unknown, blocked by another failure, or left out.
+		problem.Course.IsUnseen = problem.isOpen() && (problem.Course.IsUnseen || !c.isPartialRun())
 	case change.Kind == report.ChangeUnchecked:
 		update.isShown = problem.recordUnchecked()
 	case change.Kind == report.ChangeWaived:
@@ -144,63 +143,6 @@ func (c comparison) applyPresence(update *problemUpdate) {
 	}
 }
 
-// attachToUnseenCause silences a new problem if a complete run has reported it as the consequence of a cause that this run
-// does not check.
-func (c comparison) attachToUnseenCause(update *problemUpdate) {
-	key := update.problem.Key()
-	for _, other := range c.updates {
-		cause := &other.problem
-		if other.isUndecided() && !cause.Course.IsUntold && slices.Contains(cause.News.Explains, key) {
-			cause.News.Explains = xslices.Filter(cause.News.Explains, func(explained string) bool { return explained != key })
-			update.problem.Entry = cause.Entry
-			update.problem.Reported = cause.Reported
-			update.isShown = false
-		}
-	}
-}
-
-// silenceSecondaryProblems hides the changes of secondary problems whose cause goes on without news.
-func (c comparison) silenceSecondaryProblems() {
-	hasQuietCause, hasNews := map[string]bool{}, map[string]bool{}
-	for _, update := range c.updates {
-		if update.isSecondary() {
-			continue
-		}
-		for _, entry := range update.entries() {
-			hasNews[entry] = hasNews[entry] || update.isShown
-			hasQuietCause[entry] = hasQuietCause[entry] || update.current != nil || update.problem.Flapping
-		}
-	}
-
-	for _, update := range c.updates {
-		isQuiet := func(entry string) bool { return hasQuietCause[entry] && !hasNews[entry] }
-		if update.isShown && update.isSecondary() && slices.ContainsFunc(update.entries(), isQuiet) {
-			update.isShown = false
-			update.problem.Reported = c.run.Started
-		}
-	}
-}
-
-// closeEndedIncidents notes the end of an incident's harm in those of its problems that this run could not check, so that a
-// later run does not report that end again.
-func (c comparison) closeEndedIncidents() {
-	hasEnded, goesOn := map[string]bool{}, map[string]bool{}
-	for _, update := range c.updates {
-		isEnd := update.isShown && !update.problem.isOpen() && !update.isWaived && update.problem.News.Harm != news.Harmless
-		for _, entry := range update.entries() {
-			hasEnded[entry] = hasEnded[entry] || isEnd
-			goesOn[entry] = goesOn[entry] || update.current != nil && update.current.News.Harm != news.Harmless
-		}
-	}
-
-	for _, update := range c.updates {
-		if problem := &update.problem; update.isUndecided() && hasEnded[problem.Entry] && !goesOn[problem.Entry] {
-			problem.Course.IsEndTold = true
-			problem.News.Harm, problem.News.Services, problem.News.Explains = news.Harmless, nil, nil
-		}
-	}
-}
-
 // WithChangesUnreported returns a copy of the run whose list of problems is taken from the previous run. Store this
 // copy if the run's changes were not shown to anybody. The next run then reports the same changes as new.
 func (r Run) WithChangesUnreported(previous Run) Run {
@@ -240,8 +182,8 @@ func (r Run) OpenIncidents() []report.Known {
 	var open []report.Known
 	isListed := map[string]bool{}
 	for _, problem := range r.Problems {
-		isOver := !problem.isOpen() || problem.Unchecked || problem.Course.IsEndTold || problem.News.IsEvent
-		if isOver || problem.News.IsSecondary || problem.Entry != "" && isListed[problem.Entry] {
+		isInDoubt := problem.Unchecked || problem.Course.IsUnseen || problem.Course.IsEndTold
+		if !problem.isOpen() || isInDoubt || problem.News.IsEvent || problem.News.IsSecondary || problem.Entry != "" && isListed[problem.Entry] {
 			continue
 		}
 		isListed[problem.Entry] = true

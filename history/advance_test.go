@@ -6,13 +6,16 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/availability"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/news"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 	"carbonio-check/runner"
@@ -185,5 +188,63 @@ func TestAProblemThatWasFlappingCarriesOn(t *testing.T) {
 
 		_, changes := last.AdvanceBy(reportOf(firstNight.Add(oneDay), findingFor(test.symbol)), usualRules)
 		assert.ElementsMatch(t, test.want, xslices.Map(changes, func(change report.Change) report.ChangeKind { return change.Kind }), test.past)
+	}
+}
+
+// Under zmcontrol, the five-minute timer sees only a closed port, and the daily run sees the stopped service behind it.
+func TestTwoTimersThatNameOtherCausesTellAnOutageOnce(t *testing.T) {
+	portCheck := &checks.Check{ID: "services.ports"}
+	reportAt := func(at time.Time, isDaily, isDown bool) report.Report {
+		unit, port := findingFor('.'), findingFor('.')
+		if isDown {
+			unit, port = findingFor('o'), findingFor('o')
+		}
+		port.Check = portCheck
+
+		findings := []checks.Finding{port}
+		if isDaily && isDown {
+			port.Original = &checks.OriginalVerdict{Status: checks.Fail}
+			port.Status, port.Stopped, port.Cause = checks.Skip, false, new(unitCheck.Ref("svc1"))
+		}
+		if isDaily {
+			findings = []checks.Finding{unit, port}
+		}
+
+		judgement := runner.Judgement{Findings: findings}
+		if isDown {
+			judgement.Services = []availability.Status{{Service: userservice.Webmail, State: userservice.Broken}}
+		}
+		run := report.RunInfo{Started: at, Vantages: []checks.Vantage{{Node: "svc1"}}}
+		if !isDaily {
+			run.Asked = []string{portCheck.ID}
+		}
+		return report.New(run, nil, judgement, report.Options{})
+	}
+
+	// "d" is a daily run and "f" one of the five-minute timer, in capitals during the outage. "-" lets a day pass.
+	for runs, want := range map[string]string{
+		"FDFDfd":    "1 new, 5 fixed",
+		"DFDFfd":    "1 new, 5 fixed",
+		"FDFdf":     "1 new, 4 fixed",
+		"FD-FD-DFf": "1 new, 4 still, 7 still, 9 fixed",
+		"DFfFfd":    "1 new, 3 fixed, 4 new, 5 fixed",
+	} {
+		var last Run
+		var shown []string
+		now := firstNight
+		for i, symbol := range runs {
+			if now = now.Add(5 * time.Minute); symbol == '-' {
+				now = now.Add(oneDay)
+				continue
+			}
+
+			rules := usualRules
+			rules.ByIncident, rules.OnlyHarm = true, unicode.ToLower(symbol) == 'f'
+			var changes []report.Change
+			if last, changes = last.AdvanceBy(reportAt(now, !rules.OnlyHarm, unicode.IsUpper(symbol)), rules); len(changes) > 0 {
+				shown = append(shown, fmt.Sprint(i+1, " ", changes[0].Kind))
+			}
+		}
+		assert.Equal(t, want, strings.Join(shown, ", "), runs)
 	}
 }

@@ -46,6 +46,9 @@ func (p *Problem) isOpen() bool { return strings.HasSuffix(p.Past, problemPresen
 // isActive reports whether the user has yet to hear of the problem's end.
 func (p *Problem) isActive() bool { return p.isOpen() || p.Flapping }
 
+// wasFoundByOutagesRun reports whether only runs of the five-minute timer have found the problem. They store no fingerprint.
+func (p *Problem) wasFoundByOutagesRun() bool { return p.News.AreKnown() && p.Fingerprint == "" }
+
 // isStable reports whether the problem has neither come nor gone lately. A turn in the future means that the clock was
 // set back.
 func (p *Problem) isStable(now time.Time) bool {
@@ -109,7 +112,7 @@ func (p *Problem) recordPresence(current report.Known, difference report.ChangeK
 	isMilder := harmsMore(p.News, current.News) && !current.News.IsSecondary && !current.News.IsEvent
 	isUntold := p.Course.IsUntold
 	p.Known = current
-	p.Course.IsUntold, p.Course.IsEndTold = false, false
+	p.Course.IsUntold, p.Course.IsEndTold, p.Course.IsUnseen = false, false, false
 	isReminderDue := p.isReminderDue(now, rules)
 
 	switch {
@@ -162,10 +165,11 @@ func (p *Problem) isReminderDue(now time.Time, rules news.Rules) bool {
 		p.Reported = now
 	}
 
+	interval := rules.RemindAfter
 	if p.News.Harm.IsOutage() {
-		return now.Sub(p.Reported) >= rules.RemindOfOutageAfter
+		interval = rules.RemindOfOutageAfter
 	}
-	return !p.News.IsEvent && now.Sub(p.Reported) >= rules.RemindAfter
+	return !p.News.IsEvent && news.IsDue(p.Reported, now, interval)
 }
 
 // harmsMore reports whether a problem has done more harm in one run than in another. That is news only for the causes

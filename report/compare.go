@@ -303,6 +303,8 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 		return ChangeUnchecked, "not requested"
 	case !wasRun:
 		return ChangeUnchecked, "this version has no such check"
+	case outcome.hasPass && problem.Alone && problem.News.IsOfUnit && len(missingInputs) == 0:
+		return ChangeFixed, "" // An unknown result is about another unit, such as one that is starting.
 	case outcome.hasUnknown && (problem.Alone || !outcome.wasJudged):
 		return noChange, ""
 	case !outcome.wasJudged:

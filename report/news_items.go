@@ -150,8 +150,8 @@ func describePastEntry(report Report, changes []Change) string {
 		lines = append(lines, "now: "+report.Findings[i].Message)
 	}
 
-	before := "before: " + lead.Message + " (" + lead.Check + ")"
-	return strings.Join(append(lines, before+similarSuffix(countPeers(changes)-1)), "\n")
+	before := "before: " + lead.Message + similarSuffix(countPeers(changes)-1) + " (" + lead.Check + ")"
+	return strings.Join(append(lines, before), "\n")
 }
 
 func countPeers(changes []Change) int {

@@ -77,7 +77,7 @@ func judgeFreeSpace(
 	if finding.Status == checks.Warn {
 		finding.Marks.SetReserve(mark.Reserve{Bytes: usage.Free, IsRunningOut: isRunningOut})
 		if isRunningOut {
-			finding = withForecast(finding, result.Target.Name, forecast, spaceFreeSetting.Value(scope))
+			finding = withForecast(finding, result.Target.Name, forecast, toPercent(usage.Free, usage.Total), spaceFreeSetting.Value(scope))
 		}
 	}
 	if result.Target.Name == bootDir && len(finding.Remedy) > 0 {
@@ -97,9 +97,15 @@ func predictFull(scope checks.Scope, result filesystemResult, usage filesystemDa
 
 // withForecast returns the warning on free space with the day on which there will be none.
 // It keeps its fingerprint, because the reserve alone decides whether the warning is news again.
-func withForecast(warning checks.Finding, point string, forecast growth.Forecast, minFreePercent float64) checks.Finding {
+func withForecast(warning checks.Finding, point string, forecast growth.Forecast, freePercent, minFreePercent float64) checks.Finding {
 	warning.Marks.SetPlainMessage(warning.Message.WithoutAmounts())
-	warning = headline.Disk(point).Mark(warning, "will be full on "+forecast.Full.Format("2 Jan"), "is no longer filling up")
+
+	day := forecast.Full.Format("2 Jan")
+	problem := "will be full on " + day
+	if freePercent < minFreePercent {
+		problem = fmt.Sprintf("is %.0f%% full and runs out on %s", min(100-freePercent, 99), day)
+	}
+	warning = headline.Disk(point).Mark(warning, problem, "has enough space again")
 
 	warning.Message = checks.Textf("%s has grown by %s a day for a week, and will be full on %s",
 		point, amount.Size(forecast.BytesPerDay), checks.Amount(forecast.Full.Format(time.DateOnly)))

@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/platform"
 )
@@ -14,6 +15,9 @@ import (
 
 // waiverExpiryWarningPeriod is how long before its expiry a waiver causes a warning.
 const waiverExpiryWarningPeriod = 14 * 24 * time.Hour
+
+// waiverRepair is true however a warning ends: by an edit of the waiver, by its expiry, or by the end of its problem.
+const waiverRepair = "the warning about a waiver has ended"
 
 // addWaiverWarnings adds the warnings that applyWaivers has prepared.
 func (d *diagnosis) addWaiverWarnings() {
@@ -32,12 +36,15 @@ func (d *diagnosis) staleWaiverWarning(waiver checks.Waiver, isMatched bool) (ch
 
 	switch {
 	case isMatched && remaining > 0 && remaining <= waiverExpiryWarningPeriod:
-		return check.Warn(basis, waiver.Target, "the waiver for this check expires on %s", waiver.Until).
-			WithRemedy(checks.Fixf("Fix the problem, or extend the waiver by setting until to a later date in the configuration.")), true
+		warning := check.Warn(basis, waiver.Target, "the waiver for this check expires on %s", waiver.Until).
+			WithRemedy(checks.Fixf("Fix the problem, or extend the waiver by setting until to a later date in the configuration."))
+		lastDay := waiver.Until.End().Add(-time.Second).Format("2 Jan")
+		return headline.Mark(warning, "a waiver expires on "+lastDay, waiverRepair), true
 
 	case !isMatched && d.isWaivedCheckFullyJudged(waiver) && !d.areWaivedFindingsSkipped(waiver):
-		return check.Warn(basis, waiver.Target, "the waiver for this check matches no finding").
-			WithRemedy(checks.Fixf("Remove the waiver from the configuration, or correct its target and vantage.")), true
+		warning := check.Warn(basis, waiver.Target, "the waiver for this check matches no finding").
+			WithRemedy(checks.Fixf("Remove the waiver from the configuration, or correct its target and vantage."))
+		return headline.Mark(warning, "a waiver is no longer needed", waiverRepair), true
 	}
 	return checks.Finding{}, false
 }

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/statefile"
+	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -37,8 +38,8 @@ func (n notice) isRecent() bool {
 		interval = deadChannelInterval
 	}
 
-	age := time.Since(n.Sent)
-	return age >= 0 && age < interval
+	now := time.Now()
+	return !n.Sent.After(now) && !news.IsDue(n.Sent, now, interval)
 }
 
 // noticesDir returns the directory of the notices. If there is a spare one, they stay there, where a full disk cannot

@@ -71,8 +71,8 @@ type Options struct {
 	Invocation invocation.Invocation
 }
 
-// Daily is the interval of what is repeated once a day. It is an hour short, because the timer's delay varies that much.
-const Daily = 23 * time.Hour
+// Daily is how often an outage or a failed run is reported, unless the user says otherwise.
+const Daily = 24 * time.Hour
 
 func (o Options) rules() news.Rules {
 	return news.Rules{RemindAfter: o.RemindAfter, RemindOfOutageAfter: o.RemindOfOutageAfter, OnlyHarm: o.OnlyHarm}

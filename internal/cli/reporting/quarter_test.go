@@ -14,10 +14,12 @@ import (
 	"carbonio-check/fixtures/fakemail"
 )
 
+const noHeartbeat = "no heartbeat"
+
 // A quarter is a site whose daily timer runs, with a record of all that its administrator gets.
 type quarter struct {
 	*site
-	// mails has the subjects, and "no heartbeat" for each day on which the monitor would raise its alarm.
+	// mails has the subjects, and noHeartbeat for each day on which the monitor would raise its alarm.
 	mails []string
 	posts []string
 	// bodies has each mail in full.
@@ -33,7 +35,7 @@ func (q *quarter) passDay(looks ...scene) {
 
 	q.mails = append(q.mails, result.subjects()...)
 	if len(result.heartbeats) == 0 {
-		q.mails = append(q.mails, "no heartbeat")
+		q.mails = append(q.mails, noHeartbeat)
 	}
 	for _, post := range result.posts {
 		subject, _, _ := strings.Cut(post, "\n")
@@ -70,9 +72,14 @@ var quarterEvents = []struct {
 	{
 		name: "a certificate for 90 days nears its end, and is renewed",
 		play: func(_ *testing.T, q *quarter) {
-			for _, daysLeft := range []time.Duration{29, 20, 19, 6, 1, 90} {
+			for _, daysLeft := range []time.Duration{29, 20, 19, 6, 1, 89} {
 				q.passDay(healthy.withCertificateUntil(time.Now().Add(daysLeft*day + time.Hour)))
 			}
+		},
+		want: []string{
+			"WARNING mail.example.com: certificate expires in 20 days",
+			"PROBLEM mail.example.com: certificate expires in 6 days",
+			"OK mail.example.com: certificate is valid and current",
 		},
 	},
 	{
@@ -82,10 +89,21 @@ var quarterEvents = []struct {
 				q.passDay(healthy.withDiskAt(percent))
 			}
 		},
+		want: []string{
+			"WARNING mail.example.com: the root disk will be full on 23 Jan",
+			"WARNING mail.example.com: the root disk is 96% full and runs out on 22 Jan",
+			"WARNING mail.example.com: the root disk is 99% full and runs out on 22 Jan",
+			"OK mail.example.com: the root disk has enough space again",
+		},
 	},
 	{
 		name: "Postfix is stopped for two runs",
 		play: playDays(postfixStopped, postfixStopped, healthy),
+		want: []string{
+			"DOWN mail.example.com: Postfix is stopped",
+			"DOWN mail.example.com: Postfix is stopped (since 24 Jan)",
+			"OK mail.example.com: Postfix runs again",
+		},
 	},
 	{
 		name: "the resolver is silent for 45 seconds",
@@ -98,12 +116,23 @@ var quarterEvents = []struct {
 	{
 		name: "stopped Files is waived, the waiver expires, and Files is repaired",
 		play: func(_ *testing.T, q *quarter) {
-			until := time.Now().Add(15 * day).Format(time.DateOnly)
+			until := time.Now().Add(21 * day).Format(time.DateOnly)
 			q.configure(fullConfig + "waivers: [{check: services.units, target: '*carbonio-files*', accept: fail, reason: migration, until: " + until + "}]")
-			q.passDays(repeated(17, filesStopped)...)
+			for _, daysUntilNextRun := range []time.Duration{7, 1, 14, 1} {
+				q.passDay(filesStopped)
+				q.wait((daysUntilNextRun - 1) * day)
+			}
 
 			q.configure(fullConfig)
 			q.passDay(healthy)
+		},
+		want: []string{
+			// The first two are needless, but a waiver covers only the check that it names.
+			"PROBLEM mail.example.com: Files does not respond",
+			"PROBLEM mail.example.com: Files does not respond (since 29 Jan)",
+			"WARNING mail.example.com: a waiver expires on 19 Feb",
+			"PROBLEM mail.example.com: Files is stopped",
+			"OK mail.example.com: Files runs again (and 2 more)",
 		},
 	},
 	{
@@ -114,6 +143,13 @@ var quarterEvents = []struct {
 			q.passDays(filesStopped, filesStopped, filesStopped, healthy)
 			assert.Equal(t, []string{"PROBLEM mail.example.com: Files is stopped", "OK mail.example.com: Files runs again"}, q.posts)
 		},
+		want: []string{
+			"PROBLEM mail.example.com: Files is stopped",
+			"WARNING mail.example.com: cannot notify the webhook",
+			noHeartbeat,
+			noHeartbeat,
+			"OK mail.example.com: Files runs again",
+		},
 	},
 	{
 		name: "the only channel is the own MTA, which is down for one run",
@@ -122,6 +158,10 @@ var quarterEvents = []struct {
 			q.failNext(repeated(attemptsPerRun, fakemail.Drop), nil)
 			q.passDays(postfixStopped, healthy)
 			q.configure(fullConfig)
+		},
+		want: []string{
+			noHeartbeat,
+			"OK mail.example.com: Postfix runs again after a fault on 25 Feb",
 		},
 	},
 	{
@@ -133,10 +173,22 @@ var quarterEvents = []struct {
 			q.passDay(healthy)
 			q.configure(fullConfig)
 		},
+		want: []string{
+			"UNKNOWN mail.example.com: cannot check, invalid configuration",
+			noHeartbeat,
+			"UNKNOWN mail.example.com: cannot check, invalid configuration",
+			noHeartbeat,
+			noHeartbeat,
+		},
 	},
 	{
 		name: "a problem stays for a week",
 		play: playDays(append(repeated(8, filesStopped), healthy)...),
+		want: []string{
+			"PROBLEM mail.example.com: Files is stopped",
+			"PROBLEM mail.example.com: Files is stopped (since 2 Mar)",
+			"OK mail.example.com: Files runs again",
+		},
 	},
 	{
 		name: "a message for a dead domain waits two days",
@@ -145,18 +197,31 @@ var quarterEvents = []struct {
 	{
 		name: "LDAP is stopped",
 		play: playDays(ldapStopped, healthy),
+		want: []string{
+			"DOWN mail.example.com: LDAP is stopped",
+			"OK mail.example.com: LDAP runs again",
+		},
 	},
 	{
 		name: "the mailbox is killed, and systemd restarts it",
 		play: playDays(scene{recording: "mailbox-crashed"}, healthy),
+		want: []string{
+			"WARNING mail.example.com: the mailbox crashed and restarted",
+		},
 	},
 	{
 		name: "Carbonio is upgraded to 26.12",
 		play: playDays(repeated(3, healthy.replacing(`"26\.9\b`, `"26.12`))...),
+		want: []string{
+			"WARNING mail.example.com: Carbonio is newer than carbonio-check",
+		},
 	},
 	{
 		name: "the server is dead",
 		play: func(_ *testing.T, q *quarter) { q.passDay() },
+		want: []string{
+			noHeartbeat,
+		},
 	},
 }
 
@@ -171,8 +236,8 @@ func TestSlowAQuarter(t *testing.T) {
 		for _, event := range quarterEvents {
 			q.mails = nil
 			event.play(t, q)
-			t.Logf("%s: %#v", event.name, q.mails)
+			assert.Equal(t, event.want, q.mails, event.name)
 		}
-		checkstest.Golden(t, "testdata/scheduled/quarter.txt", q.bodies.String())
+		checkstest.Golden(t, "testdata/scheduled/quarter.txt", strings.ReplaceAll(q.bodies.String(), s.dir, "/etc/carbonio-check"))
 	})
 }

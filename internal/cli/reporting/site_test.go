@@ -126,9 +126,11 @@ func (s *servers) takeMail(text string) {
 	defer s.mu.Unlock()
 
 	received := receivedMail{subject: "(unreadable)"}
-	if message, err := mail.ReadMessage(strings.NewReader(text)); err == nil {
+	if message, err := mail.ReadMessage(strings.NewReader(strings.ReplaceAll(text, "\n..", "\n."))); err == nil {
 		body, _ := io.ReadAll(quotedprintable.NewReader(message.Body))
-		received = receivedMail{message.Header.Get("Subject"), strings.ReplaceAll(string(body), "\r\n", "\n")}
+		hostname, _ := os.Hostname()
+		subject := strings.Replace(message.Header.Get("Subject"), " "+hostname+":", " mail.example.com:", 1)
+		received = receivedMail{subject, strings.ReplaceAll(string(body), "\r\n", "\n")}
 	}
 	s.mails = append(s.mails, received)
 }
@@ -159,10 +161,10 @@ type scene struct {
 }
 
 var (
-	healthy        = scene{recording: "healthy"}
-	postfixStopped = scene{recording: "postfix-stopped"}
-	filesStopped   = scene{recording: "files-stopped"}
-	ldapStopped    = scene{recording: "ldap-stopped"}
+	healthy         = scene{recording: "healthy"}
+	postfixStopped  = scene{recording: "postfix-stopped"}
+	filesStopped    = scene{recording: "files-stopped"}
+	ldapStopped     = scene{recording: "ldap-stopped"}
 	mailboxStarting = scene{recording: "mailbox-starting"}
 )
 

@@ -109,7 +109,9 @@ func (s *State) AllowResending() {
 		return
 	}
 
-	hasFailed := func(attempt roundtrip.Attempt) bool { return attempt.Send.Outcome == roundtrip.Failed || attempt.IsLate() }
+	hasFailed := func(attempt roundtrip.Attempt) bool {
+		return attempt.Send.Outcome == roundtrip.Failed || attempt.IsLate()
+	}
 	for _, account := range s.accounts {
 		if slices.ContainsFunc(account.Last.Attempts, hasFailed) {
 			account.Last.SentAt = time.Time{}

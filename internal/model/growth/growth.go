@@ -49,7 +49,7 @@ const (
 	timerSlack = 150 * time.Minute
 
 	// A forecast begins when the space lasts for beginDays, and ends when it lasts for more than EndDays.
-	// The gap keeps the warning from coming and going.
+	// The gap keeps the warning from coming and going. After a large clean-up, beginDays are enough.
 	beginDays = 7
 	EndDays   = 14
 
@@ -80,7 +80,8 @@ func Predict(samples []Sample) (forecast Forecast, isRunningOut bool) {
 			rate = 0
 		}
 
-		if sample.FreeBytes > EndDays*rate {
+		isCleanedUp := i > 0 && sample.FreeBytes-samples[i-1].FreeBytes > jumpFactor*rate && sample.FreeBytes > beginDays*rate
+		if isCleanedUp || sample.FreeBytes > EndDays*rate {
 			rate = 0
 		}
 	}

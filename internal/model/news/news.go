@@ -73,6 +73,8 @@ type Course struct {
 	ToldReserve *mark.Reserve `json:"told_reserve,omitempty"`
 	// IsUntold is set if the message about the problem's start could not be delivered.
 	IsUntold bool `json:"untold,omitempty"`
+	// IsUnseen is set if the last run of all checks has neither found the problem, nor shown that it has ended.
+	IsUnseen bool `json:"unseen,omitempty"`
 	// IsEndTold is set if the end of the problem's incident was reported by a run that could not check this problem.
 	IsEndTold bool `json:"end_told,omitempty"`
 }
@@ -85,4 +87,10 @@ type Rules struct {
 	ByIncident bool
 	// OnlyHarm reports only the start, the lasting and the end of harm to users. It leaves all other news to a later run.
 	OnlyHarm bool
+}
+
+// IsDue reports whether it is time to repeat a message. That may be up to an hour early, because the daily timer's delay
+// varies that much, and a run that is a minute early must not wait for the next day.
+func IsDue(sent, now time.Time, interval time.Duration) bool {
+	return now.Sub(sent) >= interval-min(time.Hour, interval/24)
 }
