@@ -383,6 +383,7 @@ var sendersCheck = &checks.Check{
 		"A recipient counts once Postfix has tried to pass the message on, so mail on hold does not. A distribution list " +
 			"is a local recipient, whoever its members are. Each alias that logs in or sends through webmail counts by itself.",
 		"Mail from local programs, and from other machines in mynetworks that do not log in, is not counted.",
+		"An overloaded syslog daemon loses lines, so the count may be too low.",
 		limits.Sentence("With fleet, an account's busiest hours on several MTAs are added if they fall within %s, and each has "+
 			"%s recipients. A recipient may then count twice.", maxCombinedSpan, minStoredRecipients),
 		limits.Sentence("Each MTA reports at most %s accounts, with the latest day (in UTC) on which each exceeded the limit.", maxStoredHours),
