@@ -114,18 +114,23 @@ func (c comparison) apply(update *problemUpdate) {
 func (c comparison) applyPresence(update *problemUpdate) {
 	problem, change := &update.problem, &update.change
 	stored := *problem
-	current := problem.withProvenHarm(*update.current, c.isPartialRun())
+
+	current := stored.withProvenHarm(*update.current, c.isPartialRun())
+	if stored.isOpen() && len(stored.News.Failures) > 0 {
+		// One of several failures may leave the log before the others are fixed.
+		current.News.Failures = current.News.Failures.With(stored.News.Failures)
+	}
+	if c.rules.OnlyHarm {
+		current.Fingerprint = ""
+	}
 
 	difference := change.Kind
-	if c.rules.OnlyHarm {
-		// This run sees less than a complete one, and so may word the same problem differently.
-		current.Fingerprint = ""
-		if difference == report.ChangeModified {
-			difference = noChange
-		}
+	if difference == report.ChangeModified && c.isOnlyReworded(stored, *update.current) {
+		difference = noChange
 	}
 
 	change.Kind = problem.recordPresence(current, difference, c.run.Started, c.rules)
+	problem.Course.IsUnseen = stored.hasOnlyAged(*update.current)
 	change.Result, change.News = update.current.Result, update.current.News
 	if stored.isActive() && stored.News.AreKnown() {
 		change.FormerNews = stored.News
@@ -141,6 +146,12 @@ func (c comparison) applyPresence(update *problemUpdate) {
 	if !stored.isActive() {
 		c.attachToUnseenCause(update)
 	}
+}
+
+// isOnlyReworded reports whether a problem may differ from the stored one although nothing has happened. A run of the
+// five-minute timer sees less than a complete one, and releases up to 0.5.0 identified some events by other facts.
+func (c comparison) isOnlyReworded(stored Problem, current report.Known) bool {
+	return c.rules.OnlyHarm || stored.hasOnlyAged(current) || current.News.IsEvent && !stored.News.AreKnown()
 }
 
 // WithChangesUnreported returns a copy of the run whose list of problems is taken from the previous run. Store this

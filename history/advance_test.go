@@ -35,6 +35,8 @@ var (
 //	x  a failure          w  a warning         .  a pass        s  a skip
 //	o  an outage          v  a waived failure  ?  blocked by another failure
 //	e  an event           E  another event     _  a pass that saw nothing
+//	i, u  a failure of incoming or outgoing mail in a log    I, U  a skip that saw such a success    B  one that saw both
+//	a  the warning to which a failure of outgoing mail has aged
 func findingFor(symbol rune) checks.Finding {
 	finding := checks.Finding{Check: unitCheck, Target: "svc1", Vantage: "svc1", Status: checks.Fail, Message: checks.Textf("is stopped")}
 
@@ -57,6 +59,17 @@ func findingFor(symbol rune) checks.Finding {
 	case '_':
 		finding.Status = checks.Pass
 		finding.Marks.Add(mark.SawNothing)
+	case 'i', 'u':
+		finding.Marks.AddFailures(mark.Attempts{string(symbol): firstNight})
+	case 'a':
+		finding.Status = checks.Warn
+		finding.Marks.AddFailures(mark.Attempts{"u": firstNight})
+	case 'I', 'U', 'B':
+		finding.Status = checks.Skip
+		finding.Marks.Add(mark.SawNothing)
+		for _, way := range map[rune]string{'I': "i", 'U': "u", 'B': "iu"}[symbol] {
+			finding.Marks.AddSuccesses(mark.Attempts{string(way): firstNight.Add(time.Hour)})
+		}
 	}
 	return finding
 }
@@ -106,6 +119,10 @@ func TestDailyRuns(t *testing.T) {
 		"xvvx.":           "1 new, 2 waived, 4 new, 5 fixed",
 		"xv.x":            "1 new, 2 waived, 4 new",
 		"x__x_.":          "1 new, 6 fixed",
+		"u.sIU":           "1 new, 5 fixed",
+		"uaaU":            "1 new, 4 fixed",
+		"uiIB":            "1 new, 4 fixed",
+		"uIIIIIIIU":       "1 new, 7 no longer checked, 9 fixed",
 		"eeeeeeeee.e":     "1 new, 11 new",
 		"eE.":             "1 new, 2 changed",
 		"o!.":             "2 late fixed",

@@ -184,11 +184,16 @@ func harmsMore(one, other news.Facts) bool {
 // withProvenHarm returns the current problem with its earlier harm, if the run cannot show that the harm has ended.
 func (p *Problem) withProvenHarm(current report.Known, isPartialRun bool) report.Known {
 	hasImproved := p.Status == checks.Fail && current.Status == checks.Warn
-	isInDoubt := current.Status == checks.Unknown || isPartialRun && !hasImproved
+	isInDoubt := current.Status == checks.Unknown || isPartialRun && !hasImproved || p.hasOnlyAged(current)
 
-	isMilder := p.News.Harm.Exceeds(current.News.Harm) || len(p.News.Services) > len(current.News.Services)
-	if p.isOpen() && isInDoubt && isMilder && !current.News.Harm.Exceeds(p.News.Harm) {
+	if p.isOpen() && isInDoubt && harmsMore(p.News, current.News) {
 		current.News.Harm, current.News.Services = p.News.Harm, p.News.Services
 	}
 	return current
+}
+
+// hasOnlyAged reports whether a problem in a log has become milder, although no success has ended any of its failures.
+func (p *Problem) hasOnlyAged(current report.Known) bool {
+	isMilder := p.Status == checks.Fail && current.Status == checks.Warn || harmsMore(p.News, current.News)
+	return p.isOpen() && isMilder && len(p.News.Failures) > 0 && len(current.News.Failures) >= len(p.News.Failures)
 }

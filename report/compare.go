@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/x/xslices"
 )
@@ -152,6 +153,7 @@ func listChanges(earlier []Known, current Report, predecessors map[string][]Know
 		earlierByKey[problem.Key()] = problem
 	}
 	nodes := newNodeNameSet(current.AllNodeNames())
+	outcomes := newCheckSummaryIndex(current)
 
 	var changes []Change
 	isInCurrent := map[string]bool{}
@@ -161,6 +163,10 @@ func listChanges(earlier []Known, current Report, predecessors map[string][]Know
 		var change Change
 		if problem, wasKnown := earlierByKey[result.Key()]; wasKnown {
 			change = compareResults(problem.Result, result, nodes)
+			if len(problem.News.Failures) > 0 && !result.hasProblemStatus() && result.BlockedBy == nil {
+				change = Change{Result: problem.Result}
+				change.Kind, change.Reason = outcomes.explainFailedAttempts(problem)
+			}
 		} else if result.IsProblem() {
 			change = Change{Kind: ChangeNew, Result: result, Predecessors: predecessors[result.Key()]}
 			for _, predecessor := range change.Predecessors {
@@ -174,7 +180,6 @@ func listChanges(earlier []Known, current Report, predecessors map[string][]Know
 		}
 	}
 
-	outcomes := newCheckSummaryIndex(current)
 	for _, problem := range earlier {
 		if isInCurrent[problem.Key()] {
 			continue
@@ -258,7 +263,8 @@ type checkSummaryIndex struct {
 	report    Report
 	nodeNames []string
 	byVantage map[checkAndNodeKey]checkSummary
-	byCheck   map[string]checkSummary // by check ID, summarised over all probing nodes
+	byCheck   map[string]checkSummary  // by check ID, summarised over all probing nodes
+	successes map[string]mark.Attempts // by probing node, from all checks
 }
 
 func newCheckSummaryIndex(report Report) checkSummaryIndex {
@@ -267,14 +273,36 @@ func newCheckSummaryIndex(report Report) checkSummaryIndex {
 		nodeNames: report.AllNodeNames(),
 		byVantage: map[checkAndNodeKey]checkSummary{},
 		byCheck:   map[string]checkSummary{},
+		successes: map[string]mark.Attempts{},
 	}
 
 	for _, result := range report.Findings {
 		key := result.checkAndNodeKey()
 		index.byVantage[key] = index.byVantage[key].withResult(result)
 		index.byCheck[result.Check] = index.byCheck[result.Check].withResult(result)
+		if len(result.successes) > 0 {
+			index.successes[result.Vantage] = index.successes[result.Vantage].With(result.successes)
+		}
 	}
 	return index
+}
+
+// maxWaitForSuccess is how long a problem stays open without a new attempt. Its route may never be used again.
+const maxWaitForSuccess = 7 * 24 * time.Hour
+
+// explainFailedAttempts returns what has become of an earlier problem whose failures the logs no longer show.
+func (x checkSummaryIndex) explainFailedAttempts(problem Known) (kind ChangeKind, reason string) {
+	open := problem.News.Failures.NotEndedBy(x.successes[problem.Vantage])
+	if len(open) == 0 {
+		return ChangeFixed, ""
+	}
+
+	for _, failed := range open {
+		if x.report.Run.Started.Sub(failed) < maxWaitForSuccess {
+			return noChange, ""
+		}
+	}
+	return ChangeUnchecked, "the logs have shown no new attempt for a week"
 }
 
 // explainAbsentProblem returns what has become of an earlier problem for which the report has no result.
@@ -286,6 +314,9 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 	}
 
 	outcome, wasRun := x.byVantage[problem.checkAndNodeKey()]
+	if wasRun && len(problem.News.Failures) > 0 {
+		return x.explainFailedAttempts(problem)
+	}
 	if !wasRun { // Look on all nodes, because the check may have switched between platform-wide and per-node findings.
 		outcome, wasRun = x.byCheck[problem.Check]
 		if outcome.hasProblem {

@@ -35,6 +35,7 @@ func (r Report) newsFactsByKey() map[string]news.Facts {
 				IsEvent:        marks.Has(mark.Event) && member.Status == listed.Status && harm == news.Harmless,
 				IsInTransition: marks.Has(mark.InTransition),
 				Reserve:        marks.Reserve(),
+				Failures:       marks.Failures(),
 			}
 
 			// Only a single node shares its state with runs of a few checks, and a platform's list could be very long.

@@ -34,6 +34,8 @@ type Facts struct {
 	IsEvent        bool          `json:"event,omitempty"`
 	IsInTransition bool          `json:"in_transition,omitempty"`
 	Reserve        *mark.Reserve `json:"reserve,omitempty"`
+	// Failures are the attempts in a log that the problem rests on; see [mark.Set.Failures].
+	Failures mark.Attempts `json:"failures,omitempty"`
 }
 
 // AreKnown reports whether the facts come from a release that records them.
@@ -73,7 +75,7 @@ type Course struct {
 	ToldReserve *mark.Reserve `json:"told_reserve,omitempty"`
 	// IsUntold is set if the message about the problem's start could not be delivered.
 	IsUntold bool `json:"untold,omitempty"`
-	// IsUnseen is set if the last run of all checks has neither found the problem, nor shown that it has ended.
+	// IsUnseen is set if the last run that should have seen the problem has no evidence that it lasts, nor that it has ended.
 	IsUnseen bool `json:"unseen,omitempty"`
 	// IsEndTold is set if the end of the problem's incident was reported by a run that could not check this problem.
 	IsEndTold bool `json:"end_told,omitempty"`
