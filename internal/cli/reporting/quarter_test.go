@@ -132,7 +132,7 @@ var quarterEvents = []struct {
 			"PROBLEM mail.example.com: Files does not respond (since 29 Jan)",
 			"WARNING mail.example.com: a waiver expires on 19 Feb",
 			"PROBLEM mail.example.com: Files is stopped",
-			"OK mail.example.com: Files runs again (and 2 more)",
+			"OK mail.example.com: Files responds again (and 2 more)",
 		},
 	},
 	{
@@ -161,7 +161,7 @@ var quarterEvents = []struct {
 		},
 		want: []string{
 			noHeartbeat,
-			"OK mail.example.com: Postfix runs again after a fault on 25 Feb",
+			"OK mail.example.com: Postfix runs again after a fault on 26 Feb",
 		},
 	},
 	{
@@ -186,7 +186,7 @@ var quarterEvents = []struct {
 		play: playDays(append(repeated(8, filesStopped), healthy)...),
 		want: []string{
 			"PROBLEM mail.example.com: Files is stopped",
-			"PROBLEM mail.example.com: Files is stopped (since 2 Mar)",
+			"PROBLEM mail.example.com: Files is stopped (since 3 Mar)",
 			"OK mail.example.com: Files runs again",
 		},
 	},
