@@ -52,13 +52,8 @@ func (s meshState) judgeServices() []checks.Finding {
 	var findings []checks.Finding
 	byName := func(a, b serviceInstance) int { return cmp.Compare(a.String(), b.String()) }
 	for _, instance := range slices.SortedStableFunc(maps.Keys(failing), byName) {
-		// A check that has passed since is still listed, because other nodes may have seen it before that.
-		failures := xslices.Filter(ownFailures(instance, failing), func(check healthCheck) bool {
-			return s.summary.pendingChecks[check.key()] != firstRunPassed
-		})
-
-		switch {
-		case len(failures) == 0:
+		switch failures := s.withoutPassed(ownFailures(instance, failing)); {
+		case len(failures) == 0, len(s.withoutPassed(failing[instance])) == 0:
 		case xslices.All(failures, s.isDue):
 			findings = append(findings, serviceHealthCheck.Skip(s, instance.String(),
 				"%s was just registered, and Consul runs its first health check within a minute", instance))
@@ -71,7 +66,7 @@ func (s meshState) judgeServices() []checks.Finding {
 			findings = append(findings, serviceHealthCheck.Skip(s, instance.String(),
 				"the virus scanner is not enabled on %s", instance.node))
 		default:
-			findings = append(findings, s.judgeFailingInstance(instance, failing[instance]))
+			findings = append(findings, s.judgeFailingInstance(instance, s.withoutPassed(failing[instance])))
 		}
 	}
 	findings = append(findings, s.judgeMissingSidecars()...)
@@ -100,6 +95,12 @@ func (s meshState) judgeServices() []checks.Finding {
 func (s meshState) isPending(check healthCheck) bool {
 	_, isPending := s.summary.pendingChecks[check.key()]
 	return isPending
+}
+
+// withoutPassed returns the checks without those that have passed their first run since. Their own agent still lists
+// them, because other nodes may have seen them before that.
+func (s meshState) withoutPassed(failing []healthCheck) []healthCheck {
+	return xslices.Filter(failing, func(check healthCheck) bool { return s.summary.pendingChecks[check.key()] != firstRunPassed })
 }
 
 // isDue reports whether the check's own agent is about to run it for the first time.

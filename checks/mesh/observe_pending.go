@@ -38,6 +38,7 @@ type agentCheckState struct{ Node, Status, Output, Interval string }
 //
 // The catalog alone cannot tell. While a check's status stays the same, its agent sends the output to the catalog only
 // about every five minutes (check_update_interval), so a check that has failed from the start has none there either.
+// And a server that has just started returns old failures while it replays its log.
 func markPendingChecks(ctx context.Context, client consulClient, healthChecks []healthCheck) {
 	if !slices.ContainsFunc(healthChecks, healthCheck.mayBePending) {
 		return
@@ -46,15 +47,21 @@ func markPendingChecks(ctx context.Context, client consulClient, healthChecks []
 	waitCtx, cancel := checks.WithTimeFraction(ctx, 0.95)
 	defer cancel()
 
-	for start := time.Now(); ; {
+	var registered time.Time
+	var earlier map[string]agentCheckState
+	for {
 		// If the first request fails, no check is marked, and a critical one counts as failed.
-		waited := time.Since(start)
+		requested := time.Now()
 		states := fetchValue[map[string]agentCheckState](waitCtx, client.getWithoutToken, "/v1/agent/checks").Value
+		if registered.IsZero() || hasResetCheck(earlier, states) {
+			registered = time.Now()
+		}
+		earlier = states
 
 		isAwaited := false
 		for i, check := range healthChecks {
 			if state := states[check.CheckID]; check.mayBePending() && state.Node == check.Node {
-				isAwaited = healthChecks[i].adoptState(state, waited) || isAwaited
+				isAwaited = healthChecks[i].adoptState(state, requested.Sub(registered)) || isAwaited
 			}
 		}
 		if !isAwaited || !checks.WaitBeforeRetry(waitCtx) {
@@ -63,10 +70,24 @@ func markPendingChecks(ctx context.Context, client consulClient, healthChecks []
 	}
 }
 
-// adoptState updates a check that has no output with the state in its agent, after the probe has waited for the given
+// hasResetCheck reports whether a check has lost its output. An agent that has just started registers all its sidecars a
+// second time, so that their intervals begin again.
+func hasResetCheck(earlier, later map[string]agentCheckState) bool {
+	for id, state := range later {
+		if state.Output == "" && earlier[id].Output != "" {
+			return true
+		}
+	}
+	return false
+}
+
+// adoptState updates a critical check with the state in its agent, after the probe has waited for the given
 // time. It reports whether the probe should wait longer.
 func (c *healthCheck) adoptState(state agentCheckState, waited time.Duration) (isAwaited bool) {
 	interval, err := time.ParseDuration(state.Interval)
+	if c.Type == "alias" {
+		interval, err = maxAwaitedInterval, nil // It has no interval, and runs as soon as it finds its service.
+	}
 	c.Output, c.Pending, c.FirstRun = state.Output, true, ""
 
 	switch {

@@ -162,10 +162,10 @@ type healthCheck struct {
 	FirstRun firstRun `json:",omitempty"`
 }
 
-// mayBePending reports whether the check looks like one that has not run yet. Consul makes a check critical until its
-// first run, which may take a minute. A TCP or HTTP check that has run always has an output.
+// mayBePending reports whether the check is critical, and of a kind whose agent can tell whether it has run yet.
+// A TCP, HTTP or alias check that has run always has an output there.
 func (c healthCheck) mayBePending() bool {
-	return c.Status == "critical" && c.Output == "" && (c.Type == "tcp" || c.Type == "http")
+	return c.Status == "critical" && (c.Type == "tcp" || c.Type == "http" || c.Type == "alias")
 }
 
 // healthCheckKey identifies a health check in the mesh.
