@@ -102,7 +102,9 @@ func TestExitAtTheStartOfACutJournalIsNoCrash(t *testing.T) {
 
 func TestCrashesAreNotSoughtAmongTheServicesOfTimers(t *testing.T) {
 	const dir = "usr/lib/systemd/system/"
-	host := hostWithUnits([]string{dir + "carbonio-files.service", dir + "carbonio-certbot.service", dir + "carbonio-certbot.timer", dir + "ssh.service"})
+	host := hostWithUnits([]string{
+		dir + "carbonio-files.service", dir + "carbonio-certbot.service", dir + "carbonio-certbot.timer", dir + "ssh.service",
+	})
 
 	var units []string
 	host.Run = func(_ context.Context, _ string, args ...string) (string, error) {
