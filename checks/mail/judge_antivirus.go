@@ -22,10 +22,12 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 	case !ok:
 		return antivirusCheck.UnknownFromProbe(result, mta)
 	case clamd.Running:
-		return antivirusCheck.Warn(result, mta,
+		finding := antivirusCheck.Warn(result, mta,
 			"clamd is running but not listening yet; it can take up to a minute to load its signatures").
 			WithRemedy(checks.Fixf("Wait a minute, and read the log if clamd is still not listening.").
 				InspectHere(clamdLogCommand))
+		finding.Units = []string{clamdDaemon.unit}
+		return finding
 	case clamd.Disabled:
 		return antivirusCheck.Skip(result, mta, "the virus scanner is not enabled on this node")
 	case clamd.EnabledErr != checks.ProbeError{}:
