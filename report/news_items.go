@@ -16,16 +16,16 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-// newsKinds has the kinds of change that are news. A check that no longer runs is none.
 var newsKinds = map[ChangeKind]news.Kind{
-	ChangeNew:      news.Began,
-	ChangeFlapping: news.KeepsFailing,
-	ChangeModified: news.Changed,
-	ChangeSettled:  news.Lasts,
-	ChangeReminder: news.Lasts,
-	ChangeFixed:    news.Repaired,
-	ChangeGone:     news.Gone,
-	ChangeWaived:   news.Waived,
+	ChangeNew:       news.Began,
+	ChangeFlapping:  news.KeepsFailing,
+	ChangeModified:  news.Changed,
+	ChangeSettled:   news.Lasts,
+	ChangeReminder:  news.Lasts,
+	ChangeFixed:     news.Repaired,
+	ChangeGone:      news.Gone,
+	ChangeUnchecked: news.Unchecked,
+	ChangeWaived:    news.Waived,
 }
 
 // ListNews returns an item for each incident that has changes: the open ones in the report's order, and then the others.
@@ -34,8 +34,9 @@ func ListNews(report Report, changes []Change) []news.Item {
 	var pastEntries []string
 	past := map[string][]Change{}
 	for _, change := range changes {
-		switch kind, isNews := newsKinds[change.Kind]; {
-		case !isNews:
+		switch kind := newsKinds[change.Kind]; {
+		case kind == news.Unchecked && change.News.Harm == news.Harmless:
+			// A check that no longer applies is news only to a reader who waits for the end of an outage.
 		case kind.IsOpen():
 			open[change.Key()] = change
 		default:
@@ -148,6 +149,10 @@ func describePastEntry(report Report, changes []Change) string {
 	var lines []string
 	if i := slices.IndexFunc(report.Findings, func(result Result) bool { return result.Key() == lead.Key() }); i >= 0 && lead.Kind == ChangeFixed {
 		lines = append(lines, "now: "+report.Findings[i].Message)
+	}
+
+	if lead.Reason != "" {
+		lines = append(lines, "now: "+lead.Reason)
 	}
 
 	before := "before: " + lead.Message + similarSuffix(countPeers(changes)-1) + " (" + lead.Check + ")"

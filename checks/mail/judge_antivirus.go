@@ -74,8 +74,9 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 	if age > time.Duration(signatureAgeFailSetting.Value(scope)) {
 		newFinding = antivirusCheck.Fail
 	}
-	return newFinding(result, mta, "the virus signatures are %s old", amount.Age(age)).
+	finding := newFinding(result, mta, "the virus signatures are %s old", amount.Age(age)).
 		Got("%s", date).
 		Want("new signatures every day").
 		WithRemedy(updateRemedy)
+	return headline.Mark(finding, "the virus signatures are outdated", "the virus signatures are current")
 }

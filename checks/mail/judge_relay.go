@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -24,6 +25,9 @@ var rfc5737ExampleAddresses = []netip.Addr{
 	netip.MustParseAddr("198.51.100.1"),
 	netip.MustParseAddr("203.0.113.1"),
 }
+
+// mynetworksReading names the test of mynetworks among the attempts that end a problem; see [mark.Attempts].
+const mynetworksReading = "mynetworks"
 
 // judgeOpenRelays returns findings on whether each MTA lets outsiders relay mail. It judges Postfix's list of trusted
 // networks (mynetworks), and the tests in which other nodes tried to relay through the MTA.
@@ -49,6 +53,9 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 		return openRelayCheck.UnknownFromProbe(result, mta)
 	}
 
+	// An earlier problem ends with a skip, so the findings record that the setting itself was read.
+	reading := mark.Attempts{mynetworksReading: result.At}
+
 	mynetworks := strings.Join(data.Networks, " ")
 	if invalid := xslices.Filter(data.Networks, hasHostBits); len(invalid) > 0 {
 		advice := checks.Fixf("Replace %s in mynetworks with single addresses. If "+
@@ -60,10 +67,13 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 			Want("network addresses whose host bits are zero").
 			WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks).Or(advice)).
 			Shows(incomingMail.brokenAt(mta, "mynetworks is invalid")...)
+		finding.Marks.AddFailures(reading)
 		return headline.Mark(finding, "Postfix defers all incoming mail", "Postfix accepts incoming mail again")
 	}
 	if !slices.ContainsFunc(data.Networks, networkIncludesOutsiders) {
-		return judgeTrustedClients(scope, result, mta, data)
+		finding := judgeTrustedClients(scope, result, mta, data)
+		finding.Marks.AddSuccesses(reading)
+		return finding
 	}
 
 	advice := checks.Fixf("Limit mynetworks to the platform's nodes. Add other machines only if they need to relay mail.")
@@ -71,7 +81,8 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 		Got("%s", mynetworks).
 		Want("only the platform's own networks").
 		WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks))
-	return headline.Mark(finding, "Postfix is an open relay", "Postfix is no open relay any more")
+	finding.Marks.AddFailures(reading)
+	return headline.Mark(finding, "Postfix is an open relay", "mynetworks excludes outsiders again")
 }
 
 // correctMynetworksRemedy returns the advice with a command that replaces each faulty entry of mynetworks by the

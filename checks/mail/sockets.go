@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -165,6 +166,10 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 			WithRemedy(server.restartRemedy(scope.Vantage(node).OS))
 	default:
 		finding = unixSocketsCheck.Fail(result, target, "the %s socket %s on %s %s", server.name, data.Path, node, data.Contact)
+	}
+
+	if finding.Status == checks.Fail {
+		finding = headline.Unit(server.unit).Mark(finding, "does not respond", "responds again")
 	}
 
 	finding = finding.CausedBy(checks.UnitRef(server.unit, node))

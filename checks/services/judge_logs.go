@@ -120,9 +120,11 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 		Want("no such error in the log").
 		WithSources(signature.source).
 		WithRemedy(signature.remedy)
+	finding = headline.Unit(result.Target.Ask.Unit).Mark(finding, "has logged a serious error", "no longer logs the error")
 
 	switch {
 	case signature.stops != "" && (!isObserved || service.state != runStateRunning):
+		finding = headline.Unit(signature.stops).Mark(finding, "cannot start", "runs again")
 		finding.Units, finding.ExplainsUnits = []string{signature.stops}, true
 	case j.hangingUp[checks.UnitRef(signature.makesHangUp, node)]:
 		finding.Units, finding.ExplainsUnits = []string{signature.makesHangUp}, true

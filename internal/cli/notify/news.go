@@ -85,6 +85,7 @@ func urgencyRank(item news.Item) int {
 		isOpen && isHarmful,
 		isFresh && item.Status == checks.Fail,
 		isFresh && item.Status == checks.Unknown,
+		item.Kind == news.Unchecked,
 		isFresh,
 		item.Kind == news.Changed,
 		item.Kind == news.Repaired,
@@ -140,6 +141,8 @@ func stateOf(item news.Item) state {
 	switch {
 	case item.Kind == news.Waived:
 		return stateWaived
+	case item.Kind == news.Unchecked:
+		return stateUnknown
 	case item.IsLate && item.IsEvent:
 		return stateWarning
 	case !item.Kind.IsOpen(), item.EndsHarm():
@@ -174,6 +177,8 @@ func (w newsWriter) describeNews(item news.Item) string {
 		return describeRepair(w.Report, item)
 	case item.EndsHarm():
 		return cmp.Or(describeRecovery(w.Report, item), "the outage is over") + ", but " + problem
+	case item.Kind == news.Unchecked:
+		return "no longer checked: " + problem
 	case item.Kind == news.KeepsFailing:
 		return "keeps failing: " + problem
 	case item.Kind == news.Lasts && !item.Since.IsZero():

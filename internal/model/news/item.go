@@ -33,7 +33,8 @@ const (
 	Changed
 	Lasts
 	Repaired
-	Gone // it is no longer found, although no check has shown that it is repaired
+	Gone      // it is no longer found, although no check has shown that it is repaired
+	Unchecked // it did harm, and its check no longer applies
 	Waived
 )
 
@@ -42,7 +43,7 @@ func (k Kind) IsOpen() bool { return k <= Lasts }
 
 // EndsHarm reports whether the item is the end of an outage or of a degraded service. The problem itself may remain.
 func (i Item) EndsHarm() bool {
-	if i.Former.Harm == Harmless || i.Kind == Waived {
+	if i.Former.Harm == Harmless || i.Kind == Waived || i.Kind == Unchecked {
 		return false
 	}
 	return !i.Kind.IsOpen() || i.Kind == Changed && i.Harm == Harmless && i.Status != checks.Unknown
