@@ -116,6 +116,7 @@ func (s Style) newNotice(classic string, state state, headline, summary, details
 	message := Message{subject: formatClassicSubject(node, classic), summary: summary, body: joinParagraphs(summary, details)}
 	if s == News {
 		message.subject = formatNewsLine(state, node, headline)
+		message.body = joinParagraphs(details, summary) // A phone shows the first line.
 	}
 	return message
 }
