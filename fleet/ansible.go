@@ -127,19 +127,27 @@ func readEvents(stdout io.Reader, handleEvent func(taskEvent)) string {
 }
 
 // findErrorLine returns the line of Ansible's output that states the error, or else the last non-empty line.
+// An error that ends in a colon is joined with the next line, which has its reason.
 // The other lines hold warnings and the usage text.
 func findErrorLine(output string) string {
 	lastLine := ""
 	for line := range strings.Lines(output) {
 		line = terminal.SanitizeLine(strings.TrimSpace(line))
-		if strings.Contains(line, "ERROR") || strings.Contains(line, " error: ") {
+		switch {
+		case line == "":
+			continue
+		case isErrorLine(lastLine):
+			return lastLine + " " + line
+		case isErrorLine(line) && !strings.HasSuffix(line, ":"):
 			return line
 		}
-		if line != "" {
-			lastLine = line
-		}
+		lastLine = line
 	}
 	return lastLine
+}
+
+func isErrorLine(line string) bool {
+	return strings.Contains(line, "ERROR") || strings.Contains(line, " error: ")
 }
 
 // A tailBuffer keeps the last maxOutputTailBytes bytes that are written to it.

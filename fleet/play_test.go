@@ -87,6 +87,15 @@ func TestRunWithoutAnyHost(t *testing.T) {
 	require.ErrorIs(t, err, ErrNoAnsible)
 }
 
+// The output is that of ansible-core 2.14 with a read-only home directory.
+func TestErrorKeepsItsReason(t *testing.T) {
+	const heading = "ERROR: Unhandled exception when retrieving DEFAULT_LOCAL_TMP:"
+	const reason = "[Errno 30] Read-only file system: '/root/.ansible/tmp/ansible-local-12403jbj6_6ko'"
+
+	assert.Equal(t, heading+" "+reason, findErrorLine("[WARNING]: before\n"+heading+"\n"+reason+"\n[WARNING]: after\n"))
+	assert.Equal(t, heading, findErrorLine(heading+"\n\n"))
+}
+
 func TestAnsibleComesOnlyFromTheSearchPath(t *testing.T) {
 	_, _, err := runFakePlaybook(t, t.Context(), Play{Playbook: PlaybookObserve, SearchPath: []string{t.TempDir()}}, "", nil)
 	require.ErrorIs(t, err, ErrNoAnsible)
