@@ -60,6 +60,8 @@ are still checked.`,
 		"Before installation, listen on Carbonio's ports on each node to test the connections end to end")
 	flags.BoolVar(&opts.KeepProgram, "keep", false,
 		"Leave the program on the nodes to speed up the next run. A run without --keep removes it")
+	flags.BoolVar(&opts.Unattended, "unattended", false,
+		"For a timer: refuse an inventory that other users can change, and log in only to nodes with known SSH host keys")
 	help.GroupFlags(flags, fleetFlagGroup)
 	addReportFlags(cmd, &reportOpts)
 	addNotifyFlag(cmd, &reportOpts)

@@ -95,6 +95,8 @@ class ActionModule(ActionBase):
             "clean_up": self.clean_up,
         }
         try:
+            if self.request.get("needs_known_host_keys"):
+                self.require_known_host_key()
             steps[self._task.args["step"]]()
         except (AnsibleError, NodeTimeout, OSError) as error:
             result.update(describe_failure(error))
@@ -253,6 +255,15 @@ class ActionModule(ActionBase):
         return min(self.seconds_left() + GRACE_SECONDS, SHORT_COMMAND_SECONDS)
 
     # The transport.
+
+    def require_known_host_key(self):
+        """Makes ssh verify the node's host key, whatever ansible.cfg, the inventory and ssh's configuration say."""
+        # A local connection would also run the checks in the sandbox of the control node's service, where they go wrong.
+        if self._connection.transport != "ssh":
+            raise AnsibleError(f"--unattended logs in only with ssh, so remove ansible_connection={self._connection.transport}")
+
+        # ssh uses the first value of an option, and Ansible puts ssh_args first.
+        self._connection.set_option("ssh_args", "-o StrictHostKeyChecking=yes " + (self._connection.get_option("ssh_args") or ""))
 
     def call_functions(self, activity, seconds, calls):
         """Calls functions of node.sh in one SSH command, and returns a Reply for each call."""

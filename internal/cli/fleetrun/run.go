@@ -42,6 +42,8 @@ type Options struct {
 	Listen bool
 	// KeepProgram leaves the binary on the nodes for the next run.
 	KeepProgram bool
+	// Unattended makes the run refuse files that another user can change, and nodes whose SSH host keys are not known.
+	Unattended bool
 	// AnsibleArgs are the arguments after --, which are passed to ansible-playbook.
 	AnsibleArgs []string
 }
@@ -56,11 +58,18 @@ func Observe(
 		return runner.MergedRun{}, err
 	}
 
+	if opts.Unattended {
+		if err := verifyAnsibleFiles(opts.Probes.InventoryPaths); err != nil {
+			return runner.MergedRun{}, err
+		}
+	}
+
 	request, err := fleetproto.NewRequest(env.Suite, env.Version, opts.Probes.InventoryPaths, opts.Probes.ConfigPaths)
 	if err != nil {
 		return runner.MergedRun{}, err
 	}
 	request.ControlNodeTestsLogins = true
+	request.NeedsKnownHostKeys = opts.Unattended
 	if trips := opts.Probes.RoundTrips; trips != nil {
 		request.SetRoundTripRecords(trips.Records())
 	}
