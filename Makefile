@@ -30,6 +30,8 @@ SYSCONFDIR ?= $(if $(filter /usr /usr/local,$(PREFIX:/=))$(wildcard $(DESTDIR)/e
 CONFIG   := $(SYSCONFDIR)/carbonio-check/config.yaml
 SHARE    := $(DESTDIR)$(PREFIX)/share
 UNITS    := $(DESTDIR)$(PREFIX)/lib/systemd/system
+UNIT_FILES := $(wildcard packaging/*.service packaging/*.timer)
+INSTALLED_UNITS := $(addprefix $(UNITS)/,$(notdir $(UNIT_FILES)))
 # The manual is installed with the layout of the source, so that its links and the paths in messages stay valid.
 MANUAL   := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md ansible/README.md docs/*.* docs/*/*.* docs/inventories/*
 # Whoever publishes packages sets this to 'Name <address>'.
@@ -57,12 +59,12 @@ install: build ## install below DESTDIR and PREFIX; an existing configuration is
 	install -D -m 0644 -t $(SHARE)/carbonio-check/monitoring $(filter-out %.test.yml,$(wildcard packaging/monitoring/*))
 	install -D -m 0644 -t $(SHARE)/doc/carbonio-check docs/configuration.sample.yaml
 	for file in $(MANUAL); do install -D -m 0644 $$file $(SHARE)/doc/carbonio-check/$$file || exit 1; done
-	install -D -m 0644 -t $(UNITS) packaging/carbonio-check.service packaging/carbonio-check.timer
-	sed -i 's|/usr/bin/|$(PREFIX)/bin/|; s|/etc/carbonio-check/config.yaml|$(CONFIG)|' $(UNITS)/carbonio-check.service
+	install -D -m 0644 -t $(UNITS) $(UNIT_FILES)
+	sed -i 's|/usr/bin/|$(PREFIX)/bin/|; s|/etc/carbonio-check/|$(dir $(CONFIG))|' $(INSTALLED_UNITS)
 	test -e $(DESTDIR)$(CONFIG) || { install -D -m 0644 packaging/config.yaml $(DESTDIR)$(CONFIG) && sed -i 's|/usr/|$(PREFIX)/|' $(DESTDIR)$(CONFIG); }
 
 uninstall: ## remove the installed files, except the configuration
-	rm -f $(DESTDIR)$(PREFIX)/bin/carbonio-check $(UNITS)/carbonio-check.service $(UNITS)/carbonio-check.timer
+	rm -f $(DESTDIR)$(PREFIX)/bin/carbonio-check $(INSTALLED_UNITS)
 	for page in packaging/*.[157]; do rm -f $(SHARE)/man/man$${page##*.}/$${page##*/}.gz || exit 1; done
 	rm -f $(SHARE)/bash-completion/completions/carbonio-check $(SHARE)/zsh/site-functions/_carbonio-check $(SHARE)/fish/vendor_completions.d/carbonio-check.fish
 	rm -rf $(SHARE)/carbonio-check $(SHARE)/doc/carbonio-check

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -23,7 +24,7 @@ func readFile(t *testing.T, path ...string) string {
 	return string(text)
 }
 
-// The systemd service finds its configuration under any prefix, and uninstall leaves only that file.
+// The systemd services find their configuration under any prefix, and uninstall leaves only that file.
 func TestInstall(t *testing.T) {
 	program, err := exec.LookPath("true") // Any binary will do for this test.
 	require.NoError(t, err)
@@ -35,11 +36,24 @@ func TestInstall(t *testing.T) {
 
 		run("install")
 		assert.Contains(t, readFile(t, root, prefix, "lib/systemd/system/carbonio-check.service"), "="+prefix+"/bin/carbonio-check all --changes --notify -c "+config)
+		assert.Contains(t, readFile(t, root, prefix, "lib/systemd/system/carbonio-check-outages.service"), "="+prefix+"/bin/carbonio-check outages --changes --notify -c "+config)
+		assert.Contains(t, readFile(t, root, prefix, "lib/systemd/system/carbonio-check-fleet.service"), " -i "+etc+"/carbonio-check/fleet/inventory")
 		run("uninstall")
 		left, err := exec.Command("find", root, "-type", "f").Output()
 		require.NoError(t, err)
 		assert.Equal(t, root+config+"\n", string(left))
 	}
+}
+
+// The two services share their state, so a difference in what they can see would be sent as news.
+func TestOutagesServiceHasTheDailySandbox(t *testing.T) {
+	ownLine := regexp.MustCompile(`(?m)^(#.*|(Description|ExecStart|SyslogLevel|LogLevelMax)=.*)?\n`)
+	sharedLines := func(unit string) string {
+		return ownLine.ReplaceAllString(readFile(t, repositoryRoot, "packaging", unit), "")
+	}
+
+	require.Contains(t, sharedLines("carbonio-check.service"), "ProtectSystem=")
+	assert.Equal(t, sharedLines("carbonio-check.service"), sharedLines("carbonio-check-outages.service"))
 }
 
 func TestInitialConfigurationExtendsTheInstalledOne(t *testing.T) {
