@@ -88,9 +88,10 @@ func changedResults(changes []Change) []Result {
 
 // changesHeadline returns a text such as "svc1.example.com: 2 new, 1 fixed".
 func changesHeadline(report Report, changes []Change) string {
-	nodes := english.Count(len(report.Run.Vantages), "node")
-	if len(report.Run.Vantages) == 1 {
-		nodes = report.Run.Vantages[0].Node
+	vantages := report.platformVantages()
+	nodes := english.Count(len(vantages), "node")
+	if len(vantages) == 1 {
+		nodes = vantages[0].Node
 	}
 
 	var counts []string

@@ -38,7 +38,7 @@ func TestEveryCheckHasAHeadline(t *testing.T) {
 	}
 }
 
-var numberPattern = regexp.MustCompile(`^\d+%?$`)
+var numberPattern = regexp.MustCompile(`^\d+(,\d{3})*%?$`)
 
 // A headline reaches mail headers and chat, so it must not quote the input. testdata/headlines.txt lists those that the
 // findings of all cases have of their own after the diagnosis, for proofreading.

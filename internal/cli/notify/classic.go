@@ -55,7 +55,7 @@ func composeClassic(update Update) (Message, bool) {
 	_ = report.WriteChanges(&details, result, update.Since, update.Changes, page) // A Builder takes everything.
 
 	return Message{
-		subject: formatClassicSubject(describeNodes(result.VantageNames()), strings.Join(parts, "; ")),
+		subject: formatClassicSubject(describeNodes(checkedNodeNames(result)), strings.Join(parts, "; ")),
 		summary: summary,
 		body:    joinParagraphs(summary, update.Note, details.String()),
 	}, true
@@ -63,6 +63,14 @@ func composeClassic(update Update) (Message, bool) {
 
 func formatClassicSubject(nodes, text string) string {
 	return "carbonio-check on " + nodes + ": " + text
+}
+
+// checkedNodeNames returns the nodes that ran probes, without a separate control node.
+func checkedNodeNames(result report.Report) []string {
+	vantages := checks.FilterPlatformVantages(result.Run.Vantages, func(name string) bool {
+		return slices.ContainsFunc(result.Platform.Nodes, func(node report.Node) bool { return node.Name == name })
+	})
+	return xslices.Map(vantages, func(vantage checks.Vantage) string { return vantage.Node })
 }
 
 // leadingGroup returns the group for the subject. That is the worst, unless an outage has ended and none has begun.

@@ -88,6 +88,8 @@ func urgencyRank(item news.Item) int {
 		item.Kind == news.Unchecked,
 		isFresh,
 		item.Kind == news.Changed,
+		item.Kind == news.Repaired && item.Status == checks.Fail,
+		item.Kind == news.Repaired && item.Status == checks.Unknown,
 		item.Kind == news.Repaired,
 		isOpen,
 		true,

@@ -16,12 +16,10 @@ import (
 
 const keepsFailingNote = "This is the third time within an hour. The next message comes once nothing has changed for half an hour."
 
-// describeItems returns the paragraphs of all items. A single one needs no heading, because that is the subject.
+// describeItems returns the paragraphs of all items. The first needs no heading, because that is the subject.
 func (w newsWriter) describeItems() string {
-	if len(w.items) == 1 {
-		return w.describeItem(w.items[0])
-	}
-	return joinParagraphs(xslices.Map(w.items, func(item news.Item) string { return joinLines(w.line(item), w.describeItem(item)) })...)
+	others := xslices.Map(w.items[1:], func(item news.Item) string { return joinLines(w.line(item), w.describeItem(item)) })
+	return joinParagraphs(w.describeItem(w.items[0]), joinParagraphs(others...))
 }
 
 func (w newsWriter) describeItem(item news.Item) string {
