@@ -140,7 +140,7 @@ func (c comparison) applyPresence(update *problemUpdate) {
 	if !c.rules.OnlyHarm {
 		return
 	}
-	if stored.isOpen() && (change.Kind == noChange || change.Kind == report.ChangeReminder) {
+	if stored.isOpen() && stored.News.AreKnown() && (change.Kind == noChange || change.Kind == report.ChangeReminder) {
 		problem.Known = stored.Known
 	}
 	if !stored.isActive() {

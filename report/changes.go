@@ -227,7 +227,9 @@ func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Stat
 	repairs := map[string]string{}       // maps the key of a fixed problem to what is true now
 	for _, change := range changes {
 		if change.Kind == ChangeFixed {
-			repairs[change.Key()] = cmp.Or(terminal.SanitizeLine(change.News.Headline.Repair), "the check passes")
+			// The headline of a check whose definition is not at hand starts with the ID, which the line has already.
+			repair := strings.TrimPrefix(terminal.SanitizeLine(change.News.Headline.Repair), change.Check+" ")
+			repairs[change.Key()] = cmp.Or(repair, "passes again")
 		}
 		if earliest := firstFound[change.Check]; earliest.IsZero() || change.Since.Before(earliest) {
 			firstFound[change.Check] = change.Since

@@ -365,7 +365,7 @@ var trafficCheck = &checks.Check{
 var sendersCheck = &checks.Check{
 	ID:       "mail.senders",
 	Title:    "No account has written to unusually many outside recipients",
-	Headline: checks.Headline{Problem: "an account wrote to very many recipients", Repair: "no account writes to very many recipients"},
+	Headline: checks.Headline{Problem: "an account wrote to very many recipients", Repair: "no account sends mass mail"},
 	Why: "Spam that is sent with a stolen password puts the server on blocklists within hours. " +
 		"The check counts the different outside recipients of each account in the mail log, for any hour of the last day. " +
 		"A mail client counts for its login, and webmail for its sender. Deferred and bounced mail counts too. " +

@@ -94,7 +94,7 @@ func (n notifier) sendFailure(ctx context.Context, failure error) error {
 }
 
 // tellOfDeadChannels tells the other channels of the deliveries that have failed, unless they know. The run has finished,
-// so it also forgets that earlier ones have not.
+// so it also forgets the failures of earlier ones. Only the five-minute timer can show that its own have ended.
 func (n notifier) tellOfDeadChannels(ctx context.Context, attempted []*notify.Delivery) {
 	if len(n.config.Channels) == 0 {
 		return
@@ -108,7 +108,7 @@ func (n notifier) tellOfDeadChannels(ctx context.Context, attempted []*notify.De
 	stored := n.readNotices()
 	notices := xslices.Filter(stored, func(sent notice) bool {
 		if sent.DeadChannel == "" {
-			return sent.Timer != n.job.Timer
+			return sent.Timer == notify.OutagesTimer && n.job.Timer != notify.OutagesTimer
 		}
 		isDead, wasTried := hasFailed[sent.DeadChannel]
 		return isDead || !wasTried

@@ -5,6 +5,7 @@ package reporting
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -69,8 +70,8 @@ func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, e
 
 // timeLeft returns the time until the deadline, or zero if there is none.
 func (n notifier) timeLeft() time.Duration {
-	if n.deadline.IsZero() {
-		return 0
+	if n.deadline.IsZero() || !n.opts.Notify {
+		return n.job.Deadline
 	}
 	return max(time.Until(n.deadline).Round(time.Second), min(n.job.Deadline, time.Second))
 }
@@ -80,7 +81,14 @@ func (n notifier) lookAgain(ctx context.Context, pause, usual time.Duration, rou
 	if !n.deadline.IsZero() {
 		pause = min(pause, time.Until(n.deadline)-2*usual-time.Second)
 	}
-	if pause <= 0 || !xtime.Sleep(ctx, pause) {
+	if pause <= 0 {
+		return Outcome{}, false
+	}
+
+	if screen, isLive := n.env.LiveTerminal(); isLive {
+		fmt.Fprintf(screen, "checking again in %v, before anybody is notified\n", pause.Round(time.Second))
+	}
+	if !xtime.Sleep(ctx, pause) {
 		return Outcome{}, false
 	}
 
