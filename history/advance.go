@@ -114,6 +114,9 @@ func (c comparison) apply(update *problemUpdate) {
 func (c comparison) applyPresence(update *problemUpdate) {
 	problem, change := &update.problem, &update.change
 	stored := *problem
+	if stored.isOpen() && stored.News.IsSecondary {
+		update.formerEntry = stored.Entry
+	}
 
 	current := stored.withProvenHarm(*update.current, c.isPartialRun())
 	if stored.isOpen() && len(stored.News.Failures) > 0 {
@@ -142,6 +145,9 @@ func (c comparison) applyPresence(update *problemUpdate) {
 	}
 	if stored.isOpen() && stored.News.AreKnown() && (change.Kind == noChange || change.Kind == report.ChangeReminder) {
 		problem.Known = stored.Known
+		if update.isPromoted() {
+			problem.News = current.News
+		}
 	}
 	if !stored.isActive() {
 		c.attachToUnseenCause(update)

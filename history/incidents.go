@@ -6,6 +6,7 @@ package history
 import (
 	"slices"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
@@ -15,6 +16,7 @@ import (
 func (c comparison) reportByIncident() {
 	c.attachToNewCauses()
 	c.silenceSecondaryProblems()
+	c.showOutlivingProblems()
 	c.closeEndedIncidents()
 	c.shareReminders()
 }
@@ -79,6 +81,23 @@ func (c comparison) silenceSecondaryProblems() {
 		if update.isShown && update.isSecondary() && slices.ContainsFunc(update.entries(), isQuiet) {
 			update.isShown = false
 			update.problem.Reported = c.run.Started
+		}
+	}
+}
+
+// showOutlivingProblems shows the secondary problems that go on after their cause has ended. The reader has no fix for
+// them, and may never have heard of them.
+func (c comparison) showOutlivingProblems() {
+	hasEnded := map[string]bool{}
+	for _, update := range c.updates {
+		if update.isShown && update.current == nil && !update.isSecondary() {
+			hasEnded[update.problem.Entry] = true
+		}
+	}
+
+	for _, update := range c.updates {
+		if !update.isShown && update.isPromoted() && hasEnded[update.formerEntry] && update.current.Status == checks.Fail {
+			update.isShown, update.change.Kind = true, report.ChangeReminder
 		}
 	}
 }

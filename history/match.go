@@ -15,6 +15,8 @@ type problemUpdate struct {
 	// change has no kind if report.Compare found no difference.
 	change   report.Change
 	isWaived bool
+	// formerEntry is the problem's entry in the earlier run, if it was secondary there.
+	formerEntry string
 	// isShown is set once the change has turned out to be news.
 	isShown bool
 }
@@ -35,6 +37,9 @@ func (u *problemUpdate) isSecondary() bool {
 	}
 	return u.problem.News.IsSecondary
 }
+
+// isPromoted reports whether a secondary problem has become a cause.
+func (u *problemUpdate) isPromoted() bool { return u.formerEntry != "" && !u.isSecondary() }
 
 // entries returns the entries to which the problem belongs. A run of some checks may head it differently than the state.
 func (u *problemUpdate) entries() []string {

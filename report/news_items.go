@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/words/english"
@@ -63,6 +64,13 @@ func ListNews(report Report, changes []Change) []news.Item {
 		items = append(items, item)
 	}
 
+	passMessages := map[string]string{}
+	for _, result := range results {
+		if result.Status == checks.Pass {
+			passMessages[result.Key()] = result.Message
+		}
+	}
+
 	for _, entry := range pastEntries {
 		changes := past[entry]
 		if head := slices.IndexFunc(changes, Change.WasHead); head > 0 {
@@ -70,7 +78,7 @@ func ListNews(report Report, changes []Change) []news.Item {
 		}
 
 		item := newItem(changes)
-		item.Details = describePastEntry(report, changes)
+		item.Details = describePastEntry(changes, passMessages[changes[0].Key()])
 		items = append(items, item)
 	}
 	return items
@@ -140,19 +148,16 @@ func (p *terminalPage) describeFix(entry *problemEntry) string {
 }
 
 // describePastEntry returns what the checks report now about the problems of an entry, and what they had found.
-func describePastEntry(report Report, changes []Change) string {
+// The message of the first one's pass may be empty.
+func describePastEntry(changes []Change, passMessage string) string {
 	lead := changes[0]
 	if lead.Kind == ChangeWaived {
 		return lead.Message + " (" + lead.Check + ")\n" + lead.Waived.String()
 	}
 
 	var lines []string
-	if i := slices.IndexFunc(report.Findings, func(result Result) bool { return result.Key() == lead.Key() }); i >= 0 && lead.Kind == ChangeFixed {
-		lines = append(lines, "now: "+report.Findings[i].Message)
-	}
-
-	if lead.Reason != "" {
-		lines = append(lines, "now: "+lead.Reason)
+	if now := cmp.Or(passMessage, lead.Reason); now != "" {
+		lines = append(lines, "now: "+now)
 	}
 
 	before := "before: " + lead.Message + similarSuffix(countPeers(changes)-1) + " (" + lead.Check + ")"

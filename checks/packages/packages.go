@@ -65,9 +65,9 @@ func FormatStates(packages []Package) string {
 }
 
 // IsCarbonioName reports whether a package or systemd unit of this name is part of Carbonio.
-// The package of carbonio-check itself is not.
+// The package and the units of carbonio-check itself are not.
 func IsCarbonioName(name string) bool {
-	return strings.HasPrefix(name, "carbonio") && name != "carbonio-check" ||
+	return strings.HasPrefix(name, "carbonio") && !strings.HasPrefix(name, "carbonio-check") ||
 		strings.HasPrefix(name, "service-discover")
 }
 

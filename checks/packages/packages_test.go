@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -73,6 +74,14 @@ func TestIsCarbonioName(t *testing.T) {
 		"service-discover-agent": true,
 		"bash":                   false,
 		"carbonio-check":         false,
+	}
+
+	// A failed or disabled unit of ours would otherwise be a problem of Carbonio.
+	ownUnits, err := filepath.Glob("../../packaging/*.timer")
+	require.NoError(t, err)
+	require.NotEmpty(t, ownUnits)
+	for _, unit := range ownUnits {
+		tests[strings.TrimSuffix(filepath.Base(unit), ".timer")] = false
 	}
 
 	for name, want := range tests {

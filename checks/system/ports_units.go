@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/packages"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/x/xslices"
@@ -150,7 +151,7 @@ func (l listenerData) stopRemedy() checks.Remedy {
 		Do(fix.DisableUnit{Unit: unit})
 }
 
-func (l listenerData) isCarbonioUnit() bool { return installation.IsCarbonioUnit(l.Unit) }
+func (l listenerData) isCarbonioUnit() bool { return packages.IsCarbonioName(l.Unit) }
 
 // companionPrefixes match the units and programs that are installed for Carbonio, but are not its own packages.
 var companionPrefixes = []string{"postgres", "epmd", "patroni", "haproxy", "kafka", "zookeeper"}

@@ -294,3 +294,22 @@ func TestADiskIsNewsEachTimeItsFreeSpaceHalves(t *testing.T) {
 		}, s.every(time.Hour, s.daily, scenes...))
 	})
 }
+
+func TestAFailureThatOutlivesItsCauseIsTold(t *testing.T) {
+	// LDAP runs again, but Postfix still gets the answers of the outage.
+	lookupsFail := healthy.withObservationsOf(ldapStopped, `{"subject":"mail","kind":"lookup",`)
+
+	for name, timer := range map[string]notify.Timer{"daily": notify.NodeTimer, "outages": notify.OutagesTimer} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
+				run := func(seen scene) runResult { return s.run(t.Context(), timer, []scene{seen}) }
+				run(ldapStopped)
+
+				result := run(lookupsFail)
+				require.Equal(t, []string{"DOWN mail.example.com: LDAP runs again, but mail is still down"}, result.subjects())
+				assert.Contains(t, result.mails[0].body, "\nFix:\n")
+				assert.Equal(t, []string{"OK mail.example.com: Postfix's LDAP lookups work again"}, run(healthy).subjects())
+			})
+		})
+	}
+}

@@ -154,6 +154,9 @@ func (s *servers) takeInbox() (received inbox) {
 type scene struct {
 	recording string
 	edits     []func(text string) string
+	// donor supplies the observation whose line starts with donorPrefix. It may be nil.
+	donor       *scene
+	donorPrefix string
 	// only names the checks of a run that does not have all.
 	only []string
 	// takes is the duration of a look.
@@ -176,6 +179,11 @@ func (s scene) replacing(pattern, replacement string) scene {
 		}
 		return expression.ReplaceAllString(text, replacement)
 	})
+	return s
+}
+
+func (s scene) withObservationsOf(donor scene, linePrefix string) scene {
+	s.donor, s.donorPrefix = &donor, linePrefix
 	return s
 }
 
@@ -213,6 +221,10 @@ func (s scene) observedNow(t *testing.T, selection string) string {
 	text := timePattern.ReplaceAllStringFunc(string(content), func(at string) string { return parse(at).Add(shift).Format(time.RFC3339Nano) })
 	for _, edit := range s.edits {
 		text = edit(text)
+	}
+	if s.donor != nil {
+		line := regexp.MustCompile("(?m)^" + regexp.QuoteMeta(s.donorPrefix) + ".*")
+		text = line.ReplaceAllLiteralString(text, line.FindString(s.donor.observedNow(t, selection)))
 	}
 
 	trailer := strings.LastIndex(text, `{"trailer"`)

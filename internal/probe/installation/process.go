@@ -15,17 +15,12 @@ import (
 // FindProcess reports whether a process runs in one of Carbonio's units, or from a file in /opt/zextras, which may have
 // been deleted. Only root can see the file of another user's process.
 func FindProcess(host checks.Host, process checks.Process) (Process, bool) {
-	if unit := UnitOf(host, process.PID); IsCarbonioUnit(unit) {
+	if unit := UnitOf(host, process.PID); packages.IsCarbonioName(unit) {
 		return Process{Name: process.Name, Unit: unit}, true
 	}
 
 	executable, _ := fs.ReadLink(host.Files, fmt.Sprintf("proc/%d/exe", process.PID))
 	return Process{Name: process.Name}, strings.HasPrefix(executable, "/opt/zextras/")
-}
-
-// IsCarbonioUnit reports whether a systemd unit is part of Carbonio. Those that run carbonio-check are not.
-func IsCarbonioUnit(unit string) bool {
-	return packages.IsCarbonioName(unit) && !strings.HasPrefix(unit, "carbonio-check")
 }
 
 // cgroupUnitPattern matches the outermost unit in /proc/PID/cgroup, with either version of control groups:
