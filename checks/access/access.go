@@ -155,7 +155,7 @@ func installedNodeWith(scope checks.Scope, components ...platform.Component) (pl
 var webmailCheck = &checks.Check{
 	ID:       checkid.AccessWebmail,
 	Title:    "Each proxy serves the login page and reaches a mailbox",
-	Headline: checks.Headline{Problem: "webmail does not work properly", Repair: "webmail works again"},
+	Headline: checks.Headline{Problem: "webmail requests fail", Repair: "webmail works again"},
 	Why: "Nobody can use webmail unless browsers can load its pages, and the proxy can reach a mailbox. The check " +
 		"requests the login page, the web client and a path of the mailbox from the proxy's own address, and follows no " +
 		"redirect. It is skipped behind single sign-on, required client certificates or a rule of nginx, and while the " +
@@ -185,7 +185,7 @@ var webmailCheck = &checks.Check{
 var directoryCheck = &checks.Check{
 	ID:       "access.directory",
 	Title:    "Each mailstore reaches the outside directories that verify passwords",
-	Headline: checks.Headline{Problem: "an outside login server is unreachable", Repair: "outside login servers respond again"},
+	Headline: checks.Headline{Problem: "a login server is unreachable", Repair: "outside login servers respond again"},
 	Why: "The users of a domain cannot log in while its Active Directory or outside LDAP server is unreachable. The " +
 		"fallback to local passwords does not help, because such users rarely have one. The check connects once to each " +
 		"server in zimbraAuthLdapURL, and sends nothing.",
@@ -208,7 +208,7 @@ var directoryCheck = &checks.Check{
 var clientsCheck = &checks.Check{
 	ID:       checkid.AccessClients,
 	Title:    "IMAP and submission offer TLS and a login to mail clients",
-	Headline: checks.Headline{Problem: "mail clients have login trouble", Repair: "mail clients can log in again"},
+	Headline: checks.Headline{Problem: "mail clients cannot log in", Repair: "mail clients can log in again"},
 	Why: "A mail client can fetch or send mail only if its port offers TLS and a login, and the services behind that login " +
 		"respond. The check never logs in. It queries the route lookup that nginx needs for IMAP, and saslauthd, which " +
 		"Postfix needs for submission. It looks for a successful login of the last hour in the logs, and the lack of one " +
@@ -244,7 +244,7 @@ var clientsCheck = &checks.Check{
 var domainsCheck = &checks.Check{
 	ID:       checkid.AccessDomains,
 	Title:    "The domains with users are active",
-	Headline: checks.Headline{Problem: "a domain with users is not active", Repair: "all domains with users are active"},
+	Headline: checks.Headline{Problem: "a mail domain is not active", Repair: "the mail domain is active again"},
 	Why: "Users cannot log in while their domain is not active, and unless it is only locked, they receive no mail. The " +
 		"check fails if no domain with users is active. Otherwise it warns only of the statuses maintenance and shutdown, " +
 		"which are meant to end. System and administrator accounts do not count as users.",
@@ -266,7 +266,7 @@ var domainsCheck = &checks.Check{
 var roundTripCheck = &checks.Check{
 	ID:       checkid.AccessRoundTrip,
 	Title:    "A test account logs in, sends mail and receives it",
-	Headline: checks.Headline{Problem: "the test account's round trip failed", Repair: "the test account's round trip works"},
+	Headline: checks.Headline{Problem: "the test mail round trip failed", Repair: "the test mail round trip works again"},
 	Why: "What fails for the test account most likely fails for the users too. This shows a fault on a quiet server, and one " +
 		"that no other check knows. The check runs if the setting mailbox has round_trip; the command test-account sets that up. It logs in to " +
 		"webmail, IMAP and submission. It sends the account a message from webmail, one through submission and one to port " +

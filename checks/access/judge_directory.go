@@ -58,7 +58,7 @@ func judgeDirectory(result directoryResult, directory outsideDirectory) checks.F
 
 	finding := directoryCheck.Fail(result, directory.Domain,
 		"the users of %s cannot log in because their external directory is unreachable", domains)
-	finding = headline.Mark(finding, "logins by outside directory fail", "logins by outside directory work")
+	finding = headline.Mark(finding, "logins by outside directory fail", "outside directory logins work again")
 	for _, service := range []userservice.Service{userservice.Webmail, userservice.MailClients} {
 		effect := service.Degraded("the outside directory of some users is unreachable")
 		switch {

@@ -105,7 +105,7 @@ func (j publicJudge) failForExpiry(response publicResponse, isEverywhere bool) c
 		j.site, checks.Amount(response.Certificate.Until.UTC().Format(time.DateOnly))).
 		WithRemedy(checks.Fixf("Renew the certificate on the reverse proxy or load balancer that responds at %s.", response.Address)).
 		Shows(affect("the certificate at %s has expired", j.site))
-	finding = headline.Mark(finding, "webmail's certificate has expired", "webmail's certificate is valid")
+	finding = headline.Mark(finding, "webmail's certificate has expired", "webmail's certificate is valid again")
 	if slices.ContainsFunc(j.ownCertificates, j.hasExpired) {
 		finding = finding.CausedBy(checks.CertificateExpiryRef(nginxCertificatePath))
 	}
@@ -132,5 +132,5 @@ func (j publicJudge) warnOfStaging(response publicResponse) checks.Finding {
 		WithRemedy(checks.Fixf("Install a certificate from a production CA on the reverse proxy or load balancer that responds at %s.",
 			response.Address)).
 		Shows(userservice.Webmail.NotSeen("the certificate at %s is from a staging CA; try it in a browser", j.site))
-	return headline.Mark(finding, "webmail's certificate is not trusted", "webmail's certificate is trusted")
+	return headline.Mark(finding, "webmail's certificate is not trusted", "webmail's certificate is trusted now")
 }

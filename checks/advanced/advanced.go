@@ -45,7 +45,7 @@ var (
 var modulesCheck = &checks.Check{
 	ID:       checks.AdvancedModulesID,
 	Title:    "Carbonio Advanced responds, and all licensed modules that are in use are running",
-	Headline: checks.Headline{Problem: "Carbonio Advanced is not fully up", Repair: "Carbonio Advanced runs again"},
+	Headline: checks.Headline{Problem: "an Advanced module is down", Repair: "the Advanced module runs again"},
 	Why: "Logins, mail storage and backups depend on the Carbonio Advanced modules. The modules run inside the mailbox service. That service is " +
 		"reported as running even if no module has started.",
 	Manual: "su - zextras -c 'carbonio core getAllServicesStatus'",
@@ -61,7 +61,7 @@ var modulesCheck = &checks.Check{
 var licenceCheck = &checks.Check{
 	ID:       checks.AdvancedLicenceID,
 	Title:    "The license is valid, covers all accounts, and does not expire soon",
-	Headline: checks.Headline{Problem: "the license needs attention", Repair: "the license is valid"},
+	Headline: checks.Headline{Problem: "license maintenance is not valid", Repair: "the license is valid again"},
 	Why: "Licensed features, such as backups and ActiveSync, need a valid license. A service provider license must " +
 		"also be validated online before each deadline.",
 	Manual: "su - zextras -c 'carbonio core getLicenseInfo'",

@@ -67,10 +67,10 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 	switch {
 	case licence.Type == carbonio.LicenceTypeNone:
 		finding := licenceCheck.Warn(result, target, "no license has been activated, so the licensed features are disabled")
-		return headline.Mark(finding, "no license is activated", "the license is valid")
+		return headline.Mark(finding, "no license is activated", "the license is valid now")
 	case licence.Expired, hasPassed(licence.Ends):
 		finding := licenceCheck.Fail(result, target, "the license has expired")
-		finding = headline.Mark(finding, "the license has expired", "the license is valid")
+		finding = headline.Mark(finding, "the license has expired", "the license is valid now")
 		if hasPassed(licence.Ends) {
 			finding = finding.Got("expiration date %s", formatDate(licence.Ends))
 		}
@@ -79,38 +79,38 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 		finding := licenceCheck.Fail(result, target, "the license is not valid yet").
 			CausedBy(checks.ClockOffsetRef(result.Vantage)).
 			WithRemedy(checks.Fixf("Ask Zextras for a license that is valid today."))
-		return headline.Mark(finding, "the license is not valid yet", "the license is valid")
+		return headline.Mark(finding, "the license is not valid yet", "the license is valid now")
 	case hasPassed(licence.ValidationDeadline):
 		finding := licenceCheck.Fail(result, target, "the license was not validated online by the deadline of %s",
 			formatDate(licence.ValidationDeadline)).
 			WithRemedy(validationRemedy)
-		return headline.Mark(finding, "license validation is overdue", "the license is validated")
+		return headline.Mark(finding, "license validation is overdue", "the license is validated now")
 
 	case isWithin(licence.ValidationDeadline, licence.validationWarningPeriod()):
 		finding := licenceCheck.Warn(result, target, "the license must be validated online by %s",
 			formatDate(licence.ValidationDeadline)).
 			WithRemedy(validationRemedy)
-		return headline.Mark(finding, "the license must be validated soon", "the license is validated")
+		return headline.Mark(finding, "the license must be validated soon", "the license is validated now")
 	case isWithin(licence.Ends, warningPeriod):
 		timeLeft := checks.CountOf(int(licence.Ends.Sub(result.At)/day), "day")
 		finding := licenceCheck.Warn(result, target, "the license expires in %s", timeLeft).
 			Got("expiration date %s", formatDate(licence.Ends))
-		return headline.Mark(finding, "the license expires in "+string(timeLeft), "the license is valid")
+		return headline.Mark(finding, "the license expires in "+string(timeLeft), "the license is valid now")
 	case licence.Seats > 0 && licence.Accounts > licence.Seats:
 		finding := licenceCheck.Warn(result, target,
 			"there are %d accounts, but the license covers only %d", licence.Accounts, licence.Seats)
-		return headline.Mark(finding, "more accounts than the license covers", "the license covers all accounts")
+		return headline.Mark(finding, "more accounts than the license covers", "the license now covers all accounts")
 
 	case licence.Perpetual && (licence.Maintenance == "expired" || hasPassed(licence.MaintenanceEnds)):
 		finding := licenceCheck.Warn(result, target,
 			"maintenance for the perpetual license has expired, so newer releases are not covered")
-		return headline.Mark(finding, "license maintenance has expired", "license maintenance is valid")
+		return headline.Mark(finding, "license maintenance has expired", "license maintenance is valid now")
 	case licence.Perpetual && licence.Maintenance == "invalid":
 		return licenceCheck.Warn(result, target, "maintenance for the perpetual license is not valid")
 	case licence.Perpetual && isWithin(licence.MaintenanceEnds, warningPeriod):
 		finding := licenceCheck.Warn(result, target, "maintenance for the perpetual license ends on %s",
 			formatDate(licence.MaintenanceEnds))
-		return headline.Mark(finding, "license maintenance ends soon", "license maintenance is valid")
+		return headline.Mark(finding, "license maintenance ends soon", "license maintenance is valid now")
 
 	case licence.Ends.IsZero():
 		return licenceCheck.Pass(result, target, "the license is valid and has no expiration date")

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 )
 
 // appserverStartupTime is how long after the start of carbonio-appserver its modules may still be loading.
@@ -209,11 +210,13 @@ func judgeModules(result checks.LocalResult[modulesData]) []checks.Finding {
 	case !ok:
 		return []checks.Finding{modulesCheck.UnknownFromProbe(result, node)}
 	case data.Starting:
-		return []checks.Finding{modulesCheck.Warn(result, node, "Carbonio Advanced is still starting on %s", node).
-			WithRemedy(checks.Fixf("Check again in five minutes."))}
+		finding := modulesCheck.Warn(result, node, "Carbonio Advanced is still starting on %s", node).
+			WithRemedy(checks.Fixf("Check again in five minutes."))
+		return []checks.Finding{headline.Mark(finding, "Carbonio Advanced is starting", "Carbonio Advanced runs again")}
 	case data.Unreachable:
 		finding := modulesCheck.Fail(result, node, "Carbonio Advanced is not responding on %s", node).
 			Got("Unable to communicate with server")
+		finding = headline.Mark(finding, "Carbonio Advanced is not responding", "Carbonio Advanced responds again")
 		return []checks.Finding{finding.CausedBy(startupCauses(node)...)}
 	}
 

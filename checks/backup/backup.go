@@ -102,7 +102,7 @@ var (
 var moduleRunningCheck = &checks.Check{
 	ID:       checks.BackupModuleID,
 	Title:    "The backup module and both of its scanners are running",
-	Headline: checks.Headline{Problem: "the backup is not fully running", Repair: "the backup runs again"},
+	Headline: checks.Headline{Problem: "a backup scanner is off", Repair: "the backup scanners run again"},
 	Why: "Mail that is not backed up cannot be restored. Each mailstore backs up its own accounts. Without the " +
 		"Realtime Scanner, mail that arrives and is deleted between two nightly scans is lost. If SmartScan is " +
 		"also stopped, nothing is backed up.",
@@ -118,7 +118,7 @@ var moduleRunningCheck = &checks.Check{
 var smartScanCheck = &checks.Check{
 	ID:       "backup.smartscan",
 	Title:    "The last SmartScan is recent",
-	Headline: checks.Headline{Problem: "the backup's SmartScan is overdue", Repair: "the backup's SmartScan is recent"},
+	Headline: checks.Headline{Problem: "the backup scan is overdue", Repair: "the backup scan has run again"},
 	Why: "Changes to accounts, domains and the configuration since the last SmartScan cannot be restored. Only SmartScan backs up this data. " +
 		"It runs once a day, and a missed run is not repeated.",
 	Manual: "su - zextras -c 'carbonio --json backup getBackupInfo'",
@@ -134,7 +134,7 @@ var smartScanCheck = &checks.Check{
 var separateFilesystemCheck = &checks.Check{
 	ID:       "backup.filesystem",
 	Title:    "The backup is on a different file system from the mail",
-	Headline: checks.Headline{Problem: "backup and mail share a disk", Repair: "the backup has a disk of its own"},
+	Headline: checks.Headline{Problem: "backup and mail share a disk", Repair: "the backup now has its own disk"},
 	Why: "If the backup and the mail share a file system, one disk failure destroys both. By default, both are " +
 		"under /opt/zextras.",
 	Manual: "su - zextras -c 'carbonio config get server $(zmhostname) ZxBackup_DestPath'\n" +
@@ -151,7 +151,7 @@ var separateFilesystemCheck = &checks.Check{
 var spaceCheck = &checks.Check{
 	ID:       "backup.space",
 	Title:    "The backup file system is large enough for the stored mail",
-	Headline: checks.Headline{Problem: "the backup disk is too small", Repair: "the backup disk is large enough"},
+	Headline: checks.Headline{Problem: "the backup disk is too small", Repair: "the backup disk is now big enough"},
 	Why: "Backups stop when their file system is full. Carbonio's documentation requires the backup file system to be at least 80% of the size " +
 		"of the mail volumes.",
 	Manual: "df -h /opt/zextras/backup/zextras /opt/zextras/store",
@@ -167,7 +167,7 @@ var spaceCheck = &checks.Check{
 var ldapDumpCheck = &checks.Check{
 	ID:       "backup.ldap",
 	Title:    "The backup contains a recent LDAP dump",
-	Headline: checks.Headline{Problem: "the backup lacks a recent LDAP dump", Repair: "the backup has a recent LDAP dump"},
+	Headline: checks.Headline{Problem: "the LDAP backup is overdue", Repair: "LDAP is backed up again"},
 	Why: "Without an LDAP dump, the accounts, domains and configuration stored in LDAP may be lost. If the LDAP " +
 		"password on the mailstore is wrong, SmartScan skips the dump and reports no error.",
 	Manual: "su - zextras -c 'carbonio backup check-ldap-dump'\n" +
@@ -187,7 +187,7 @@ var ldapDumpCheck = &checks.Check{
 var separateBucketCheck = &checks.Check{
 	ID:       "backup.bucket",
 	Title:    "Backups and mail use separate object storage buckets",
-	Headline: checks.Headline{Problem: "backup and mail share a bucket", Repair: "the backup has a bucket of its own"},
+	Headline: checks.Headline{Problem: "backup and mail share a bucket", Repair: "the backup now has its own bucket"},
 	Why: "If mail and backups share a bucket, both are lost when that bucket is emptied or deleted. Carbonio does not " +
 		"support using one bucket for both.",
 	Manual: "su - zextras -c 'carbonio core listBuckets all'",

@@ -222,9 +222,10 @@ func judgeLDAPDump(
 		remedy := checks.Fixf("On each mailstore, set ldap_root_password to the LDAP master's password. This "+
 			"command shows which server is the master.").
 			InspectOn(node, "%s", fix.AsZextras("zmlocalconfig ldap_master_url"))
-		return ldapDumpCheck.Warn(result, node, "Carbonio cannot create the LDAP dump for the backup on %s", node).
+		finding := ldapDumpCheck.Warn(result, node, "Carbonio cannot create the LDAP dump for the backup on %s", node).
 			Got("%s", data.Refusal).
 			WithRemedy(remedy)
+		return headline.Mark(finding, "the LDAP backup fails", "LDAP is backed up again")
 	case !files.NewestDump.IsZero():
 		return judgeBackupAge(scope, ldapDumpCheck, destination.Origin, node,
 			"the last LDAP dump on "+node, files.NewestDump)

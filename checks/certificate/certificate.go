@@ -89,7 +89,7 @@ var filesPerDirLimit = limits.Sentence("The certificate checks examine at most %
 var pemCheck = &checks.Check{
 	ID:       checkid.CertificatePEM,
 	Title:    "Certificates and keys are in PEM format",
-	Headline: checks.Headline{Problem: "a certificate or key file is unusable", Repair: "the certificate files are usable"},
+	Headline: checks.Headline{Problem: "a certificate file is unusable", Repair: "certificate files are usable now"},
 	Why: "Carbonio's services read only valid PEM files, so a damaged file or another format prevents them from " +
 		"starting. Email programs and editors often damage PEM files by adding blank lines or indentation, or by " +
 		"saving them as UTF-16.",
@@ -107,7 +107,7 @@ var pemCheck = &checks.Check{
 var keyCheck = &checks.Check{
 	ID:       checkid.CertificateKey,
 	Title:    "Each private key matches its certificate and is readable by the service that uses it",
-	Headline: checks.Headline{Problem: "a certificate's key is unusable", Repair: "the certificate's key is usable"},
+	Headline: checks.Headline{Problem: "a certificate's key is unusable", Repair: "the certificate's key works now"},
 	Why: "A service does not start if its key does not match the certificate, has a passphrase, or is not " +
 		"readable. nginx and slapd run as the user zextras, so they cannot use a key that only root can read.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtkey /tmp/commercial.key /tmp/commercial.crt'",
@@ -125,7 +125,7 @@ var keyCheck = &checks.Check{
 var chainCheck = &checks.Check{
 	ID:       "certificate.chain",
 	Title:    "Each certificate chain is complete and in the correct order",
-	Headline: checks.Headline{Problem: "a certificate chain is faulty", Repair: "the certificate chain is correct"},
+	Headline: checks.Headline{Problem: "a certificate chain is broken", Repair: "the certificate chain is fixed"},
 	Why: "If the chain is incomplete or ends at a test CA, browsers, phones or mail servers refuse to connect. Clients store only " +
 		"root certificates, so the server must send the intermediate certificates. Some clients still connect because they have cached the missing certificate.",
 	Manual: "su - zextras -c 'zmcertmgr verifycrtchain /tmp/commercial_ca.crt /tmp/commercial.crt'\n" +
@@ -146,7 +146,7 @@ var chainCheck = &checks.Check{
 var hostnamesCheck = &checks.Check{
 	ID:       "certificate.names",
 	Title:    "The certificate is valid for the public webmail hostname",
-	Headline: checks.Headline{Problem: "certificate is for the wrong name", Repair: "certificate has the right name"},
+	Headline: checks.Headline{Problem: "certificate lacks a host name", Repair: "certificate now has the name"},
 	Why: "If the certificate does not cover the hostname, browsers show a warning and mobile apps refuse to " +
 		"connect.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -ext subjectAltName",
@@ -168,7 +168,7 @@ var remainingValidityMetric = &checks.Metric{
 var expiryCheck = &checks.Check{
 	ID:       checks.CertificateExpiryID,
 	Title:    "No certificate has expired or is about to expire",
-	Headline: checks.Headline{Problem: "certificate is invalid or expiring", Repair: "certificate is valid and current"},
+	Headline: checks.Headline{Problem: "certificate needs renewal", Repair: "certificate is valid and current"},
 	Why: "Clients and other services refuse to connect to a service whose certificate has expired. Carbonio's " +
 		"internal CA signs the LDAP, mailbox and MTA certificates of all nodes, so these services stop trusting each " +
 		"other when that CA expires. zmcertmgr does not check the expiry of that CA or of domain certificates.",
@@ -190,7 +190,7 @@ var expiryCheck = &checks.Check{
 var renewalCheck = &checks.Check{
 	ID:       "certificate.renewal",
 	Title:    "Certificates from Carbonio's certbot are renewed automatically",
-	Headline: checks.Headline{Problem: "certificate renewal does not work", Repair: "certificate renewal works again"},
+	Headline: checks.Headline{Problem: "certificate is not being renewed", Repair: "certificate renewal works again"},
 	Why: "Without automatic renewal, a Let's Encrypt certificate expires within three months and clients refuse to " +
 		"connect. The carbonio-certbot package does not enable its renewal timer.",
 	Manual: "su - zextras -c 'certbot certificates'\nsystemctl status carbonio-certbot.timer",
@@ -209,7 +209,7 @@ var renewalCheck = &checks.Check{
 var strengthCheck = &checks.Check{
 	ID:       "certificate.strength",
 	Title:    "Keys and signatures are strong enough for current clients",
-	Headline: checks.Headline{Problem: "a certificate is too weak", Repair: "the certificate is strong enough"},
+	Headline: checks.Headline{Problem: "a certificate is too weak", Repair: "the certificate is strong now"},
 	Why: "Current clients refuse to connect if an RSA key has fewer than 2048 bits or a signature uses SHA-1 or " +
 		"MD5.",
 	Manual: "openssl x509 -noout -text -in commercial.crt | grep -E 'Signature Algorithm|Public-Key'",
@@ -226,7 +226,7 @@ var strengthCheck = &checks.Check{
 var servedCertificateCheck = &checks.Check{
 	ID:       "certificate.served",
 	Title:    "Each service presents the deployed certificate",
-	Headline: checks.Headline{Problem: "a service uses an old certificate", Repair: "services use the current certificate"},
+	Headline: checks.Headline{Problem: "an old certificate is still served", Repair: "the new certificate is served now"},
 	Why: "A service keeps presenting its old certificate until it is reloaded, so clients get errors when the old " +
 		"one expires.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -enddate\n" +

@@ -55,7 +55,7 @@ var (
 var timeServiceCheck = &checks.Check{
 	ID:       "clock.service",
 	Title:    "Exactly one time service is running on the node",
-	Headline: checks.Headline{Problem: "time service missing or duplicated", Repair: "one time service is running"},
+	Headline: checks.Headline{Problem: "no time service is running", Repair: "a time service runs again"},
 	Why: "Without a time service the clock drifts by seconds each week, and two time services interfere with each " +
 		"other. Carbonio's documentation requires one only for HA. In other scenarios, a missing service is a warning " +
 		"as long as the clock is correct.",
@@ -69,7 +69,7 @@ var timeServiceCheck = &checks.Check{
 var timeSourcesCheck = &checks.Check{
 	ID:       "clock.sources",
 	Title:    "The node has time servers, and they respond",
-	Headline: checks.Headline{Problem: "a time source is missing or unusable", Repair: "the time servers are usable"},
+	Headline: checks.Headline{Problem: "a time server is unusable", Repair: "the time servers work again"},
 	Why:      "If no time server responds, the clock drifts, and the time service does not report an error.",
 	Manual:   "chronyc sources     # chrony\nntpq -p             # ntpd\ntimedatectl timesync-status",
 	Remedy:   checks.Fixf("Allow outgoing 123/udp to the time servers in the firewall, or configure servers that respond."),
@@ -104,7 +104,7 @@ var offsetMetric = &checks.Metric{
 var offsetCheck = &checks.Check{
 	ID:       checks.ClockOffsetID,
 	Title:    "The clock is correct and consistent across all nodes",
-	Headline: checks.Headline{Problem: "the clock may be wrong", Repair: "the clock is correct again"},
+	Headline: checks.Headline{Problem: "the clock may be off", Repair: "the clock is correct again"},
 	Why: "If a clock is wrong, LDAP replicates changes in the wrong order, and logs from different nodes cannot be " +
 		"correlated. Kerberos rejects a difference of 5 minutes, and S3 rejects a difference of 15 minutes.",
 	Manual: "chronyc tracking\ntimedatectl timesync-status\nchronyd -Q 'server NAME iburst'     # does not " +
@@ -120,7 +120,7 @@ var offsetCheck = &checks.Check{
 var rtcCheck = &checks.Check{
 	ID:       "clock.rtc",
 	Title:    "The hardware clock is set to UTC",
-	Headline: checks.Headline{Problem: "the hardware clock is not on UTC", Repair: "the hardware clock is on UTC"},
+	Headline: checks.Headline{Problem: "the hardware clock is not on UTC", Repair: "the hardware clock is now on UTC"},
 	Why: "A hardware clock in local time can be wrong by an hour at the first boot after a daylight saving time " +
 		"change. Carbonio's documentation requires UTC only for HA, so this is a warning in other scenarios.",
 	Manual:  "timedatectl | grep 'RTC in local TZ'",
@@ -132,7 +132,7 @@ var rtcCheck = &checks.Check{
 var timezoneCheck = &checks.Check{
 	ID:       "clock.timezone",
 	Title:    "All nodes use the same time zone",
-	Headline: checks.Headline{Problem: "time zones differ between nodes", Repair: "all nodes use the same time zone"},
+	Headline: checks.Headline{Problem: "time zones differ between nodes", Repair: "time zones match again"},
 	Why: "Logs in different time zones are hard to compare. In addition, carbonio-bootstrap uses the system's time " +
 		"zone for the default class of service.",
 	Manual: "timedatectl | grep 'Time zone'",

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -41,11 +42,12 @@ func judgeTimeService(node nodeClock) checks.Finding {
 		return timeServiceCheck.Skip(node.basis, node.name,
 			"this container (%s) uses the clock of its host, so the time service must run on the host", machine.Container)
 	case len(competing) > 1:
-		return timeServiceCheck.Warn(node.basis, node.name,
+		finding := timeServiceCheck.Warn(node.basis, node.name,
 			"%s are running at the same time and competing for the clock", english.List(competing)).
 			Got("%s", strings.Join(competing, ", ")).
 			Want("one time service").
 			WithRemedy(node.keepOneServiceRemedy(competing))
+		return headline.Mark(finding, "several time services compete", "only one time service runs now")
 	case len(machine.Services) > 0:
 		return timeServiceCheck.Pass(node.basis, node.name, "%s %s running",
 			english.List(machine.Services), english.ByCount(len(machine.Services), "is", "are"))

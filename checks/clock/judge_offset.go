@@ -38,7 +38,7 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 	case minOffset > l.fail:
 		finding = offsetCheck.Fail(basis, node.name, "the clock is %s, which exceeds the limit of %s",
 			description, amount.Period(l.fail))
-		finding = headline.Mark(finding, "the clock is wrong", "the clock is correct again")
+		finding = headline.Mark(finding, "the clock is far off", "the clock is correct again")
 		limit = l.fail
 	case minOffset > l.warn:
 		finding = offsetCheck.Warn(basis, node.name, "the clock is %s, which exceeds the limit of %s",

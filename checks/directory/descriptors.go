@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/read/procfs"
 )
 
@@ -39,12 +40,13 @@ func readDescriptorUsage(ctx context.Context, host checks.Host, server ldapServe
 // reportExhaustedDescriptors returns the failure for a server that does not respond for lack of file descriptors.
 func (d directoryState) reportExhaustedDescriptors(server *serverState) checks.Finding {
 	usage := server.Descriptors
-	return reachableCheck.Fail(d, server.Name,
+	finding := reachableCheck.Fail(d, server.Name,
 		"the LDAP server on %s is not responding because it has used %d of its %d file descriptors",
 		server.Name, usage.Open, usage.Limit).
 		Got("%d open file descriptors", usage.Open).
 		Want("well below %d", usage.Limit).
 		WithRemedy(findConnectionHolderRemedy(server.Name))
+	return headline.Mark(finding, "LDAP is out of file handles", "LDAP responds again")
 }
 
 func findConnectionHolderRemedy(node string) checks.Remedy {

@@ -196,7 +196,7 @@ var serversProbeList = []checks.AnyProbe{serversProbe}
 var reachableCheck = &checks.Check{
 	ID:       checks.DirectoryReachableID,
 	Title:    "Every LDAP server responds on port 389, with working TLS where that is required",
-	Headline: checks.Headline{Problem: "LDAP is down or has a TLS problem", Repair: "LDAP and its TLS work again"},
+	Headline: checks.Headline{Problem: "secure LDAP connections may fail", Repair: "secure LDAP connections work again"},
 	Why: "Without LDAP, users cannot log in and mail cannot be routed. service-discover also queries LDAP when it " +
 		"starts, and restarts every 15 seconds until LDAP responds. By default Carbonio uses no TLS towards LDAP, so " +
 		"a fault of the certificate fails only if localconfig.xml or a replication agreement requires TLS. " + responsetime.Rule,
@@ -226,7 +226,7 @@ var reachableCheck = &checks.Check{
 var passwordsCheck = &checks.Check{
 	ID:       checks.DirectoryPasswordsID,
 	Title:    "LDAP accepts the passwords that are stored on each node",
-	Headline: checks.Headline{Problem: "LDAP rejects a service password", Repair: "LDAP accepts the service passwords"},
+	Headline: checks.Headline{Problem: "LDAP rejects a service password", Repair: "LDAP accepts the password again"},
 	Why: "With an outdated LDAP password, a node's services fail the next time they connect to LDAP. Each node " +
 		"stores a copy of the passwords, which becomes outdated if the node is restored from an old backup or " +
 		"missed during a password change. Where user management has an LDAP account, its password in Consul is tried too.",
@@ -251,7 +251,7 @@ var passwordsCheck = &checks.Check{
 var serverIDCheck = &checks.Check{
 	ID:       "directory.serverid",
 	Title:    "Every LDAP master has a unique server ID",
-	Headline: checks.Headline{Problem: "an LDAP server ID is wrong", Repair: "the LDAP server IDs are unique"},
+	Headline: checks.Headline{Problem: "LDAP servers share one ID", Repair: "LDAP server IDs are unique now"},
 	Why: "If two masters share a server ID, changes are lost permanently although everything looks healthy. The ID " +
 		"identifies the master that made a change, and a master never fetches changes that carry its own ID.",
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com -D cn=config -W -s base -b cn=config olcServerID   # on each master",
@@ -270,7 +270,7 @@ var serverIDCheck = &checks.Check{
 var syncAgreementsCheck = &checks.Check{
 	ID:       "directory.agreements",
 	Title:    "Each LDAP master replicates from all other masters, and each replica replicates from a master",
-	Headline: checks.Headline{Problem: "LDAP replication is misconfigured", Repair: "LDAP replication is set up correctly"},
+	Headline: checks.Headline{Problem: "LDAP does not copy from a master", Repair: "LDAP copies from all masters again"},
 	Why: "If a replication agreement is missing, changes from the other server never arrive, and no error is " +
 		"logged. Each agreement works in one direction only.",
 	Manual: "su - zextras -c '/opt/zextras/libexec/zmldapmmrtool -q'   # on each master",
@@ -308,7 +308,7 @@ var writableCheck = &checks.Check{
 var databaseSpaceCheck = &checks.Check{
 	ID:       "directory.space",
 	Title:    "No LDAP database is full",
-	Headline: checks.Headline{Problem: "an LDAP database is short of space", Repair: "the LDAP databases have space again"},
+	Headline: checks.Headline{Problem: "an LDAP database is almost full", Repair: "LDAP has free space again"},
 	Why: "A server with a full LDAP database cannot store changes or pass them on, so password and account changes " +
 		"fail or are lost. If the main database is full, the server accepts no changes from clients or other " +
 		"servers. If the access log is full, the server accepts changes, but they never reach the other servers.",
@@ -327,7 +327,7 @@ var databaseSpaceCheck = &checks.Check{
 var futureCSNCheck = &checks.Check{
 	ID:       "directory.clock",
 	Title:    "No LDAP change is dated in the future",
-	Headline: checks.Headline{Problem: "an LDAP change is dated in the future", Repair: "LDAP changes have valid dates"},
+	Headline: checks.Headline{Problem: "an LDAP change has a future date", Repair: "LDAP's change dates are valid again"},
 	Why: "After a master has dated a change in the future, the other servers ignore its later changes. LDAP orders " +
 		"changes by the clock of the master that made them, so the later changes look older once the clock is " +
 		"corrected.",
@@ -392,7 +392,7 @@ var entryCountMetric = &checks.Metric{
 var entryCountCheck = &checks.Check{
 	ID:       "directory.entries",
 	Title:    "All LDAP servers have the same number of entries",
-	Headline: checks.Headline{Problem: "LDAP servers differ in entry count", Repair: "LDAP servers have equal entry counts"},
+	Headline: checks.Headline{Problem: "an LDAP server lacks entries", Repair: "LDAP servers have all entries again"},
 	Why: "Accounts and settings that are missing on one LDAP server do not work for the clients of that server. " +
 		"Entries can be missing although the servers agree on the latest change, for example after a duplicate " +
 		"server ID or an interrupted initial copy. Replication does not repair this.",
@@ -411,7 +411,7 @@ var entryCountCheck = &checks.Check{
 var contentsCheck = &checks.Check{
 	ID:       "directory.contents",
 	Title:    "All LDAP masters have the same version of every entry",
-	Headline: checks.Headline{Problem: "data may differ between LDAP masters", Repair: "the LDAP masters hold the same data"},
+	Headline: checks.Headline{Problem: "LDAP masters' data may differ", Repair: "LDAP masters' data match again"},
 	Why: "If the masters differ, a password or an account setting depends on which master handles the request. " +
 		"Replication does not repair such differences, which can appear after a master is restored from a snapshot. " +
 		"The check compares entryUUID and entryCSN, and ignores entries that were changed in the last ten minutes " +
@@ -439,7 +439,7 @@ var contentsCheck = &checks.Check{
 var replicationLinksCheck = &checks.Check{
 	ID:       "directory.monitor",
 	Title:    "Every LDAP replication connection is up",
-	Headline: checks.Headline{Problem: "an LDAP replication link is not ready", Repair: "the LDAP replication links are up"},
+	Headline: checks.Headline{Problem: "LDAP is not replicating yet", Repair: "LDAP is replicating now"},
 	Why: "While a replication connection is down, new passwords and accounts do not reach that server. As long as " +
 		"nothing changes, a broken connection looks the same as an idle one.",
 	Manual:     "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=Databases,cn=Monitor '(objectClass=olmSyncReplInstance)'",
@@ -454,7 +454,7 @@ var replicationLinksCheck = &checks.Check{
 var replicationToolsCheck = &checks.Check{
 	ID:       "directory.tools",
 	Title:    "Carbonio's replication tools report that LDAP is in sync",
-	Headline: checks.Headline{Problem: "LDAP replication reports a problem", Repair: "LDAP replication is in sync"},
+	Headline: checks.Headline{Problem: "LDAP's replication test fails", Repair: "LDAP's replication test passes again"},
 	Why: "If these tools report a problem, LDAP is out of sync or Carbonio is configured with the wrong LDAP " +
 		"servers. zmreplchk and zmldapmmrtool read the same local configuration as Carbonio. Their exit status is 0 " +
 		"even if the servers are out of sync, so their output is checked instead.",
@@ -474,7 +474,7 @@ var replicationToolsCheck = &checks.Check{
 var canaryCheck = &checks.Check{
 	ID:       "directory.canary",
 	Title:    "A test entry that is written on one LDAP master reaches every server",
-	Headline: checks.Headline{Problem: "the LDAP write test had a problem", Repair: "the LDAP write test passes again"},
+	Headline: checks.Headline{Problem: "the LDAP write test failed", Repair: "the LDAP write test passes again"},
 	Why: "If the test entry does not arrive, new passwords and accounts do not reach that server either. Only " +
 		"this test proves that replication works right now, and it also measures how long a change takes.",
 	Manual: clientToolsNote +

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -60,17 +61,19 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	case duplicateRID != "":
 		remedy := checks.Fixf("Give one of the two replication agreements an unused replica ID (rid).").
 			RunOn(node, "%s", changeAgreementCommand("-u", duplicateRID, shell.Commandf("-r %d", config.unusedRIDs(1)[0])))
-		return syncAgreementsCheck.Fail(d, node, "%s has two LDAP replication agreements with the same replica ID (rid %s)", node, duplicateRID).
+		finding := syncAgreementsCheck.Fail(d, node, "%s has two LDAP replication agreements with the same replica ID (rid %s)", node, duplicateRID).
 			Want("a unique rid for each agreement").
 			WithRemedy(remedy)
+		return headline.Mark(finding, "two LDAP links share one ID", "LDAP's link IDs are unique now")
 	case server.isMaster() && !config.MultiMaster:
 		remedy := modifyConfigRemedy(checks.Fixf(
 			"Allow %s to accept changes. Enter the LDAP root password when prompted.", node),
 			node, replaceAttributeLDIF(mainDatabaseDN, "olcMirrorMode", "TRUE"))
-		return syncAgreementsCheck.Fail(d, node,
+		finding := syncAgreementsCheck.Fail(d, node,
 			"LDAP on %s is rejecting changes because olcMirrorMode is not set", node).
 			Want("olcMirrorMode: TRUE").
 			WithRemedy(remedy)
+		return headline.Mark(finding, "LDAP rejects all changes", "LDAP accepts changes again")
 	case mayHaveUnknownMaster:
 		return unknownServerList(d.scope, syncAgreementsCheck, d, node)
 	case len(unexpected) > 0:
@@ -102,9 +105,10 @@ func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpect
 		verdict = syncAgreementsCheck.Fail
 	}
 
-	return verdict(d, server.Name, "LDAP on %s replicates from %s, which %s not among the other masters",
+	finding := verdict(d, server.Name, "LDAP on %s replicates from %s, which %s not among the other masters",
 		server.Name, english.List(providers), english.ByCount(len(providers), "is", "are")).
 		WithRemedy(remedy)
+	return headline.Mark(finding, "LDAP copies from a non-master", "LDAP now copies only from masters")
 }
 
 // findDuplicateRID returns a replication ID (rid) that two agreements share, or "" if there is none.

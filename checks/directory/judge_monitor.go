@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -38,8 +39,9 @@ func (d directoryState) judgeLinksInMonitor(server *serverState) checks.Finding 
 		return unknownServerList(d.scope, replicationLinksCheck, d, server.Name)
 	}
 	if server.Config != nil && len(server.Config.Agreements) == 0 {
-		return replicationLinksCheck.Fail(d, server.Name, "%s has no LDAP replication connection", server.Name).
+		finding := replicationLinksCheck.Fail(d, server.Name, "%s has no LDAP replication connection", server.Name).
 			CausedBy(syncAgreementsCheck.Ref(server.Name))
+		return headline.Mark(finding, "LDAP replication is down", "LDAP replication runs again")
 	}
 	return d.unknownForServer(replicationLinksCheck, server, newProbeError(
 		"cn=monitor lists no replication connection"))
@@ -78,6 +80,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 			WithRemedy(diagnoseLinkRemedy(node)).
 			CausedBy(causes...).
 			CausedBy(outOfSpaceCauses(node)...)
+		finding = headline.Mark(finding, "LDAP replication is down", "LDAP replication runs again")
 		if len(broken) == 1 && lostProvider != nil {
 			finding = d.markBrokenConnection(finding, server, lostProvider)
 		}

@@ -26,7 +26,8 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 	case server.isResponding() == cluster.Unknown:
 		return d.unknownForServer(reachableCheck, server)
 	case contact.State == peer.ConnectionBroken:
-		return reachableCheck.Fail(d, node, "%s does not return a valid LDAP response on port 389", node).Got("%s", contact.Words)
+		finding := reachableCheck.Fail(d, node, "%s does not return a valid LDAP response on port 389", node).Got("%s", contact.Words)
+		return headline.Mark(finding, "LDAP sends invalid replies", "LDAP responds again")
 	case server.Descriptors.isExhausted():
 		finding := d.reportExhaustedDescriptors(server)
 		finding.Units = []string{slapdUnit}

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -25,10 +26,11 @@ func (d directoryState) judgeServerID(server *serverState) checks.Finding {
 	}
 
 	if !server.hasValidServerID() {
-		return serverIDCheck.Fail(d, node, "%s has no valid LDAP server ID", node).
+		finding := serverIDCheck.Fail(d, node, "%s has no valid LDAP server ID", node).
 			Got("%s", strings.Join(server.Config.ServerIDs, ", ")).
 			Want("one unique olcServerID of 1 or higher").
 			WithRemedy(d.repairServerIDRemedy(server))
+		return headline.Mark(finding, "LDAP has no valid server ID", "LDAP now has a server ID")
 	}
 	id := server.serverIDs()[0]
 

@@ -2,6 +2,7 @@ package directory
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 )
 
 // maxPagesPerChange is the most database pages that one change may need.
@@ -74,9 +75,11 @@ func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 	case d.isDatabaseFull(fullest) && !fullest.isMainDatabase():
 		finding = databaseSpaceCheck.Fail(d, node,
 			"%s on %s is full, so changes made there are not reaching the other servers", fullest.displayName(), node)
+		finding = headline.Mark(finding, "an LDAP database is full", "LDAP has free space again")
 	case d.isDatabaseFull(fullest):
 		finding = databaseSpaceCheck.Fail(d, node,
 			"%s on %s is full, so it cannot store any changes", fullest.displayName(), node)
+		finding = headline.Mark(finding, "an LDAP database is full", "LDAP has free space again")
 	case fullest.usedPercent() >= warnPercent:
 		finding = databaseSpaceCheck.Warn(d, node,
 			"%s on %s is %.0f%% full", fullest.displayName(), node, fullest.usedPercent())

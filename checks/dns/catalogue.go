@@ -68,7 +68,7 @@ const exampleDomain = "example.com"
 var resolversCheck = &checks.Check{
 	ID:       "dns.resolvers",
 	Title:    "Every configured resolver responds quickly",
-	Headline: checks.Headline{Problem: "a DNS resolver is slow or unusable", Repair: "the DNS resolvers work again"},
+	Headline: checks.Headline{Problem: "a DNS resolver is unusable", Repair: "the DNS resolvers work again"},
 	Why: "Mail delivery and logins depend on DNS, so they fail or slow down when a resolver does not work. If the " +
 		"first resolver is down, every lookup waits for seconds before the next one is tried. A resolver that fails " +
 		"only for external names is a failure if network.outbound needs such a name, so an air-gapped platform passes.",
@@ -102,7 +102,7 @@ var (
 var forwardLookupCheck = &checks.Check{
 	ID:       "dns.forward",
 	Title:    "Every resolver returns the correct address for every node",
-	Headline: checks.Headline{Problem: "a node's DNS record is wrong or missing", Repair: "DNS resolves the nodes correctly"},
+	Headline: checks.Headline{Problem: "DNS does not lead to the node", Repair: "DNS leads to the node again"},
 	Why: "Postfix and carbonio-bootstrap ignore /etc/hosts, so they cannot reach a node whose DNS record is missing " +
 		"or wrong. A name that is only in /etc/hosts works for some programs and fails for others. " +
 		"A single server or an installed node behind NAT may have its public address in DNS. For an installed mailstore, the check then looks the name up " +
@@ -142,7 +142,7 @@ var hostsFileAgreementCheck = &checks.Check{
 var reverseLookupCheck = &checks.Check{
 	ID:       checkid.DNSReverse,
 	Title:    "Every node's address has a PTR record with the node's name",
-	Headline: checks.Headline{Problem: "a PTR record is wrong or missing", Repair: "the PTR records are correct"},
+	Headline: checks.Headline{Problem: "no PTR record matches the node", Repair: "the PTR record matches now"},
 	Why: "Many mail servers reject mail from an address without a matching PTR record. The platform's logs and " +
 		"services also use PTR records to identify other nodes. On a single server, only the public address counts. Behind " +
 		"NAT, a missing or wrong record is a warning if that address is inferred from DNS, and a failure if it is configured. " +
@@ -164,7 +164,7 @@ var reverseLookupCheck = &checks.Check{
 var mxCheck = &checks.Check{
 	ID:       checkid.DNSMX,
 	Title:    "The mail domain has an MX record that resolves to an address",
-	Headline: checks.Headline{Problem: "the MX record is wrong or missing", Repair: "the MX record is valid"},
+	Headline: checks.Headline{Problem: "no valid MX record points here", Repair: "the MX record is valid now"},
 	Why: "Other servers deliver the domain's mail only to the hosts in its valid MX records. When run manually, " +
 		"carbonio-bootstrap prints DNS ERROR and pauses if none of them is this server. Before a single server is installed, the check " +
 		"warns if the preferred MX record leads neither to that server nor to the configured mail_gateway.",
@@ -188,7 +188,7 @@ var mxCheck = &checks.Check{
 var webmailNameCheck = &checks.Check{
 	ID:       checks.DNSPublicID,
 	Title:    "The public webmail name resolves to a public address",
-	Headline: checks.Headline{Problem: "webmail's DNS name is wrong or missing", Repair: "webmail's DNS name is correct"},
+	Headline: checks.Headline{Problem: "DNS does not lead to webmail", Repair: "DNS leads to webmail again"},
 	Why: "If this name does not resolve, users and mobile clients cannot reach webmail. The name is also used in " +
 		"certificates and in the proxy configuration.",
 	Manual: "host -t A mail.example.com",
@@ -204,7 +204,7 @@ var webmailNameCheck = &checks.Check{
 var spfCheck = &checks.Check{
 	ID:       "dns.spf",
 	Title:    "The mail domain has one valid SPF record",
-	Headline: checks.Headline{Problem: "the SPF record is wrong or missing", Repair: "the SPF record is valid"},
+	Headline: checks.Headline{Problem: "no valid SPF record covers this server", Repair: "the SPF record is valid now"},
 	Why: "Receivers are more likely to treat mail as forged if the domain's SPF record is missing, invalid or omits the sender. " +
 		"Before a single server is installed, the record must also allow its public address, unless relay_host is set.",
 	Manual: "host -t TXT example.com",
@@ -224,7 +224,7 @@ var spfCheck = &checks.Check{
 var dmarcCheck = &checks.Check{
 	ID:       "dns.dmarc",
 	Title:    "The mail domain has one valid DMARC record",
-	Headline: checks.Headline{Problem: "DMARC is not set up correctly", Repair: "DMARC is set up correctly"},
+	Headline: checks.Headline{Problem: "a domain has no valid DMARC record", Repair: "the DMARC record is valid now"},
 	Why:      "Without DMARC, anyone can forge mail from the domain, and large providers may reject its bulk mail.",
 	Manual:   "dig +short TXT _dmarc.example.com",
 	Remedy:   dmarcRemedy(exampleDomain),
@@ -240,7 +240,7 @@ var dmarcCheck = &checks.Check{
 var dkimCheck = &checks.Check{
 	ID:       "dns.dkim",
 	Title:    "The DKIM signing key is published in DNS",
-	Headline: checks.Headline{Problem: "DKIM is not set up correctly", Repair: "DKIM is set up correctly"},
+	Headline: checks.Headline{Problem: "DKIM signatures cannot be verified", Repair: "DKIM signatures are valid now"},
 	Why: "If the DKIM key in DNS is missing or wrong, receivers cannot verify signatures and may treat mail as " +
 		"forged. DMARC accepts only signatures that match the sender's domain.",
 	Manual: "su - zextras -c 'carbonio prov gd example.com DKIMSelector DKIMDomain DKIMPublicKey'\n" +
@@ -260,7 +260,7 @@ var dkimCheck = &checks.Check{
 var outgoingMailCheck = &checks.Check{
 	ID:       "dns.outgoing",
 	Title:    "Every sending address has a matching PTR record and is allowed by SPF",
-	Headline: checks.Headline{Problem: "outgoing mail fails SPF or PTR checks", Repair: "outgoing mail passes SPF and PTR"},
+	Headline: checks.Headline{Problem: "outgoing mail may be rejected", Repair: "outgoing mail now passes SPF and PTR"},
 	Why: "Large providers reject mail from an address that has no matching PTR record or that SPF does not allow. The " +
 		"PTR record should be the MTA's HELO name, and must resolve back to the address.",
 	Manual: "su - zextras -c '" + carbonio.PostconfPath + " -x smtp_helo_name relayhost'\ndig +short -x 203.0.113.124\ndig +short mail.example.com\nhost -t TXT example.com",

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
@@ -239,19 +240,21 @@ func judgeDKIM(result dkimResult, strictAlignment bool) checks.Finding {
 	case data.Selector == "":
 		createKey := checks.Fixf("Create a DKIM key, and publish the TXT record that this command prints in DNS.").
 			RunHere("%s", fix.AsZextras("%s -a -d %s", dkimKeyToolPath, domain))
-		return dkimCheck.Warn(result, domain, "%s has no DKIM key, so its mail is not signed", domain).
+		finding := dkimCheck.Warn(result, domain, "%s has no DKIM key, so its mail is not signed", domain).
 			WithRemedy(createKey)
+		return headline.Mark(finding, "a domain's mail has no DKIM signature", "mail is now signed with DKIM")
 
 	case !isDKIMAligned(data.Domain, domain, strictAlignment):
 		replaceKey := checks.Fixf("To replace the key, run this command without the leading #, and immediately "+
 			"publish the TXT record that it prints. The command discards the current key, so receivers cannot verify "+
 			"signatures until they see the new record.").
 			RunHere("# %s", fix.AsZextras("%s -u -d %s", dkimKeyToolPath, domain))
-		return dkimCheck.Warn(result, domain,
+		finding := dkimCheck.Warn(result, domain,
 			"mail from %s is signed with the domain %s, so DMARC ignores the signature",
 			domain, checks.TruncateErrorDetail(data.Domain)).
 			Want("d=%s", domain).
 			WithRemedy(replaceKey)
+		return headline.Mark(finding, "DKIM signs with another domain", "DKIM now signs with the sender's domain")
 	}
 	return judgeDKIMRecord(result, domain, data)
 }
@@ -276,9 +279,10 @@ func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Fin
 			lastFailure = server + ": " + answer.describe()
 			continue
 		case len(answer.Values) == 0:
-			return dkimCheck.Warn(result, domain, "%s has no TXT record, so receivers cannot verify DKIM signatures", name).
+			finding := dkimCheck.Warn(result, domain, "%s has no TXT record, so receivers cannot verify DKIM signatures", name).
 				Got("%s: %s", server, answer.describe()).
 				WithRemedy(showRecord)
+			return headline.Mark(finding, "the DKIM record is missing from DNS", "the DKIM record is now in DNS")
 		case len(answer.Values) > 1:
 			return dkimCheck.Warn(result, domain,
 				"%s has %d TXT records, so receivers may use the wrong one", name, len(answer.Values)).

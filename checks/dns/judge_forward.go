@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -54,6 +55,7 @@ func (v probingNode) judgeForwardLookup(
 	case configured == "" && differing > 0:
 		finding = forwardLookupCheck.Fail(basis, node.Name, "the resolvers return different addresses for %s", node.Name).
 			WithRemedy(aRecordRemedy(node, configured, replies[differing]))
+		finding = headline.Mark(finding, "DNS answers for the node differ", "DNS answers for the node match again")
 	default:
 		return forwardLookupCheck.Pass(basis, node.Name, "%s resolves to %s", node.Name, replies[0].describe())
 	}
@@ -329,11 +331,12 @@ func judgeForwardLookupConsistency(topology platform.Topology, vantages []probin
 		remedy := checks.Fixf("Set the same A record on all resolvers. Run these commands on each node to see "+
 			"which address it gets and which resolvers it uses.").
 			Inspect("%s\n%s", lookupCommand("A", node.Name), showResolvers)
-		findings = append(findings, forwardLookupCheck.Fail(checks.Combine(bases...), node.Name,
+		finding := forwardLookupCheck.Fail(checks.Combine(bases...), node.Name,
 			"%s resolves to different addresses on different nodes", node.Name).
 			Got("%s", strings.Join(evidence, "\n")).
 			Want("the same address on all nodes").
-			WithRemedy(remedy))
+			WithRemedy(remedy)
+		findings = append(findings, headline.Mark(finding, "DNS answers for the node differ", "DNS answers for the node match again"))
 	}
 	return findings
 }

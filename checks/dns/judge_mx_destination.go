@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -116,6 +117,7 @@ func (v probingNode) judgeSPFCoverage(domain string, valid checks.Finding) check
 			Got("%s", texts[i]).
 			Want("%s in the record", spfTermFor(address)).
 			WithRemedy(remedy)
+		finding = headline.Mark(finding, "SPF does not allow this server", "SPF now allows this server")
 		return v.withHowToNameRoles(asConsequenceOf(finding, forwardLookupCheck.Ref(v.setup.server.Name), mxCheck.Ref(domain)))
 	}
 	return valid

@@ -277,11 +277,12 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 		remedy = checks.Fixf("This resolver runs on the node and forwards the queries. Find out which servers it uses, and "+
 			"whether the first one is slow or does not respond.").InspectHere("%s", showResolvers)
 	}
-	return resolversCheck.Warn(resolver, server,
+	finding := resolversCheck.Warn(resolver, server,
 		"the resolver %s took %s to respond (the limit is %s)", server, latency, maxLatency).
 		Got("%s", evidence).
 		Want("at most %s", maxLatency).
 		WithRemedy(remedy)
+	return headline.Mark(finding, "a DNS resolver is slow", "the DNS resolver is fast again")
 }
 
 // resolverIdentityKey returns a key that is equal on all nodes that use the same resolver. A resolver on a loopback

@@ -16,7 +16,7 @@ var allChecks = []*checks.Check{
 var syntaxCheck = &checks.Check{
 	ID:       "hosts.syntax",
 	Title:    "Every line in /etc/hosts is valid",
-	Headline: checks.Headline{Problem: "/etc/hosts is invalid or missing", Repair: "/etc/hosts is valid again"},
+	Headline: checks.Headline{Problem: "/etc/hosts cannot be parsed", Repair: "/etc/hosts is valid again"},
 	Why: "The system silently ignores a malformed line, so the names on that line do not resolve. The address must come " +
 		"first on each line. The HA page of Carbonio's documentation shows the name first, which is wrong.",
 	Manual: "grep -nvE '^[[:space:]]*(#|$|[0-9a-fA-F.:]+[[:space:]]+[[:alnum:]])' /etc/hosts",
@@ -38,7 +38,7 @@ var syntaxCheck = &checks.Check{
 var localhostCheck = &checks.Check{
 	ID:       "hosts.localhost",
 	Title:    "localhost is listed once, with the address 127.0.0.1 and not ::1",
-	Headline: checks.Headline{Problem: "localhost is wrong in /etc/hosts", Repair: "localhost is correct in /etc/hosts"},
+	Headline: checks.Headline{Problem: "/etc/hosts breaks localhost", Repair: "localhost resolves again"},
 	Why: "Incorrect localhost entries in /etc/hosts can stop Carbonio's installer and disrupt its services. From " +
 		"release 25.12, the installer " +
 		"requires exactly one line with the word localhost. Services can fail if localhost is also on the ::1 line. " +
@@ -59,7 +59,7 @@ var localhostCheck = &checks.Check{
 var ownHostnameCheck = &checks.Check{
 	ID:       "hosts.self",
 	Title:    "/etc/hosts maps the node's full name to its real address",
-	Headline: checks.Headline{Problem: "own name is wrong in /etc/hosts", Repair: "own name is correct in /etc/hosts"},
+	Headline: checks.Headline{Problem: "/etc/hosts misnames this node", Repair: "/etc/hosts now names this node"},
 	Why: "Carbonio cannot be set up correctly unless the node's full host name resolves to its real address. Consul and " +
 		"carbonio-bootstrap reject a loopback address, such as the 127.0.1.1 that Debian and Ubuntu use by default. " +
 		"The full name must also come first on its line. Otherwise certificates, Consul and Kafka use the short name.",
@@ -82,7 +82,7 @@ var ownHostnameCheck = &checks.Check{
 var nodeEntriesCheck = &checks.Check{
 	ID:       "hosts.nodes",
 	Title:    "/etc/hosts lists every node with its correct address",
-	Headline: checks.Headline{Problem: "/etc/hosts lacks a correct node entry", Repair: "/etc/hosts lists all nodes correctly"},
+	Headline: checks.Headline{Problem: "/etc/hosts misresolves a node", Repair: "/etc/hosts now lists all nodes"},
 	Why: "If a node's entry in /etc/hosts is missing or wrong, connections to that node fail for Consul, LDAP, " +
 		"databases and mail.",
 	Manual:  "for n in mbox1.example.com svc1.example.com; do grep -wn \"$n\" /etc/hosts || echo \"$n is missing\"; done",
@@ -102,7 +102,7 @@ var nodeEntriesCheck = &checks.Check{
 var duplicatesCheck = &checks.Check{
 	ID:       "hosts.duplicates",
 	Title:    "Each name has one address, and each node has a different address",
-	Headline: checks.Headline{Problem: "/etc/hosts has duplicate entries", Repair: "/etc/hosts has no duplicates"},
+	Headline: checks.Headline{Problem: "/etc/hosts has duplicates", Repair: "/etc/hosts duplicates are gone"},
 	Why: "If a name is on two lines, programs can get a wrong address, or two where they expect one. Most programs use " +
 		"the first address in the file, but some may use the second. Carbonio's manual passes the output of hostname -i " +
 		"to the setup of Consul, which takes one address.",
@@ -118,7 +118,7 @@ var duplicatesCheck = &checks.Check{
 var ipv6Check = &checks.Check{
 	ID:       "hosts.ipv6",
 	Title:    "/etc/hosts has no IPv6 addresses except the default ones",
-	Headline: checks.Headline{Problem: "/etc/hosts has extra IPv6 entries", Repair: "/etc/hosts has no extra IPv6 entry"},
+	Headline: checks.Headline{Problem: "/etc/hosts has extra IPv6 entries", Repair: "extra IPv6 hosts entries are gone"},
 	Why:      "Carbonio's services communicate over IPv4, so connections to a node's IPv6 address fail.",
 	Manual:   "grep -nE '^[[:space:]]*[0-9a-fA-F]*:' /etc/hosts",
 	Remedy:   checks.Fixf("Comment out the line. The default line with ip6-localhost and ip6-loopback can stay."),
@@ -130,7 +130,7 @@ var ipv6Check = &checks.Check{
 var crossNodeAgreementCheck = &checks.Check{
 	ID:       "hosts.agree",
 	Title:    "The hosts files of all nodes have the same address for each node",
-	Headline: checks.Headline{Problem: "/etc/hosts differs between nodes", Repair: "/etc/hosts agrees on all nodes"},
+	Headline: checks.Headline{Problem: "/etc/hosts differs between nodes", Repair: "/etc/hosts agrees again"},
 	Why:      "If the nodes have different addresses for the same name, some of them cannot reach the services on that node.",
 	Manual:   "ansible all -i inventory -m command -a 'getent ahostsv4 mbox1.example.com'",
 	Remedy:   checks.Fixf("Make sure that /etc/hosts has the same entry for this node on all nodes."),
@@ -141,7 +141,7 @@ var crossNodeAgreementCheck = &checks.Check{
 var lookupOrderCheck = &checks.Check{
 	ID:       "hosts.precedence",
 	Title:    "Name lookups use /etc/hosts first, and then DNS",
-	Headline: checks.Headline{Problem: "the name lookup order is wrong", Repair: "the name lookup order is correct"},
+	Headline: checks.Headline{Problem: "lookups may bypass /etc/hosts", Repair: "lookups now use /etc/hosts first"},
 	Why: "With the wrong lookup order, the system either ignores /etc/hosts or cannot resolve names that are not in " +
 		"that file. The hosts line in " +
 		"/etc/nsswitch.conf sets the order. It must list both files and dns, and files must come first.",
@@ -157,7 +157,7 @@ var lookupOrderCheck = &checks.Check{
 var rewrittenAtBootCheck = &checks.Check{
 	ID:       "hosts.managed",
 	Title:    "Neither cloud-init nor Proxmox overwrites /etc/hosts",
-	Headline: checks.Headline{Problem: "/etc/hosts is overwritten at boot", Repair: "/etc/hosts will survive a reboot"},
+	Headline: checks.Headline{Problem: "/etc/hosts is overwritten at boot", Repair: "/etc/hosts now survives a reboot"},
 	Why: "Your changes to /etc/hosts are lost at the next reboot if cloud-init or Proxmox manages the file. With " +
 		"manage_etc_hosts, cloud-init either rewrites the file from a template or maps the host name to 127.0.1.1. In " +
 		"a container, Proxmox rewrites the lines for localhost and the host name.",

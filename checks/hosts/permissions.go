@@ -18,7 +18,7 @@ import (
 var permissionsCheck = &checks.Check{
 	ID:       "hosts.permissions",
 	Title:    "All users can read /etc/hosts",
-	Headline: checks.Headline{Problem: "/etc/hosts has unsuitable permissions", Repair: "all users can read /etc/hosts"},
+	Headline: checks.Headline{Problem: "services can't read /etc/hosts", Repair: "/etc/hosts is readable again"},
 	Why: "If only root can read /etc/hosts, Carbonio's services cannot resolve the names in it, because they do not " +
 		"run as root. " +
 		"Tests that you run as root still succeed.",

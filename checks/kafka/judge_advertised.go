@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -110,7 +111,8 @@ func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint broker
 		return advertisedAddressCheck.Fail(broker, node,
 			"the Kafka broker on %s directs clients to %s, but its address is %s", node, resolved, broker.Target.Address)
 	}
-	return advertisedAddressCheck.Warn(broker, node, "the Kafka broker on %s advertises %s instead of its fully qualified name", node, endpoint.Host)
+	finding := advertisedAddressCheck.Warn(broker, node, "the Kafka broker on %s advertises %s instead of its fully qualified name", node, endpoint.Host)
+	return headline.Mark(finding, "Kafka does not advertise its FQDN", "Kafka now advertises its FQDN")
 }
 
 // isLocalhost reports whether host is "localhost", a loopback address or an unspecified address.

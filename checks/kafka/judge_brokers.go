@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -37,11 +38,12 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	id := strconv.Itoa(int(broker.ID))
 	wantID := broker.Target.Ask.ID
 	if wantID != "" && id != wantID {
-		return brokersCheck.Fail(broker, node, "the Kafka broker on %s has ID %s instead of %s", node, id, wantID).
+		finding := brokersCheck.Fail(broker, node, "the Kafka broker on %s has ID %s instead of %s", node, id, wantID).
 			Got("%s", id).
 			Want("%s (%s)", wantID, c.expectedIDSource()).
 			WithRemedy(checks.Fixf("Check the broker's ID, which must be %s according to %s.", wantID, c.expectedIDSource()).
 				InspectOn(node, "%s", showBrokerIDCommand))
+		return headline.Mark(finding, "Kafka has another broker's ID", "Kafka has its own broker ID again")
 	}
 
 	duplicates := xslices.Filter(c.responding, func(b brokerState) bool { return b.ID == broker.ID && b.Node() != node })
@@ -51,6 +53,7 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 			"the Kafka broker on %s has ID %s, which is also used by %s", node, id, duplicates[0].Node()).
 			Got("%s", id).
 			WithRemedy(cluster.RunOnMembers(remedy, append(duplicates, broker), showBrokerIDCommand).AsReadOnly())
+		finding = headline.Mark(finding, "Kafka has another broker's ID", "Kafka has its own broker ID again")
 
 		// Several brokers use the same ID. If the inventory assigns the ID to this broker, blame the other brokers that
 		// use it. Do not blame a broker to which the inventory also assigns the ID.
@@ -64,6 +67,7 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 			Got("not listed by the others").
 			Want("listed by every broker").
 			WithRemedy(c.controllerConnectivityRemedy([]brokerState{broker}))
+		finding = headline.Mark(finding, "Kafka is outside its cluster", "Kafka is back in its cluster")
 		return c.markCutOffFromController(finding, node)
 	}
 	return brokersCheck.Pass(broker, node, "the Kafka broker on %s is responding and has ID %s", node, id)
@@ -117,6 +121,7 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 		node, english.List(cluster.NodeNames(c.responding))).
 		Got("cluster %s", broker.ClusterID).
 		Want("cluster %s", clusterID)
+	finding = headline.Mark(finding, "Kafka is outside its cluster", "Kafka is back in its cluster")
 
 	compareIDs := checks.Fixf("Compare this broker's cluster ID with the ID on the other brokers.").
 		InspectOn(node, "%s", showClusterIDCommand).
@@ -170,15 +175,17 @@ func (c clusterState) judgeUnexpectedBrokers() []checks.Finding {
 	slices.Sort(unexpected)
 
 	if c.scope.Topology.Inventory == nil {
-		return []checks.Finding{brokersCheck.Warn(c, clusterTarget,
+		finding := brokersCheck.Warn(c, clusterTarget,
 			"the Kafka cluster has brokers that were not found by discovery").
 			Got("%s", strings.Join(unexpected, ", ")).
-			WithRemedy(checks.Fixf("Run the check again, because a broker may have just joined."))}
+			WithRemedy(checks.Fixf("Run the check again, because a broker may have just joined."))
+		return []checks.Finding{headline.Mark(finding, "Kafka has unknown brokers", "Kafka's brokers are all known now")}
 	}
 
 	warning := brokersCheck.Warn(c, clusterTarget, "the Kafka cluster has brokers that are not in the inventory").
 		Got("%s", strings.Join(unexpected, ", ")).
 		Want("only the hosts in the [kafka] group").
 		WithRemedy(checks.Fixf("Add these brokers to the [kafka] group in the inventory, or stop them."))
+	warning = headline.Mark(warning, "Kafka has unknown brokers", "Kafka's brokers are all known now")
 	return []checks.Finding{warning}
 }

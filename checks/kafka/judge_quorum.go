@@ -118,6 +118,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 		finding := quorumCheck.Fail(c, clusterTarget, "Kafka's KRaft quorum has no leader in epoch %d", c.quorum.Epoch).
 			WithRemedy(c.controllerConnectivityRemedy(c.Members)).
 			AsOutage()
+		finding = headline.Mark(finding, "Kafka's quorum has no leader", "Kafka's quorum has a leader again")
 		return cluster.CausedByMembers(finding, brokersCheck, xslices.Filter(c.Members, brokerState.isDown))
 	}
 
@@ -128,6 +129,7 @@ func (c clusterState) judgeQuorum() checks.Finding {
 			Got("%s", strings.Join(c.voterNodes(), ", ")).
 			Want("%s", strings.Join(cluster.NodeNames(c.Members), ", ")).
 			WithRemedy(cluster.RunOnMembers(remedy, c.Members, command).AsReadOnly())
+		finding = headline.Mark(finding, "Kafka's voters differ from the inventory", "Kafka's voters match the inventory again")
 		// A broker that runs with the wrong ID would explain why the voters differ from the inventory.
 		return cluster.CausedByMembers(finding, brokersCheck, c.Members)
 	}
@@ -162,11 +164,12 @@ func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 
 	remedy := checks.Fixf(
 		"Plan the migration to KRaft with Zextras, because Carbonio's installer creates a new cluster instead of migrating the existing one. Keep ZooKeeper running until the migration is complete.")
-	return quorumCheck.Warn(c, clusterTarget,
+	finding := quorumCheck.Warn(c, clusterTarget,
 		"Kafka still uses ZooKeeper, but Carbonio %s normally uses KRaft", c.scope.Release).
 		Got("ZooKeeper").
 		Want("KRaft, since 25.9").
 		WithRemedy(remedy)
+	return headline.Mark(finding, "Kafka still uses ZooKeeper", "Kafka's mode now fits the release")
 }
 
 // judgeVoters checks that every voter keeps up with the quorum's leader.
@@ -202,11 +205,12 @@ func (c clusterState) judgeVoters() checks.Finding {
 	}
 
 	if c.scope.Release.Before(platform.Release25_9) {
-		return quorumCheck.Warn(c, clusterTarget,
+		finding := quorumCheck.Warn(c, clusterTarget,
 			"Kafka uses KRaft, but Carbonio %s still uses ZooKeeper", c.scope.Release).
 			Got("KRaft").
 			Want("ZooKeeper, before 25.9").
 			WithRemedy(checks.Fixf("Check that the Carbonio release (--release) is correct. Also find out which version of the installer set up Kafka."))
+		return headline.Mark(finding, "Kafka uses KRaft too early", "Kafka's mode now fits the release")
 	}
 	if !c.knowsAllBrokers() {
 		return c.unknownWithoutInventory(quorumCheck)

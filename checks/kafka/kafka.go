@@ -93,7 +93,7 @@ var (
 var brokersCheck = &checks.Check{
 	ID:       checks.KafkaBrokersID,
 	Title:    "Every Kafka broker responds and has the expected ID",
-	Headline: checks.Headline{Problem: "a Kafka broker is down or set up wrongly", Repair: "the Kafka brokers work again"},
+	Headline: checks.Headline{Problem: "Kafka is not serving clients", Repair: "Kafka serves clients again"},
 	Why: "Mailstores replicate mailbox changes through Kafka, so a missing broker reduces redundancy and can interrupt " +
 		"replication. A broker that uses another broker's ID cannot join the cluster. " + responsetime.Rule,
 	Manual: "/opt/kafka/bin/kafka-broker-api-versions.sh --bootstrap-server svc1.example.com:9092 | grep 9092\n" +
@@ -109,7 +109,7 @@ var brokersCheck = &checks.Check{
 var advertisedAddressCheck = &checks.Check{
 	ID:       "kafka.advertised",
 	Title:    "Every Kafka broker advertises its node's fully qualified name",
-	Headline: checks.Headline{Problem: "Kafka advertises a wrong address", Repair: "Kafka advertises the right addresses"},
+	Headline: checks.Headline{Problem: "Kafka misdirects its clients", Repair: "Kafka no longer misdirects clients"},
 	Why: "Mailstores cannot reach a broker if its advertised name resolves to the wrong host or does not resolve. A client " +
 		"first connects to any broker and is then redirected to the advertised names. A wrong name therefore breaks the connection even if every port is " +
 		"open.",
@@ -131,7 +131,7 @@ var advertisedAddressCheck = &checks.Check{
 var controllerCheck = &checks.Check{
 	ID:       "kafka.controller",
 	Title:    "All Kafka brokers belong to one cluster and report the same controller",
-	Headline: checks.Headline{Problem: "the Kafka brokers disagree", Repair: "the Kafka brokers agree again"},
+	Headline: checks.Headline{Problem: "Kafka has no agreed controller", Repair: "Kafka has one controller again"},
 	Why: "If the brokers form separate clusters or follow different controllers, replicated mailbox changes can be lost. " +
 		"The controller chooses the leader of every partition.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --status\n" +
@@ -148,7 +148,7 @@ var controllerCheck = &checks.Check{
 var quorumCheck = &checks.Check{
 	ID:       "kafka.quorum",
 	Title:    "The KRaft quorum has a leader, and every voter keeps up with it",
-	Headline: checks.Headline{Problem: "Kafka's quorum is not as expected", Repair: "Kafka's quorum is healthy"},
+	Headline: checks.Headline{Problem: "Kafka's quorum lacks a voter", Repair: "Kafka's quorum is complete again"},
 	Why: "Without a majority of controllers, Kafka cannot create topics or recover from a broker failure. A controller that lags " +
 		"behind the leader cannot take over if the leader fails.",
 	Manual: "/opt/kafka/bin/kafka-metadata-quorum.sh --bootstrap-server svc1.example.com:9092 describe --replication",
@@ -165,7 +165,7 @@ var quorumCheck = &checks.Check{
 var partitionsCheck = &checks.Check{
 	ID:       "kafka.partitions",
 	Title:    "Every partition has a leader, and all its replicas are in sync",
-	Headline: checks.Headline{Problem: "Kafka partitions are degraded", Repair: "Kafka's partitions are in sync again"},
+	Headline: checks.Headline{Problem: "Kafka partitions are out of sync", Repair: "Kafka's partitions are in sync again"},
 	Why: "Mailbox replication stops if a partition has no leader, and the next failure can lose data if replicas are out " +
 		"of sync. Replicas that are still being created by a partition reassignment are not reported as a problem.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe --under-replicated-partitions\n" +
@@ -182,7 +182,7 @@ var partitionsCheck = &checks.Check{
 var replicationFactorCheck = &checks.Check{
 	ID:       "kafka.replication",
 	Title:    "Every topic has at least two copies",
-	Headline: checks.Headline{Problem: "Kafka keeps only one copy of topics", Repair: "Kafka keeps two copies of each topic"},
+	Headline: checks.Headline{Problem: "Kafka keeps only one copy of topics", Repair: "Kafka now keeps two copies of topics"},
 	Why: "A topic with only one copy is unavailable while its broker is down, and is lost if that broker's disk fails. " +
 		"Carbonio keeps two copies of each topic across three brokers.",
 	Manual: "/opt/kafka/bin/kafka-topics.sh --bootstrap-server svc1.example.com:9092 --describe | grep 'ReplicationFactor: 1'",

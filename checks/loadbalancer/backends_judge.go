@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/words/english"
 )
@@ -46,9 +47,10 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 	if problems := data.describeMixedCertificates(complete[0].At, name); problems != "" {
 		showCertificate := checks.Fixf("Check the deployed certificate on each of these nodes, and replace it if it is invalid.").
 			Inspect("%s", fix.AsZextras("zmcertmgr viewdeployedcrt"))
-		return backendsCheck.Warn(basis, target, "the nodes behind %s present different certificates, and %s", name, problems).
+		finding := backendsCheck.Warn(basis, target, "the nodes behind %s present different certificates, and %s", name, problems).
 			Want("a valid certificate on each node").
 			WithRemedy(showCertificate)
+		return headline.Mark(finding, "the proxies' certificates differ", "the proxies' certificates match again")
 	}
 	return judgeAllBackendsReached(basis, target, complete[0].Target.Ask.Port, data)
 }
@@ -84,17 +86,19 @@ func judgeAllBackendsReached(basis checks.Provenance, target string, port int, d
 			name)
 
 	case len(backends.unreached) > 0:
-		return backendsCheck.Warn(basis, target,
+		finding := backendsCheck.Warn(basis, target,
 			"none of the %d connections through %s reached %s, so the load balancer is either not using it "+
 				"or pinning each client to one backend",
 			data.Attempts, target, strings.Join(backends.unreached, " or ")).
 			Got("%s", strings.Join(backends.reached, ", ")).
 			Want("%s", strings.Join(slices.Concat(backends.reached, backends.unreached), ", "))
+		return headline.Mark(finding, "the load balancer leaves out a node", "the load balancer uses all nodes again")
 
 	case len(backends.down) > 0:
 		finding := backendsCheck.Warn(basis, target, "%s is served only by %s, because %s cannot be reached",
 			target, english.List(backends.reached), english.List(backends.down)).
 			WithRemedy(showListenerRemedy(backends.down[0], port))
+		finding = headline.Mark(finding, "the load balancer leaves out a node", "the load balancer uses all nodes again")
 		for _, backend := range backends.down {
 			finding = finding.CausedBy(address.Port(backend, port))
 		}

@@ -37,7 +37,7 @@ var componentsThatRunProbes = []platform.Component{platform.ComponentMailstore}
 var forwardedPortsCheck = &checks.Check{
 	ID:       "loadbalancer.ports",
 	Title:    "Every service responds at its public hostname",
-	Headline: checks.Headline{Problem: "a service fails at its public name", Repair: "services respond at the public name"},
+	Headline: checks.Headline{Problem: "a port fails at the public name", Repair: "the public name responds again"},
 	Why: "Users and other mail servers cannot reach a service if the load balancer does not forward its port " +
 		"correctly. Checks between the nodes do not reveal this problem.",
 	Manual: "curl -sSI https://mail.example.com/robots.txt\n" +
@@ -57,7 +57,7 @@ var forwardedPortsCheck = &checks.Check{
 var proxyProtocolCheck = &checks.Check{
 	ID:       "loadbalancer.proxyprotocol",
 	Title:    "The load balancer does not send an unexpected PROXY header",
-	Headline: checks.Headline{Problem: "the balancer sends a PROXY header", Repair: "the balancer sends no PROXY header"},
+	Headline: checks.Headline{Problem: "the balancer sends a PROXY header", Repair: "the PROXY header is no longer sent"},
 	Why: "Carbonio's nginx and Postfix do not expect a PROXY header, so TLS handshakes and the client's first " +
 		"command fail.",
 	Manual: "openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null   # \"wrong version number\"",
@@ -74,7 +74,7 @@ var proxyProtocolCheck = &checks.Check{
 var backendsCheck = &checks.Check{
 	ID:       "loadbalancer.backends",
 	Title:    "The load balancer uses every working proxy and MTA, and no failed ones",
-	Headline: checks.Headline{Problem: "a load balancer backend has a fault", Repair: "the load balancer's backends work"},
+	Headline: checks.Headline{Problem: "connections via the load balancer fail", Repair: "the load balancer works again"},
 	Why: "An unused backend provides no redundancy, and a failed backend that is still in use makes some connections " +
 		"fail.",
 	Manual: "for i in 1 2 3 4; do openssl s_client -connect mail.example.com:443 -servername mail.example.com </dev/null 2>/dev/null | openssl x509 -noout -fingerprint; done",
@@ -110,7 +110,7 @@ var webSocketCheck = &checks.Check{
 var idleTimeoutCheck = &checks.Check{
 	ID:       "loadbalancer.timeouts",
 	Title:    "The load balancer keeps idle connections open",
-	Headline: checks.Headline{Problem: "the balancer drops idle connections", Repair: "the balancer keeps idle connections"},
+	Headline: checks.Headline{Problem: "the balancer drops idle connections", Repair: "idle connections now stay open"},
 	Why: "If the load balancer closes idle connections early, mail and chat clients must reconnect and log in " +
 		"repeatedly. Clients that use IMAP IDLE wait for new mail on a silent connection for up to 30 minutes.",
 	Manual: "time openssl s_client -connect mail.example.com:993 -quiet   # repeat this directly against a proxy",

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/remedy/safecmd"
 )
@@ -53,10 +54,9 @@ func judgeContentFilter(result checks.LocalResult[contentFilterData]) []checks.F
 		Then(checks.Fixf("If the parameter stays empty, find out why configd cannot run postconf.").
 			InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, contentFilterParameter)))
 
-	return []checks.Finding{
-		filtersCheck.Warn(result, checks.ServiceTarget(contentFilterParameter, mta),
-			"Postfix's content_filter on %s is empty although amavis is enabled, so mail may be delivered unscanned", mta).
-			Want("smtp-amavis:[127.0.0.1]:10024").
-			WithRemedy(remedy),
-	}
+	finding := filtersCheck.Warn(result, checks.ServiceTarget(contentFilterParameter, mta),
+		"Postfix's content_filter on %s is empty although amavis is enabled, so mail may be delivered unscanned", mta).
+		Want("smtp-amavis:[127.0.0.1]:10024").
+		WithRemedy(remedy)
+	return []checks.Finding{headline.Mark(finding, "mail may bypass amavis", "mail passes through amavis again")}
 }

@@ -78,5 +78,5 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 		Got("%s", date).
 		Want("new signatures every day").
 		WithRemedy(updateRemedy)
-	return headline.Mark(finding, "the virus signatures are outdated", "the virus signatures are current")
+	return headline.Mark(finding, "virus signatures are outdated", "virus signatures are current again")
 }

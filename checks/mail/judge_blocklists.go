@@ -34,7 +34,7 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 			Want("no DNS record for a sender that is not listed").
 			WithRemedy(removeBlocklistsRemedy(mta, rejecting).Then(useLocalDNSResolverRemedy)).
 			Shows(incomingMail.brokenAt(mta, "a blocklist lists every sender")...)
-		return headline.Mark(finding, "a blocklist rejects all incoming mail", "incoming mail is accepted again")
+		return headline.Mark(finding, "a blocklist rejects all senders", "incoming mail is accepted again")
 	}
 
 	listing := xslices.Filter(data.Lists, func(list blocklist) bool { return len(list.OwnListed) > 0 })

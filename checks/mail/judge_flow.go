@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/imapclient"
 	"carbonio-check/internal/words/amount"
@@ -41,12 +42,13 @@ func judgeMailFlow(result checks.ProbeResult[testaccount.Account, testDeliveryDa
 		return finding
 	case delivery.ID != "" && delivery.ArrivedAfter > 0 && cleanupFailed:
 		remedy := checks.Fixf(`Delete the message with the subject "%s" from the test mailbox.`, testMessageSubject)
-		return mailFlowCheck.Warn(result, mta,
+		finding := mailFlowCheck.Warn(result, mta,
 			"a test message sent through %s arrived, but could not be removed because %s",
 			mta, errortext.Clause(delivery.CleanupErr.String())).
 			WithEvidence("message", "%s", messageID).
 			WithRemedy(remedy).
 			Shows(arrived)
+		return headline.Mark(finding, "test mail cannot be removed", "test mail is removed again")
 	case result.ProbeError() != checks.ProbeError{}:
 		return mailFlowCheck.UnknownFromProbe(result, mta).WithEvidence("message", "%s", messageID)
 	case delivery.ID == "":
@@ -70,10 +72,11 @@ func judgeMailFlow(result checks.ProbeResult[testaccount.Account, testDeliveryDa
 	case delivery.Folder != imapclient.Inbox:
 		remedy := checks.Fixf("Check the log to see why amavis classified the message as spam.").
 			InspectOn(mta, "grep amavis %s | tail", mailLogPath)
-		return mailFlowCheck.Warn(result, mta,
+		finding := mailFlowCheck.Warn(result, mta,
 			"a test message sent through %s arrived after %s but went to the %s folder", mta, transitTime, delivery.Folder).
 			WithRemedy(remedy).
 			Shows(arrived)
+		return headline.Mark(finding, "test mail misses the inbox", "test mail reaches the inbox again")
 	}
 	return mailFlowCheck.Pass(result, mta, "a test message sent through %s arrived after %s and was removed", mta, transitTime).
 		Shows(arrived)

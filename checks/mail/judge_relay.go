@@ -168,7 +168,7 @@ func judgeOpenRelayAttempt(
 			Got("mynetworks: %s", strings.Join(mynetworks.Networks, " ")).
 			Want("Relay access denied").
 			WithRemedy(remedy)
-		return headline.Mark(finding, "Postfix is an open relay", "Postfix is no open relay any more")
+		return headline.Mark(finding, "Postfix is an open relay", "Postfix is no longer an open relay")
 	case attempt.Accepted:
 		return openRelayCheck.Skip(result, mta,
 			"%s relays mail for this node, so the open relay test must run on a machine outside mynetworks",

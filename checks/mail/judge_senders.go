@@ -11,7 +11,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/words/english"
@@ -124,7 +123,7 @@ func (b burst) judge(limit int) checks.Finding {
 		Want("at most %s", checks.Amount(limits.Sentence("%s", limit))).
 		WithRemedy(burstRemedy(b.Account, data.Log.Path).Or(sendersCheck.Remedy))
 	finding.Marks.Add(mark.Event)
-	return headline.Mark(finding, "an account wrote to "+count+" recipients in an hour", sendersCheck.Headline.Repair)
+	return finding
 }
 
 // burstRemedy returns nil for an account whose name is unfit for a command.

@@ -316,7 +316,7 @@ var mailLogLimit = limits.Sentence("The check reads at most the last %s of the m
 var trafficCheck = &checks.Check{
 	ID:       "mail.traffic",
 	Title:    "The mail log shows that mail is accepted and delivered",
-	Headline: checks.Headline{Problem: "the mail log shows a problem", Repair: "mail is accepted and delivered"},
+	Headline: checks.Headline{Problem: "mail deliveries are failing", Repair: "mail is delivered again"},
 	Why: "Only the mail log shows whether messages get through, or are refused, deferred or lost. " +
 		"The check reads this host's Postfix log, and counts the messages that have failed " +
 		"since the last success, whatever the reason. It leaves out what a healthy server does all day, such as refusing " +
@@ -365,7 +365,7 @@ var trafficCheck = &checks.Check{
 var sendersCheck = &checks.Check{
 	ID:       "mail.senders",
 	Title:    "No account has written to unusually many outside recipients",
-	Headline: checks.Headline{Problem: "an account wrote to very many recipients", Repair: "no account writes to very many recipients"},
+	Headline: checks.Headline{Problem: "an account sends mass mail", Repair: "the mass mailing has stopped"},
 	Why: "Spam that is sent with a stolen password puts the server on blocklists within hours. " +
 		"The check counts the different outside recipients of each account in the mail log, for any hour of the last day. " +
 		"A mail client counts for its login, and webmail for its sender. Deferred and bounced mail counts too. " +
@@ -416,7 +416,7 @@ var policyServicesCheck = &checks.Check{
 var queueCheck = &checks.Check{
 	ID:       checkid.MailQueue,
 	Title:    "No mail is stuck in the MTA queue",
-	Headline: checks.Headline{Problem: "mail is stuck in the queue", Repair: "no mail is stuck in the queue"},
+	Headline: checks.Headline{Problem: "mail is stuck in the queue", Repair: "mail is no longer stuck"},
 	Why: "Mail in the queue has not reached its recipients, and the senders are not aware of the delay. " +
 		"Postfix retries for five days before it returns a message, and never retries held or corrupt messages. " +
 		"The check fails if a mailstore, a filter or the relay host has accepted none of its waiting mail for an hour. It also fails " +
@@ -484,7 +484,7 @@ var ldapLookupsCheck = &checks.Check{
 var filtersCheck = &checks.Check{
 	ID:       checkid.MailFilters,
 	Title:    "The mail filters respond",
-	Headline: checks.Headline{Problem: "a mail filter does not work", Repair: "the mail filters work again"},
+	Headline: checks.Headline{Problem: "a mail filter does not respond", Repair: "the mail filters work again"},
 	Why: "While amavis, OpenDKIM or a milter does not respond, mail waits in the queue or is refused. " +
 		"Each filter can be disabled, so only the filters with a TCP port in the Postfix configuration are tested. " +
 		"That includes the filters that a FILTER action in an access table names. " +
@@ -511,7 +511,7 @@ var filtersCheck = &checks.Check{
 var mailstoreCheck = &checks.Check{
 	ID:       "mail.mailstore",
 	Title:    "The mailstore can receive, save and send mail",
-	Headline: checks.Headline{Problem: "the mailstore has trouble with mail", Repair: "the mailstore handles mail again"},
+	Headline: checks.Headline{Problem: "the mailbox cannot store some mail", Repair: "the mailbox stores mail again"},
 	Why: "A mailbox that cannot save or send messages still reports that it is healthy, while its users get or send no mail. " +
 		"The check tests whether the user zextras can write to the message store. It names a system account as a recipient " +
 		"to the LMTP server, and greets the SMTP servers through which webmail sends. It sends no message.",
@@ -541,7 +541,7 @@ var mailstoreCheck = &checks.Check{
 var unixSocketsCheck = &checks.Check{
 	ID:       "mail.sockets",
 	Title:    "ClamAV and MariaDB respond on their Unix sockets",
-	Headline: checks.Headline{Problem: "the ClamAV or MariaDB socket fails", Repair: "ClamAV and MariaDB respond again"},
+	Headline: checks.Headline{Problem: "a mail service's socket is dead", Repair: "the mail sockets respond again"},
 	Why: "Local programs, such as Carbonio's database tools, connect through these Unix sockets and fail without them. " +
 		"A socket file can be deleted while the server is running, or be left behind after the server is killed. The check therefore connects to each socket.",
 	Manual: "echo PING | nc -U /run/carbonio/clamd.socket     # on an MTA\n" +
@@ -561,7 +561,7 @@ var unixSocketsCheck = &checks.Check{
 var antivirusCheck = &checks.Check{
 	ID:       "mail.antivirus",
 	Title:    "The virus scanner responds, and its signatures are current",
-	Headline: checks.Headline{Problem: "virus scanning is down or outdated", Repair: "virus scanning works and is current"},
+	Headline: checks.Headline{Problem: "the virus scanner is not ready", Repair: "the virus scanner is ready again"},
 	Why: "Without a working scanner and current signatures, viruses reach the users. " +
 		"Carbonio's amavis does not hold mail back if no scanner works, but delivers it unscanned. " +
 		"A scanner with old signatures looks healthy, but misses new viruses.",
@@ -581,7 +581,7 @@ var antivirusCheck = &checks.Check{
 var openRelayCheck = &checks.Check{
 	ID:       "mail.relay",
 	Title:    "No MTA is an open relay",
-	Headline: checks.Headline{Problem: "the MTA's relay rules are unsafe", Repair: "the MTA's relay rules are safe"},
+	Headline: checks.Headline{Problem: "Postfix's relay rules are unsafe", Repair: "Postfix's relay rules are safe now"},
 	Why: "A wrong relay setting either lets spammers send mail through your server or blocks all incoming mail. " +
 		"Spammers find an open relay within hours, and other servers then block the platform's addresses. " +
 		"An invalid entry in mynetworks makes Postfix defer all mail from outside. " +
@@ -615,7 +615,7 @@ var useLocalDNSResolverRemedy = checks.Fixf(
 var blocklistsCheck = &checks.Check{
 	ID:       "mail.blocklists",
 	Title:    "The MTA's DNS blocklists work correctly",
-	Headline: checks.Headline{Problem: "a DNS blocklist causes trouble", Repair: "the DNS blocklists cause no trouble"},
+	Headline: checks.Headline{Problem: "a DNS blocklist stops no spam", Repair: "the DNS blocklists work again"},
 	Why: "A broken blocklist can make Postfix refuse all outside mail, and other servers reject mail from a listed address. " +
 		"Spamhaus returns 127.255.255.254 for every sender if it is queried through a public resolver, and a list that " +
 		"has shut down may return anything. Postfix treats such a reply as a listing. The check also looks up the " +
@@ -637,7 +637,7 @@ var blocklistsCheck = &checks.Check{
 var mailFlowCheck = &checks.Check{
 	ID:       "mail.flow",
 	Title:    "A test message sent through each MTA arrives in the test mailbox",
-	Headline: checks.Headline{Problem: "the mail delivery test had a problem", Repair: "test mail is delivered again"},
+	Headline: checks.Headline{Problem: "test mail was not delivered", Repair: "test mail is delivered again"},
 	Why: "If the test message does not arrive, your users' mail probably does not arrive either. " +
 		"Even with all services running, mail can wait for a filter, be refused by a mailstore or be classified as spam.",
 	Manual: "printf 'Subject: test\n" +

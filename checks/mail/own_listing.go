@@ -82,5 +82,5 @@ func warnOfOwnListing(basis checks.Basis, mta string, lists []blocklist) checks.
 	finding := blocklistsCheck.Warn(basis, mta, "the MTA's address %s is listed by %s, so other servers may reject its mail",
 		strings.Join(xslices.SortedUnique(addresses), ", "), joinBlocklistZones(lists)).
 		WithRemedy(checks.Fixf("Look up the reason for the listing on the blocklist's website. Fix the cause, then request removal from the list."))
-	return headline.Mark(finding, "the server is on a spam blocklist", "the server is on no spam blocklist")
+	return headline.Mark(finding, "the server is on a spam blocklist", "the server is off the spam blocklist")
 }

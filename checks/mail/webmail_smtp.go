@@ -211,6 +211,7 @@ func (j smtpRouteJudge) judge(isOnlyRoute bool) checks.Finding {
 	switch {
 	case len(failed) < len(j.Servers):
 		finding = mailstoreCheck.Warn(j.basis, j.target(), "%s has lost one of its SMTP servers, because %s", webmail, reason)
+		finding = headline.Mark(finding, "webmail lost an SMTP server", "webmail has its SMTP servers again")
 		finding.MayBeConsequence = true
 	case leadsToPostfix && !j.hasGreetingMTA:
 		// The model of the platform says what the loss of the MTAs does, and counts it as one of outgoing mail.

@@ -172,13 +172,13 @@ func judgeCertificateDates(scope checks.Scope, result checks.LocalResult[agentCe
 		finding = certificateCheck.Fail(result, node, "the Consul agent's certificate expired on %s", expiry).
 			WithRemedy(renew).
 			CausedBy(checks.CertificateExpiryRef(certificate.File))
-		finding = headline.Mark(finding, "Consul's certificate has expired", "Consul's certificate is valid")
+		finding = headline.Mark(finding, "Consul's certificate has expired", "Consul's certificate is valid now")
 	case result.At.Before(certificate.From):
 		finding = certificateCheck.Fail(result, node, "the Consul agent's certificate is not valid before %s",
 			certificate.From.UTC().Format("2006-01-02 15:04 UTC")).
 			WithRemedy(checks.Fixf("Check the clock of this node.").InspectHere("timedatectl")).
 			CausedBy(checks.ClockOffsetRef(node), checks.CertificateExpiryRef(certificate.File))
-		finding = headline.Mark(finding, "Consul's certificate is not valid yet", "Consul's certificate is valid")
+		finding = headline.Mark(finding, "Consul's certificate is not valid yet", "Consul's certificate is valid now")
 	case remaining < warnPeriod:
 		finding = certificateCheck.Warn(result, node, "the Consul agent's certificate expires soon, on %s", expiry).
 			WithRemedy(renew)

@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/errortext"
 )
 
@@ -24,11 +25,13 @@ func (s meshState) judgeAutopilot() checks.Finding {
 		finding = autopilotCheck.Warn(s, wholeMeshTargetName,
 			"Consul's autopilot has no health data yet, because a new leader was just elected").
 			WithRemedy(s.electionLogRemedy())
+		finding = headline.Mark(finding, "Consul has just changed leader", "Consul's leader is stable again")
 
 	case len(s.unhealthy) > 0:
 		finding = autopilotCheck.Fail(s, wholeMeshTargetName,
 			"Consul's autopilot reports %s as unhealthy", listServerNames(s.unhealthy)).
 			WithRemedy(s.unhealthyServersRemedy())
+		finding = headline.Mark(finding, "a Consul server is unhealthy", "the Consul servers are healthy again")
 		finding = cluster.CausedByMembers(finding, membersCheck, s.unhealthy)
 		for _, server := range s.unhealthy {
 			node := server.Node()

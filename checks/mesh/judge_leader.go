@@ -38,11 +38,12 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 		// Two nodes that report different leaders but the same Raft peers were probably probed before and after an
 		// election.
 		if !s.hasDifferentPeers(other) {
-			return leaderCheck.Warn(s, wholeMeshTargetName,
+			finding := leaderCheck.Warn(s, wholeMeshTargetName,
 				"this node and %s report different Consul leaders, probably because an election is in progress", other.Vantage).
 				Got("%s", leaders).
 				Want("one leader").
 				WithRemedy(s.electionLogRemedy())
+			return headline.Mark(finding, "Consul is electing a leader", "Consul has one leader again")
 		}
 
 		otherMesh := nodesWithPeers(witnesses, other.Peers.Value)

@@ -53,11 +53,12 @@ func (s meshState) judgeMembers(witnesses []meshState) []checks.Finding {
 
 // judgeStaleMember returns the warning for a failed member whose node has rejoined under another name.
 func (s meshState) judgeStaleMember(member gossipMember) checks.Finding {
-	return membersCheck.Warn(s, member.Name,
+	finding := membersCheck.Warn(s, member.Name,
 		"the Consul member %s is stale because its node has rejoined under another name", member.Name).
 		Got("%s", formatMemberStatus(member.Status)).
 		Want("%s", formatMemberStatus(memberStatusLeft)).
 		WithRemedy(s.removeStaleMemberRemedy(member))
+	return headline.Mark(finding, "Consul lists a stale member", "Consul's stale member is gone")
 }
 
 // judgeMemberOutsideInventory returns the warning for a member that belongs to no node of the inventory.
@@ -69,11 +70,12 @@ func (s meshState) judgeMemberOutsideInventory(member gossipMember) checks.Findi
 			member.Addr)
 	}
 
-	return membersCheck.Warn(s, member.Name,
+	finding := membersCheck.Warn(s, member.Name,
 		`%s is marked as "%s" in Consul but is not in the inventory`, member.Name, formatMemberStatus(member.Status)).
 		Got("%s %s", member.Name, member.Addr).
 		Want("only nodes from the inventory").
 		WithRemedy(remedy)
+	return headline.Mark(finding, "Consul lists a stale member", "Consul's stale member is gone")
 }
 
 // judgeNodeMembership returns a finding on whether a node's Consul member is alive without flapping, has the node's
@@ -94,6 +96,7 @@ func (s meshState) judgeNodeMembership(node platform.Node, losses map[string]int
 	case !isAlive && addressProblem != "":
 		finding := membersCheck.Fail(s, name, `%s is marked as "%s" in Consul and is listed at %s, which is %s`,
 			name, formatMemberStatus(member.Status), member.Addr, addressProblem)
+		finding = headline.Mark(finding, "Consul lists an unusable node IP", "Consul now lists the node's IP")
 		return withMemberAddressRemedy(finding, member).
 			CausedBy(unreachableNodeCauses(name)...).
 			CausedBy(checks.HostsSelfRef(name))
@@ -101,22 +104,25 @@ func (s meshState) judgeNodeMembership(node platform.Node, losses map[string]int
 		return s.judgeDeadMember(name, member, witnesses).CausedBy(unreachableNodeCauses(name)...)
 	case addressIsHarmful:
 		finding := membersCheck.Fail(s, name, "Consul lists %s at %s, which is %s", name, member.Addr, addressProblem)
+		finding = headline.Mark(finding, "Consul lists an unusable node IP", "Consul now lists the node's IP")
 		return withMemberAddressRemedy(finding, member).CausedBy(checks.HostsSelfRef(name))
 
 	case losses[member.Name] >= minFlappingFailures:
 		remedy := checks.Fixf("Check whether port 8301/udp is blocked, the node is overloaded, or NAT is in use.").
 			InspectOn(name, grepRecentLogCommand+"E 'probe|refute'")
-		return membersCheck.Warn(s, name,
+		finding := membersCheck.Warn(s, name,
 			"%s lost its connection to Consul %s in the last hour", name, checks.Amount(english.Times(losses[member.Name]))).
 			Got("alive now, but marked as failed %d times", losses[member.Name]).
 			Want("no failures").
 			WithRemedy(remedy)
+		return headline.Mark(finding, "Consul keeps disconnecting", "Consul stays connected again")
 
 	case s.knowsAllServers() && member.isServer() != node.Has(platform.ComponentMesh):
 		return s.judgeWrongRole(node, member)
 
 	case s.hasUnexpectedAddress(node, member):
 		finding := membersCheck.Warn(s, name, "Consul lists %s at %s, which is %s", name, member.Addr, addressProblem)
+		finding = headline.Mark(finding, "Consul lists an unusable node IP", "Consul now lists the node's IP")
 		return withMemberAddressRemedy(finding, member)
 	}
 	return membersCheck.Pass(s, name, "%s is an active member of the Consul cluster", name)
@@ -130,6 +136,7 @@ func (s meshState) judgeWrongRole(node platform.Node, member gossipMember) check
 		node.Name, formatServerOrAgent(member.isServer()), wantRole, s.topologySource()).
 		Got("%s", member.Name).
 		Want("%s", wantRole)
+	finding = headline.Mark(finding, "Consul mixes up server and client", "Consul now runs in its listed role")
 
 	if !s.hasInventory() {
 		return finding.WithRemedy(checkLDAPEntryRemedy(node.Name)).CausedBy(ldapServerEntryCheck.Ref(node.Name))

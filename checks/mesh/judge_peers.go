@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -27,10 +28,11 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 
 	switch {
 	case !s.hasInventory() && len(missing)+len(foreign) == 0 && len(peers) != 1 && len(peers) != 3:
-		return raftPeersCheck.Warn(s, wholeMeshTargetName,
+		finding := raftPeersCheck.Warn(s, wholeMeshTargetName,
 			"Consul has %s, but Carbonio uses 1 or 3 servers", checks.CountOf(len(peers), "Raft peer")).
 			Got("%s", peerList).
 			WithRemedy(s.listPeersRemedy())
+		return headline.Mark(finding, "Consul has neither 1 nor 3 servers", "Consul now has 1 or 3 servers")
 
 	case len(foreign) > 0 && !s.Members.succeeded():
 		// These Raft peers have addresses that are not in the inventory, but they may be inventory nodes with a second
@@ -44,6 +46,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		finding := raftPeersCheck.Fail(s, wholeMeshTargetName,
 			"Consul's Raft peers do not match the servers in %s (%s)",
 			s.topologySource(), describePeerMismatch(missing, foreign))
+		finding = headline.Mark(finding, "Consul's server lists differ", "Consul's server lists match again")
 		if !s.hasInventory() {
 			finding = cluster.CausedByMembers(finding, membersCheck, foreign)
 		}
@@ -74,12 +77,13 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 	for _, other := range witnesses {
 		hasSameLeader := s.Leader.Value != "" && other.Leader.Value == s.Leader.Value
 		if hasSameLeader && s.hasDifferentPeers(other) {
-			return raftPeersCheck.Warn(s, wholeMeshTargetName,
+			finding := raftPeersCheck.Warn(s, wholeMeshTargetName,
 				"this node and %s agree on the Consul leader, but list different peers", other.Vantage).
 				Got("%s: %s; %s: %s",
 					s.Vantage, strings.Join(s.Peers.Value, ", "), other.Vantage, strings.Join(other.Peers.Value, ", ")).
 				Want("the same peers").
 				WithRemedy(s.listPeersRemedy())
+			return headline.Mark(finding, "Consul's server lists differ", "Consul's server lists match again")
 		}
 	}
 	return raftPeersCheck.Pass(s, wholeMeshTargetName,

@@ -136,7 +136,7 @@ var (
 var agentCheck = &checks.Check{
 	ID:       checks.MeshAgentID,
 	Title:    "The local Consul agent responds and reaches the Consul servers",
-	Headline: checks.Headline{Problem: "the Consul agent does not work", Repair: "the Consul agent works again"},
+	Headline: checks.Headline{Problem: "the Consul agent fails requests", Repair: "the Consul agent works again"},
 	Why: "Without a working Consul agent, the services on this node and those on other nodes cannot find each " +
 		"other. Carbonio calls the agent service-discover.",
 	Manual: "systemctl status service-discover\ncurl -s http://127.0.0.1:8500/v1/status/leader",
@@ -153,7 +153,7 @@ var agentCheck = &checks.Check{
 var certificateCheck = &checks.Check{
 	ID:       "mesh.certificate",
 	Title:    "The Consul agent's certificate is valid and does not expire soon",
-	Headline: checks.Headline{Problem: "Consul's certificate needs renewal", Repair: "Consul's certificate is valid"},
+	Headline: checks.Headline{Problem: "Consul's certificate expires soon", Repair: "Consul's certificate is valid now"},
 	Why: "With an expired certificate, the agent cannot reach the Consul servers, so the node's services cannot " +
 		"find other services. Existing connections keep working, so the problem may appear only after a restart.",
 	Manual: "grep cert_file /etc/zextras/service-discover/*.json\n" +
@@ -172,7 +172,7 @@ var certificateCheck = &checks.Check{
 var leaderCheck = &checks.Check{
 	ID:       checks.MeshLeaderID,
 	Title:    "All nodes see the same Consul leader",
-	Headline: checks.Headline{Problem: "Consul has no agreed, working leader", Repair: "Consul has one working leader"},
+	Headline: checks.Headline{Problem: "Consul's leader is out of reach", Repair: "Consul's leader is reachable again"},
 	Why: "Without a Consul leader, services cannot find each other and PostgreSQL cannot elect a leader, so " +
 		"Carbonio stops working. Two different leaders mean that Consul has split into two clusters.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/leader     # \"IP:8300\"; \"\" means no leader",
@@ -188,7 +188,7 @@ var leaderCheck = &checks.Check{
 var raftPeersCheck = &checks.Check{
 	ID:       "mesh.peers",
 	Title:    "The voting members of Consul are exactly the Consul servers",
-	Headline: checks.Headline{Problem: "Consul's voters are not as expected", Repair: "Consul's voters are as expected"},
+	Headline: checks.Headline{Problem: "Consul lacks a voting server", Repair: "Consul's servers all vote again"},
 	Why: "A missing or extra voting member reduces redundancy, so one more failed server may stop Consul. A server " +
 		"without a vote cannot replace a failed one, and a removed server that is still a Raft peer counts toward " +
 		"the quorum.",
@@ -206,7 +206,7 @@ var raftPeersCheck = &checks.Check{
 var membersCheck = &checks.Check{
 	ID:       checks.MeshMembersID,
 	Title:    "All nodes are live members of Consul, and there are no other members",
-	Headline: checks.Headline{Problem: "a Consul member is down or wrong", Repair: "all Consul members are alive"},
+	Headline: checks.Headline{Problem: "the node is not in Consul", Repair: "the node is back in Consul"},
 	Why: "Other nodes cannot find the services on a node that is not a live member of Consul. If a node is flapping " +
 		"(repeatedly leaving and rejoining), its services are unavailable each time it leaves.",
 	Manual:  "consul members\njournalctl -u service-discover --since -1h | grep EventMember",
@@ -227,7 +227,7 @@ var membersCheck = &checks.Check{
 var replicationCheck = &checks.Check{
 	ID:       "mesh.replication",
 	Title:    "Every Consul server stores the leader's changes",
-	Headline: checks.Headline{Problem: "a Consul server is falling behind", Repair: "all Consul servers are up to date"},
+	Headline: checks.Headline{Problem: "a Consul server stores no changes", Repair: "Consul is up to date again"},
 	Why: "A server that stores no changes provides no redundancy, so all writes to Consul may hang when another server fails. " +
 		"The usual causes are a full disk and a blocked port 8300. Consul itself reports such a server as healthy until it is 250 changes " +
 		"behind. This check needs the administration token, so by default it runs only on the Consul servers.",
@@ -246,7 +246,7 @@ var replicationCheck = &checks.Check{
 var autopilotCheck = &checks.Check{
 	ID:       "mesh.autopilot",
 	Title:    "Consul's autopilot reports that all servers are healthy and that there is redundancy",
-	Headline: checks.Headline{Problem: "the Consul cluster is degraded", Repair: "the Consul cluster is healthy again"},
+	Headline: checks.Headline{Problem: "Consul has no server to spare", Repair: "Consul is redundant again"},
 	Why: "An unhealthy server cannot replace a failed one. Autopilot " +
 		"is Consul's built-in monitor, which checks that each server is alive, stable and up to date.",
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
@@ -262,7 +262,7 @@ var autopilotCheck = &checks.Check{
 var serviceHealthCheck = &checks.Check{
 	ID:       checkid.MeshServices,
 	Title:    "No Consul health check is critical",
-	Headline: checks.Headline{Problem: "a service is not healthy in Consul", Repair: "the service is healthy in Consul"},
+	Headline: checks.Headline{Problem: "a Consul health check fails", Repair: "the Consul check passes again"},
 	Why:      "Consul sends no traffic to such a service, even if it is running.",
 	Manual:   "curl -s http://127.0.0.1:8500/v1/health/state/critical",
 	Remedy:   checks.Fixf("Look for a stopped systemd unit on the node that runs the service.").Inspect(listUnitsCommand),
@@ -303,7 +303,7 @@ var failureToleranceCheck = &checks.Check{
 var adminTokenCheck = &checks.Check{
 	ID:       "mesh.token",
 	Title:    "The Consul administration token is available and valid",
-	Headline: checks.Headline{Problem: "Consul's admin token is unusable", Repair: "Consul's admin token works"},
+	Headline: checks.Headline{Problem: "Consul rejects the admin token", Repair: "Consul accepts the token again"},
 	Why: "Without this token, the voting rights and the health of the Consul servers cannot be checked. Members and " +
 		"services are still checked, because each agent has a separate token.",
 	Manual: "gpg -qdo - /etc/zextras/service-discover/cluster-credentials.tar.gpg | tar xOf - consul-acl-secret.json | jq .SecretID -r",
@@ -320,7 +320,7 @@ var adminTokenCheck = &checks.Check{
 var ldapServerEntryCheck = &checks.Check{
 	ID:       checks.MeshLDAPID,
 	Title:    "The node's LDAP entry matches its role in Consul",
-	Headline: checks.Headline{Problem: "LDAP has the wrong Consul role", Repair: "LDAP has the right Consul role"},
+	Headline: checks.Headline{Problem: "Consul will fail at next start", Repair: "Consul can start again"},
 	Why: "With a wrong LDAP entry, the node loses Consul at its next reboot. " +
 		"The entry must list service-discover on a Consul server, and must not list it on any " +
 		"other node. Setting up a second LDAP master is known to remove service-discover from the entry.",
@@ -339,7 +339,7 @@ var ldapServerEntryCheck = &checks.Check{
 var pendingSetupsCheck = &checks.Check{
 	ID:       "mesh.pending",
 	Title:    "No setup scripts are pending",
-	Headline: checks.Headline{Problem: "setup scripts are pending", Repair: "no setup scripts are pending"},
+	Headline: checks.Headline{Problem: "setup scripts have not run", Repair: "setup scripts have now run"},
 	Why: "Until its setup script has run, a new or upgraded service may have no credentials, be unreachable or keep " +
 		"old settings. Carbonio's packages use these scripts to register their services in Consul.",
 	Manual: "ls /etc/zextras/pending-setups.d",

@@ -28,7 +28,7 @@ var (
 var pingCheck = &checks.Check{
 	ID:       checks.NetworkPingID,
 	Title:    "All nodes reach each other quickly and without packet loss",
-	Headline: checks.Headline{Problem: "network trouble between nodes", Repair: "the nodes reach each other again"},
+	Headline: checks.Headline{Problem: "pings between nodes fail", Repair: "the nodes reach each other again"},
 	Why: "The services on an unreachable node are unavailable. A slow or lossy link makes " +
 		"Consul, LDAP and the databases unstable.",
 	Manual: "ping -c3 mbox2.example.com",
@@ -48,7 +48,7 @@ var pingCheck = &checks.Check{
 var tracePathCheck = &checks.Check{
 	ID:       pathCheckID,
 	Title:    "The network path to every node is complete",
-	Headline: checks.Headline{Problem: "the route to a node is faulty", Repair: "the route to the node works again"},
+	Headline: checks.Headline{Problem: "the route to a node is cut off", Repair: "the route to the node works again"},
 	Why: "If the path ends at a router, the services on the two nodes cannot connect to each other. The last " +
 		"router that responds shows where to look for the problem.",
 	Manual:  "tracepath -n mbox2.example.com\nmtr -rwnc3 mbox2.example.com",
@@ -61,7 +61,7 @@ var tracePathCheck = &checks.Check{
 var mtuCheck = &checks.Check{
 	ID:       mtuCheckID,
 	Title:    "Full-size packets reach every node",
-	Headline: checks.Headline{Problem: "full-size packets do not get through", Repair: "full-size packets get through again"},
+	Headline: checks.Headline{Problem: "large packets do not get through", Repair: "large packets get through again"},
 	Why: "If large packets are dropped silently, connections open but hang on the first large message or LDAP " +
 		"response. The check sends packets as large as the node's interface allows. A smaller MTU that a router or an " +
 		"interface announces only reduces speed, so it is a warning, and only below policy.mtu.",
@@ -80,7 +80,7 @@ var mtuCheck = &checks.Check{
 var portCheck = &checks.Check{
 	ID:       checks.NetworkPortID,
 	Title:    "Every port that Carbonio uses between nodes is reachable",
-	Headline: checks.Headline{Problem: "a port between nodes does not work", Repair: "the ports between nodes work again"},
+	Headline: checks.Headline{Problem: "a port is unreachable for nodes", Repair: "nodes reach the port again"},
 	Why: "A blocked port can leave a cluster without a leader, stop replication or keep mail in the queue. Before the " +
 		"installation, a refused connection passes, because it shows that no firewall is in the way. The port of a " +
 		"Prometheus exporter is needed only where its package is installed.",
@@ -110,7 +110,7 @@ var portCheck = &checks.Check{
 var firewallCheck = &checks.Check{
 	ID:       checkid.NetworkFirewall,
 	Title:    "The node's firewall allows incoming mail and client connections",
-	Headline: checks.Headline{Problem: "the firewall may block mail or users", Repair: "the firewall lets mail and users in"},
+	Headline: checks.Headline{Problem: "the firewall blocks public ports", Repair: "public ports are open again"},
 	Why: "If the firewall blocks these ports, no mail arrives and users cannot log in, although the server looks " +
 		"healthy. The ufw or firewalld rules must open SMTP, HTTPS, submission and IMAP to at least one machine " +
 		"outside the platform, if those services are enabled. Before the installation, all four count as enabled, and the " +
@@ -143,7 +143,7 @@ var firewallCheck = &checks.Check{
 var TranslationCheck = &checks.Check{
 	ID:       "network.translation",
 	Title:    "Connections between nodes keep their source address",
-	Headline: checks.Headline{Problem: "NAT hides the nodes' addresses", Repair: "the nodes keep their source address"},
+	Headline: checks.Headline{Problem: "NAT hides the nodes' addresses", Repair: "NAT no longer hides the nodes"},
 	Why: "With NAT between nodes, PostgreSQL, LDAP and Postfix either reject the platform's nodes or trust everyone " +
 		"behind the router. These services grant access by source address.",
 	Manual: "# on svc1: tcpdump -ni any tcp port 8301\n# on mbox1: nc -zv svc1.example.com 8301",
@@ -156,7 +156,7 @@ var TranslationCheck = &checks.Check{
 var gatewayCheck = &checks.Check{
 	ID:       checks.NetworkGatewayID,
 	Title:    "The node has a working default route, if it needs one",
-	Headline: checks.Headline{Problem: "the default route does not work", Repair: "the default route works again"},
+	Headline: checks.Headline{Problem: "no route to the Internet", Repair: "the Internet is reachable again"},
 	Why: "Without a default route, the node cannot download packages, reach public DNS or time servers, or send mail " +
 		"to other domains. The check fails only if network.outbound cannot reach a required service because of the " +
 		"route. A node that uses a proxy, a local mirror and a mail relay does not need one.",
@@ -175,7 +175,7 @@ var gatewayCheck = &checks.Check{
 var outboundCheck = &checks.Check{
 	ID:       "network.outbound",
 	Title:    "The node reaches the repositories and external services that it needs",
-	Headline: checks.Headline{Problem: "cannot reach an outside server", Repair: "outside servers are reachable again"},
+	Headline: checks.Headline{Problem: "cannot reach an outside server", Repair: "outside servers respond again"},
 	Why: "The node needs outside services for its packages, its license and its mail to other domains. " +
 		"Only Carbonio Advanced needs the license server. Many providers block outgoing port 25, which an MTA needs " +
 		"unless it uses a relay (relay_host). The proxy of apt or dnf counts only for repositories and their keys. " +
@@ -205,7 +205,7 @@ var outboundCheck = &checks.Check{
 var interfaceCheck = &checks.Check{
 	ID:       checkid.NetworkInterface,
 	Title:    "The node's name resolves to a private address on one of its interfaces",
-	Headline: checks.Headline{Problem: "the node's IP address is unsuitable", Repair: "the node's IP address is suitable"},
+	Headline: checks.Headline{Problem: "the node's name and IP do not match", Repair: "the node's name and IP match now"},
 	Why: "Consul does not start if the node's name resolves to a loopback address, or to an address that the node " +
 		"does not have. Traffic between nodes should use private addresses. A single server needs none.",
 	Manual: "ip -br addr\ngetent ahostsv4 \"$(hostname -f)\"",

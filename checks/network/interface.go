@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -140,6 +141,7 @@ func judgeInterface(scope checks.Scope, result checks.LocalResult[interfacesData
 			"%s resolves to %s on %s, and a single server needs no private address", name, local, data.interfaceWith(local).Name)
 	case !local.IsPrivate():
 		finding = interfaceCheck.Warn(result, name, "%s uses %s, which is not a private address", name, local)
+		finding = headline.Mark(finding, "the node's IP is not private", "the node's IP is private now")
 		remedy = privateAddressRemedy(scope, name)
 	default:
 		return interfaceCheck.Pass(result, name, "%s resolves to %s on %s", name, local, data.interfaceWith(local).Name)

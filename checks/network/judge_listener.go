@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -80,19 +81,21 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 			WithRemedy(showWayBack)
 
 	case p.State == peer.Refused:
-		return portCheck.Fail(p.basis, p.target,
+		finding := portCheck.Fail(p.basis, p.target,
 			"a firewall is rejecting connections to %s (%s), although a service is listening", p.target, purpose).
 			Got("refused").
 			Want("open").
 			WithRemedy(p.openFirewallRemedy()).
 			Between(p.to.Name, p.from.Node)
+		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
 
 	case p.State == peer.NoResponse && p.nodeIsAlive:
-		return portCheck.Fail(p.basis, p.target,
+		finding := portCheck.Fail(p.basis, p.target,
 			"a firewall is dropping packets to %s (%s)", p.target, purpose).
 			Got("no response").
 			Want("a response").
 			WithRemedy(p.openFirewallRemedy())
+		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
 
 	case !p.ReachedHost():
 		return p.judgeUnreachable().CausedBy(checks.PingRef(p.to.Name))

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -204,9 +205,10 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 			WithRemedy(findNode)
 
 	case p.State == peer.NoResponse:
-		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
+		finding := p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
 			"a firewall is dropping packets to %s (%s)", p.target, purpose).
 			Got("no response"))
+		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
 
 	case p.State == peer.Rejected && p.hasNoRoute():
 		return portCheck.Fail(p.basis, p.target,
@@ -214,9 +216,10 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 			WithRemedy(findNode)
 
 	case p.State == peer.Rejected:
-		return p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
+		finding := p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
 			"a firewall on %s is rejecting connections to %s (%s)", p.from.icmpSenderName(p.By), p.target, purpose).
 			Got("%s", p.Words))
+		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
 
 	// A REJECT rule of firewalld looks like an unreachable host if the kernel does not pass on the ICMP details.
 	case p.State == peer.Unreachable && p.nodeIsAlive:

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -33,21 +34,24 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 
 	switch {
 	case status.hasOtherSystemID(reference):
-		return memberListAgreementCheck.Fail(member, node, "%s holds a different database than the other nodes", node).
+		finding := memberListAgreementCheck.Fail(member, node, "%s holds a different database than the other nodes", node).
 			Got("system identifier %s", status.SystemID).
 			Want("%s", reference.SystemID).
 			WithRemedy(remedy.Then(otherDatabaseAdvice))
+		return headline.Mark(finding, "Patroni is outside its cluster", "Patroni is back in its cluster")
 	case status.Patroni.Scope != reference.Patroni.Scope:
-		return memberListAgreementCheck.Fail(member, node, "%s belongs to a different Patroni cluster", node).
+		finding := memberListAgreementCheck.Fail(member, node, "%s belongs to a different Patroni cluster", node).
 			Got("scope %s", status.Patroni.Scope).
 			Want("scope %s", reference.Patroni.Scope).
 			WithRemedy(remedy)
+		return headline.Mark(finding, "Patroni is outside its cluster", "Patroni is back in its cluster")
 	case c.isMissingFromMemberLists(member):
 		finding := memberListAgreementCheck.Fail(member, node,
 			"Patroni on %s is responding but is missing from the cluster's member list", node).
 			Got("not in the member list").
 			Want("a member named %s", member.patroniName).
 			WithRemedy(remedy)
+		finding = headline.Mark(finding, "Patroni is outside its cluster", "Patroni is back in its cluster")
 		// A member that cannot reach Consul (Patroni's DCS) cannot renew its registration, and so drops off the member
 		// list.
 		if c.hasLostDCS(member) {
@@ -72,6 +76,7 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 		WithRemedy(checks.Fixf("Find out why Patroni does not respond.").
 			InspectOn(node, "systemctl status patroni\n%s", showJournalCommand)).
 		CausedBy(checks.PingRef(node))
+	finding = headline.Mark(finding, "Patroni does not respond", "Patroni responds again")
 	finding = fault.MarkUnresponsive(finding, node, member.Contact, patroniPort, postgresPort).CausedBy(dataDiskRef(node))
 	if member.Contact.State == peer.AcceptsButSilent {
 		// Patroni's REST API waits for Consul while Patroni tries in vain to reach it.

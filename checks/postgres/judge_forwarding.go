@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -89,8 +90,9 @@ func (c clusterState) judgeForwarding(
 		return c.reportRefusingLeader(result, target, server)
 
 	case client.Contact.State != "" && len(saturated) > 0:
-		return withSaturation(saturated, haproxyCheck.Fail(result, target,
+		finding := withSaturation(saturated, haproxyCheck.Fail(result, target,
 			"new database clients get no answer, because HAProxy on %s has reached its connection limit", result.Target.Name))
+		return headline.Mark(finding, "HAProxy is out of connections", "HAProxy has connections again")
 
 	case client.Refusal.Code == sqlStateTooManyConnections:
 		return haproxyCheck.Fail(result, target, "HAProxy is forwarding to %s, which has no free connections", server).
@@ -211,8 +213,9 @@ func (c clusterState) withHBARemedy(
 }
 
 func warnOfSaturation(result haproxyResult, target string, saturated []haproxy.Usage) checks.Finding {
-	return withSaturation(saturated, haproxyCheck.Warn(result, target,
+	finding := withSaturation(saturated, haproxyCheck.Warn(result, target,
 		"HAProxy on %s has reached its connection limit, so new clients have to wait", result.Target.Name))
+	return headline.Mark(finding, "HAProxy is out of connections", "HAProxy has connections again")
 }
 
 // withSaturation adds the evidence and the remedy to a finding about HAProxy's limits.

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -80,6 +81,7 @@ func (c clusterState) judgeListenerAndBackends(result haproxyResult, port int) c
 			WithRemedy(checks.Fixf("Validate HAProxy's configuration, start or reload HAProxy, and then read its log.").
 				RunHere("haproxy -c -f %s && systemctl reload-or-restart haproxy\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath)).
 			CausedBy(checks.UnitRef(haproxy.Unit, node))
+		failure = headline.Mark(failure, "HAProxy is not listening", "HAProxy listens again")
 		failure = fault.MarkStopped(failure, node, port)
 		if loss := c.describeLossWithout(node, port, data); loss != "" {
 			return failure.WithEvidence("stops", "%s", loss).AsWaivableOutage()
@@ -95,6 +97,7 @@ func (c clusterState) judgeListenerAndBackends(result haproxyResult, port int) c
 			Got("%s", process).
 			Want("haproxy").
 			WithRemedy(remedy)
+		failure = headline.Mark(failure, "HAProxy's port is taken", "HAProxy has its port again")
 		failure.Units, failure.ExplainsUnits = []string{haproxy.Unit}, true
 		return failure
 	}
@@ -244,9 +247,10 @@ func (c clusterState) judgePostgresRouting(
 		return cluster.CausedByMembers(finding, memberListAgreementCheck, c.Members)
 	}
 	if len(upNodes) > 1 {
-		return haproxyCheck.Fail(result, target, "HAProxy is sending writes to several nodes: %s", listNames(upNodes)).
+		finding := haproxyCheck.Fail(result, target, "HAProxy is sending writes to several nodes: %s", listNames(upNodes)).
 			Want("only the leader marked as up").
 			CausedBy(leaderCheck.Ref(clusterTarget))
+		return headline.Mark(finding, "HAProxy misdirects writes", "HAProxy writes to the leader again")
 	}
 
 	upNode := upNodes[0]
@@ -261,8 +265,9 @@ func (c clusterState) judgePostgresRouting(
 			return haproxyCheck.Warn(result, target, "HAProxy switched from %s to %s during the check", leader.Node(), upNode).
 				WithRemedy(checks.Fixf("Run the check again in a minute."))
 		}
-		return haproxyCheck.Fail(result, target, "HAProxy is forwarding to %s, but the leader is %s", upNode, leader.Node()).
+		finding := haproxyCheck.Fail(result, target, "HAProxy is forwarding to %s, but the leader is %s", upNode, leader.Node()).
 			Want("%s marked as up", leader.Node())
+		return headline.Mark(finding, "HAProxy misdirects writes", "HAProxy writes to the leader again")
 	}
 	return haproxyCheck.Pass(result, target, "HAProxy is forwarding to the leader, %s", upNode)
 }

@@ -71,6 +71,7 @@ func (c clusterState) reportFullLeader(leader clusterMember) checks.Finding {
 		Want("a leader that accepts connections").
 		WithRemedy(noFreeConnectionRemedy(node)).
 		CausedBy(connectionsCheck.Ref(node), serverCheck.Ref(node))
+	finding = headline.Mark(finding, "PostgreSQL is out of connections", "PostgreSQL has connections again")
 
 	// If a login was refused too, postgres.connections reports the outage.
 	if leader.sql.Refusal.Code == sqlStateTooManyConnections {

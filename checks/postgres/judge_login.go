@@ -298,10 +298,11 @@ func reportWrongOwners(basis loginResult, misowned []databaseOwnership) []checks
 	return xslices.Map(misowned, func(database databaseOwnership) checks.Finding {
 		remedy := checks.Fixf("On the database node that accepts writes, change the database's owner to the user that has the same name as the database.").
 			Run("%s", psql(`-c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'`, database.Name))
-		return databaseOwnersCheck.Fail(basis, database.Name,
+		finding := databaseOwnersCheck.Fail(basis, database.Name,
 			"the database %s is owned by %s instead of the user %[1]s", database.Name, database.Owner).
 			Got("%s", database.Owner).
 			Want("%s", database.Name).
 			WithRemedy(remedy)
+		return headline.Mark(finding, "a database has the wrong owner", "the database's owner is right now")
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/amount"
 )
 
@@ -237,6 +238,7 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 			Want("a synchronous standby").
 			AsOutage().
 			WithRemedy(showJournals.AsReadOnly().Then(advice))
+		finding = headline.Mark(finding, "PostgreSQL has no synchronous replica", "PostgreSQL has a synchronous replica again")
 		finding = cluster.CausedByMembers(finding, memberListAgreementCheck, replicas)
 		return []checks.Finding{cluster.CausedByMembers(finding, replicasCheck, replicas)}
 	}
@@ -250,5 +252,6 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 		Got("synchronous_mode").
 		Want("a synchronous standby").
 		WithRemedy(checks.Fixf("Check the state and the tags of the replicas on a database node.").Inspect("%s", listMembersCommand))
+	warning = headline.Mark(warning, "PostgreSQL has no synchronous replica", "PostgreSQL has a synchronous replica again")
 	return []checks.Finding{warning}
 }

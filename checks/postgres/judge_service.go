@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -42,6 +43,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 		names := xslices.Map(competingUnits, func(unit systemd.Unit) string { return unit.Name })
 		failure = patroniUnitCheck.Fail(result, node,
 			"systemd starts PostgreSQL in addition to Patroni on %s: %s", node, strings.Join(names, ", "))
+		failure = headline.Mark(failure, "systemd also starts PostgreSQL", "only Patroni starts PostgreSQL now")
 		want = "disabled and not running"
 		// A server is stopped only if Patroni is sure to start it again.
 		remedy = disableCompetingUnitsRemedy(node, competingUnits, patroni.Active == "active" || c.nodeRejoinsWithoutLoss(node))
@@ -71,6 +73,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 	case patroni.File != "enabled":
 		failure = patroniUnitCheck.Fail(result, node,
 			"%s is running on %s, but it will not start at boot because it is %s", patroniUnit, node, patroni.File)
+		failure = headline.Mark(failure, "Patroni won't start at boot", "Patroni now starts at boot")
 		want = "enabled"
 		remedy = checks.Fixf("Enable Patroni so that it starts at boot.").DoOn(node, fix.EnableUnit{Unit: patroniUnit})
 	default:

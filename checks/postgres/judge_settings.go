@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -94,10 +95,14 @@ func (c clusterState) judgePendingRestarts() checks.Finding {
 		message = checks.JoinTexts(switchover, ", ")
 	}
 
-	return pendingRestartCheck.Warn(c.provenance, clusterTarget, "%s", message).
+	finding := pendingRestartCheck.Warn(c.provenance, clusterTarget, "%s", message).
 		Got("%s", pending).
 		Want("no pending or scheduled action").
 		WithRemedy(restartRemedy.Then(switchoverRemedy))
+	if len(switchover) > 0 {
+		return headline.Mark(finding, "PostgreSQL will switch leaders", "PostgreSQL no longer awaits a switchover")
+	}
+	return finding
 }
 
 // describePendingRestarts returns a line and a remedy for each member with a scheduled or pending restart. Each restart

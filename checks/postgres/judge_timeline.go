@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -33,12 +34,13 @@ func (c clusterState) judgeTimeline() checks.Finding {
 
 	hasLeaderStatus := hasLeader && leader.hasStatus()
 	if hasLeaderStatus && leader.Status.Timeline > 0 && leader.Status.Timeline < newest {
-		return timelineCheck.Fail(c.provenance, clusterTarget,
+		finding := timelineCheck.Fail(c.provenance, clusterTarget,
 			"the PostgreSQL leader %s is on timeline %s, but %s shows a newer one (%s)",
 			leader.Node(), strconv.Itoa(leader.Status.Timeline), source, newestText).
 			Got("%s", c.describeRoles()).
 			Want("a leader on timeline %s", newestText).
 			WithRemedy(c.compareTimelinesRemedy())
+		return headline.Mark(finding, "PostgreSQL's nodes have diverged", "PostgreSQL's nodes agree again")
 	}
 
 	if recent := c.recentFailovers(history); len(recent) > 0 {
@@ -169,10 +171,11 @@ func (c clusterState) reportTimelineFork(leader, forked clusterMember) checks.Fi
 		remedy = remedy.Then(checks.Fixf("Repeat these steps on every replica that followed %s while it was the leader.", node))
 	}
 
-	return timelineCheck.Fail(c.provenance, clusterTarget,
+	finding := timelineCheck.Fail(c.provenance, clusterTarget,
 		"%s and %s each started timeline %s, so their databases have diverged and replication cannot repair them",
 		leader.Node(), node, timeline).
 		Got("%s is the leader on timeline %s, but the failover history shows that %s started it", leader.Node(), timeline, node).
 		Want("a timeline that the leader started").
 		WithRemedy(remedy)
+	return headline.Mark(finding, "PostgreSQL's nodes have diverged", "PostgreSQL's nodes agree again")
 }

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/platform"
 )
 
@@ -112,6 +113,7 @@ func (c clusterState) warnOfOlderPatroni(member clusterMember) (checks.Finding, 
 		Got("%s", got).
 		Want("%s", want).
 		WithRemedy(upgradePatroniRemedy(member))
+	warning = headline.Mark(warning, "Patroni versions differ", "Patroni versions match again")
 	return warning, true
 }
 
@@ -132,19 +134,21 @@ func judgePostgresVersion(scope checks.Scope, basis checks.Basis, node string, v
 	switch {
 	case isTooOldForRelease(version, release):
 		tool := shell.PerOS(shell.Commandf("pg_upgradecluster"), shell.Commandf("pg_upgrade"))
-		return versionCheck.Fail(basis, node,
+		finding := versionCheck.Fail(basis, node,
 			"%s runs PostgreSQL %s, but Carbonio %s needs version %s", node, got, release, supported).
 			Got("%s", got).
 			Want("%s", supported).
 			WithRemedy(checks.Fixf("Back up the databases, and upgrade them to PostgreSQL %s with %s, as the release notes describe.",
 				supported, tool))
+		return headline.Mark(finding, "PostgreSQL's version is unsupported", "PostgreSQL's version is supported now")
 
 	case majorVersion(version) > supportedMajorVersion:
-		return versionCheck.Warn(basis, node, "%s runs PostgreSQL %s, which is newer than Carbonio supports", node, got).
+		finding := versionCheck.Warn(basis, node, "%s runs PostgreSQL %s, which is newer than Carbonio supports", node, got).
 			Got("%s", got).
 			Want("%s", supported).
 			WithRemedy(checks.Fixf("Ask Zextras whether you can keep this version. A downgrade to PostgreSQL %s requires a dump and restore, because "+
 				"an older version cannot read the data files of a newer one.", supported))
+		return headline.Mark(finding, "PostgreSQL's version is unsupported", "PostgreSQL's version is supported now")
 	}
 	return versionCheck.Pass(basis, node, "%s runs PostgreSQL %s", node, got)
 }

@@ -254,7 +254,7 @@ var serverCheck = &checks.Check{
 var memberListAgreementCheck = &checks.Check{
 	ID:       checks.PostgresAgreementID,
 	Title:    "All database nodes respond and report the same cluster",
-	Headline: checks.Headline{Problem: "a Patroni node is down or disagrees", Repair: "all Patroni nodes respond and agree"},
+	Headline: checks.Headline{Problem: "Patroni's member lists differ", Repair: "Patroni's member lists match again"},
 	Why:      "A node that is not a working member of the Patroni cluster cannot take over when the leader fails. " + responsetime.Rule,
 	Manual:   "curl -s http://svc1.example.com:8008/cluster   # compare the output of all database nodes",
 	Remedy: checks.Fixf("Compare Patroni's state, log and member list with those on the other database nodes.").
@@ -276,7 +276,7 @@ var memberListAgreementCheck = &checks.Check{
 var leaderLockCheck = &checks.Check{
 	ID:       "postgres.unlocked",
 	Title:    "Every Patroni member can reach Consul, and one member holds the leader lock",
-	Headline: checks.Headline{Problem: "Patroni's leader lock does not work", Repair: "Patroni's leader lock works again"},
+	Headline: checks.Headline{Problem: "Patroni cannot use its leader lock", Repair: "Patroni's leader lock works again"},
 	Why: "If Patroni cannot renew its leader lock in Consul, PostgreSQL becomes read-only after 30 seconds and no other node takes over. " +
 		"Carbonio then loses access to its databases, although PostgreSQL itself is healthy.",
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
@@ -294,7 +294,7 @@ var leaderLockCheck = &checks.Check{
 var leaderCheck = &checks.Check{
 	ID:       checks.PostgresLeaderID,
 	Title:    "Exactly one database node is the leader",
-	Headline: checks.Headline{Problem: "PostgreSQL lacks one working leader", Repair: "PostgreSQL has one working leader"},
+	Headline: checks.Headline{Problem: "PostgreSQL accepts no writes", Repair: "PostgreSQL accepts writes again"},
 	Why: "Carbonio cannot use its databases without a working leader. If there are two leaders, their data becomes inconsistent. The check " +
 		"also fails if the leader is known to refuse writes or new connections.",
 	Manual: manualPatronictl + "list\ncurl -s -o /dev/null -w '%{http_code}\\n' http://svc1.example.com:8008/primary   # 200 on one node, 503 on all others",
@@ -314,7 +314,7 @@ var replayLagMetric = &checks.Metric{
 var replicasCheck = &checks.Check{
 	ID:       checks.PostgresReplicasID,
 	Title:    "Every replica streams from the leader and keeps up with it",
-	Headline: checks.Headline{Problem: "a PostgreSQL replica is not in sync", Repair: "the PostgreSQL replicas are in sync"},
+	Headline: checks.Headline{Problem: "PostgreSQL replica is not in sync", Repair: "PostgreSQL replica is in sync again"},
 	Why: "A replica that is disconnected or behind cannot replace the leader. Patroni does not promote a " +
 		"replica that is more than 1 MiB behind. A replica must also replay all the WAL that it has received before it " +
 		"takes over.",
@@ -358,7 +358,7 @@ var failoverPausedCheck = &checks.Check{
 var timelineCheck = &checks.Check{
 	ID:       "postgres.timeline",
 	Title:    "The leader is on the newest timeline and has not changed recently",
-	Headline: checks.Headline{Problem: "PostgreSQL's leader has changed", Repair: "PostgreSQL's leader is stable"},
+	Headline: checks.Headline{Problem: "PostgreSQL's leader has changed", Repair: "PostgreSQL's leader is stable again"},
 	Why: "A leader on an old or duplicate PostgreSQL timeline is missing data. Unplanned failovers are an early sign of a failing " +
 		"node. Each failover starts a new timeline. If two nodes started the same timeline, they contain different data even " +
 		"though replication works.",
@@ -375,7 +375,7 @@ var timelineCheck = &checks.Check{
 var configurationCheck = &checks.Check{
 	ID:       "postgres.configuration",
 	Title:    "Patroni's settings match the values that Carbonio's installer sets",
-	Headline: checks.Headline{Problem: "Patroni has unexpected settings", Repair: "Patroni has the expected settings"},
+	Headline: checks.Headline{Problem: "Patroni's settings were changed", Repair: "Patroni's settings are restored"},
 	Why: "Changed settings can cause unnecessary failovers, slow failovers or lost writes. With a shorter ttl or " +
 		"retry_timeout, a brief Consul outage triggers a failover. Longer values delay a failover. A larger " +
 		"maximum_lag_on_failover allows a failover to lose more writes.",
@@ -395,7 +395,7 @@ var configurationCheck = &checks.Check{
 var pendingRestartCheck = &checks.Check{
 	ID:       "postgres.pending",
 	Title:    "No PostgreSQL restart or switchover is pending or scheduled",
-	Headline: checks.Headline{Problem: "PostgreSQL awaits a restart or switch", Repair: "PostgreSQL has nothing pending"},
+	Headline: checks.Headline{Problem: "PostgreSQL awaits a restart", Repair: "PostgreSQL no longer awaits a restart"},
 	Why: "A restart or switchover interrupts all database connections. A changed setting that needs a restart may take " +
 		"effect unexpectedly at the next failover.",
 	Manual: manualPatronictl + "list   # the columns Pending restart and Scheduled restart, and the lines below the table",
@@ -415,7 +415,7 @@ const loginLimit = "The check must log in to PostgreSQL. Run it as root on a dat
 var connectionsCheck = &checks.Check{
 	ID:       "postgres.connections",
 	Title:    "PostgreSQL accepts logins and has free connections on every database node",
-	Headline: checks.Headline{Problem: "PostgreSQL is short of connections", Repair: "PostgreSQL has free connections"},
+	Headline: checks.Headline{Problem: "PostgreSQL is low on connections", Repair: "PostgreSQL has connections again"},
 	Why: "When all connections are in use, Carbonio's services cannot log in to their databases. Patroni keeps its own " +
 		"connection open, so Patroni and HAProxy still report a healthy leader. The connection limits of Carbonio's roles " +
 		"and databases are checked too.",
@@ -438,7 +438,7 @@ var connectionsCheck = &checks.Check{
 var writesCheck = &checks.Check{
 	ID:       "postgres.writes",
 	Title:    "PostgreSQL and Carbonio's databases accept writes",
-	Headline: checks.Headline{Problem: "PostgreSQL does not complete writes", Repair: "PostgreSQL accepts writes again"},
+	Headline: checks.Headline{Problem: "PostgreSQL completes no writes", Repair: "PostgreSQL accepts writes again"},
 	Why: "Files, Tasks, Chats and the Advanced modules cannot save anything while their database is read-only or its commits hang. " +
 		"Commits hang while a required synchronous standby is missing. The server still accepts logins, so health checks pass. " +
 		"This check reads the server's settings and state, and writes nothing.",
@@ -462,7 +462,7 @@ var transactionAgeMetric = &checks.Metric{
 var wraparoundCheck = &checks.Check{
 	ID:       "postgres.wraparound",
 	Title:    "PostgreSQL is not at risk of transaction ID wraparound",
-	Headline: checks.Headline{Problem: "PostgreSQL risks ID wraparound", Repair: "PostgreSQL is safe from wraparound"},
+	Headline: checks.Headline{Problem: "PostgreSQL risks ID wraparound", Repair: "PostgreSQL's wraparound risk is over"},
 	Why: "PostgreSQL refuses all writes when its oldest transaction ID is about 2.1 billion transactions old. " +
 		"Autovacuum normally prevents this, but an old transaction or an unused replication slot can block autovacuum's cleanup.",
 	Manual: manualPsql + "-c 'SELECT datname, age(datfrozenxid), mxid_age(datminmxid) FROM pg_database'",
@@ -486,7 +486,7 @@ const blockersQuery = "SELECT pid, usename, datname, state, xact_start FROM pg_s
 var locksCheck = &checks.Check{
 	ID:       "postgres.locks",
 	Title:    "No transaction blocks other sessions for a long time",
-	Headline: checks.Headline{Problem: "PostgreSQL sessions are blocked", Repair: "no PostgreSQL session is blocked"},
+	Headline: checks.Headline{Problem: "PostgreSQL sessions are blocked", Repair: "PostgreSQL sessions run again"},
 	Why: "Users' requests hang while their database session waits for a lock, and the waiting sessions can use up all connections. " +
 		"Advisory locks are ignored, and the text of queries is never read.",
 	Manual: manualPsql + "-c '" + blockersQuery + "'",
@@ -503,7 +503,7 @@ var locksCheck = &checks.Check{
 var archiveCheck = &checks.Check{
 	ID:       "postgres.archive",
 	Title:    "WAL archiving keeps up, if it is enabled",
-	Headline: checks.Headline{Problem: "PostgreSQL's WAL archiving is behind", Repair: "PostgreSQL's WAL archiving keeps up"},
+	Headline: checks.Headline{Problem: "PostgreSQL's WAL archive lags", Repair: "PostgreSQL's WAL archive caught up"},
 	Why: "PostgreSQL keeps every WAL segment until it is archived, so a broken archiver fills the disk and stops the server. " +
 		"Backups that rely on the archive are also incomplete.",
 	Manual: manualPsql + "-c 'TABLE pg_stat_archiver' -c 'SELECT * FROM pg_ls_archive_statusdir()'",
@@ -542,7 +542,7 @@ var replicationSlotsCheck = &checks.Check{
 var patroniUnitCheck = &checks.Check{
 	ID:       "postgres.service",
 	Title:    "PostgreSQL is started by Patroni, not by systemd",
-	Headline: checks.Headline{Problem: "PostgreSQL is not run by Patroni alone", Repair: "Patroni runs PostgreSQL"},
+	Headline: checks.Headline{Problem: "Patroni is not running", Repair: "Patroni runs again"},
 	Why: "If systemd starts PostgreSQL outside the cluster, Patroni cannot manage that server, and writes may not be replicated. " +
 		"Patroni itself must be running and enabled at boot.",
 	Manual: "systemctl is-enabled postgresql.service postgresql-16.service patroni.service\n" +
@@ -559,7 +559,7 @@ var patroniUnitCheck = &checks.Check{
 var haproxyCheck = &checks.Check{
 	ID:       checkid.PostgresHAProxy,
 	Title:    "HAProxy on this node is listening and forwards to the right servers",
-	Headline: checks.Headline{Problem: "HAProxy does not reach all its servers", Repair: "HAProxy forwards correctly again"},
+	Headline: checks.Headline{Problem: "HAProxy cannot use a backend", Repair: "HAProxy forwards correctly again"},
 	Why: "Carbonio's services reach PostgreSQL and LDAP through the local HAProxy, so they fail if it is down or " +
 		"misconfigured. HAProxy's configuration must list all database and LDAP servers, and only the leader may receive " +
 		"writes. The check connects through HAProxy as the installed services do, until PostgreSQL asks for a password. It " +
@@ -588,7 +588,7 @@ var haproxyCheck = &checks.Check{
 var databaseOwnersCheck = &checks.Check{
 	ID:       "postgres.databases",
 	Title:    "Every Carbonio database is owned by the user of the same name",
-	Headline: checks.Headline{Problem: "a database is missing or misowned", Repair: "the databases have the right owners"},
+	Headline: checks.Headline{Problem: "a service's database is missing", Repair: "the service's database now exists"},
 	Why: "Files, Tasks and Chats fail without their databases, and so does an upgrade if a database has the wrong owner. " +
 		"Each service changes its own tables during an upgrade, and otherwise logs \"permission denied for database\".",
 	Manual:     manualPsql + "-c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
@@ -614,7 +614,7 @@ var databaseOwnersCheck = &checks.Check{
 var collationCheck = &checks.Check{
 	ID:       "postgres.collation",
 	Title:    "The indexes of every database match the operating system's collation version",
-	Headline: checks.Headline{Problem: "PostgreSQL has a collation mismatch", Repair: "PostgreSQL's collations match"},
+	Headline: checks.Headline{Problem: "PostgreSQL needs a reindex", Repair: "PostgreSQL's collations match again"},
 	Why: "After an operating system upgrade changes the sort order, old indexes can miss rows and allow duplicates. " +
 		"PostgreSQL only logs the warning \"has a collation version mismatch\".",
 	Manual:     manualPsql + "-c '" + collationMismatchQuery + "'",
@@ -631,7 +631,7 @@ var collationCheck = &checks.Check{
 var versionCheck = &checks.Check{
 	ID:       "postgres.version",
 	Title:    "All database nodes run the same, supported PostgreSQL version",
-	Headline: checks.Headline{Problem: "a database node has a wrong version", Repair: "database nodes have the right version"},
+	Headline: checks.Headline{Problem: "PostgreSQL versions differ", Repair: "PostgreSQL versions match again"},
 	Why: "Carbonio supports only one major version of PostgreSQL, and different major versions cannot replicate. If the " +
 		"minor versions differ, a failover also changes the version.",
 	Manual:     manualPsql + "-c 'SHOW server_version'\nls /usr/lib/postgresql   # on Ubuntu\nls -d /usr/pgsql-*   # on RHEL",

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 )
 
 // judge returns the findings of all replica checks.
@@ -121,9 +122,10 @@ func judgeLicence(scope checks.Scope, result checks.ProbeResult[licenceParams, l
 
 	switch {
 	case licence.Expired, hasEndDate && licence.Ends.Before(result.At):
-		return licenceCheck.Fail(result, target, "the license has expired").
+		finding := licenceCheck.Fail(result, target, "the license has expired").
 			Got("expiration date %s", licence.formatEndDate()).
 			CausedBy(checks.LicenceRef())
+		return headline.Mark(finding, "the license has expired", "the license is valid again")
 	case licence.NotYetValid:
 		return licenceCheck.Fail(result, target, "the license is not valid yet").CausedBy(checks.LicenceRef())
 	case licence.Included == nil || !*licence.Included:
@@ -135,11 +137,13 @@ func judgeLicence(scope checks.Scope, result checks.ProbeResult[licenceParams, l
 		return licenceCheck.Warn(result, target,
 			"%d accounts have a replica, but the license covers replication for only %d", replicated, licence.Quantity)
 	case warnsOfTerms && licence.Seats > 0 && licence.Accounts > licence.Seats:
-		return licenceCheck.Warn(result, target,
+		finding := licenceCheck.Warn(result, target,
 			"there are %d accounts, but the license covers only %d", licence.Accounts, licence.Seats)
+		return headline.Mark(finding, "more accounts than the license covers", "the license now covers all accounts")
 	case warnsOfTerms && hasEndDate && daysLeft < carbonio.LicenceWarnDaysSetting.Value(scope):
-		return licenceCheck.Warn(result, target, "the license expires in %s", checks.CountOf(daysLeft, "day")).
+		finding := licenceCheck.Warn(result, target, "the license expires in %s", checks.CountOf(daysLeft, "day")).
 			Got("expiration date %s", licence.formatEndDate())
+		return headline.Mark(finding, "the license expires soon", "the license is renewed")
 
 	case licence.Quantity <= 0:
 		return licenceCheck.Pass(result, target,

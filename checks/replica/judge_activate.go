@@ -3,6 +3,7 @@ package replica
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -68,8 +69,9 @@ func judgeActivateScriptConfig(scope checks.Scope, basis checks.Basis, config ac
 				InspectHere("%s", fix.AsZextras("carbonio prov -l gas mailbox")))
 
 	case config.WorldReadable:
-		return activateScriptCheck.Warn(basis, path, "all users can read the passwords in %s", path).
+		finding := activateScriptCheck.Warn(basis, path, "all users can read the passwords in %s", path).
 			WithRemedy(permissions.SetMode(config.Target.Or(path), "o=").Remedy(checks.Fixf("Remove other users' access to the file.")))
+		return headline.Mark(finding, "replica passwords are exposed", "replica passwords are private now")
 	}
 	return activateScriptCheck.Pass(basis, path, "new accounts get a replica on %s", config.Destination)
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -73,9 +74,10 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 	}
 
 	if len(data.Brokers) == 0 {
-		return brokersCheck.Fail(result, target, "no Kafka brokers are configured in Carbonio, so no mailboxes are replicated").
+		finding := brokersCheck.Fail(result, target, "no Kafka brokers are configured in Carbonio, so no mailboxes are replicated").
 			Want("%s", strings.Join(expected, "\n")).
 			WithRemedy(checks.Fixf("Configure the list of Kafka brokers in Carbonio.").RunOn(result.Vantage, "%s", setBrokers(expected)))
+		return headline.Mark(finding, "Carbonio lists no Kafka brokers", "Carbonio now lists Kafka brokers")
 	}
 
 	var configured, missing, foreign []string
@@ -99,11 +101,14 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 			english.List(missing)).
 			WithRemedy(checks.Fixf("Add the missing brokers to Carbonio's list.").
 				RunOn(result.Vantage, "%s", setBrokers(slices.Concat(configured, missing))))
+		finding = headline.Mark(finding,
+			fmt.Sprintf("Carbonio lists %d of %d Kafka brokers", len(expected)-len(missing), len(expected)), "Carbonio now lists all Kafka brokers")
 	case len(foreign) > 0:
 		finding = brokersCheck.Warn(result, target,
 			"Carbonio's list of Kafka brokers includes %s, but the inventory does not", english.List(foreign)).
 			WithRemedy(checks.Fixf("If the broker is still in use, add it to the inventory. Otherwise, remove it from " +
 				"Carbonio's global setting \"brokers\"."))
+		finding = headline.Mark(finding, "Carbonio lists an unknown Kafka broker", "Carbonio's Kafka brokers are all known now")
 	default:
 		finding = brokersCheck.Pass(result, target, "Carbonio is configured with %s", checks.CountOf(len(configured), "Kafka broker"))
 	}

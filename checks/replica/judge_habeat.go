@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/amount"
@@ -235,6 +236,7 @@ func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) check
 		Got("/v1/agent/members without a token: %s", reply).
 		Want("%s is listed as alive", habeat.Watched).
 		WithRemedy(grantConsulNodeReadRemedy)
+	finding = headline.Mark(finding, "mailboxes may fail over too soon", "mailbox failover is safe again")
 	if habeat.HasSampleToken {
 		finding = finding.WithEvidence("token", "the sample token that comes with habeat")
 	}

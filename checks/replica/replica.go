@@ -107,7 +107,7 @@ var (
 var licenceCheck = &checks.Check{
 	ID:       "replica.licence",
 	Title:    "The license includes mailbox replication for every account that has a replica",
-	Headline: checks.Headline{Problem: "replication's license needs attention", Repair: "the license covers replication"},
+	Headline: checks.Headline{Problem: "the license does not cover replication", Repair: "the license now covers replication"},
 	Why:      "Without a license for replication, the replication service does not start, and no replica can be promoted.",
 	Manual:   "su - zextras -c 'carbonio core getLicenseInfo' | grep -e ZxHA -e ha_basic -e mail_replica -A2",
 	Remedy:   checks.Fixf("Extend the subscription with Zextras, then activate its token in the Admin Panel under Subscriptions."),
@@ -123,7 +123,7 @@ var licenceCheck = &checks.Check{
 var brokersCheck = &checks.Check{
 	ID:       "replica.brokers",
 	Title:    "Carbonio is configured with all Kafka brokers, and this mailstore can reach them",
-	Headline: checks.Headline{Problem: "replication has a Kafka problem", Repair: "replication reaches all Kafka brokers"},
+	Headline: checks.Headline{Problem: "replication cannot reach a Kafka broker", Repair: "replication reaches Kafka again"},
 	Why: "Mailbox changes reach their replicas through Kafka, so replication stops if no configured broker is " +
 		"available. If only one of three brokers is configured, replication stops when that broker fails.",
 	Manual: "su - zextras -c 'carbonio config get global brokers'\n" +
@@ -141,7 +141,7 @@ var brokersCheck = &checks.Check{
 var replicationServiceCheck = &checks.Check{
 	ID:       checks.ReplicaServiceID,
 	Title:    "The mailbox replication service is running on this mailstore",
-	Headline: checks.Headline{Problem: "mailbox replication is not running", Repair: "mailbox replication runs again"},
+	Headline: checks.Headline{Problem: "mailbox replication is stopped", Repair: "mailbox replication runs again"},
 	Why: "While the service is stopped, this mailstore's accounts are not replicated, and the replicas that it " +
 		"holds cannot be promoted.",
 	Manual: "su - zextras -c 'carbonio MailReplica getServices'     # before 25.9: carbonio ha getServices",
@@ -159,7 +159,7 @@ var replicationServiceCheck = &checks.Check{
 var accountReplicasCheck = &checks.Check{
 	ID:       checkid.ReplicaAccounts,
 	Title:    "Each account on this mailstore has an up-to-date replica",
-	Headline: checks.Headline{Problem: "accounts lack an up-to-date replica", Repair: "mailbox replicas are up to date"},
+	Headline: checks.Headline{Problem: "mailbox replicas are not in sync", Repair: "mailbox replicas are in sync again"},
 	Why: "If the mailstore fails, users whose accounts have no replica cannot access their mail until it is restored. An account whose " +
 		"replica is paused, disconnected or behind loses its latest changes.",
 	Manual: "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # before 25.9: carbonio ha getAccountStatus",
@@ -178,7 +178,7 @@ var accountReplicasCheck = &checks.Check{
 var orphanedReplicasCheck = &checks.Check{
 	ID:       "replica.orphans",
 	Title:    "Each replica belongs to an existing account and is on an existing mailstore",
-	Headline: checks.Headline{Problem: "mailbox replicas are orphaned", Repair: "no mailbox replica is orphaned"},
+	Headline: checks.Headline{Problem: "mailbox replicas are orphaned", Repair: "orphaned replicas are gone"},
 	Why: "A replica on a removed mailstore can never be promoted. A replica of a deleted account wastes disk space " +
 		"and counts against the license.",
 	Manual: "su - zextras -c 'carbonio MailReplica getAccountStatus mailHost mbox1.example.com'     # compare with carbonio prov -l gaa",
@@ -196,7 +196,7 @@ var orphanedReplicasCheck = &checks.Check{
 var promotableCheck = &checks.Check{
 	ID:       "replica.promotable",
 	Title:    "The replicas of a mailstore can be promoted now",
-	Headline: checks.Headline{Problem: "mailbox replicas cannot be promoted", Repair: "mailbox replicas can be promoted"},
+	Headline: checks.Headline{Problem: "mailboxes cannot fail over", Repair: "mailboxes can fail over again"},
 	Why: "If any prerequisite is missing when a mailstore fails, its replicas cannot take over and its users cannot access their " +
 		"mail. A promotion needs the license, Kafka, the object storage, a writable LDAP master, PostgreSQL, " +
 		"Consul, and the replication service on the destination.",
@@ -216,7 +216,7 @@ var promotableCheck = &checks.Check{
 var notificationsCheck = &checks.Check{
 	ID:       "replica.notifications",
 	Title:    "An administrator is notified when a replication or promotion finishes",
-	Headline: checks.Headline{Problem: "nobody is told of replica promotions", Repair: "replica promotions are announced"},
+	Headline: checks.Headline{Problem: "no admin is told of mailbox failovers", Repair: "admins are now told of mailbox failovers"},
 	Why: "Without an active global administrator, nobody is notified of the result of a replication or promotion. " +
 		"Both can take a long time.",
 	Manual: "su - zextras -c 'carbonio prov -l sa \"(&(zimbraIsAdminAccount=TRUE)(zimbraAccountStatus=active))\"'\n" +
@@ -235,7 +235,7 @@ var notificationsCheck = &checks.Check{
 var habeatCheck = &checks.Check{
 	ID:       "replica.habeat",
 	Title:    "habeat is set up to promote replicas only when the monitored mailstore fails",
-	Headline: checks.Headline{Problem: "habeat's mailbox failover is unreliable", Repair: "habeat is ready for a failover"},
+	Headline: checks.Headline{Problem: "mailbox failover may not start", Repair: "mailbox failover is ready again"},
 	Why: "A faulty habeat may miss a dead mailstore, or replace a running one. " +
 		"habeat does nothing if its timer is stopped or an old lock file remains. If habeat cannot find " +
 		"the mailstore in Consul, a single lost ping causes it to promote all of the mailstore's accounts.",
@@ -251,7 +251,7 @@ var habeatCheck = &checks.Check{
 var activateScriptCheck = &checks.Check{
 	ID:       "replica.activate",
 	Title:    "activateReplica creates a replica for each new account",
-	Headline: checks.Headline{Problem: "activateReplica needs a fix", Repair: "activateReplica is set up correctly"},
+	Headline: checks.Headline{Problem: "new accounts get no replica", Repair: "new accounts get replicas again"},
 	Why: "New accounts have no replica until a destination is set, so they cannot fail over. The activateReplica " +
 		"script sets the destination. The script must be scheduled, and its configuration file must specify a mailstore.",
 	Manual: "grep -r activateReplica /etc/cron* /var/spool/cron\ncat /usr/local/sbin/activateReplica.yml",

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -119,6 +120,7 @@ func (n nodeSources) judgeMixedEntries() checks.Finding {
 	case len(repositories) < len(n.carbonioEntries):
 		finding = mixedChannelsCheck.Warn(n, n.Vantage,
 			"the same repository is configured more than once, so the package manager prints a warning at every update")
+		finding = headline.Mark(finding, "a repository is listed twice", "the repository is now listed once")
 	case n.incompleteReason != "":
 		return mixedChannelsCheck.Unknown(n, n.Vantage,
 			"the files that were read use the %s channel, but another channel cannot be ruled out because %s", listNames(channels), n.incompleteReason)

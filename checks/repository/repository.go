@@ -68,7 +68,7 @@ const (
 var sourceFileCheck = &checks.Check{
 	ID:       "repository.file",
 	Title:    "The Carbonio repository is configured and readable",
-	Headline: checks.Headline{Problem: "Carbonio's repository is not set up", Repair: "Carbonio's repository is set up"},
+	Headline: checks.Headline{Problem: "Carbonio's repository is missing", Repair: "Carbonio's repository is back"},
 	Why: "Without this repository, the node gets no Carbonio packages, and the Ansible installer uses the RELEASE channel " +
 		"without asking. If other nodes use a different channel or a mirror, the platform ends up with mixed versions. An " +
 		"unreadable or empty file has the same effect as a missing one.",
@@ -93,7 +93,7 @@ var sourceFileCheck = &checks.Check{
 var syntaxCheck = &checks.Check{
 	ID:       "repository.syntax",
 	Title:    "The package manager's configuration is valid, and the Carbonio entry is enabled",
-	Headline: checks.Headline{Problem: "a repository entry is invalid", Repair: "the repository entries are valid"},
+	Headline: checks.Headline{Problem: "a repository entry is invalid", Repair: "repository entries are valid now"},
 	Why: "Carbonio cannot be installed or updated if the package manager rejects or ignores its repository. One malformed " +
 		"line in any source list, in apt.conf or in a preferences file stops apt completely. dnf skips a malformed " +
 		"file. Both apt and dnf ignore a disabled entry.",
@@ -108,7 +108,7 @@ var syntaxCheck = &checks.Check{
 var osSuiteCheck = &checks.Check{
 	ID:       "repository.suite",
 	Title:    "The repository matches the release of the operating system",
-	Headline: checks.Headline{Problem: "the repository does not fit the OS", Repair: "the repository fits the OS"},
+	Headline: checks.Headline{Problem: "the repository is for another OS", Repair: "the repository now fits the OS"},
 	Why:      "Packages that were built for a different release either do not install, or fail later because libraries are missing.",
 	Manual: ". /etc/os-release; echo $VERSION_CODENAME $VERSION_ID\n" +
 		"grep -rE 'zextras' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null",
@@ -126,7 +126,7 @@ var osSuiteCheck = &checks.Check{
 var channelCheck = &checks.Check{
 	ID:       "repository.channel",
 	Title:    "The repository uses the RELEASE channel",
-	Headline: checks.Headline{Problem: "the package channel is not RELEASE", Repair: "the package channel is RELEASE"},
+	Headline: checks.Headline{Problem: "packages are not from RELEASE", Repair: "packages now come from RELEASE"},
 	Why: "Packages in the RC channel are not tested or certified, so they are not suitable for production. That channel is " +
 		"also updated continuously.",
 	Manual:  "grep -rhoE 'repo\\.zextras\\.io/[a-z]+' /etc/apt/sources.list.d /etc/yum.repos.d 2>/dev/null | sort -u",
@@ -139,7 +139,7 @@ var channelCheck = &checks.Check{
 var signingKeyCheck = &checks.Check{
 	ID:       "repository.key",
 	Title:    "The repository's signing key exists and is readable",
-	Headline: checks.Headline{Problem: "the repository key needs a fix", Repair: "the repository key is usable"},
+	Headline: checks.Headline{Problem: "Zextras' signing key is not in use", Repair: "Zextras' signing key is now in use"},
 	Why: "Without a usable signing key, the package manager rejects the repository, so Carbonio cannot be installed or " +
 		"updated. apt reads keys as the user _apt. It cannot use a key file that is empty, has the wrong format or is " +
 		"readable only by root.",
@@ -163,7 +163,7 @@ var signingKeyCheck = &checks.Check{
 var pgdgCheck = &checks.Check{
 	ID:       "repository.pgdg",
 	Title:    "The PostgreSQL repository is configured",
-	Headline: checks.Headline{Problem: "PostgreSQL's repository is not set up", Repair: "PostgreSQL's repository is set up"},
+	Headline: checks.Headline{Problem: "PostgreSQL's repository is unusable", Repair: "PostgreSQL's repository works now"},
 	Why: "Carbonio needs PostgreSQL 16 from the PostgreSQL project's repository, so a manual installation fails without " +
 		"it. Carbonio's Ansible installer adds the repository automatically.",
 	Manual: "# On Ubuntu:\napt-cache policy postgresql-16\n# On RHEL, this must list nothing:\ndnf -q module list --enabled postgresql",
@@ -182,7 +182,7 @@ var pgdgCheck = &checks.Check{
 var mixedChannelsCheck = &checks.Check{
 	ID:       "repository.mixed",
 	Title:    "All nodes install Carbonio from the same channel",
-	Headline: checks.Headline{Problem: "the repositories are inconsistent", Repair: "the repositories are consistent"},
+	Headline: checks.Headline{Problem: "package repositories are mixed", Repair: "package repositories match now"},
 	Why: "Mixing channels installs a combination of package versions that nobody has tested. From release 26.9, the " +
 		"installation and upgrade playbooks also require exactly one repository URL, which must be the same on all " +
 		"nodes. They count " +

@@ -54,7 +54,7 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 		finding := failureToleranceCheck.Warn(p.provenance, node, "%s, %s will stop working", condition, stops.Describe()).
 			Got("stops %s", stops).
 			Want("stops %s, as on a healthy platform", cmp.Or(byDesign.String(), "nothing"))
-		finding = headline.Mark(finding, "the platform cannot lose this node", "the platform can lose this node")
+		finding = headline.Mark(finding, "one more node failure means an outage", "the platform is redundant again")
 		if extra.Clusters.IsEmpty() || len(p.services.describeFailedNodes()) == 0 && len(p.down) > 0 {
 			finding.Marks.Add(mark.SparesClusters)
 		}

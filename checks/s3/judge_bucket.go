@@ -176,7 +176,7 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 		finding := bucketCheck.Fail(b, target, "the bucket %s does not exist", config.Bucket).
 			Got("%s", first.Error).
 			WithRemedy(remedy)
-		return headline.Mark(finding, "the S3 bucket does not exist", "the S3 bucket exists")
+		return headline.Mark(finding, "the S3 bucket does not exist", "the S3 bucket exists now")
 	case first.isServerError():
 		return b.judgeServerErrors([]stepOutcome{first})
 	}

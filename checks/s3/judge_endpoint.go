@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -80,10 +81,11 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 		return endpointCheck.CouldNotCheck(e, target, "%s",
 			errortext.Clause(cmp.Or(e.ProbeError().String(), "some addresses of the object storage were not tested")))
 	case usesPlainHTTP(e.Target.Ask):
-		return endpointCheck.Warn(e, target, "the endpoint uses plain HTTP, so mail crosses the network unencrypted").
+		finding := endpointCheck.Warn(e, target, "the endpoint uses plain HTTP, so mail crosses the network unencrypted").
 			Got("http").
 			Want("https").
 			WithRemedy(checks.Fixf("Enable TLS on the object storage, then change the endpoint in the configuration to HTTPS."))
+		return headline.Mark(finding, "S3 traffic is not encrypted", "S3 traffic is now encrypted")
 	case len(e.Addresses) == 1:
 		return endpointCheck.Pass(e, target,
 			"the object storage responds over TLS; its certificate is valid until %s", e.earliestExpiryDate())

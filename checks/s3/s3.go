@@ -174,7 +174,7 @@ var (
 var endpointCheck = &checks.Check{
 	ID:       "s3.endpoint",
 	Title:    "The S3 endpoint is reachable and has a valid TLS certificate",
-	Headline: checks.Headline{Problem: "S3 endpoint is unusable or insecure", Repair: "the S3 endpoint works"},
+	Headline: checks.Headline{Problem: "the S3 endpoint is unusable", Repair: "the S3 endpoint works again"},
 	Why: "If the mailstore cannot reach the object storage or does not trust its certificate, mail cannot be " +
 		"delivered or opened.",
 	Manual: "getent ahosts s3.example.com\n" +
@@ -198,7 +198,7 @@ var endpointCheck = &checks.Check{
 var clockSkewCheck = &checks.Check{
 	ID:       "s3.clock",
 	Title:    "The clocks of this node and the object storage match",
-	Headline: checks.Headline{Problem: "the node and S3 disagree on the time", Repair: "the node and S3 agree on the time"},
+	Headline: checks.Headline{Problem: "the node's and S3's clocks differ", Repair: "the clocks match S3's again"},
 	Why: "S3 rejects every request if the clocks are more than 15 minutes apart, so mail cannot be stored or read. " +
 		"The error is easy to mistake for a wrong key.",
 	Manual: "curl -sSI https://s3.example.com:9000/ | grep -i ^date; date -u",
@@ -213,7 +213,7 @@ var clockSkewCheck = &checks.Check{
 var regionCheck = &checks.Check{
 	ID:         "s3.region",
 	Title:      "The bucket is in the configured region",
-	Headline:   checks.Headline{Problem: "the S3 region is wrong", Repair: "the S3 region is correct"},
+	Headline:   checks.Headline{Problem: "the S3 bucket is in another region", Repair: "the S3 region matches now"},
 	Why:        "The region is part of each request's signature, so a wrong region makes every request fail.",
 	Manual:     "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-location --bucket carbonio-ha",
 	Remedy:     checks.Fixf("Set the bucket's region both in the carbonio-check configuration and in Carbonio's bucket settings."),
@@ -226,7 +226,7 @@ var regionCheck = &checks.Check{
 var credentialsCheck = &checks.Check{
 	ID:       "s3.credentials",
 	Title:    "The object storage accepts the access key and the secret key",
-	Headline: checks.Headline{Problem: "S3 rejects the access keys", Repair: "S3 accepts the access keys"},
+	Headline: checks.Headline{Problem: "S3 rejects the access keys", Repair: "S3 accepts the access keys again"},
 	Why:      "Without valid keys, Carbonio cannot store or read any message in the bucket.",
 	Manual:   "aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha",
 	Remedy: checks.Fixf("Create new keys on the object storage, and store them in the files or environment variables that the settings access_key and " +
@@ -241,7 +241,7 @@ var credentialsCheck = &checks.Check{
 var bucketCheck = &checks.Check{
 	ID:       "s3.bucket",
 	Title:    "The bucket exists, accepts data, and has no versioning or object lock",
-	Headline: checks.Headline{Problem: "an S3 bucket is unusable or unsuitable", Repair: "the S3 bucket is usable"},
+	Headline: checks.Headline{Problem: "an S3 bucket is unfit for mail", Repair: "the S3 bucket is usable now"},
 	Why: "Carbonio cannot store mail in a missing or full bucket, and cannot free space in a bucket with versioning or " +
 		"object lock. Carbonio does not create the bucket itself.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api head-bucket --bucket carbonio-ha\n" +
@@ -261,7 +261,7 @@ var bucketCheck = &checks.Check{
 var lifecycleCheck = &checks.Check{
 	ID:       "s3.lifecycle",
 	Title:    "No lifecycle rule deletes or archives mail",
-	Headline: checks.Headline{Problem: "an S3 lifecycle rule endangers mail", Repair: "no S3 lifecycle rule endangers mail"},
+	Headline: checks.Headline{Problem: "an S3 lifecycle rule endangers mail", Repair: "S3 rules no longer endanger mail"},
 	Why: "A lifecycle rule that expires or archives objects makes mail disappear or become unreadable, and " +
 		"Carbonio does not notice. Rules that remove only incomplete uploads or old versions are harmless.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api get-bucket-lifecycle-configuration --bucket carbonio-ha",
@@ -280,7 +280,7 @@ var lifecycleCheck = &checks.Check{
 var operationsCheck = &checks.Check{
 	ID:       "s3.operations",
 	Title:    "The object storage supports every request that Carbonio sends",
-	Headline: checks.Headline{Problem: "S3 refuses some requests", Repair: "S3 accepts all needed requests"},
+	Headline: checks.Headline{Problem: "S3 refuses some requests", Repair: "S3 accepts all requests again"},
 	Why: "If the object storage or a proxy refuses one type of request, some mail cannot be stored or read. For " +
 		"example, large messages are uploaded in parts, and a proxy may limit the size of a part.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3api create-multipart-upload --bucket carbonio-ha --key probe     # then upload-part and abort-multipart-upload",
@@ -298,7 +298,7 @@ var operationsCheck = &checks.Check{
 var permissionsCheck = &checks.Check{
 	ID:       "s3.permissions",
 	Title:    "The access keys have all permissions that Carbonio needs",
-	Headline: checks.Headline{Problem: "the S3 keys lack a permission", Repair: "the S3 keys have all permissions"},
+	Headline: checks.Headline{Problem: "the S3 keys lack a permission", Repair: "the S3 keys now have all permissions"},
 	Why: "A missing permission prevents Carbonio from storing, reading or deleting mail. Some effects appear only later. Without DeleteObject, " +
 		"the bucket keeps growing. Without AbortMultipartUpload, incomplete uploads " +
 		"are never removed.",
@@ -317,7 +317,7 @@ var readBackPrerequisites = []*checks.Check{permissionsCheck, bucketCheck, crede
 var integrityCheck = &checks.Check{
 	ID:       "s3.integrity",
 	Title:    "Objects are read back exactly as written, both in full and in byte ranges",
-	Headline: checks.Headline{Problem: "S3 returns corrupted data", Repair: "S3 returns data intact"},
+	Headline: checks.Headline{Problem: "S3 returns corrupted data", Repair: "S3 returns intact data again"},
 	Why:      "A gateway or cache that changes objects corrupts mail, and nobody notices until the message is opened.",
 	Manual:   "aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe - | sha256sum",
 	Remedy: checks.Fixf("Repeat the check without any proxy or cache in front of the object storage. If " +
@@ -332,7 +332,7 @@ var integrityCheck = &checks.Check{
 var consistencyCheck = &checks.Check{
 	ID:       "s3.consistency",
 	Title:    "Writes and deletions are visible immediately",
-	Headline: checks.Headline{Problem: "S3 shows changes late", Repair: "S3 shows changes at once"},
+	Headline: checks.Headline{Problem: "S3 shows changes late", Repair: "S3 shows changes at once again"},
 	Why: "If a new object is not visible immediately, users get errors when they open new mail. A common cause is " +
 		"a load balancer in front of separate object stores.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe && aws --endpoint-url https://s3.example.com:9000 s3 ls s3://carbonio-ha/probe",
@@ -371,7 +371,7 @@ var writeTimeCheck = &checks.Check{
 var sharedBucketCheck = &checks.Check{
 	ID:       "s3.shared",
 	Title:    "All mailstores use the same bucket and see each other's objects",
-	Headline: checks.Headline{Problem: "the mailstores do not share a bucket", Repair: "the mailstores share one bucket"},
+	Headline: checks.Headline{Problem: "the mailstores do not share a bucket", Repair: "the mailstores now share a bucket"},
 	Why:      "If the mailstores use different buckets, users cannot open their mail after a failover.",
 	Manual: "aws --endpoint-url https://s3.example.com:9000 s3 cp /etc/hostname s3://carbonio-ha/probe     # on one mailstore\n" +
 		"aws --endpoint-url https://s3.example.com:9000 s3 cp s3://carbonio-ha/probe -                 # on the other",
@@ -389,7 +389,7 @@ var sharedBucketCheck = &checks.Check{
 var volumesCheck = &checks.Check{
 	ID:       "s3.volumes",
 	Title:    "Every primary volume is centralized, and every mailstore uses the bucket",
-	Headline: checks.Headline{Problem: "not all mail is on shared S3 storage", Repair: "mail is on shared S3 storage"},
+	Headline: checks.Headline{Problem: "some mail is not on shared S3", Repair: "mail is now on shared S3"},
 	Why:      "Mail on a local volume is unavailable while its mailstore is down.",
 	Manual:   "su - zextras -c 'carbonio core listBuckets all'\nsu - zextras -c 'carbonio powerstore getAllVolumes'",
 	Remedy:   checks.Fixf("On every mailstore, add the centralized volume and make it the current volume."),
@@ -407,7 +407,7 @@ var volumesCheck = &checks.Check{
 var carbonioConnectionCheck = &checks.Check{
 	ID:       checks.S3CarbonioID,
 	Title:    "Carbonio itself can use each of its buckets",
-	Headline: checks.Headline{Problem: "Carbonio cannot use an S3 bucket", Repair: "Carbonio can use its S3 buckets"},
+	Headline: checks.Headline{Problem: "Carbonio cannot use an S3 bucket", Repair: "Carbonio can use its S3 buckets again"},
 	Why: "If Carbonio cannot use a bucket, it cannot store or read the mail in it. Carbonio's own test writes, " +
 		"reads and deletes an object with Carbonio's settings, which may differ from the carbonio-check " +
 		"configuration.",

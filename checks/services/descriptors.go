@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/read/procfs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
@@ -163,6 +164,7 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 	// A finding about several units would join their incidents, which may be unrelated.
 	if units = xslices.SortedUnique(units); len(units) == 1 && units[0] != "" {
 		finding.Units = units
+		finding = headline.Unit(units[0]).Mark(finding, "is low on file handles", "has file handles again")
 	}
 	return finding
 }

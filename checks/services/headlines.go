@@ -48,14 +48,16 @@ func withHealthHeadline(finding checks.Finding, result healthResult) checks.Find
 	reply, _ := result.Data()
 
 	switch {
+	case finding.Marks.Headline() != (checks.Headline{}):
+		return finding
 	case finding.Status == checks.Warn:
-		return name.Mark(finding, "lacks a dependency", "is healthy again")
+		return name.Mark(finding, "lost a service it uses", "is healthy again")
 	case finding.Status != checks.Fail:
 		return finding
 	case reply.State != peer.Open:
 		return name.Mark(finding, "does not respond", "responds again")
 	}
-	return name.Mark(finding, "is unhealthy", "is healthy again")
+	return name.Mark(finding, "fails its health check", "is healthy again")
 }
 
 // withPortHeadline returns the failure of a port with a headline that names the unit that owns it, if that is known.

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -42,11 +43,15 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 
 	switch {
 	case len(affected) > 0:
-		return startAtBootCheck.Fail(n.units, n.Node,
+		finding := startAtBootCheck.Fail(n.units, n.Node,
 			"%s will not start after a reboot of %s", summarizeUnits(affected), n.Node).
 			Got("%s", strings.Join(gotLines, "\n")).
 			Want("enabled at boot").
 			WithRemedy(data.startAtBootRemedy(notAtBoot).Then(initScriptRemedy))
+		if len(affected) == 1 && len(notAtBoot) == 1 {
+			return headline.Unit(notAtBoot[0]).Mark(finding, "won't start at boot", "now starts at boot")
+		}
+		return finding
 	case len(active) == 0:
 		return startAtBootCheck.Skip(n.units, n.Node, "no Carbonio units are running under systemd on %s", n.Node)
 	case usesInitScript && data.Init == "":

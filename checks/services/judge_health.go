@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -96,7 +97,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	case reply.Status >= http.StatusInternalServerError && strings.HasSuffix(url, authReadyPath):
 		remedy := endpoint.requestRemedy("Query the Auth module, and look for its errors in the mailbox log.", url).
 			InspectHere(grepModuleErrorsCommand)
-		return healthCheck.Fail(result, target,
+		finding := healthCheck.Fail(result, target,
 			"logins fail because the Auth module on %s has not started or cannot reach its database",
 			node).
 			Got("%s", status).
@@ -105,6 +106,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			CausedBy(address.PostgreSQL(node)).
 			WithRemedy(remedy).
 			Shows(userservice.Webmail.Broken("the Auth module is not ready").Through(platform.ComponentMailstore, node))
+		return headline.Mark(finding, "logins fail in the Auth module", "logins work again")
 
 	case reply.Status == http.StatusTooManyRequests:
 		// carbonio-preview uses HTTP status 429 to report that it works with a dependency missing.

@@ -121,6 +121,7 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 		WithSources(signature.source).
 		WithRemedy(signature.remedy)
 	finding = headline.Unit(result.Target.Ask.Unit).Mark(finding, "has logged a serious error", "no longer logs the error")
+	finding = headline.Mark(finding, signature.event, logsCheck.Headline.Repair)
 
 	switch {
 	case signature.stops != "" && (!isObserved || service.state != runStateRunning):

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -143,6 +144,7 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 				Got("%s", packageName).
 				Want("the node is in the group, or the package is not installed").
 				WithRemedy(checks.Fixf("Add %s to the inventory group %s.", node.Name, groups))
+			finding = headline.Mark(finding, "a package is on an unlisted node", "packages now match the inventory")
 			findings = append(findings, finding)
 		}
 	}
@@ -199,6 +201,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 		Got("%s", strings.Join(gotLines, "\n")).
 		Want("the same version of each package on all nodes").
 		WithRemedy(remedy)
+	finding = headline.Mark(finding, "Carbonio's package versions differ", "package versions match again")
 	if len(otherPackages) > 0 {
 		finding = finding.WithEvidence("also", "%s", strings.Join(slices.Compact(otherPackages), ", "))
 	}

@@ -1,10 +1,12 @@
 package services
 
 import (
+	"fmt"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/platform"
 )
 
@@ -84,10 +86,11 @@ func judgeSingletons(scope checks.Scope, results []packagesResult) []checks.Find
 func (s singletonService) judgePlacement(basis checks.Provenance, nodes []string) checks.Finding {
 	switch len(nodes) {
 	case 0:
-		return singletonCheck.Fail(basis, s.name, "%s is not installed on any node, but %s", s.name, s.impact).
+		finding := singletonCheck.Fail(basis, s.name, "%s is not installed on any node, but %s", s.name, s.impact).
 			Got("none").
 			Want("one node").
 			WithRemedy(checks.Fixf("Install %s on one node, as Carbonio's installer does.", s.packageName))
+		return headline.Unit(s.packageName).Mark(finding, "is on no node", "is now on one node")
 	case 1:
 		return singletonCheck.Pass(basis.AcceptPartial(), s.name, "%s is installed only on %s, so it has no redundancy", s.name, nodes[0]).
 			Got("%s", nodes[0])
@@ -95,9 +98,10 @@ func (s singletonService) judgePlacement(basis checks.Provenance, nodes []string
 
 	remedy := checks.Fixf("Find out which of the instances on %s is in use, and disable %s on the other nodes. Stopping the "+
 		"instance that is in use interrupts the service.", nodes, s.packageName)
-	return singletonCheck.Warn(basis, s.name,
+	finding := singletonCheck.Warn(basis, s.name,
 		"%s is installed on %s, but only one instance is supported", s.name, strings.Join(nodes, " and ")).
 		Got("%s", strings.Join(nodes, ", ")).
 		Want("one node").
 		WithRemedy(remedy)
+	return headline.Unit(s.packageName).Mark(finding, fmt.Sprintf("is on %d nodes", len(nodes)), "is now on one node")
 }

@@ -160,7 +160,7 @@ var pendingSetupsRemedy = checks.Fixf("Run the pending-setups command. It prompt
 var unitsCheck = &checks.Check{
 	ID:       checks.ServicesUnitsID,
 	Title:    "All required services are running and stable",
-	Headline: checks.Headline{Problem: "a service is down or unstable", Repair: "the services run again"},
+	Headline: checks.Headline{Problem: "Carbonio services are failing", Repair: "the services run again"},
 	Why: "The features that need this service are unavailable. A " +
 		"service that is still starting does not fail the check, because the mailbox takes minutes to start. It " +
 		"fails once its start has repeated the same error for a minute. A " +
@@ -195,7 +195,7 @@ var unitsCheck = &checks.Check{
 var serviceManagerCheck = &checks.Check{
 	ID:       "services.platform",
 	Title:    "Services are managed by either systemd or zmcontrol, as the operating system requires",
-	Headline: checks.Headline{Problem: "systemd and zmcontrol conflict", Repair: "services have one service manager"},
+	Headline: checks.Headline{Problem: "systemd and zmcontrol conflict", Repair: "systemd no longer fights zmcontrol"},
 	Why: "If both systemd and zmcontrol start a service, two copies of it use the same data. On Ubuntu 22.04 and " +
 		"RHEL 8, zmcontrol starts the mail services. On newer systems, systemd targets start them.",
 	Manual: "systemctl is-enabled carbonio-directory-server.target carbonio-appserver.target carbonio-proxy.target carbonio-mta.target",
@@ -212,7 +212,7 @@ var serviceManagerCheck = &checks.Check{
 var startAtBootCheck = &checks.Check{
 	ID:       "services.boot",
 	Title:    "All running services will start again after a reboot",
-	Headline: checks.Headline{Problem: "services will not start at boot", Repair: "all services will start at boot"},
+	Headline: checks.Headline{Problem: "Carbonio won't fully start at boot", Repair: "Carbonio now starts at boot"},
 	Why:      "A service that was only started by hand stays down after a reboot.",
 	Manual: "systemctl list-dependencies --plain default.target | grep carbonio\n" +
 		"ls /etc/rc?.d/S*carbonio     # on Ubuntu 22.04 and RHEL 8",
@@ -230,7 +230,7 @@ var startAtBootCheck = &checks.Check{
 var healthCheck = &checks.Check{
 	ID:       checkid.ServicesHealth,
 	Title:    "The services report that they and their dependencies are healthy",
-	Headline: checks.Headline{Problem: "a service is unhealthy", Repair: "the services are healthy again"},
+	Headline: checks.Headline{Problem: "a service fails its health check", Repair: "the services are healthy again"},
 	Why: "Consul sends no requests to an unhealthy service, so its features are unavailable. Consul does not show " +
 		"the reason, so this check queries the service to find out which dependency is down. It sends the same " +
 		"request as Consul. If Consul's own check of a URL passes, an error status alone does not fail this check.",
@@ -254,7 +254,7 @@ var healthCheck = &checks.Check{
 var meshRegistrationCheck = &checks.Check{
 	ID:       "services.registered",
 	Title:    "All installed services are registered in Consul, with their sidecars",
-	Headline: checks.Headline{Problem: "a service is missing from Consul", Repair: "all services are registered in Consul"},
+	Headline: checks.Headline{Problem: "a service is not in Consul", Repair: "the service is back in Consul"},
 	Why: "Other services cannot find a service that is not registered in Consul. An unregistered service has no " +
 		"health check, so it does not appear in Consul's list of critical checks.",
 	Manual: "ls /etc/zextras/service-discover/*.hcl\ncurl -s http://127.0.0.1:8500/v1/agent/services | jq keys",
@@ -271,7 +271,7 @@ var meshRegistrationCheck = &checks.Check{
 var portsCheck = &checks.Check{
 	ID:       checks.ServicesPortsID,
 	Title:    "Each service port responds with the expected protocol",
-	Headline: checks.Headline{Problem: "a service port does not work", Repair: "the service ports respond again"},
+	Headline: checks.Headline{Problem: "a service port does not respond", Repair: "the service ports respond again"},
 	Why: "Clients cannot use a service if its port is closed, does not respond, or is used by another program. " +
 		"POP3, IMAP, plain HTTP, memcached and the virus scanner are skipped if they are disabled in LDAP. The ports " +
 		"of nginx and the mailbox are those that the server's LDAP entry names.",
@@ -298,7 +298,7 @@ var portsCheck = &checks.Check{
 var brokerCheck = &checks.Check{
 	ID:       "services.broker",
 	Title:    "The message broker reports no alarms",
-	Headline: checks.Headline{Problem: "the message broker has an alarm", Repair: "the message broker has no alarm"},
+	Headline: checks.Headline{Problem: "the message broker has an alarm", Repair: "the message broker's alarm is over"},
 	Why: "During an alarm, RabbitMQ blocks the services that send it messages, so Chats and Files hang. It raises an " +
 		"alarm when it is low on disk space, memory or file descriptors, and its port keeps responding. The check is " +
 		"skipped if the broker serves no metrics on port 15692.",
@@ -312,7 +312,7 @@ var brokerCheck = &checks.Check{
 var packagesCheck = &checks.Check{
 	ID:       "services.packages",
 	Title:    "Each node has the packages for its components, and the versions match on all nodes",
-	Headline: checks.Headline{Problem: "Carbonio's packages are inconsistent", Repair: "Carbonio's packages are consistent"},
+	Headline: checks.Headline{Problem: "a Carbonio package is missing", Repair: "the package is installed now"},
 	Why:      "A component cannot run without its packages, and different versions of a service may not work together.",
 	Manual: "dpkg -l 'carbonio*' 'service-discover*'     # on each Ubuntu node\n" +
 		"rpm -qa 'carbonio*' 'service-discover*'     # on each RHEL node",
@@ -325,7 +325,7 @@ var packagesCheck = &checks.Check{
 var singletonCheck = &checks.Check{
 	ID:       "services.alone",
 	Title:    "Each single-instance service is installed on exactly one node",
-	Headline: checks.Headline{Problem: "a service is missing or duplicated", Repair: "single services are installed once"},
+	Headline: checks.Headline{Problem: "a service is not on exactly one node", Repair: "the service is now on one node"},
 	Why: "The message broker, the message dispatcher and memcached must each run on one node only, because " +
 		"instances do not share data. They have no redundancy even on an HA platform, so they stop if their node fails.",
 	Manual: "dpkg -l carbonio-message-broker carbonio-message-dispatcher carbonio-memcached     # on each Ubuntu node\n" +
@@ -342,7 +342,7 @@ var singletonCheck = &checks.Check{
 var configConsistencyCheck = &checks.Check{
 	ID:       "services.alike",
 	Title:    "Nodes with the same role have a consistent configuration",
-	Headline: checks.Headline{Problem: "configuration differs between nodes", Repair: "the nodes' configurations match"},
+	Headline: checks.Headline{Problem: "Carbonio's settings differ", Repair: "Carbonio's settings match again"},
 	Why: "If settings differ between nodes, large messages or uploads can work on one node and fail after a " +
 		"failover to another. The check compares limits, networks, timeouts and other settings of MTAs, proxies " +
 		"and video servers. It ignores each node's own name, addresses and call ports.",
@@ -365,7 +365,7 @@ var configConsistencyCheck = &checks.Check{
 var exposedPortsCheck = &checks.Check{
 	ID:       "services.exposed",
 	Title:    "No internal ports are open on a public address",
-	Headline: checks.Headline{Problem: "internal ports may be public", Repair: "no internal port is public"},
+	Headline: checks.Headline{Problem: "internal ports may be public", Repair: "internal ports are private now"},
 	Why: "Anyone who can reach LDAP, the databases, Kafka or Consul can use these services or make unlimited attempts to guess passwords. " +
 		"Only mail, webmail, Chats, the address book and video need to be reachable from the Internet. The Admin " +
 		"Panel on port 6071 should be behind a VPN. The check reports every other port of a Carbonio process. It " +
@@ -390,7 +390,7 @@ var exposedPortsCheck = &checks.Check{
 var fileDescriptorsCheck = &checks.Check{
 	ID:       "services.limits",
 	Title:    "The services have enough free file descriptors",
-	Headline: checks.Headline{Problem: "a service is short of file handles", Repair: "services have enough file handles"},
+	Headline: checks.Headline{Problem: "file handles are running out", Repair: "file handles are free again"},
 	Why: "A service that runs out of file descriptors cannot serve new clients. Each client uses at least one " +
 		"descriptor, and several on a mailstore. When none are left, the service logs \"Too many open files\".",
 	Manual: "ls /proc/$(pidof -s nginx)/fd | wc -l; grep 'open files' /proc/$(pidof -s nginx)/limits",
@@ -406,7 +406,7 @@ var fileDescriptorsCheck = &checks.Check{
 var logsCheck = &checks.Check{
 	ID:       "services.logs",
 	Title:    "The recent logs contain no known errors",
-	Headline: checks.Headline{Problem: "a service has logged a serious error", Repair: "the recent logs have no known error"},
+	Headline: checks.Headline{Problem: "a service logs a serious error", Repair: "the error is no longer logged"},
 	Why: "Some problems that stop a service appear only in its log. The check looks for known error messages, and for " +
 		"services that have run out of Java heap, disk space or file descriptors. It reads the last hour of each log. " +
 		"Other errors are not reported.",

@@ -24,6 +24,8 @@ type logSignature struct {
 	// not count. Its group is the part of the line that may be stored.
 	position *lazyregexp.Regexp
 	meaning  string
+	// event states the fault in a headline. Without it, the headline names only the unit.
+	event string
 	// stops is the unit that cannot start with this fault, if there is one.
 	stops string
 	// makesHangUp is the unit that closes connections because of this fault, if there is one.
@@ -93,6 +95,7 @@ var (
 	collationSignature = logSignature{
 		pattern: "has a collation version mismatch",
 		meaning: "PostgreSQL indexes were built on a system that may sort text differently",
+		event:   "PostgreSQL may need a reindex",
 		remedy: checks.Fixf("On the database server or the leader, rebuild the indexes of each database and then " +
 			"refresh its collation version. The postgres.collation check shows the commands."),
 		source: platform.SourceManualUpgrade.WithDetail("known issues"),
@@ -150,6 +153,7 @@ var logSignatures = []logSignature{
 		log:     logSource{Unit: meshAgentJournal},
 		pattern: "UDP probes failed, network may be misconfigured",
 		meaning: "a firewall or NAT is blocking port 8301/udp between this node and another",
+		event:   "Consul's UDP port is blocked",
 		remedy: checks.Fixf("Also open port 8301/udp on the node that is named in the log, and check that there is no NAT between the nodes.").
 			InspectHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'"),
 		source:      platform.SourceConsulDocs,
@@ -217,6 +221,7 @@ var logSignatures = []logSignature{
 		log:     logSource{File: mailboxLogPath},
 		pattern: "Connection to 127.78.0.25:20000 refused",
 		meaning: "the mailbox cannot reach its database because the sidecar, HAProxy or PostgreSQL is not responding",
+		event:   "the mailbox lost its database",
 		remedy: checks.Fixf("Check the sidecars, HAProxy and PostgreSQL.").
 			InspectHere("systemctl list-units --all 'carbonio-*sidecar*' 'haproxy*' 'postgresql*'"),
 		source:        platform.SourceManualTroubleshooting.WithDetail("database"),
@@ -226,6 +231,7 @@ var logSignatures = []logSignature{
 		log:     logSource{File: mailboxLogPath},
 		pattern: "permission denied for database",
 		meaning: "a mailbox module cannot use its database because the database has the wrong owner",
+		event:   "a database has the wrong owner",
 		remedy: checks.Fixf("On the database server, list the database owners. Each database must belong to the "+
 			"user with the same name.").
 			Inspect("%s", fix.AsUser("postgres", "psql -l")),
@@ -236,6 +242,7 @@ var logSignatures = []logSignature{
 		pattern:     "worker_connections are not enough",
 		position:    lazyregexp.New(`^\S+ \S+ \[alert\] \d+#\d+: (?:\*\d+ )?(\d+ worker_connections are not enough)`),
 		meaning:     "nginx turns clients away because it has reached its limit of connections",
+		event:       "nginx turns clients away",
 		makesHangUp: proxyUnit,
 		remedy: checks.Fixf("Check whether a few clients hold most of the connections. If not, raise " +
 			"zimbraReverseProxyWorkerConnections for this server, and restart the proxy. These commands show the clients and the limit.").
@@ -248,6 +255,7 @@ var logSignatures = []logSignature{
 		position: lazyregexp.New(`^\S+ \S+ \[crit\] \d+#\d+: (?:\*\d+ )?` +
 			`((?:open|mkdir)\(\) "` + proxyTempDir + `/[\w/]+" failed \(13: Permission denied\))`),
 		meaning:   "uploads and large downloads fail because nginx cannot write its temporary files",
+		event:     "uploads fail in nginx",
 		remedy:    checks.Fixf("Give nginx's temporary directories back to the user zextras."),
 		closedDir: proxyTempDir,
 		source:    platform.SourceReleaseNotes.WithDetail("IN-668"),
@@ -256,6 +264,7 @@ var logSignatures = []logSignature{
 		log:     logSource{File: pendingSetupsLogDir},
 		pattern: "Setup script failed, keeping it",
 		meaning: "the last run of pending-setups failed for a service",
+		event:   "a setup script failed",
 		remedy: checks.Fixf("Read the newest log in this directory, fix the cause, and run pending-setups again.").
 			InspectHere("ls -lt " + pendingSetupsLogDir),
 		source: platform.SourceManualPendingSetups,
@@ -264,6 +273,7 @@ var logSignatures = []logSignature{
 		log:     logSource{File: pendingSetupsLogDir},
 		pattern: "Cannot access to bootstrap token",
 		meaning: "the last run of pending-setups used a wrong cluster credential password",
+		event:   "a setup script failed",
 		remedy:  pendingSetupsRemedy,
 		source:  platform.SourceManualPendingSetups,
 	},

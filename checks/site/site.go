@@ -55,7 +55,7 @@ var commandProbe = &checks.Probe[commandParams, commandData]{
 var commandCheck = &checks.Check{
 	ID:       "site.command",
 	Title:    "All custom checks report OK",
-	Headline: checks.Headline{Problem: "a custom check reports a problem", Repair: "the custom check reports OK again"},
+	Headline: checks.Headline{Problem: "a custom check does not pass", Repair: "the custom check passes again"},
 	Why: "This custom check tests something that your platform depends on, such as a mail relay or " +
 		"another product. Each Nagios plugin or script in the site section of the configuration is a separate " +
 		"target. Running a command as another user requires root.",

@@ -132,7 +132,7 @@ var (
 var optMountCheck = &checks.Check{
 	ID:       checkid.StorageOptMount,
 	Title:    "On a mailstore, /opt is a separate mount, now and after a reboot",
-	Headline: checks.Headline{Problem: "/opt is not mounted as required", Repair: "/opt is mounted as required"},
+	Headline: checks.Headline{Problem: "/opt lacks its own lasting disk", Repair: "/opt now has its own disk"},
 	Why: "Without a separate /opt, mail can fill the system disk, and if /opt is not mounted after a reboot, mail is " +
 		"unavailable. Carbonio's documentation requires a separate /opt only for HA. On other platforms with several " +
 		"servers, a shared disk causes only a warning. A single server needs no separate /opt, but one that it has must work.",
@@ -164,7 +164,7 @@ var (
 var dataDisksCheck = &checks.Check{
 	ID:       checkid.StorageDisks,
 	Title:    "The disks under /opt and /var are mounted, now and after a reboot",
-	Headline: checks.Headline{Problem: "a data disk's mount needs a fix", Repair: "the data disks are mounted correctly"},
+	Headline: checks.Headline{Problem: "a data disk may not mount at boot", Repair: "the data disks now mount at boot"},
 	Why: "If a data disk is not mounted, its service fails or starts with an empty directory. Anything that the " +
 		"service writes there is hidden when the disk is mounted again. Mail volumes, Kafka, ZooKeeper, PostgreSQL " +
 		"and logs often have separate disks.",
@@ -182,7 +182,7 @@ var dataDisksCheck = &checks.Check{
 var optMountOptionsCheck = &checks.Check{
 	ID:       "storage.opt-options",
 	Title:    "/opt is mounted read-write, with exec and suid, now and after a reboot",
-	Headline: checks.Headline{Problem: "/opt has unsuitable mount options", Repair: "/opt has suitable mount options"},
+	Headline: checks.Headline{Problem: "/opt's mount restricts Carbonio", Repair: "/opt's mount options are fixed"},
 	Why: "Carbonio's programs run from /opt/zextras, so restrictive mount options on /opt prevent them from being " +
 		"installed or started. The option \"ro\" prevents the installation, and \"noexec\" stops every program. The " +
 		"option \"nosuid\" prevents nginx and slapd from opening ports below 1024.",
@@ -218,7 +218,7 @@ var tmpExecutableCheck = &checks.Check{
 var diskErrorsCheck = &checks.Check{
 	ID:       checkid.StorageErrors,
 	Title:    "The file systems work and have no errors, and no RAID array is missing a disk",
-	Headline: checks.Headline{Problem: "a disk or file system has a fault", Repair: "the disks have no faults"},
+	Headline: checks.Headline{Problem: "a data disk is failing", Repair: "the data disk works again"},
 	Why: "A failing disk stops the services that store data on it, and mail can be lost. The check fails if a file system " +
 		"hangs, returns an I/O error, or holds a service's data and is mounted read-only. It also reports the errors that " +
 		"ext4 has recorded and degraded software RAID arrays, which often precede a disk failure.",
@@ -280,7 +280,7 @@ var freeInodesCheck = &checks.Check{
 var diskSizeCheck = &checks.Check{
 	ID:       checkid.StorageSize,
 	Title:    "The disks are large enough for the node's components and users",
-	Headline: checks.Headline{Problem: "the disks are too small", Repair: "the disks are large enough"},
+	Headline: checks.Headline{Problem: "the disks are too small", Repair: "the disks are large enough now"},
 	Why: "A disk that is too small fills up, which stops mail delivery. The required size is the number of users times " +
 		"their quota, plus space for the system. For example, 150 users with 5 GB each and 30 GB for the system need " +
 		"780 GB. Sizes are in GB of 10^9 bytes, and a disk that is up to 5 % smaller still passes. A single server " +

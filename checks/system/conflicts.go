@@ -17,7 +17,7 @@ import (
 var conflictingSoftwareCheck = &checks.Check{
 	ID:       "system.conflicts",
 	Title:    "No installed software conflicts with Carbonio",
-	Headline: checks.Headline{Problem: "conflicting software is installed", Repair: "no software conflicts with Carbonio"},
+	Headline: checks.Headline{Problem: "conflicting software is installed", Repair: "the conflicting software is gone"},
 	Why: "Other mail, web or database servers can occupy the ports that Carbonio's services need, either now or " +
 		"after the next reboot. A machine on which Zimbra is installed cannot run Carbonio too.",
 	Manual: "systemctl list-units --type=service,socket --state=running\n" +

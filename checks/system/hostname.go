@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/installation"
 	"carbonio-check/platform"
 )
@@ -18,7 +19,7 @@ import (
 var hostnameCheck = &checks.Check{
 	ID:       checkid.SystemHostname,
 	Title:    "The hostname is the node's fully qualified domain name",
-	Headline: checks.Headline{Problem: "the hostname is not set correctly", Repair: "the hostname is set correctly"},
+	Headline: checks.Headline{Problem: "the hostname is not the node's FQDN", Repair: "the hostname is now the node's FQDN"},
 	Why: "A wrong hostname breaks the installation, because LDAP, Consul, Kafka and the certificates use it. " +
 		"From release 26.6, Carbonio's installer stops with \"FQDN MISMATCH\". After the installation, the " +
 		"hostname must stay equal to zimbra_server_hostname, which is compared if the check runs as root. The installer " +
@@ -253,15 +254,17 @@ func judgeHostnameAfterBoot(result pernode.Result[hostnameData], setHostname che
 	case isSaved:
 		return hostnameCheck.Pass(result, node, "the hostname is %s", data.Kernel)
 	case *data.Static == "":
-		return hostnameCheck.Warn(result, node, "the hostname is %s, but it is not saved in /etc/hostname and may change after a reboot", data.Kernel).
+		finding := hostnameCheck.Warn(result, node, "the hostname is %s, but it is not saved in /etc/hostname and may change after a reboot", data.Kernel).
 			Got("no name in /etc/hostname").
 			Want("%s", node).
 			WithRemedy(setHostname)
+		return headline.Mark(finding, "a reboot may change the hostname", "the hostname now survives a reboot")
 	}
 
-	return hostnameCheck.Fail(result, node,
+	finding := hostnameCheck.Fail(result, node,
 		"the hostname is %s, but it will be %s after a reboot", data.Kernel, *data.Static).
 		Got("/etc/hostname: %s", *data.Static).
 		Want("%s", node).
 		WithRemedy(setHostname)
+	return headline.Mark(finding, "a reboot may change the hostname", "the hostname now survives a reboot")
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
@@ -14,7 +15,7 @@ import (
 var sysctlConsistencyCheck = &checks.Check{
 	ID:       "system.kernel",
 	Title:    "Nodes with the same components have the same kernel version and settings",
-	Headline: checks.Headline{Problem: "kernels differ between nodes", Repair: "kernels match on all nodes"},
+	Headline: checks.Headline{Problem: "kernel parameters differ", Repair: "kernel parameters match again"},
 	Why: "A node with a different kernel or lower limits may not cope with the load when it takes over from a failed " +
 		"node. Typical causes are a limit that was raised on only one node, and a kernel update without a reboot.",
 	Manual: "uname -r; sysctl -a 2>/dev/null | sort > /tmp/sysctl     # on each, and compare with diff",
@@ -130,8 +131,12 @@ func compareSysctls(results []checks.LocalResult[sysctlValues]) checks.Finding {
 	}
 
 	slices.Sort(differing)
-	return sysctlConsistencyCheck.Warn(basis, target,
+	finding := sysctlConsistencyCheck.Warn(basis, target,
 		"%s have different values for %s", english.List(nodeNames(nodes)), english.List(differing)).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("the same values on all of these nodes")
+	if slices.Contains(differing, kernelReleaseSysctl) {
+		return headline.Mark(finding, "kernel versions differ", "kernel versions match again")
+	}
+	return finding
 }

@@ -17,7 +17,7 @@ import (
 var localeCheck = &checks.Check{
 	ID:       "system.locale",
 	Title:    "The system locale is en_US.UTF-8, and that locale is installed",
-	Headline: checks.Headline{Problem: "the system locale is wrong", Repair: "the system locale is correct"},
+	Headline: checks.Headline{Problem: "locale en_US.UTF-8 is not fully set", Repair: "the locale is now en_US.UTF-8"},
 	Why: "A locale other than en_US.UTF-8 changes PostgreSQL's sort order and the command output that Carbonio's " +
 		"scripts depend on. " +
 		"From release 26.12, Carbonio's installer also rejects other values of LANGUAGE, and other locales in its SSH " +

@@ -11,15 +11,17 @@ import (
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 var osCheck = &checks.Check{
 	ID:       checks.SystemOSID,
 	Title:    "All nodes run the same supported operating system",
-	Headline: checks.Headline{Problem: "the OS is unsupported or mixed", Repair: "the OS is supported and uniform"},
+	Headline: checks.Headline{Problem: "the OS is not fully supported", Repair: "the OS is supported now"},
 	Why: "Carbonio's packages exist only for the supported distributions. Carbonio's installer expects the same " +
 		"operating system on every node.",
 	Manual: "cat /etc/os-release",
@@ -177,7 +179,12 @@ func compareOperatingSystems(input judgeInput) []checks.Finding {
 			return strings.TrimSpace(english.DistroName(node.OS.ID) + " " + version)
 		},
 	}
-	return comparison.judge(input, input.scope.Vantages)
+	return xslices.Map(comparison.judge(input, input.scope.Vantages), func(finding checks.Finding) checks.Finding {
+		if finding.Status != checks.Warn {
+			return finding
+		}
+		return headline.Mark(finding, "operating systems differ", "operating systems match again")
+	})
 }
 
 func judgeArchitecture(result pernode.Result[osData]) checks.Finding {

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -15,7 +16,7 @@ import (
 var pressureCheck = &checks.Check{
 	ID:       "system.pressure",
 	Title:    "Programs rarely have to wait for memory or disks",
-	Headline: checks.Headline{Problem: "memory or disks are overloaded", Repair: "memory and disks keep up again"},
+	Headline: checks.Headline{Problem: "programs stall on slow disks", Repair: "the disks keep up again"},
 	Why: "When programs are blocked waiting for memory or a disk, mail is delayed, logins time out and clusters lose " +
 		"their leader. " +
 		"The check reads the share of time in which no program could run, which the kernel calls full pressure. " +
@@ -157,8 +158,9 @@ func judgePressureLimits(result pernode.Result[pressureData]) checks.Finding {
 
 	// Memory comes first, because a node that is short of memory also waits for its disks.
 	case data.Memory.exceeds(memoryLimit):
-		return pressureCheck.Warn(result, node, message, "memory", data.Memory.FiveMinutes, memoryLimit).
+		finding := pressureCheck.Warn(result, node, message, "memory", data.Memory.FiveMinutes, memoryLimit).
 			WithRemedy(largestProcessesRemedy)
+		return headline.Mark(finding, "programs stall on low memory", "memory suffices again")
 
 	case data.IO.exceeds(ioLimit):
 		return pressureCheck.Warn(result, node, message, "a disk", data.IO.FiveMinutes, ioLimit).

@@ -16,7 +16,7 @@ import (
 var carbonioReleaseCheck = &checks.Check{
 	ID:       "system.release",
 	Title:    "All nodes run the same Carbonio release, and carbonio-check supports it",
-	Headline: checks.Headline{Problem: "Carbonio's release is unexpected", Repair: "Carbonio's release is as expected"},
+	Headline: checks.Headline{Problem: "Carbonio releases differ", Repair: "Carbonio releases match again"},
 	Why: "Nodes with different Carbonio releases may not work together, because only services of the same release are " +
 		"tested together. For a release that is newer than carbonio-check, the expected ports, services and requirements may " +
 		"be out of date.",
@@ -78,7 +78,7 @@ func warnOfNewerCarbonioRelease(input judgeInput) []checks.Finding {
 		"Carbonio %s is newer than this version of carbonio-check, so it is treated as release %s",
 		newest, platform.Newest).
 		WithRemedy(checks.Fixf("Install a newer version of carbonio-check on the machine that generates the report."))
-	finding = headline.Mark(finding, "Carbonio is newer than carbonio-check", "carbonio-check knows this release")
+	finding = headline.Mark(finding, "this monitor needs an update", "this monitor is up to date again")
 	return []checks.Finding{finding}
 }
 

@@ -19,7 +19,7 @@ import (
 var rhelRepositoriesCheck = &checks.Check{
 	ID:       "system.rhel-repositories",
 	Title:    "BaseOS, AppStream, CodeReady and EPEL are enabled",
-	Headline: checks.Headline{Problem: "a RHEL repository is not enabled", Repair: "the RHEL repositories are enabled"},
+	Headline: checks.Headline{Problem: "a RHEL repository is not enabled", Repair: "RHEL repositories are now enabled"},
 	Why: "Carbonio needs packages from BaseOS, AppStream, CodeReady and EPEL, so it cannot be installed or upgraded " +
 		"without them. On RHEL, " +
 		"Carbonio's installer enables them with subscription-manager. It stops if that fails, for example on a cloud " +

@@ -17,7 +17,7 @@ import (
 var selinuxCheck = &checks.Check{
 	ID:       "system.selinux",
 	Title:    "SELinux is permissive or disabled",
-	Headline: checks.Headline{Problem: "SELinux is or will be enforcing", Repair: "SELinux is not enforcing"},
+	Headline: checks.Headline{Problem: "SELinux is set to enforcing", Repair: "SELinux is no longer enforcing"},
 	Why:      "Carbonio has no SELinux policy, so enforcing mode blocks its services from using their sockets and files.",
 	Manual:   "getenforce; grep ^SELINUX= /etc/selinux/config",
 	Remedy: checks.Fixf("If your security policy allows it, switch SELinux to permissive mode permanently. In this " +

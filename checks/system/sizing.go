@@ -16,7 +16,7 @@ import (
 var cpuCheck = &checks.Check{
 	ID:       checkid.SystemCPU,
 	Title:    "The node has enough CPUs for its components",
-	Headline: checks.Headline{Problem: "the node has too few CPUs", Repair: "the node has enough CPUs"},
+	Headline: checks.Headline{Problem: "the node has too few CPUs", Repair: "the node now has enough CPUs"},
 	Why: "With too few CPUs, services start so slowly that their initial setup can time out. A single server " +
 		"needs 4 CPUs for Community Edition. For Advanced, it needed 8 in 2025.",
 	Manual:  "nproc",
@@ -32,7 +32,7 @@ var cpuCheck = &checks.Check{
 var memoryCheck = &checks.Check{
 	ID:       checkid.SystemMemory,
 	Title:    "The node has enough memory for its components",
-	Headline: checks.Headline{Problem: "the node has too little memory", Repair: "the node has enough memory"},
+	Headline: checks.Headline{Problem: "the node has too little memory", Repair: "the node now has enough memory"},
 	Why: "With too little memory, services run slowly or are killed by the kernel. Up to 10 % less than the required " +
 		"size still passes, because the kernel reserves some memory. For example, a machine with 16 GB reports 15.6 " +
 		"GiB or less. A single server needs 16 GB for Community Edition. For Advanced, it needed 24 GB in 2025.",

@@ -18,7 +18,7 @@ import (
 var requiredToolsCheck = &checks.Check{
 	ID:       "system.tools",
 	Title:    "The programs that Carbonio and Ansible need are installed",
-	Headline: checks.Headline{Problem: "a needed program is missing or unfit", Repair: "the needed programs are installed"},
+	Headline: checks.Headline{Problem: "a needed program cannot be run", Repair: "the needed programs run now"},
 	Why: "The installation fails without these programs, because Ansible needs Python 3 and Carbonio's tools need Perl. " +
 		"If Ansible does not log in as root, it also needs the package acl to run tasks as the users zextras and postgres. " +
 		"ansible-core 2.17 and newer do not work with Python 3.6 on RHEL 8. With ansible-core 2.17 to 2.20, installing " +

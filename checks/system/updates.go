@@ -23,7 +23,7 @@ import (
 var autoUpdatesCheck = &checks.Check{
 	ID:       "system.updates",
 	Title:    "Automatic updates do not upgrade or restart Carbonio",
-	Headline: checks.Headline{Problem: "auto-updates can disrupt Carbonio", Repair: "auto-updates leave Carbonio alone"},
+	Headline: checks.Headline{Problem: "auto-updates can disrupt Carbonio", Repair: "auto-updates now spare Carbonio"},
 	Why: "Automatic updates can upgrade or restart all nodes at the same time, which takes the whole platform down. " +
 		"They also skip the backups and the manual steps in the release notes. Ubuntu 24.04 restarts every service " +
 		"that uses an updated library, so an OpenSSL update restarts the databases and mailstores.",

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/platform"
@@ -138,10 +139,11 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 			Want("%s", first).
 			WithRemedy(restartJanusRemedy)
 	case !xnetip.IsPublic(first) && s.inventoryAddress == "":
-		return publicAddressCheck.Warn(s, s.Vantage,
+		finding := publicAddressCheck.Warn(s, s.Vantage,
 			"%s advertises a private address, so calls work only inside the local network", s.Vantage).
 			Got("%s", first).
 			Want("a public address")
+		return headline.Mark(finding, "video calls work only locally", "video calls now work from outside")
 	}
 	return publicAddressCheck.Pass(s, s.Vantage, "%s advertises the address %s", s.Vantage, strings.Join(addresses, ","))
 }
@@ -187,8 +189,9 @@ func (s videoServer) judgePortRange(configs map[string]janusConfig, inventoryAdd
 
 	for _, other := range sharing {
 		if other != s.Vantage && configs[other].overlapsPorts(first, last) {
-			return withFix(udpPortRangeCheck.Fail(s, s.Vantage,
+			finding := withFix(udpPortRangeCheck.Fail(s, s.Vantage,
 				"%s and %s use the same UDP ports behind one public address, so calls can reach the wrong server", s.Vantage, other))
+			return headline.Mark(finding, "video servers share UDP ports", "video servers now have their own ports")
 		}
 	}
 	return udpPortRangeCheck.Pass(s, s.Vantage,

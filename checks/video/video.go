@@ -35,7 +35,7 @@ var (
 var publicAddressCheck = &checks.Check{
 	ID:       "video.nat",
 	Title:    "The video server announces its public address",
-	Headline: checks.Headline{Problem: "the video server's address is wrong", Repair: "the video server's address is right"},
+	Headline: checks.Headline{Problem: "calls may lack audio and video", Repair: "video calls reach the node again"},
 	Why: "Without the right public address, calls have no audio or video. During installation, " +
 		"the address is obtained from a service on the Internet. Without Internet access, the setting stays empty. The setting is wrong " +
 		"if outgoing connections use a different address from incoming ones.",
@@ -56,7 +56,7 @@ var publicAddressCheck = &checks.Check{
 var janusRespondsCheck = &checks.Check{
 	ID:       "video.ports",
 	Title:    "The video server responds to requests",
-	Headline: checks.Headline{Problem: "the video server does not work", Repair: "the video server responds again"},
+	Headline: checks.Headline{Problem: "the video server is not answering", Repair: "the video server responds again"},
 	Why:      "Video calls cannot start if Janus, the video server, does not respond. Consul only checks that its port is open.",
 	Manual:   "curl -s http://127.0.0.1:8088/janus/info",
 	Remedy: checks.Fixf("Find out why the video server is not responding.").
@@ -70,7 +70,7 @@ var janusRespondsCheck = &checks.Check{
 var udpPortRangeCheck = &checks.Check{
 	ID:       "video.range",
 	Title:    "Each video server uses a separate UDP port range within the forwarded ports",
-	Headline: checks.Headline{Problem: "the video UDP port range is wrong", Repair: "the video UDP port range is correct"},
+	Headline: checks.Headline{Problem: "video uses unforwarded UDP ports", Repair: "video now uses forwarded ports"},
 	Why: "Calls have no audio or video if their UDP ports are not forwarded to the right server. Two servers " +
 		"behind one public address each need half of the range, because a load balancer cannot tell which server " +
 		"a shared port belongs to.",

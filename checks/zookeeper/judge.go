@@ -109,11 +109,12 @@ func (e ensembleState) judgeServerMode(member ensembleMember) checks.Finding {
 	case member.Idle:
 		return e.judgeLeaderlessServer(member)
 	case member.Mode == modeStandalone && len(e.Members) > 1:
-		return serverModeCheck.Fail(member, node,
+		finding := serverModeCheck.Fail(member, node,
 			"ZooKeeper on %s is running in standalone mode instead of as part of a %d-server ensemble", node, len(e.Members)).
 			Got(modeStandalone).
 			Want("leader or follower").
 			WithRemedy(showMembershipRemedy(member))
+		return headline.Mark(finding, "ZooKeeper runs standalone", "ZooKeeper is back in its cluster")
 	case member.Mode != "":
 		return serverModeCheck.Pass(member, node, "ZooKeeper on %s is running in %s mode", node, member.Mode)
 	case member.Withheld:
@@ -158,6 +159,7 @@ func (e ensembleState) judgeLeaderlessServer(member ensembleMember) checks.Findi
 		Want("leader or follower").
 		WithRemedy(showElectionRemedy(member)).
 		CausedBy(dataDiskRef(node), checks.PingRef(node))
+	finding = headline.Mark(finding, "ZooKeeper has no leader", "ZooKeeper has a leader again")
 
 	if e.lacksMajority() {
 		return cluster.CausedByMembers(finding, serverModeCheck, e.downServers())
@@ -201,6 +203,7 @@ func (e ensembleState) judgeLeader() checks.Finding {
 			"no ZooKeeper server in the inventory is the leader, although the ensemble has %s", checks.CountOf(len(followers), "follower")).
 			Want("one leader").
 			WithRemedy(showMembershipRemedy(followers...))
+		finding = headline.Mark(finding, "ZooKeeper has no leader", "ZooKeeper has a leader again")
 		return cluster.CausedByMembers(finding, serverModeCheck, e.working.No)
 	}
 
@@ -208,6 +211,7 @@ func (e ensembleState) judgeLeader() checks.Finding {
 		Want("one leader").
 		WithRemedy(showElectionRemedy(e.Members...)).
 		AsOutage()
+	finding = headline.Mark(finding, "ZooKeeper has no leader", "ZooKeeper has a leader again")
 	return cluster.CausedByMembers(finding, serverModeCheck, e.Members)
 }
 
@@ -330,10 +334,11 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 	}
 
 	if extraIDs := cluster.Difference(leader.Brokers, slices.Collect(maps.Values(idByNode))); len(extraIDs) > 0 {
-		return registeredBrokersCheck.Warn(e, ensembleTarget,
+		finding := registeredBrokersCheck.Warn(e, ensembleTarget,
 			"ZooKeeper lists Kafka %s, but the inventory does not", english.Named("broker", extraIDs)).
 			Got("registered broker IDs: %s", registered).
 			WithRemedy(checks.Fixf("Add these brokers to the [kafka] group in the inventory, or stop them."))
+		return headline.Mark(finding, "ZooKeeper lists an unknown broker", "ZooKeeper's brokers are all known now")
 	}
 	if e.scope.Topology.Inventory == nil {
 		return registeredBrokersCheck.Pass(e, ensembleTarget, "every discovered broker is registered with ZooKeeper").

@@ -51,7 +51,7 @@ var (
 var serverModeCheck = &checks.Check{
 	ID:       "zookeeper.mode",
 	Title:    "One ZooKeeper server is the leader, and all others are followers",
-	Headline: checks.Headline{Problem: "a ZooKeeper server is out of service", Repair: "the ZooKeeper servers work again"},
+	Headline: checks.Headline{Problem: "ZooKeeper does not respond", Repair: "ZooKeeper responds again"},
 	Why: "Kafka cannot recover from a broker failure unless a majority of ZooKeeper servers is working. A server that is " +
 		"down or in standalone mode does not count toward the majority. " + responsetime.Rule,
 	Manual: "echo srvr | nc svc1.example.com 2181\n/opt/zookeeper/bin/zkServer.sh status",
@@ -84,7 +84,7 @@ var transactionLagCheck = &checks.Check{
 var registeredBrokersCheck = &checks.Check{
 	ID:       "zookeeper.brokers",
 	Title:    "Every Kafka broker is registered with ZooKeeper",
-	Headline: checks.Headline{Problem: "ZooKeeper's broker list is wrong", Repair: "ZooKeeper lists all Kafka brokers"},
+	Headline: checks.Headline{Problem: "Kafka is missing from ZooKeeper", Repair: "Kafka is back in ZooKeeper"},
 	Why: "A broker that is not registered is not part of the Kafka cluster and does not replicate any data, even if its port is " +
 		"open.",
 	Manual:     "/opt/zookeeper/bin/zkCli.sh -server 127.0.0.1:2181 ls /brokers/ids",

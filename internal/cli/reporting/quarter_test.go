@@ -213,7 +213,7 @@ var quarterEvents = []struct {
 		name: "Carbonio is upgraded to 26.12",
 		play: playDays(repeated(3, healthy.replacing(`"26\.9\b`, `"26.12`))...),
 		want: []string{
-			"WARNING mail.example.com: Carbonio is newer than carbonio-check",
+			"WARNING mail.example.com: this monitor needs an update",
 		},
 	},
 	{
