@@ -123,7 +123,7 @@ func TestTheSizeLimitTakesTheDaysLast(t *testing.T) {
 	listNumbers := func() string {
 		names, err := listRunFiles(store.dir)
 		require.NoError(t, err)
-		return strings.Join(xslices.Map(names, func(name string) string { return strings.Trim(name, "run-0.jsongz") }), " ")
+		return strings.Join(xslices.Map(names, func(name string) string { return strings.TrimLeft(strings.TrimSuffix(name, ".json.gz"), "run-0") }), " ")
 	}
 
 	inflate(1, maxStoreBytes/2)

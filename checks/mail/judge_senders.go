@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/words/english"
@@ -123,7 +124,7 @@ func (b burst) judge(limit int) checks.Finding {
 		Want("at most %s", checks.Amount(limits.Sentence("%s", limit))).
 		WithRemedy(burstRemedy(b.Account, data.Log.Path).Or(sendersCheck.Remedy))
 	finding.Marks.Add(mark.Event)
-	return finding
+	return headline.Mark(finding, "an account mailed "+count+" recipients in an hour", sendersCheck.Headline.Repair)
 }
 
 // burstRemedy returns nil for an account whose name is unfit for a command.

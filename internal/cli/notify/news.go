@@ -198,7 +198,7 @@ func describeRepair(result report.Report, item news.Item) string {
 		return recovery
 	}
 	if item.Kind == news.Gone {
-		return "no longer found: " + problemWords(item.Facts)
+		return "gone: " + problemWords(item.Facts)
 	}
 	return validOr(item.Headline.Repair, "a problem is fixed")
 }
@@ -280,11 +280,12 @@ func (w newsWriter) describeOpenHarm() (news.Harm, string) {
 		}
 	}
 
-	switch {
-	case worst.Harm == news.Broken:
+	switch worst.Harm {
+	case news.Broken:
 		return worst.Harm, describeServicesWithVerb(worst.Services, "is", "are") + " still down"
-	case worst.Harm == news.Degraded:
+	case news.Degraded:
 		return worst.Harm, describeServicesWithVerb(worst.Services, "is", "are") + " still degraded"
+	default:
+		return worst.Harm, "an outage remains"
 	}
-	return worst.Harm, "an outage remains"
 }

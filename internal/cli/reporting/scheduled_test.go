@@ -156,6 +156,17 @@ func TestAStartingUnitGetsFiveMinutes(t *testing.T) {
 	})
 }
 
+func TestAnOutageDoesNotWaitForAnotherUnitsStart(t *testing.T) {
+	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
+		result := s.daily(postfixStopped.replacing(`("name":"carbonio-files.service"[^{}]*"active"):"active","sub":"running"([^{}]*"for"):\d+`,
+			`$1:"activating","sub":"start"$2:5000000000`))
+
+		assert.Equal(t, []string{postfixDown + " (and 1 more)"}, result.subjects())
+		assert.Contains(t, result.mails[0].body, "UNKNOWN mail.example.com: Files is still starting")
+		assert.Equal(t, time.Minute, result.took)
+	})
+}
+
 func TestTheSecondLookStaysWithinTheDeadline(t *testing.T) {
 	slow := func(s scene, takes time.Duration) scene {
 		s.takes = takes

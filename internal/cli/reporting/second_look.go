@@ -60,12 +60,20 @@ func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, e
 		outcome = later
 
 		pause = min(pause, maxStartWait-time.Since(firstEnded))
-		isStarting := func(change report.Change) bool { return change.News.IsInTransition }
-		needsLook = pause > 0 && slices.ContainsFunc(n.unconfirmedChanges(states, outcome.Report), isStarting)
+		needsLook = pause > 0 && mayWaitForStart(n.unconfirmedChanges(states, outcome.Report))
 	}
 
 	publisher.vanished = describeVanished(first, outcome.Report)
 	return outcome, nil
+}
+
+// mayWaitForStart reports whether a unit is starting, and nothing else harms users. That news must not wait for it.
+func mayWaitForStart(changes []report.Change) bool {
+	isStarting := func(change report.Change) bool { return change.News.IsInTransition }
+	isUrgent := func(change report.Change) bool {
+		return change.News.HarmsUsers() && !change.News.IsSecondary && !isStarting(change)
+	}
+	return slices.ContainsFunc(changes, isStarting) && !slices.ContainsFunc(changes, isUrgent)
 }
 
 // timeLeft returns the time until the deadline, or zero if there is none.
