@@ -242,6 +242,8 @@ type checkSummary struct {
 	skipReason       string
 }
 
+func (o checkSummary) hasOnlyPasses() bool { return o.hasPass && !o.hasProblem && !o.hasUnknown }
+
 func (o checkSummary) withResult(result Result) checkSummary {
 	switch {
 	case result.Status == checks.Unknown, result.BlockedBy != nil, result.sawNothing:

@@ -64,10 +64,13 @@ func ListNews(report Report, changes []Change) []news.Item {
 		items = append(items, item)
 	}
 
+	outcomes := newCheckSummaryIndex(report)
 	passMessages := map[string]string{}
-	for _, result := range results {
+	anyPass := map[checkAndNodeKey]*Result{}
+	for result := range xslices.Pointers(results) {
 		if result.Status == checks.Pass {
 			passMessages[result.Key()] = result.Message
+			anyPass[result.checkAndNodeKey()] = result
 		}
 	}
 
@@ -78,6 +81,11 @@ func ListNews(report Report, changes []Change) []news.Item {
 		}
 
 		item := newItem(changes)
+		key := changes[0].checkAndNodeKey()
+		if item.Kind == news.Gone && !item.IsEvent && outcomes.byVantage[key].hasOnlyPasses() {
+			// Nothing is known of the target any more, but the check's own words are true.
+			item.Kind, item.Headline.Repair = news.Repaired, anyPass[key].newsHeadline().Repair
+		}
 		item.Details = describePastEntry(changes, passMessages[changes[0].Key()])
 		items = append(items, item)
 	}
@@ -160,7 +168,9 @@ func describePastEntry(changes []Change, passMessage string) string {
 		lines = append(lines, "now: "+now)
 	}
 
-	before := "before: " + lead.Message + similarSuffix(countPeers(changes)-1) + " (" + lead.Check + ")"
+	// The old message is in the present tense, and may be all that a phone shows.
+	label := map[ChangeKind]string{ChangeFixed: "no longer true: ", ChangeGone: "no longer found: ", ChangeUnchecked: "last found: "}[lead.Kind]
+	before := label + lead.Message + similarSuffix(countPeers(changes)-1) + " (" + lead.Check + ")"
 	return strings.Join(append(lines, before), "\n")
 }
 

@@ -107,7 +107,7 @@ var (
 var licenceCheck = &checks.Check{
 	ID:       "replica.licence",
 	Title:    "The license includes mailbox replication for every account that has a replica",
-	Headline: checks.Headline{Problem: "the license does not cover replication", Repair: "the license now covers replication"},
+	Headline: checks.Headline{Problem: "mailbox replicas are not licensed", Repair: "mailbox replicas are licensed now"},
 	Why:      "Without a license for replication, the replication service does not start, and no replica can be promoted.",
 	Manual:   "su - zextras -c 'carbonio core getLicenseInfo' | grep -e ZxHA -e ha_basic -e mail_replica -A2",
 	Remedy:   checks.Fixf("Extend the subscription with Zextras, then activate its token in the Admin Panel under Subscriptions."),

@@ -160,6 +160,7 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 		Got("%s", gotLines).
 		Want("less than %d%% of the limit", fileDescriptorWarnPercent).
 		WithRemedy(remedy)
+	finding = headline.Mark(finding, nearLimit[0]+" is low on file handles", nearLimit[0]+" has file handles again")
 
 	// A finding about several units would join their incidents, which may be unrelated.
 	if units = xslices.SortedUnique(units); len(units) == 1 && units[0] != "" {
