@@ -71,8 +71,8 @@ func composeNews(update Update) (Message, bool) {
 	}, true
 }
 
-// urgencyRank returns the place of an item in a message. The start and the end of an outage come before all else, and what
-// is new comes before what the reader knows.
+// urgencyRank returns the place of an item in a message. The start and the end of an outage come before all else, and
+// then those of any other failure. What is new comes before what the reader knows.
 func urgencyRank(item news.Item) int {
 	isOpen, isHarmful := item.Kind.IsOpen(), item.Harm != news.Harmless
 	isFresh := item.Kind == news.Began || item.Kind == news.KeepsFailing
@@ -84,11 +84,11 @@ func urgencyRank(item news.Item) int {
 		item.EndsHarm(),
 		isOpen && isHarmful,
 		isFresh && item.Status == checks.Fail,
+		item.Kind == news.Repaired && item.Status == checks.Fail,
 		isFresh && item.Status == checks.Unknown,
 		item.Kind == news.Unchecked,
 		isFresh,
 		item.Kind == news.Changed,
-		item.Kind == news.Repaired && item.Status == checks.Fail,
 		item.Kind == news.Repaired && item.Status == checks.Unknown,
 		item.Kind == news.Repaired,
 		isOpen,

@@ -53,6 +53,13 @@ func TestTheEndOfAnOutageTakesTheClassicSubject(t *testing.T) {
 	})
 }
 
+func TestTheRepairOfAFailureComesBeforeANewWarning(t *testing.T) {
+	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
+		s.daily(filesStopped)
+		assert.Equal(t, []string{"OK mail.example.com: Files runs again (and 1 more)"}, s.daily(healthy.withDiskAt(92)).subjects())
+	})
+}
+
 func TestARepairDoesNotHideWhatIsStillDown(t *testing.T) {
 	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
 		assert.Equal(t, []string{
