@@ -24,7 +24,7 @@ import (
 	"carbonio-check/runner"
 )
 
-// TestSlowAMonthOfNights follows thirty nightly runs with --changes on fifteen nodes: new, fixed and flapping
+// TestSlowAMonthOfNights follows thirty nightly runs with --changes on fifteen nodes: new, fixed and returning
 // problems, and a waiver that ends on the 20th. On all other nights nothing is printed.
 func TestSlowAMonthOfNights(t *testing.T) {
 	suite := assembleSuite(t)
@@ -95,10 +95,14 @@ waivers:
 		8:  {"NEW: PROBLEMS mail.antivirus"},
 		9:  {"FIXED mail.antivirus"},
 		10: {"NEW: PROBLEMS mail.antivirus", "STILL: WARNINGS storage.space"},
-		11: {"FLAPPING mail.antivirus"},
-		14: {"STILL: WARNINGS backup.module", "FIXED storage.space"},
+		11: {"FIXED mail.antivirus"},
+		12: {"NEW: PROBLEMS mail.antivirus"},
+		13: {"FIXED mail.antivirus"},
+		14: {"NEW: PROBLEMS mail.antivirus", "STILL: WARNINGS backup.module", "FIXED storage.space"},
+		15: {"FIXED mail.antivirus"},
+		16: {"NEW: PROBLEMS mail.antivirus"},
+		17: {"FIXED mail.antivirus"},
 		21: {"NEW: PROBLEMS backup.module"},                            // The waiver has expired.
-		24: {"FIXED mail.antivirus"},                                   // The check has been stable for a week.
 		26: {"CHANGED: WARNINGS backup.module", "FIXED backup.module"}, // The waiver is no longer needed.
 	}, reported)
 }
