@@ -108,8 +108,9 @@ func (p *Problem) recordPresence(current report.Known, difference report.ChangeK
 	p.recordRun(problemPresentMark)
 
 	hasShrunk := p.recordReserve(current.News.Reserve)
-	isWorse := difference == report.ChangeNew || hasShrunk || harmsMore(current.News, p.News)
-	isMilder := harmsMore(p.News, current.News) && !current.News.IsSecondary && !current.News.IsEvent
+	isSameRelease := p.FingerprintVersion == current.FingerprintVersion // Another one may judge the same harm differently.
+	isWorse := difference == report.ChangeNew || hasShrunk || isSameRelease && harmsMore(current.News, p.News)
+	isMilder := isSameRelease && harmsMore(p.News, current.News) && !current.News.IsSecondary && !current.News.IsEvent
 	isUntold := p.Course.IsUntold
 	p.Known = current
 	p.Course.IsUntold, p.Course.IsEndTold, p.Course.IsUnseen = false, false, false
