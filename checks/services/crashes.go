@@ -5,6 +5,8 @@ package services
 
 import (
 	"context"
+	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"time"
@@ -67,6 +69,10 @@ func observeCrashes(ctx context.Context, host checks.Host, _ targetWithoutParams
 	})
 	if len(units) == 0 || len(units) > maxUnits {
 		return nil, nil // The probe of the units reports that.
+	}
+
+	if host.Machine.UID() != 0 {
+		return nil, fmt.Errorf("%w: only root can read systemd's part of the journal", fs.ErrPermission)
 	}
 
 	excerpt, err := journal.Read(ctx, host, journal.Query{
