@@ -22,6 +22,9 @@ import (
 // runCheck probes and judges one check. It returns the findings, and a text with a line for each.
 func runCheck(t *testing.T, check *checks.Check, scope checks.Scope, host checks.Host) ([]checks.Finding, string) {
 	t.Helper()
+	if host.Machine == nil {
+		host.Machine = checkstest.FakeMachine{}
+	}
 
 	module := &checks.Module{Name: Module.Name, Checks: []*checks.Check{check}, Judge: judge}
 	findings, _ := judge(scope, checks.NewObservations(checkstest.Observe(t, module, scope, host)))
