@@ -145,7 +145,8 @@ func hostWithUnits(paths []string, units ...string) checks.Host {
 	}
 
 	return checks.Host{
-		Files: checkstest.FakeFiles(files),
+		Machine: checkstest.FakeMachine{},
+		Files:   checkstest.FakeFiles(files),
 		Run: func(_ context.Context, _ string, args ...string) (string, error) {
 			var blocks []string
 			for _, name := range args[2:] {

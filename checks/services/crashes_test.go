@@ -12,7 +12,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/internal/read/journal"
 )
@@ -81,7 +80,6 @@ func TestOnlyCrashesCount(t *testing.T) {
 		},
 	} {
 		host := hostWithUnits([]string{"usr/lib/systemd/system/carbonio-files.service"})
-		host.Machine = checkstest.FakeMachine{}
 		host.Run = func(context.Context, string, ...string) (string, error) {
 			return carbonio.NewestFirst(journalOfEvents(now, test.events...)), nil
 		}
@@ -109,7 +107,6 @@ func TestCrashesAreNotSoughtAmongTheServicesOfTimers(t *testing.T) {
 	})
 
 	var units []string
-	host.Machine = checkstest.FakeMachine{}
 	host.Run = func(_ context.Context, _ string, args ...string) (string, error) {
 		units = slices.DeleteFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "UNIT=") })
 		return "", nil
