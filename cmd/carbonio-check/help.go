@@ -2,7 +2,6 @@ package main
 
 import (
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -74,34 +73,52 @@ func writeHelp(w io.Writer, cmd *cobra.Command, names []string, suite checks.Sui
 	return page.Flush()
 }
 
-// writeOverview writes the page that a new user sees first. It fits on a screen of 80 by 24 characters.
-func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
-	mainCommands := []help.Row{
-		{Name: runner.AllChecksKeyword, Text: "Run all checks on this node"},
-		{Name: "upgrade", Text: "Check whether Carbonio can be upgraded, and list the manual steps"},
-	}
-	otherCommands := []string{observe.OutagesKeyword}
-	for _, cmd := range xslices.Filter(root.Commands(), (*cobra.Command).IsAvailableCommand) {
-		switch cmd.Name() {
-		case "explain", "fleet":
-			mainCommands = append(mainCommands, help.Row{Name: cmd.Name(), Text: cmd.Short})
-		default:
-			otherCommands = append(otherCommands, cmd.Name())
-		}
-	}
-	slices.Sort(otherCommands)
-	subjectNames := xslices.Map(suite.Modules(), func(module *checks.Module) string { return module.Name })
+// commandGroups has the commands of the overview, by what a user wants to do.
+var commandGroups = []struct {
+	heading string
+	names   []string
+}{
+	{"Run checks", []string{runner.AllChecksKeyword, observe.OutagesKeyword, upgradeSubject, "fleet", "s3bench"}},
+	{"Learn about the checks", []string{"list", "explain", "demo"}},
+	{"Work with saved results", []string{"observe", "judge", "diff", "history"}},
+	{"Set up and maintain", []string{"test-account", "notify-test", "waivers", "completion", "version"}},
+}
 
-	page.Prose("Check a Carbonio node or platform, and show how to fix each problem.")
-	page.Prose("Usage: carbonio-check {COMMAND | SUBJECT… | CHECK…} [flags]")
-	page.Table("Commands", append(mainCommands, help.Row{Name: "others", Text: strings.Join(otherCommands, ", ")}))
-	page.Table("Subjects", []help.Row{{Text: strings.Join(subjectNames, ", ")}})
+// upgradeSubject is the one subject that users think of as a command.
+const upgradeSubject = "upgrade"
+
+// writeOverview writes the page that a new user sees first.
+func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
+	// These names are arguments of the root command.
+	summaries := map[string]string{
+		runner.AllChecksKeyword: "Run all checks on this node",
+		observe.OutagesKeyword:  "Check only whether mail and webmail work on this node",
+		upgradeSubject:          "Check whether Carbonio can be upgraded, and list the steps",
+	}
+	for _, cmd := range root.Commands() {
+		summaries[cmd.Name()] = cmd.Short
+	}
+
+	page.Prose("Check a Carbonio node or platform, and show how to fix each problem.\n\n" +
+		"Usage: carbonio-check {COMMAND | SUBJECT… | CHECK…} [flags]")
+
+	var tables []help.Table
+	for _, group := range commandGroups {
+		rows := xslices.Map(group.names, func(name string) help.Row { return help.Row{Name: name, Text: summaries[name]} })
+		tables = append(tables, help.Table{Heading: group.heading, Rows: rows})
+	}
+	page.Tables(tables)
+
+	subjectNames := xslices.Map(suite.Modules(), func(module *checks.Module) string { return module.Name })
+	page.Table("Subjects, to run only some of the checks", []help.Row{{Text: strings.Join(subjectNames, ", ")}})
 	page.Table("Common flags", []help.Row{
 		{Name: "-i PATH", Text: "Read the nodes from an Ansible inventory"},
 		{Name: "-c FILE", Text: "Read settings and waivers from a YAML file"},
 		{Name: "-o FORMAT[=FILE]", Text: "Write the report as json, junit, html or another format"},
 		{Name: "--brief, -v", Text: "Show only the summary, or more details"},
 	})
+
+	page.BlankLine()
 	page.Prose("More help: carbonio-check help {all | subjects | COMMAND | SUBJECT}")
 }
 

@@ -23,12 +23,13 @@ func runInProcess(t *testing.T, args ...string) string {
 	return output.String()
 }
 
-func TestOverviewFitsOnOneScreen(t *testing.T) {
+func TestOverviewDescribesEveryCommandInALine(t *testing.T) {
 	t.Setenv("COLUMNS", "80")
 	overview := runInProcess(t, "--help")
 
-	assert.Less(t, strings.Count(overview, "\n"), 24)
-	assert.Contains(t, overview, "\n  upgrade  ")
+	for _, name := range append(listCommandNames(newRootCommand(assembleSuite(t))), "all", "outages", "upgrade") {
+		assert.Regexp(t, `\n  `+name+`  +[A-Z].+\n(  [a-z]|\n)`, overview)
+	}
 	for _, module := range assembleSuite(t).Modules() {
 		assert.Contains(t, overview, " "+module.Name)
 		assert.NotEmpty(t, subjects.Describe(module.Name), module.Name)

@@ -62,30 +62,45 @@ func IsExample(paragraph string) bool {
 // A Row is a named item of a table, such as a command or a flag.
 type Row struct{ Name, Text string }
 
-// Table adds a heading and the rows in two columns. It adds nothing if there are no rows.
-func (p *Page) Table(heading string, rows []Row) {
-	const indent, gap = 2, 2
-	if len(rows) == 0 {
-		return
-	}
-	p.heading(heading)
+// A Table is a heading with its rows.
+type Table struct {
+	Heading string
+	Rows    []Row
+}
 
-	textColumn := indent
-	for _, row := range rows {
-		if row.Name != "" {
-			textColumn = max(textColumn, indent+p.canvas.TextWidth(row.Name)+gap)
+const rowIndent, columnGap = 2, 2
+
+// Table adds a heading and the rows in two columns. It adds nothing if there are no rows.
+func (p *Page) Table(heading string, rows []Row) { p.Tables([]Table{{heading, rows}}) }
+
+// Tables adds several tables whose columns are aligned with each other.
+func (p *Page) Tables(tables []Table) {
+	textColumn := rowIndent
+	for _, table := range tables {
+		for _, row := range table.Rows {
+			if row.Name != "" {
+				textColumn = max(textColumn, rowIndent+p.canvas.TextWidth(row.Name)+columnGap)
+			}
 		}
 	}
-	textColumn = min(textColumn, p.canvas.Width()/2)
 
+	for _, table := range tables {
+		if len(table.Rows) > 0 {
+			p.heading(table.Heading)
+			p.rows(table.Rows, min(textColumn, p.canvas.Width()/2))
+		}
+	}
+}
+
+func (p *Page) rows(rows []Row, textColumn int) {
 	for _, row := range rows {
-		padding := textColumn - indent - p.canvas.TextWidth(row.Name)
+		padding := textColumn - rowIndent - p.canvas.TextWidth(row.Name)
 		if row.Name != "" {
-			padding = max(padding, gap)
+			padding = max(padding, columnGap)
 		}
 
 		name := terminal.Span{Text: strings.TrimLeft(row.Name, " "), Whole: true}
-		nameIndent := indent + len(row.Name) - len(name.Text)
+		nameIndent := rowIndent + len(row.Name) - len(name.Text)
 		p.canvas.WriteParagraph(nameIndent, textColumn, name, terminal.Span{Text: strings.Repeat(" ", padding) + row.Text})
 	}
 }
