@@ -100,7 +100,7 @@ func TestScriptSaysWhatItLeavesAndWhy(t *testing.T) {
 	script := render(t, WriteScript, reportOnNodes(nil, []string{"a"},
 		failureOn("a", "hosts.self", withheld), failureOn("a", "system.locale", withFollowUp)))
 	assert.Contains(t, script, "follow_ups=(\n  'Then look.\ncat /etc/table'\n)")
-	assert.Contains(t, script, "(hosts.self)\nThe script does not fix this, because the sources disagree.'\n)")
+	assert.Contains(t, script, "[hosts.self]\nThe script does not fix this, because the sources disagree.'\n)")
 }
 
 // Without an inventory, another host in /etc/hosts makes the roles of all nodes unknown.
@@ -129,6 +129,6 @@ func TestCommandsAreBrokenToFitTheScreen(t *testing.T) {
 	remedy := checks.Fixf("Look.").InspectHere("tail" + word + word + word).Then(checks.Fixf("Decide.").RunHere("# rm" + word + word))
 
 	screen := renderScreen(t, reportOnNodes(nil, []string{"a"}, failureOn("a", "hosts.self", remedy)), terminal.Terminal{})
-	assert.Contains(t, screen, "tail"+word+" \\\n             "+word+" \\\n             "+word+"\n")
-	assert.Contains(t, screen, "# rm"+word+" \\\n            #  "+word+"\n")
+	assert.Contains(t, screen, "tail"+word+" \\\n                "+word+" \\\n                "+word+"\n")
+	assert.Contains(t, screen, "# rm"+word+" \\\n               #  "+word+"\n")
 }

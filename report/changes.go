@@ -227,9 +227,7 @@ func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Stat
 	repairs := map[string]string{}       // maps the key of a fixed problem to what is true now
 	for _, change := range changes {
 		if change.Kind == ChangeFixed {
-			// The headline of a check whose definition is not at hand starts with the ID, which the line has already.
-			repair := strings.TrimPrefix(terminal.SanitizeLine(change.News.Headline.Repair), change.Check+" ")
-			repairs[change.Key()] = cmp.Or(repair, "passes again")
+			repairs[change.Key()] = cmp.Or(terminal.SanitizeLine(change.News.Headline.Repair), change.Check+" passes again")
 		}
 		if earliest := firstFound[change.Check]; earliest.IsZero() || change.Since.Before(earliest) {
 			firstFound[change.Check] = change.Since
@@ -251,20 +249,16 @@ func (p *terminalPage) drawPastProblemLines(indent int, symbolStatus checks.Stat
 	}
 
 	for _, line := range lines {
-		pastLabel, fixedLabel := "was: ", "was: "
+		past := p.lineText(line)
 		if since := firstFound[line.check]; !since.IsZero() {
-			date := since.UTC().Format(time.DateOnly)
-			pastLabel, fixedLabel = "since "+date+": ", "was, since "+date+": "
+			past += "; first found on " + since.UTC().Format(time.DateOnly)
 		}
 
 		repair, isFixed := repairs[line.results[0].Key()]
-		p.WriteParagraph(indent, indent+4,
-			statusSymbol(symbolStatus),
-			boldSpan(" "+line.check),
-			plainSpan("  "+cmp.Or(repair, pastLabel+p.lineText(line))),
-		)
+		text := cmp.Or(repair, "last found: "+past)
+		p.WriteParagraph(indent, indent+2, statusSymbol(symbolStatus), plainSpan(" "+text), checkSpan(text, line.check))
 		if isFixed {
-			p.WriteParagraph(indent+4, indent+4, dimSpan(fixedLabel+p.lineText(line)))
+			p.WriteParagraph(indent+2, indent+4, dimSpan("no longer true: "+past))
 		}
 	}
 }

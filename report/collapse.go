@@ -137,16 +137,11 @@ func (l *entryLine) fault() similar.Fault { return l.results[0].wording().Fault(
 // remedyText returns the remedy of the line's first result, without the name of the node that reported it.
 func (l *entryLine) remedyText() string { return l.results[0].wording().NeutralRemedy().String() }
 
-// withTargetsOnly returns a new line whose text is just the list of the targets of l, with up to maxNames names. Such a
-// line is used below a heading that already shows the message.
-func (l *entryLine) withTargetsOnly(maxNames int) *entryLine {
-	return &entryLine{
-		message:  formatTargetList(l.targets, maxNames),
-		targets:  []string{""},
-		vantages: l.vantages,
-		results:  l.results,
-	}
-}
+// namesTarget reports whether the line's message has the name of its first target, and so is not true of the others.
+func (l *entryLine) namesTarget() bool { return l.pattern != l.message }
+
+// isBareReason reports whether the line's message says only why a check could not be made.
+func (l *entryLine) isBareReason() bool { return l.results[0].Reason != "" }
 
 // keepSharedEvidence compares two maps of evidence, and deletes from the first map every key whose value differs in the
 // second map.

@@ -183,7 +183,7 @@ func TestFixedFromSeveralNodes(t *testing.T) {
 		Width: terminal.DefaultWidth,
 	})
 	require.NoError(t, err)
-	assert.Contains(t, b.String(), "\n  ✓ network.ping  passes again\n      was: mbox1.example.com does not respond (from svc1")
+	assert.Contains(t, b.String(), "\n  ✓ network.ping passes again\n    no longer true: mbox1.example.com does not respond\n\n")
 }
 
 // A lost node is a new problem, even if one path to it was already broken.

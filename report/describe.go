@@ -9,7 +9,6 @@ import (
 	"unicode"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -35,16 +34,23 @@ type describer struct {
 	hidesErrorLines bool
 	// automator knows the fixes that are shown by their edits. The zero value knows none.
 	automator automator
+	// entryNumbers maps a finding to the number of its entry. It is nil for a text in which entries have no numbers.
+	entryNumbers map[string]int
+	// verdictCounts is the overview's field of that name.
+	verdictCounts map[Ref]int
 }
 
 func newDescriber(report Report) describer {
 	observed := xslices.Map(report.platformVantages(), func(vantage checks.Vantage) string { return vantage.Node })
 	slices.Sort(observed)
 
+	overview := report.overview()
 	return describer{
 		run:           report.Run,
 		shortNames:    shortenNodeNames(report.AllNodeNames()),
 		observedNodes: observed,
+		entryNumbers:  overview.numbersByRef,
+		verdictCounts: overview.verdictCounts,
 	}
 }
 
@@ -82,63 +88,6 @@ func (d describer) ShortName(node string) string { return cmp.Or(d.shortNames[no
 // describeHeadline returns the first line of the entry's headline, with up to maxNames names in each list.
 func (d describer) describeHeadline(entry *problemEntry, maxNames int) string {
 	return d.describeLine(summarizeLocalFaults(entry.lines)[0], maxNames)
-}
-
-// relatedRows returns a row for each line below the entry's headline, with up to maxNames names in each list.
-// The units that have the headline's error share one row.
-func (d describer) relatedRows(entry *problemEntry, maxNames int) []detailRow {
-	var rows []detailRow
-	for _, relation := range incident.Relations {
-		lines := entry.linesRelatedAs(relation)
-		if relation == incident.SameError && len(lines) > 0 {
-			rows = append(rows, detailRow{label: relationLabels[relation], text: d.listTargets(resultsOfLines(lines), maxNames)})
-			continue
-		}
-
-		if len(lines) > maxNames {
-			lines = summarizeLocalFaults(lines)
-		}
-		for _, line := range lines {
-			text := line.check + "  " + d.describeLine(line, maxNames)
-			if causes := entry.otherCausesOf(line); len(causes) > 0 {
-				text += " (also caused by " + listWithAnd(causes, maxNames) + ")"
-			}
-			rows = append(rows, detailRow{label: relationLabels[relation], text: text})
-		}
-	}
-	return rows
-}
-
-// listTargets returns the targets of the results. It names each service once, and then the nodes if there are several.
-func (d describer) listTargets(results []Result, maxNames int) string {
-	var names, nodes []string
-	for _, result := range results {
-		names = append(names, cmp.Or(checks.ParseTargetName(result.Target).Service, result.Target))
-		nodes = append(nodes, cmp.Or(result.node, result.Vantage))
-	}
-
-	text := listWithAnd(xslices.SortedUnique(names), maxNames)
-	if where := d.formatReportingNodes(xslices.SortedUnique(nodes), maxNames); where != "" {
-		text += " (on " + where + ")"
-	}
-	return text
-}
-
-// otherCausesOf returns the root causes of a related outage that the entry does not list.
-func (e *problemEntry) otherCausesOf(line *entryLine) []string {
-	var causes []string
-	for _, result := range line.results {
-		causes = append(causes, result.rootCauses...)
-	}
-	if len(causes) == 0 {
-		return nil
-	}
-
-	isListed := map[string]bool{}
-	for _, result := range e.allResults() {
-		isListed[result.ref().String()] = true
-	}
-	return xslices.Filter(xslices.SortedUnique(causes), func(cause string) bool { return !isListed[cause] })
 }
 
 // formatReportingNodes returns up to maxNames short names of the given probing nodes, or a phrase such as "all 15

@@ -1,64 +1,126 @@
 package report
 
-// This file adds to a message the targets and the nodes that it does not name itself.
+// This file makes a sentence of a message, by adding the nodes and targets that the message does not name itself.
 
 import (
 	"cmp"
+	"path"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
-// describeLine returns the line's message with its targets and the nodes that reported it.
-// Each list has up to maxNames names.
+// describeLine returns the line's sentence and the nodes that saw the problem. Each list has up to maxNames names.
 func (d describer) describeLine(line *entryLine, maxNames int) string {
-	return d.messageWithTargets(line, maxNames) + d.reportingNodesSuffix(line, maxNames)
+	return d.sentence(line, maxNames) + d.witnessSuffix(line, maxNames)
 }
 
-// messageWithTargets returns the message about the line's first target, followed by up to maxNames further targets.
-func (d describer) messageWithTargets(line *entryLine, maxNames int) string {
-	text := line.message
-	if len(line.vantages) > 1 && line.results[0].isSelfReported {
-		text = strings.Replace(text, onSomeNode, " on "+d.formatReportingNodes(line.vantages, maxNames), 1)
+// sentence returns what is wrong and where, with up to maxNames names in each list.
+func (d describer) sentence(line *entryLine, maxNames int) string {
+	if line.isBareReason() {
+		return d.describeUndecided([]*entryLine{line}, maxNames)
 	}
 
-	if prefix := d.missingTarget(line); prefix != "" {
-		text = prefix + ": " + text
+	text := d.messageWithFaultyNodes(line, maxNames)
+	place, others := d.missingPlace(line), line.targets[1:]
+	switch {
+	case len(others) > 0 && !line.namesTarget():
+		text += " (" + formatTargetList(line.targets, maxNames) + ")"
+		others = nil
+	case place != "" && line.results[0].moduleDefinition().UserNamesTargets && line.results[0].Status != checks.Unknown:
+		// The message is what the administrator's program has printed.
+		text = "the custom check " + place + " reported: " + text
+	case place != "":
+		text += " (" + place + ")"
 	}
-	if len(line.targets) > 1 {
-		text += "; the same applies to " + formatTargetList(line.targets[1:], maxNames)
+
+	if len(others) > 0 {
+		text += "; the same applies to " + formatTargetList(others, maxNames)
 	}
-	return text
+	return text + d.similarNodesSuffix(line, maxNames)
 }
+
+// checkTag returns the check's ID in the form that follows a text, or "" if the text names the check.
+func checkTag(text, check string) string {
+	if strings.Contains(text, check) {
+		return ""
+	}
+	return " [" + check + "]"
+}
+
+// withCheckTag returns the text, followed by the check's ID.
+func withCheckTag(text, check string) string { return text + checkTag(text, check) }
 
 // onSomeNode is how a message that several nodes report about themselves refers to them; see mergeAcrossNodes.
 const onSomeNode = " on the node"
 
-// missingTarget returns the part of the line's first target that a reader needs and that the message lacks, or "".
-func (d describer) missingTarget(line *entryLine) string {
+// messageWithFaultyNodes returns the line's message. If that is about the nodes which reported it, it names them.
+func (d describer) messageWithFaultyNodes(line *entryLine, maxNames int) string {
+	nodes := d.formatReportingNodes(line.vantages, maxNames)
+	if nodes == "" || !line.isLocalFault() || len(line.vantages) == 1 && mentionsName(line.message, line.vantages[0]) {
+		return line.message
+	}
+
+	if line.results[0].isSelfReported && strings.Contains(line.message, onSomeNode) {
+		return strings.Replace(line.message, onSomeNode, " on "+nodes, 1)
+	}
+
+	for _, subject := range []string{"the node ", "this node "} {
+		if predicate, ok := strings.CutPrefix(line.message, subject); ok {
+			return asSingularSubject(nodes, len(line.vantages)) + " " + predicate
+		}
+	}
+	return "on " + nodes + ", " + line.message
+}
+
+// asSingularSubject returns a list of nodes in a form that takes a verb in the singular.
+func asSingularSubject(nodes string, count int) string {
+	if count == 1 {
+		return nodes
+	}
+	if counted, ok := strings.CutPrefix(nodes, "all "); ok {
+		return "each of the " + counted
+	}
+	return "each of " + nodes
+}
+
+// missingPlace returns the part of the line's first target that a reader needs and that its sentence lacks, or "".
+func (d describer) missingPlace(line *entryLine) string {
 	whole, result := line.targets[0], line.results[0]
 	isKnown := func(name string) bool {
-		return mentionsName(line.message, name) || len(d.run.Vantages) == 1 && name == d.run.Vantages[0].Node
+		isOwnNode := name == result.Vantage && line.isLocalFault() || len(d.run.Vantages) == 1 && name == d.run.Vantages[0].Node
+		return isOwnNode || mentionsName(line.message, name)
 	}
 
 	// A bare reason, such as a missing program, does not say what could not be checked.
-	needsLabel := len(line.targets) > 1 || result.Reason != "" || result.moduleDefinition().UserNamesTargets
+	needsLabel := len(line.targets) > 1 || line.isBareReason() || result.moduleDefinition().UserNamesTargets
 	isMissing := func(name string) bool {
 		return !isKnown(name) && name != result.Subject() && (needsLabel || d.isProperName(name))
 	}
 
 	target := checks.ParseTargetName(whole)
-	switch portNumber, _, _ := strings.Cut(target.Port, "/"); {
-	case target.Port != "":
-		if isKnown(target.Node) && isKnown(portNumber) {
+	if target.Port != "" {
+		number := target.Port[:strings.IndexAny(target.Port+" ", "/ ")]
+		switch isFile := path.IsAbs(whole) || result.moduleDefinition().SharedFiles; {
+		case isKnown(target.Node) && isKnown(number):
 			return ""
+		case len(line.targets) > 1 || line.isBareReason():
+			return whole
+		case isFile && isKnown(target.Node):
+			return "line " + number
+		case isFile:
+			return target.Node + ", line " + number
+		case isKnown(target.Node):
+			return "port " + target.Port
 		}
 		return whole
-	case !isMissing(target.Node):
-		target.Node = ""
 	}
 
+	if !isMissing(target.Node) {
+		target.Node = ""
+	}
 	if !isMissing(target.Service) {
 		target.Service = ""
 	}
@@ -75,39 +137,95 @@ func (d describer) isProperName(name string) bool {
 	return d.shortNames[name] != "" || strings.ContainsAny(name, "./[") || isOneWord && strings.ContainsAny(name, "-_0123456789")
 }
 
-// reportingNodesSuffix returns a suffix that names the nodes which reported a problem, such as " (on all 15 nodes)",
-// or "" if the reader knows them.
-func (d describer) reportingNodesSuffix(line *entryLine, maxNames int) string {
-	var parts []string
-	switch nodes := d.unnamedReportingNodes(line, maxNames); {
-	case nodes == "":
-	case line.isLocalFault():
-		parts = append(parts, "on "+nodes)
-	case len(line.vantages) > maxNamesInSummary && !d.isVerbose && !d.areAllObservedNodes(line.vantages):
-		parts = append(parts, "from "+english.Count(len(line.vantages), "node"))
-	default:
-		parts = append(parts, "from "+nodes)
-	}
-	if line.similarNodes != nil {
-		parts = append(parts, "similar on "+d.formatReportingNodes(line.similarNodes, maxNames))
-	}
-
-	if parts == nil {
+// similarNodesSuffix returns a clause about the nodes for which the line is only an example, or "".
+func (d describer) similarNodesSuffix(line *entryLine, maxNames int) string {
+	others := xslices.Filter(line.similarNodes, func(node string) bool { return node != line.vantages[0] })
+	if len(others) == 0 {
 		return ""
 	}
-	return " (" + strings.Join(parts, "; ") + ")"
+
+	nodes := listWithAnd(xslices.Map(others, d.ShortName), maxNames)
+	if len(others) > maxNamesInSummary && d.areAllObservedNodes(line.similarNodes) {
+		nodes = "all other nodes"
+	}
+	return "; " + nodes + english.ByCount(len(others), " has", " have") + " a similar problem"
 }
 
-// unnamedReportingNodes returns the nodes that reported the line. It returns "" if only one node ran probes, or if the
-// message names them.
-func (d describer) unnamedReportingNodes(line *entryLine, maxNames int) string {
-	isNamed := line.results[0].isSelfReported && strings.Contains(line.message, onSomeNode)
-	if len(line.vantages) == 1 {
-		isNamed = mentionsName(d.messageWithTargets(line, maxNames), line.vantages[0])
-	}
-
-	if isNamed {
+// witnessSuffix returns a suffix such as ", as seen from mta2" for a problem that nodes have found elsewhere than on
+// themselves. It returns "" if the reader does not need those nodes.
+func (d describer) witnessSuffix(line *entryLine, maxNames int) string {
+	witnesses := d.formatWitnesses(line.vantages, maxNames)
+	if witnesses == "" || line.isLocalFault() || line.isBareReason() || !d.needsWitnesses(line, maxNames) {
 		return ""
 	}
-	return d.formatReportingNodes(line.vantages, maxNames)
+	return ", as seen from " + witnesses
+}
+
+// needsWitnesses reports whether it matters which nodes saw the problem. It does for a connection, and for a problem that
+// another node did not see. If several nodes agree about anything else, the fault is not on the way to it.
+func (d describer) needsWitnesses(line *entryLine, maxNames int) bool {
+	if len(line.vantages) == 1 {
+		return !mentionsName(d.sentence(line, maxNames), line.vantages[0])
+	}
+
+	isConnection := checks.ParseTargetName(line.targets[0]).Port != ""
+	return d.isVerbose || isConnection || d.verdictCounts[line.results[0].ref()] > len(line.vantages)
+}
+
+// formatWitnesses is like formatReportingNodes, but only counts a part of the platform that is more than a few nodes.
+func (d describer) formatWitnesses(vantages []string, maxNames int) string {
+	nodes := d.formatReportingNodes(vantages, maxNames)
+	if nodes != "" && len(vantages) > maxNamesInSummary && !d.isVerbose && !d.areAllObservedNodes(vantages) {
+		return english.Count(len(vantages), "node")
+	}
+	return nodes
+}
+
+// describeUndecided returns which checks have no result, and the reason of the first line.
+func (d describer) describeUndecided(lines []*entryLine, maxNames int) string {
+	first := lines[0]
+	ids := xslices.SortedUnique(xslices.Map(lines, func(line *entryLine) string { return line.check }))
+
+	text := english.Count(len(ids), "check")
+	if len(ids) <= maxNamesInSummary {
+		text = "the " + english.Named("check", ids)
+	}
+	text += english.ByCount(len(ids), " has", " have") + " no result"
+
+	var sameFor []string
+	if len(lines) == 1 {
+		switch place := d.missingPlace(first); {
+		case len(first.targets) > 1 && first.namesTarget():
+			sameFor = first.targets[1:]
+		case len(first.targets) > 1:
+			text += " for " + formatTargetList(first.targets, maxNames)
+		case place != "":
+			text += " for " + place
+		}
+	}
+
+	vantages := xslices.SortedUnique(xslices.Map(resultsOfLines(lines), func(result Result) string { return result.Vantage }))
+	nodes := d.formatWitnesses(vantages, maxNames)
+	if first.isLocalFault() {
+		nodes = d.formatReportingNodes(vantages, maxNames)
+	}
+	if nodes != "" && (len(vantages) > 1 || !mentionsName(text+" "+first.message, vantages[0])) {
+		text = "on " + nodes + ", " + text
+	}
+
+	text += " because " + first.message
+	if len(sameFor) > 0 {
+		text += "; the same applies to " + formatTargetList(sameFor, maxNames)
+	}
+	return text
+}
+
+// listCheckedTargets returns the targets of a line whose message stands in a heading, and the nodes that checked them.
+func (d describer) listCheckedTargets(line *entryLine, maxNames int) string {
+	text := formatTargetList(line.targets, maxNames)
+	nodes := d.formatReportingNodes(line.vantages, maxNames)
+	if nodes == "" || len(line.vantages) == 1 && mentionsName(text, line.vantages[0]) {
+		return text
+	}
+	return strings.TrimSpace(text + " on " + nodes)
 }

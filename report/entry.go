@@ -32,15 +32,6 @@ type relatedLine struct {
 	relation incident.Relation
 }
 
-// relationLabels holds the words that stand before a related line.
-var relationLabels = map[incident.Relation]string{
-	incident.Cause:     "also",
-	incident.SameError: "same error",
-	incident.Related:   "with it",
-	incident.Outage:    "outage",
-	incident.Unknown:   "unknown",
-}
-
 // newEntries returns an entry for each incident of the results.
 func newEntries(incidents []incident.Incident, results []Result) []*problemEntry {
 	return xslices.Map(incidents, func(source incident.Incident) *problemEntry { return newEntry(source, results) })

@@ -3,21 +3,34 @@ package report
 // This file selects what the terminal and Markdown show between the heading of an entry and its fix.
 
 import (
+	"cmp"
 	"slices"
-	"strings"
+	"strconv"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis"
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // detailRows returns the rows between the heading of an entry and its fix.
 func (d describer) detailRows(entry *problemEntry) []detailRow {
-	return append(d.factRows(entry), d.consequenceRows(entry)...)
+	rows := d.factRows(entry)
+	for _, risk := range d.describeRisks(entry) {
+		rows = append(rows, detailRow{label: labelEffect, text: risk})
+	}
+
+	if blocked := entry.blockedCheckIDs(); len(blocked) > 0 && d.isVerbose {
+		rows = append(rows, detailRow{label: labelEffect, text: "this blocks the " + english.Named("check", blocked)})
+	}
+	if why := entry.whyItMatters(); why != "" {
+		rows = append(rows, detailRow{label: labelWhy, text: why})
+	}
+	return rows
 }
 
-// factRows returns the entry's causes, its evidence and its related problems.
+// factRows returns the entry's causes, its evidence, its related problems, and last their effects.
 func (d describer) factRows(entry *problemEntry) []detailRow {
 	evidence := entry.sharedEvidence()
 	if entry.isConsequence() {
@@ -31,10 +44,10 @@ func (d describer) factRows(entry *problemEntry) []detailRow {
 
 	var rows []detailRow
 	if head := entry.omittedHead; head != nil {
-		rows = append(rows, detailRow{label: "part of", text: head.check + "  " + d.describeLine(head, maxNamesInList)})
+		rows = append(rows, detailRow{label: labelCause, text: d.describeLine(head, maxNamesInList), check: head.check})
 	}
 	for _, cause := range entry.rootCauses {
-		rows = append(rows, detailRow{label: "cause", text: cause})
+		rows = append(rows, detailRow{label: labelCause, text: cause})
 	}
 
 	if entry.headline().Status != checks.Unknown || d.isVerbose {
@@ -46,25 +59,11 @@ func (d describer) factRows(entry *problemEntry) []detailRow {
 	if row, ok := entry.errorLinesRow(); ok && !d.hidesErrorLines {
 		rows = append(rows, row)
 	}
-	return append(rows, d.limitRows(d.relatedRows(entry, d.limit(maxNamesInList)))...)
-}
+	rows = append(rows, d.limitRows(d.relatedRows(entry, d.limit(maxNamesInList)))...)
 
-// consequenceRows returns why the problem matters, what it puts at risk, and the checks that it blocks.
-func (d describer) consequenceRows(entry *problemEntry) []detailRow {
-	why := detailRow{label: "why", text: entry.whyItMatters()}
-	risk := detailRow{label: "risk", text: strings.Join(d.describeRisks(entry), "; ")}
-	blocks := detailRow{label: "blocks"}
-
-	switch blocked := entry.blockedCheckIDs(); {
-	case len(blocked) == 0:
-	case d.isVerbose:
-		blocks.text = english.List(blocked)
-	case why.text == "":
-		blocks.text = english.Count(len(blocked), "check")
-	default:
-		why.text += " Blocks " + english.Count(len(blocked), "check") + "."
-	}
-	return slices.DeleteFunc([]detailRow{why, risk, blocks}, func(row detailRow) bool { return row.text == "" })
+	isEffect := func(row detailRow) bool { return row.label == labelEffect }
+	effects := xslices.Filter(rows, isEffect)
+	return append(slices.DeleteFunc(rows, isEffect), effects...)
 }
 
 // limitRows returns as many of the rows as an entry may have, and then counts the rest.
@@ -73,5 +72,94 @@ func (d describer) limitRows(rows []detailRow) []detailRow {
 	if len(rows) <= limit {
 		return rows
 	}
-	return append(rows[:limit], detailRow{label: relationLabels[incident.Related], text: english.AndMore(len(rows) - limit)})
+	return append(rows[:limit], detailRow{label: rows[limit-1].label, text: english.AndMore(len(rows) - limit)})
+}
+
+// relatedRows returns a row for each line below the entry's headline, with up to maxNames names in each list.
+// The units that have the headline's error share one row.
+func (d describer) relatedRows(entry *problemEntry, maxNames int) []detailRow {
+	var rows []detailRow
+	for _, relation := range incident.Relations {
+		lines := entry.linesRelatedAs(relation)
+		if relation == incident.SameError && len(lines) > 0 {
+			rows = append(rows, detailRow{label: labelAlso, text: "the same error affects " + d.listTargets(resultsOfLines(lines), maxNames)})
+			continue
+		}
+
+		label := labelAlso
+		if relation == incident.Outage || relation == incident.Unknown {
+			label = labelEffect
+		}
+
+		if len(lines) > maxNames {
+			lines = summarizeLocalFaults(lines)
+		}
+		for _, alike := range d.groupByBareReason(lines) {
+			if line := alike[0]; len(alike) == 1 {
+				text := d.describeLine(line, maxNames) + d.otherCausesSuffix(entry.otherCausesOf(line), maxNames)
+				rows = append(rows, detailRow{label: label, text: text, check: line.check})
+			} else {
+				rows = append(rows, detailRow{label: label, text: d.describeUndecided(alike, maxNames)})
+			}
+		}
+	}
+	return rows
+}
+
+// groupByBareReason puts the lines that give the same bare reason into one group, unless the page is verbose.
+func (d describer) groupByBareReason(lines []*entryLine) [][]*entryLine {
+	return xslices.JoinByKeys(lines, func(line *entryLine) []string {
+		if d.isVerbose || !line.isBareReason() {
+			return nil
+		}
+		return []string{line.message}
+	})
+}
+
+// listTargets returns the targets of the results. It names each service once, and then the nodes if there are several.
+func (d describer) listTargets(results []Result, maxNames int) string {
+	var names, nodes []string
+	for _, result := range results {
+		names = append(names, cmp.Or(checks.ParseTargetName(result.Target).Service, result.Target))
+		nodes = append(nodes, cmp.Or(result.node, result.Vantage))
+	}
+
+	text := listWithAnd(xslices.SortedUnique(names), maxNames)
+	nodes = xslices.SortedUnique(nodes)
+	isNamed := xslices.All(nodes, func(node string) bool { return mentionsName(text, node) })
+	if where := d.formatReportingNodes(nodes, maxNames); where != "" && !isNamed {
+		text += " on " + where
+	}
+	return text
+}
+
+// otherCausesOf returns the root causes of a related outage that the entry does not list.
+func (e *problemEntry) otherCausesOf(line *entryLine) []string {
+	var causes []string
+	for _, result := range line.results {
+		causes = append(causes, result.rootCauses...)
+	}
+	if len(causes) == 0 {
+		return nil
+	}
+
+	isListed := map[string]bool{}
+	for _, result := range e.allResults() {
+		isListed[result.ref().String()] = true
+	}
+	return xslices.Filter(xslices.SortedUnique(causes), func(cause string) bool { return !isListed[cause] })
+}
+
+// otherCausesSuffix returns a suffix such as " (also caused by problem 2)", or "" if there are no causes. It uses their
+// checks and targets unless all of them have a numbered entry.
+func (d describer) otherCausesSuffix(causes []string, maxNames int) string {
+	if len(causes) == 0 {
+		return ""
+	}
+
+	names := listWithAnd(causes, maxNames)
+	if numbers := xslices.SortedUnique(xslices.Map(causes, func(cause string) int { return d.entryNumbers[cause] })); numbers[0] > 0 {
+		names = english.ByCount(len(numbers), "problem ", "problems ") + listWithAnd(xslices.Map(numbers, strconv.Itoa), maxNames)
+	}
+	return " (also caused by " + names + ")"
 }

@@ -3,7 +3,6 @@ package report
 // This file words an entry as one line, for the summaries of the terminal and Markdown.
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -16,26 +15,17 @@ import (
 // maxNamesInSummary is how many targets or nodes a summary names before it counts the rest.
 const maxNamesInSummary = 2
 
-// summarizeEntry returns what is wrong and where. The faulty nodes come first, because the end may be cut off.
+// summarizeEntry returns what is wrong and where, and counts the messages that it leaves out.
 func (d describer) summarizeEntry(entry *problemEntry) string {
 	lines := summarizeLocalFaults(entry.lines)
 	first := lines[0]
-	if entry.status == checks.Unknown && (entry.headline().Reason != "" || !entry.hasSingleCheck()) {
+	if entry.status == checks.Unknown && (first.isBareReason() || !entry.hasSingleCheck()) {
 		return d.summarizeUndecidedChecks(entry)
 	}
 
-	text := d.messageWithTargets(first, maxNamesInSummary)
-
-	switch nodes := d.unnamedReportingNodes(first, maxNamesInSummary); {
-	case nodes == "":
-	case first.isLocalFault():
-		text = "on " + nodes + ", " + text
-	case len(first.vantages) == 1: // The fault may lie on the path from that node.
-		text += " (from " + nodes + ")"
-	}
-
-	if first.similarNodes != nil {
-		text += " (similar on " + d.formatReportingNodes(first.similarNodes, maxNamesInSummary) + ")"
+	text := d.sentence(first, maxNamesInSummary)
+	if len(first.vantages) == 1 { // The fault may lie on the path from that node.
+		text += d.witnessSuffix(first, maxNamesInSummary)
 	}
 	return strings.TrimSpace(entry.dangerMark() + " " + text + similarSuffix(len(lines)-1))
 }
@@ -45,24 +35,18 @@ func similarSuffix(omitted int) string {
 	if omitted == 0 {
 		return ""
 	}
-	return fmt.Sprintf(" (and %d similar)", omitted)
+	return " (and " + english.Count(omitted, "similar problem") + ")"
 }
 
 // summarizeUndecidedChecks returns the first reason for which the entry's checks are unknown, and counts the others.
 func (d describer) summarizeUndecidedChecks(entry *problemEntry) string {
-	ids := xslices.SortedUnique(xslices.Map(entry.lines, func(line *entryLine) string { return line.check }))
-	subject := fmt.Sprintf("%d checks", len(ids))
-	if len(ids) <= maxNamesInSummary {
-		subject = english.List(ids)
-	}
-
-	vantages := xslices.SortedUnique(xslices.Map(entry.results(), func(result Result) string { return result.Vantage }))
-	if nodes := d.formatReportingNodes(vantages, maxNamesInSummary); nodes != "" {
-		subject += " on " + nodes
-	}
+	text := d.describeUndecided(entry.lines, maxNamesInSummary)
 
 	reasons := xslices.SortedUnique(xslices.Map(entry.results(), func(result Result) string { return result.wording().Statement().Message }))
-	return "no result for " + subject + ", because " + entry.lines[0].message + similarSuffix(len(reasons)-1)
+	if len(reasons) > 1 {
+		text += ", and for " + english.Count(len(reasons)-1, "other reason")
+	}
+	return text
 }
 
 // summarizeFix returns the distinct sentences of a fix, without its commands and lists.

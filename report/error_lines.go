@@ -8,9 +8,6 @@ import (
 	"strings"
 )
 
-// errorLinesLabel stands before the error lines of an entry.
-const errorLinesLabel = "logged"
-
 // errorLinesRow returns the error lines of the headline, or else of the first other result of the incident that has
 // any. The lines of another unit follow its name. It returns false if there are no lines.
 func (e *problemEntry) errorLinesRow() (detailRow, bool) {
@@ -29,5 +26,5 @@ func (e *problemEntry) errorLinesRow() (detailRow, bool) {
 	if len(source.units) > 0 && !slices.Contains(e.headline().units, source.units[0]) {
 		lines = append([]string{"by " + source.units[0] + ":"}, lines...)
 	}
-	return detailRow{label: errorLinesLabel, text: strings.Join(lines, "\n"), isVerbatim: true}, true
+	return detailRow{label: labelLogged, text: strings.Join(lines, "\n"), isVerbatim: true}, true
 }

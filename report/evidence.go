@@ -8,14 +8,31 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
 
 // A detailRow is a labelled piece of text below the heading of an entry.
 type detailRow struct {
 	label, text string
-	isVerbatim  bool // the text is a value that may be copied, so it is never wrapped
+	check       string // the check whose finding the text is, if that is not the entry's headline
+	isVerbatim  bool   // the text is a value or another program's output, and not a sentence of ours
 }
+
+// These are the labels of an entry. Any other evidence has its own name as its label.
+const (
+	labelCause    = "cause"
+	labelFound    = "found"
+	labelExpected = "expected"
+	labelLogged   = "logged"
+	labelAlso     = "also"
+	labelEffect   = "effect"
+	labelWhy      = "why"
+	labelFix      = "fix"
+)
+
+// textWithCheck returns the row's text, followed by its check if it has one.
+func (r detailRow) textWithCheck() string { return withCheckTag(r.text, r.check) }
 
 // The evidence keys that [checks.Finding.Got], [checks.Finding.Want] and [checks.Finding.WithAnswerSample] set.
 const (
@@ -24,14 +41,17 @@ const (
 	evidenceAnswer = "answer"
 )
 
+// evidenceStops is the key of the evidence that says what an outage has stopped.
+const evidenceStops = "stops"
+
 // comparedEvidenceKeys lists the evidence that is shown first, and even without --verbose.
 var comparedEvidenceKeys = []string{evidenceGot, evidenceWant, evidenceAnswer}
 
 // evidenceLabels holds the labels of the keys that scripts rely on, but that would mislead a reader. Any other key is its
 // own label. The key "down" also lists cluster members that run but cannot take over.
 var evidenceLabels = map[string]string{
-	evidenceGot:        "found",
-	evidenceWant:       "expected",
+	evidenceGot:        labelFound,
+	evidenceWant:       labelExpected,
 	"down":             "not ready",
 	"missing from Isr": "out of sync",
 }
@@ -54,16 +74,19 @@ func foundAndExpectedRows(evidence map[string]string) []detailRow {
 func allEvidenceRows(evidence map[string]string) []detailRow {
 	rows := foundAndExpectedRows(evidence)
 	for _, key := range slices.Sorted(maps.Keys(evidence)) {
-		if !slices.Contains(comparedEvidenceKeys, key) {
+		switch {
+		case key == evidenceStops:
+			rows = append(rows, detailRow{label: labelEffect, text: "this stops " + evidence[key]})
+		case !slices.Contains(comparedEvidenceKeys, key):
 			rows = append(rows, detailRow{label: evidenceLabel(key), text: evidence[key], isVerbatim: true})
 		}
 	}
 	return rows
 }
 
-// withoutRepeatedValues returns the evidence without the found and the expected value, where the message has them.
-// An expected value in plain words, such as "running", only restates the complaint. It stays only beside a short found
-// value, with which it shares a line.
+// withoutRepeatedValues returns the evidence without the found and the expected value, where they only restate the
+// message. That holds for words that the message has, and for plain words that say that something is absent, such as "no
+// response". An expected value in plain words, such as "running", means something only beside a found one.
 func withoutRepeatedValues(evidence map[string]string, message string) map[string]string {
 	kept := maps.Clone(evidence)
 	for _, key := range []string{evidenceGot, evidenceWant} {
@@ -72,13 +95,16 @@ func withoutRepeatedValues(evidence map[string]string, message string) map[strin
 		}
 	}
 
-	const maxPairLength = 58
-	isShortPair := kept[evidenceGot] != "" && len(kept[evidenceGot]+kept[evidenceWant]) <= maxPairLength
-	if !isShortPair && !strings.ContainsAny(kept[evidenceWant], "0123456789=:/._") {
+	if absencePattern.MatchString(kept[evidenceGot]) {
+		delete(kept, evidenceGot)
+	}
+	if kept[evidenceGot] == "" && !strings.ContainsAny(kept[evidenceWant], "0123456789=:/._") {
 		delete(kept, evidenceWant)
 	}
 	return kept
 }
+
+var absencePattern = lazyregexp.New(`^(none|nothing|missing|not? [a-z]+)$`)
 
 // hasWordsInOrder reports whether the words of the value all occur in the text, in the same order.
 func hasWordsInOrder(text, value string) bool {

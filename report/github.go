@@ -58,7 +58,7 @@ func (d describer) githubAnnotationArguments(entry *problemEntry) string {
 		message += fmt.Sprintf("\nand %d more", len(lines)-1)
 	}
 	for _, row := range d.relatedRows(entry, maxNamesInList) {
-		message += "\n" + row.label + ": " + row.text
+		message += "\n" + row.label + ": " + row.textWithCheck()
 	}
 	if why := entry.whyItMatters(); why != "" {
 		message += "\nwhy: " + why

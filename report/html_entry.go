@@ -26,7 +26,7 @@ type htmlEntry struct {
 
 	Heading       string
 	Check         string   // the check's ID; empty if the entry covers several checks
-	VantageSuffix string   // names the nodes that reported the problem
+	Suffix        string   // names the nodes that saw the problem, and counts the other messages
 	Why           string   // one sentence on why the problem matters
 	BlockedChecks []string // the checks that the problem blocks
 	Risks         []string // what the problem means for the redundancy of clusters
@@ -74,9 +74,9 @@ func newHTMLStep(step checks.Step) htmlStep {
 
 // An htmlListItem is one item of a list on the page.
 type htmlListItem struct {
-	Status               checks.Status
-	Check, Text, Vantage string
-	Evidence             []htmlEvidence
+	Status      checks.Status
+	Check, Text string
+	Evidence    []htmlEvidence
 }
 
 // An htmlEvidence is one named piece of evidence, split into lines.
@@ -91,7 +91,7 @@ func newHTMLEvidence(evidence map[string]string) []htmlEvidence {
 
 func newHTMLRows(rows []detailRow) []htmlEvidence {
 	return xslices.Map(rows, func(row detailRow) htmlEvidence {
-		return htmlEvidence{Name: row.label, Lines: strings.Split(row.text, "\n")}
+		return htmlEvidence{Name: row.label, Lines: strings.Split(row.textWithCheck(), "\n")}
 	})
 }
 
@@ -110,7 +110,7 @@ func (p *htmlPage) newHTMLEntry(entry *problemEntry) *htmlEntry {
 		Status:        entry.status,
 		Number:        entry.number,
 		IsOpen:        entry.status == checks.Fail || p.Summary.Fail == 0,
-		Heading:       strings.TrimSpace(entry.dangerMark() + " " + p.messageWithTargets(first, maxPreviewItems)),
+		Heading:       strings.TrimSpace(entry.dangerMark() + " " + p.sentence(first, maxPreviewItems)),
 		Check:         first.check,
 		Evidence:      newHTMLEvidence(sharedEvidence),
 		Why:           entry.whyItMatters(),
@@ -121,15 +121,12 @@ func (p *htmlPage) newHTMLEntry(entry *problemEntry) *htmlEntry {
 	}
 
 	switch {
-	case len(entry.lines) == 1:
-		prepared.VantageSuffix = p.reportingNodesSuffix(first, maxPreviewItems)
 	case entry.hasSingleCheck():
-		prepared.VantageSuffix = fmt.Sprintf("%s and %d similar",
-			p.reportingNodesSuffix(first, maxPreviewItems), len(entry.lines)-1)
+		prepared.Suffix = p.witnessSuffix(first, maxPreviewItems) + similarSuffix(len(entry.lines)-1)
 	case entry.isOutage():
-		prepared.VantageSuffix = fmt.Sprintf(" and %d more with the same cause", len(entry.lines)-1)
+		prepared.Suffix = fmt.Sprintf(" (and %d more with the same cause)", len(entry.lines)-1)
 	default: // The entry covers several checks that are unknown for the same reason, so that reason is the heading.
-		prepared.Heading = first.message
+		prepared.Heading = p.summarizeEntry(entry)
 		prepared.Check = ""
 	}
 
@@ -192,7 +189,7 @@ func (p *htmlPage) listItemForLine(entry *problemEntry, line *entryLine) htmlLis
 	case entry.isOutage():
 		return htmlListItem{Check: line.check, Text: p.describeLine(line, maxNamesInList)}
 	}
-	return htmlListItem{Check: line.check, Text: p.describeLine(line.withTargetsOnly(maxNamesInList), maxNamesInList)}
+	return htmlListItem{Check: line.check, Text: p.listCheckedTargets(line, maxNamesInList)}
 }
 
 // listItemForResult returns the list item for one of an entry's results.
@@ -201,14 +198,7 @@ func (p *htmlPage) listItemForResult(result Result, sharedEvidence map[string]st
 	evidence := maps.Clone(result.Evidence)
 	maps.DeleteFunc(evidence, func(name, value string) bool { return sharedEvidence[name] == value })
 
-	item := htmlListItem{
-		Text:     p.messageWithTargets(&entryLine{message: result.Message, targets: []string{result.Target}, results: []Result{result}}, 1),
-		Evidence: newHTMLEvidence(evidence),
-	}
-	if len(p.Run.Vantages) > 1 {
-		item.Vantage = result.Vantage
-	}
-	return item
+	return htmlListItem{Text: p.describeLine(mergeAcrossNodes([]Result{result})[0], 1), Evidence: newHTMLEvidence(evidence)}
 }
 
 // allEntries returns the entries of all sections, the most urgent first.
@@ -246,6 +236,3 @@ func (p *htmlPage) assignEntryIDs() {
 
 // CauseNames returns the names of the findings that caused this problem. They have no entry, because they are waived.
 func (e *htmlEntry) CauseNames() []string { return e.entry.rootCauses }
-
-// IsLocalFault reports whether the problem is a fault of the reporting nodes themselves.
-func (e *htmlEntry) IsLocalFault() bool { return e.entry.lines[0].isLocalFault() }

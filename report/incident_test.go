@@ -62,7 +62,7 @@ func outlineEntries(report Report) []string {
 	return xslices.Map(report.overview().entries(), func(entry *problemEntry) string {
 		outline := fmt.Sprintf("%s %s", entry.status, entry.lines[0].check)
 		for _, line := range entry.related {
-			outline += fmt.Sprintf(", %s %s", relationLabels[line.relation], line.check)
+			outline += fmt.Sprintf(", %s %s", line.relation, line.check)
 		}
 		return outline
 	})
@@ -92,15 +92,15 @@ func TestIncidents(t *testing.T) {
 	}{
 		"a warning that explains a unit heads its failure and its outage": {
 			[]checks.Finding{slapd, log, withRootCause(lookups, slapd)},
-			[]string{"fail services.logs, with it services.units, outage mail.lookups"},
+			[]string{"fail services.logs, related services.units, outage mail.lookups"},
 		},
 		"a warning that explains nothing does not": {
 			[]checks.Finding{problemOfUnit(checks.Warn, "services.logs", "slow", "slapd"), slapd},
-			[]string{"fail services.units, with it services.logs"},
+			[]string{"fail services.units, related services.logs"},
 		},
 		"a failure explains better than a warning, and both keep their fixes": {
 			[]checks.Finding{slapd, log, explanationOfUnit(checks.Fail, "certificate.key", "/slapd.crt", "slapd")},
-			[]string{"fail certificate.key, also services.logs, with it services.units"},
+			[]string{"fail certificate.key, cause services.logs, related services.units"},
 		},
 		"an explanation without a failure stays a warning": {[]checks.Finding{log}, []string{"warn services.logs"}},
 		"a waived failure does not make it one":            {[]checks.Finding{waived(slapd), log}, []string{"warn services.logs"}},
@@ -110,11 +110,11 @@ func TestIncidents(t *testing.T) {
 		},
 		"the same incident on two nodes": {
 			[]checks.Finding{slapd, failedUnit("slapd", "svc2"), log, onSvc2(log)},
-			[]string{"fail services.logs, with it services.units"},
+			[]string{"fail services.logs, related services.units"},
 		},
 		"the cause of a unit's failure heads what its log says": {
 			[]checks.Finding{disk, withRootCause(slapd, disk), log},
-			[]string{"fail storage.space, also services.logs"},
+			[]string{"fail storage.space, cause services.logs"},
 		},
 		"but not an unrelated warning of the unit": {
 			[]checks.Finding{disk, withRootCause(slapd, disk), problemOfUnit(checks.Warn, "services.logs", "slow", "slapd")},
@@ -126,21 +126,21 @@ func TestIncidents(t *testing.T) {
 				problemOfUnit(checks.Fail, "mesh.services", "proxy", "nginx"),
 				problemOfUnit(checks.Unknown, "certificate.served", "443", "nginx"),
 			},
-			[]string{"fail services.ports, with it mesh.services, unknown certificate.served"},
+			[]string{"fail services.ports, related mesh.services, unknown certificate.served"},
 		},
 		"errors that differ in the unit's own name": {
 			[]checks.Finding{
 				failedUnit("files-sidecar", "svc1", fmt.Sprintf(acl, "files")),
 				failedUnit("tasks-sidecar", "svc2", fmt.Sprintf(acl, "tasks")),
 			},
-			[]string{"fail services.units, same error services.units"},
+			[]string{"fail services.units, same-error services.units"},
 		},
 		"errors that differ in time, process and order": {
 			[]checks.Finding{
 				failedUnit("files", "svc1", "2026/01/02 03:04:05 [emerg] 12#12: no token", "exiting"),
 				failedUnit("tasks", "svc1", "exiting", "2026/01/02 03:04:59 [emerg] 345#345: no token"),
 			},
-			[]string{"fail services.units, same error services.units"},
+			[]string{"fail services.units, same-error services.units"},
 		},
 		"errors that differ in a port": {
 			[]checks.Finding{failedUnit("files", "svc1", "port 5432 refused"), failedUnit("tasks", "svc1", "port 389 refused")},
@@ -164,7 +164,7 @@ func TestIncidents(t *testing.T) {
 		},
 		"a warning whose declared cause has failed": {
 			[]checks.Finding{disk, newFinding(checks.Warn, "mail.queue", "queue", "it grows").CausedBy(refOf(disk))},
-			[]string{"fail storage.space, with it mail.queue"},
+			[]string{"fail storage.space, related mail.queue"},
 		},
 		"an unknown whose reason is on the screen": {
 			[]checks.Finding{dkim.CausedBy(refOf(ldap)), ldap},

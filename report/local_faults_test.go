@@ -36,10 +36,10 @@ func renderOnScreen(t *testing.T, s scenario) string {
 
 func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 	fixture := localFaultScenario(func(string) checks.Remedy { return remedyHere("echo 'it' > /etc/x").Repeatable() })
-	const once = "the clock of the node is not synchronised (on all 15 nodes)"
+	const once = "on all 15 nodes, the clock of the node is not synchronised [clock.synchronized]"
 	got := renderOnScreen(t, fixture)
 	assert.Contains(t, got, "NOT READY: 1 problem")
-	assert.Contains(t, got, "clock.synchronized  "+once)
+	assert.Contains(t, got, " 1. ✗ "+once)
 	assert.Regexp(t, `Run on all 15 nodes:\n +echo 'it' > /etc/x\n`, got)
 
 	for i := range fixture.findings {
@@ -98,14 +98,13 @@ func TestEveryFormatNamesTheNode(t *testing.T) {
 	fixture := scenario{run: newRun(platformNodes...)}
 	fixture.add(withVantage("mta2", newFinding(checks.Fail, "system.tools", "python3", "python3 is missing")))
 
-	const want = "python3 is missing (on mta2)"
+	const want = "on mta2, python3 is missing"
 	assert.Contains(t, renderOnScreen(t, fixture), want)
 
 	for _, format := range []func(io.Writer, Report) error{
 		WriteMarkdown, WriteGitHub, WriteNagios, WriteCheckmk, WriteHTML,
 	} {
-		assert.Contains(t, strings.ReplaceAll(render(t, format, fixture.report(Options{})), `<span class="soft">`, ""),
-			want)
+		assert.Contains(t, render(t, format, fixture.report(Options{})), want)
 	}
 }
 
@@ -135,11 +134,11 @@ func TestTheSameLineAtAnotherNumberIsOneCause(t *testing.T) {
 
 	got := render(t, WriteNagios, fixture.report(Options{}))
 	assert.Contains(t, got, "1 problem;")
-	assert.Contains(t, got, "/etc/hosts:1: the name comes first (on svc1; similar on all 15 nodes)")
+	assert.Contains(t, got, "on svc1, the name comes first (/etc/hosts, line 1); all other nodes have a similar problem")
 }
 
 func TestATargetWithinAWordIsNamed(t *testing.T) {
 	s := scenario{run: newRun("svc1")}
 	s.add(newFinding(checks.Fail, "site.command", "port", "no report"))
-	assert.Contains(t, renderOnScreen(t, s), "port: no report")
+	assert.Contains(t, renderOnScreen(t, s), "the custom check port reported: no report")
 }

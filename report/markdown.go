@@ -124,7 +124,7 @@ func (w *markdownWriter) writeEntry(entry *problemEntry) {
 
 // writeDetail writes a row as the item of a list. A value is code, so that it can be copied and is never a link.
 func (w *markdownWriter) writeDetail(row detailRow) {
-	text := escapeMarkdown(row.text)
+	text := escapeMarkdown(row.textWithCheck())
 	if row.isVerbatim {
 		text = strings.Join(xslices.Map(strings.Split(row.text, "\n"), func(line string) string {
 			fence := fenceFor(line, "`")

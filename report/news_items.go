@@ -51,6 +51,7 @@ func ListNews(report Report, changes []Change) []news.Item {
 
 	page := newTerminalPage(report, terminal.Terminal{Width: terminal.DefaultWidth})
 	page.hidesErrorLines = true
+	page.entryNumbers = nil
 	results, incidents := report.Findings, report.overview().incidents
 	changeOf := func(member incident.Member) Change { return open[results[member.Finding].Key()] }
 
@@ -120,11 +121,11 @@ func newItem(changes []Change) news.Item {
 
 // describeOpenEntry returns the entry's messages and evidence, one a line.
 func (p *terminalPage) describeOpenEntry(entry *problemEntry) string {
-	describe := func(line *entryLine) string { return p.lineText(line) + " (" + line.check + ")" }
+	describe := func(line *entryLine) string { return withCheckTag(p.lineText(line), line.check) }
 	lines := english.Truncate(xslices.Map(summarizeLocalFaults(entry.lines), describe), maxItemsPerEntry)
 
 	for _, row := range p.factRows(entry) {
-		lines = append(lines, strings.TrimPrefix(row.label+": "+row.text, ": "))
+		lines = append(lines, row.label+": "+row.textWithCheck())
 	}
 	return strings.Join(lines, "\n")
 }
@@ -160,7 +161,7 @@ func (p *terminalPage) describeFix(entry *problemEntry) string {
 func describePastEntry(changes []Change, passMessage string) string {
 	lead := changes[0]
 	if lead.Kind == ChangeWaived {
-		return lead.Message + " (" + lead.Check + ")\n" + lead.Waived.String()
+		return withCheckTag(lead.Message, lead.Check) + "\n" + lead.Waived.String()
 	}
 
 	var lines []string
@@ -170,7 +171,7 @@ func describePastEntry(changes []Change, passMessage string) string {
 
 	// The old message is in the present tense, and may be all that a phone shows.
 	label := map[ChangeKind]string{ChangeFixed: "no longer true: ", ChangeGone: "no longer found: ", ChangeUnchecked: "last found: "}[lead.Kind]
-	before := label + lead.Message + similarSuffix(countPeers(changes)-1) + " (" + lead.Check + ")"
+	before := label + withCheckTag(lead.Message+similarSuffix(countPeers(changes)-1), lead.Check)
 	return strings.Join(append(lines, before), "\n")
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/incident"
+	"carbonio-check/internal/x/xslices"
 )
 
 // An overview holds the conclusions of a report. The formats share it, and must not modify it.
@@ -25,6 +26,10 @@ type overview struct {
 
 	// entriesByKey maps each listed or blocked result to its entry.
 	entriesByKey map[string]*problemEntry
+	// numbersByRef maps the check and target of each listed result to the number of its entry.
+	numbersByRef map[string]int
+	// verdictCounts holds, for the check and target of each problem, how many nodes have a verdict on them.
+	verdictCounts map[Ref]int
 }
 
 // An overviewSection is a section of a report with its entries.
@@ -99,6 +104,8 @@ func newOverview(report Report) *overview {
 		waivedOutages: newEntries(incidents.AcceptedOutages, results),
 		counts:        countEntries(incidents.Open),
 		entriesByKey:  map[string]*problemEntry{},
+		numbersByRef:  map[string]int{},
+		verdictCounts: countVerdictsOnProblems(results),
 	}
 
 	o.screenSubjects = totalsOnScreen(results, report.modules, o.subjects)
@@ -107,8 +114,27 @@ func newOverview(report Report) *overview {
 		for _, result := range slices.Concat(entry.consequences, entry.allResults()) {
 			o.entriesByKey[result.Key()] = entry
 		}
+		for _, result := range entry.allResults() {
+			o.numbersByRef[result.ref().String()] = entry.number
+		}
 	}
 	return o
+}
+
+func countVerdictsOnProblems(results []Result) map[Ref]int {
+	counts := map[Ref]int{}
+	for result := range xslices.Pointers(results) {
+		if result.hasProblemStatus() {
+			counts[result.ref()]++
+		}
+	}
+
+	for result := range xslices.Pointers(results) {
+		if result.Status == checks.Pass && counts[result.ref()] > 0 {
+			counts[result.ref()]++
+		}
+	}
+	return counts
 }
 
 func countEntries(incidents []incident.Incident) entryCounts {

@@ -70,7 +70,7 @@ func TestHintAtTheTestAccount(t *testing.T) {
 	}
 
 	r := withQuietClients(healthyScenario(), "no login")
-	assert.Regexp(t, `not seen +no login\n +\w.* `+hint+`\n.*READY`, render(t, terminalWriter(term), r))
+	assert.Regexp(t, `not seen +no login\n +\w.* `+hint+`\n\nREADY`, render(t, terminalWriter(term), r))
 
 	var changes strings.Builder
 	assert.NoError(t, WriteChanges(&changes, r, r.Run.Started, []Change{{Kind: ChangeFixed}}, term))
@@ -113,7 +113,7 @@ func TestRiskDoesNotRepeatTheProblem(t *testing.T) {
 		s.add(warning)
 	}
 
-	assert.Regexp(t, `risk +a failover is not assured for Consul and PostgreSQL\n`, renderOnScreen(t, s))
+	assert.Regexp(t, `effect +a failover is not assured for Consul and PostgreSQL\n`, renderOnScreen(t, s))
 }
 
 func TestClusterThatAnotherNodeConfirmsIsNotAtRisk(t *testing.T) {

@@ -33,7 +33,7 @@ func WriteScript(w io.Writer, report Report) error {
 	rules, describer := newAutomator(report, scriptFile), newDescriber(report)
 	for _, entry := range entriesInPlayOrder(report.Findings) {
 		for _, line := range entry.lines {
-			problem := describer.describeLine(line, maxNamesInList) + " (" + line.check + ")"
+			problem := withCheckTag(describer.describeLine(line, maxNamesInList), line.check)
 			for _, result := range line.results {
 				fixes.AddFix(problem, rules.automatedSteps(result))
 			}
@@ -41,7 +41,7 @@ func WriteScript(w io.Writer, report Report) error {
 	}
 
 	for _, entry := range report.overview().entries() {
-		problem := describer.summarizeEntry(entry) + " (" + entry.lines[0].check + ")"
+		problem := withCheckTag(describer.summarizeEntry(entry), entry.lines[0].check)
 		addManualPart(&fixes, problem, xslices.Map(entry.resultsToFix(), func(result Result) dividedRemedy {
 			return rules.divide(result, result.Steps)
 		}))

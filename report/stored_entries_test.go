@@ -35,7 +35,7 @@ func readEdited(t *testing.T, report Report, old, edited string) Report {
 }
 
 func TestStoredEntriesAreUsedOnlyIfTheyMatchTheFindings(t *testing.T) {
-	kept, regrouped := []string{"fail services.logs, with it services.units"}, []string{"fail services.units", "warn services.logs"}
+	kept, regrouped := []string{"fail services.logs, related services.units"}, []string{"fail services.units", "warn services.logs"}
 
 	for name, test := range map[string]struct {
 		old, edited string
@@ -52,7 +52,7 @@ func TestStoredEntriesAreUsedOnlyIfTheyMatchTheFindings(t *testing.T) {
 	} {
 		stored := readEdited(t, explainedUnitReport(), test.old, test.edited)
 		assert.Equal(t, test.want, outlineEntries(stored), name)
-		assert.Contains(t, renderChanges(t, nil, stored), " 1. ✗ services.", name)
+		assert.Regexp(t, ` 1\. ✗ .* \[services\.`, renderChanges(t, nil, stored), name)
 	}
 }
 
@@ -66,9 +66,9 @@ func TestOlderReportIsGroupedByItsErrorLinesAndCauses(t *testing.T) {
 
 	stored := readEdited(t, report, `"entries"`, `"other"`)
 	assert.Equal(t,
-		[]string{"fail network.ping", "fail storage.space, outage mesh.leader", "fail services.units, same error services.units"},
+		[]string{"fail network.ping", "fail storage.space, outage mesh.leader", "fail services.units, same-error services.units"},
 		outlineEntries(stored))
-	assert.Contains(t, renderChanges(t, nil, stored), "also caused by network.ping svc3")
+	assert.Contains(t, renderChanges(t, nil, stored), "also caused by problem 1")
 
 	hostile := readEdited(t, report, `"causes":[{"check":"`, `"causes":[{"check":"\u001b[2J`)
 	assert.NotContains(t, renderChanges(t, nil, hostile), "\x1b")
@@ -104,7 +104,7 @@ func TestNewFailureInAnOldIncidentIsNew(t *testing.T) {
 	report := explainedUnitReport()
 
 	assert.Equal(t, 1, ExitCodeForChanges(Compare(earlier, report)))
-	assert.Regexp(t, `(?s): 1 new .* 1. ✗ services.units  slapd.*part of services.logs  the owner`, renderChanges(t, earlier, report))
+	assert.Regexp(t, `(?s): 1 new .* 1. ✗ slapd.*cause +on svc1, the owner`, renderChanges(t, earlier, report))
 }
 
 func TestRepairCountsAsManyEntriesAsItsFault(t *testing.T) {

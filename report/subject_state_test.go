@@ -119,7 +119,7 @@ func TestCauseShowsTheRiskForACluster(t *testing.T) {
 	}
 	report := fixture.report(Options{})
 
-	assert.Regexp(t, `does not respond.*\n +risk +PostgreSQL will stop if svc1 fails\n +blocks`, renderOnScreen(t, fixture))
+	assert.Regexp(t, `does not respond.*\n +effect +PostgreSQL will stop if svc1 fails\n`, renderOnScreen(t, fixture))
 	assert.Contains(t, render(t, WriteHTML, report), "PostgreSQL will stop if svc1 fails")
 	assert.Contains(t, render(t, WriteMarkdown, report), "PostgreSQL will stop if svc1 fails")
 }

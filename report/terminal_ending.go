@@ -6,9 +6,7 @@ package report
 import (
 	"fmt"
 	"io"
-	"math"
 	"slices"
-	"sort"
 	"strings"
 
 	"carbonio-check/checks"
@@ -24,18 +22,17 @@ const (
 	screenRows = 23
 	// maxAcceptedOutages limits the waived outages in the ending. The section WAIVED has all.
 	maxAcceptedOutages = 2
-	// maxFirstFixLines is the most commands that the ending repeats, and maxFirstAdviceRows the most prose in their place.
-	maxFirstFixLines   = 4
-	maxFirstAdviceRows = 3
+	// maxFirstFixLines is the most commands that the ending repeats.
+	maxFirstFixLines = 4
+	// minEntriesBesideFix is how many entries are worth more in the ending than the fix of the first one.
+	minEntriesBesideFix = 3
 )
 
 // An ending holds the choices by which the end of a report is made to fit the screen.
 type ending struct {
-	// entries get a numbered line each, and omitted counts the others of their kind.
+	// entries are those that the ending may list, and shown is the number that it does.
 	entries []*problemEntry
-	omitted int
-	// rowsPerEntry and rowsPerRemark are the heights at which an entry and any other text are cut.
-	rowsPerEntry, rowsPerRemark int
+	shown   int
 	// showsAdvice adds the sentences of the first entry's fix, and showsCommands its commands too.
 	showsAdvice, showsCommands bool
 	// suggestsTestAccount allows a line about the test account below the services.
@@ -57,48 +54,62 @@ func WriteEnding(w io.Writer, report Report, term terminal.Terminal, files []str
 
 // drawEnding draws the most detailed ending that fits the screen. The caller sets only files and suggestsTestAccount.
 func (p *terminalPage) drawEnding(report Report, e ending) {
+	all := report.overview().entries()
 	if p.term.Brief {
-		e.entries = report.overview().entries()
-		e.rowsPerEntry, e.rowsPerRemark = p.limit(1), math.MaxInt
+		e.entries, e.shown = all, len(all)
 		p.drawEndingAs(report, e)
 		return
 	}
 
-	urgent := report.overview().urgentEntries()
-	shown := min(len(urgent), maxPreviewItems)
-	e.entries, e.omitted = previewEntries(urgent), len(urgent)-shown
-	e.rowsPerEntry, e.rowsPerRemark = 2, 3
-
-	if shown > 0 && !p.isFirstEntryOnScreen(p.measureEnding(report, e)) {
+	// A single entry that the page has just shown is not repeated.
+	if len(all) > 1 || p.firstEntryRow == 0 {
+		e.entries = report.overview().urgentEntries()
+		e.shown = min(len(e.entries), maxPreviewItems)
+	}
+	if e.shown > 0 && !p.isFirstEntryOnScreen(p.measureEnding(report, e)) {
 		e.showsAdvice, e.showsCommands = true, true
 	}
-	for _, shorten := range []func(){
-		func() { e.suggestsTestAccount = false },
-		func() { e.showsCommands = false },
-		func() { e.rowsPerRemark = 1 },
-		func() { e.rowsPerEntry = 1 },
-		func() { e.showsAdvice = false },
-	} {
-		if p.measureEnding(report, e) > screenRows {
-			shorten()
+
+	for p.measureEnding(report, e) > screenRows {
+		if !e.shorten() {
+			break
 		}
 	}
 	p.drawEndingAs(report, e)
 }
 
-// previewEntries returns the entries that the ending has room for. Of many warnings, the last place goes to one about
-// what the next failure would stop, because no other warning tells the reader to leave the remaining nodes alone.
-func previewEntries(urgent []*problemEntry) []*problemEntry {
-	preview := slices.Clone(urgent[:min(len(urgent), maxPreviewItems)])
+// shorten leaves out the least important part of the ending. It returns false if there is none left.
+func (e *ending) shorten() bool {
+	switch {
+	case e.suggestsTestAccount:
+		e.suggestsTestAccount = false
+	case e.shown > minEntriesBesideFix:
+		e.shown--
+	case e.showsCommands:
+		e.showsCommands = false
+	case e.showsAdvice:
+		e.showsAdvice = false
+	case e.shown > 0:
+		e.shown--
+	default:
+		return false
+	}
+	return true
+}
 
-	i := slices.IndexFunc(urgent, func(entry *problemEntry) bool {
+// listedEntries returns the entries that the ending has room for. Of many warnings, the last place goes to one about
+// what the next failure would stop, because no other warning tells the reader to leave the remaining nodes alone.
+func (e *ending) listedEntries() []*problemEntry {
+	listed := slices.Clone(e.entries[:e.shown])
+
+	i := slices.IndexFunc(e.entries, func(entry *problemEntry) bool {
 		check := entry.headline().liveCheck
 		return entry.status == checks.Warn && !entry.isUpgradeStep() && check != nil && judged.IsDerived(check)
 	})
-	if i >= len(preview) {
-		preview[len(preview)-1] = urgent[i]
+	if i >= e.shown && e.shown > 1 {
+		listed[e.shown-1] = e.entries[i]
 	}
-	return preview
+	return listed
 }
 
 // isFirstEntryOnScreen reports whether the first entry can still be seen once further rows have been drawn.
@@ -115,16 +126,16 @@ func (p *terminalPage) measureEnding(report Report, e ending) int {
 }
 
 func (p *terminalPage) drawEndingAs(report Report, e ending) {
-	p.drawServices(report, e.rowsPerRemark)
+	p.drawServices(report)
 	if e.suggestsTestAccount {
 		p.drawTestAccountHint(report)
 	}
 
 	accepted := p.describeWaivedOutages(report.overview().waivedOutages)
 	for _, outage := range accepted[:min(len(accepted), maxAcceptedOutages)] {
-		p.drawClipped(e.rowsPerRemark, entryIndent, outage, spaced(spaced(statusSymbol(checks.Fail))))
+		p.drawMarked(len("  x "), outage, spaced(spaced(statusSymbol(checks.Fail))))
 	}
-	if len(report.Services) > 0 && len(e.entries) > 0 {
+	if len(report.Services) > 0 && (e.shown > 0 || !p.term.Brief) {
 		p.WriteNewline()
 	}
 
@@ -132,7 +143,7 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 	p.drawHowToFix(report)
 	p.drawVerdictLine(report)
 	for _, limit := range describeVerdictLimits(report) {
-		p.drawClipped(e.rowsPerRemark, entryIndent, limit, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
+		p.drawMarked(len("  ! "), limit, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
 	}
 	if report.Verdict == runner.VerdictNothingChecked {
 		p.WriteParagraph(2, 4, plainSpan("To see which checks apply here, run"), commandSpan(" carbonio-check list"))
@@ -144,25 +155,29 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 
 // drawStartHere draws the numbered lines.
 func (p *terminalPage) drawStartHere(e ending) {
-	if len(e.entries) == 0 {
+	listed := e.listedEntries()
+	if len(listed) == 0 {
 		return
 	}
 
 	title := []terminal.Span{boldSpan("START HERE")}
-	if e.omitted > 0 {
-		count := fmt.Sprintf("%d of %d", len(e.entries), len(e.entries)+e.omitted)
-		if e.entries[len(e.entries)-1].number == len(e.entries) {
+	if len(listed) < len(e.entries) {
+		count := fmt.Sprintf("%d of %d", len(listed), len(e.entries))
+		if len(listed) > 1 && listed[len(listed)-1].number == len(listed) {
 			count = "the first " + count
 		}
 		title = append(title, dimSpan(" ("+count+")"))
 	}
 	p.WriteParagraph(0, 2, title...)
 
-	for i, entry := range e.entries {
-		p.drawClipped(e.rowsPerEntry, entryIndent, p.summarizeEntry(entry), numberSpan(entry), spaced(statusSymbol(entry.status)))
+	for i, entry := range listed {
+		p.drawMarked(headlineIndent, p.summarizeEntry(entry), numberSpan(entry), spaced(statusSymbol(entry.status)))
 		if i == 0 && e.showsAdvice {
 			p.drawFirstFix(entry, e.showsCommands)
 		}
+	}
+	if !p.term.Brief {
+		p.WriteNewline()
 	}
 }
 
@@ -173,8 +188,12 @@ func (p *terminalPage) drawHowToFix(report Report) {
 		p.drawLines(entryIndent, fixtext.Block{Kind: fixtext.Run, Lines: p.offer.Commands})
 	}
 
-	if p.hasCommands && report.options.Invocation.IsUnderSudo {
+	needsRootShell := p.hasCommands && report.options.Invocation.IsUnderSudo
+	if needsRootShell {
 		p.WriteParagraph(0, 2, plainSpan("The commands under \"fix\" need a root shell:"), commandSpan(" sudo -i"))
+	}
+	if p.offer != nil || needsRootShell {
+		p.WriteNewline()
 	}
 }
 
@@ -182,19 +201,19 @@ func (p *terminalPage) drawHowToFix(report Report) {
 // because running half of them may do harm.
 func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {
 	if logged := entry.headline().errorLines; len(logged) > 0 && !p.hidesErrorLines {
-		p.drawClippedRow(errorLinesLabel, logged[0])
+		p.drawLabelled(entryIndent, labelLogged, plainSpan(logged[0]))
 	}
 
 	remedies := p.remediesOnScreen(entry)
 	blocks := p.arrangeFix(remedies)
 	lines := slices.Concat(xslices.Map(blocks, func(block fixtext.Block) []string { return block.Lines })...)
 	if mayShowCommands && len(lines) <= maxFirstFixLines {
-		p.drawFix(entryIndent, "fix", remedies)
+		p.drawFix(labelFix, remedies)
 		return
 	}
 
 	if advice := summarizeFix(blocks); advice != "" {
-		p.drawClippedRow("fix", advice)
+		p.drawLabelled(entryIndent, labelFix, plainSpan(strings.Join(strings.Fields(advice), " ")))
 	}
 	if len(lines) > 0 && p.firstEntryRow > 0 {
 		what := "changes"
@@ -203,11 +222,6 @@ func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {
 		}
 		p.drawLabelled(entryIndent, "", dimSpan("The "+what+" are above, under number 1."))
 	}
-}
-
-// drawClippedRow draws a labelled text below a numbered line.
-func (p *terminalPage) drawClippedRow(label, text string) {
-	p.drawClipped(maxFirstAdviceRows, entryIndent+labelWidth, text, dimSpan(fmt.Sprintf("%*s%-*s", entryIndent, "", labelWidth-1, label)))
 }
 
 // drawVerdictLine draws the verdict, the counts and the duration.
@@ -227,53 +241,10 @@ func (p *terminalPage) drawVerdictLine(report Report) {
 	)
 }
 
-// drawClipped draws the marks, a space and the text as a paragraph of at most maxRows rows. If the text is too long, it
-// ends after a whole word with an ellipsis.
-func (p *terminalPage) drawClipped(maxRows, hangingIndent int, text string, marks ...terminal.Span) {
-	words := strings.Fields(text)
+// drawMarked draws the marks, a space and the text as one paragraph.
+func (p *terminalPage) drawMarked(hangingIndent int, text string, marks ...terminal.Span) {
 	for i := range marks {
 		marks[i].Whole = true
 	}
-	draw := func(canvas *terminal.Canvas, wordCount int) {
-		shown := strings.Join(words[:wordCount], " ")
-		if wordCount < len(words) {
-			shown = strings.TrimRight(shown, ",;:") + " …"
-		}
-		canvas.WriteParagraph(0, hangingIndent, append(marks, plainSpan(" "+shown))...)
-	}
-	isTooLong := func(wordCount int) bool {
-		draft := terminal.NewCanvas(p.term)
-		draw(draft, wordCount)
-		return draft.RowCount(p.Width()) > maxRows
-	}
-
-	wordCount := len(words)
-	if isTooLong(wordCount) {
-		// One long path must not leave the line empty.
-		words = xslices.Map(words, func(word string) string { return abbreviate(word, p.Width()*3/4) })
-
-		fitting := sort.Search(wordCount, func(count int) bool { return isTooLong(count + 1) })
-		wordCount = len(trimToClause(words[:fitting]))
-	}
-	draw(p.Canvas, wordCount)
-}
-
-// trimToClause drops the last words if they are only the beginning of a new clause.
-func trimToClause(words []string) []string {
-	const maxDropped = 3
-
-	for count := len(words); count > max(len(words)-maxDropped-1, maxDropped); count-- {
-		if word := words[count-1]; strings.TrimRight(word, ",;.") != word {
-			return words[:count]
-		}
-	}
-	return words
-}
-
-// abbreviate returns the word, or its start with an ellipsis if it has more than maxLength characters.
-func abbreviate(word string, maxLength int) string {
-	if characters := []rune(word); len(characters) > maxLength {
-		return string(characters[:maxLength-1]) + "…"
-	}
-	return word
+	p.WriteParagraph(0, hangingIndent, append(marks, plainSpan(" "+text))...)
 }

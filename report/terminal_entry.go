@@ -5,6 +5,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -15,12 +16,11 @@ import (
 )
 
 const (
-	// entryIndent is the column of an entry's text, to the right of its number.
-	entryIndent = 4
+	// entryIndent is the column of an entry's symbol and labels, and headlineIndent that of its headline.
+	entryIndent    = len(" 1. ")
+	headlineIndent = entryIndent + len("x ")
 	// labelWidth fits the usual labels with their gap. A longer one pushes its text to the right.
-	labelWidth = len("found ")
-	// maxShortWarningRows is the height of a warning that stands beside problems.
-	maxShortWarningRows = 2
+	labelWidth = len(labelExpected + " ")
 )
 
 // drawSection draws the section's title and all of its entries.
@@ -32,25 +32,21 @@ func (p *terminalPage) drawSection(title string, entries []*problemEntry) {
 	// The steps of a checklist share their check, which a reader needs to skip or waive them.
 	var sharedCheck terminal.Span
 	if xslices.All(entries, (*problemEntry).isUpgradeStep) {
-		sharedCheck = dimSpan("  " + entries[0].lines[0].check)
+		sharedCheck = checkSpan(title, entries[0].lines[0].check)
 	}
 	p.drawHeading(strings.ToUpper(title), sharedCheck)
 
 	for i, entry := range entries {
-		if entry.number == 1 {
+		if i > 0 {
+			p.WriteNewline()
+		}
+		if entry.number == 1 && entry.omittedHead == nil {
 			p.firstEntryRow = p.RowCount(p.Width())
 		}
 
-		switch {
-		case entry.isUpgradeStep():
+		if entry.isUpgradeStep() {
 			p.drawUpgradeStep(entry)
-		case entry.status == checks.Warn && p.focusesOnProblems:
-			p.drawClipped(maxShortWarningRows, entryIndent, p.summarizeEntry(entry),
-				numberSpan(entry), spaced(statusSymbol(entry.status)), boldSpan(" "+entry.lines[0].check+" "))
-		default:
-			if i > 0 && p.isVerbose {
-				p.WriteNewline()
-			}
+		} else {
 			p.drawEntry(entry)
 		}
 	}
@@ -61,60 +57,93 @@ func numberSpan(entry *problemEntry) terminal.Span {
 	return boldSpan(fmt.Sprintf("%2d.", entry.number))
 }
 
+// checkSpan returns the ID of a check as it follows a text. It is empty if the text names the check.
+func checkSpan(text, check string) terminal.Span { return dimSpan(checkTag(text, check)) }
+
 // drawUpgradeStep draws an item of the upgrade's checklist. All steps matter for the same reason, so none repeats it.
 func (p *terminalPage) drawUpgradeStep(entry *problemEntry) {
 	danger := terminal.Span{Text: " " + entry.dangerMark(), Style: terminal.StyleRed}
-	p.WriteParagraph(0, entryIndent, numberSpan(entry), danger, plainSpan(" "+p.lineText(entry.lines[0])))
+	p.WriteParagraph(0, entryIndent, numberSpan(entry), danger, boldSpan(" "+p.lineText(entry.lines[0])))
 	for _, line := range entry.lines[1:] {
-		p.WriteParagraph(entryIndent, entryIndent, plainSpan(p.lineText(line)))
+		p.WriteParagraph(entryIndent, entryIndent, boldSpan(p.lineText(line)))
 	}
-	p.drawFix(entryIndent, "[ ]", p.remediesOnScreen(entry))
+	p.drawFix("[ ]", p.remediesOnScreen(entry))
 }
 
-// drawEntry draws a problem with its targets, evidence and fix.
+// drawEntry draws a problem with its targets, evidence and fix. A warning that stands beside problems has only its messages.
 func (p *terminalPage) drawEntry(entry *problemEntry) {
-	if !p.isVerbose && entry.resultCount() > maxNamesInList && entry.hasSingleCheck() {
+	isShort := entry.status == checks.Warn && p.focusesOnProblems
+	if !p.isVerbose && entry.hasSingleCheck() && (isShort || entry.resultCount() > maxNamesInList) {
 		entry = entry.withLines(summarizeLocalFaults(entry.lines))
 	}
 
-	first := entry.lines[0]
-	drawHeadline := func(spans ...terminal.Span) {
-		mark := []terminal.Span{numberSpan(entry), spaced(statusSymbol(entry.status))}
-		p.WriteParagraph(0, entryIndent, append(mark, spans...)...)
+	if entry.hasSingleCheck() || entry.isOutage() {
+		p.drawMessages(entry, isShort)
+	} else {
+		p.drawUndecidedChecks(entry)
 	}
-
-	switch {
-	case len(entry.lines) == 1:
-		drawHeadline(boldSpan(" "+first.check), plainSpan("  "+p.lineText(first)))
-
-	case entry.hasSingleCheck():
-		drawHeadline(boldSpan(" " + first.check))
-		p.drawEntryLines(entry, p.lineText)
-
-	case entry.isOutage():
-		drawHeadline(plainSpan(" outages with one cause"))
-		p.drawEntryLines(entry, func(line *entryLine) string { return line.check + "  " + p.lineText(line) })
-
-	default: // The entry covers several checks that are unknown for the same reason, so that reason is the heading.
-		drawHeadline(plainSpan(" " + p.summarizeEntry(entry)))
-		if p.isVerbose {
-			p.drawEntryLines(entry, func(line *entryLine) string {
-				return line.check + "  " + p.lineText(line.withTargetsOnly(len(line.targets)))
-			})
-		}
+	if isShort {
+		p.hidesFixesOfWarnings = true
+		return
 	}
 
 	p.drawRows(entryIndent, p.detailRows(entry))
-	p.drawFix(entryIndent, "fix", p.shownEdits.showOnce(entry.number, p.remediesOnScreen(entry)))
+	p.drawFix(labelFix, p.shownEdits.showOnce(entry.number, p.remediesOnScreen(entry)))
 	if p.isVerbose {
 		p.drawRelatedInFull(entry)
 	}
 }
 
+// drawMessages draws the entry's headline, and below it the messages of the same kind.
+// If there are only a few, each shows its own evidence.
+func (p *terminalPage) drawMessages(entry *problemEntry, isShort bool) {
+	shared := entry.sharedEvidence()
+	for i, line := range entry.lines {
+		if i == p.limit(maxItemsPerEntry) {
+			p.drawOmittedCount(headlineIndent, len(entry.lines)-i)
+			return
+		}
+
+		maxNames := p.limit(maxNamesInList)
+		sentence := p.sentence(line, maxNames)
+		spans := []terminal.Span{statusSymbol(entry.status), boldSpan(" " + sentence + p.witnessSuffix(line, maxNames))}
+		if i == 0 || line.check != entry.lines[i-1].check {
+			spans = append(spans, checkSpan(sentence, line.check))
+		}
+
+		if i == 0 {
+			spans[0] = spaced(spans[0])
+			p.WriteParagraph(0, headlineIndent, slices.Insert(spans, 0, numberSpan(entry))...)
+		} else {
+			p.WriteParagraph(entryIndent, headlineIndent, spans...)
+		}
+
+		own := evidenceExcept(line.evidence, shared)
+		switch {
+		case p.isVerbose:
+			p.drawRows(entryIndent, allEvidenceRows(own))
+		case len(entry.lines) <= maxDetailedItems && !isShort:
+			p.drawRows(entryIndent, foundAndExpectedRows(withoutRepeatedValues(own, sentence)))
+		}
+	}
+}
+
+// drawUndecidedChecks draws the heading of several checks that are unknown for the same reason. A verbose page lists them.
+func (p *terminalPage) drawUndecidedChecks(entry *problemEntry) {
+	p.WriteParagraph(0, headlineIndent, numberSpan(entry), spaced(statusSymbol(entry.status)), boldSpan(" "+p.summarizeEntry(entry)))
+	if !p.isVerbose {
+		return
+	}
+
+	shared := entry.sharedEvidence()
+	for _, line := range entry.lines {
+		p.WriteParagraph(headlineIndent, headlineIndent+2, plainSpan(line.check+"  "+p.listCheckedTargets(line, p.limit(maxNamesInList))))
+		p.drawRows(headlineIndent+2, allEvidenceRows(evidenceExcept(line.evidence, shared)))
+	}
+}
+
 // drawRelatedInFull draws the evidence and the fix of each related line, in case the entry's own fix is not enough.
 func (p *terminalPage) drawRelatedInFull(entry *problemEntry) {
-	const indent = entryIndent + 2
-
 	for _, line := range entry.related {
 		var remedies []checks.Remedy
 		if line.relation != incident.Cause && line.results[0].CausedBy == nil {
@@ -123,39 +152,20 @@ func (p *terminalPage) drawRelatedInFull(entry *problemEntry) {
 
 		// The entry has only the targets of the lines with the same error.
 		if len(line.evidence) > 0 || len(remedies) > 0 || line.relation == incident.SameError {
-			p.WriteParagraph(entryIndent, indent,
-				statusSymbol(line.results[0].Status), dimSpan(" "+line.check+"  "+p.lineText(line.entryLine)))
-			p.drawRows(indent, allEvidenceRows(line.evidence))
-			p.drawFix(indent, "fix", remedies)
+			p.drawDimLine(line.results[0].Status, line.entryLine)
+			p.drawRows(entryIndent, allEvidenceRows(line.evidence))
+			p.drawFix(labelFix, remedies)
 		}
 	}
+}
+
+// drawDimLine draws a problem that needs no attention of its own.
+func (p *terminalPage) drawDimLine(status checks.Status, line *entryLine) {
+	p.WriteParagraph(entryIndent, headlineIndent, statusSymbol(status), dimSpan(" "+withCheckTag(p.lineText(line), line.check)))
 }
 
 func (p *terminalPage) lineText(line *entryLine) string {
 	return p.describeLine(line, p.limit(maxNamesInList))
-}
-
-// drawEntryLines draws the messages of an entry that has more than one.
-// If there are only a few, each shows its own evidence.
-func (p *terminalPage) drawEntryLines(entry *problemEntry, describe func(*entryLine) string) {
-	const indent = entryIndent + 2
-
-	shared := entry.sharedEvidence()
-	for i, line := range entry.lines {
-		if i == p.limit(maxItemsPerEntry) {
-			p.drawOmittedCount(entryIndent, len(entry.lines)-i)
-			return
-		}
-
-		p.WriteParagraph(entryIndent, indent, plainSpan(describe(line)))
-		own := evidenceExcept(line.evidence, shared)
-		switch {
-		case p.isVerbose:
-			p.drawRows(indent, allEvidenceRows(own))
-		case len(entry.lines) <= maxDetailedItems:
-			p.drawRows(indent, foundAndExpectedRows(withoutRepeatedValues(own, describe(line))))
-		}
-	}
 }
 
 // labelSpan returns the label with the spaces that align the text after it.
@@ -163,26 +173,19 @@ func labelSpan(label string) terminal.Span {
 	return terminal.Span{Text: fmt.Sprintf("%-*s ", labelWidth-1, label), Style: terminal.StyleDim, Whole: true}
 }
 
-// drawRows draws the rows in two columns, for their labels and their texts. Short values share a line.
+// drawRows draws the rows in two columns, for their labels and their texts.
+// An expected value is never wrapped, so that it can be copied.
 func (p *terminalPage) drawRows(indent int, rows []detailRow) {
-	for len(rows) > 0 {
-		row := rows[0]
-		rows = rows[1:]
-		if !row.isVerbatim {
-			p.drawLabelled(indent, row.label, plainSpan(row.text))
-			continue
-		}
-
-		label := labelSpan(row.label)
-		spans := []terminal.Span{label, plainSpan(strings.ReplaceAll(row.text, "\n", "\n"+strings.Repeat(" ", indent+len(label.Text))))}
-		for text := label.Text + row.text; len(rows) > 0 && rows[0].isVerbatim; rows = rows[1:] {
-			separator := "; " + rows[0].label + " "
-			if text += separator + rows[0].text; strings.Contains(text, "\n") || indent+p.TextWidth(text) > p.Width() {
-				break
+	for _, row := range rows {
+		label := row.label
+		for text := range strings.SplitSeq(row.text, "\n") {
+			if row.label == labelExpected {
+				p.WriteLine(indent, labelSpan(label), plainSpan(text))
+			} else {
+				p.drawLabelled(indent, label, plainSpan(text), checkSpan(text, row.check))
 			}
-			spans = append(spans, dimSpan(separator), plainSpan(rows[0].text))
+			label = ""
 		}
-		p.WriteLine(indent, spans...)
 	}
 }
 
@@ -196,20 +199,20 @@ func (p *terminalPage) drawLabelled(indent int, label string, spans ...terminal.
 }
 
 // drawFix draws a problem's remedies. A remedy is never cut short, because running half of it may do harm.
-func (p *terminalPage) drawFix(indent int, label string, remedies []checks.Remedy) {
+func (p *terminalPage) drawFix(label string, remedies []checks.Remedy) {
 	shown := min(len(remedies), p.limit(maxItemsPerEntry))
 	for _, block := range p.arrangeFix(remedies[:shown]) {
-		p.drawFixBlock(indent, label, block)
+		p.drawFixBlock(label, block)
 		label = ""
 	}
 
 	if omitted := len(remedies) - shown; omitted > 0 {
-		p.drawOmittedCount(indent+labelWidth, omitted)
+		p.drawOmittedCount(entryIndent+labelWidth, omitted)
 	}
 }
 
 // drawFixBlock draws wrapped prose, and below it commands that have their lines to themselves.
-func (p *terminalPage) drawFixBlock(indent int, label string, block fixtext.Block) {
+func (p *terminalPage) drawFixBlock(label string, block fixtext.Block) {
 	paragraphs := strings.Split(block.Prose, "\n")
 	for i, paragraph := range paragraphs {
 		var introduction terminal.Span
@@ -222,14 +225,14 @@ func (p *terminalPage) drawFixBlock(indent int, label string, block fixtext.Bloc
 		}
 
 		if label+paragraph+introduction.Text != "" {
-			p.drawLabelled(indent, label, plainSpan(paragraph), introduction)
+			p.drawLabelled(entryIndent, label, plainSpan(paragraph), introduction)
 		}
 		label = ""
 	}
 
 	commandIndent := 0
 	if block.CanBeIndented() {
-		commandIndent = indent + labelWidth + 2
+		commandIndent = entryIndent + labelWidth + 2
 	}
 	if block.Kind == fixtext.Edits {
 		p.drawEdits(commandIndent, block.Lines)

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"os/exec"
 	"slices"
 	"strings"
@@ -13,36 +14,59 @@ import (
 	"carbonio-check/report/terminal"
 )
 
-func TestOnlyATargetThatTheReaderNeedsIsPrefixed(t *testing.T) {
-	for _, test := range []struct{ target, message, prefix string }{
-		{"postgres", "failover is paused", ""},
-		{"all nodes", "the channels differ", ""},
-		{"confirmation", "the playbook prompts", ""},
-		{"svc2.example.com:5432", "port 5432 on svc2.example.com is used", ""},
-		{"external names on svc2.example.com", "svc2.example.com fails", ""},
-		{"external names on svc2.example.com", "the resolver fails", "svc2.example.com: "},
-		{"svc2.example.com:5432", "svc2.example.com is slow", "svc2.example.com:5432: "},
-		{"svc2.example.com", "the clock is slow", "svc2.example.com: "},
-		{"/etc/hosts:4", "the line is reversed", "/etc/hosts:4: "},
-		{"inventory:66 public_ip_address", "it is private", "inventory:66 public_ip_address: "},
-		{"carbonio-files on svc1.example.com", "it is slow", "carbonio-files: "},
+func TestValuesThatTheMessageHasAreLeftOut(t *testing.T) {
+	for _, test := range []struct{ message, found, expected, rows string }{
+		{"the port is used by pgpool instead of HAProxy", "pgpool", "haproxy", ""},
+		{"the node has 2 CPUs, but needs 4", "2", "4", ""},
+		{"the port does not respond", "no response", "open", ""},
+		{"the node has 12 CPUs", "12", "16", "    expected 16\n"},
+		{"the name leads to 10.0.0.12", "10.0.0.1", "10.0.0.12", "    found    10.0.0.1\n"},
+		{"dns comes before files", "files dns", "a list", "    found    files dns\n    expected a list\n"},
 	} {
-		got := renderEntries(t, newRun("svc1"), newFinding(checks.Fail, "postgres.a", test.target, "%s", test.message))
-		assert.Contains(t, got, "postgres.a  "+test.prefix+test.message+"\n")
+		finding := newFinding(checks.Fail, "a.b", "", "%s", test.message).Got("%s", test.found).Want("%s", test.expected)
+		assert.Equal(t, "PROBLEMS\n 1. ✗ "+test.message+" [a.b]\n"+test.rows, renderEntries(t, newRun("svc1"), finding))
 	}
 }
 
-func TestValuesThatTheMessageHasAreLeftOut(t *testing.T) {
-	for _, test := range []struct{ message, found, expected, row string }{
-		{"the port is used by pgpool instead of HAProxy", "pgpool", "haproxy", ""},
-		{"the node has 2 CPUs, but needs 4", "2", "4", ""},
-		{"the node has 12 CPUs", "12", "16", "    expected 16\n"},
-		{"the name leads to 10.0.0.12", "10.0.0.1", "10.0.0.12", "    found 10.0.0.1\n"},
-		{"dns comes before files", "files dns", "a list", "    found files dns; expected a list\n"},
-	} {
-		finding := newFinding(checks.Fail, "a.b", "", "%s", test.message).Got("%s", test.found).Want("%s", test.expected)
-		assert.Equal(t, "PROBLEMS\n 1. ✗ a.b  "+test.message+"\n"+test.row, renderEntries(t, newRun("svc1"), finding))
-	}
+func TestALongFoundValueStaysInItsColumn(t *testing.T) {
+	finding := newFinding(checks.Fail, "a.b", "", "it is wrong").Got("%s", strings.Repeat("value ", 12)+"\nsecond line")
+	assert.Contains(t, renderEntries(t, newRun("svc1"), finding), "value\n             value\n             second line\n")
+}
+
+func TestEffectsFollowTheFacts(t *testing.T) {
+	finding := newFinding(checks.Fail, "a.b", "", "it is down").WithEvidence("stops", "all mail").WithEvidence("version", "3")
+	assert.Contains(t, renderEntries(t, newRun("svc1"), finding), "version  3\n    effect   this stops all mail\n")
+}
+
+func TestASingleEntryIsShownOnceAndLast(t *testing.T) {
+	s := scenario{run: newRun("svc1")}
+	s.run.Unexamined = slices.Repeat([]string{"something"}, 30)
+	s.add(newFinding(checks.Fail, "a.b", "", "the disk is full").WithRemedy(adviceRemedy("Make room.")))
+
+	page := renderOnScreen(t, s)
+	assert.Equal(t, 1, strings.Count(page, "the disk is full"))
+	assert.Equal(t, 1, strings.Count(page, "Make room."))
+	assert.Less(t, strings.Index(page, "NOT EXAMINED"), strings.Index(page, "PROBLEMS"))
+
+	var ending strings.Builder
+	require.NoError(t, WriteEnding(&ending, s.report(Options{}), terminal.Terminal{}, nil))
+	assert.Regexp(t, `the disk is full\n +fix +Make room`, ending.String())
+}
+
+func TestWarningsShowTheirFixesUnlessThereIsAProblem(t *testing.T) {
+	s := scenario{run: newRun("svc1")}
+	s.add(newFinding(checks.Warn, "a.b", "", "it is old").WithRemedy(adviceRemedy("Renew it.")))
+	s.add(newFinding(checks.Warn, "a.c", "", "it is slow").WithRemedy(adviceRemedy("Tune it.")))
+	assert.Regexp(t, `Renew it.\n\n 2. ! it is slow.*\n +fix +Tune it.\n`, renderOnScreen(t, s))
+
+	waived := newFinding(checks.Fail, "a.d", "", "it is down")
+	waived.Waived = &checks.Waived{Reason: "planned"}
+	s.add(waived)
+	assert.Contains(t, renderOnScreen(t, s), "Tune it.")
+
+	s.add(newFinding(checks.Fail, "a.e", "", "it is broken"))
+	assert.NotContains(t, renderOnScreen(t, s), "Tune it.")
+	assert.Contains(t, renderOnScreen(t, s), "how to fix the warnings")
 }
 
 func TestAHereDocumentCanBePastedFromTheScreen(t *testing.T) {
@@ -54,14 +78,20 @@ func TestAHereDocumentCanBePastedFromTheScreen(t *testing.T) {
 	assert.Equal(t, "dn: cn=config\n", string(output))
 }
 
-func TestABriefLineIsCutButNeverEmpty(t *testing.T) {
-	for message, want := range map[string]string{
-		"/" + strings.Repeat("x", 500) + " is full":                                            "/" + strings.Repeat("x", 58) + "… is full",
-		"the certificate of a rather long domain name will expire in 9 days, on the day after": "in 9 days …",
-	} {
-		report := scenario{run: newRun("svc1"), findings: findingList(newFinding(checks.Fail, "a.b", "", "%s", message))}.report(Options{})
-		assert.Contains(t, render(t, terminalWriter(terminal.Terminal{Brief: true}), report), want+"\nNOT READY")
+func TestLongSentencesAreWrappedAndTheEndingListsFewer(t *testing.T) {
+	message := strings.Repeat("a rather long sentence ", 16) + "has an end"
+	s := scenario{run: newRun("svc1")}
+	for i := range 5 {
+		s.add(newFinding(checks.Fail, fmt.Sprint("a.b", i), "", "%s", message))
 	}
+
+	brief := render(t, terminalWriter(terminal.Terminal{Brief: true}), s.report(Options{}))
+	assert.Equal(t, 5, strings.Count(strings.Join(strings.Fields(brief), " "), message))
+
+	_, ending, _ := strings.Cut(render(t, terminalWriter(terminal.Terminal{}), s.report(Options{})), "START HERE")
+	assert.Contains(t, ending, "(the first 3 of 5)")
+	assert.Equal(t, 3, strings.Count(strings.Join(strings.Fields(ending), " "), message))
+	assert.LessOrEqual(t, strings.Count(ending, "\n"), screenRows)
 }
 
 func TestASummaryOfUnknownsCountsTheReasonsThatItLeavesOut(t *testing.T) {
@@ -76,7 +106,7 @@ func TestASummaryOfUnknownsCountsTheReasonsThatItLeavesOut(t *testing.T) {
 		return newDescriber(report).summarizeEntry(report.overview().entries()[0])
 	}
 
-	const sentence = "no result for network.mtu and network.ping, because mbox1.example.com was not tested"
+	const sentence = "the checks network.mtu and network.ping have no result because mbox1.example.com was not tested"
 	assert.Equal(t, sentence, summarize(oneNode))
-	assert.Equal(t, sentence+" (and 1 similar)", summarize(twoNodes))
+	assert.Equal(t, sentence+", and for 1 other reason", summarize(twoNodes))
 }

@@ -42,6 +42,8 @@ type terminalPage struct {
 	focusesOnProblems bool
 	// hasOmissions is set once a list has been shortened, so that the hints can recommend --verbose.
 	hasOmissions bool
+	// hidesFixesOfWarnings is set once a warning has been drawn without its fix.
+	hidesFixesOfWarnings bool
 	// firstEntryRow is the row above the entry with the number 1, or 0 if the page does not have that entry.
 	firstEntryRow int
 	shownEdits    shownEdits
@@ -110,18 +112,32 @@ func (p *terminalPage) drawDetails(report Report) {
 	p.drawNotes()
 	p.drawSubjects(report.overview())
 
+	// The ending does not repeat a single entry, so that must stand last.
+	if len(report.overview().entries()) == 1 {
+		p.drawAppendices(report)
+		p.drawEntries(report)
+	} else {
+		p.drawEntries(report)
+		p.drawAppendices(report)
+	}
+	p.drawHints(report)
+	p.WriteNewline()
+}
+
+func (p *terminalPage) drawEntries(report Report) {
 	for _, section := range report.overview().sections {
 		p.drawSection(section.title, section.entries)
 	}
-	p.drawWaived(report.Findings)
+}
 
+// drawAppendices draws the sections that have nothing to fix.
+func (p *terminalPage) drawAppendices(report Report) {
+	p.drawWaived(report.Findings)
 	if p.isVerbose {
 		p.drawNetworkMatrix(report)
 	}
 	p.drawRestartPlan(report)
 	p.drawUnexamined()
-	p.drawHints(report)
-	p.WriteNewline()
 }
 
 // drawHeading draws a blank line, and then the title in bold, followed by the other spans.
@@ -235,6 +251,7 @@ func (p *terminalPage) drawTroubledSubjects(overview *overview) {
 	if overview.hasAffectedSubject() {
 		spans = append(spans, terminal.Span{Text: "  (" + affectedSymbol + " = affected)", Style: terminal.StyleDim, Whole: true})
 	}
+	p.WriteNewline()
 	p.WriteParagraph(0, 2, spans...)
 }
 
@@ -254,7 +271,7 @@ func (p *terminalPage) drawWaived(results []Result) {
 				p.drawOmittedCount(4, len(section.lines)-i)
 				break
 			}
-			p.WriteParagraph(4, 8, statusSymbol(line.status), dimSpan(" "+line.check+"  "+p.lineText(line.entryLine)))
+			p.drawDimLine(line.status, line.entryLine)
 		}
 	}
 }
@@ -288,15 +305,21 @@ func (p *terminalPage) drawUnexamined() {
 // drawHints draws what the reader can do about a problem apart from running its fix.
 func (p *terminalPage) drawHints(report Report) {
 	hasEntries := len(report.overview().sections) > 0
+
 	var hints []string
-	if !p.isVerbose && (hasEntries || p.hasOmissions) {
-		hints = append(hints, "--verbose")
+	switch {
+	case p.hidesFixesOfWarnings:
+		hints = append(hints, "Add --verbose to see more, including how to fix the warnings.")
+	case !p.isVerbose && (hasEntries || p.hasOmissions):
+		hints = append(hints, "Add --verbose to see more.")
 	}
 	if hasEntries {
-		hints = append(hints, "carbonio-check explain CHECK", "carbonio-check help waivers")
+		hints = append(hints, `Run "carbonio-check explain CHECK" to learn about a check, `+
+			`or "carbonio-check help waivers" to learn how to accept a problem.`)
 	}
 
 	if len(hints) > 0 {
-		p.WriteParagraph(0, 2, dimSpan("More: "+strings.Join(hints, ", ")))
+		p.WriteNewline()
+		p.WriteParagraph(0, 0, dimSpan(strings.Join(hints, " ")))
 	}
 }

@@ -17,9 +17,9 @@ import (
 )
 
 // verbatimRowPattern matches a command or the first line of a row of evidence, which are never wrapped.
-var verbatimRowPattern = regexp.MustCompile(`^ {12,14}\S|^ {4,6}(found|expected|logged|address|path|resolver|answer) `)
+var verbatimRowPattern = regexp.MustCompile(`^ {13,17}\S|^ {4,8}expected `)
 
-// checkTTY returns the terminal report after verifying each line. Only commands, evidence and single words may be wider
+// checkTTY returns the terminal report after verifying each line. Only commands, expected values and single words may be wider
 // than the terminal, and without colours there must be no escape sequences.
 func checkTTY(t *testing.T, r Report, term terminal.Terminal) string {
 	t.Helper()
@@ -151,10 +151,10 @@ func TestTTYListsEveryProblem(t *testing.T) {
 
 	for i := range 60 {
 		require.Contains(t, page, fmt.Sprintf("fail-command %d\n", i))
-		require.Contains(t, page, fmt.Sprintf("! warn%d.check%d  ", i%12, i))
+		require.Contains(t, page, fmt.Sprintf("[warn%d.check%d]\n", i%12, i))
 		require.Contains(t, verbose, fmt.Sprintf("warn-command %d\n", i))
 	}
-	const details = "found this; expected that\n    why   Mail stops.\n    fix "
+	const details = "found    this\n    expected that\n    why      Mail stops.\n    fix "
 	require.Equal(t, 60, strings.Count(page, details))
 	require.Equal(t, 120, strings.Count(verbose, details))
 	require.Equal(t, 1, strings.Count(page, "\nNOT READY: 60 problems, 60 warnings   2.1 s\n"))
@@ -185,19 +185,20 @@ func TestTTYNeverWrapsValues(t *testing.T) {
 	const record = `"v=DMARC1; p=quarantine; rua=mailto:postmaster@a-rather-long-domain.example.com"`
 	long := strings.Repeat("a long value ", 10) + "ends here"
 	got := renderEntries(t, newRun("svc1"), newFinding(checks.Fail, "dns.dmarc", "", "the domain has no record %s", record).
-		Got("%s", long).
+		Want("%s", long+".").
 		WithRemedy(adviceRemedy("Publish the TXT record "+record+" today.")))
 
 	require.Equal(t, 2, strings.Count(got, record), got)
 	require.Contains(t, got, long)
 }
 
+var sectionTitlePattern = regexp.MustCompile(`(?m)^[A-Z]+$`)
+
 // renderEntries returns the findings drawn on 80 columns, without the header, verdict, overview and footer.
 func renderEntries(t *testing.T, r RunInfo, findings ...checks.Finding) string {
 	t.Helper()
 	page := render(t, terminalWriter(terminal.Terminal{}), scenario{run: r, findings: findings}.report(Options{}))
-	_, body, _ := strings.Cut(page, "\n\n")
-	return body[:strings.LastIndex(body, "More: ")]
+	return page[sectionTitlePattern.FindStringIndex(page)[0]:strings.LastIndex(page, "\nAdd --verbose")]
 }
 
 // detailsOf returns the part of a terminal report that stands above its numbered summary.
@@ -210,15 +211,15 @@ func TestTTYGroupsByRemedy(t *testing.T) {
 	var findings []checks.Finding
 	for i := range 60 {
 		findings = append(findings,
-			newFinding(checks.Fail, "system.ports", fmt.Sprintf("%d/tcp", 1000+i), "port %d is held by program%d",
+			newFinding(checks.Fail, "system.ports", fmt.Sprintf("%d/tcp", 1000+i), "port %d/tcp is held by program%d",
 				1000+i, i).
 				WithRemedy(remedyAnywhere("systemctl disable --now everything")))
 	}
 
 	got := renderEntries(t, newRun("svc1"), findings...)
-	require.Equal(t, 1, strings.Count(got, "✗ system.ports\n"), got)
+	require.Equal(t, 1, strings.Count(got, "[system.ports]"), got)
 	require.Equal(t, 1, strings.Count(got, "systemctl disable"), got)
-	require.Contains(t, got, "1049/tcp: port 1049 is held by program49\n    and 10 more\n")
+	require.Contains(t, got, "    ✗ port 1049/tcp is held by program49\n      and 10 more\n")
 }
 
 func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
@@ -233,9 +234,9 @@ func TestTTYKeepsRemediesOfEachTarget(t *testing.T) {
 	}
 
 	got := renderEntries(t, newRun("svc1"), findings...)
-	require.Contains(t, got, "✗ hosts.nodes  mbox0.example.com is not in /etc/hosts; the same applies to\n    mbox1, mbox2,")
-	require.Contains(t, got, "mbox16 and 43 more (.example.com)\n    fix   Run:\n            echo mbox0.example.com\n")
-	require.Contains(t, got, "echo mbox49.example.com\n          and 10 more\n")
+	require.Contains(t, got, "✗ mbox0.example.com is not in /etc/hosts; the same applies to mbox1, mbox2,")
+	require.Contains(t, got, "mbox16 and 43 more (.example.com) [hosts.nodes]\n    fix      Run:\n               echo mbox0.example.com\n")
+	require.Contains(t, got, "echo mbox49.example.com\n             and 10 more\n")
 }
 
 func TestTTYShowsEvidenceOfAFew(t *testing.T) {
@@ -250,13 +251,14 @@ func TestTTYShowsEvidenceOfAFew(t *testing.T) {
 			WithRemedy(remedyAnywhere("edit")))
 
 	require.Equal(t, `PROBLEMS
- 1. ✗ hosts.syntax
-    /etc/hosts:4: reversed
-      found a 1; expected 1 a
-    /etc/hosts:5: reversed
-      found b 2; expected 2 b
-    fix   Run:
-            edit
+ 1. ✗ reversed (/etc/hosts, line 4) [hosts.syntax]
+    found    a 1
+    expected 1 a
+    ✗ reversed (/etc/hosts, line 5)
+    found    b 2
+    expected 2 b
+    fix      Run:
+               edit
 `, got)
 }
 
@@ -267,11 +269,15 @@ func TestTTYShowsOnlySharedEvidence(t *testing.T) {
 	got := renderEntries(t, newRun("svc1", "svc2"), f.Got("NXDOMAIN"), withVantage("svc2", f.Got("SERVFAIL")))
 	require.NotContains(t, got, "NXDOMAIN")
 	require.Contains(t, got, "resolver 10.0.0.53")
-	require.Contains(t, got, "(from svc1 and svc2)")
+}
+
+func renderVerbose(t *testing.T, r RunInfo, findings ...checks.Finding) string {
+	t.Helper()
+	return render(t, writeVerboseTerminal, scenario{run: r, findings: findings}.report(Options{}))
 }
 
 func TestTTYCauses(t *testing.T) {
-	got := renderEntries(t, newRun("svc1", "svc2"),
+	got := renderVerbose(t, newRun("svc1", "svc2"),
 		newFinding(checks.Fail, "clock.service", "", "chrony does not run"),
 		newFinding(checks.Fail, "network.ping", "b", "%s does not answer", "b"),
 		withVantage("svc2", newFinding(checks.Pass, "network.ping", "b", "b answers")),
@@ -280,17 +286,18 @@ func TestTTYCauses(t *testing.T) {
 		newBlocked("network.mtu", "b", "nothing.there", ""))
 
 	require.Less(t, strings.Index(got, "network.ping"), strings.Index(got, "clock.service"), "the cause comes first")
-	require.Contains(t, got, "blocks 1 check\n")
+	require.Contains(t, got, "this blocks the check network.port\n")
 	require.Equal(t, 1, strings.Count(got, "blocks "), got)
 }
 
 // A platform-wide finding can be the root cause of a finding from one node.
 func TestTTYCauseOnPlatform(t *testing.T) {
-	got := renderEntries(t, newRun("svc1"),
+	findings := findingList(
 		withVantage("", newFinding(checks.Fail, "inventory.groups", "", "no group")),
 		newBlocked("dns.mx", "a", "inventory.groups", ""), newBlocked("dns.spf", "a", "inventory.groups", ""),
 		newBlocked("dns.spf", "b", "inventory.groups", ""))
-	require.Contains(t, got, "blocks 2 checks\n")
+	require.Contains(t, renderVerbose(t, newRun("svc1"), findings...), "this blocks the checks dns.spf and dns.mx\n")
+	require.NotContains(t, renderEntries(t, newRun("svc1"), findings...), "blocks")
 }
 
 // Commands are never wrapped, so that they can be pasted. Advice is wrapped like any other text.
@@ -305,20 +312,20 @@ func TestTTYCommandsStayWhole(t *testing.T) {
 				"change the line that stands there, and then, after that, change all of the others",
 			)))
 
-	require.Contains(t, regexp.MustCompile(`\\\n +`).ReplaceAllString(got, ""), "fix   Run:\n            "+command+"\n",
+	require.Contains(t, regexp.MustCompile(`\\\n +`).ReplaceAllString(got, ""), "fix      Run:\n               "+command+"\n",
 		"a command is broken only between words, and with a backslash")
 	require.Contains(t, got, "# RHEL: patroni.yml; remove nofailover and failover_priority, then:\n")
 	require.Contains(t, got,
-		"fix   change the line that stands there, and then, after that, change all of\n          the others\n")
+		"fix      change the line that stands there, and then, after that, change all\n             of the others\n")
 }
 
 func TestTTYInventedNamesAreNotShort(t *testing.T) {
 	run := newRun("svc1", "svc2", "svc3", "mbox1")
 	run.Vantages[3].Node = "svc1.example.org"
-	f := newFinding(checks.Fail, "a.b", "", "said")
+	f := newFinding(checks.Fail, "a.b", "db:1", "said")
 	other := f
 	other.Vantage = "svc1.example.org"
-	require.Contains(t, renderEntries(t, run, f, other), "(from svc1.example.com and svc1.example.org)")
+	require.Contains(t, renderEntries(t, run, f, other), "as seen from svc1.example.com and svc1.example.org")
 }
 
 // The header says how many nodes have the phase and release, and where the release was read from.

@@ -140,7 +140,7 @@ func (d describer) describeCauseOfService(report Report, service serviceResult) 
 		return service.CausedBy.String()
 	}
 
-	return d.describeHeadline(entry, maxPreviewItems) + " (" + entry.lines[0].check + ")"
+	return withCheckTag(d.describeHeadline(entry, maxPreviewItems), entry.lines[0].check)
 }
 
 // explainService returns the evidence for the service's state, with the number of the entry that explains it.
@@ -185,8 +185,8 @@ func (r Report) hasVantageWith(components ...platform.Component) bool {
 	})
 }
 
-// drawServices draws a line of up to maxRows rows for each service.
-func (p *terminalPage) drawServices(report Report, maxRows int) {
+// drawServices draws a line for each service.
+func (p *terminalPage) drawServices(report Report) {
 	const (
 		titleWidth    = len("incoming mail  ")
 		stateWidth    = len("not seen ")
@@ -196,7 +196,7 @@ func (p *terminalPage) drawServices(report Report, maxRows int) {
 	overview := report.overview()
 	for _, service := range p.servicesOnScreen(report) {
 		symbol := statusSymbol(service.Status())
-		p.drawClipped(maxRows, min(evidenceStart, p.Width()*2/5), overview.explainService(service),
+		p.drawMarked(min(evidenceStart, p.Width()*2/5), overview.explainService(service),
 			spaced(spaced(symbol)),
 			plainSpan(fmt.Sprintf(" %-*s", titleWidth, service.Title())),
 			terminal.Span{Text: fmt.Sprintf("%-*s", stateWidth, service.StateWords()), Style: symbol.Style})

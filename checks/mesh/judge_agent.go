@@ -48,7 +48,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 		return markAgentStopped(finding, node), "the Consul agent is not running"
 
 	case !ok:
-		return agentCheck.UnknownFromProbe(s, node), "not checked because " + errortext.Clause(s.ProbeError().String())
+		return agentCheck.UnknownFromProbe(s, node), errortext.Clause(s.ProbeError().String())
 
 	case isRateLimited:
 		finding = agentCheck.Fail(s, node,
@@ -64,9 +64,9 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 		return finding, "no Consul agent responded"
 
 	case s.isCutOff() && len(s.Members.Value) <= 1 && s.nodeIDConflict.Member != "":
-		return s.judgeNodeIDConflict(), "Consul cannot be checked from this node"
+		return s.judgeNodeIDConflict(), "the Consul agent is not connected to the cluster"
 	case s.isCutOff():
-		return s.judgeCutOffAgent(), "Consul cannot be checked from this node"
+		return s.judgeCutOffAgent(), "the Consul agent is not connected to the cluster"
 	case s.AgentTokenUnknown:
 		return s.judgeUnknownAgentToken(), ""
 	}
@@ -243,7 +243,7 @@ func (s meshState) findingsWithoutAgent(reason string) []checks.Finding {
 		findings = append(findings, s.skipReplication())
 	}
 	for _, check := range dependents {
-		findings = append(findings, check.Unknown(s, wholeMeshTargetName,
+		findings = append(findings, check.CouldNotCheck(s, wholeMeshTargetName,
 			"%s", reason).CausedBy(agentCheck.Ref(s.Vantage)))
 	}
 

@@ -103,6 +103,7 @@ func findingAfterFailedLogin(check *checks.Check, result loginResult, login chec
 	node := result.Target.Node
 
 	finding := check.Unknown(result, node, "%s", login.Message)
+	finding.Reason = login.Reason
 	if data, _ := result.Data(); data.UnverifiedReason != "" || login.Status == checks.Skip {
 		finding = check.Skip(result, node, "%s", login.Message)
 	}

@@ -85,7 +85,7 @@ func (e ensembleState) unknownWithoutInventory(check *checks.Check) checks.Findi
 
 // unknownWithoutLeader returns the finding for a check that needs data from the leader when there is no single leader.
 func (e ensembleState) unknownWithoutLeader(check *checks.Check) checks.Finding {
-	finding := check.Unknown(e, ensembleTarget, "not checked because %s", e.describeLeaderProblem())
+	finding := check.CouldNotCheck(e, ensembleTarget, "%s", e.describeLeaderProblem())
 	return cluster.CausedByMembers(finding, serverModeCheck, e.Members).CausedBy(serverModeCheck.Ref(ensembleTarget))
 }
 

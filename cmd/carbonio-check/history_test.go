@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
+	"carbonio-check/fixtures/screen"
 	"carbonio-check/history"
 	"carbonio-check/report"
 	"carbonio-check/runner"
@@ -43,7 +44,7 @@ loadbalancer: {proxy: mail.example.com, mta: mail.example.com}
 waivers:
   - {check: backup.module, accept: fail, reason: the new release is installed on the 20th, until: 2026-07-20}
 `), 0o600))
-	entryPattern := regexp.MustCompile(`^(?: | \d\.) [✗!?✓] (\w+\.[\w-]+)(?:  |\n|$)`)
+	entryPattern := regexp.MustCompile(`^(?: | \d\.) [✗!?✓] `)
 	reported := map[int][]string{}
 	for night := 1; night <= 30; night++ {
 		var faults []string
@@ -80,10 +81,12 @@ waivers:
 		}
 
 		section := ""
-		for line := range strings.Lines(string(out)) {
-			if found := entryPattern.FindStringSubmatch(line); found != nil {
-				reported[night] = append(reported[night], section+" "+found[1])
-			} else if line[0] != ' ' {
+		changes, _, _ := strings.Cut(string(out), " incoming mail  ")
+		lines := slices.Collect(strings.Lines(changes))
+		for i, line := range lines[:max(len(lines)-1, 0)] {
+			if entryPattern.MatchString(line) {
+				reported[night] = append(reported[night], section+" "+screen.Check(strings.Join(lines[i:], "")))
+			} else if line[0] != ' ' && line != "\n" {
 				section = strings.TrimSpace(line)
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
+	"carbonio-check/fixtures/screen"
 	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/report"
 	"carbonio-check/report/terminal"
@@ -81,12 +82,13 @@ func TestSlowEightFaultsOnAHundredNodes(t *testing.T) {
 
 		return b.String()
 	}
+	everyNodePattern := regexp.MustCompile(`✗ (on all|each of the) 99 nodes|; all other nodes have a similar problem`)
 	countOnAllNodes := func(text string) int {
 		entries, _, _ := strings.Cut(text, "START HERE")
-		return strings.Count(strings.Join(strings.Fields(entries), " "), "on all 99 nodes)")
+		return len(everyNodePattern.FindAllString(screen.Unwrap(entries), -1))
 	}
 
-	assert.Len(t, regexp.MustCompile(`(?m)^ \d\. ✗ \w+\.[\w-]+(  |$)`).FindAllString(render(tty), -1), 8, "one entry for each fault")
+	assert.Len(t, screen.Headlines(render(tty)), 8, "one entry for each fault")
 	assert.Equal(t, 6, countOnAllNodes(render(tty)))
 	assert.Equal(t, 8, strings.Count(render(report.WriteHTML), "<article"))
 	assert.Equal(t, 3, strings.Count(render(report.WriteHTML), `<li class="node`))

@@ -190,7 +190,7 @@ func TestRecordingTwice(t *testing.T) {
 	recording := judgeRecording(t, "twice")
 
 	assert.Equal(t, []string{"svc1.example.com"}, recording.hosts)
-	assert.Contains(t, recording.screen, "hosts.duplicates svc1.example.com is on 2 lines")
+	assert.Contains(t, recording.screen, "1. ✗ svc1.example.com is on 2 lines")
 }
 
 // The machines are stock, and DNS still gives mta1 the address of its predecessor.

@@ -36,7 +36,7 @@ func TestAnOutageIsToldWithItsFix(t *testing.T) {
 		result = s.daily(healthy.withDiskAt(92))
 		require.Equal(t, []string{postfixBack}, result.subjects())
 		assert.True(t, strings.HasSuffix(result.mails[0].body, "\n\nAlso open: the root disk is 92% full.\n"), result.mails[0].body)
-		assert.Regexp(t, `^mail.example.com: 1 fixed  since .*\n\nFIXED\n.* services.units  Postfix runs again\n`, result.stdout)
+		assert.Regexp(t, `^mail.example.com: 1 fixed  since .*\n\nFIXED\n.* Postfix runs again \[services.units\]\n`, result.stdout)
 
 		result = s.daily(healthy.withDiskAt(92))
 		assert.Equal(t, runResult{inbox: inbox{heartbeats: []string{"GET /daily"}}, looks: 1}, result)

@@ -12,8 +12,8 @@ import (
 	"carbonio-check/internal/x/lazyregexp"
 )
 
-// maxWidth is the room for a command on a screen of 80 columns, where a report indents it by up to 14.
-const maxWidth = 66
+// maxWidth is the room for a command on a screen of 80 columns, where a report indents it by up to 15.
+const maxWidth = 65
 
 // A lineBreak is a place at which a line of shell text can be continued on the next.
 type lineBreak struct {

@@ -81,7 +81,8 @@ apply_3() {
   { test -s "$new" ||
     { echo Stopped because the result is empty. >&2; false; }; } &&
   { test ! -e /etc/list ||
-    cp -p --backup=numbered /etc/list /etc/list.before-fix.bak; } &&
+    cp -p --backup=numbered /etc/list /etc/list.before-fix.bak;
+    } &&
   /bin/cp "$new" /etc/list && rm -f "$new" &&
   chmod 644 /etc/list
 }
