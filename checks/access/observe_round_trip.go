@@ -100,13 +100,31 @@ func observeRoundTrip(ctx context.Context, host checks.Host, target checks.Targe
 	}
 	if scope.Node(plan.Self).Has(platform.ComponentMTA) {
 		plan.ListQueue = func(ctx context.Context) ([]roundtrip.QueuedMessage, error) {
-			queued, err := postqueue.ListFor(ctx, host, params.User)
-			return xslices.Map(queued, func(message postqueue.Message) roundtrip.QueuedMessage { return roundtrip.QueuedMessage(message) }), err
+			return listQueuedMessages(ctx, host, params.User)
 		}
 	}
 
 	data.Data, err = roundtrip.Run(ctx, host, plan)
 	return data, err
+}
+
+// listQueuedMessages returns the queued messages that are only for the address. After an error, they may be only some.
+func listQueuedMessages(ctx context.Context, host checks.Host, address string) ([]roundtrip.QueuedMessage, error) {
+	const maxMessages = 10_000
+
+	var messages []roundtrip.QueuedMessage
+	err := postqueue.List(ctx, host, func(listed postqueue.Message) {
+		if len(messages) == maxMessages || len(listed.Recipients) != 1 || !strings.EqualFold(listed.Recipients[0].Address, address) {
+			return
+		}
+
+		message := roundtrip.QueuedMessage{Arrival: listed.ArrivalTime()}
+		if listed.Queue == "deferred" {
+			message.Deferral = listed.Recipients[0].Reason
+		}
+		messages = append(messages, message)
+	})
+	return messages, err
 }
 
 // findOtherTripMaker returns the node that makes the round trip of a fleet run, or "" if that is this one. The nodes cannot

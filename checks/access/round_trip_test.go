@@ -16,12 +16,14 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakemail"
 	"carbonio-check/fixtures/provisioningtest"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/roundtrip"
+	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -440,6 +442,22 @@ func TestAnInterruptedRoundTripCleansUp(t *testing.T) {
 		assert.Len(t, l.eventsOf("EndSessionRequest"), 1)
 		assert.Empty(t, l.stores[tripUser].Messages())
 	})
+}
+
+func TestOnlyTheAccountsQueuedMessagesAreListed(t *testing.T) {
+	forAnn := strings.TrimSpace(carbonio.Output("postqueue/maildrop")) + "\n"
+	withReason := strings.Replace(forAnn, `"}]`, `", "delay_reason": "no filter"}]`, 1)
+	listing := withReason +
+		strings.NewReplacer("ann@", "bob@", "bob@", "ann@").Replace(forAnn) +
+		strings.Replace(forAnn, `}]`, `}, {"address": "bob@example.com"}]`, 1) +
+		strings.Replace(withReason, "maildrop", "deferred", 1)
+	host := checks.Host{Zextras: checkstest.FakeCommands(map[string]string{postqueue.Path + " -j": listing + "no JSON\n"})}
+
+	messages, err := listQueuedMessages(t.Context(), host, "Ann@example.com")
+
+	arrival := time.Unix(1798107107, 0).UTC()
+	assert.Equal(t, []roundtrip.QueuedMessage{{Arrival: arrival}, {Arrival: arrival, Deferral: "no filter"}}, messages)
+	assert.Error(t, err, "the unreadable line may be one of the account's messages")
 }
 
 // queuedLine returns the line of postqueue for a deferred message to the test account.

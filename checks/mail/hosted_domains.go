@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -56,9 +57,9 @@ func newUnroutedMail(history deliveryHistory) *unroutedMail {
 }
 
 // add counts a message for those of its recipients who have the failure.
-func (u *unroutedMail) add(message queuedMessage, failure deliveryFailure, recipients unroutedRecipients) {
+func (u *unroutedMail) add(message postqueue.Message, failure deliveryFailure, recipients unroutedRecipients) {
 	for _, domain := range recipients.domains {
-		u.domains.add(domain, message.arrivalTime())
+		u.domains.add(domain, message.ArrivalTime())
 	}
 
 	domains := strings.Join(xslices.SortedUnique(recipients.domains), " ")
@@ -68,7 +69,7 @@ func (u *unroutedMail) add(message queuedMessage, failure deliveryFailure, recip
 	if group == nil {
 		group = &deferralGroup{Example: normalizeDeferralReason(recipients.reason)}
 	}
-	group.waitingMail = group.withMessage(message.arrivalTime(), u.history.mailstoreRoute.LastDelivery)
+	group.waitingMail = group.withMessage(message.ArrivalTime(), u.history.mailstoreRoute.LastDelivery)
 	u.groups.put(key, group)
 }
 

@@ -61,11 +61,10 @@ var allChecks = []*checks.Check{
 	mailFlowCheck,
 }
 
-// These are the ports of Postfix, the mailstore, LDAP and ClamAV, and the paths of Carbonio's Postfix.
+// These are the ports of Postfix, the mailstore and ClamAV, and the paths of Carbonio's Postfix.
 const (
 	smtpPort     = 25
 	lmtpPort     = 7025
-	ldapPort     = 389
 	clamdPort    = 3310
 	clamdAddress = "127.0.0.1:3310"
 	spoolDir     = "/opt/zextras/data/postfix/spool"
@@ -444,7 +443,7 @@ var queueCheck = &checks.Check{
 		limits.Sentence("The counts for each sender and reason are exact up to %s different ones, and those for each "+
 			"next hop up to %s. Beyond that they are lower bounds.", maxCountedTexts, maxCountedGroups),
 		limits.Sentence("Of a message with more than %s of recipients and reasons, only the first recipients are "+
-			"examined.", amount.BinarySize(maxListingLineBytes)),
+			"examined.", amount.BinarySize(postqueue.MaxLineBytes)),
 		limits.Sentence("For mail that Postfix defers without contacting a server, only the %s most frequent recipient "+
 			"domains are compared with your own domains.", maxQueriedDomains),
 		mailLogLimit,

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/platform"
 )
 
@@ -189,7 +190,7 @@ func observeQueue(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 // countQueuedMessages returns the counts of the listing. With an error, they cover only a part of the queue.
 func countQueuedMessages(ctx context.Context, host checks.Host) (queueData, error) {
 	var counter *queueCounter
-	err := listQueue(ctx, host, func(message queuedMessage) {
+	err := listQueue(ctx, host, func(message postqueue.Message) {
 		if counter == nil {
 			// The log is read only if the queue holds any mail.
 			counter = newQueueCounter(readDeliveryHistory(ctx, host))

@@ -2,7 +2,6 @@ package mail
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -15,13 +14,15 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/read/postqueue"
 )
 
 // countListing returns the counts in the output of "postqueue -j".
 func countListing(listing string) (queueData, error) {
 	counter := newQueueCounter(deliveryHistory{})
-	err := parseQueueListing(strings.NewReader(listing), counter.add)
+	host := checks.Host{Zextras: checkstest.FakeCommands(map[string]string{postqueue.Path + " -j": listing})}
+	err := listQueue(context.Background(), host, counter.add)
 	return counter.summary(nil), err
 }
 
@@ -90,7 +91,7 @@ func TestListingEndsBeforeTheProbeDoes(t *testing.T) {
 		assert.True(t, deadline.Before(probeDeadline))
 		return nil
 	}}
-	require.NoError(t, listQueue(ctx, host, func(queuedMessage) {}))
+	require.NoError(t, listQueue(ctx, host, func(postqueue.Message) {}))
 }
 
 // streamingMTA returns an MTA that hosts example.com, and whose postqueue prints the lines that a function makes.
@@ -172,27 +173,6 @@ func TestSlowMessageWithCountlessRecipientsIsCounted(t *testing.T) {
 	data, err := observeQueue(t.Context(), streamingMTA(2, func(int) string { return line }), targetWithoutParams{})
 	require.NoError(t, err)
 	assert.Equal(t, 2, data.Progress.Groups[0].All.Messages)
-}
-
-// FuzzQueuedMessage requires that the fast decoder agrees with encoding/json, and that it rejects a truncated line.
-func FuzzQueuedMessage(f *testing.F) {
-	f.Add("a@example.com", "host a[192.0.2.1] said: 450 Later")
-	f.Add(`"a"}, {"address": "b\`, "é\t, \"recipients\": [{")
-
-	f.Fuzz(func(t *testing.T, address, reason string) {
-		line := []byte(listedMessage("deferred", reason, listedRecipient(address, reason), `{"address": "b"}`, listedRecipient(reason, address)))
-
-		var want queuedMessage
-		if json.Unmarshal(line, &want) != nil {
-			return // Go quotes some characters in a way that JSON lacks.
-		}
-		got, err := decodeQueuedMessage(line)
-		require.NoError(t, err)
-		require.Equal(t, want, got)
-
-		_, err = decodeQueuedMessage(line[:len(line)-2])
-		require.Error(t, err)
-	})
 }
 
 // BenchmarkObserveQueue counts the queues that a hijacked account or a long outage leaves.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/read/postqueue"
 )
 
 const (
@@ -33,9 +34,9 @@ const suspendedPrefix = "delivery temporarily suspended: "
 type hopKind int
 
 const (
-	ownHop      hopKind = iota
-	unclearHop          // a public address on an unknown port
-	internetHop         // port 25, or a name that does not resolve
+	platformHop hopKind = iota // any hop that is not of the other kinds
+	unclearHop                 // a public address on an unknown port
+	internetHop                // port 25, or a name that does not resolve
 	hopKindCount
 )
 
@@ -46,7 +47,7 @@ func (f deliveryFailure) hopKind() hopKind {
 	case f.Hop.Port == 0 && f.Hop.Address.IsGlobalUnicast() && !f.Hop.Address.IsPrivate():
 		return unclearHop
 	}
-	return ownHop
+	return platformHop
 }
 
 // groupCounter builds a deferralGroup.
@@ -107,8 +108,8 @@ func newQueueCounter(history deliveryHistory) *queueCounter {
 	return counter
 }
 
-func (c *queueCounter) add(message queuedMessage) {
-	arrival := message.arrivalTime()
+func (c *queueCounter) add(message postqueue.Message) {
+	arrival := message.ArrivalTime()
 	c.queues[message.Queue] = c.queues[message.Queue].withMessage(arrival)
 
 	switch message.Queue {
@@ -126,17 +127,17 @@ func (c *queueCounter) add(message queuedMessage) {
 }
 
 // addSender counts the message's sender, unless it is the empty sender of bounces.
-func addSender(message queuedMessage, rankings ...*textRanking) {
+func addSender(message postqueue.Message, rankings ...*textRanking) {
 	if !strings.Contains(message.Sender, "@") {
 		return
 	}
 	for _, ranking := range rankings {
-		ranking.add(checks.TruncateErrorDetail(strings.ToLower(message.Sender)), message.arrivalTime())
+		ranking.add(checks.TruncateErrorDetail(strings.ToLower(message.Sender)), message.ArrivalTime())
 	}
 }
 
 // addDeferred counts the message once in the group of each different failure among its recipients.
-func (c *queueCounter) addDeferred(message queuedMessage) {
+func (c *queueCounter) addDeferred(message postqueue.Message) {
 	var reason string
 	var failure deliveryFailure
 	unrouted := map[deliveryFailure]unroutedRecipients{}
@@ -146,7 +147,7 @@ func (c *queueCounter) addDeferred(message queuedMessage) {
 			continue
 		}
 		if reason == "" {
-			c.reasons.add(normalizeDeferralReason(recipient.Reason), message.arrivalTime())
+			c.reasons.add(normalizeDeferralReason(recipient.Reason), message.ArrivalTime())
 		}
 		// Postfix repeats a reason for each recipient of one delivery.
 		if recipient.Reason != reason {
@@ -169,7 +170,7 @@ func (c *queueCounter) addDeferred(message queuedMessage) {
 }
 
 // addToGroup counts the message in the group of a failure, unless it is there already, and returns the group.
-func (c *queueCounter) addToGroup(message queuedMessage, failure deliveryFailure, reason string) *groupCounter {
+func (c *queueCounter) addToGroup(message postqueue.Message, failure deliveryFailure, reason string) *groupCounter {
 	groups := c.groups[failure.hopKind()]
 	group := groups.get(failure)
 	if group == nil {
@@ -178,7 +179,7 @@ func (c *queueCounter) addToGroup(message queuedMessage, failure deliveryFailure
 
 	if number := c.queues[deferredQueueName].Messages; group.lastMessage != number {
 		group.lastMessage = number
-		group.waitingMail = group.withMessage(message.arrivalTime(), group.LastDelivery)
+		group.waitingMail = group.withMessage(message.ArrivalTime(), group.LastDelivery)
 		groups.put(group.deliveryFailure, group)
 	}
 	return group

@@ -2,13 +2,13 @@
 package postqueue
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
+	"errors"
 	"io"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 )
@@ -17,13 +17,30 @@ import (
 const Path = "/opt/zextras/common/sbin/postqueue"
 
 const (
-	// maxLineBytes is far more than the line of a message with one recipient needs.
-	maxLineBytes = 16 << 10
-	maxMessages  = 10_000
+	// MaxLineBytes limits the line of one message. It holds about 10,000 recipients with their reasons.
+	MaxLineBytes  = 4 << 20
+	maxQueueNames = 10
 )
 
-// List writes a line of JSON for each queued message.
-func List(ctx context.Context, host checks.Host, stdout io.Writer) error {
+// A LineError holds a line that does not describe a message. Its text leaves the line out, which may have email addresses.
+type LineError struct{ Line string }
+
+func (e *LineError) Error() string { return "postqueue printed a line that cannot be read" }
+
+// List calls visit for each queued message. After an error, the messages so far are only a part of the queue.
+func List(ctx context.Context, host checks.Host, visit func(Message)) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	listing, stdout := io.Pipe()
+	defer listing.Close()
+
+	go func() { stdout.CloseWithError(writeListing(ctx, host, stdout)) }()
+	return parseListing(listing, visit)
+}
+
+// writeListing writes a line of JSON for each queued message.
+func writeListing(ctx context.Context, host checks.Host, stdout io.Writer) error {
 	if host.StreamZextras != nil {
 		return host.StreamZextras(ctx, stdout, Path, "-j")
 	}
@@ -33,55 +50,50 @@ func List(ctx context.Context, host checks.Host, stdout io.Writer) error {
 	return cmp.Or(commandErr, writeErr)
 }
 
-// A Message is a queued message with one recipient.
-type Message struct {
-	Arrival time.Time
-	// Deferral is the reason why the last attempt has failed. It is empty unless the message is in the deferred queue.
-	Deferral string
-}
+// parseListing calls visit for each line, up to the first one that is not the JSON object of a message.
+func parseListing(listing io.Reader, visit func(Message)) error {
+	reader := bufio.NewReaderSize(listing, 64<<10)
+	queueNames := map[string]bool{}
+	var line []byte
 
-// ListFor returns the queued messages that are only for the address. After an error, they may be only some.
-func ListFor(ctx context.Context, host checks.Host, address string) ([]Message, error) {
-	filter := recipientFilter{address: address}
-	err := List(ctx, host, &filter)
-	return filter.messages, err
-}
-
-// A recipientFilter reads a listing as it is written.
-type recipientFilter struct {
-	address  string
-	line     []byte
-	messages []Message
-}
-
-func (f *recipientFilter) Write(data []byte) (int, error) {
-	for part := range bytes.Lines(data) {
-		f.line = append(f.line, part[:min(len(part), maxLineBytes-len(f.line))]...)
-		if bytes.HasSuffix(part, []byte("\n")) {
-			f.addLine()
-			f.line = f.line[:0]
+	for {
+		var readErr error
+		line, readErr = readLine(reader, line[:0])
+		if readErr != nil && !errors.Is(readErr, io.EOF) {
+			return readErr
 		}
+		if len(line) == 0 {
+			return nil
+		}
+
+		message, err := decodeMessage(line)
+		queueNames[message.Queue] = true
+		if err != nil || message.Queue == "" || len(queueNames) > maxQueueNames {
+			return &LineError{Line: strings.TrimSpace(string(line))}
+		}
+		visit(message)
 	}
-	return len(data), nil
 }
 
-func (f *recipientFilter) addLine() {
-	var listed struct {
-		Queue      string `json:"queue_name"`
-		Arrival    int64  `json:"arrival_time"`
-		Recipients []struct {
-			Address string
-			Reason  string `json:"delay_reason"`
+// readLine appends the next line to an empty buffer. From a line beyond MaxLineBytes it drops the last
+// recipients, so that the message is still counted.
+func readLine(reader *bufio.Reader, line []byte) ([]byte, error) {
+	isTooLong := false
+	for {
+		chunk, err := reader.ReadSlice('\n')
+		isTooLong = isTooLong || len(line)+len(chunk) > MaxLineBytes
+		if !isTooLong {
+			line = append(line, chunk...)
 		}
-	}
-	if len(f.messages) == maxMessages || !bytes.Contains(bytes.ToLower(f.line), []byte(strings.ToLower(f.address))) ||
-		json.Unmarshal(f.line, &listed) != nil || len(listed.Recipients) != 1 || !strings.EqualFold(listed.Recipients[0].Address, f.address) {
-		return
-	}
+		if errors.Is(err, bufio.ErrBufferFull) {
+			continue
+		}
 
-	message := Message{Arrival: time.Unix(listed.Arrival, 0)}
-	if listed.Queue == "deferred" {
-		message.Deferral = listed.Recipients[0].Reason
+		if isTooLong && err == nil {
+			if end := bytes.LastIndex(line, []byte(`"}, {"`)); end >= 0 {
+				line = append(line[:end], `"}]}`...)
+			}
+		}
+		return line, err
 	}
-	f.messages = append(f.messages, message)
 }

@@ -1,40 +1,33 @@
 package postqueue
 
 import (
-	"slices"
-	"strings"
+	"encoding/json"
+	"fmt"
 	"testing"
-	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
-
-	"carbonio-check/fixtures/carbonio"
 )
 
-func filterInChunks(t *testing.T, listing string, size int) []Message {
-	filter := recipientFilter{address: "Ann@example.com"}
-	for chunk := range slices.Chunk([]byte(listing), size) {
-		_, err := filter.Write(chunk)
+// FuzzMessage requires that the fast decoder agrees with encoding/json, and that it rejects a truncated line.
+func FuzzMessage(f *testing.F) {
+	f.Add("a@example.com", "host a[192.0.2.1] said: 450 Later")
+	f.Add(`"a"}, {"address": "b\`, "é\t, \"recipients\": [{")
+
+	f.Fuzz(func(t *testing.T, address, reason string) {
+		line := fmt.Appendf(nil, `{"queue_name": "deferred", "queue_id": "A1", "arrival_time": 1000, "sender": %[2]q, "recipients": [`+
+			`{"address": %[1]q, "delay_reason": %[2]q}, {"address": "b"}, {"address": %[2]q, "delay_reason": %[1]q}]}`+"\n", address, reason)
+
+		var want Message
+		if json.Unmarshal(line, &want) != nil {
+			return // Go quotes some characters in a way that JSON lacks.
+		}
+		require.Len(t, want.Recipients, 3)
+
+		got, err := decodeMessage(line)
 		require.NoError(t, err)
-	}
-	return filter.messages
-}
+		require.Equal(t, want, got)
 
-func TestOnlyTheRecipientsMessagesAreListed(t *testing.T) {
-	forAnn := strings.TrimSpace(carbonio.Output("postqueue/maildrop")) + "\n"
-	listing := forAnn +
-		strings.NewReplacer("ann@", "bob@", "bob@", "ann@").Replace(forAnn) +
-		strings.Repeat("x", 3*maxLineBytes) + "\n" +
-		strings.NewReplacer("maildrop", "deferred", `"}]`, `", "delay_reason": "no filter"}]`).Replace(forAnn)
-
-	arrival := time.Unix(1798107107, 0)
-	assert.Equal(t, []Message{{Arrival: arrival}, {Arrival: arrival, Deferral: "no filter"}}, filterInChunks(t, listing, 7))
-}
-
-func FuzzRecipientFilter(f *testing.F) {
-	f.Add(carbonio.Output("postqueue/maildrop"))
-	f.Fuzz(func(t *testing.T, listing string) {
-		assert.Equal(t, filterInChunks(t, listing, len(listing)+1), filterInChunks(t, listing, 3))
+		_, err = decodeMessage(line[:len(line)-2])
+		require.Error(t, err)
 	})
 }

@@ -1,4 +1,4 @@
-package mail
+package postqueue
 
 // This file decodes a line of "postqueue -j".
 //
@@ -13,25 +13,27 @@ import (
 	"unicode/utf8"
 )
 
-// queuedMessage is one line of "postqueue -j".
-type queuedMessage struct {
-	Queue      string            `json:"queue_name"`
-	ID         string            `json:"queue_id"`
-	Arrival    int64             `json:"arrival_time"`
-	Sender     string            `json:"sender"`
-	Recipients []queuedRecipient `json:"recipients"`
+// A Message is one line of "postqueue -j".
+type Message struct {
+	Queue      string      `json:"queue_name"`
+	ID         string      `json:"queue_id"`
+	Arrival    int64       `json:"arrival_time"`
+	Sender     string      `json:"sender"`
+	Recipients []Recipient `json:"recipients"`
 }
 
-type queuedRecipient struct {
+// A Recipient is an address that a message has not reached yet. Reason says why the last attempt has failed.
+type Recipient struct {
 	Address string `json:"address"`
 	Reason  string `json:"delay_reason"`
 }
 
-func (m queuedMessage) arrivalTime() time.Time { return time.Unix(m.Arrival, 0).UTC() }
+// ArrivalTime returns when Postfix has accepted the message.
+func (m Message) ArrivalTime() time.Time { return time.Unix(m.Arrival, 0).UTC() }
 
-// decodeQueuedMessage returns the message on a line. Only the recipients in Postfix's own layout bypass encoding/json.
-func decodeQueuedMessage(line []byte) (queuedMessage, error) {
-	var message queuedMessage
+// decodeMessage returns the message on a line. Only the recipients in Postfix's own layout bypass encoding/json.
+func decodeMessage(line []byte) (Message, error) {
+	var message Message
 
 	if head, list, found := bytes.Cut(line, []byte(`, "recipients": [{`)); found {
 		recipients, ok := scanRecipients(list)
@@ -47,8 +49,8 @@ func decodeQueuedMessage(line []byte) (queuedMessage, error) {
 
 // scanRecipients parses the end of a line, such as `"address": "a", "delay_reason": "b"}, {"address": "c"}]}`.
 // It reports false for any other layout than that of src/postqueue/showq_json.c.
-func scanRecipients(text []byte) (recipients []queuedRecipient, ok bool) {
-	var recipient queuedRecipient
+func scanRecipients(text []byte) (recipients []Recipient, ok bool) {
+	var recipient Recipient
 	var lastReason string
 
 	for {
@@ -73,7 +75,7 @@ func scanRecipients(text []byte) (recipients []queuedRecipient, ok bool) {
 			continue
 		}
 		recipients = append(recipients, recipient)
-		recipient = queuedRecipient{}
+		recipient = Recipient{}
 
 		if text, ok = bytes.CutPrefix(rest, []byte("}, {")); !ok {
 			return recipients, string(bytes.TrimSpace(rest)) == "}]}"
