@@ -47,7 +47,7 @@ type webmailData struct {
 	IsUnconfigured bool `json:",omitempty"`
 
 	Login webResponse
-	// WebRoot is set if the login page or the web client is forbidden.
+	// WebRoot holds where the path of webmail's files leads. It is examined only if the login page or the web client is forbidden.
 	WebRoot permissions.Target `json:",omitzero"`
 	// Client and Mailbox are zero if the request for the login page got no response.
 	Client  webResponse `json:",omitzero"`
