@@ -81,6 +81,7 @@ func checkFleet(
 	if reportOpts.HasFormat("script") {
 		return report.ErrSeveralNodes
 	}
+	reportOpts.Timer = notify.FleetTimer
 
 	look := func(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (reporting.Outcome, error) {
 		opts.Probes.Deadline, opts.Probes.RoundTrips = timeLimit, roundTrips
@@ -94,7 +95,6 @@ func checkFleet(
 	return reporting.PublishAndNotify(ctx, env, reportOpts, reporting.Job{
 		ConfigPaths: opts.Probes.ConfigPaths,
 		Deadline:    cmp.Or(opts.Probes.Deadline, fleetrun.DefaultDeadline),
-		Timer:       notify.FleetTimer,
 		Look:        look,
 	})
 }

@@ -142,15 +142,15 @@ func checkThisNode(ctx context.Context, env app.Env, opts rootOptions, names []s
 		return err
 	}
 	opts.report.Invocation.Machine = observe.IdentifyMachine(env, opts.probes)
+	if opts.probes.OnlyOutages {
+		opts.report.Timer = notify.OutagesTimer
+	}
 
 	look := func(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (reporting.Outcome, error) {
 		opts.probes.Deadline, opts.probes.RoundTrips = timeLimit, roundTrips
 		return observeAndJudge(ctx, env, opts, names)
 	}
-	job := reporting.Job{ConfigPaths: opts.probes.ConfigPaths, Deadline: opts.probes.Deadline, Timer: notify.NodeTimer, Look: look}
-	if opts.probes.OnlyOutages {
-		job.Timer, opts.report.OnlyHarm = notify.OutagesTimer, true
-	}
+	job := reporting.Job{ConfigPaths: opts.probes.ConfigPaths, Deadline: opts.probes.Deadline, Look: look}
 	return reporting.PublishAndNotify(ctx, env, opts.report, job)
 }
 

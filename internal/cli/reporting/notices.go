@@ -72,7 +72,7 @@ func (n notifier) sendFailure(ctx context.Context, failure error) error {
 	var deliveries []*notify.Delivery
 	for _, channel := range n.config.Channels {
 		isRepetition := slices.ContainsFunc(notices, func(sent notice) bool {
-			isSameFailure := n.job.Timer == notify.OutagesTimer || sent.Timer == notify.OutagesTimer && configErr != nil
+			isSameFailure := n.opts.isOutagesRun() || sent.Timer == notify.OutagesTimer && configErr != nil
 			return sent.Receiver == channel.ID && sent.DeadChannel == "" && isSameFailure
 		})
 		if !isRepetition {
@@ -86,7 +86,7 @@ func (n notifier) sendFailure(ctx context.Context, failure error) error {
 	n.deliver(ctx, deliveries)
 	for _, delivery := range deliveries {
 		if delivery.Err == nil {
-			notices = append(notices, notice{Receiver: delivery.Channel.ID, Timer: n.job.Timer, Sent: time.Now()})
+			notices = append(notices, notice{Receiver: delivery.Channel.ID, Timer: n.opts.Timer, Sent: time.Now()})
 		}
 	}
 	n.writeNotices(notices)
@@ -108,7 +108,7 @@ func (n notifier) tellOfDeadChannels(ctx context.Context, attempted []*notify.De
 	stored := n.readNotices()
 	notices := xslices.Filter(stored, func(sent notice) bool {
 		if sent.DeadChannel == "" {
-			return sent.Timer == notify.OutagesTimer && n.job.Timer != notify.OutagesTimer
+			return sent.Timer == notify.OutagesTimer && !n.opts.isOutagesRun()
 		}
 		isDead, wasTried := hasFailed[sent.DeadChannel]
 		return isDead || !wasTried

@@ -27,7 +27,6 @@ type Job struct {
 	ConfigPaths []string
 	// Deadline limits all looks together. Zero means no limit.
 	Deadline time.Duration
-	Timer    notify.Timer
 	Look     LookFunc
 }
 
@@ -129,7 +128,7 @@ func (n notifier) sendNews(ctx context.Context, result report.Report) bool {
 }
 
 func (n notifier) sendHeartbeat(ctx context.Context) bool {
-	channels := n.config.Heartbeat.Of(n.job.Timer).Channels(n.config.ReadSecret)
+	channels := n.config.Heartbeat.Of(n.opts.Timer).Channels(n.config.ReadSecret)
 	return n.deliver(ctx, xslices.Map(channels, func(channel notify.Channel) *notify.Delivery { return &notify.Delivery{Channel: channel} }))
 }
 

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/report"
@@ -63,8 +64,8 @@ type Options struct {
 	RemindAfter time.Duration
 	// RemindOfOutageAfter takes its place for an outage.
 	RemindOfOutageAfter time.Duration
-	// OnlyHarm limits the changes to what users suffer from.
-	OnlyHarm bool
+	// Timer is the timer whose command this is, also if it runs by hand.
+	Timer notify.Timer
 
 	// Invocation describes the command line. Its machine also identifies the node in the stored state, so that a renamed
 	// node is still compared with its earlier runs.
@@ -74,8 +75,11 @@ type Options struct {
 // Daily is how often an outage or a failed run is reported, unless the user says otherwise.
 const Daily = 24 * time.Hour
 
+// isOutagesRun reports whether this is the five-minute run, which reports only what users suffer from.
+func (o Options) isOutagesRun() bool { return o.Timer == notify.OutagesTimer }
+
 func (o Options) rules() news.Rules {
-	return news.Rules{RemindAfter: o.RemindAfter, RemindOfOutageAfter: o.RemindOfOutageAfter, OnlyHarm: o.OnlyHarm}
+	return news.Rules{RemindAfter: o.RemindAfter, RemindOfOutageAfter: o.RemindOfOutageAfter, OnlyHarm: o.isOutagesRun()}
 }
 
 // Validate returns an error if an option is invalid or contradicts another.

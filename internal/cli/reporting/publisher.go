@@ -110,7 +110,7 @@ func withoutErrorLines(node runner.Node) runner.Node {
 // beginRoundTrips returns what earlier runs have done with the test accounts, or nil unless this run has --changes and a
 // round trip. [Publisher.Publish] stores it again.
 func (p *Publisher) beginRoundTrips(configPaths []string) *tripstate.State {
-	if !p.opts.ChangesOnly || p.opts.OnlyHarm {
+	if !p.opts.ChangesOnly || p.opts.isOutagesRun() {
 		return nil
 	}
 

@@ -316,9 +316,10 @@ func (s *site) run(ctx context.Context, timer notify.Timer, scenes []scene) runR
 	var stdout, stderr strings.Builder
 	env, opts := s.env, s.opts
 	env.Stdout, env.Stderr = &stdout, &stderr
+	opts.Timer = timer
 	selection := runner.AllChecksKeyword
 	if timer == notify.OutagesTimer {
-		selection, opts.OnlyHarm = observe.OutagesKeyword, true
+		selection = observe.OutagesKeyword
 	}
 	configPaths := []string{filepath.Join(s.dir, "config.yaml")}
 
@@ -339,7 +340,7 @@ func (s *site) run(ctx context.Context, timer notify.Timer, scenes []scene) runR
 	}
 
 	started := time.Now()
-	result.err = PublishAndNotify(ctx, env, opts, Job{ConfigPaths: configPaths, Deadline: s.deadline, Timer: timer, Look: look})
+	result.err = PublishAndNotify(ctx, env, opts, Job{ConfigPaths: configPaths, Deadline: s.deadline, Look: look})
 	result.took = time.Since(started)
 	result.inbox, result.stdout, result.stderr = s.takeInbox(), stdout.String(), stderr.String()
 	return result
