@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/notify"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 )
 
@@ -79,36 +80,44 @@ func (n notifier) writeChannelState(channel notify.Channel, run history.Run) err
 type channelUpdate struct {
 	channel           notify.Channel
 	previous, current history.Run
+	changes           []report.Change
+	// readErr is set if the channel's state is unusable. Every problem then counts as new.
+	readErr error
 	// delivery is nil if there is no news for the channel.
 	delivery *notify.Delivery
 }
 
-// prepareUpdate compares the report with the channel's state. If that is unusable, every problem counts as new.
-func (n notifier) prepareUpdate(channel notify.Channel, result report.Report) *channelUpdate {
+// compareWithChannels compares the report with the state of each channel.
+func (n notifier) compareWithChannels(result report.Report) []*channelUpdate {
+	return xslices.Map(n.config.Channels, func(channel notify.Channel) *channelUpdate {
+		previous, err := n.readChannelState(channel, result)
+		current, changes := previous.AdvanceBy(result, n.rules())
+		return &channelUpdate{channel: channel, previous: previous, current: current, changes: changes, readErr: err}
+	})
+}
+
+// composeDelivery returns the message with the update's news, or nil if there is none.
+func (n notifier) composeDelivery(update *channelUpdate, result report.Report) *notify.Delivery {
 	var note string
-	previous, err := n.readChannelState(channel, result)
-	if err != nil {
-		warning := "all problems count as new for " + channel.Name + ": " + err.Error()
+	if update.readErr != nil {
+		warning := "all problems count as new for " + update.channel.Name + ": " + update.readErr.Error()
 		n.env.Warn(warning)
 		note = "Note: " + warning
 	}
 
-	current, changes := previous.AdvanceBy(result, n.rules())
-	update := &channelUpdate{channel: channel, previous: previous, current: current}
-
 	message, hasNews := n.config.Style.Compose(notify.Update{
 		Suite:     n.env.Suite,
 		Report:    result,
-		Changes:   changes,
-		Open:      current.OpenIncidents(),
-		Since:     previous.Told,
+		Changes:   update.changes,
+		Open:      update.current.OpenIncidents(),
+		Since:     update.previous.Told,
 		Note:      note,
 		IsVerbose: n.opts.Verbose,
 	})
-	if hasNews {
-		update.delivery = &notify.Delivery{Channel: channel, Message: message}
+	if !hasNews {
+		return nil
 	}
-	return update
+	return &notify.Delivery{Channel: update.channel, Message: message}
 }
 
 func (n notifier) recordUpdate(update *channelUpdate) {

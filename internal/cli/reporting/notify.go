@@ -69,7 +69,7 @@ func PublishAndNotify(ctx context.Context, env app.Env, opts Options, job Job) e
 
 	// An interrupted run leaves its changes to the next one.
 	isComplete := !outcome.Report.Run.Interrupted
-	isDelivered := !isComplete || n.sendNews(ctx, *publisher.published)
+	isDelivered := !isComplete || n.sendNews(ctx, outcome.updates, *publisher.published)
 	if err != nil && !isExitStatus(err) {
 		return n.sendFailure(ctx, err)
 	}
@@ -109,12 +109,10 @@ func (n notifier) rules() news.Rules {
 }
 
 // sendNews sends each channel what it has not received, and records that. It reports whether every delivery succeeded.
-func (n notifier) sendNews(ctx context.Context, result report.Report) bool {
-	updates := xslices.Map(n.config.Channels, func(channel notify.Channel) *channelUpdate { return n.prepareUpdate(channel, result) })
-
+func (n notifier) sendNews(ctx context.Context, updates []*channelUpdate, result report.Report) bool {
 	var deliveries []*notify.Delivery
 	for _, update := range updates {
-		if update.delivery != nil {
+		if update.delivery = n.composeDelivery(update, result); update.delivery != nil {
 			deliveries = append(deliveries, update.delivery)
 		}
 	}

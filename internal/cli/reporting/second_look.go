@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/history"
-	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -31,6 +29,8 @@ const (
 type Outcome struct {
 	Report report.Report
 	Nodes  []runner.Node
+	// updates holds what the report means for each channel.
+	updates []*channelUpdate
 }
 
 // A LookFunc observes and judges once, within timeLimit unless that is zero.
@@ -41,14 +41,13 @@ func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, e
 	roundTrips := publisher.beginRoundTrips(n.job.ConfigPaths)
 
 	started := time.Now()
-	outcome, err := n.job.Look(ctx, n.timeLeft(), roundTrips)
+	outcome, err := n.look(ctx, n.timeLeft(), roundTrips)
 	if err != nil || n.config.RecheckAfter == 0 || outcome.Report.Run.Interrupted {
 		return outcome, err
 	}
 	firstEnded := time.Now()
 
-	states := n.readStates(publisher, outcome.Report)
-	first := n.unconfirmedChanges(states, outcome.Report)
+	first := n.unconfirmedChanges(publisher, outcome)
 	pause := n.config.RecheckAfter
 	for needsLook := len(first) > 0; needsLook; {
 		later, isFinished := n.lookAgain(ctx, pause, firstEnded.Sub(started), roundTrips)
@@ -60,11 +59,20 @@ func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, e
 		outcome = later
 
 		pause = min(pause, maxStartWait-time.Since(firstEnded))
-		needsLook = pause > 0 && mayWaitForStart(n.unconfirmedChanges(states, outcome.Report))
+		needsLook = pause > 0 && mayWaitForStart(n.unconfirmedChanges(publisher, outcome))
 	}
 
 	publisher.vanished = describeVanished(first, outcome.Report)
 	return outcome, nil
+}
+
+// look observes and judges once, and compares the report with what each channel knows.
+func (n notifier) look(ctx context.Context, timeLimit time.Duration, roundTrips *tripstate.State) (Outcome, error) {
+	outcome, err := n.job.Look(ctx, timeLimit, roundTrips)
+	if err == nil && !outcome.Report.Run.Interrupted {
+		outcome.updates = n.compareWithChannels(outcome.Report)
+	}
+	return outcome, err
 }
 
 // mayWaitForStart reports whether a unit is starting, and nothing else harms users. That news must not wait for it.
@@ -102,38 +110,32 @@ func (n notifier) lookAgain(ctx context.Context, pause, usual time.Duration, rou
 
 	roundTrips.AllowResending()
 	started, limit := time.Now(), n.timeLeft()
-	later, err := n.job.Look(ctx, limit, roundTrips)
+	later, err := n.look(ctx, limit, roundTrips)
 
 	// The nodes of a fleet end their probes shortly before the limit, to send what they have.
 	wasCutShort := limit > 0 && time.Since(started) >= limit*9/10
 	return later, err == nil && !wasCutShort && !later.Report.Run.Interrupted
 }
 
-// readStates returns the last run that each channel knows of. Without a channel, the news goes to the output.
-func (n notifier) readStates(publisher *Publisher, result report.Report) []history.Run {
-	if len(n.config.Channels) == 0 {
-		return []history.Run{publisher.lastRun(result)}
+// unconfirmedChanges returns the failures and unknown results that would be news to anybody, and that no earlier run has
+// found. Without a channel, the news goes to the output.
+func (n notifier) unconfirmedChanges(publisher *Publisher, outcome Outcome) []report.Change {
+	updates := outcome.updates
+	if len(updates) == 0 {
+		previous := publisher.lastRun(outcome.Report)
+		_, changes := previous.AdvanceBy(outcome.Report, n.rules())
+		updates = []*channelUpdate{{previous: previous, changes: changes}}
 	}
 
-	return xslices.Map(n.config.Channels, func(channel notify.Channel) history.Run {
-		run, _ := n.readChannelState(channel, result) // The delivery warns of an error.
-		return run
-	})
-}
-
-// unconfirmedChanges returns the failures and unknown results that would be news to anybody, and that no earlier run has
-// found.
-func (n notifier) unconfirmedChanges(states []history.Run, result report.Report) []report.Change {
 	var unconfirmed []report.Change
 	isListed := map[string]bool{}
-	for _, state := range states {
+	for _, update := range updates {
 		wasConfirmed := map[string]bool{}
-		for _, problem := range state.Problems {
+		for _, problem := range update.previous.Problems {
 			wasConfirmed[problem.Key()] = problem.Course.IsUntold
 		}
 
-		_, changes := state.AdvanceBy(result, n.rules())
-		for _, change := range changes {
+		for _, change := range update.changes {
 			if needsConfirmation(change) && !wasConfirmed[change.Key()] && !isListed[change.Key()] {
 				isListed[change.Key()] = true
 				unconfirmed = append(unconfirmed, change)
