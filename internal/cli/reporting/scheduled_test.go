@@ -202,6 +202,15 @@ func TestTheSecondLookStaysWithinTheDeadline(t *testing.T) {
 	}
 }
 
+func TestASecondLookWithAProbeThatWasCutShortRefutesNothing(t *testing.T) {
+	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
+		cutShort := healthy.replacing(`("subject":"hosts","kind":"file",.*?)"data":`, `$1"unseen":{"code":"deadline"},"data":`)
+
+		s.deadline = time.Hour
+		assert.Equal(t, []string{postfixDown}, s.daily(postfixStopped, cutShort).subjects())
+	})
+}
+
 func nilIfEmpty(texts []string) []string { return append([]string(nil), texts...) }
 
 func TestARunThatIsStoppedBetweenItsLooksSendsNothing(t *testing.T) {

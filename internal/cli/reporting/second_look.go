@@ -112,9 +112,17 @@ func (n notifier) lookAgain(ctx context.Context, pause, usual time.Duration, rou
 	started, limit := time.Now(), n.timeLeft()
 	later, err := n.look(ctx, limit, roundTrips)
 
-	// The nodes of a fleet end their probes shortly before the limit, to send what they have.
-	wasCutShort := limit > 0 && time.Since(started) >= limit*9/10
-	return later, err == nil && !wasCutShort && !later.Report.Run.Interrupted
+	// A node of a fleet that has not replied in time leaves no observation.
+	isOverdue := limit > 0 && time.Since(started) >= limit
+	return later, err == nil && !isOverdue && !slices.ContainsFunc(later.Nodes, hasReachedDeadline) && !later.Report.Run.Interrupted
+}
+
+// hasReachedDeadline reports whether the deadline has ended one of the node's probes. That can happen well before the
+// deadline, because a probe keeps some time for cleaning up.
+func hasReachedDeadline(node runner.Node) bool {
+	return slices.ContainsFunc(node.Observations, func(observation checks.Observation) bool {
+		return observation.Unseen != nil && observation.Unseen.Code == checks.CodeRunDeadline
+	})
 }
 
 // unconfirmedChanges returns the failures and unknown results that would be news to anybody, and that no earlier run has

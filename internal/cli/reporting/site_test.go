@@ -336,7 +336,7 @@ func (s *site) run(ctx context.Context, timer notify.Timer, scenes []scene) runR
 			record.Asked, err = runner.Select(env.Suite, seen.only)
 		}
 		s.wait(seen.takes)
-		return Outcome{Report: Build(env.Suite, record, configPaths, opts)}, err
+		return Outcome{Report: Build(env.Suite, record, configPaths, opts), Nodes: record.Nodes()}, err
 	}
 
 	started := time.Now()
