@@ -100,17 +100,17 @@ func (d *discoverer) hasRead(source platform.DiscoverySource) bool {
 }
 
 func (d *discoverer) recordSource(source platform.DiscoverySource) {
-	d.result.Sources = appendMissing(d.result.Sources, source)
+	d.result.Sources = xslices.AppendMissing(d.result.Sources, source)
 }
 
 func (d *discoverer) recordGap(source platform.DiscoverySource, format string, args ...any) {
 	gap := platform.DiscoveryGap{Source: source, Reason: fmt.Sprintf(format, args...)}
-	d.result.Gaps = appendMissing(d.result.Gaps, gap)
+	d.result.Gaps = xslices.AppendMissing(d.result.Gaps, gap)
 }
 
 // recordKnown records that the sources name every node with the components.
 func (d *discoverer) recordKnown(components ...platform.Component) {
-	d.result.KnownComponents = appendMissing(d.result.KnownComponents, components...)
+	d.result.KnownComponents = xslices.AppendMissing(d.result.KnownComponents, components...)
 }
 
 // readOptionalFile returns the content of a file that only some nodes have, or "" if this node lacks it.
@@ -166,14 +166,4 @@ func (d *discoverer) topology(ctx context.Context) platform.Topology {
 		})
 	}
 	return platform.Topology{Nodes: nodes, Discovery: &d.result}
-}
-
-// appendMissing appends those of the elements that the list does not hold yet.
-func appendMissing[T comparable](list []T, elements ...T) []T {
-	for _, element := range elements {
-		if !slices.Contains(list, element) {
-			list = append(list, element)
-		}
-	}
-	return list
 }

@@ -238,6 +238,6 @@ func (d *discoverer) isServiceName(ctx context.Context, masters []hostRef) bool 
 // replaceComponent gives the node one component in place of another, if it has the other.
 func replaceComponent(node *platform.Node, old, replacement platform.Component) {
 	if i := slices.Index(node.Components, old); i >= 0 {
-		node.Components = appendMissing(slices.Delete(node.Components, i, i+1), replacement)
+		node.Components = xslices.AppendMissing(slices.Delete(node.Components, i, i+1), replacement)
 	}
 }

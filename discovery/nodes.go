@@ -81,9 +81,9 @@ func (s *nodeSet) addListedServer(name string, components []platform.Component) 
 		node = &s.nodes[len(s.nodes)-1]
 	}
 
-	node.ListedIn = appendMissing(node.ListedIn, platform.DiscoveredInLDAP)
+	node.ListedIn = xslices.AppendMissing(node.ListedIn, platform.DiscoveredInLDAP)
 	if node != s.self() {
-		node.Components = appendMissing(node.Components, components...)
+		node.Components = xslices.AppendMissing(node.Components, components...)
 	}
 }
 
@@ -106,8 +106,8 @@ func (s *nodeSet) add(
 		if !node.Address.IsValid() && !isLocalOnly(candidate.Address) {
 			node.Address, node.AddressFrom = candidate.Address, candidate.AddressFrom
 		}
-		node.ListedIn = appendMissing(node.ListedIn, source)
-		node.Components = appendMissing(node.Components, component)
+		node.ListedIn = xslices.AppendMissing(node.ListedIn, source)
+		node.Components = xslices.AppendMissing(node.Components, component)
 		names[i] = node.Name
 	}
 	return names

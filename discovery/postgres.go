@@ -30,7 +30,7 @@ func (d *discoverer) addDatabaseServers(ctx context.Context, servers []hostRef, 
 	d.recordKnown(platform.ComponentDatabase)
 
 	if self := d.nodes.self(); source == platform.DiscoveredInHAProxy && !self.Has(platform.ComponentDatabase) {
-		self.Components = appendMissing(self.Components, platform.ComponentDBConnector)
+		self.Components = xslices.AppendMissing(self.Components, platform.ComponentDBConnector)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/x/xslices"
 )
 
 // A guardMode tells whether a selection plans the guard probes, the probes of its checks, or both.
@@ -27,7 +28,7 @@ func (s Selection) SplitGuards() (unguarded, guards Selection) {
 
 // choose returns the probes to plan, given those that the selected checks require and the guard probes.
 func (m guardMode) choose(required, guards []checks.AnyProbe) []checks.AnyProbe {
-	all := appendMissing(required, guards)
+	all := xslices.AppendMissing(required, guards...)
 	switch m {
 	case withoutGuards:
 		return required

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/probe/timerdelay"
 	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -203,16 +204,7 @@ func RequiredProbes(module *checks.Module, selection Selection, scope checks.Sco
 		if !selection.runsProbesOf(check.ID) || self.skipReason(module, check, selection, scope) != "" {
 			continue
 		}
-		probes = appendMissing(probes, check.Probes)
-	}
-	return probes
-}
-
-func appendMissing(probes, more []checks.AnyProbe) []checks.AnyProbe {
-	for _, probe := range more {
-		if !slices.Contains(probes, probe) {
-			probes = append(probes, probe)
-		}
+		probes = xslices.AppendMissing(probes, check.Probes...)
 	}
 	return probes
 }

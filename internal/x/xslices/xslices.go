@@ -44,6 +44,16 @@ func SortedUnique[T cmp.Ordered](elements []T) []T {
 	return slices.Compact(sorted)
 }
 
+// AppendMissing appends those of the elements that the list does not hold yet.
+func AppendMissing[T comparable](list []T, elements ...T) []T {
+	for _, element := range elements {
+		if !slices.Contains(list, element) {
+			list = append(list, element)
+		}
+	}
+	return list
+}
+
 // Pointers yields a pointer to each element.
 func Pointers[T any](elements []T) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
