@@ -38,7 +38,7 @@ func (d *diagnosis) staleWaiverWarning(waiver checks.Waiver, isMatched bool) (ch
 	case isMatched && remaining > 0 && remaining <= waiverExpiryWarningPeriod:
 		warning := check.Warn(basis, waiver.Target, "the waiver for this check expires on %s", waiver.Until).
 			WithRemedy(checks.Fixf("Fix the problem, or extend the waiver by setting until to a later date in the configuration."))
-		lastDay := waiver.Until.End().Add(-time.Second).Format("2 Jan")
+		lastDay := waiver.Until.End().Add(-time.Second).Format(headline.DayLayout)
 		return headline.Mark(warning, "a waiver expires on "+lastDay, waiverRepair), true
 
 	case !isMatched && d.isWaivedCheckFullyJudged(waiver) && !d.areWaivedFindingsSkipped(waiver):

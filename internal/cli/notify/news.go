@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
@@ -168,7 +167,7 @@ func stateOfHarm(harm news.Harm) state {
 
 // describeNews returns what has happened, without the node.
 func (w newsWriter) describeNews(item news.Item) string {
-	problem, since := problemWords(item.Facts), formatDay(item.Since)
+	problem, since := problemWords(item.Facts), item.Since.UTC().Format(headline.DayLayout)
 
 	switch {
 	case item.IsLate && item.IsEvent:
@@ -188,9 +187,6 @@ func (w newsWriter) describeNews(item news.Item) string {
 	}
 	return problem
 }
-
-// formatDay returns a day such as "5 Jan".
-func formatDay(at time.Time) string { return at.UTC().Format("2 Jan") }
 
 // describeRepair returns what is true now that a problem has ended.
 func describeRepair(result report.Report, item news.Item) string {

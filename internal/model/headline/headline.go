@@ -31,6 +31,9 @@ func Mark(finding checks.Finding, problem, repair string) checks.Finding {
 	return finding
 }
 
+// DayLayout is the layout of a date in a headline, such as "5 Jan".
+const DayLayout = "2 Jan"
+
 // MarkSilentNode returns the finding with the headline for a node that does not respond. Several checks can find that. The
 // words also fit after the names of several nodes.
 func MarkSilentNode(finding checks.Finding) checks.Finding {
