@@ -39,7 +39,6 @@ type Store struct {
 	trailerClient minio.Core // trailerClient is like client, but can send a checksum in a trailer after the content.
 	bucket        string
 	endpoint      *url.URL
-	region        string
 	transport     *responseInspectingTransport
 	scrubber      secretScrubber
 
@@ -98,7 +97,6 @@ func Open(config Config) (*Store, error) {
 		trailerClient: *trailerClient,
 		bucket:        config.Bucket,
 		endpoint:      endpoint,
-		region:        config.Region,
 		transport:     transport,
 		scrubber:      scrubber,
 	}, nil

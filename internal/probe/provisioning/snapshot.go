@@ -97,12 +97,11 @@ type Domain struct {
 // A Status is a value of zimbraDomainStatus (DomainStatus in ZAttrProvisioning.java of carbonio-mailbox).
 type Status string
 
-// The statuses of a domain.
+// The statuses of a domain that are told apart.
 const (
 	Active      Status = "active"
 	Maintenance Status = "maintenance"
 	Shutdown    Status = "shutdown"
-	Suspended   Status = "suspended"
 	Locked      Status = "locked"
 	Closed      Status = "closed"
 )

@@ -77,11 +77,6 @@ func (r *Regexp) ReplaceAllFunc(b []byte, replace func([]byte) []byte) []byte {
 	return r.compiled().ReplaceAllFunc(b, replace)
 }
 
-// ReplaceAllLiteralString calls [regexp.Regexp.ReplaceAllLiteralString].
-func (r *Regexp) ReplaceAllLiteralString(s, replacement string) string {
-	return r.compiled().ReplaceAllLiteralString(s, replacement)
-}
-
 // ReplaceAllString calls [regexp.Regexp.ReplaceAllString].
 func (r *Regexp) ReplaceAllString(s, template string) string {
 	return r.compiled().ReplaceAllString(s, template)
