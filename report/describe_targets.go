@@ -181,16 +181,20 @@ func (d describer) formatWitnesses(vantages []string, maxNames int) string {
 	return nodes
 }
 
-// describeUndecided returns which checks have no result, and the reason of the first line.
-func (d describer) describeUndecided(lines []*entryLine, maxNames int) string {
-	first := lines[0]
+// describeMissingResults returns a clause such as "3 checks have no result", which names the checks if they are few.
+func describeMissingResults(lines []*entryLine) string {
 	ids := xslices.SortedUnique(xslices.Map(lines, func(line *entryLine) string { return line.check }))
 
-	text := english.Count(len(ids), "check")
+	subject := english.Count(len(ids), "check")
 	if len(ids) <= maxNamesInSummary {
-		text = "the " + english.Named("check", ids)
+		subject = "the " + english.Named("check", ids)
 	}
-	text += english.ByCount(len(ids), " has", " have") + " no result"
+	return subject + english.ByCount(len(ids), " has", " have") + " no result"
+}
+
+// describeUndecided returns which checks have no result, and the reason of the first line.
+func (d describer) describeUndecided(lines []*entryLine, maxNames int) string {
+	first, text := lines[0], describeMissingResults(lines)
 
 	var sameFor []string
 	if len(lines) == 1 {

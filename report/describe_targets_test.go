@@ -1,6 +1,7 @@
 package report
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -78,4 +79,18 @@ func TestABareReasonSaysWhatHasNoResult(t *testing.T) {
 	assert.Equal(t, "on svc1, the check network.path has no result for a.test and b.test because the time ran out",
 		describeFirstEntry(timedOut("a.test"), timedOut("b.test")))
 	assert.NotContains(t, renderEntries(t, newRun("svc1"), timedOut("a.test")), "[network.path]")
+}
+
+func TestRelatedChecksWithOneReasonShareARow(t *testing.T) {
+	unchecked := func(id, reason string) checks.Finding {
+		finding := fakeCheck(id).CouldNotCheck(checks.Unobserved(fqdn("svc1")), "", "%s", reason)
+		finding.Units = []string{"consul"}
+		return finding
+	}
+	stopped := newFinding(checks.Fail, "services.units", "consul", "Consul is stopped")
+	stopped.Units = []string{"consul"}
+
+	got := renderEntries(t, newRun("svc1"), stopped, unchecked("mesh.a", "no agent responded"), unchecked("mesh.b", "no agent responded"))
+	assert.Equal(t, 1, strings.Count(got, "no agent"), got)
+	assert.Contains(t, got, "effect   the checks mesh.a and mesh.b have no result because")
 }

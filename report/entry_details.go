@@ -95,15 +95,26 @@ func (d describer) relatedRows(entry *problemEntry, maxNames int) []detailRow {
 			lines = summarizeLocalFaults(lines)
 		}
 		for _, alike := range d.groupByBareReason(lines) {
-			if line := alike[0]; len(alike) == 1 {
-				text := d.describeLine(line, maxNames) + d.otherCausesSuffix(entry.otherCausesOf(line), maxNames)
-				rows = append(rows, detailRow{label: label, text: text, check: line.check})
-			} else {
-				rows = append(rows, detailRow{label: label, text: d.describeUndecided(alike, maxNames)})
-			}
+			row := d.describeRelated(entry, alike, maxNames)
+			row.label = label
+			rows = append(rows, row)
 		}
 	}
 	return rows
+}
+
+// describeRelated returns the row, without a label, for one related line or for several that give the same bare reason.
+func (d describer) describeRelated(entry *problemEntry, alike []*entryLine, maxNames int) detailRow {
+	line := alike[0]
+	switch {
+	case line.isBareReason() && line.message == entry.lines[0].message && !d.isVerbose:
+		return detailRow{text: describeMissingResults(alike) + " for the same reason"}
+	case len(alike) > 1:
+		return detailRow{text: d.describeUndecided(alike, maxNames)}
+	}
+
+	text := d.describeLine(line, maxNames) + d.otherCausesSuffix(entry.otherCausesOf(line), maxNames)
+	return detailRow{text: text, check: line.check}
 }
 
 // groupByBareReason puts the lines that give the same bare reason into one group, unless the page is verbose.

@@ -97,6 +97,11 @@ func (p *terminalPage) drawEntry(entry *problemEntry) {
 // drawMessages draws the entry's headline, and below it the messages of the same kind.
 // If there are only a few, each shows its own evidence.
 func (p *terminalPage) drawMessages(entry *problemEntry, isShort bool) {
+	headlineSpan := boldSpan
+	if isShort {
+		headlineSpan = plainSpan
+	}
+
 	shared := entry.sharedEvidence()
 	for i, line := range entry.lines {
 		if i == p.limit(maxItemsPerEntry) {
@@ -106,7 +111,7 @@ func (p *terminalPage) drawMessages(entry *problemEntry, isShort bool) {
 
 		maxNames := p.limit(maxNamesInList)
 		sentence := p.sentence(line, maxNames)
-		spans := []terminal.Span{statusSymbol(entry.status), boldSpan(" " + sentence + p.witnessSuffix(line, maxNames))}
+		spans := []terminal.Span{statusSymbol(entry.status), headlineSpan(" " + sentence + p.witnessSuffix(line, maxNames))}
 		if i == 0 || line.check != entry.lines[i-1].check {
 			spans = append(spans, checkSpan(sentence, line.check))
 		}

@@ -639,10 +639,8 @@ var mailFlowCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "test mail was not delivered", Repair: "test mail is delivered again"},
 	Why: "If the test message does not arrive, your users' mail probably does not arrive either. " +
 		"Even with all services running, mail can wait for a filter, be refused by a mailstore or be classified as spam.",
-	Manual: "printf 'Subject: test\n" +
-		"\n" +
-		"test\n" +
-		"' | curl --url smtp://mta1.example.com --mail-rcpt carbonio-check@example.com --upload-file -\n" +
+	Manual: `printf 'Subject: test\n\ntest\n'` +
+		" | curl --url smtp://mta1.example.com --mail-rcpt carbonio-check@example.com --upload-file -\n" +
 		"curl --url imaps://mail.example.com/INBOX --user carbonio-check@example.com -X 'SEARCH SUBJECT test'",
 	Remedy: checks.Fixf("On the MTA, find the test message in the log to see where it went and what the reply was.").
 		Inspect("grep 'status=' %s | grep carbonio-check | tail", mailLogPath),
