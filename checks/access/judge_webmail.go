@@ -235,7 +235,7 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 		finding.Units = []string{nginxUnit}
 	case mailbox.Status == 0:
 		finding = webmailCheck.Fail(j.result, j.node, "the mailstore is not responding to webmail requests").
-			Got("%s", mailbox.Contact).
+			Got("a server that %s", mailbox.Contact).
 			WithRemedy(upstreamRemedy).
 			Shows(affect("the mailbox does not answer through the proxy"))
 		finding = headline.Mark(finding, "the mailbox does not answer webmail", "webmail works again")

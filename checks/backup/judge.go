@@ -145,7 +145,7 @@ func judgeBackupAge(
 	date := checks.Amount(created.Format("2006-01-02 15:04"))
 
 	if maxAge := time.Duration(maxBackupAgeSetting.Value(scope)); origin.At.Sub(created) > maxAge {
-		return check.Fail(provenance, node, "%s is %s old (limit: %s)", item,
+		return check.Fail(provenance, node, "%s is %s old, which exceeds the limit of %s", item,
 			amount.AgeAbove(origin.At.Sub(created), maxAge), amount.Period(maxAge)).
 			Got("%s UTC", date).
 			Want("at most %s old", amount.Period(maxAge))

@@ -233,7 +233,7 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 	case data.Disordered:
 		return chainCheck.Warn(result, certFile,
 			"the certificates in %s are in the wrong order, so strict clients reject them", chainFile).
-			Want("each certificate is followed by its issuer")
+			Want("each certificate followed by its issuer")
 	}
 
 	return chainCheck.Pass(result, certFile, "%s has a complete chain", certFile).

@@ -311,7 +311,7 @@ func judgeRenewalSchedule(result checks.LocalResult[renewalData]) checks.Finding
 
 	finding := renewalCheck.Warn(result, node, "the certificate for %s will not renew automatically", names).
 		Got("%s is %s and %s", certbotTimerUnit, data.Timer.Active, cmp.Or(data.Timer.File, data.Timer.Load)).
-		Want("%s is active and enabled", certbotTimerUnit)
+		Want("%s to be active and enabled", certbotTimerUnit)
 	if data.Timer.Load != "loaded" {
 		return finding
 	}

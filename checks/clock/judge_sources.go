@@ -82,7 +82,7 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 		remedy := checks.Fixf("Replace the time server %s in %s, or correct that server's clock.", name, node.timeSourcesFilePath())
 		findings = append(findings, timeSourcesCheck.Warn(server, name,
 			"%s disagrees with most of the other time servers", name).
-			Got("according to %s the clock is %s", name, formatOffset(server.Best.Offset)).
+			Got("a clock that is %s according to %s", formatOffset(server.Best.Offset), name).
 			WithRemedy(remedy))
 	}
 	return findings, usable, reasons
@@ -184,7 +184,7 @@ func (n nodeClock) judgeConfigErrors() checks.Finding {
 	case len(config.MissingDevices) > 0:
 		return verdict(n.basis, n.name, "%s %s because its reference clock %s does not exist", config.Service, consequence,
 			missing).
-			Got("in %s: %s", config.File, strings.Join(config.Refclocks, ", ")).
+			Got("%s in %s", strings.Join(config.Refclocks, ", "), config.File).
 			Want("an existing PTP or PPS device, or time servers").
 			WithRemedy(n.replaceMissingRefclocksRemedy())
 	}

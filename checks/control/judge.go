@@ -196,7 +196,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 	case m.Program == "":
 		return ansibleCheck.Warn(m, m.Vantage,
 			"%s is not in %s's PATH, although that user has the Carbonio collections", ansiblePlaybookProgram, m.User).
-			Want("Ansible is installed, or its virtual environment is activated").
+			Want("an installed Ansible, or an activated virtual environment").
 			WithRemedy(reinstall)
 	case m.VersionErr.Code != "":
 		return ansibleCheck.Unknown(m, m.Vantage, "could not determine the version of %s because %s", m.Program, m.VersionErr)

@@ -150,7 +150,7 @@ func (m controllerResult) judgeDuplicateCollection(active, shadowed collection) 
 	return collectionsCheck.Warn(m, active.Name, "%s is installed twice, and Ansible uses %s", active.Name,
 		active.Version).
 		Got("%s in %s\n%s in %s", active.Version, active.Path, shadowed.Version, shadowed.Path).
-		Want("only the newer version is installed").
+		Want("only the newer version").
 		WithRemedy(older.removeRemedy())
 }
 

@@ -126,7 +126,7 @@ func judgeSSHKeyProblem(result loginResult, outcome loginOutcome, unknownKeys []
 	case loginHostKeyChanged:
 		return verdict(result, node, "the SSH host key of %s has changed", node).
 			Got("%s", outcome.Message).
-			Want("the host key matches the one in known_hosts, unless the node was reinstalled").
+			Want("the host key in known_hosts, unless the node was reinstalled").
 			WithRemedy(forgetHostKeyRemedy(params).Then(acceptHostKeysRemedy(params)))
 	case loginHostKeyUnknown:
 		return verdict(result, node, "the SSH host key of %s is unknown, so Ansible will prompt for confirmation", node).
@@ -135,7 +135,7 @@ func judgeSSHKeyProblem(result loginResult, outcome loginOutcome, unknownKeys []
 	case loginTooManyKeys:
 		return verdict(result, node, "%s closed the connection because ssh offered too many keys", node).
 			Got("%s", outcome.Message).
-			Want("ssh offers only the key for this node").
+			Want("only the key for this node").
 			WithRemedy(tryEachSSHKeyRemedy(params))
 	case loginKeyRefused:
 		return verdict(result, node, "%s does not accept any of your SSH keys for the user %s", node, params.User).

@@ -18,7 +18,7 @@ func (d directoryState) judgeFutureCSNs() checks.Finding {
 	if len(readable) == 0 {
 		first := d.Members[0]
 		unknown := futureCSNCheck.Unknown(d, directoryTarget,
-			"no LDAP server reported its latest change (%s: %s)",
+			"no LDAP server reported its latest change, and the query to %s failed because %s",
 			first.Name, first.reasonForMissingData(first.Last.CSNError))
 		return cluster.CausedByMembers(unknown, reachableCheck, d.Members)
 	}

@@ -35,7 +35,7 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 		return finding
 	case contact.State != peer.Open:
 		finding := reachableCheck.Fail(d, node, "the LDAP server on %s %s", node, contact).
-			Got("%s", cmp.Or(server.StartTLSError, string(contact.State))).
+			Got("%s", cmp.Or(server.StartTLSError, contact.String())).
 			Want("LDAP on 389/tcp").
 			CausedBy(checks.PingRef(node)).
 			WithRemedy(d.unresponsiveServerRemedy(server))
@@ -182,7 +182,7 @@ func (d directoryState) judgeLDAPSPort(server *serverState) checks.Finding {
 		return pass.WithEvidence("636", unusedPortFormat, ldaps.ProbeError)
 	case ldaps.Contact.State == peer.HungUp || ldaps.Contact.State == peer.ConnectionBroken:
 		return reachableCheck.Warn(d, node, "LDAP on %s is listening on port 636, but the TLS handshake fails", node).
-			Got("%s", ldaps.Contact)
+			Got("a server that %s", ldaps.Contact)
 	case ldaps.Certificate == nil:
 		return pass.WithEvidence("636", unusedPortFormat, ldaps.Contact)
 	}

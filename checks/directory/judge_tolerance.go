@@ -75,7 +75,7 @@ func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult
 func (d directoryState) describeAvailability(readers cluster.PollResult[*serverState]) (checks.Text, checks.Remedy) {
 	responding := cluster.Poll(d.Members, (*serverState).isResponding)
 	respondingMasters := xslices.Filter(responding.Yes, (*serverState).isMaster)
-	facts := []checks.Text{checks.Textf("responding: %d of %d servers, %d of %d masters",
+	facts := []checks.Text{checks.Textf("a response from %d of %d servers and %d of %d masters",
 		len(responding.Yes), len(d.Members), len(respondingMasters), len(d.masters()))}
 
 	var remedy checks.Remedy

@@ -59,13 +59,13 @@ func findDMARCProblem(record string) string {
 		switch {
 		case tag == "": // The tag is empty if the record ends with a semicolon, which is allowed.
 		case !hasValue:
-			return "has an invalid tag: " + tag
+			return "has the invalid tag " + tag
 		case isInvalid && key == "p":
 			return noValidPolicy
 		case isInvalid && pattern == dmarcPolicyPattern:
-			return "has an invalid policy, so receivers apply no policy: " + tag
+			return "has the invalid policy " + tag + ", so receivers apply no policy"
 		case isInvalid:
-			return "has an invalid value, which receivers ignore: " + tag
+			return "has the invalid value " + tag + ", which receivers ignore"
 		case isRepeated:
 			return "has two " + key + "= tags"
 		}

@@ -92,9 +92,13 @@ func judgeBrokenRoute(node platform.Node, route observedRoute) checks.Finding {
 			RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaLmtpHostLookup native", mta))
 	}
 
+	mailstore := "the mailstore " + node.Name
+	if node.Name == mta {
+		mailstore = "the local mailstore"
+	}
 	return forwardLookupCheck.Fail(route, node.Name,
-		"Postfix on %s cannot deliver mail to the mailstore %s, whose public address %s %s",
-		mta, node.Name, netip.AddrPortFrom(route.Address, lmtpPort), dial.Describe(route.Public)).
+		"Postfix on %s cannot deliver mail to %s, whose public address %s %s",
+		mta, mailstore, netip.AddrPortFrom(route.Address, lmtpPort), dial.Describe(route.Public)).
 		Got("%s", route.Address).
 		Want("%s, where the mailstore responds", node.Address).
 		WithRemedy(remedy).

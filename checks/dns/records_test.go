@@ -116,7 +116,7 @@ func TestSPFLimits(t *testing.T) {
 
 		// Terms are followed up to twice the limit, and only counted after that.
 		lookups(2*maxSPFLookups-1) + "include:bad.example.net": "includes bad.example.net, " +
-			"whose record has an invalid term: ipv4",
+			"whose record has the invalid term ipv4",
 		lookups(2*maxSPFLookups) + "include:bad.example.net": "needs 21 DNS lookups, but the limit is 10",
 	}
 
@@ -191,8 +191,8 @@ func TestPublicSuffixesAreNotAligned(t *testing.T) {
 
 func TestDMARCProblemMessages(t *testing.T) {
 	tests := map[string]string{
-		"v=DMARC1; p=none; pct=101":                     "has an invalid value, which receivers ignore: pct=101",
-		"v=DMARC1; p=none; sp=x":                        "has an invalid policy, so receivers apply no policy: sp=x",
+		"v=DMARC1; p=none; pct=101":                     "has the invalid value pct=101, which receivers ignore",
+		"v=DMARC1; p=none; sp=x":                        "has the invalid policy sp=x, so receivers apply no policy",
 		"v=DMARC1; sp=reject; rua=mailto:a@example.com": "has no valid policy (p= must be none, quarantine or reject)",
 	}
 

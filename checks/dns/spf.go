@@ -62,7 +62,7 @@ func parseSPFRecord(record string) (terms []spfTerm, problem string) {
 		term, valid := parseSPFTerm(text)
 		switch {
 		case !valid:
-			return terms, "has an invalid term: " + text
+			return terms, "has the invalid term " + text
 		case usedModifiers[term.name]:
 			return terms, "has two " + term.name + " terms"
 		case term.name == "redirect" || term.name == "exp":

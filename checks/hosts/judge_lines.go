@@ -3,6 +3,7 @@ package hosts
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
@@ -35,11 +36,12 @@ func (f nodeHostsFile) judgeSyntax() []checks.Finding {
 	return f.problemsOrPass(syntaxCheck, problems, "/etc/hosts is valid (%s checked)", checks.CountOf(len(f.lines), "line"))
 }
 
-var syntaxProblemMessages = map[string]string{
-	platform.HostsProblemReversed:   "a line in /etc/hosts is ignored because the name comes before the address",
-	platform.HostsProblemNotAddress: "a line in /etc/hosts is ignored because it does not start with an address",
-	platform.HostsProblemNoName:     "a line in /etc/hosts is ignored because there is no name after the address",
-	platform.HostsProblemBadName:    "/etc/hosts contains an invalid host name, which cannot be resolved",
+// syntaxProblemFormats holds the message for each problem. The %s stands for the line number.
+var syntaxProblemFormats = map[string]string{
+	platform.HostsProblemReversed:   "line %s of /etc/hosts is ignored because the name comes before the address",
+	platform.HostsProblemNotAddress: "line %s of /etc/hosts is ignored because it does not start with an address",
+	platform.HostsProblemNoName:     "line %s of /etc/hosts is ignored because there is no name after the address",
+	platform.HostsProblemBadName:    "line %s of /etc/hosts has an invalid host name, which cannot be resolved",
 }
 
 // judgeMalformedLine returns a failure if a malformed line of /etc/hosts contains a node's name, or was clearly meant
@@ -60,7 +62,8 @@ func (f nodeHostsFile) judgeMalformedLine(line platform.HostsLine) checks.Findin
 	}
 
 	serious := line.Problem == platform.HostsProblemReversed || slices.ContainsFunc(line.Names, f.isNodeName)
-	finding := chooseFailOrWarn(syntaxCheck, serious)(f, lineLocation(line), "%s", syntaxProblemMessages[line.Problem]).
+	finding := chooseFailOrWarn(syntaxCheck, serious)(f, lineLocation(line),
+		syntaxProblemFormats[line.Problem], strconv.Itoa(line.Line)).
 		Got("%s", formatLines(line)).
 		Want("%s", truncateText(want))
 	return f.withCorrection(finding, c)
@@ -91,7 +94,7 @@ func (f nodeHostsFile) judgeLocalhost() checks.Finding {
 		return localhostCheck.Pass(f, "localhost", "localhost resolves only to 127.0.0.1")
 	}
 
-	finding := chooseFailOrWarn(localhostCheck, serious)(f, "localhost", "%s", checks.JoinTexts(problems, "; ")).
+	finding := chooseFailOrWarn(localhostCheck, serious)(f, "localhost", "%s", checks.JoinTexts(problems, ", and ")).
 		Got("%s", cmp.Or(formatLines(counted...), formatLines(correct...), "no localhost")).
 		Want("127.0.0.1 localhost")
 	return f.withSyntaxCauses(f.withCorrection(finding, f.correctLocalhost(counted)), "localhost")
@@ -137,7 +140,11 @@ func (f nodeHostsFile) localhostProblems(
 		addProblem(true, problem, "")
 	}
 	if len(counted) > 1 {
-		addProblem(playbookWantsOne, checks.Textf("%d lines in /etc/hosts contain localhost", len(counted)),
+		file := hostsPath
+		if len(problems) > 0 {
+			file = "it"
+		}
+		addProblem(playbookWantsOne, checks.Textf("%s has localhost on %d lines", file, len(counted)),
 			", but Carbonio's installer allows only one")
 	}
 	return serious, problems

@@ -101,20 +101,20 @@ func judgeLookupOrder(result checks.LocalResult[nssLookupOrder], domain string) 
 	var problem string
 	switch {
 	case !hostsFileWins(hypotheticalHostname{}):
-		problem = "name lookups do not use " + hostsPath
+		problem = "makes the system ignore " + hostsPath
 	case !queriesDNS:
-		problem = "the system does not query DNS for names that are not in " + hostsPath
+		problem = "does not let the system query DNS for names that are not in " + hostsPath
 	case !hostsFileBeatsDNS:
-		problem = "the system queries DNS before it reads " + hostsPath
+		problem = "makes the system query DNS before it reads " + hostsPath
 	case !hostsFileWins(hypotheticalHostname{inDNS: true, isLocalNode: true}):
 		serious = false
-		problem = "the myhostname module resolves the node's host name before " + hostsPath + " is read"
+		problem = "lets the myhostname module resolve the node's host name before " + hostsPath + " is read"
 	default:
 		return lookupOrderCheck.Pass(result, nsswitchPath, "the system reads %s first, and then queries DNS", hostsPath).
 			Got("%s", order.describe())
 	}
 
-	return chooseFailOrWarn(lookupOrderCheck, serious)(result, nsswitchPath, "%s", problem).
+	return chooseFailOrWarn(lookupOrderCheck, serious)(result, nsswitchPath, "%s %s", nsswitchPath, problem).
 		Got("%s", order.describe()).
 		Want("hosts: files dns").
 		WithRemedy(order.filesFirstRemedy(isDotLocal))

@@ -109,7 +109,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 		finding := ownHostnameCheck.Warn(f, name,
 			"after a reboot, this node will be called %s, which does not match its line in %s",
 			f.StaticHostname, hostsPath).
-			Got("/etc/hostname: %s", f.StaticHostname).
+			Got("%s in /etc/hostname", f.StaticHostname).
 			Want("%s", name)
 		return f.withCorrection(finding, correction{
 			advice:         fix.HostnameRemedy(f.scope, name, f.Hostname),

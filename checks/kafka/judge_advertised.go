@@ -49,6 +49,10 @@ func (c clusterState) judgeAdvertisedAddress(broker brokerState) checks.Finding 
 func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint) checks.Finding {
 	node := broker.Node()
 	namedNode, namesNode := c.scope.Topology.Node(endpoint.Host)
+	advertised := endpoint.Host
+	if advertised == node {
+		advertised = "its own name"
+	}
 
 	switch {
 	case isLocalhost(endpoint.Host):
@@ -66,11 +70,11 @@ func (c clusterState) judgeEndpoint(broker brokerState, endpoint brokerEndpoint)
 	case broker.ResolveError != nil:
 		return advertisedAddressCheck.Fail(broker, node,
 			"the Kafka broker on %s advertises %s, which does not resolve on this node%s",
-			node, endpoint.Host, errortext.LookupSuffix(broker.ResolveError.String())).
+			node, advertised, errortext.LookupSuffix(broker.ResolveError.String())).
 			CausedBy(checks.DNSForwardRef(node), checks.HostsEntryRef(node))
 	case !strings.EqualFold(broker.Vantage, node) && c.resolvesToLoopback(broker):
 		return advertisedAddressCheck.Fail(broker, node,
-			"the Kafka broker on %s advertises %s, which this node resolves to a loopback address", node, endpoint.Host).
+			"the Kafka broker on %s advertises %s, which this node resolves to a loopback address", node, advertised).
 			WithEvidence("resolves to", "%s", strings.Join(broker.ResolvedAddresses, ", ")).
 			CausedBy(checks.DNSForwardRef(node), checks.HostsEntryRef(node))
 	}

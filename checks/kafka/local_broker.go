@@ -84,8 +84,9 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) 
 	case local.IsLogDirEmpty:
 		return failure.WithRemedy(c.emptyStorageRemedy(node))
 	case local.HasFailed:
-		return failure.WithRemedy(checks.Fixf("Correct the error in Kafka's log.").InspectOn(node, "%s", showJournalCommand).
-			Then(checks.Fixf("Then start it.").RunOn(node, "%s", fix.StartUnit{Unit: kafkaUnit}.Command())))
+		return failure.WithRemedy(checks.Fixf("Read Kafka's log to see why it failed, and correct the cause.").
+			InspectOn(node, "%s", showJournalCommand).
+			Then(checks.Fixf("Then start Kafka.").RunOn(node, "%s", fix.StartUnit{Unit: kafkaUnit}.Command())))
 	}
 	return failure
 }

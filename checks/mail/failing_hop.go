@@ -194,7 +194,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 
 	switch h.role {
 	case roleMailstore:
-		remedy := checks.Fixf("Fix the error shown in the mailbox log on %s. %s", hop.Name, outlook)
+		remedy := checks.Fixf("Find the error in the mailbox log on %s, and correct its cause. %s", hop.Name, outlook)
 		if h.Step == stepConnect {
 			remedy = checks.Fixf("Make sure that the mailstore %s runs, and that no firewall blocks its port. %s", hop.endpoint(), outlook)
 		}
@@ -224,5 +224,5 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 				showParameters("defer_transports", "default_transport", "virtual_transport", "transport_maps", "content_filter"), mailLogPath)
 	case roleInternal, roleOutside:
 	}
-	return checks.Fixf("Fix the error shown in the log of the server %s. %s", hop.endpoint(), outlook)
+	return checks.Fixf("Find the error in the log of the server %s, and correct its cause. %s", hop.endpoint(), outlook)
 }

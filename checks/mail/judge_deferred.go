@@ -82,7 +82,7 @@ func (q queueJudge) findLoggedCauseOfLength() mailProblem {
 func (q queueJudge) describeLongQueue(status checks.Status, limit *checks.Setting[int]) mailProblem {
 	problem := mailProblem{
 		status: status,
-		text: checks.Textf("the mail queue has %s (limit: %d)",
+		text: checks.Textf("the mail queue has %s, which exceeds the limit of %d",
 			q.formatCount(q.deferredCount(), "deferred message"), limit.Value(q.scope)),
 	}
 	if !q.hasDominantSender() {

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -93,7 +94,8 @@ func judgePendingSetups(result checks.LocalResult[[]string]) checks.Finding {
 	}
 
 	if len(scripts) > 0 {
-		return pendingSetupsCheck.Warn(result, node, "this node has %s", checks.CountOf(len(scripts), "pending setup script")).
+		return pendingSetupsCheck.Warn(result, node, "%s %s pending",
+			checks.CountOf(len(scripts), "setup script"), checks.Amount(english.ByCount(len(scripts), "is", "are"))).
 			Got("%s", strings.Join(scripts, ", ")).
 			Want("none")
 	}

@@ -62,7 +62,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 			"%s %s of the Consul cluster", listServerNames(s.nonVoters),
 			english.ByCount(len(s.nonVoters), "is not a voting member", "are not voting members")).
 			Got("%s", peerList).
-			Want("all peers are voting members").
+			Want("only voting members").
 			WithRemedy(remedy)
 
 	case len(s.awaitingVote) > 0:
@@ -70,7 +70,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 			"%s just rejoined Consul and will be able to vote after ten seconds of stable operation",
 			listServerNames(s.awaitingVote)).
 			Got("%s", peerList).
-			Want("all peers are voting members").
+			Want("only voting members").
 			WithRemedy(s.awaitVoteRemedy())
 	}
 

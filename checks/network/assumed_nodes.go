@@ -51,7 +51,7 @@ func explainAssumedNodes(scope checks.Scope, findings []checks.Finding) {
 		switch named := slices.IndexFunc(assumed, isAbout); {
 		case named >= 0:
 			finding.Message = checks.Textf("%s; %s was found in /etc/hosts and may not be a Carbonio node",
-				finding.Message, assumed[named])
+				finding.Message, referToNode(scope, finding.Message.String(), assumed[named]))
 		case len(scope.Vantages) == 1:
 			finding.Message = checks.Textf(
 				"%s; those machines were found in /etc/hosts and may not be Carbonio nodes", finding.Message)
@@ -62,4 +62,15 @@ func explainAssumedNodes(scope checks.Scope, findings []checks.Finding) {
 		finding.Remedy = checks.Fixf(soleserver.HowToNameRoles).
 			Then(checks.Fixf("The rest of this fix applies only to hosts that will run Carbonio."), finding.Remedy.Or(finding.Check.Remedy))
 	}
+}
+
+// referToNode returns the words for a node that the message has named. They repeat its name only if the message also
+// names another node.
+func referToNode(scope checks.Scope, message, node string) string {
+	for _, other := range scope.Topology.Nodes {
+		if other.Name != node && strings.Contains(message, other.Name) {
+			return node
+		}
+	}
+	return "that machine"
 }

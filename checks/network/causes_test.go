@@ -76,7 +76,7 @@ func TestBlackHolesAndPacketLossAreFailures(t *testing.T) {
 	for _, kind := range []faultKind{faultPartition, faultPlatformWide, faultAtNode} {
 		finding := diagnosis.describeMTUBlackHole(networkFault{kind: kind}, edges)
 		assert.Equal(t, checks.Fail, finding.Status, kind)
-		assert.Contains(t, finding.Evidence["seen"].String(), "up to 1400 bytes", kind)
+		assert.Contains(t, finding.Evidence["seen"].String(), "above 1400 bytes", kind)
 		assert.Contains(t, finding.Remedy.String(), "to 1400, and set policy.mtu to the same value", kind)
 	}
 	assert.Equal(t, checks.Fail, diagnosis.describePacketLoss(diagnosis.nodes[0], edges).Status)
@@ -96,7 +96,7 @@ func TestSenderIsSuspectedOnlyIfNobodyReportsTheBlock(t *testing.T) {
 		d := testDiagnosis(2, linksByPair{{0, 1}: {passed: gossipTCPTraffic, failed: sshTraffic, blocker: blocker}})
 		finding := d.describeBlockedNode(d.nodes[0], d.links.failedEdges())
 		assert.Equal(t, wantSuspected, strings.Contains(finding.Remedy.String(), "drops outgoing packets"))
-		assert.Equal(t, "blocked: 22/tcp", finding.Evidence["seen"].String())
+		assert.Equal(t, "no access to 22/tcp", finding.Evidence["seen"].String())
 	}
 }
 

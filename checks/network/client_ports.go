@@ -211,8 +211,8 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 	case len(closed) > 0:
 		return firewallCheck.Warn(result, target,
 			"%s on %s is blocking access to %s from all %s", program, target, listPortRanges(closed), outsiders).
-			Got("closed: %s", strings.Join(closedServices, ", ")).
-			Want("the ports are open to clients, or to the load balancer or mail gateway in front of the node").
+			Got("closed ports for %s", english.List(closedServices)).
+			Want("ports that are open to clients, or to the load balancer or mail gateway in front of the node").
 			WithRemedy(firewall.OpenToEveryone{Firewall: data.Firewall, Address: node.Address, Ports: closed}.Remedy()).
 			Shows(effects...)
 	case len(uncertain) > 0:

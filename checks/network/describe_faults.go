@@ -77,7 +77,7 @@ func (d *networkDiagnosis) describeDuplicateAddress(node *indexedNode, edges []t
 
 	finding := d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, checks.ServiceTarget("address", node.Name),
 		"the address of %s (%s) is also in use by %s", node.Name, node.Address, impostor).
-		Got("packets from %s reach the other machine", checks.Amount(d.formatOtherNodes(misled))).
+		Got("packets from %s that reach the other machine", checks.Amount(d.formatOtherNodes(misled))).
 		Want("one machine for each address").
 		WithRemedy(findImpostor)
 	return headline.Mark(finding, "another machine uses the node's IP", "the node's IP address is unique again")
@@ -111,7 +111,8 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 	if node.Address.IsValid() {
 		finding = finding.WithEvidence("address", "%s", node.formatAddressWithSource(nodeAddress(node.Node)))
 	}
-	return finding.Got("no response to %s", checks.CountOf(len(nodesAtOtherEnd(node.index, edges)), "node")).Want("a response")
+	return finding.Got("no response to the tests from %s", checks.CountOf(len(nodesAtOtherEnd(node.index, edges)), "node")).
+		Want("a response")
 }
 
 func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding {
@@ -126,7 +127,7 @@ func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding
 		"the network is split into %d groups of nodes that cannot reach each other%s",
 		len(groups), d.failedTrafficMessageSuffix(edges)).
 		Got("%s", strings.Join(groups, "\n")).
-		Want("all nodes reach each other").
+		Want("a connection between all nodes").
 		WithRemedy(d.inspectPathRemedy("the groups", edges[0]))
 	return headline.Mark(finding, "the network between nodes is split", "the nodes reach each other again")
 }
@@ -152,7 +153,7 @@ func (d *networkDiagnosis) describeSenderBlock(node *indexedNode, edges []traffi
 		finding = check.Fail(inferredFromAllNodes, checks.ServiceTarget("firewall", node.Name),
 			"the firewall on %s is blocking outgoing traffic to %s%s", node.Name, others, d.failedTrafficMessageSuffix(edges))
 	}
-	return finding.Got("the node's kernel refuses to send the packets").Want("a response").WithRemedy(d.unblockRemedy(edges))
+	return finding.Got("packets that the node's kernel refuses to send").Want("a response").WithRemedy(d.unblockRemedy(edges))
 }
 
 // describeMTUBlackHole returns the finding for a fault that drops large packets without an ICMP error.
@@ -188,9 +189,9 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 	}
 
 	return finding.
-		Got("only packets of up to %d bytes arrive, for example from %s to %s, and no router reports an error",
+		Got("a loss of packets above %d bytes, for example from %s to %s, without an error from any router",
 			loss.arrivedBytes, d.nodes[example.from].Name, d.nodes[example.to].Name).
-		Want("packets of %d bytes arrive", loss.triedBytes).
+		Want("no loss of packets of %d bytes", loss.triedBytes).
 		WithRemedy(lowerMTURemedy(affected, loss.arrivedBytes, minMTUSetting.Value(d.scope)).Then(finding.Remedy))
 }
 
@@ -312,11 +313,11 @@ func (d *networkDiagnosis) formatBlockedTraffic(edges []trafficEdge) string {
 
 	switch {
 	case passed == 0:
-		return "all traffic is blocked"
+		return "no traffic that gets through"
 	case len(passed.ports()) < len(failed.ports()):
-		return "open: only " + passed.String() + "\nblocked: " + failed.String()
+		return "access only to " + passed.String() + "\nno access to " + failed.String()
 	}
-	return "blocked: " + failed.String()
+	return "no access to " + failed.String()
 }
 
 // passedTraffic returns all traffic that gets through between the given pairs of nodes.

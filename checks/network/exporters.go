@@ -84,7 +84,7 @@ func (p probedPort) judgeRefusedExporter() checks.Finding {
 	}
 	return portCheck.Warn(p.basis, p.target,
 		"%s (%s) is refusing connections, so its metrics cannot be collected", p.target, p.spec.Purpose).
-		Got("refused").
-		Want("open").
+		Got("a refused connection").
+		Want("an open port").
 		WithRemedy(advice.InspectOn(p.to.Name, "systemctl list-units --all '*exporter*'"))
 }

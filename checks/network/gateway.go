@@ -239,7 +239,7 @@ func (v *probingNode) failGateway(basis checks.Provenance, route defaultRouteDat
 	}
 
 	// A host whose probe had no result is missing from the list, which is no change of the problem.
-	return finding.Got("unreachable: %s", checks.Amount(strings.Join(unreachable, ", ")))
+	return finding.Got("no route to %s", checks.Amount(strings.Join(unreachable, ", ")))
 }
 
 func judgeUnneededOrWorkingRoute(basis checks.Provenance, node string, route defaultRouteData) checks.Finding {

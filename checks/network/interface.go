@@ -156,8 +156,8 @@ func judgeInterface(scope checks.Scope, result checks.LocalResult[interfacesData
 		wanted = "an address"
 	}
 	return finding.
-		Got("%s resolves to %s; %s", name, cmp.Or(resolved, "nothing"), data).
-		Want("the name resolves to %s on one of the node's interfaces", wanted).
+		Got("%s for %s, while the node has %s", cmp.Or(resolved, "no address"), name, data).
+		Want("%s on one of the node's interfaces", wanted).
 		WithRemedy(remedy)
 }
 

@@ -83,8 +83,8 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 	case p.State == peer.Refused:
 		finding := portCheck.Fail(p.basis, p.target,
 			"a firewall is rejecting connections to %s (%s), although a service is listening", p.target, purpose).
-			Got("refused").
-			Want("open").
+			Got("a refused connection").
+			Want("an open port").
 			WithRemedy(p.openFirewallRemedy()).
 			Between(p.to.Name, p.from.Node)
 		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")

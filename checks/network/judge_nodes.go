@@ -174,12 +174,22 @@ func (v *probingNode) skipPathsIfUntraced() []checks.Finding {
 // The finding cites the first non-nil error among the arguments, or else the error of the whole probe.
 func (p measuredPeer) missingMeasurementFinding(check *checks.Check, reasons ...*checks.ProbeError) checks.Finding {
 	if reason := cmp.Or(reasons...); reason != nil {
-		return check.CouldNotCheck(p, p.name, "%s", reason)
+		return nameUnresponsiveNode(check.CouldNotCheck(p, p.name, "%s", reason), p.name)
 	}
 	if p.ProbeError() == (checks.ProbeError{}) {
 		return check.Unknown(p, p.name, "the connection to %s was not tested", p.name)
 	}
-	return check.UnknownFromProbe(p, p.name)
+	return nameUnresponsiveNode(check.UnknownFromProbe(p, p.name), p.name)
+}
+
+// nameUnresponsiveNode returns the unknown finding with the node's name in its reason, if the probe was left out because
+// that node had stopped responding. The probe's error does not know the name.
+func nameUnresponsiveNode(unknown checks.Finding, node string) checks.Finding {
+	if unknown.ErrorCode == checks.CodeHostUnresponsive {
+		unknown.Reason = checks.Textf("%s did not respond to earlier tests", node)
+		unknown.Message = checks.Textf("not checked because %s", unknown.Reason)
+	}
+	return unknown
 }
 
 // withPingMetrics returns finding with the packet loss and the round-trip time, as far as they were measured.
@@ -401,7 +411,7 @@ func (p measuredPeer) judgeLargePacketLoss() checks.Finding {
 		`"fragmentation needed" in every firewall. As a workaround, set the MTU of this node's interface to %d.`, arrivedBytes).
 		InspectHere("ip route get %s\nip link", p.Target.Address)
 	return report(p, p.name, "packets to %s are silently dropped if they exceed %d bytes", p.name, arrivedBytes).
-		Got("packets of %d bytes arrive, but larger ones are lost without an ICMP error", arrivedBytes).
-		Want("packets of %d bytes arrive", p.Target.Ask.largestSize()).
+		Got("a loss of packets above %d bytes, without an ICMP error", arrivedBytes).
+		Want("no loss of packets of %d bytes", p.Target.Ask.largestSize()).
 		WithRemedy(lowerMTU)
 }

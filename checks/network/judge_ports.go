@@ -127,11 +127,12 @@ func (p probedPort) judgePort(hasData bool) checks.Finding {
 	case p.triedAddress == "":
 		return portCheck.Skip(p.basis, p.target, "the address of %s is unknown", p.to.Name)
 	case !hasData:
-		return portCheck.UnknownFromProbe(p.basis, p.target).CausedBy(checks.PingRef(p.to.Name))
+		return nameUnresponsiveNode(portCheck.UnknownFromProbe(p.basis, p.target), p.to.Name).CausedBy(checks.PingRef(p.to.Name))
 	case p.portResult == nil:
 		return portCheck.Unknown(p.basis, p.target, "%s (%s) was not tested", p.target, p.spec.Purpose)
 	case p.ProbeError != checks.ProbeError{}:
-		return portCheck.CouldNotCheck(p.basis, p.target, "%s", p.ProbeError).CausedBy(checks.PingRef(p.to.Name))
+		return nameUnresponsiveNode(portCheck.CouldNotCheck(p.basis, p.target, "%s", p.ProbeError), p.to.Name).
+			CausedBy(checks.PingRef(p.to.Name))
 	}
 
 	moved, _ := p.to.movedPorts.Data()
@@ -216,8 +217,12 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 			WithRemedy(findNode)
 
 	case p.State == peer.Rejected:
+		rejecter := p.from.icmpSenderName(p.By)
+		if rejecter == p.to.Name {
+			rejecter = "that node"
+		}
 		finding := p.withFirewallRemedy(portCheck.Fail(p.basis, p.target,
-			"a firewall on %s is rejecting connections to %s (%s)", p.from.icmpSenderName(p.By), p.target, purpose).
+			"connections to %s (%s) are rejected by a firewall on %s", p.target, purpose, rejecter).
 			Got("%s", p.Words))
 		return headline.Mark(finding, "a firewall blocks other nodes", "nodes reach the port again")
 
@@ -237,9 +242,9 @@ func (p probedPort) judgeUnreachable() checks.Finding {
 // withFirewallRemedy returns finding with the expected state of the port and the command that opens it.
 func (p probedPort) withFirewallRemedy(finding checks.Finding) checks.Finding {
 	if p.from.Phase == checks.Health {
-		return finding.Want("open").WithRemedy(p.openFirewallRemedy())
+		return finding.Want("an open port").WithRemedy(p.openFirewallRemedy())
 	}
-	return finding.Want("the port is open, or refuses connections if no service is listening yet").WithRemedy(p.openFirewallRemedy())
+	return finding.Want("an open port, or a refused connection if no service is listening yet").WithRemedy(p.openFirewallRemedy())
 }
 
 // judgeSilentUDP judges a UDP port that did not respond to an empty datagram. A listening service may ignore such a

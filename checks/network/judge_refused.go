@@ -43,8 +43,8 @@ func (p probedPort) judgeRefused() checks.Finding {
 	if client := p.from.acceptedClients()[portAtAddress{p.triedAddress, p.transportPort}]; client != "" {
 		return portCheck.Fail(p.basis, p.target,
 			"a firewall is rejecting connections to %s (%s), although %s can connect to it", p.target, p.spec.Purpose, client).
-			Got("refused").
-			Want("open").
+			Got("a refused connection").
+			Want("an open port").
 			WithRemedy(p.openFirewallRemedy()).
 			Between(p.to.Name, p.from.Node)
 	}
@@ -76,8 +76,8 @@ func (p probedPort) judgeRefused() checks.Finding {
 		return fault.Unhealthy.Of(unitName(unit), p.to.Name).Ref()
 	}
 	return finding.
-		Got("refused").
-		Want("open").
+		Got("a refused connection").
+		Want("an open port").
 		CausedBy(units...).
 		CausedBy(fault.Stopped.OnPort(p.to.Name, p.number).Ref()).
 		CausedBy(xslices.Map(units, unhealthyRef)...)

@@ -197,11 +197,13 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 		message = checks.Textf("outgoing port 25 seems to be blocked (%s)", message)
 	}
 
+	found := problem
 	var finding checks.Finding
 	switch {
 	case data.Proxy != "":
 		finding = outboundCheck.Warn(origin, target,
 			"%s cannot be reached directly or through the proxy %s", subject, data.Proxy)
+		found = "a server that " + problem
 		finding.Whole = checks.PackageProxyRef(origin.Vantage)
 	case service.Optional:
 		finding = outboundCheck.Warn(origin, target, "%s", message)
@@ -217,7 +219,7 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 	}
 
 	return finding.
-		Got("%s", cmp.Or(data.LookupError, data.Words, data.Contact.String())).
+		Got("%s", cmp.Or(data.LookupError, data.Words, found)).
 		Want("a TCP connection").
 		WithSources(service.Sources...).
 		WithRemedy(unreachableServiceRemedy(data, service))

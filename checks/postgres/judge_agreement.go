@@ -204,8 +204,12 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 			"Patroni on %s cannot reach Consul, so the cluster is running in failsafe mode", node).
 			CausedBy(checks.MeshLeaderRef("mesh"))
 	case staleHolder != "":
+		replica := "the replica " + staleHolder
+		if staleHolder == node {
+			replica = "this replica"
+		}
 		failure = leaderLockCheck.Fail(member, node,
-			"Patroni on %s is reading stale Consul data that lists the replica %s as the leader", node, staleHolder).
+			"Patroni on %s is reading stale Consul data that lists %s as the leader", node, replica).
 			CausedBy(checks.MeshLeaderRef("mesh"))
 		// A replica that replaces a lost leader takes the lock some seconds before it is promoted.
 		failure = cluster.CausedByMembers(failure, memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus))
@@ -223,6 +227,6 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 
 	return failure.
 		Got("%s", evidence).
-		Want("Patroni reached Consul in the last %v, and one cluster member holds the leader lock", c.lockTTL()).
+		Want("contact with Consul in the last %v, and one member that holds the leader lock", c.lockTTL()).
 		WithRemedy(leaderLockCheck.Remedy.OnNode(node))
 }

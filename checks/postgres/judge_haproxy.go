@@ -247,7 +247,7 @@ func (c clusterState) judgePostgresRouting(
 		return cluster.CausedByMembers(finding, memberListAgreementCheck, c.Members)
 	}
 	if len(upNodes) > 1 {
-		finding := haproxyCheck.Fail(result, target, "HAProxy is sending writes to several nodes: %s", listNames(upNodes)).
+		finding := haproxyCheck.Fail(result, target, "HAProxy is sending writes to several nodes (%s)", listNames(upNodes)).
 			Want("only the leader marked as up").
 			CausedBy(leaderCheck.Ref(clusterTarget))
 		return headline.Mark(finding, "HAProxy misdirects writes", "HAProxy writes to the leader again")

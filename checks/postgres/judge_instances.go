@@ -81,7 +81,8 @@ func (d instancesData) explainDownServer(node string, failure checks.Finding) ch
 
 	switch {
 	case d.FailedUnit != "":
-		remedy := checks.Fixf("Correct the error in PostgreSQL's log.").InspectOn(node, "%s", showServerLogCommand)
+		remedy := checks.Fixf("Read PostgreSQL's log to see why it failed, and correct the cause.").
+			InspectOn(node, "%s", showServerLogCommand)
 		failure.Message = checks.Textf("PostgreSQL on %s has failed (%s)", node, d.FailedUnit)
 		if d.PortHolder != "" {
 			remedy = checks.Fixf("Stop and disable the program that is using PostgreSQL's port. This shows its process.").

@@ -103,7 +103,8 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 		finding = finding.CausedBy(failoverPausedCheck.Ref(clusterTarget)).WithRemedy(c.resumeFailoverRemedy())
 	case lockIsHeld && holder.isPostgresDown():
 		finding = leaderCheck.Fail(c.provenance, clusterTarget,
-			"%s holds the leader lock, but its PostgreSQL server is not running (state: %s)", holder.Node(), holder.latestStatus().State).
+			"%s holds the leader lock, but its PostgreSQL server is not running and has the state %q",
+			holder.Node(), holder.latestStatus().State).
 			WithRemedy(releaseLockRemedy(holder.Node())).
 			CausedBy(dataDiskRef(holder.Node()))
 	}

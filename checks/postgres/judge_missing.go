@@ -70,7 +70,7 @@ func (c clusterState) judgeMissingDatabases(result loginResult, data sqlSessionD
 	switch {
 	case len(missing) > 0 && areAllNew:
 		return databaseOwnersCheck.Warn(result, clusterTarget,
-			"the database of a newly added service has not been created yet: %s", formatNames(wanted)).
+			"a newly added service still lacks its database (%s)", formatNames(wanted)).
 			Want("%s", formatNames(wanted)).
 			WithRemedy(bootstrapRemedy(missing)), true
 	case len(lost) > 0:

@@ -42,7 +42,8 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 
 	if replica.isPostgresDown() {
 		state := replica.latestStatus().State
-		finding := replicasCheck.Fail(replica, node, "PostgreSQL on %s is not running (state: %s)", node, state).
+		finding := replicasCheck.Fail(replica, node,
+			"PostgreSQL on %s is not running, and Patroni reports its state as %q", node, state).
 			Got("%s", state).
 			Want("%s", stateRunning).
 			CausedBy(dataDiskRef(node))
@@ -85,7 +86,7 @@ func warnOfReplicaInTransition(replica clusterMember) checks.Finding {
 	case stateUnknown:
 		warning = replicasCheck.Warn(replica, node, "Patroni on %s got no response from its PostgreSQL server", node)
 	default:
-		warning = replicasCheck.Warn(replica, node, "PostgreSQL on %s is not ready (state: %s)", node, state)
+		warning = replicasCheck.Warn(replica, node, "PostgreSQL on %s is not ready, and Patroni reports its state as %q", node, state)
 	}
 	if state != stateCreatingReplica {
 		warning = markPossibleDemotion(warning, node)
@@ -129,7 +130,7 @@ func (c clusterState) judgeStreaming(replica, leader clusterMember, lag lagReadi
 		return fault.MarkBroken(finding, node, leader.Node(), postgresPort)
 	case connectionState != stateStreaming:
 		return replicasCheck.Warn(replica, node,
-			"PostgreSQL on %s is catching up with %s (state: %s)", node, leader.Node(), connectionState).
+			"PostgreSQL on %s is catching up with %s, and its connection is in the state %q", node, leader.Node(), connectionState).
 			Want("%s", stateStreaming).
 			WithRemedy(showJournalRemedy(node))
 	}

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -42,7 +43,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 	case len(competingUnits) > 0:
 		names := xslices.Map(competingUnits, func(unit systemd.Unit) string { return unit.Name })
 		failure = patroniUnitCheck.Fail(result, node,
-			"systemd starts PostgreSQL in addition to Patroni on %s: %s", node, strings.Join(names, ", "))
+			"systemd starts PostgreSQL on %s through %s, in addition to Patroni", node, english.List(names))
 		failure = headline.Mark(failure, "systemd also starts PostgreSQL", "only Patroni starts PostgreSQL now")
 		want = "disabled and not running"
 		// A server is stopped only if Patroni is sure to start it again.
@@ -59,7 +60,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 		want = "enabled and running"
 		remedy = checks.Fixf("Unmask Patroni, unless the node was removed from the cluster on purpose.").
 			RunOn(node, "systemctl unmask %s", patroniUnit).
-			Then(c.startPatroniRemedy(checks.Fixf("Then start it."), node, enableAndStart))
+			Then(c.startPatroniRemedy(checks.Fixf("Then start Patroni."), node, enableAndStart))
 	case patroni.Active != "active":
 		failure = patroniUnitCheck.Fail(result, node, "%s is not running on %s (%s)", patroniUnit, node, patroni.Active).
 			CausedBy(dataDiskRef(node))
@@ -67,8 +68,9 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 		remedy = c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, enableAndStart).
 			Then(checks.Fixf("Read Patroni's log.").InspectOn(node, "%s", showJournalCommand))
 		if patroni.Active == "failed" || patroni.Sub == "auto-restart" {
-			remedy = checks.Fixf("Correct the error in Patroni's log.").InspectOn(node, "%s", showJournalCommand).
-				Then(c.startPatroniRemedy(checks.Fixf("Then start it."), node, enableAndStart))
+			remedy = checks.Fixf("Read Patroni's log to see why it failed, and correct the cause.").
+				InspectOn(node, "%s", showJournalCommand).
+				Then(c.startPatroniRemedy(checks.Fixf("Then start Patroni."), node, enableAndStart))
 		}
 	case patroni.File != "enabled":
 		failure = patroniUnitCheck.Fail(result, node,

@@ -147,7 +147,7 @@ func TestJudgeHAProxy(t *testing.T) {
 			old:    "0,DOWN,1,L7STS",
 			new:    "0,UP,1,L7OK",
 			unread: "",
-			want:   []string{"fail several nodes: svc1.example.com and svc2.example.com", "pass", "pass"},
+			want:   []string{"fail several nodes (svc1.example.com and svc2.example.com)", "pass", "pass"},
 		},
 		"not asked": {
 			ports:  all,

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -15,7 +16,7 @@ import (
 type accountsResult = checks.ProbeResult[accountsParams, accountsData]
 
 // problemDescriptions maps each replication problem to the words that follow a count in a message, such as "paused" in
-// "2 paused".
+// "2 are paused".
 var problemDescriptions = map[replicaProblem]string{
 	problemSameMailstore:      "replicated only to the same mailstore",
 	problemUnavailable:        "unavailable",
@@ -25,7 +26,7 @@ var problemDescriptions = map[replicaProblem]string{
 	problemUnknownDestination: "set to replicate to a node that is not a mailstore",
 	problemAccountGone:        "left over from a deleted or moved account",
 	problemNoReplica:          "not replicated",
-	problemEqualPriority:      "with the same priority as another replica",
+	problemEqualPriority:      "tied in priority with another replica",
 	problemCatchingUp:         "still catching up",
 }
 
@@ -56,7 +57,7 @@ func judgeReplicasOfAccounts(result accountsResult) checks.Finding {
 	switch {
 	case broken > 0:
 		finding = accountReplicasCheck.Fail(result, mailstore,
-			"there is no up-to-date replica for %d of %s (%s)",
+			"there is no up-to-date replica for %d of %s, because %s",
 			broken, checks.CountOf(data.Accounts, "account"), brokenSummary)
 		if broken == data.Problems[problemUnknownDestination] {
 			finding = finding.CausedBy(orphanedReplicasCheck.Ref(mailstore))
@@ -75,7 +76,8 @@ func judgeReplicasOfAccounts(result accountsResult) checks.Finding {
 			mailstore, checks.CountOf(data.Accounts, "account"))
 	case degraded > 0:
 		finding = accountReplicasCheck.Warn(result, mailstore,
-			"replication needs attention for %d of %s (%s)", degraded, checks.CountOf(data.Accounts, "account"), degradedSummary)
+			"replication needs attention for %d of %s, because %s",
+			degraded, checks.CountOf(data.Accounts, "account"), degradedSummary)
 	default:
 		return accountReplicasCheck.Pass(result, mailstore,
 			"every account has an up-to-date replica (%s checked)", checks.CountOf(data.Accounts, "account"))
@@ -173,7 +175,8 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 	orphans := xslices.Filter(data.Worst, func(account problemAccount) bool {
 		return account.Problem == problemUnknownDestination || account.Problem == problemAccountGone
 	})
-	finding := newFinding(result, mailstore, "some mailbox replicas are orphaned (%s)", summary).Got("%s", formatProblemAccounts(orphans))
+	finding := newFinding(result, mailstore, "some mailbox replicas are orphaned, because %s", summary).
+		Got("%s", formatProblemAccounts(orphans))
 	if len(orphans) == 0 {
 		return finding
 	}
@@ -194,17 +197,19 @@ func orphanRemedy(result accountsResult, orphan problemAccount) checks.Remedy {
 			"removeAccountDestination command of the %s module. This cannot be undone.", result.Target.Ask.Command))
 }
 
-// countProblems returns how many accounts have one of the problems, and a summary such as "2 paused, 1 missing".
+// countProblems returns how many accounts have one of the problems, and a summary such as "2 are paused and 1 is
+// unavailable".
 func (d accountsData) countProblems(problems ...replicaProblem) (int, checks.Text) {
 	total := 0
 	var parts checks.TextLines
 	for _, problem := range problems {
 		if count := d.Problems[problem]; count > 0 {
 			total += count
-			parts = append(parts, checks.Textf("%d %s", count, problemDescriptions[problem]))
+			verb := checks.Amount(english.ByCount(count, "is", "are"))
+			parts = append(parts, checks.Textf("%d %s %s", count, verb, problemDescriptions[problem]))
 		}
 	}
-	return total, checks.JoinTexts(parts, ", ")
+	return total, checks.JoinTexts(parts, " and ")
 }
 
 // formatProblemAccounts returns a line for each account, with its problem, destination and lag.

@@ -234,7 +234,7 @@ func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) check
 			"even if it is still running",
 		habeat.Watched).
 		Got("/v1/agent/members without a token: %s", reply).
-		Want("%s is listed as alive", habeat.Watched).
+		Want("%s to be listed as alive", habeat.Watched).
 		WithRemedy(grantConsulNodeReadRemedy)
 	finding = headline.Mark(finding, "mailboxes may fail over too soon", "mailbox failover is safe again")
 	if habeat.HasSampleToken {

@@ -48,7 +48,7 @@ func judgePromotion(accounts checks.Finding, findings []checks.Finding, clusters
 			AsOutage()
 	case accounts.Status == checks.Fail:
 		return promotableCheck.Fail(basis, mailstore,
-			"some accounts on %s cannot be promoted now because %s", mailstore, accounts.Message).
+			"some accounts cannot be promoted now because %s", accounts.Message).
 			CausedBy(accountReplicasCheck.Ref(mailstore))
 	case containsStatus(prerequisites, checks.Fail):
 		return promotableCheck.Fail(basis, mailstore,

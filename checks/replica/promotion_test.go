@@ -74,7 +74,7 @@ func TestPromotable(t *testing.T) {
 			cluster: kafkaWith(3),
 			others:  []checks.Finding{accountReplicasCheck.Fail(here, mbox1, "1 of 9")},
 			want: "fail replica.promotable [mbox1.example.com] from \"mbox2.example.com\"\n" +
-				"  some accounts on mbox1.example.com cannot be promoted now because 1 of 9\n" +
+				"  some accounts cannot be promoted now because 1 of 9\n" +
 				"  needs: replica.accounts mbox1.example.com\n",
 		},
 		"not replicated": {

@@ -82,7 +82,7 @@ func TestCountsAreAmounts(t *testing.T) {
 		problemPaused, problemNoReplica,
 	)
 
-	require.Equal(t, "1 paused, 3 not replicated", one.String())
+	require.Equal(t, "1 is paused and 3 are not replicated", one.String())
 	require.Equal(t, one.WithoutAmounts(), two.WithoutAmounts())
 }
 

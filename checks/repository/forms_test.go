@@ -227,7 +227,7 @@ func TestNoSecretIsKeptInAnotherEncoding(t *testing.T) {
 		)
 
 		assert.NotContains(t, string(checkstest.Observe(t, configurationModule, singleNodeScope(jammy), host)[0].Data), "~")
-		assert.Contains(t, checkstest.RenderFindings(problemFindings(t, jammy, host)), "the file has UTF-")
+		assert.Contains(t, checkstest.RenderFindings(problemFindings(t, jammy, host)), "zextras.list has UTF-")
 	}
 }
 

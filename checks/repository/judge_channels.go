@@ -28,13 +28,14 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 
 	switch {
 	case slices.Contains(channels, channelRC):
-		return channelCheck.Warn(n, entry.String(), "the node uses the RC channel, which is not suitable for production").
+		return channelCheck.Warn(n, entry.String(),
+			"the Carbonio repository is set to the RC channel, which is not suitable for production").
 			Got("%s", urls).
 			Want("the RELEASE channel").
 			WithRemedy(n.leaveRCRemedy(entry))
 
 	case len(unknownChannels) > 0:
-		return channelCheck.Warn(n, entry.String(), "the node uses the %s channel, not RELEASE",
+		return channelCheck.Warn(n, entry.String(), "the Carbonio repository is set to the %s channel instead of RELEASE",
 			truncateQuotedText(unknownChannels[0])).
 			Got("%s", urls).
 			Want("the RELEASE channel")

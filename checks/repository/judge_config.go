@@ -39,7 +39,7 @@ func (n nodeSources) judgeManagerConfig() []checks.Finding {
 	for _, file := range config.Flawed {
 		if !hasError[file.Path] {
 			findings = append(findings, syntaxCheck.Warn(n, file.Path,
-				"the file has %s, so %s may ignore its settings", file.Flaw.String(), n.managerName()).
+				"%s has %s, so %s may ignore its settings", file.Path, file.Flaw.String(), n.managerName()).
 				WithRemedy(n.repairEncodingRemedy(file.Path, file.Flaw)))
 		}
 	}
@@ -83,13 +83,13 @@ func (n nodeSources) judgeConfigError(target string, configErr configError) chec
 			pattern:     missingSemicolonRegexp,
 			replacement: `\1;`,
 		}
-		return syntaxCheck.Fail(n, target, "apt fails because a line in this file does not end with a semicolon").
+		return syntaxCheck.Fail(n, target, "apt fails because a line in %s does not end with a semicolon", file).
 			WithEvidence("apt", "%s", configErr.Message).
 			WithRemedy(n.automate(checks.Fixf("End each option in %s with a semicolon.", file), addSemicolon))
 	}
 
 	if configErr.Flaw != (text.EncodingProblem{}) {
-		return syntaxCheck.Fail(n, target, "the file has %s, so %s fails", configErr.Flaw.String(), manager).
+		return syntaxCheck.Fail(n, target, "%s has %s, so %s fails", file, configErr.Flaw.String(), manager).
 			WithEvidence(manager, "%s", configErr.Message).
 			WithRemedy(n.repairEncodingRemedy(file, configErr.Flaw))
 	}

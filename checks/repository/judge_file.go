@@ -22,7 +22,7 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 		return sourceFileCheck.CouldNotCheck(n, file.Path, "%s", file.ReadErr)
 
 	case file.ReadErr.Code != "":
-		return sourceFileCheck.Fail(n, file.Path, "the repository file is unreadable, so %s cannot use it", n.managerName()).
+		return sourceFileCheck.Fail(n, file.Path, "%s is unreadable, so %s cannot use it", file.Path, n.managerName()).
 			Got("%s", file.ReadErr).
 			Want("a regular file").
 			WithRemedy(n.unreadableFileRemedy(file.Path))
@@ -34,8 +34,7 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 		return sourceFileCheck.Skip(n, file.Path, "the file is empty, and %s is used instead", n.CarbonioMirror)
 
 	case isEmpty:
-		return sourceFileCheck.Fail(n, file.Path,
-			"the repository file is empty, so %s cannot install Carbonio", n.managerName()).
+		return sourceFileCheck.Fail(n, file.Path, "%s is empty, so %s cannot install Carbonio", file.Path, n.managerName()).
 			WithRemedy(n.addCarbonioRemedy())
 	}
 	return sourceFileCheck.Pass(n, file.Path, "the repository file exists and is readable")

@@ -32,7 +32,8 @@ func (n nodeSources) judgeKeys() []checks.Finding {
 
 			if key == embeddedKeyMarker && entry.embedsWrongKey() {
 				findings = append(findings,
-					signingKeyCheck.Warn(n, entry.String(), "the key in the repository entry is not Zextras' documented signing key").
+					signingKeyCheck.Warn(n, entry.String(),
+						"the key in the entry at %s is not Zextras' documented signing key", entry).
 						Want("key %s", zextrasKeyID).
 						WithRemedy(n.replaceFileRemedy(entry.File)))
 			}
@@ -68,7 +69,7 @@ func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
 	switch {
 	case entry.Unsigned && n.usesApt:
 		return signingKeyCheck.Warn(n, target,
-			"the entry has the option trusted=yes, so apt installs packages without verifying their signatures").
+			"the entry at %s has the option trusted=yes, so apt installs packages without verifying their signatures", entry).
 			Want("signed-by=%s", entry.vendor().keyringPath).
 			WithRemedy(n.useVendorKeyRemedy(entry))
 
@@ -78,7 +79,7 @@ func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
 				"Carbonio's installer creates")
 
 	case !n.usesApt:
-		return signingKeyCheck.Warn(n, target, "dnf is configured to verify signatures, but the repository has no key").
+		return signingKeyCheck.Warn(n, target, "dnf is configured to verify signatures, but the Carbonio repository has no key").
 			Want("gpgkey=%s", zextrasDNFKeyURL).
 			WithRemedy(dnfKeyRemedy(entry))
 	}
@@ -87,8 +88,8 @@ func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
 		return signingKeyCheck.Pass(n, target, "the signing key is in the system-wide keyring %s", keyring)
 	}
 	return signingKeyCheck.Warn(n, target,
-		"the entry does not specify a signing key, and Zextras' key is not in the system-wide keyring").
-		Got("no signed-by").
+		"the entry at %s does not specify a signing key, and Zextras' key is not in the system-wide keyring", entry).
+		Got("no signed-by option").
 		Want("signed-by=/usr/share/keyrings/zextras.gpg").
 		WithRemedy(n.useVendorKeyRemedy(entry))
 }
@@ -115,7 +116,7 @@ func (n nodeSources) judgeFingerprint(fingerprint string, entry repoEntry) check
 		return signingKeyCheck.Pass(n, entry.String(), "the signing key is in the system-wide keyring %s", keyring)
 	}
 	return signingKeyCheck.Fail(n, entry.String(),
-		"the repository entry specifies a key fingerprint, but that key is not in the system-wide keyring").
+		"the entry at %s specifies a key fingerprint, but that key is not in the system-wide keyring", entry).
 		Got("%s", fingerprint).
 		Want("signed-by=/usr/share/keyrings/zextras.gpg").
 		WithRemedy(n.useVendorKeyRemedy(entry))
@@ -128,8 +129,8 @@ func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Findin
 		return signingKeyCheck.Unknown(n, keyPath, "the signing key for %s was not checked", entry)
 	}
 
-	if fault := key.findFault(n.usesApt); fault.message != "" {
-		return signingKeyCheck.Fail(n, keyPath, "%s", fault.message).
+	if fault := key.findFault(n.usesApt); fault.predicate != "" {
+		return signingKeyCheck.Fail(n, keyPath, "%s", "the key file "+keyPath+" "+fault.predicate).
 			Got("%s", fault.got).
 			Want("%s", fault.want).
 			WithEvidence("for", "%s", entry).
@@ -137,10 +138,10 @@ func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Findin
 	}
 
 	if key.ReadErr.Code != "" {
-		return signingKeyCheck.Unknown(n, keyPath, "the key file could not be read because %s", key.ReadErr)
+		return signingKeyCheck.Unknown(n, keyPath, "the key file %s could not be read because %s", keyPath, key.ReadErr)
 	}
 	if entry.mentionsAnyKeyword("repo.zextras.io") && !key.HasZextrasID {
-		return signingKeyCheck.Warn(n, keyPath, "the key file does not contain Zextras' documented signing key").
+		return signingKeyCheck.Warn(n, keyPath, "the key file %s does not contain Zextras' documented signing key", keyPath).
 			Want("key %s", zextrasKeyID).
 			WithEvidence("for", "%s", entry).
 			WithRemedy(withoutAutomation(n.keyFileRemedy(key, entry)))
@@ -150,7 +151,8 @@ func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Findin
 
 // A keyFileFault describes why a package manager cannot use a key file. The zero value means that no fault was found.
 type keyFileFault struct {
-	message, got, want string
+	predicate string // ends a sentence about the file, such as "does not exist"
+	got, want string
 }
 
 // findFault returns the first reason why the package manager cannot use the key file.
@@ -158,13 +160,13 @@ type keyFileFault struct {
 func (k keyFile) findFault(usesApt bool) keyFileFault {
 	switch {
 	case k.Missing:
-		return keyFileFault{message: "the repository's key file does not exist", got: "no such file", want: k.Path}
+		return keyFileFault{predicate: "does not exist", got: "no such file", want: k.Path}
 
 	case usesApt && k.ClosedDir != "":
 		return keyFileFault{
-			message: "the user _apt cannot access the key's directory",
-			got:     k.ClosedDir + " is not accessible to other users",
-			want:    "mode 0755",
+			predicate: "is in a directory that the user _apt cannot access",
+			got:       "no access to " + k.ClosedDir + " for other users",
+			want:      "mode 0755",
 		}
 
 	case k.Mode == 0:
@@ -172,17 +174,17 @@ func (k keyFile) findFault(usesApt bool) keyFileFault {
 		return keyFileFault{}
 
 	case !k.Mode.IsRegular():
-		return keyFileFault{message: "the key is not a regular file", got: k.Mode.Type().String(), want: "a regular file"}
+		return keyFileFault{predicate: "is not a regular file", got: k.Mode.Type().String(), want: "a regular file"}
 
 	case usesApt && k.Mode.Perm()&0o004 == 0:
 		return keyFileFault{
-			message: "the user _apt cannot read the key file",
-			got:     fmt.Sprintf("mode %04o", k.Mode.Perm()),
-			want:    "mode 0644",
+			predicate: "cannot be read by the user _apt",
+			got:       fmt.Sprintf("mode %04o", k.Mode.Perm()),
+			want:      "mode 0644",
 		}
 
 	case k.Size == 0:
-		return keyFileFault{message: "the repository's key file is empty, probably because its download failed", got: "0 bytes", want: "an OpenPGP key"}
+		return keyFileFault{predicate: "is empty, probably because its download failed", got: "0 bytes", want: "an OpenPGP key"}
 
 	case k.ReadErr.Code != "":
 		return keyFileFault{}
@@ -210,21 +212,21 @@ func (k keyFile) findFormatFault(usesApt bool) keyFileFault {
 	extension := path.Ext(k.Path)
 	isBinary, isArmoured := k.isBinary(), k.isArmoured()
 
-	wrongContent := func(message, want string) keyFileFault {
-		return keyFileFault{message: message, got: fmt.Sprintf("begins with %q", k.Head[:min(len(k.Head), 16)]), want: want}
+	wrongContent := func(predicate, want string) keyFileFault {
+		return keyFileFault{predicate: predicate, got: fmt.Sprintf("a file that begins with %q", k.Head[:min(len(k.Head), 16)]), want: want}
 	}
 
 	switch {
 	case k.isKeybox():
-		return wrongContent("the key is in GnuPG's keybox format, which no package manager accepts",
+		return wrongContent("is in GnuPG's keybox format, which no package manager accepts",
 			"the output of gpg --export")
 	case !isArmoured && !isBinary:
-		return wrongContent("the file is not an OpenPGP key", "an OpenPGP public key")
+		return wrongContent("does not contain an OpenPGP key", "an OpenPGP public key")
 	case usesApt && extension == ".gpg" && isArmoured:
-		return wrongContent("the key is ASCII-armored, but apt accepts only binary keys in a .gpg file",
+		return wrongContent("is ASCII-armored, but apt accepts only binary keys in a .gpg file",
 			"the output of gpg --dearmor")
 	case usesApt && extension == ".asc" && isBinary:
-		return wrongContent("the key is binary, but apt accepts only ASCII-armored keys in an .asc file", armourHeader)
+		return wrongContent("is binary, but apt accepts only ASCII-armored keys in an .asc file", armourHeader)
 	}
 	return keyFileFault{}
 }

@@ -46,7 +46,8 @@ func (n nodeSources) judgeAptSuite(entry repoEntry) checks.Finding {
 		return osSuiteCheck.Skip(n, entry.String(), "the mirror uses the custom suite %s", truncateQuotedText(suites))
 	}
 
-	return osSuiteCheck.Fail(n, entry.String(), "the repository entry is for the suite %s, but this system needs %s", truncateQuotedText(suites), n.osRelease).
+	return osSuiteCheck.Fail(n, entry.String(),
+		"the Carbonio repository is set to the suite %s, but this system needs %s", truncateQuotedText(suites), n.osRelease).
 		Got("%s", truncateQuotedText(suites)).
 		Want("%s", n.osRelease).
 		WithRemedy(n.correctSuiteRemedy(entry, n.osRelease))
@@ -85,7 +86,8 @@ func (n nodeSources) judgeRHELVersionInURL(entry repoEntry) checks.Finding {
 		return osSuiteCheck.Pass(n, entry.String(), "the repository is for %s, which matches the operating system", segment)
 	}
 
-	return osSuiteCheck.Fail(n, entry.String(), "the repository is for %s, but this system needs rhel%s", segment, n.osRelease).
+	return osSuiteCheck.Fail(n, entry.String(),
+		"the Carbonio repository is set to %s, but this system needs rhel%s", segment, n.osRelease).
 		Got("%s", segment).
 		Want("rhel%s", n.osRelease).
 		WithRemedy(n.automate(checks.Fixf("Replace %s with rhel%s in the URL in %s.", segment, n.osRelease, entry.File),

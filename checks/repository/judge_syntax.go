@@ -39,7 +39,7 @@ func (n nodeSources) judgeSyntax(file parsedFile) checks.Finding {
 	case len(n.carbonioEntries) > 0:
 		return syntaxCheck.Skip(n, file.Path, "the file has no enabled entry, and %s is used instead", n.carbonioEntries[0].File)
 	}
-	return syntaxCheck.Fail(n, file.Path, "the repository file contains only comments or disabled entries").
+	return syntaxCheck.Fail(n, file.Path, "%s contains only comments or disabled entries", file.Path).
 		Want("%s", n.sampleCarbonioEntry(n.channel.name)).
 		WithRemedy(n.enableEntryRemedy(file))
 }
@@ -62,7 +62,7 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 
 	case !entry.includesAMD64():
 		return syntaxCheck.Fail(n, entry.File,
-			"the entry on line %d is not for amd64, which is the only architecture that Carbonio supports", entry.Line).
+			"the entry at %s is not for amd64, which is the only architecture that Carbonio supports", entry).
 			Got("%s", truncateQuotedText(strings.Join(entry.Arches, ", "))).
 			Want("amd64").
 			WithRemedy(n.automate(checks.Fixf("Set the architecture of the entry in %s to amd64.", entry.File),
@@ -71,7 +71,7 @@ func (n nodeSources) findEntryMistake(entry repoEntry) (finding checks.Finding, 
 	case entry.mentionsAnyKeyword("repo.zextras.io") && !entry.isForeign() && lacksMain:
 		useMain := rewriteEntry(entry, func(e *repoEntry) { e.Components = []string{"main"} })
 		return syntaxCheck.Fail(n, entry.File,
-			"the entry on line %d does not include the component \"main\", which contains Carbonio's packages", entry.Line).
+			"the entry at %s does not include the component \"main\", which contains Carbonio's packages", entry).
 			Got("%s", truncateQuotedText(strings.Join(entry.Components, " "))).
 			Want("main").
 			WithRemedy(n.automate(checks.Fixf("Set the component of the entry in %s to \"main\".", entry.File), useMain)), true
@@ -154,14 +154,17 @@ func (n nodeSources) judgeRejection(rejected rejectedSourceList) checks.Finding 
 	target := cmp.Or(rejected.Path, "the lists of apt")
 
 	message := rejected.Code.describe(rejected.Word)
-	if rejected.Line > 0 {
-		message = fmt.Sprintf("on line %d, %s", rejected.Line, message)
+	switch {
+	case rejected.Line > 0:
+		message = fmt.Sprintf("on line %d of %s, %s", rejected.Line, target, message)
+	case rejected.Path != "":
+		message = fmt.Sprintf("in %s, %s", rejected.Path, message)
 	}
 	if rejected.Code.isLimitOfOurParser() {
 		return syntaxCheck.Unknown(n, target, "%s", message).Got("%s", truncateQuotedText(rejected.Raw))
 	}
 	if rejected.Flaw != (text.EncodingProblem{}) {
-		message = problemEncodingFlaw.describe(rejected.Flaw.String())
+		message = fmt.Sprintf("%s has %s", target, rejected.Flaw.String())
 	}
 
 	finding := syntaxCheck.Fail(n, target, "%s", message+n.managerReactionClause(rejected.Code))

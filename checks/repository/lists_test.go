@@ -42,35 +42,39 @@ func TestRealWorldLists(t *testing.T) {
 		"apt-no-space-after-bracket": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "] ", "]", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, a space is missing between the closing bracket and the URL" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
+					"on line 1 of /etc/apt/sources.list.d/zextras.list, a space is missing between the closing bracket and the URL" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine) + `\1%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras.list"),
 		},
 		"no space before the bracket": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "deb ", "deb", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, the entry starts with deb[arch=amd64 instead of deb or deb-src" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
+					"on line 1 of /etc/apt/sources.list.d/zextras.list, the entry starts with deb[arch=amd64 instead of deb or deb-src" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine),
 		},
 		"an option without a value": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64 ", "arch ", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, the option arch does not have the form name=value" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
+					"on line 1 of /etc/apt/sources.list.d/zextras.list, the option arch does not have the form name=value" + noList,
 			},
 			fix: "zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main' >> /etc/apt/sources.list.d/zextras.list\n",
 		},
 		"a path with a component": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "jammy", "jammy/", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: on line 1, the suite jammy/ ends with a slash and so cannot have components" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
+					"on line 1 of /etc/apt/sources.list.d/zextras.list, the suite jammy/ ends with a slash and so cannot have components" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine),
 		},
 		"apt-bom-list": {
 			files: map[string]string{zextrasList: "\ufeff" + jammyLine},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: the file has a byte order mark at line 1, " +
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: /etc/apt/sources.list.d/zextras.list has a byte order mark at line 1, " +
 					"column 1" + noList,
 			},
 			fix: `s/\xef\xbb\xbf//g`,
@@ -81,14 +85,14 @@ func TestRealWorldLists(t *testing.T) {
 					"\u201c/usr/share/keyrings/zextras.gpg\u201d", 1),
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: the file has a typographic quotation mark at line 1, column 27" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: /etc/apt/sources.list.d/zextras.list has a typographic quotation mark at line 1, column 27" + noList,
 			},
 			fix: `'s/\xe2\x80\x9c`,
 		},
 		"blanks copied from a page": {
 			files: map[string]string{zextrasList: strings.ReplaceAll(jammyLine, " ", "\u00a0")},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: the file has a no-break space at line 1, " +
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: /etc/apt/sources.list.d/zextras.list has a no-break space at line 1, " +
 					"column 4" + noList,
 			},
 			fix: `s/\xc2\xa0/ /g`,
@@ -98,7 +102,8 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/docker.list": "https://download.docker.com/linux/ubuntu jammy stable\n",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: on line 1, the entry starts with https://download.docker.com/linux/ubuntu instead of deb or deb-src" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: " +
+					"on line 1 of /etc/apt/sources.list.d/docker.list, the entry starts with https://download.docker.com/linux/ubuntu instead of deb or deb-src" + noList,
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/docker.list"),
 		},
@@ -106,15 +111,17 @@ func TestRealWorldLists(t *testing.T) {
 			files: map[string]string{
 				"etc/apt/sources.list": "deb http://archive.ubuntu.com/ubuntu jammy main\n<<<<<<< HEAD\n",
 			},
-			want: []string{"fail repository.syntax [/etc/apt/sources.list]: on line 2, the entry starts with"},
-			fix:  "/! s/^/# /'" + scriptRunsOn("/etc/apt/sources.list"),
+			want: []string{"fail repository.syntax [/etc/apt/sources.list]: " +
+				"on line 2 of /etc/apt/sources.list, the entry starts with"},
+			fix: "/! s/^/# /'" + scriptRunsOn("/etc/apt/sources.list"),
 		},
 		"somebody's stanza without a type": {
 			files: map[string]string{
 				"etc/apt/sources.list.d/vendor.sources": "# x\nURIs: https://vendor.example.com\n",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/vendor.sources]: on line 2, the Types field is missing" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/vendor.sources]: " +
+					"on line 2 of /etc/apt/sources.list.d/vendor.sources, the Types field is missing" + noList,
 			},
 			fix: "mv --backup=numbered /etc/apt/sources.list.d/vendor.sources /etc/apt/sources.list.d/vendor.sources.disabled",
 		},
@@ -123,7 +130,8 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/zextras2.list": strings.Replace(jammyLine, "zextras.gpg", "other.gpg", 1),
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: on line 1, another entry for the same URL and suite has a different value for signed-by" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: " +
+					"on line 1 of /etc/apt/sources.list.d/zextras2.list, another entry for the same URL and suite has a different value for signed-by" + noList,
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras2.list"),
 		},
@@ -132,7 +140,8 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/zextras2.list": "deb [arch=amd64] http://repo.zextras.io/release/ubuntu/ jammy main\n",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: on line 1, another entry for the same URL and suite has a different value for signed-by" + noList,
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: " +
+					"on line 1 of /etc/apt/sources.list.d/zextras2.list, another entry for the same URL and suite has a different value for signed-by" + noList,
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras2.list"),
 		},
@@ -153,7 +162,8 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list.d/b.list": "deb https://vendor.example.com x main",
 			},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/b.list]: on line 1, another entry for the same URL and suite",
+				"fail repository.syntax [/etc/apt/sources.list.d/b.list]: " +
+					"on line 1 of /etc/apt/sources.list.d/b.list, another entry for the same URL and suite",
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/b.list"),
 		},
@@ -164,7 +174,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			want: []string{
 				"fail repository.file",
-				"fail repository.syntax [/etc/apt/sources.list.d/zextras.sources]: the repository file contains only comments",
+				"fail repository.syntax [/etc/apt/sources.list.d/zextras.sources]: /etc/apt/sources.list.d/zextras.sources contains only comments",
 			},
 		},
 		"two URIs in one stanza": {
@@ -174,7 +184,7 @@ func TestRealWorldLists(t *testing.T) {
 					"URIs: https://repo.zextras.io/rc/ubuntu ", 1),
 			},
 			want: []string{
-				"warn repository.channel [/etc/apt/sources.list.d/zextras.sources:1]: the node uses the RC channel, which is not suitable for production",
+				"warn repository.channel [/etc/apt/sources.list.d/zextras.sources:1]: the Carbonio repository is set to the RC channel, which is not suitable for production",
 				"fail repository.mixed [db1.example.com]: the node uses 2 Carbonio channels (rc and release)",
 			},
 		},
@@ -183,13 +193,13 @@ func TestRealWorldLists(t *testing.T) {
 				zextrasList: "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://me:secret@repo.zextras.io/rc/ubuntu jammy main\n",
 			},
 			want: []string{
-				"warn repository.channel [/etc/apt/sources.list.d/zextras.list:1]: the node uses the RC channel, which is not suitable for production",
+				"warn repository.channel [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository is set to the RC channel, which is not suitable for production",
 			},
 		},
 		"a suite that a shell should have filled in": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "jammy", "$(lsb_release -sc)", 1)},
 			want: []string{
-				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the repository entry is for the suite",
+				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository is set to the suite",
 			},
 		},
 		"tabs, a key elsewhere and another suite": {
@@ -198,7 +208,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/keyrings/zextras.gpg": binary,
 			},
 			want: []string{
-				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the repository entry is for the suite",
+				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository is set to the suite",
 			},
 			fix: `'s%(repo\.zextras\.io/release/ubuntu\s+)focal(\s)%\1jammy\2%'`,
 		},
@@ -208,7 +218,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			// A redacted login must not end up in a remedy.
 			want: []string{
-				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the repository entry is for the suite",
+				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository is set to the suite",
 			},
 		},
 		"another key in the stanza itself": {
@@ -219,7 +229,8 @@ func TestRealWorldLists(t *testing.T) {
 					"\n "+armourHeader+"\n .\n mQINBGc=\n -----END PGP PUBLIC KEY BLOCK-----\n", 1),
 			},
 			want: []string{
-				"warn repository.key [/etc/apt/sources.list.d/carbonio.sources:1]: the key in the repository entry is not Zextras' documented signing key",
+				"warn repository.key [/etc/apt/sources.list.d/carbonio.sources:1]: the key in the entry at " +
+					"/etc/apt/sources.list.d/carbonio.sources:1 is not Zextras' documented signing key",
 			},
 		},
 		"another architecture besides": {
@@ -229,8 +240,9 @@ func TestRealWorldLists(t *testing.T) {
 		},
 		"all but this architecture": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64", "arch-=amd64", 1)},
-			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: the entry on line 1 is not for amd64"},
-			fix:   "%" + strings.TrimSpace(jammyLine),
+			want: []string{"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: the entry at " +
+				"/etc/apt/sources.list.d/zextras.list:1 is not for amd64"},
+			fix: "%" + strings.TrimSpace(jammyLine),
 		},
 		"apt-pgdg-without-main": {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "main", "15", 1)},
@@ -242,7 +254,8 @@ func TestRealWorldLists(t *testing.T) {
 		"PGDG that apt does not understand": {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "] ", "]", 1)},
 			want: []string{
-				"fail repository.syntax [/etc/apt/sources.list.d/pgdg.list]: on line 1, a space is missing",
+				"fail repository.syntax [/etc/apt/sources.list.d/pgdg.list]: " +
+					"on line 1 of /etc/apt/sources.list.d/pgdg.list, a space is missing",
 				"fail repository.pgdg [PostgreSQL's repository]: the entry at /etc/apt/sources.list.d/pgdg.list:1 cannot be used because a space is missing",
 			},
 			fix: "%" + strings.TrimSpace(jammyPGDG),
@@ -253,7 +266,8 @@ func TestRealWorldLists(t *testing.T) {
 					"5DC7680BC4378C471A7FA80F52FD40243E584A21", 1),
 			},
 			want: []string{
-				"fail repository.key [/etc/apt/sources.list.d/zextras.list:1]: the repository entry specifies a key fingerprint",
+				"fail repository.key [/etc/apt/sources.list.d/zextras.list:1]: the entry at " +
+					"/etc/apt/sources.list.d/zextras.list:1 specifies a key fingerprint",
 			},
 			fix: "%signed-by=/usr/share/keyrings/zextras.gpg",
 		},
@@ -277,8 +291,9 @@ func TestRealWorldLists(t *testing.T) {
 		},
 		"a name with a colon": {
 			files: map[string]string{"etc/apt/sources.list.d/a:b.list": "x"},
-			want:  []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: on line 1,"},
-			fix:   "/! s/^/# /'" + scriptRunsOn("/etc/apt/sources.list.d/a:b.list"),
+			want: []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: " +
+				"on line 1 of /etc/apt/sources.list.d/a:b.list,"},
+			fix: "/! s/^/# /'" + scriptRunsOn("/etc/apt/sources.list.d/a:b.list"),
 		},
 	}
 
@@ -480,11 +495,11 @@ func TestDNFOverridesOurParser(t *testing.T) {
 		}))
 	}
 
-	require.Contains(t, findingsFor(), "the node uses the RC channel, which is not suitable for production")
+	require.Contains(t, findingsFor(), "the Carbonio repository is set to the RC channel, which is not suitable for production")
 	require.NotContains(t, findingsFor(), "secret")
 
 	repos[0].Enabled = false
-	require.Contains(t, findingsFor(), "the repository file contains only comments")
+	require.Contains(t, findingsFor(), " contains only comments")
 
 	repos = nil
 	require.Contains(t, findingsFor(), "is configured to read other files")

@@ -90,7 +90,7 @@ var problemDescriptions = map[entryProblem]string{
 	problemNoBaseURL:               "the baseurl option is missing",
 	problemTooManyEntries:          fmt.Sprintf("the file has more than %d entries, so some of them were not checked", maxEntriesPerFile),
 	problemSyntaxOnlyAptKnows:      "apt accepts the entry, but carbonio-check cannot parse it",
-	problemRejectedByApt:           "the entry is invalid",
+	problemRejectedByApt:           "a repository entry is invalid",
 	problemNotReadByManager:        "the entry is valid, but the package manager is configured to read other files instead",
 	problemDuplicateID:             "dnf ignores this repository because its ID is already used at %s",
 }

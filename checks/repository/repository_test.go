@@ -157,19 +157,19 @@ func TestKeyFaults(t *testing.T) {
 	armoured := []byte("-----BEGIN PGP PUBLIC KEY BLOCK-----")
 
 	tests := map[string]keyFile{
-		"":                              {Path: "/k/a.gpg", Mode: 0o644, Size: 9, Head: []byte(binary)},
-		"the key is not a regular file": {Path: "/k/b.gpg", Mode: fs.ModeDir | 0o755},
-		"the key is binary, but apt accepts only ASCII-armored keys in an .asc file": {
+		"":                      {Path: "/k/a.gpg", Mode: 0o644, Size: 9, Head: []byte(binary)},
+		"is not a regular file": {Path: "/k/b.gpg", Mode: fs.ModeDir | 0o755},
+		"is binary, but apt accepts only ASCII-armored keys in an .asc file": {
 			Path: "/k/d.asc",
 			Mode: 0o644,
 			Size: 9,
 			Head: []byte(binary),
 		},
-		"the user _apt cannot read the key file": {Path: "/k/it's.asc", Mode: 0o600, Size: 9},
+		"cannot be read by the user _apt": {Path: "/k/it's.asc", Mode: 0o600, Size: 9},
 	}
 
 	for want, key := range tests {
-		require.Equal(t, want, key.findFault(true).message)
+		require.Equal(t, want, key.findFault(true).predicate)
 	}
 
 	require.Empty(t, keyFile{Path: "/k/c.key", Mode: 0o644, Size: 9, Head: armoured}.findFault(true))

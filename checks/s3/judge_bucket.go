@@ -157,7 +157,7 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 		return credentialsCheck.Fail(b, target,
 			"the keys are correct, but a proxy breaks the signature by removing the port from the Host header").
 			Got("%s; accepted when signed without the port", first.Error).
-			Want("the Host header is forwarded unchanged").
+			Want("an unchanged Host header").
 			WithRemedy(remedy)
 	case badCredentialsReasons[first.Code] != "", b.forbidsEverything():
 		return b.judgeRejectedCredentials(first)
@@ -207,7 +207,7 @@ func (b bucketResult) judgeRejectedCredentials(first stepOutcome) checks.Finding
 	}
 	return credentialsCheck.Fail(b, b.Target.Name, "%s", message).
 		Got("%s", first.Error).
-		Want("the keys in %s and %s are accepted", config.AccessKey, config.SecretKey).
+		Want("valid keys in %s and %s", config.AccessKey, config.SecretKey).
 		WithRemedy(remedy)
 }
 
@@ -255,7 +255,7 @@ func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 
 	finding := bucketCheck.Fail(b, b.Target.Name, "the object storage is returning server errors (%s)", failed[0].formatStatus()).
 		Got("%s", strings.Join(messages, "\n")).
-		Want("every request succeeds").
+		Want("success for every request").
 		WithRemedy(checks.Fixf("Check that the object storage has started and that enough of its disks and servers are online. On SeaweedFS, also check the bucket quota.")).
 		CausedBy(endpointCheck.Ref(b.Target.Address)).
 		Shows(userservice.IncomingMail.MayBeAffectedBy("the object storage returns errors")).

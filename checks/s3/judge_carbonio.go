@@ -40,7 +40,7 @@ func judgeVolumes(scope checks.Scope, result carbonioResult) []checks.Finding {
 // Only the volume that is marked as current receives new mail. An older local volume therefore causes only a warning.
 // The installation creates such a local volume.
 func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Finding {
-	const want = "every primary volume is centralized"
+	const want = "only centralized primary volumes"
 	node := result.Target.Name
 
 	var centralized, currentLocal, olderLocal, unknown []string
@@ -140,7 +140,7 @@ func judgeBucketUsage(result carbonioResult, bucket carbonioBucket, mailstores [
 	})
 	return volumesCheck.Fail(result, target, "bucket %s is not used by %s", bucket.Name, english.List(missing)).
 		Got("%s", strings.Join(lines, "\n")).
-		Want("every mailstore has a volume in the bucket").
+		Want("a volume in the bucket for every mailstore").
 		WithRemedy(remedy)
 }
 

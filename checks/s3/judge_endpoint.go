@@ -141,7 +141,7 @@ func (e endpointResult) findUnusableAddresses() (checks.Finding, bool) {
 	return endpointCheck.Fail(e, e.Target.Name,
 		"%d of the object storage's %d addresses cannot be used", len(lines), len(e.Addresses)).
 		Got("%s", strings.Join(lines, "\n")).
-		Want("every address responds").
+		Want("a response from every address").
 		WithRemedy(firstRemedy), true
 }
 

@@ -46,19 +46,19 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 	case len(harmful) > 0:
 		return lifecycleCheck.Fail(b, target, "mail in the bucket will be lost or unreadable because %s", summarizeRules(harmful)).
 			Got("%s", evidence).
-			Want("no rule deletes or archives mail").
+			Want("no rule that deletes or archives mail").
 			WithRemedy(b.disableLifecycleRulesRemedy())
 	case len(deleting) > 0:
 		// This is no failure, because the objects that the rules select may not be mail.
 		return lifecycleCheck.Warn(b, target, "some mail in the bucket may be lost permanently because %s",
 			summarizeRules(slices.Concat(deleting, risky))).
 			Got("%s", evidence).
-			Want("no rule deletes or archives mail").
+			Want("no rule that deletes or archives mail").
 			WithRemedy(b.inspectTieringRemedy().Then(b.disableLifecycleRulesRemedy()))
 	case len(risky) > 0:
 		return lifecycleCheck.Warn(b, target, "some mail in the bucket may become unavailable because %s", summarizeRules(risky)).
 			Got("%s", evidence).
-			Want("no rule deletes or archives mail").
+			Want("no rule that deletes or archives mail").
 			WithRemedy(b.inspectTieringRemedy().Then(b.disableLifecycleRulesRemedy()))
 
 	case slices.Contains(b.UnreadProperties, propertyLifecycle):

@@ -66,7 +66,7 @@ func (b bucketResult) judgeOperations() checks.Finding {
 		return operationsCheck.Fail(b, target,
 			"the object storage is refusing %s, which Carbonio needs", describeSteps(audit.refusals)).
 			Got("%s", evidence).
-			Want("every request succeeds").
+			Want("success for every request").
 			WithRemedy(b.refusedRequestsRemedy())
 	case b.unsafeToWriteReason() != "":
 		return operationsCheck.Skip(b, target, "no test object was written because %s", b.unsafeToWriteReason())
@@ -79,7 +79,7 @@ func (b bucketResult) judgeOperations() checks.Finding {
 			"the object storage lacks support for %s, which Carbonio's S3 library may use",
 			describeSteps(audit.unsupportedOptional)).
 			Got("%s", evidence).
-			Want("every request succeeds")
+			Want("success for every request")
 	}
 
 	return operationsCheck.Pass(b, target,
@@ -161,7 +161,7 @@ func (b bucketResult) judgePermissions() checks.Finding {
 	switch {
 	case denied != "":
 		finding = permissionsCheck.Fail(b, target, "the S3 access keys lack the %s", english.Named("permission", audit.deniedActions)).
-			Want("all actions are allowed").
+			Want("permission for every action").
 			WithRemedy(checks.Fixf("Allow %s on %s and %[2]s/*.", denied, arn))
 	case b.unsafeToWriteReason() != "":
 		return withLeftoverObjects(permissionsCheck.Skip(b, target,
@@ -239,7 +239,7 @@ func (b bucketResult) judgeReadBack(
 	case len(problems) > 0:
 		return check.Fail(b, target, "%s", failMessage).
 			Got("%s", strings.Join(problems, "\n")).
-			Want("reads match the latest write")
+			Want("reads that match the latest write")
 	case len(untested) > 0:
 		causes := []checks.FindingRef{operationsCheck.Ref(target)}
 		if check != consistencyCheck {
@@ -264,7 +264,7 @@ func (b bucketResult) judgeWriteTime(limit time.Duration) checks.Finding {
 	var finding checks.Finding
 	switch put, _ := b.findStep(stepPut); {
 	case median > limit:
-		finding = writeTimeCheck.Warn(b, target, "writing a small object takes %s (limit: %s)",
+		finding = writeTimeCheck.Warn(b, target, "writing a small object takes %s, which exceeds the limit of %s",
 			median, limit).
 			Got("%s", median).
 			Want("at most %s (%s)", limit, maxWriteTimeSetting.Key)

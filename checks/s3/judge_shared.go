@@ -74,7 +74,7 @@ func judgeSharedBucket(scope checks.Scope, expected []string, target string, res
 	if separated := findPairsWithDifferentBuckets(groupsByMarker); len(separated) > 0 {
 		return sharedBucketCheck.Fail(basis, target, "the mailstores do not use the same bucket").
 			Got("%s", strings.Join(separated, "\n")).
-			Want("each mailstore can see the objects that the other mailstores write")
+			Want("the same objects on every mailstore")
 	}
 
 	groupsByContent := groupLinkedMailstores(results, func(a, b sharedBucketResult) bool {

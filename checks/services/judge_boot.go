@@ -38,7 +38,7 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 		}
 	}
 	if len(notAtBoot) > 0 {
-		gotLines = append(gotLines, strings.Join(notAtBoot, ", ")+": not part of any target that starts at boot")
+		gotLines = append(gotLines, "no target that starts "+english.List(notAtBoot)+" at boot")
 	}
 
 	switch {

@@ -89,8 +89,8 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	case len(requiredDown) > 0:
 		return healthCheck.Fail(result, target, "%s on %s is not ready because %s",
 			service, node, describeUnavailable(requiredDown)).
-			Got("%s: down", strings.Join(requiredDown, ", ")).
-			Want("all required dependencies are up").
+			Got("%s reported as down", english.List(requiredDown)).
+			Want("all required dependencies to be up").
 			CausedBy(nodes.dependencyFailureCauses(node, requiredDown)...).
 			WithRemedy(inspectDependencies)
 
@@ -132,8 +132,8 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 	case len(optionalDown) > 0:
 		return healthCheck.Warn(result, target,
 			"%s on %s is running, but %s", service, node, describeUnavailable(optionalDown)).
-			Got("%s: down", strings.Join(optionalDown, ", ")).
-			Want("all dependencies are up").
+			Got("%s reported as down", english.List(optionalDown)).
+			Want("all dependencies to be up").
 			WithRemedy(inspectDependencies)
 
 	case reply.PassesInConsul:

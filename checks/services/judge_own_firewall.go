@@ -4,12 +4,12 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -82,8 +82,8 @@ func failOwnFirewall(node string, blocked []portResult) checks.Finding {
 
 	group := portsCheck.Fail(checks.Combine(blocked...), checks.ServiceTarget("firewall", node),
 		"the firewall on %s is blocking the node from reaching its own services", node).
-		Got("blocked TCP ports: %s", strings.Join(xslices.Map(ports, strconv.Itoa), ", ")).
-		Want("the firewall accepts all traffic on the loopback interface").
+		Got("no access to TCP %s", english.Named("port", xslices.Map(ports, strconv.Itoa))).
+		Want("a firewall that accepts all traffic on the loopback interface").
 		WithRemedy(remedy).
 		AsGroup()
 	return headline.Mark(group, "the firewall blocks local services", "local services are reachable again")

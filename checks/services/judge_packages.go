@@ -142,7 +142,7 @@ func judgeComponentPackages(scope checks.Scope, result packagesResult) []checks.
 			finding := packagesCheck.Warn(result, target,
 				"%s is installed on %s, but that node is not in the inventory group %s", packageName, node.Name, groups).
 				Got("%s", packageName).
-				Want("the node is in the group, or the package is not installed").
+				Want("the package only on nodes in the group").
 				WithRemedy(checks.Fixf("Add %s to the inventory group %s.", node.Name, groups))
 			finding = headline.Mark(finding, "a package is on an unlisted node", "packages now match the inventory")
 			findings = append(findings, finding)

@@ -76,8 +76,8 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 		return serviceManagerCheck.Fail(n.units, n.Node,
 			"zmcontrol manages the services on %s, but %s %s also enabled in systemd",
 			n.Node, english.List(enabledTargets), english.ByCount(len(enabledTargets), "is", "are")).
-			Got("%s: %s enabled", system, targets).
-			Want("only zmcontrol starts the mail services").
+			Got("%s enabled on %s", targets, system).
+			Want("only zmcontrol to start the mail services").
 			WithRemedy(remedy)
 	}
 
@@ -89,8 +89,8 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 		return serviceManagerCheck.Fail(n.units, n.Node,
 			"zmcontrol manages the services on %s, but %s %s started with systemctl",
 			n.Node, english.List(activeServices), english.ByCount(len(activeServices), "was", "were")).
-			Got("%s: %s active", system, services).
-			Want("only zmcontrol starts the mail services").
+			Got("%s active on %s", services, system).
+			Want("only zmcontrol to start the mail services").
 			WithRemedy(remedy)
 	}
 

@@ -122,6 +122,6 @@ func listenOnNodeAddressRemedy(unit string) checks.Remedy {
 
 // correctLoggedErrorRemedy returns the remedy for a running service that does not serve its ports.
 func correctLoggedErrorRemedy(system checks.OS, unit string) checks.Remedy {
-	return checks.Fixf("Correct the error in the log of %s. If there is none, restart the service.", unit).
+	return checks.Fixf("Look for an error in the log of %s, and correct its cause. If there is none, restart the service.", unit).
 		InspectHere("%s", showLogCommand(system, unit))
 }

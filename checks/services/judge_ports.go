@@ -135,7 +135,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	switch contact.State {
 	case peer.Refused:
 		finding = portsCheck.Fail(result, target, "nothing is listening on %s (%s)", target, protocol.Name).
-			Got("refused").
+			Got("a refused connection").
 			CausedBy(causes...).
 			CausedBy(fault.Stopped.OnPort(result.Vantage, protocol.Port).Ref())
 		remedy = checks.Fixf("Look for a failed unit, or a program that is listening on a different address.").

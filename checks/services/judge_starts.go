@@ -119,7 +119,8 @@ func (n *nodeServices) judgeTransition(service serviceStatus) checks.Finding {
 	remedy := waitRemedy
 	if service.problem == problemRepeatsError {
 		advice = ""
-		remedy = checks.Fixf("Correct the error in the log of %s, unless the service gets past it within a minute.", service.unit).
+		remedy = checks.Fixf("Find the error in the log of %s. Correct its cause, unless the service gets past it within a minute.",
+			service.unit).
 			InspectHere("%s", showLogCommand(n.OS, service.unit))
 	}
 

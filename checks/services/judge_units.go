@@ -117,7 +117,7 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 	units := xslices.Map(down, func(service serviceStatus) string { return service.unit })
 	finding := unitsCheck.Fail(n.provenance().AcceptPartial(), n.Node, format, n.Node, len(down)).
 		Got("%s", strings.Join(units, ", ")).
-		Want("all services are running").
+		Want("all services to be running").
 		WithRemedy(n.startAllRemedy(down))
 	finding.Units = units
 	finding = withNodeWideHeadline(finding, running)

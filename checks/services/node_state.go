@@ -319,7 +319,7 @@ func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
 		reportedState:      fmt.Sprintf("%s (%s)", unit.Active, unit.Sub),
 	}
 	if unit.Result != "" && unit.Result != "success" {
-		service.reportedState += ", result " + unit.Result
+		service.reportedState += fmt.Sprintf(" with the result %q", unit.Result)
 	}
 
 	isServiceOrTarget := slices.Contains([]string{".service", ".target"}, path.Ext(unit.Name))

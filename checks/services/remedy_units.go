@@ -64,7 +64,7 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 	if service.isFromZmcontrol() && unit != meshAgentUnit {
 		remedy := n.occupiedPortsRemedy(service)
 		if remedy == nil && n.wouldFailAgain(service) {
-			remedy = checks.Fixf("Correct the error in the log of %s, if it is still current.", unit)
+			remedy = checks.Fixf("Find the error in the log of %s, and correct its cause if it is still current.", unit)
 		}
 		remedy = remedy.Then(zmcontrolStartRemedy)
 		if unit == mailboxUnit {
@@ -99,7 +99,8 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		return showLog.Then(checks.Fixf("Start %s, unless it was stopped on purpose.", unit).Do(start))
 	}
 
-	correct := checks.Fixf("Correct the error in the log of %s.", unit).InspectHere("journalctl -u %s -n 50", unit)
+	correct := checks.Fixf("Read the log of %s to see why it failed, and correct the cause.", unit).
+		InspectHere("journalctl -u %s -n 50", unit)
 	for _, file := range errorFilesByUnit[unit] {
 		if file.Program == "" {
 			correct = correct.InspectHere("tail -n 50 %s", file.Path)
@@ -111,7 +112,7 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 // restartRemedy returns the step that follows the correction of a failed unit. Unlike a start, a restart also resets
 // the number of failures of a unit that systemd is restarting.
 func restartRemedy(unit string) checks.Remedy {
-	return checks.Fixf("Then restart it.").RunHere("systemctl restart %s", unit)
+	return checks.Fixf("Then restart the service.").RunHere("systemctl restart %s", unit)
 }
 
 // unmaskRemedy returns the command that unmasks units. It is never automated, because only a person masks a unit.

@@ -161,7 +161,7 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 		finding = resource.check.Fail(result, point, "%s has run out of %s (%s free)", point, resource.name, resource.free).
 			WithAliases(dataDiskRefs(resource.starvedStores, result.Vantage)...)
 	case resource.freePercent < resource.minFreePercent, resource.isRunningOut:
-		finding = resource.check.Warn(result, point, "%s has only %.1f%% of its %s free (minimum: %g%%)",
+		finding = resource.check.Warn(result, point, "%s has only %.1f%% of its %s free, and the minimum is %g%%",
 			point, resource.freePercent, resource.name, resource.minFreePercent)
 	default:
 		return resource.check.Pass(result, point, "%s has %s", point, summary)

@@ -108,7 +108,7 @@ func judgeAvailableMemory(result pernode.Result[memoryUseData]) checks.Finding {
 	finding := availableMemoryCheck.Pass(result, node, "%.0f%% of the memory is available", ratio*100)
 	if ratio*100 < minPercent {
 		finding = availableMemoryCheck.Warn(result, node,
-			"only %.1f%% of the memory is available (minimum: %g%%)", ratio*100, minPercent).
+			"only %.1f%% of the memory is available, which is below the minimum of %g%%", ratio*100, minPercent).
 			Got("%s of %s", amount.BinarySize(data.Available), amount.BinarySize(data.Total))
 	}
 	return finding.WithMeasurement(availableMemoryMetric, ratio).WithMeasurement(usedSwapMetric, float64(data.SwapUsed))

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/probe/installation"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -182,15 +183,15 @@ func judgeNodeConflicts(basis checks.Provenance, node checks.Vantage, software n
 		var evidence []string
 		finding := conflictingSoftwareCheck.Warn(basis, program.name, "%s is installed and may conflict with Carbonio", program.name)
 		if len(packageNames) > 0 {
-			evidence = append(evidence, "packages "+strings.Join(packageNames, ", "))
+			evidence = append(evidence, english.Named("the package", packageNames))
 		}
 		if len(processNames) > 0 {
-			evidence = append(evidence, "processes "+strings.Join(processNames, ", "))
+			evidence = append(evidence, "the "+english.ByCount(len(processNames), "process ", "processes ")+english.List(processNames))
 			finding = conflictingSoftwareCheck.Fail(basis, program.name, "%s is running and conflicts with Carbonio", program.name)
 		}
 
 		findings = append(findings, finding.
-			Got("%s", strings.Join(evidence, "; ")).
+			Got("%s", strings.Join(evidence, ", and ")).
 			Want("only Carbonio").
 			WithRemedy(program.removalRemedy(software)))
 	}

@@ -1,6 +1,7 @@
 package system
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -197,20 +198,20 @@ func findHostnameProblem(result pernode.Result[hostnameData]) checks.Finding {
 
 	switch {
 	case !strings.Contains(data.Kernel, "."):
-		return hostnameCheck.Fail(result, node, "the hostname %s is not fully qualified", data.Kernel).
-			Got("uname -n: %s", data.Kernel).
+		return hostnameCheck.Fail(result, node, "the hostname %s is not fully qualified", cmp.Or(data.Kernel, `""`)).
+			Got("%s", data.Kernel).
 			Want("a hostname that includes the domain").
 			WithRemedy(setHostname)
 
 	case !platform.IsValidFQDN(data.Kernel):
 		return hostnameCheck.Fail(result, node, "the hostname %s is not a valid domain name", data.Kernel).
-			Got("uname -n: %s", data.Kernel).
+			Got("%s", data.Kernel).
 			Want("only letters, digits, dots and hyphens, with no hyphen at the start or end of a label").
 			WithRemedy(setHostname)
 
 	case !strings.EqualFold(data.Kernel, node):
 		return hostnameCheck.Fail(result, node, "the hostname is %s, but the node's name is %s", data.Kernel, node).
-			Got("uname -n: %s", data.Kernel).
+			Got("%s", data.Kernel).
 			Want("%s", node).
 			WithRemedy(setHostname)
 
@@ -227,7 +228,7 @@ func findHostnameProblem(result pernode.Result[hostnameData]) checks.Finding {
 
 	case !strings.EqualFold(strings.TrimSuffix(data.FQDN, "."), node):
 		return hostnameCheck.Fail(result, node, "hostname -f returns %q, but the node's name is %s", data.FQDN, node).
-			Got("hostname -f: %s", data.FQDN).
+			Got("%s", data.FQDN).
 			Want("%s", node).
 			WithRemedy(editHosts).
 			CausedBy(checks.HostsSelfRef(node))
@@ -263,7 +264,7 @@ func judgeHostnameAfterBoot(result pernode.Result[hostnameData], setHostname che
 
 	finding := hostnameCheck.Fail(result, node,
 		"the hostname is %s, but it will be %s after a reboot", data.Kernel, *data.Static).
-		Got("/etc/hostname: %s", *data.Static).
+		Got("%s in /etc/hostname", *data.Static).
 		Want("%s", node).
 		WithRemedy(setHostname)
 	return headline.Mark(finding, "a reboot may change the hostname", "the hostname now survives a reboot")

@@ -39,13 +39,13 @@ func reportWrongName(result pernode.Result[hostnameData], wrong hostnames.WrongN
 	node, data := result.Vantage, result.Data
 
 	finding := hostnameCheck.Fail(result, node, "%s", describeWrongName(wrong)).
-		Got("uname -n: %s", data.Kernel).
+		Got("%s", data.Kernel).
 		Want("a hostname that includes your mail domain").
 		WithRemedy(wrong.Remedy(data.Setter.keepNameRemedy()))
 	finding = fault.WrongHostname.On(node).Mark(finding)
 
 	if wrong.Name != data.Kernel {
-		finding = finding.Got("hostname -f: %s", wrong.Name)
+		finding = finding.Got("%s from hostname -f", wrong.Name)
 	}
 	if wrong.IsOnlyResolved {
 		finding = finding.Want("%s", wrong.Replacement)

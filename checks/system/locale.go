@@ -142,7 +142,7 @@ func judgeLocale(result pernode.Result[localeData]) checks.Finding {
 
 	systemFiles := data.systemLocaleFiles(result.Node.OS)
 	if len(systemFiles) == 0 {
-		return fail("no system locale is set").Got("neither %s nor %s exists", ubuntuLocalePath, rhelLocalePath)
+		return fail("no system locale is set").Got("neither %s nor %s", ubuntuLocalePath, rhelLocalePath)
 	}
 
 	for i, file := range systemFiles {
@@ -174,7 +174,7 @@ func judgeLocale(result pernode.Result[localeData]) checks.Finding {
 	case !result.Proof().IsComplete():
 		return localeCheck.UnknownFromProbe(result, result.Vantage)
 	case !slices.ContainsFunc(data.Generated, isUSEnglishUTF8):
-		return fail("the locale en_US.UTF-8 is selected but has not been generated").Got("locale -a does not list en_US.utf8")
+		return fail("the locale en_US.UTF-8 is selected but has not been generated").Got("no en_US.utf8 in the output of locale -a")
 	}
 	return judgeLoginLocale(result, loginFiles)
 }

@@ -207,7 +207,7 @@ func judgeMinimizedUbuntu(result pernode.Result[osData]) checks.Finding {
 		return minimizedUbuntuCheck.CouldNotCheck(result, result.Vantage, "%s", result.Data.MinimizedErr)
 	case result.Data.Minimized:
 		return minimizedUbuntuCheck.Fail(result, result.Vantage, "this Ubuntu installation is minimized, which Carbonio does not support").
-			Got("/etc/update-motd.d/60-unminimize exists").
+			Got("the file /etc/update-motd.d/60-unminimize").
 			Want("Ubuntu Server")
 	}
 	return minimizedUbuntuCheck.Pass(result, result.Vantage, "Ubuntu Server is not minimized")

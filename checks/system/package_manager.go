@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
@@ -94,8 +93,8 @@ func (in judgeInput) judgePackageManager(result pernode.Result[packageManagerDat
 		settings := xslices.SortedUnique(xslices.Map(blocked, packages.Block.String))
 		names := xslices.Map(blocked, func(b packages.Block) string { return b.Package })
 		return packageManagerCheck.Fail(result, node, "Carbonio cannot be installed because of %s", english.List(settings)).
-			Got("blocked: %s", strings.Join(names, ", ")).
-			Want("these packages are not excluded or held").
+			Got("a block on %s", english.List(names)).
+			Want("no exclusion or hold of these packages").
 			WithRemedy(packages.UnblockRemedy(blocked))
 	}
 

@@ -63,8 +63,8 @@ func (in judgeInput) judgeOccupiedPorts(result pernode.Result[[]listenerData]) [
 		finding := occupiedPortsCheck.Fail(result, port.label,
 			"port %s is in use by %s, but Carbonio needs it for %s", port.label, holder, port.required.Purpose).
 			WithEvidence("for", "%s", componentNameForPort(port.required)).
-			Got("%s", port.formatAddresses()).
-			Want("free").
+			Got("a listener on %s", port.formatAddresses()).
+			Want("a free port").
 			WithRemedy(port.listeners[0].stopRemedy()).
 			CausedBy(port.conflictingProgramRefs()...)
 

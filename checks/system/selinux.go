@@ -91,7 +91,7 @@ func judgeSELinux(result pernode.Result[selinuxData]) checks.Finding {
 	switch {
 	case data.Current == "enforcing":
 		return selinuxCheck.Fail(result, result.Vantage, "SELinux is in enforcing mode, which Carbonio does not support").
-			Got("getenforce: Enforcing").
+			Got("Enforcing").
 			Want("permissive or disabled")
 
 	case data.Config == "enforcing" && !isOverriddenAtBoot:

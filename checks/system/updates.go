@@ -168,14 +168,14 @@ func judgeAutoUpdates(result pernode.Result[autoUpdateData]) []checks.Finding {
 	if data.RebootTime != "" {
 		findings = append(findings, autoUpdatesCheck.Warn(result, "restart of "+node,
 			"%s reboots automatically after updates, possibly at the same time as other nodes", node).
-			Got("at: %s", data.RebootTime).
+			Got("the reboot time %q", data.RebootTime).
 			WithRemedy(disableRebootRemedy))
 	}
 
 	if data.RestartSetting != "" {
 		findings = append(findings, autoUpdatesCheck.Warn(result, "services of "+node,
 			"%s restarts Carbonio's services automatically after updates, possibly at the same time as other nodes", node).
-			Got("needrestart: %s", data.RestartSetting).
+			Got("%s for needrestart", data.RestartSetting).
 			WithRemedy(disableRestartsRemedy))
 	}
 

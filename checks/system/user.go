@@ -73,7 +73,7 @@ func (in judgeInput) judgeUser(result pernode.Result[passwdEntry]) checks.Findin
 	}
 
 	finding := userCheck.Fail(result, node, "the user zextras already exists, but Carbonio's packages must create it").
-		Got("user %s, uid %s, home %s", user.Name, user.UID, user.Home).
+		Got("the user %s with UID %s and the home directory %s", user.Name, user.UID, user.Home).
 		Want("no such user in /etc/passwd").
 		WithRemedy(user.renameRemedy())
 

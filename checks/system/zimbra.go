@@ -2,10 +2,10 @@ package system
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/words/english"
 )
 
 const (
@@ -37,5 +37,5 @@ func judgeZimbra(basis checks.Provenance, node checks.Vantage, packageNames []st
 		finding = conflictingSoftwareCheck.Warn(basis, zimbraTarget, "Zimbra is installed and may conflict with Carbonio").
 			WithRemedy(checks.Fixf("Make sure that Zimbra does not start when this machine boots."))
 	}
-	return finding.Got("packages %s", strings.Join(packageNames, ", ")).Want("only Carbonio")
+	return finding.Got("%s", english.Named("the package", packageNames)).Want("only Carbonio")
 }

@@ -124,7 +124,7 @@ func judgeNodeRestart(loss checks.Finding, earlier []checks.Finding) checks.Find
 		return clustersSettledCheck.Pass(basis, node, "no cluster keeps %s from being restarted, but %s", node, loss.Message)
 	}
 
-	finding := clustersSettledCheck.Fail(basis, node, "%s cannot be restarted now; %s", node, loss.Message).
+	finding := clustersSettledCheck.Fail(basis, node, "a restart is not safe now, because %s", loss.Message).
 		WithRemedy(loss.Remedy)
 	for _, other := range earlier {
 		if other.Status == checks.Fail && other.Target != node {

@@ -58,11 +58,11 @@ func TestLicence(t *testing.T) {
 
 func TestStores(t *testing.T) {
 	tests := map[string][]string{
-		`^warn.*\n.*migrated to Standard S3: .*\(MinIO\)`: {"S3", "MinIO"},
-		`^warn.*\n.*\(Custom_S3\)`:                        {"S3", "Custom_S3"},
-		`^pass`:                                           nil,
-		`^unknown`:                                        {"storeType", "kind"},
-		`^unknown.*\n.*without the field "values"`:        {`"values"`, `"others"`},
+		`^warn.*\n.*migration of the connector .*\(MinIO\) to Standard S3`: {"S3", "MinIO"},
+		`^warn.*\n.*\(Custom_S3\)`: {"S3", "Custom_S3"},
+		`^pass`:                    nil,
+		`^unknown`:                 {"storeType", "kind"},
+		`^unknown.*\n.*without the field "values"`: {`"values"`, `"others"`},
 	}
 
 	for want, changes := range tests {

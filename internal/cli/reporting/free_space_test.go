@@ -54,7 +54,7 @@ func TestForecastOfFreeSpace(t *testing.T) {
 
 	assert.Equal(t, checks.Pass, judge(100, false).Status)
 	plain := judge(1000, false)
-	assert.Equal(t, "/opt has only 2.4% of its space free (minimum: 10%)", plain.Message)
+	assert.Equal(t, "/opt has only 2.4% of its space free, and the minimum is 10%", plain.Message)
 
 	for _, totalGB := range []int{100, 1000} { // above and below the threshold
 		forecast := judge(totalGB, true)
