@@ -54,6 +54,17 @@ var evidenceLabels = map[string]string{
 	evidenceWant:       labelExpected,
 	"down":             "not ready",
 	"missing from Isr": "out of sync",
+	"636":              "port 636",
+	"admitted":         "allowed users",
+	"alive for":        "seen alive by",
+	"by design":        "stops by design",
+	"for":              "needed by",
+	"from":             "source",
+	"missing":          "missing issuer",
+	"not nodes":        "other machines",
+	"not seen":         "not checked",
+	"unseen":           "not checked",
+	"sum":              "calculation",
 }
 
 func evidenceLabel(key string) string { return cmp.Or(evidenceLabels[key], key) }

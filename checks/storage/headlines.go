@@ -7,10 +7,13 @@ import (
 	"carbonio-check/internal/model/headline"
 )
 
+// usedPercentInHeadline stays below 100, because only an exhausted file system is called full.
+func usedPercentInHeadline(freePercent float64) float64 { return min(100-freePercent, 99) }
+
 // withHeadline returns the problem of a file system with a headline that says how little is left.
 func (u spaceOrInodeUsage) withHeadline(finding checks.Finding) checks.Finding {
 	disk := headline.Disk(finding.Target)
-	usedPercent := min(100-u.freePercent, 99) // Only an exhausted file system is called full.
+	usedPercent := usedPercentInHeadline(u.freePercent)
 
 	switch {
 	case u.check == freeInodesCheck && u.isExhausted:

@@ -100,10 +100,10 @@ func predictFull(scope checks.Scope, result filesystemResult, usage filesystemDa
 func withForecast(warning checks.Finding, point string, forecast growth.Forecast, freePercent, minFreePercent float64) checks.Finding {
 	warning.Marks.SetPlainMessage(warning.Message.WithoutAmounts())
 
-	day := forecast.Full.Format("2 Jan")
+	day := forecast.Full.Format(headline.DayLayout)
 	problem := "will be full on " + day
 	if freePercent < minFreePercent {
-		problem = fmt.Sprintf("is %.0f%% full and runs out on %s", min(100-freePercent, 99), day)
+		problem = fmt.Sprintf("is %.0f%% full and runs out on %s", usedPercentInHeadline(freePercent), day)
 	}
 	warning = headline.Disk(point).Mark(warning, problem, "has enough space again")
 
