@@ -22,6 +22,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -141,6 +142,9 @@ func (q routeQuery) sendTo(ctx context.Context, network checks.Network, handlerU
 	request.Header.Set("Auth-Login-Attempt", "1")
 	request.Header.Set("Client-IP", q.Address.String())
 	request.Header.Set("X-Proxy-IP", q.Address.String())
+
+	ctx, stop := silence.Watch(ctx, silence.OfMailboxes(network, handlerEndpoint.Address.Addr()))
+	defer stop()
 
 	handler := lookupHandler{Address: handlerEndpoint.Address}
 	handler.Outcome, err = handlerEndpoint.Converse(ctx, network, "", lookupTimeout, func(conn net.Conn) error {

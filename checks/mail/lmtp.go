@@ -20,6 +20,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/platform"
 )
@@ -130,6 +131,9 @@ func (d *lmtpData) offerMessage(ctx context.Context, host checks.Host, server ne
 		d.Refusal = removeAddresses(d.Refusal)
 		return contact, err
 	}
+
+	ctx, stop := silence.Watch(ctx, silence.OfMailboxes(host.Network, server))
+	defer stop()
 
 	var err error
 	d.Contact, err = dialAndHandshake(ctx, host.Network.Dial, "tcp", net.JoinHostPort(server.String(), strconv.Itoa(d.Port)), handshake)

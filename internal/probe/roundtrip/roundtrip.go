@@ -10,6 +10,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -40,6 +41,8 @@ type Plan struct {
 	Edition    checks.Edition
 	// With several mailstores or MTAs, nginx or the mailbox may have to fail over.
 	HasSeveralMailstores, HasSeveralMTAs bool
+	// Mailstores has the addresses of all of them. If all are frozen, webmail does not get its full time.
+	Mailstores []netip.Addr
 	// IsIMAPOffByDefault applies unless webmail shows the account's own setting.
 	IsIMAPOffByDefault bool
 
@@ -94,7 +97,7 @@ type trip struct {
 	legs    []*leg
 	data    Data
 
-	isPasswordAccepted, hasSecondFactor, isIMAPOff bool
+	isPasswordAccepted, hasSecondFactor, isIMAPOff, areMailboxesFrozen bool
 
 	// ownErr is the first error whose cause was on our side.
 	ownErr     error
@@ -149,7 +152,7 @@ func (t *trip) logIn(ctx context.Context) {
 
 		// Each further login would wait as long for a mailbox that hangs, and add to its load.
 		hangs := leg.Way == Webmail && leg.Login.Contact.State == peer.AcceptsButSilent && leg.Login.Request == authRequest
-		isOver = t.data.IsRefused || hangs && !t.isPasswordAccepted
+		isOver = t.data.IsRefused || t.areMailboxesFrozen || hangs && !t.isPasswordAccepted
 	}
 }
 

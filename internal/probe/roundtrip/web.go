@@ -4,6 +4,7 @@ package roundtrip
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"io"
 	"net"
@@ -18,6 +19,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/probe/silence"
 )
 
 const (
@@ -180,7 +182,11 @@ func (w *webSession) exchange(path string, header http.Header, payload any) (web
 	}
 	_ = conn.SetDeadline(time.Now().Add(timeout)) // If this fails, so does the write.
 
+	watched, stop := silence.Watch(w.lifetime, silence.OfMailboxes(w.host.Network, w.Mailstores...))
+	context.AfterFunc(watched, func() { _ = conn.SetDeadline(time.Now()) })
+
 	response, err := sendRequest(dial.Limit(conn, maxWebResponseBytes, dial.ErrTooLong), request)
+	w.areMailboxesFrozen = stop()
 	w.isBroken = err != nil
 	return response, err
 }

@@ -1,0 +1,62 @@
+package silence
+
+import (
+	"context"
+	"io"
+	"net/netip"
+	"sync"
+	"time"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/x/xslices"
+)
+
+// mailboxRequests are the simplest requests to a mailbox, by port. Neither needs its database or LDAP, and each is served
+// by threads of its own: Jetty's, and those of the LMTP server, which greets first.
+var mailboxRequests = map[uint16]string{8080: "OPTIONS * HTTP/1.0\r\n\r\n", 7025: "QUIT\r\n"}
+
+// OfMailboxes returns the test that the mailboxes at all the addresses are frozen. The kernel accepts a connection for such
+// a mailbox, but no port responds. One that is slow, has moved its ports, or is behind a firewall is not silent.
+func OfMailboxes(network checks.Network, addresses ...netip.Addr) Test {
+	return func(ctx context.Context, patience time.Duration) bool {
+		ctx, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
+
+		var hasAccepted sync.Map
+		var requests sync.WaitGroup
+		for _, address := range addresses {
+			for port, request := range mailboxRequests {
+				requests.Go(func() {
+					if awaitResponse(ctx, network, netip.AddrPortFrom(address, port), request) {
+						hasAccepted.Store(address, true)
+					}
+					cancel()
+				})
+			}
+		}
+		requests.Wait()
+
+		return isTimeout(ctx.Err()) && xslices.All(addresses, func(address netip.Addr) bool {
+			_, found := hasAccepted.Load(address)
+			return found
+		})
+	}
+}
+
+// awaitResponse returns when the server sends anything, refuses or closes the connection, or when ctx ends.
+func awaitResponse(ctx context.Context, network checks.Network, server netip.AddrPort, request string) (isConnected bool) {
+	conn, err := network.Dial(ctx, "tcp", server.String())
+	if err != nil {
+		// The queue of a frozen server may be full, and the network gives up before ctx ends.
+		if isTimeout(err) {
+			<-ctx.Done()
+		}
+		return false
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+
+	_, _ = io.WriteString(conn, request) // If this fails, so does the read.
+	_, _ = conn.Read(make([]byte, 1))
+	return true
+}
