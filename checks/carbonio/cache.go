@@ -4,31 +4,43 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"carbonio-check/checks"
 )
 
+// queryPrograms are those with which probes only read a state, and which several probes run with the same arguments.
+var queryPrograms = []string{"systemctl", "journalctl", PostconfPath}
+
 // WithAnswerCache returns a host that runs each carbonio command only once, because each run starts a JVM.
-// Use a new cache for each run of carbonio-check. Other programs are not cached.
+// Use a new cache for each run of carbonio-check.
+//
+// Other programs are not cached, because a probe may wait for a change. But a query of systemd or of Postfix's settings
+// that is still running also serves the next caller of the same command.
 func WithAnswerCache(host checks.Host) checks.Host {
-	run := host.Zextras
+	host.Run = shareAnswers(host.Run)
+	host.Zextras = shareAnswers(host.Zextras)
+	return host
+}
+
+func shareAnswers(run checks.Command) checks.Command {
 	if run == nil {
-		return host
+		return nil
 	}
 
 	var answers sync.Map
-	host.Zextras = func(ctx context.Context, name string, args ...string) (string, error) {
-		if name != commandName {
+	return func(ctx context.Context, name string, args ...string) (string, error) {
+		if name != commandName && !slices.Contains(queryPrograms, name) {
 			return run(ctx, name, args...)
 		}
 
-		entry, _ := answers.LoadOrStore(strings.Join(args, "\x00"), &cachedAnswer{lock: make(chan struct{}, 1)})
+		entry, _ := answers.LoadOrStore(name+"\x00"+strings.Join(args, "\x00"), &cachedAnswer{lock: make(chan struct{}, 1)})
 		answer, _ := entry.(*cachedAnswer)
-		return answer.load(ctx, func() (string, error) { return run(ctx, name, args...) })
+		return answer.load(ctx, name, func() (string, error) { return run(ctx, name, args...) })
 	}
-	return host
 }
 
 // A cachedAnswer holds the result of one command, once it has run to its end.
@@ -37,22 +49,25 @@ type cachedAnswer struct {
 	lock chan struct{}
 
 	isKnown bool
+	endedAt time.Time
 	output  string
 	err     error
 }
 
-// load returns the command's result, and calls run if there is none yet. A timeout is not kept, because the next
-// caller may have more time.
-func (c *cachedAnswer) load(ctx context.Context, run func() (string, error)) (string, error) {
+// load returns the result of the named program, and calls run if there is none that may be shared. A timeout is not
+// shared, because the next caller may have more time.
+func (c *cachedAnswer) load(ctx context.Context, name string, run func() (string, error)) (string, error) {
+	askedAt := time.Now()
 	select {
 	case c.lock <- struct{}{}:
 		defer func() { <-c.lock }()
 	case <-ctx.Done():
-		return "", fmt.Errorf("%s was waiting for another check to finish the same command: %w", commandName, ctx.Err())
+		return "", fmt.Errorf("%s was waiting for another check to finish the same command: %w", name, ctx.Err())
 	}
 
-	if !c.isKnown {
+	if isFresh := name == commandName || c.endedAt.After(askedAt); !c.isKnown || !isFresh {
 		c.output, c.err = run()
+		c.endedAt = time.Now()
 		_, hasExited := errors.AsType[*checks.ExitError](c.err)
 		c.isKnown = c.err == nil || hasExited && ctx.Err() == nil
 	}

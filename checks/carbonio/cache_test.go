@@ -42,6 +42,23 @@ func TestEachQuestionIsAskedOnce(t *testing.T) {
 	})
 }
 
+func TestQueriesAreSharedOnlyWhileTheyRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var runs atomic.Int32
+		host := slowHost(&runs)
+
+		var callers sync.WaitGroup
+		for _, program := range []string{PostconfPath, PostconfPath, "mktemp", "mktemp"} {
+			callers.Go(func() { host.Zextras(t.Context(), program, "a") })
+		}
+		callers.Wait()
+		assert.EqualValues(t, 3, runs.Load())
+
+		host.Zextras(t.Context(), PostconfPath, "a")
+		assert.EqualValues(t, 4, runs.Load())
+	})
+}
+
 func TestTimeoutIsNotCached(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		host := slowHost(new(atomic.Int32))
