@@ -28,7 +28,7 @@ const (
 	furtherMountPatience = 250 * time.Millisecond
 	// hungMountPatience is how long Usage waits before it reports a mount as hung, which is a failure of the node.
 	hungMountPatience = 8 * time.Second
-	// mountTableLifetime is how long the mount table and the successful tests stay valid.
+	// mountTableLifetime is how long the mount table, the directories and the successful tests stay valid.
 	mountTableLifetime = 10 * time.Second
 )
 
@@ -47,6 +47,10 @@ type mountGuard struct {
 	readAt   time.Time
 	mountIDs map[string]string     // by mount point; only the mounts that can hang are listed
 	tests    map[string]*mountTest // by mount ID
+
+	// directories holds the fs.FileInfo of each directory that a path has led through since readAt. Most paths share
+	// theirs, so this saves most system calls.
+	directories sync.Map
 }
 
 // checkPath returns a hungMountError if the absolute path leads through a mount that has not responded within the time
@@ -58,14 +62,30 @@ func (g *mountGuard) checkPath(ctx context.Context, name string, mode finalLinkM
 	}
 
 	var waitErr error
-	files := lstatHookFS{os.DirFS("/"), func(name string) error {
-		waitErr = g.waitForMount(ctx, "/"+name, patience)
-		return waitErr
+	files := lstatHookFS{os.DirFS("/"), func(name string) (fs.FileInfo, error) {
+		if waitErr = g.waitForMount(ctx, "/"+name, patience); waitErr != nil {
+			return nil, waitErr
+		}
+		return g.lstat("/" + name)
 	}}
 
 	// Any other error is left for the caller's own access to report.
 	_, _ = chrootFS{files}.resolveLinks(name, mode)
 	return waitErr
+}
+
+// lstat is like [os.Lstat], but remembers directories.
+func (g *mountGuard) lstat(name string) (fs.FileInfo, error) {
+	known, _ := g.directories.Load(name)
+	if info, isKnown := known.(fs.FileInfo); isKnown {
+		return info, nil
+	}
+
+	info, err := os.Lstat(name)
+	if err == nil && info.IsDir() {
+		g.directories.Store(name, info)
+	}
+	return info, err
 }
 
 // checkAccess is like checkPath, with the patience of an ordinary file access.
@@ -122,6 +142,7 @@ func (g *mountGuard) refresh() {
 	table, _ := os.ReadFile(procfs.OwnMountTable)
 	g.mountIDs = parseMountsThatCanHang(string(table))
 	g.readAt = time.Now()
+	g.directories.Clear()
 
 	running := map[string]*mountTest{}
 	for _, id := range g.mountIDs {
@@ -157,19 +178,14 @@ func isKernelPath(name string) bool {
 	return first == "proc" || first == "sys" || first == "dev"
 }
 
-// An lstatHookFS calls a function before each Lstat, and returns that function's error.
+// An lstatHookFS replaces the Lstat of a file system with a function.
 type lstatHookFS struct {
 	fs.FS
-	before func(name string) error
+	lstat func(name string) (fs.FileInfo, error)
 }
 
 // Lstat implements [fs.ReadLinkFS].
-func (f lstatHookFS) Lstat(name string) (fs.FileInfo, error) {
-	if err := f.before(name); err != nil {
-		return nil, err
-	}
-	return fs.Lstat(f.FS, name)
-}
+func (f lstatHookFS) Lstat(name string) (fs.FileInfo, error) { return f.lstat(name) }
 
 // ReadLink implements [fs.ReadLinkFS].
 func (f lstatHookFS) ReadLink(name string) (string, error) { return fs.ReadLink(f.FS, name) }
