@@ -30,6 +30,8 @@ import (
 const (
 	aptListsDir   = "/var/lib/apt/lists"
 	aptHelperPath = "/usr/lib/apt/apt-helper"
+	// absentListsDir replaces aptListsDir for a command that needs no package list.
+	absentListsDir = "/nonexistent"
 
 	// maxParallelAptDownloads limits the processes of apt-helper.
 	maxParallelAptDownloads = 32
@@ -83,7 +85,11 @@ func (m aptManager) listSources(ctx context.Context) ([]aptSource, error) {
 		return nil, err
 	}
 
-	indexes, err := m.host.Run(ctx, "apt-get", "indextargets", "--no-release-info", "--format", AptIndexFormat)
+	// apt would first parse all packages, which takes seconds unless its cache is up to date. So it is shown none, and no
+	// cache that it could overwrite.
+	indexes, err := m.host.Run(ctx, "apt-get", "indextargets", "--no-release-info", "--format", AptIndexFormat,
+		"-o", "Dir::State::lists="+absentListsDir, "-o", "Dir::State::status=/dev/null",
+		"-o", "Dir::Cache::pkgcache=", "-o", "Dir::Cache::srcpkgcache=")
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +118,7 @@ func (s *aptSource) addIndexes(lines string) {
 		s.components = append(s.components, fields[3])
 		s.file, _, _ = strings.Cut(fields[4], ":") // The number of the line follows.
 		if strings.HasSuffix(fields[5], "/Packages") && !strings.Contains(fields[5], "/binary-all/") {
-			s.indexes = append(s.indexes, aptIndex{url: fields[5], path: fields[6]})
+			s.indexes = append(s.indexes, aptIndex{url: fields[5], path: strings.Replace(fields[6], absentListsDir, aptListsDir, 1)})
 		}
 	}
 }
