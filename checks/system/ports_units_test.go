@@ -54,6 +54,7 @@ func TestRemedyForAnOccupiedPort(t *testing.T) {
 			for i, process := range test.processes {
 				machine.Programs = append(machine.Programs, checks.Process{PID: 100 + i, Name: process})
 				files[fmt.Sprintf("proc/%d/cgroup", 100+i)] = test.cgroup + "\n"
+				files[fmt.Sprintf("proc/%d/exe", 100+i)] = ""
 			}
 
 			host := checks.Host{

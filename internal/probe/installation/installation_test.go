@@ -62,7 +62,7 @@ func TestStageAndNextStep(t *testing.T) {
 		ldap     = files{"opt/zextras/data/ldap/mdb/db/data.mdb": "data"}
 		log      = files{"opt/zextras/log/mailbox.log": "line"}
 		oldLog   = files{"opt/zextras/log/nginx.access.log.1": "line"}
-		exporter = files{"proc/7/cgroup": "0::/system.slice/carbonio-prometheus-node-exporter.service\n"}
+		exporter = files{"proc/7/cgroup": "0::/system.slice/carbonio-prometheus-node-exporter.service\n", "proc/7/exe": ""}
 	)
 
 	tests := map[string]struct {
@@ -74,7 +74,7 @@ func TestStageAndNextStep(t *testing.T) {
 		"stock":               {layers: []files{none}, stage: stage.Clean},
 		"prepared disk":       {layers: []files{none, {"opt/zextras/store/lost+found/#1": "x"}}, stage: stage.Clean},
 		"backup for a move":   {layers: []files{none, {"opt/zextras/backup/map": "x"}}, stage: stage.Clean},
-		"only this program":   {layers: []files{dpkgStatus("carbonio-check"), {"proc/7/cgroup": "0::/carbonio-check.service\n"}}, stage: stage.Clean},
+		"only this program":   {layers: []files{dpkgStatus("carbonio-check"), {"proc/7/cgroup": "0::/carbonio-check.service\n", "proc/7/exe": ""}}, stage: stage.Clean},
 		"only Consul":         {layers: []files{dpkgStatus("service-discover-server")}, stage: stage.Unfinished, step: InstallPackages},
 		"an early exporter":   {layers: []files{dpkgStatus("carbonio-prometheus-node-exporter"), exporter}, stage: stage.Unfinished, step: InstallPackages},
 		"dpkg killed":         {layers: []files{halfDone}, stage: stage.Unfinished, step: FinishPackages},

@@ -3,6 +3,7 @@ package installation
 // This file tells Carbonio's processes from foreign ones of the same name, such as nginx.
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"strings"
@@ -15,11 +16,14 @@ import (
 // FindProcess reports whether a process runs in one of Carbonio's units, or from a file in /opt/zextras, which may have
 // been deleted. Only root can see the file of another user's process.
 func FindProcess(host checks.Host, process checks.Process) (Process, bool) {
+	executable, err := fs.ReadLink(host.Files, fmt.Sprintf("proc/%d/exe", process.PID))
+	if errors.Is(err, fs.ErrNotExist) {
+		return Process{}, false // Most processes of a new server are the kernel's threads, which have no executable.
+	}
+
 	if unit := UnitOf(host, process.PID); packages.IsCarbonioName(unit) {
 		return Process{Name: process.Name, Unit: unit}, true
 	}
-
-	executable, _ := fs.ReadLink(host.Files, fmt.Sprintf("proc/%d/exe", process.PID))
 	return Process{Name: process.Name}, strings.HasPrefix(executable, "/opt/zextras/")
 }
 
