@@ -50,6 +50,9 @@ func Wrap(command shell.Command) shell.Command {
 		wrapped := wrapScript(script, maxWidth, insideWord)
 		return shell.Commandf(shell.Format(strings.ReplaceAll(wrapped, "%", "%%")))
 	}
+	if command.String() == command.OnRHEL() {
+		return wrap(command.String())
+	}
 	return shell.PerOS(wrap(command.String()), wrap(command.OnRHEL()))
 }
 
@@ -73,7 +76,7 @@ func wrapScript(script string, width int, worst breakKind) string {
 	var scanner breakScanner
 	lines := strings.Split(script, "\n")
 	for i, line := range lines {
-		breaks := slices.DeleteFunc(scanner.findBreaks(line), func(candidate lineBreak) bool { return candidate.kind < worst })
+		breaks := slices.DeleteFunc(scanner.findBreaks(line, width), func(candidate lineBreak) bool { return candidate.kind < worst })
 		lines[i] = wrapLine(line, breaks, width)
 	}
 	return strings.Join(lines, "\n")
@@ -124,7 +127,8 @@ type breakScanner struct {
 	isInScript bool
 }
 
-func (s *breakScanner) findBreaks(line string) []lineBreak {
+// findBreaks returns no breaks for a line that fits the width, but still follows its quotes.
+func (s *breakScanner) findBreaks(line string, width int) []lineBreak {
 	var breaks []lineBreak
 	// A substitution inside double quotes has quotes of its own, so the rest of its line stays whole.
 	hasNestedQuotes := false
@@ -145,7 +149,7 @@ func (s *breakScanner) findBreaks(line string) []lineBreak {
 			return breaks
 		case s.quote == '"' && (c == '`' || strings.HasPrefix(line[i:], "$(") || strings.HasPrefix(line[i:], "${")):
 			hasNestedQuotes = true
-		case !hasNestedQuotes && i+1 < len(line):
+		case len(line) > width && !hasNestedQuotes && i+1 < len(line):
 			if found, canBreak := s.breakBetween(line[:i+1], line[i+1]); canBreak {
 				breaks = append(breaks, found)
 			}
