@@ -2,9 +2,12 @@ package access
 
 import (
 	"context"
+	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
+	"math/big"
 	"net"
-	"net/http/httptest"
 	"net/netip"
 	"slices"
 	"strings"
@@ -35,11 +38,29 @@ const (
 	publicName = "webmail.example.com"
 )
 
-var serverTLS = sync.OnceValue(func() *tls.Config {
-	server := httptest.NewTLSServer(nil)
-	defer server.Close()
-	return &tls.Config{Certificates: server.TLS.Certificates}
-})
+var serverTLS = sync.OnceValue(func() *tls.Config { return newSelfSignedTLS("*.example.com") })
+
+// newSelfSignedTLS returns the configuration of a server with that name. It has the cheapest algorithms, because the tests
+// make thousands of handshakes.
+func newSelfSignedTLS(name string) *tls.Config {
+	public, private, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		panic(err)
+	}
+
+	template := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{name}, NotAfter: time.Now().AddDate(100, 0, 0)}
+	encoded, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
+	if err != nil {
+		panic(err)
+	}
+
+	return &tls.Config{
+		Certificates:     []tls.Certificate{{Certificate: [][]byte{encoded}, PrivateKey: private}},
+		CurvePreferences: []tls.CurveID{tls.X25519},
+		// Over a pipe, nobody would read the tickets.
+		SessionTicketsDisabled: true,
+	}
+}
 
 type ldapValues = provisioningtest.Values
 

@@ -4,15 +4,11 @@ import (
 	"bufio"
 	"cmp"
 	"context"
-	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
 	"fmt"
 	"io"
-	"math/big"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -113,18 +109,11 @@ func (l *tripLab) setAccounts(first string, more ...string) {
 
 // newCertificate returns a self-signed certificate for a name, and writes it to a file unless the path is empty.
 func (l *tripLab) newCertificate(path, name string) *tls.Config {
-	public, private, err := ed25519.GenerateKey(nil)
-	require.NoError(l.t, err)
-
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), DNSNames: []string{name}, NotAfter: time.Now().AddDate(1, 0, 0)}
-	encoded, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	require.NoError(l.t, err)
-
+	config := newSelfSignedTLS(name)
 	if path != "" {
-		l.files[path] = &fstest.MapFile{Data: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: encoded})}
+		l.files[path] = &fstest.MapFile{Data: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: config.Certificates[0].Certificate[0]})}
 	}
-	// Over a pipe, nobody would read the tickets.
-	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{encoded}, PrivateKey: private}}, SessionTicketsDisabled: true}
+	return config
 }
 
 func (l *tripLab) newMailstore() *fakemail.Mailstore {

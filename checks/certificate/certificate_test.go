@@ -130,6 +130,7 @@ func runOpenSSL(t *testing.T, stdin string, args ...string) (string, error) {
 	t.Helper()
 
 	cmd := exec.CommandContext(t.Context(), "openssl", args...)
+	cmd.Env = append(os.Environ(), "SSL_CERT_FILE="+os.DevNull) // Loading the system's CAs would take most of its time.
 	cmd.Stdin = strings.NewReader(stdin)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout = &stdout
