@@ -92,6 +92,7 @@ func observeRoundTrip(ctx context.Context, host checks.Host, target checks.Targe
 		Edition:              scope.Edition(),
 		HasSeveralMailstores: len(scope.Topology.NodesWith(platform.ComponentMailstore)) > 1,
 		HasSeveralMTAs:       len(scope.Topology.NodesWith(platform.ComponentMTA)) > 1,
+		Mailstores:           listMailstoreAddresses(scope),
 		IsIMAPOffByDefault:   settings.DefaultCOS.Has(provisioning.ImapEnabled, "FALSE"),
 		Routes:               routeFinder{params, host, settings, data.Mailstore}.listRoutes(ctx),
 	}

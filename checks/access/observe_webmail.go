@@ -16,8 +16,10 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -37,6 +39,8 @@ type webmailParams struct {
 	// PublicName is the name in SNI and in the Host header.
 	PublicName string
 	Address    netip.Addr `json:",omitzero"`
+
+	mailstores []netip.Addr
 }
 
 type webmailData struct {
@@ -81,7 +85,7 @@ func webmailTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[webmailP
 		return nil, nil
 	}
 
-	params := webmailParams{PublicName: publicNameOf(scope, node), Address: node.Address}
+	params := webmailParams{PublicName: publicNameOf(scope, node), Address: node.Address, mailstores: listMailstoreAddresses(scope)}
 	return []checks.Target[webmailParams]{{Name: node.Name, Node: node.Name, Ask: params}}, nil
 }
 
@@ -91,6 +95,10 @@ func publicNameOf(scope checks.Scope, proxy platform.Node) string {
 	return cmp.Or(name, proxy.Name)
 }
 
+func listMailstoreAddresses(scope checks.Scope) []netip.Addr {
+	return xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) netip.Addr { return node.Address })
+}
+
 // observeWebmail requests the login page, the web client, a path of the mailbox and the start page from the local nginx.
 func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[webmailParams]) (webmailData, error) {
 	own, err := listOwnAddresses(host, target.Ask.Address)
@@ -98,7 +106,7 @@ func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[
 		return webmailData{}, err
 	}
 
-	site := website{host: host, name: target.Ask.PublicName}
+	site := website{host: host, name: target.Ask.PublicName, mailstores: target.Ask.mailstores}
 	site.config, err = readNginxConfig(ctx, host, nginxConfigPath)
 	site.server, site.endpoint = site.config.findWebmail(site.name, own)
 
@@ -138,15 +146,20 @@ type website struct {
 	config   nginxConfig
 	server   *nginxServer
 	endpoint dial.Endpoint
+	// mailstores are those to which nginx passes requests.
+	mailstores []netip.Addr
 }
 
 // get requests a path on a new connection, and looks for the reason if that fails.
 func (w website) get(ctx context.Context, path string, timeout time.Duration) (webResponse, error) {
 	log := markNginxLog(w.host)
 
+	watched, stop := silence.Watch(ctx, silence.OfMailboxes(w.host.Network, w.mailstores...))
+	defer stop()
+
 	var response webResponse
 	var err error
-	response.Outcome, err = w.endpoint.Converse(ctx, w.host.Network, w.name, timeout, func(conn net.Conn) error {
+	response.Outcome, err = w.endpoint.Converse(watched, w.host.Network, w.name, timeout, func(conn net.Conn) error {
 		return w.exchange(conn, path, &response)
 	})
 	if err != nil || response.Status > 0 && response.Status < http.StatusBadRequest {

@@ -47,7 +47,7 @@ type Signs struct {
 
 	// Packages lists the names of Carbonio's packages, whether they are fully installed or not.
 	Packages []string `json:"packages,omitempty"`
-	// RemovedPackages lists those that were removed but not purged. It is collected with Paths.
+	// RemovedPackages lists those that were removed but not purged. It is collected only in the stage "remains".
 	RemovedPackages []string `json:"removed_packages,omitempty"`
 	// Processes lists Carbonio's running programs. It is collected with Paths.
 	Processes []Process `json:"processes,omitempty"`

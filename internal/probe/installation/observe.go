@@ -80,6 +80,9 @@ func Observe(ctx context.Context, host checks.Host) (Signs, error) {
 	if signs.Stage() != stage.Running {
 		err = cmp.Or(err, signs.findUse(host))
 	}
+	if signs.Stage() == stage.Remains {
+		signs.findRemovedPackages(host)
+	}
 	if len(signs.Unfinished) > 0 || signs.Stage() == stage.Unfinished {
 		// Without /proc, as in a mounted image, nothing is running.
 		signs.LockHolders, _ = packages.LockHolders(host)
@@ -210,17 +213,6 @@ func (s *Signs) findRemains(ctx context.Context, host checks.Host) error {
 		}
 	}
 
-	// dpkg keeps the list of a package's files until the package is purged.
-	for _, pattern := range []string{"/var/lib/dpkg/info/carbonio*.list", "/var/lib/dpkg/info/service-discover*.list"} {
-		lists, _ := host.Glob(pattern)
-		for _, list := range lists {
-			name := strings.TrimSuffix(path.Base(list), ".list")
-			if packages.IsCarbonioName(name) && !slices.Contains(s.Packages, name) {
-				s.RemovedPackages = append(s.RemovedPackages, name)
-			}
-		}
-	}
-
 	processes, _ := host.Machine.Processes(ctx) // A mounted image has none.
 	for _, process := range processes {
 		if own, isOwn := FindProcess(host, process); isOwn && !slices.Contains(s.Processes, own) {
@@ -228,6 +220,17 @@ func (s *Signs) findRemains(ctx context.Context, host checks.Host) error {
 		}
 	}
 	return firstErr
+}
+
+// findRemovedPackages collects the packages that were not purged. dpkg keeps the list of their files.
+func (s *Signs) findRemovedPackages(host checks.Host) {
+	lists, _ := host.Glob("/var/lib/dpkg/info/*.list")
+	for _, list := range lists {
+		name := strings.TrimSuffix(path.Base(list), ".list")
+		if packages.IsCarbonioName(name) && !slices.Contains(s.Packages, name) {
+			s.RemovedPackages = append(s.RemovedPackages, name)
+		}
+	}
 }
 
 // findUse searches for mail, and for other signs that the node has been in use.
