@@ -37,7 +37,7 @@ func TestEditsReplaceTheCommandsOfAnAutomatedFix(t *testing.T) {
 	report := reportOnNodes(nil, []string{"a"}, failureOn("a", "hosts.self", editRemedy()))
 
 	screen := renderScreen(t, report, terminal.Terminal{})
-	assert.Regexp(t, `Correct /etc/table\.\n +- red 1\n +\+ red 3\n`, screen)
+	assert.Regexp(t, `On a, correct /etc/table\.\n +- red 1\n +\+ red 3\n`, screen)
 	assert.Contains(t, screen, "number 1:\n    sudo carbonio-check all -o script=fix.sh\n    sudo bash fix.sh\n")
 	assert.NotContains(t, screen, "sed -E")
 	assert.Regexp(t, `\x1b\[[\d;]*160m- red 1\x1b\[0m\n +\x1b\[[\d;]*28m\+ red 3`, renderScreen(t, report, terminal.Terminal{Color: true}))

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -126,8 +127,12 @@ func spaceDelimitedWords(text string) string {
 }
 
 // formatTargetList returns the targets as "a, b and c".
-// If many have a common domain, it writes that only once, at the end.
+// If they are ports of one node, or if many have a common domain, it writes that only once, at the end.
 func formatTargetList(targets []string, maxNames int) string {
+	if node, ports := splitPortsOfOneNode(targets); len(ports) > 1 {
+		return formatPortList(ports, maxNames) + " of " + node
+	}
+
 	domain := commonDomainSuffix(targets)
 	if len(targets) <= maxDetailedItems || domain == "" {
 		return listWithAnd(targets, maxNames)
@@ -135,6 +140,26 @@ func formatTargetList(targets []string, maxNames int) string {
 
 	shortened := xslices.Map(targets, func(target string) string { return strings.TrimSuffix(target, domain) })
 	return listWithAnd(shortened, maxNames) + " (" + domain + ")"
+}
+
+// splitPortsOfOneNode returns the node and the ports of targets such as "svc1:389/tcp". There are no ports unless all
+// targets have that form, and the same node.
+func splitPortsOfOneNode(targets []string) (node string, ports []string) {
+	node = checks.ParseTargetName(targets[0]).Node
+	for _, name := range targets {
+		target := checks.ParseTargetName(name)
+		if target.Node != node || strings.Contains(node, "/") || !portPattern.MatchString(target.Port) {
+			return "", nil
+		}
+		ports = append(ports, target.Port)
+	}
+	return node, ports
+}
+
+var portPattern = lazyregexp.New(`^\d+(/tcp|/udp)?$`)
+
+func formatPortList(ports []string, maxNames int) string {
+	return english.ByCount(len(ports), "port ", "ports ") + listWithAnd(ports, maxNames)
 }
 
 // commonDomainSuffix returns the domain that all names end with, such as ".example.com", or "" if there is none. It

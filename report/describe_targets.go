@@ -24,22 +24,28 @@ func (d describer) sentence(line *entryLine, maxNames int) string {
 	}
 
 	text := d.messageWithFaultyNodes(line, maxNames)
-	place, others := d.missingPlace(line), line.targets[1:]
+	place, hasOthers := d.missingPlace(line), len(line.targets) > 1
 	switch {
-	case len(others) > 0 && !line.namesTarget():
+	case hasOthers && !line.namesTarget():
 		text += " (" + formatTargetList(line.targets, maxNames) + ")"
-		others = nil
-	case place != "" && line.results[0].moduleDefinition().UserNamesTargets && line.results[0].Status != checks.Unknown:
-		// The message is what the administrator's program has printed.
-		text = "the custom check " + place + " reported: " + text
+		hasOthers = false
 	case place != "":
 		text += " (" + place + ")"
 	}
 
-	if len(others) > 0 {
-		text += "; the same applies to " + formatTargetList(others, maxNames)
+	if hasOthers {
+		text += otherTargetsSuffix(line.targets, maxNames)
 	}
 	return text + d.similarNodesSuffix(line, maxNames)
+}
+
+// otherTargetsSuffix returns a clause that extends a message about the first target to the others.
+func otherTargetsSuffix(targets []string, maxNames int) string {
+	others := formatTargetList(targets[1:], maxNames)
+	if _, ports := splitPortsOfOneNode(targets); ports != nil {
+		others = formatPortList(ports[1:], maxNames)
+	}
+	return "; the same applies to " + others
 }
 
 // checkTag returns the check's ID in the form that follows a text, or "" if the text names the check.
@@ -59,7 +65,7 @@ const onSomeNode = " on the node"
 // messageWithFaultyNodes returns the line's message. If that is about the nodes which reported it, it names them.
 func (d describer) messageWithFaultyNodes(line *entryLine, maxNames int) string {
 	nodes := d.formatReportingNodes(line.vantages, maxNames)
-	if nodes == "" || !line.isLocalFault() || len(line.vantages) == 1 && mentionsName(line.message, line.vantages[0]) {
+	if nodes == "" || !line.isLocalFault() || len(line.vantages) == 1 && mentionsName(line.message, nodes) {
 		return line.message
 	}
 
@@ -97,7 +103,12 @@ func (d describer) missingPlace(line *entryLine) string {
 	// A bare reason, such as a missing program, does not say what could not be checked.
 	needsLabel := len(line.targets) > 1 || line.isBareReason() || result.moduleDefinition().UserNamesTargets
 	isMissing := func(name string) bool {
-		return !isKnown(name) && name != result.Subject() && (needsLabel || d.isProperName(name))
+		// A label such as "restart of mbox1.example.com" adds nothing to a message that has its proper names.
+		properNames := xslices.Filter(strings.Fields(strings.ReplaceAll(name, ",", " ")), d.isProperName)
+		if isKnown(name) || name == result.Subject() || len(properNames) > 0 && xslices.All(properNames, isKnown) {
+			return false
+		}
+		return needsLabel || d.isProperName(name)
 	}
 
 	target := checks.ParseTargetName(whole)
@@ -196,11 +207,11 @@ func describeMissingResults(lines []*entryLine) string {
 func (d describer) describeUndecided(lines []*entryLine, maxNames int) string {
 	first, text := lines[0], describeMissingResults(lines)
 
-	var sameFor []string
+	var others string
 	if len(lines) == 1 {
 		switch place := d.missingPlace(first); {
 		case len(first.targets) > 1 && first.namesTarget():
-			sameFor = first.targets[1:]
+			others = otherTargetsSuffix(first.targets, maxNames)
 		case len(first.targets) > 1:
 			text += " for " + formatTargetList(first.targets, maxNames)
 		case place != "":
@@ -213,15 +224,17 @@ func (d describer) describeUndecided(lines []*entryLine, maxNames int) string {
 	if first.isLocalFault() {
 		nodes = d.formatReportingNodes(vantages, maxNames)
 	}
-	if nodes != "" && (len(vantages) > 1 || !mentionsName(text+" "+first.message, vantages[0])) {
+
+	if strings.Contains(first.message, " because ") {
+		text = first.message + ", so " + text
+	} else {
+		text += " because " + first.message
+	}
+	if nodes != "" && (len(vantages) > 1 || !mentionsName(text, vantages[0])) {
 		text = "on " + nodes + ", " + text
 	}
 
-	text += " because " + first.message
-	if len(sameFor) > 0 {
-		text += "; the same applies to " + formatTargetList(sameFor, maxNames)
-	}
-	return text
+	return text + others
 }
 
 // listCheckedTargets returns the targets of a line whose message stands in a heading, and the nodes that checked them.

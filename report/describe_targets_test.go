@@ -30,6 +30,8 @@ func TestOnlyAPlaceThatTheReaderNeedsIsAdded(t *testing.T) {
 		{"/etc/hosts:4", "the line is reversed", " (/etc/hosts, line 4)"},
 		{"/etc/hosts:4", "a line in /etc/hosts is reversed", " (line 4)"},
 		{"/etc/hosts:4", "line 4 of /etc/hosts is reversed", ""},
+		{"restart of svc2.example.com", "svc2.example.com reboots", ""},
+		{"svc2.example.com, svc3.example.com", "svc2.example.com and svc3.example.com differ", ""},
 		{"carbonio-files on svc1.example.com", "it is slow", " (carbonio-files)"},
 	} {
 		got := renderEntries(t, newRun("svc1"), newFinding(checks.Fail, "postgres.a", test.target, "%s", test.message))
@@ -45,6 +47,7 @@ func TestFaultyNodesArePartOfTheSentence(t *testing.T) {
 	}{
 		{"the clock is slow", []string{"svc2"}, "on svc2, the clock is slow"},
 		{"the clock is slow", []string{"svc1", "svc2"}, "on svc1 and svc2, the clock is slow"},
+		{"the hostname svc2 is short", []string{"svc2"}, "the hostname svc2 is short"},
 		{"the node has 2 CPUs", []string{"svc2"}, "svc2 has 2 CPUs"},
 		{"the node has 2 CPUs", []string{"svc1", "svc2"}, "each of svc1 and svc2 has 2 CPUs"},
 		{"this node has 2 CPUs", []string{"svc1", "svc2", "svc3"}, "each of the 3 nodes has 2 CPUs"},
@@ -79,6 +82,19 @@ func TestABareReasonSaysWhatHasNoResult(t *testing.T) {
 	assert.Equal(t, "on svc1, the check network.path has no result for a.test and b.test because the time ran out",
 		describeFirstEntry(timedOut("a.test"), timedOut("b.test")))
 	assert.NotContains(t, renderEntries(t, newRun("svc1"), timedOut("a.test")), "[network.path]")
+	assert.Contains(t, describeFirstEntry(timedOut("db:1/tcp"), timedOut("db:2/udp")), " for ports 1/tcp and 2/udp of db because ")
+
+	unread := fakeCheck("a.b").CouldNotCheck(checks.Unobserved(fqdn("svc1")), "", "it was not read because it is locked")
+	assert.Equal(t, "on svc1, it was not read because it is locked, so the check a.b has no result", describeFirstEntry(unread))
+}
+
+func TestPortsOfOneNodeNameItOnce(t *testing.T) {
+	closed := func(target string) checks.Finding {
+		return newFinding(checks.Fail, "a.b", target, "%s is closed", target)
+	}
+
+	assert.Contains(t, describeFirstEntry(closed("db:1/tcp"), closed("db:2/tcp")), "db:1/tcp is closed; the same applies to port 2/tcp")
+	assert.Contains(t, describeFirstEntry(closed("db:1/tcp"), closed("web:2/tcp")), "the same applies to web:2/tcp")
 }
 
 func TestRelatedChecksWithOneReasonShareARow(t *testing.T) {

@@ -140,5 +140,5 @@ func TestTheSameLineAtAnotherNumberIsOneCause(t *testing.T) {
 func TestATargetWithinAWordIsNamed(t *testing.T) {
 	s := scenario{run: newRun("svc1")}
 	s.add(newFinding(checks.Fail, "site.command", "port", "no report"))
-	assert.Contains(t, renderOnScreen(t, s), "the custom check port reported: no report")
+	assert.Contains(t, renderOnScreen(t, s), "no report (port)")
 }

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/read/journal"
 )
 
 // queryPrograms are those with which probes only read a state, and which several probes run with the same arguments.
-var queryPrograms = []string{"systemctl", "journalctl", PostconfPath}
+var queryPrograms = []string{"systemctl", journal.Program, PostconfPath}
 
 // WithAnswerCache returns a host that runs each carbonio command only once, because each run starts a JVM.
 // Use a new cache for each run of carbonio-check.

@@ -45,10 +45,13 @@ type Excerpt struct {
 	IsCut bool
 }
 
+// Program is the command that reads the journal.
+const Program = "journalctl"
+
 // Read returns the entries that match the query. journalctl reports no error to a user who may read only a part of the
 // journal, so only root can conclude anything from a missing entry.
 func Read(ctx context.Context, host checks.Host, query Query) (Excerpt, error) {
-	output, err := host.Run(ctx, "journalctl", query.args()...)
+	output, err := host.Run(ctx, Program, query.args()...)
 
 	// A command that exceeds the size limit returns an error, together with the start of its output.
 	_, hasFailed := errors.AsType[*checks.ExitError](err)

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -122,8 +123,16 @@ func OnNode(node, prose string) string {
 	if node == "" || strings.Contains(" "+prose, " "+node) {
 		return prose
 	}
-	return strings.TrimSpace("On " + node + ": " + prose)
+	if prose == "" {
+		return "On " + node + ":"
+	}
+
+	// A fix starts with a verb or a conjunction. A word such as "LDAP" keeps its capitals.
+	word := capitalizedWordPattern.FindString(prose)
+	return "On " + node + ", " + strings.ToLower(word) + prose[len(word):]
 }
+
+var capitalizedWordPattern = lazyregexp.New(`^[A-Z][a-z]*\b`)
 
 func newBlock(step checks.Step) Block {
 	block := Block{Prose: cmp.Or(step.Summary, step.Advice)}

@@ -39,7 +39,7 @@ func TestArrange(t *testing.T) {
 		},
 		"advice for one node names it": {
 			checks.Remedy{{Node: "a", Advice: "Edit the file by hand."}, {Node: "b", Advice: "Leave b as it is."}},
-			"On a: Edit the file by hand. Leave b as it is. |  | ",
+			"On a, edit the file by hand. Leave b as it is. |  | ",
 		},
 		"a record is no command": {
 			checks.Fixf("Add this record.").Run("# a. IN A 10.0.0.1").AsText(),
