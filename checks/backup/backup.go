@@ -122,7 +122,7 @@ var smartScanCheck = &checks.Check{
 	Why: "Changes to accounts, domains and the configuration since the last SmartScan cannot be restored. Only SmartScan backs up this data. " +
 		"It runs once a day, and a missed run is not repeated.",
 	Manual: "su - zextras -c 'carbonio --json backup getBackupInfo'",
-	Remedy: checks.Fixf("Start a SmartScan. It reads every changed mailbox, so on a busy server, run it outside peak hours.").
+	Remedy: checks.Fixf("Start a SmartScan. On a busy server, run it outside peak hours, because it reads every changed mailbox.").
 		RunHere("%s", fix.AsZextras("carbonio backup doSmartScan start")),
 	Sources:    []platform.Source{platform.SourceManualBackup, platform.SourcePolicy.WithDetail("backup_age")},
 	Phases:     healthPhaseList,

@@ -102,7 +102,7 @@ func judgeServices(result checks.LocalResult[servicesData]) checks.Finding {
 	if startError := data.Services[stopped].StartError; startError != "" {
 		finding = finding.Got("%s", startError)
 	}
-	return finding.WithRemedy(checks.Fixf("Start the backup service \"%s\".", stopped).
+	return finding.WithRemedy(checks.Fixf("Start the backup module's service named \"%s\".", stopped).
 		RunOn(node, "%s", fix.AsZextras("carbonio backup doStartService %s", stopped)))
 }
 
@@ -171,7 +171,7 @@ func judgeSeparateFilesystem(result destinationResult) checks.Finding {
 		"the disks.", data.Path).
 		InspectOn(node, "lsblk -f")
 	return separateFilesystemCheck.Warn(result, node, "the backup on %s is on the same file system as the mail", node).
-		Got("%s and %s on %s", data.Path, data.Mail[shared].Path, data.Backup.Source).
+		Got("both %s and %s on %s", data.Path, data.Mail[shared].Path, data.Backup.Source).
 		Want("a separate file system").
 		WithRemedy(remedy)
 }
@@ -255,7 +255,7 @@ func judgeBuckets(result checks.LocalResult[[]bucketUsage]) checks.Finding {
 			return other.Mail && other.Name == bucket.Name && other.URL == bucket.URL
 		})
 		if holdsMail {
-			return separateBucketCheck.Fail(result, node, "the mail and the backup are stored in the same bucket").Got("%s", bucket.Name)
+			return separateBucketCheck.Fail(result, node, "the mail and the backup are stored in the same bucket").Got("the bucket %s", bucket.Name)
 		}
 		backupBuckets = append(backupBuckets, bucket.Name)
 	}

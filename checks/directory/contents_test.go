@@ -107,7 +107,7 @@ func TestContents(t *testing.T) {
 		text          string
 	}{
 		"equal":               {entries{root, alice, bob}, entries{root, bob, alice}, checks.Pass, "same version of 2 entries"},
-		"outdated":            {entries{root, alice}, entries{root, versionedEntry("alice", 1, newerCSN)}, checks.Fail, firstMaster + ": 0 missing, 1 outdated"},
+		"outdated":            {entries{root, alice}, entries{root, versionedEntry("alice", 1, newerCSN)}, checks.Fail, firstMaster + " has 0 missing and 1 outdated"},
 		"missing":             {entries{root, alice}, entries{root, bob}, checks.Fail, "differ in 2 entries"},
 		"recent":              {entries{root, alice, bob}, entries{root, alice, versionedEntry("bob", 2, recentCSN)}, checks.Pass, "1 entry changed in the last 10 minutes"},
 		"canary":              {entries{root, alice}, entries{root, alice, versionedEntry(canaryNamePrefix+"x", 3, oldCSN)}, checks.Pass, "1 entry"},

@@ -255,7 +255,7 @@ var serverIDCheck = &checks.Check{
 	Why: "If two masters share a server ID, changes are lost permanently although everything looks healthy. The ID " +
 		"identifies the master that made a change, and a master never fetches changes that carry its own ID.",
 	Manual: "ldapsearch -x -ZZ -H ldap://svc1.example.com -D cn=config -W -s base -b cn=config olcServerID   # on each master",
-	Remedy: checks.Fixf("Export every master with zmslapcat. Then follow %s, and give each master a unique olcServerID on the way.",
+	Remedy: checks.Fixf("Export every master with zmslapcat. Then follow %s, and give each master a unique olcServerID during that procedure.",
 		repairProcedure),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("install_multimaster: IDs 1 and 2"),

@@ -25,7 +25,7 @@ func (d directoryState) judgeAgreements(server *serverState) checks.Finding {
 	}
 
 	evidence := checks.TextLines(xslices.Map(server.Config.Agreements, func(agreement syncAgreement) checks.Text {
-		return checks.Textf("rid %s from %s", agreement.RID, agreement.Provider)
+		return checks.Textf("an agreement to replicate from %s (rid %s)", agreement.Provider, agreement.RID)
 	}))
 	return d.compareAgreementsWithMasters(server).Got("%s", evidence)
 }
@@ -148,7 +148,7 @@ func (d directoryState) startReplicationRemedy(server *serverState, masters []*s
 
 	if server.Replica {
 		// zmldapenablereplica refuses to run as any user but root.
-		return checks.Fixf("Export the entries of %s, and make it a replica of the master in its local configuration.", node).
+		return checks.Fixf("Export the entries of %s, and make it a replica of the master that its local configuration names.", node).
 			RunOn(node, "%s &&\n/opt/zextras/libexec/zmldapenablereplica", exportEntriesCommand)
 	}
 	return checks.Fixf("Export the entries of %s, and add a replication agreement with %s.", node, cluster.NodeNames(masters)).

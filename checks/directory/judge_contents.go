@@ -96,7 +96,7 @@ func reportDifferingEntries(scope checks.Scope, result contentsResult, compariso
 	}
 
 	evidence := checks.TextLines(xslices.Map(comparison.Masters, func(master masterContents) checks.Text {
-		return checks.Textf("%s: %d missing, %d outdated", master.Name, master.Missing, master.Outdated)
+		return checks.Textf("%s has %d missing and %d outdated entries", master.Name, master.Missing, master.Outdated)
 	}))
 
 	var listDifferences checks.Remedy

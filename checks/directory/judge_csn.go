@@ -75,7 +75,7 @@ func (d directoryState) judgeServerWithoutCSNs(server *serverState) checks.Findi
 			Want("a contextCSN for each master").
 			WithRemedy(showSyncreplLogRemedy(node))
 	case server.hasNeverSynced():
-		return csnCheck.Fail(d, node, "LDAP on %s has never received replicated data (it has no contextCSN)", node).
+		return csnCheck.Fail(d, node, "LDAP on %s has no contextCSN, so it has never received replicated data", node).
 			Got("no contextCSN").
 			Want("a contextCSN for each master").
 			WithRemedy(diagnoseLinkRemedy(node)).
@@ -122,7 +122,7 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 	switch {
 	case isStuck && diverged != nil:
 		finding = csnCheck.Fail(d, node,
-			"the LDAP servers %s and %s have diverged (each was still missing changes from the other after %s)",
+			"the LDAP servers %s and %s have diverged, and each was still missing changes from the other after %s",
 			node, diverged.Name, roundToTenthOfSecond(waited))
 	case isStuck:
 		finding = csnCheck.Fail(d, node,
@@ -186,7 +186,7 @@ func (d directoryState) addLagDetails(finding checks.Finding, server *serverStat
 	var distances checks.TextLines
 	for _, other := range d.Members {
 		if distance := d.describeCSNDifference(csns, other); distance != "" {
-			distances = append(distances, checks.Textf("compared to %s: %s", other.Name, distance))
+			distances = append(distances, checks.Textf("compared to %s, this server %s", other.Name, distance))
 			finding = finding.CausedBy(reachableCheck.Ref(other.Name))
 		}
 	}
@@ -224,7 +224,7 @@ func (d directoryState) maxLag(csns csnVector) time.Duration {
 	return lag
 }
 
-// describeCSNDifference returns, for each server ID, how far a server with the given CSNs is behind (-) or ahead of (+)
+// describeCSNDifference returns, for each server ID, how far a server with the given CSNs is behind or ahead of
 // the other server. The times come from the clocks of the writing masters.
 // It returns "" if there is no difference or no data.
 func (d directoryState) describeCSNDifference(csns csnVector, other *serverState) checks.Amount {
@@ -245,12 +245,16 @@ func (d directoryState) describeCSNDifference(csns csnVector, other *serverState
 		case otherCSN == "":
 			differences = append(differences, "is the only one with changes from server ID "+formatServerID(serverID))
 		default:
-			offset := csnTime(csn).Sub(csnTime(otherCSN)).Round(time.Millisecond)
+			direction := "ahead"
+			if csn < otherCSN {
+				direction = "behind"
+			}
+			offset := csnTime(csn).Sub(csnTime(otherCSN)).Round(time.Millisecond).Abs()
 			differences = append(differences,
-				fmt.Sprintf("%+.3fs for server ID %s", offset.Seconds(), formatServerID(serverID)))
+				fmt.Sprintf("is %.3fs %s for server ID %s", offset.Seconds(), direction, formatServerID(serverID)))
 		}
 	}
-	return checks.Amount(strings.Join(differences, ", "))
+	return checks.Amount(strings.Join(differences, " and "))
 }
 
 // findDivergedServer returns a server that has diverged from the lagging server, or nil if there is none.

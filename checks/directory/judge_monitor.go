@@ -100,7 +100,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 	default:
 		return replicationLinksCheck.Pass(d, node, "all LDAP replication connections on %s are up", node)
 	}
-	return finding.Want("connected, Persist")
+	return finding.Want("an open connection in the Persist phase")
 }
 
 // markBrokenConnection returns the failure of a consumer that receives nothing from its provider. The failure is marked
@@ -166,20 +166,23 @@ func brokenLinkCauses(consumer, provider *serverState) []checks.FindingRef {
 	return causes
 }
 
-// describe returns a line such as "ldap://srv2:389/ connected, Persist, last contact 2026-11-22 00:48:58".
+// describe returns a sentence about the link's state, its phase and its last contact.
 func (l replicationLink) describe() checks.Text {
-	state := checks.Textf("not connected, next attempt %s", formatLDAPTime(l.NextConnect))
+	contact := describeLDAPTime(l.LastContact, "the last contact was at ", "there has been no contact yet")
 	if l.Connected {
-		state = checks.Textf("connected")
+		return checks.Textf("the connection to %s is up in the %s phase; %s", l.Provider, l.Phase, contact)
 	}
-	return checks.Textf("%s %s, %s, last contact %s", l.Provider, state, l.Phase, formatLDAPTime(l.LastContact))
+
+	retry := describeLDAPTime(l.NextConnect, "the next attempt is at ", "no attempt is scheduled")
+	return checks.Textf("the connection to %s is down in the %s phase; %s, and %s", l.Provider, l.Phase, contact, retry)
 }
 
-// formatLDAPTime returns an LDAP timestamp in readable form. slapd uses the year 1 to mean "never".
-func formatLDAPTime(timestamp string) checks.Amount {
+// describeLDAPTime returns the prefix followed by an LDAP timestamp in readable form, or ifNever if there is no such
+// time. slapd uses the year 1 to mean "never".
+func describeLDAPTime(timestamp, prefix string, ifNever checks.Amount) checks.Amount {
 	at, err := time.Parse(ldapTimeLayout, timestamp)
 	if err != nil || at.Year() <= 1 {
-		return "never"
+		return ifNever
 	}
-	return checks.Amount(at.Format(time.DateTime))
+	return checks.Amount(prefix + at.Format(time.DateTime))
 }

@@ -132,7 +132,7 @@ func mostImportantAccount(passwordKeys []string) serviceAccount {
 func setPasswordsRemedy(place string, passwordKeys ...string) checks.Remedy {
 	showPasswords := checks.Fixf("Look up the correct passwords on %s:\n%s", place,
 		fix.AsZextras("zmlocalconfig -s %s", passwordKeys))
-	setPasswords := checks.Fixf("Enter the passwords when prompted, and then restart Carbonio on the node. The old ones are "+
+	setPasswords := checks.Fixf("Enter the passwords when prompted, and then restart Carbonio. The old passwords are "+
 		"kept in a copy of localconfig.xml.").
 		RunHere("%s", safecmd.Wrap(fix.AsZextras(
 			`%s &&

@@ -149,7 +149,7 @@ func (d directoryState) reportWrongName(node string, client tlsClient) checks.Fi
 		"the LDAP certificate on %s does not match the host name, and %s requires TLS", node, client.description).
 		Want("%s", node).
 		CausedBy(presentedCertificateRef(node)).
-		WithRemedy(checks.Fixf("Get a certificate that also includes %s. Deploy it on that node with zmcertmgr, and "+
+		WithRemedy(checks.Fixf("Get a certificate that also includes the name %s. Deploy it on that server with zmcertmgr, and "+
 			"restart slapd.", node))
 }
 
@@ -158,7 +158,7 @@ func (d directoryState) reportWrongName(node string, client tlsClient) checks.Fi
 func renewCertificateRemedy(node string) checks.Remedy {
 	return checks.Fixf("Check the clock, then renew the certificate on %s and deploy it with zmcertmgr.", node).
 		Then(checks.Fixf(
-			"If the node uses a self-signed certificate, this command replaces it for all services on the node:\n%s",
+			"If the certificate is self-signed, this command replaces it for all services on that server:\n%s",
 			fix.AsZextras("zmcertmgr createcrt self -new -days 1825 && zmcertmgr deploycrt self")))
 }
 

@@ -52,13 +52,13 @@ func (s *serverState) describeDirectory() checks.Text {
 
 	switch {
 	case s.directoryID() != "":
-		facts = append(facts, checks.Textf("entryUUID of cn=zimbra: %s", s.directoryID()))
+		facts = append(facts, checks.Textf("the entryUUID %s for cn=zimbra", s.directoryID()))
 	case len(s.Last.CSNs) > 0:
-		facts = append(facts, checks.Textf("contextCSN %s", checks.Amount(strings.Join(s.Last.CSNs, " "))))
+		facts = append(facts, checks.Textf("the contextCSN %s", checks.Amount(strings.Join(s.Last.CSNs, " "))))
 	default:
 		facts = append(facts, checks.Textf("no contextCSN"))
 	}
-	return checks.Textf("%s: %s", s.Name, checks.JoinTexts(facts, ", "))
+	return checks.Textf("%s has %s", s.Name, checks.JoinTexts(facts, " and "))
 }
 
 // replicationChecks lists the checks that a separation upsets, and whose own fixes assume a single directory.

@@ -75,7 +75,7 @@ func (d directoryState) repairServerIDRemedy(master *serverState) checks.Remedy 
 	id := d.unusedServerID(master)
 	return exportEntriesRemedy(d.respondingServers()).Then(
 		d.unreadServerIDsAdvice(id),
-		checks.Fixf("Each master may have missed changes. Follow %s, and give %s the server ID %d on the way.",
+		checks.Fixf("Each master may have missed changes. Follow %s, and give %s the server ID %d during that procedure.",
 			repairProcedure, master.Name, id),
 	)
 }

@@ -62,7 +62,7 @@ func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 	fullest := server.Last.Databases[0]
 	for _, database := range server.Last.Databases {
 		evidence = append(evidence,
-			checks.Textf("%s: %.0f%% of %d pages", database.displayName(), database.usedPercent(), database.Max))
+			checks.Textf("%s uses %.0f%% of its %d pages", database.displayName(), database.usedPercent(), database.Max))
 		if database.isFullerThan(fullest) {
 			fullest = database
 		}

@@ -70,7 +70,7 @@ func TestStaysBehind(t *testing.T) {
 	_, findings := env.observeAndJudge(t, generousTimeout)
 	require.Equal(t, map[string]checks.Status{"csn " + secondMaster: checks.Fail}, problemStatuses(findings),
 		checkstest.RenderFindings(findings))
-	require.Contains(t, checkstest.RenderFindings(findings), "to "+firstMaster+": -3.100s for server ID 2")
+	require.Contains(t, checkstest.RenderFindings(findings), "to "+firstMaster+", this server is 3.100s behind for server ID 2")
 }
 
 // A broken link and missing entries are found even when the CSNs agree, as they do on an idle directory.

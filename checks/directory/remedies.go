@@ -64,7 +64,7 @@ func showSyncreplLogRemedy(node string) checks.Remedy {
 // The reason why a server receives no changes appears only in that log.
 func diagnoseLinkRemedy(node string) checks.Remedy {
 	return showSyncreplLogRemedy(node).Then(
-		checks.Fixf(`A line with "slap_client_connect" indicates a wrong password (error 49), or a certificate or `+
+		checks.Fixf(`A log line with "slap_client_connect" indicates a wrong password (error 49), or a certificate or `+
 			"network problem."),
 		checks.Fixf(`If the log shows "Size limit exceeded", set olcSizeLimit to unlimited in %s on the other server.`, mainDatabaseDN),
 		checks.Fixf(`If the log shows "mods check" or an undefined attribute, this server is missing part of the `+
@@ -160,7 +160,7 @@ diff <(echo "$a" | paste - - - | sort) <(echo "$b" | paste - - - | sort) | sed -
 // repair steps, because a repair can delete entries. When a server resynchronizes with another server, it deletes every
 // entry that the other server lacks.
 func exportEntriesRemedy(servers []*serverState) checks.Remedy {
-	remedy := checks.Fixf("Export the entries before any repair. This changes nothing in LDAP. The exports contain passwords.")
+	remedy := checks.Fixf("Export the LDAP entries before any repair. The export changes nothing, but its files contain passwords.")
 	return cluster.RunOnMembers(remedy, servers, exportEntriesCommand)
 }
 

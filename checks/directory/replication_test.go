@@ -66,8 +66,8 @@ func TestJudgeCSN(t *testing.T) {
 			want: []string{
 				"pass a",
 				"pass b",
-				"fail c: LDAP on c is still missing changes from other servers after 3s; compared to a: has no changes from server ID 2\n" +
-					"compared to b: has no changes from server ID 2",
+				"fail c: LDAP on c is still missing changes from other servers after 3s; compared to a, this server has no changes from server ID 2\n" +
+					"compared to b, this server has no changes from server ID 2",
 			},
 		},
 		"older": {
@@ -79,8 +79,8 @@ func TestJudgeCSN(t *testing.T) {
 			want: []string{
 				"pass a",
 				"pass b",
-				"fail c: LDAP on c is still missing changes from other servers after 3s; compared to a: -7.205s for server ID 2\n" +
-					"compared to b: -7.205s for server ID 2",
+				"fail c: LDAP on c is still missing changes from other servers after 3s; compared to a, this server is 7.205s behind for server ID 2\n" +
+					"compared to b, this server is 7.205s behind for server ID 2",
 			},
 		},
 		"parted": {
@@ -89,10 +89,10 @@ func TestJudgeCSN(t *testing.T) {
 				serverWithCSNs("b", csn2, "20261122004840.000000Z#000000#001#000000"),
 			},
 			want: []string{
-				"fail a: the LDAP servers a and b have diverged (each was still missing changes from the other " +
-					"after 3s); compared to b: +17.149s for server ID 1, -7.205s for server ID 2",
-				"fail b: the LDAP servers b and a have diverged (each was still missing changes from the other " +
-					"after 3s); compared to a: -17.149s for server ID 1, +7.205s for server ID 2",
+				"fail a: the LDAP servers a and b have diverged, and each was still missing changes from the other " +
+					"after 3s; compared to b, this server is 17.149s ahead for server ID 1 and is 7.205s behind for server ID 2",
+				"fail b: the LDAP servers b and a have diverged, and each was still missing changes from the other " +
+					"after 3s; compared to a, this server is 17.149s behind for server ID 1 and is 7.205s ahead for server ID 2",
 			},
 		},
 		"an ID that nobody wrote under": {
@@ -117,7 +117,7 @@ func TestJudgeCSN(t *testing.T) {
 		},
 		"not replicated": {
 			members: []*serverState{serverWithCSNs("a", csn1, csn2), serverWithCSNs("b")},
-			want:    []string{"pass a", "fail b: LDAP on b has never received replicated data (it has no contextCSN); "},
+			want:    []string{"pass a", "fail b: LDAP on b has no contextCSN, so it has never received replicated data; "},
 		},
 		"nonsense": {
 			members: []*serverState{

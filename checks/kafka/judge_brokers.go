@@ -64,8 +64,8 @@ func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
 	if c.isAlive(broker) == cluster.No {
 		finding := brokersCheck.Fail(broker, node,
 			"the Kafka broker on %s is responding, but the other brokers do not list it as alive", node).
-			Got("not listed by the others").
-			Want("listed by every broker").
+			Got("the broker is missing from the other brokers' lists").
+			Want("an entry in every broker's list").
 			WithRemedy(c.controllerConnectivityRemedy([]brokerState{broker}))
 		finding = headline.Mark(finding, "Kafka is outside its cluster", "Kafka is back in its cluster")
 		return c.markCutOffFromController(finding, node)
@@ -108,7 +108,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	}
 
 	return finding.WithRemedy(showStatusRemedy(node).
-		Then(checks.Fixf("If the broker is still starting, wait. If it is hung, restart %s.", kafkaUnit)))
+		Then(checks.Fixf("If the broker is still starting, wait for it. If it is stuck, restart %s.", kafkaUnit)))
 }
 
 // judgeBrokerOfOtherCluster returns the failure for a broker with a different cluster ID than the others.
@@ -119,14 +119,14 @@ func (c clusterState) judgeBrokerOfOtherCluster(broker brokerState) checks.Findi
 	clusterID := c.responding[0].ClusterID
 	finding := brokersCheck.Fail(broker, node, "the Kafka broker on %s belongs to a different cluster than %s",
 		node, english.List(cluster.NodeNames(c.responding))).
-		Got("cluster %s", broker.ClusterID).
-		Want("cluster %s", clusterID)
+		Got("cluster ID %s", broker.ClusterID).
+		Want("cluster ID %s", clusterID)
 	finding = headline.Mark(finding, "Kafka is outside its cluster", "Kafka is back in its cluster")
 
 	compareIDs := checks.Fixf("Compare this broker's cluster ID with the ID on the other brokers.").
 		InspectOn(node, "%s", showClusterIDCommand).
-		Then(checks.Fixf("Format no broker until you know which cluster holds Carbonio's messages, and have copied that "+
-			"broker's %s. Brokers that were rebuilt may be the majority.", kafkaDataDir))
+		Then(checks.Fixf("Do not format a broker until you know which cluster holds Carbonio's messages and have backed up that "+
+			"broker's %s. The larger cluster may consist of rebuilt brokers.", kafkaDataDir))
 	if len(c.responding) <= len(c.foreign) {
 		return finding.WithRemedy(compareIDs)
 	}
@@ -185,7 +185,7 @@ func (c clusterState) judgeUnexpectedBrokers() []checks.Finding {
 	warning := brokersCheck.Warn(c, clusterTarget, "the Kafka cluster has brokers that are not in the inventory").
 		Got("%s", strings.Join(unexpected, ", ")).
 		Want("only the hosts in the [kafka] group").
-		WithRemedy(checks.Fixf("Add these brokers to the [kafka] group in the inventory, or stop them."))
+		WithRemedy(checks.Fixf("Add the extra brokers to the [kafka] group in the inventory, or stop them."))
 	warning = headline.Mark(warning, "Kafka has unknown brokers", "Kafka's brokers are all known now")
 	return []checks.Finding{warning}
 }

@@ -201,7 +201,7 @@ func formatTopicCounts(partitions []partitionState) checks.Text {
 		countByTopic[partition.topic]++
 	}
 	texts := xslices.Map(slices.Sorted(maps.Keys(countByTopic)), func(topic string) checks.Text {
-		return checks.Textf("%s (%d)", topic, countByTopic[topic])
+		return checks.Textf("%s of the topic %s", checks.CountOf(countByTopic[topic], "partition"), topic)
 	})
 
 	if len(texts) > maxTopics {
@@ -279,7 +279,7 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 			"Kafka cannot commit transactions on %d of %s",
 			len(unwritable), checks.CountOf(len(logPartitions), "transaction log partition")).
 			Got("fewer than %s in sync", checks.CountOf(minISR, "replica")).
-			Want("%d in sync", minISR)
+			Want("at least %d in sync", minISR)
 		finding = c.addOutOfSyncBrokers(finding, unwritable)
 		return c.addPartitionCauses(c.asOutageIfCertain(finding), unwritable)
 	}

@@ -167,7 +167,7 @@ func (c clusterState) judgeQuorumWithoutKRaft() checks.Finding {
 	finding := quorumCheck.Warn(c, clusterTarget,
 		"Kafka still uses ZooKeeper, but Carbonio %s normally uses KRaft", c.scope.Release).
 		Got("ZooKeeper").
-		Want("KRaft, since 25.9").
+		Want("KRaft in Carbonio 25.9 and later").
 		WithRemedy(remedy)
 	return headline.Mark(finding, "Kafka still uses ZooKeeper", "Kafka's mode now fits the release")
 }
@@ -190,7 +190,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 		finding := quorumCheck.Fail(c, clusterTarget, "Kafka's KRaft quorum has only %d of %d voters in sync with the leader, %s",
 			len(quorum.Voters)-len(laggingNodes), len(quorum.Voters), leader).
 			Got("%s", checks.JoinTexts(problems, "; ")).
-			Want("a fetch within %v", maxVoterFetchAge).
+			Want("every voter to have fetched data in the last %v", maxVoterFetchAge).
 			WithRemedy(c.controllerConnectivityRemedy(brokersOnNodes(c.Members, laggingNodes)))
 		running := brokersOnNodes(c.responding, laggingNodes)
 		if len(running) == 1 {
@@ -208,7 +208,7 @@ func (c clusterState) judgeVoters() checks.Finding {
 		finding := quorumCheck.Warn(c, clusterTarget,
 			"Kafka uses KRaft, but Carbonio %s still uses ZooKeeper", c.scope.Release).
 			Got("KRaft").
-			Want("ZooKeeper, before 25.9").
+			Want("ZooKeeper in releases before 25.9").
 			WithRemedy(checks.Fixf("Check that the Carbonio release (--release) is correct. Also find out which version of the installer set up Kafka."))
 		return headline.Mark(finding, "Kafka uses KRaft too early", "Kafka's mode now fits the release")
 	}

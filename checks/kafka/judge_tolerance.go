@@ -176,7 +176,7 @@ func (p partitionState) needsEveryReplica() bool {
 
 // warnOfTopicsWithoutSpareReplica returns the warning for partitions that need all of their replicas for a write.
 func (c clusterState) warnOfTopicsWithoutSpareReplica(partitions []partitionState) checks.Finding {
-	remedy := checks.Fixf("Lower %s for these topics, or add replicas. Carbonio's installer leaves the setting at 1.", minISRConfigKey).
+	remedy := checks.Fixf("Lower %s for the affected topics, or add replicas. Carbonio's installer leaves the setting at 1.", minISRConfigKey).
 		InspectOn(c.responding[0].Node(), "%s", describeTopicsCommand)
 
 	return failureToleranceCheck.Warn(c, clusterTarget,

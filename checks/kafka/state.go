@@ -21,7 +21,7 @@ const (
 )
 
 // noControllerLabel stands in for the controller's node name when a broker reports that there is no controller.
-const noControllerLabel = "nobody"
+const noControllerLabel = "no controller"
 
 type brokerResult = checks.ProbeResult[brokerParams, brokerData]
 
@@ -336,13 +336,13 @@ func (c clusterState) listsAllTopics() bool {
 	return len(hidingNothing) == len(c.Members)
 }
 
-// collectValuesByBroker calls report for each broker. It returns the distinct values, sorted, and a line "node: value"
+// collectValuesByBroker calls report for each broker. It returns the distinct values, sorted, and a line "node reports value"
 // for each broker. Brokers with an empty value are left out.
 func collectValuesByBroker(brokers []brokerState, report func(brokerState) string) (values, lines []string) {
 	for _, broker := range brokers {
 		if value := report(broker); value != "" {
 			values = append(values, value)
-			lines = append(lines, broker.Node()+": "+value)
+			lines = append(lines, broker.Node()+" reports "+value)
 		}
 	}
 	return xslices.SortedUnique(values), lines

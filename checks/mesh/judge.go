@@ -75,7 +75,7 @@ func (s meshState) judgeMesh(witnesses []meshState, servers checks.Cluster) []ch
 func (s meshState) unknownForFailedRequest(check *checks.Check, requestErr checks.ProbeError) checks.Finding {
 	if requestErr == (checks.ProbeError{}) {
 		return check.Unknown(s, wholeMeshTargetName,
-			"this check could not run because Consul has no leader").CausedBy(leaderCheck.Ref(wholeMeshTargetName))
+			"the Consul cluster could not be queried because it has no leader").CausedBy(leaderCheck.Ref(wholeMeshTargetName))
 	}
 
 	cause := leaderCheck.Ref(wholeMeshTargetName)

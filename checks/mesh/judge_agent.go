@@ -33,7 +33,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			Got("no response on %s", agentAddress).
 			Want("a response").
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node)).
-			WithRemedy(checks.Fixf("Restart the Consul agent, because it is hanging.").RunHere(restartAgentCommand + "\n" + agentLogCommand))
+			WithRemedy(checks.Fixf("Restart the unresponsive Consul agent.").RunHere(restartAgentCommand + "\n" + agentLogCommand))
 		finding.Units = []string{agentUnit}
 		return finding, "the Consul agent is not responding"
 
@@ -186,7 +186,7 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 // A server's ID is also its identity in Raft, so the remedy has commands only for a client agent.
 func (s meshState) judgeNodeIDConflict() checks.Finding {
 	remedy := checks.Fixf("Give the agent a new node ID, because this machine is probably a clone of the member that has "+
-		"the same ID. The commands do nothing if node-id.cloned exists already.").
+		"the same ID. The commands do nothing if the file node-id.cloned already exists.").
 		RunHere("%s", safecmd.Chain(
 			safecmd.Require(shell.Commandf("test ! -e %s/node-id.cloned", consulDataDir), "the ID has been replaced before"),
 			shell.Commandf("mv %[1]s/node-id %[1]s/node-id.cloned", consulDataDir),
@@ -199,7 +199,7 @@ func (s meshState) judgeNodeIDConflict() checks.Finding {
 
 	return agentCheck.Fail(s, s.Vantage, "the Consul agent cannot join the cluster because it has the same node ID as %s",
 		s.nodeOfMember(s.nodeIDConflict.Member)).
-		Got("conflicting node ID").
+		Got("a conflicting node ID").
 		Want("a unique node ID").
 		WithRemedy(remedy)
 }

@@ -16,7 +16,7 @@ func (s meshState) judgeAutopilot() checks.Finding {
 		return s.judgeMissingAutopilotReport()
 	}
 
-	got := checks.Textf("Healthy: %t, FailureTolerance: %d", health.Healthy, health.FailureTolerance)
+	got := checks.Textf("autopilot reports Healthy=%t and FailureTolerance=%d", health.Healthy, health.FailureTolerance)
 	serverCount := checks.CountOf(len(health.Servers), "server")
 
 	var finding checks.Finding
@@ -60,7 +60,7 @@ func (s meshState) judgeAutopilot() checks.Finding {
 	default:
 		return autopilotCheck.Pass(s, wholeMeshTargetName, "Consul's autopilot reports all servers as healthy").Got("%s", got)
 	}
-	return finding.Got("%s", got).Want("%s", "Healthy: true, FailureTolerance: 1 or more")
+	return finding.Got("%s", got).Want("%s", "Healthy=true and a FailureTolerance of at least 1")
 }
 
 // judgeMissingAutopilotReport returns the finding for a node that could not read autopilot's report.
@@ -71,7 +71,7 @@ func (s meshState) judgeMissingAutopilotReport() checks.Finding {
 	}
 	if s.Token.Err != (checks.ProbeError{}) {
 		return autopilotCheck.Unknown(s, wholeMeshTargetName,
-			"this check needs the Consul administration token, but %s", s.Token.Err)
+			"checking the health of the Consul servers requires the administration token, but %s", s.Token.Err)
 	}
 	return s.unknownForFailedRequest(autopilotCheck, s.Autopilot.Err).CausedBy(adminTokenCheck.Ref(s.Vantage))
 }

@@ -32,7 +32,7 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 		if other.Leader.Value == "" || other.Leader.Value == s.Leader.Value {
 			continue
 		}
-		leaders := fmt.Sprintf("%s reports %s, %s reports %s",
+		leaders := fmt.Sprintf("%s reports %s, but %s reports %s",
 			s.Vantage, s.Leader.Value, other.Vantage, other.Leader.Value)
 
 		// Two nodes that report different leaders but the same Raft peers were probably probed before and after an

@@ -72,7 +72,7 @@ func (s meshState) judgeMemberOutsideInventory(member gossipMember) checks.Findi
 
 	finding := membersCheck.Warn(s, member.Name,
 		`%s is marked as "%s" in Consul but is not in the inventory`, member.Name, formatMemberStatus(member.Status)).
-		Got("%s %s", member.Name, member.Addr).
+		Got("%s at %s", member.Name, member.Addr).
 		Want("only nodes from the inventory").
 		WithRemedy(remedy)
 	return headline.Mark(finding, "Consul lists a stale member", "Consul's stale member is gone")
@@ -158,7 +158,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 		return membersCheck.Skip(s, node, "%s is being added to the platform, and Carbonio is not installed there yet", node)
 	}
 
-	remedy := checks.Fixf("Check whether the node's Consul agent is set up and running.").
+	remedy := checks.Fixf("Check whether the Consul agent is set up and running.").
 		InspectOn(node, inspectAgentCommand+"\nls "+pendingSetupsDir)
 
 	// A server in LDAP whose name does not even resolve may be retired, which the check hosts.nodes reports.
@@ -183,7 +183,7 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 		return other.Vantage != node && other.preferredMemberOfNode(node).Status == memberStatusAlive
 	})
 	if len(dissenters) > 0 {
-		remedy := checks.Fixf("Find out why only some members can reach the node. "+gossipPortsHint).
+		remedy := checks.Fixf("Find out why only some members can reach %s. "+gossipPortsHint, node).
 			InspectOn(node, grepRecentLogCommand+" probe")
 		return finding.
 			WithEvidence("alive for", "%s", strings.Join(cluster.NodeNames(dissenters), ", ")).
@@ -200,8 +200,8 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 		return finding.WithRemedy(checks.Fixf("Start the Consul server. "+gossipPortsHint).RunOn(node, startAgentCommand))
 	}
 
-	restart := checks.Fixf("Restart the node's Consul agent. "+gossipPortsHint).RunOn(node, restartAgentCommand)
-	checkAddress := checks.Fixf("If it does not rejoin, check that it advertises its own address.").
+	restart := checks.Fixf("Restart the Consul agent. "+gossipPortsHint).RunOn(node, restartAgentCommand)
+	checkAddress := checks.Fixf("If the agent does not rejoin the cluster, check that it advertises its own address.").
 		InspectOn(node, showAdvertisedAddressCommand)
 	return finding.WithRemedy(restart.Then(checkAddress))
 }
@@ -229,7 +229,7 @@ func withMemberAddressRemedy(finding checks.Finding, member gossipMember) checks
 		"address, and then restart service-discover.").
 		InspectOn(finding.Target, "getent ahosts $(hostname -f)\n"+showAdvertisedAddressCommand)
 	return finding.
-		Got("%s %s", member.Name, member.Addr).
+		Got("%s at %s", member.Name, member.Addr).
 		Want("the node's address").
 		WithRemedy(remedy)
 }

@@ -44,7 +44,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 
 	case len(missing)+len(foreign) > 0:
 		finding := raftPeersCheck.Fail(s, wholeMeshTargetName,
-			"Consul's Raft peers do not match the servers in %s (%s)",
+			"Consul's Raft peers do not match the servers in %s, because %s",
 			s.topologySource(), describePeerMismatch(missing, foreign))
 		finding = headline.Mark(finding, "Consul's server lists differ", "Consul's server lists match again")
 		if !s.hasInventory() {
@@ -56,7 +56,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 			WithRemedy(s.fixPeersRemedy(missing, foreign))
 
 	case len(s.nonVoters) > len(s.awaitingVote):
-		advice := checks.Fixf("Find out why autopilot does not make the server a voting member.")
+		advice := checks.Fixf("Find out why autopilot does not give every Consul server a vote.")
 		remedy := s.runWithAdminToken(advice, "consul operator autopilot get-config\n"+listPeersCommand).AsReadOnly()
 		return raftPeersCheck.Fail(s, wholeMeshTargetName,
 			"%s %s of the Consul cluster", listServerNames(s.nonVoters),
@@ -79,7 +79,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		if hasSameLeader && s.hasDifferentPeers(other) {
 			finding := raftPeersCheck.Warn(s, wholeMeshTargetName,
 				"this node and %s agree on the Consul leader, but list different peers", other.Vantage).
-				Got("%s: %s; %s: %s",
+				Got("%s lists %s; %s lists %s",
 					s.Vantage, strings.Join(s.Peers.Value, ", "), other.Vantage, strings.Join(other.Peers.Value, ", ")).
 				Want("the same peers").
 				WithRemedy(s.listPeersRemedy())
@@ -90,7 +90,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		"Consul has %s", checks.CountOf(len(peers), "Raft peer")).Got("%s", peerList)
 }
 
-// describePeerMismatch returns a list such as "svc3.example.com (missing), mbox1.example.com (unexpected)".
+// describePeerMismatch returns a clause such as "svc3.example.com is missing and mbox1.example.com is unexpected".
 func describePeerMismatch(missing, foreign []serverName) string {
 	var clauses []string
 	add := func(servers []serverName, state string) {
@@ -101,7 +101,7 @@ func describePeerMismatch(missing, foreign []serverName) string {
 
 	add(missing, "missing")
 	add(foreign, "unexpected")
-	return strings.Join(clauses, ", and ")
+	return strings.Join(clauses, " and ")
 }
 
 // fixPeersRemedy returns the remedy for missing servers, and for Raft peers that should not be servers.
@@ -115,7 +115,7 @@ func (s meshState) fixPeersRemedy(missing, foreign []serverName) checks.Remedy {
 		switch {
 		case server.host() != server.Node():
 			advice := checks.Fixf("Find out which server had the address %s.", server)
-			removal := checks.Fixf("If that server has been removed permanently, remove it from the Raft peers:\n"+
+			removal := checks.Fixf("If the server at that address has been retired permanently, remove it from the Raft peers:\n"+
 				"consul operator raft remove-peer -address=%s", server)
 			remedy = remedy.Then(s.runWithAdminToken(advice, listPeersCommand).AsReadOnly(), removal)
 		case !s.hasInventory():
@@ -123,8 +123,8 @@ func (s meshState) fixPeersRemedy(missing, foreign []serverName) checks.Remedy {
 		default:
 			remedy = remedy.Then(
 				checks.Fixf("Add %s to [serviceDiscoverServers] in the inventory.", server),
-				checks.Fixf("If the node should not be a Consul server, run this command on it instead. The command also deregisters the node's services:\n"+
-					"consul leave"))
+				checks.Fixf("If %s should not be a Consul server, run this command on it instead. The command also deregisters its services:\n"+
+					"consul leave", server))
 		}
 	}
 	return remedy

@@ -49,8 +49,8 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 			InspectOn(server.host(), "ss -ltn 'sport = :8300'\nnft list ruleset\n"+agentLogCommand)
 		finding := replicationCheck.Fail(s.replication, node,
 			"the Consul leader cannot reach the server on %s, so that server receives no changes", node).
-			Got("no response from %s, last known Raft index %d", stalled.Address, stalled.Index).
-			Want("index %d", stalled.LeaderIndex).
+			Got("no response from %s, whose last known Raft index is %d", stalled.Address, stalled.Index).
+			Want("Raft index %d", stalled.LeaderIndex).
 			WithRemedy(remedy).
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node))
 		if leader := s.leaderNode(); leader != "" && s.isAliveServer(server) {
@@ -62,10 +62,10 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 	remedy := checks.Fixf("Check the disk space and the log of the Consul server.").
 		InspectOn(server.host(), "df -h %s\n"+agentLogCommand, consulDataDir)
 	return replicationCheck.Fail(s.replication, node,
-		"the Consul server on %s has stopped storing changes (its Raft index is %d, and the leader's is %d)",
+		"the Consul server on %s has stopped storing changes, so its Raft index is %d while the leader's is %d",
 		node, stalled.Index, stalled.LeaderIndex).
-		Got("index %d, unchanged for %s", stalled.Index, stallDuration).
-		Want("index %d", stalled.LeaderIndex).
+		Got("Raft index %d, unchanged for %s", stalled.Index, stallDuration).
+		Want("Raft index %d", stalled.LeaderIndex).
 		WithRemedy(remedy).
 		CausedBy(checks.DataDiskRef(checks.ConsulData, node), certificateCheck.Ref(node), membersCheck.Ref(node))
 }

@@ -77,7 +77,7 @@ func (s meshState) judgeServices() []checks.Finding {
 	if len(health.NodesByService) == 0 && s.Autopilot.Value == nil {
 		hidden := serviceHealthCheck.Unknown(s, wholeMeshTargetName,
 			"the Consul agent lists no service health checks, possibly because its token is not allowed to read them").
-			Got("only %s for nodes", checks.CountOf(health.Count, "check"))
+			Got("%s, and none for services", checks.CountOf(health.Count, "node health check"))
 		return append(findings, hidden)
 	}
 
@@ -153,7 +153,11 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	}
 
 	lines := xslices.Map(failing, func(check healthCheck) string {
-		return strings.TrimSpace(fmt.Sprintf("%s: %s %s", cmp.Or(check.Name, check.CheckID), check.Status, check.Output))
+		line := fmt.Sprintf(`"%s" is in a %s state`, cmp.Or(check.Name, check.CheckID), check.Status)
+		if output := strings.TrimSpace(check.Output); output != "" {
+			line += ": " + output
+		}
+		return line
 	})
 	unit := checks.UnitOfMeshService(instance.service)
 	finding := newFinding(s, instance.String(), "a Consul health check for %s is in a %s state", instance, status).
@@ -185,7 +189,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		// Patroni returns 503 for a few seconds during every failover, so this is only a warning.
 		if strings.Contains(failing[0].Output, ": 503 ") {
 			finding = serviceHealthCheck.Warn(s, instance.String(),
-				"the role of PostgreSQL on %s differs from the one that Patroni registered in Consul", instance.node).
+				"the role of PostgreSQL on %s differs from the one that Patroni registered in Consul for %s", instance.node, instance.service).
 				Got("%s", lines[0]).
 				Want("passing").
 				WithRemedy(finding.Remedy)
@@ -295,7 +299,7 @@ func (s meshState) judgeMissingSidecars() []checks.Finding {
 				"for the cluster credential password.").
 				RunOn(sidecar.node, "pending-setups -a")
 			finding := serviceHealthCheck.Warn(s, sidecar.String(),
-				"%s has no sidecar proxy on %s, but has one on other nodes", service, sidecar.node).
+				"the sidecar proxy %s%s is missing on %s, although other nodes have it", service, sidecarSuffix, sidecar.node).
 				Got("no sidecar").
 				Want("%s%s", service, sidecarSuffix).
 				WithRemedy(remedy)

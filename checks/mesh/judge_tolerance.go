@@ -107,7 +107,7 @@ func (s meshState) judgeFailureTolerance(servers checks.Cluster) checks.Finding 
 	}
 
 	tolerance, bestCaseTolerance := cluster.FailureTolerance(servers)
-	got := checks.Textf("%d of %d servers working, %d needed", len(servers.Able), len(servers.Members), servers.Needs)
+	got := checks.Textf("%d of %d servers working, with %d needed for a quorum", len(servers.Able), len(servers.Members), servers.Needs)
 	if servers.Needs > s.quorum() {
 		got = checks.Textf("%s (FailureTolerance: %d, according to autopilot)", got, s.summary.failureTolerance)
 	}

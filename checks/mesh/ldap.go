@@ -71,7 +71,7 @@ func judgeLDAPServerEntry(result checks.ProbeResult[consulDaemonMode, []string])
 				"start",
 			node).
 			Got("zimbraServiceEnabled: %s", enabledText).
-			Want("no service-discover").
+			Want("a list without service-discover").
 			WithRemedy(removeServerFromLDAPRemedy)
 	case isAgent:
 		return ldapServerEntryCheck.Pass(result, node,

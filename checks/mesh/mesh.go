@@ -263,7 +263,7 @@ var serviceHealthCheck = &checks.Check{
 	ID:       checkid.MeshServices,
 	Title:    "No Consul health check is critical",
 	Headline: checks.Headline{Problem: "a Consul health check fails", Repair: "the Consul check passes again"},
-	Why:      "Consul sends no traffic to such a service, even if it is running.",
+	Why:      "Consul sends no traffic to a service that fails a health check or is in maintenance mode, even if the service is running.",
 	Manual:   "curl -s http://127.0.0.1:8500/v1/health/state/critical",
 	Remedy:   checks.Fixf("Look for a stopped systemd unit on the node that runs the service.").Inspect(listUnitsCommand),
 	Sources: []platform.Source{
@@ -321,7 +321,7 @@ var ldapServerEntryCheck = &checks.Check{
 	ID:       checks.MeshLDAPID,
 	Title:    "The node's LDAP entry matches its role in Consul",
 	Headline: checks.Headline{Problem: "Consul will fail at next start", Repair: "Consul can start again"},
-	Why: "With a wrong LDAP entry, the node loses Consul at its next reboot. " +
+	Why: "If a node's LDAP entry does not match its role in Consul, its Consul agent fails to start after the next reboot. " +
 		"The entry must list service-discover on a Consul server, and must not list it on any " +
 		"other node. Setting up a second LDAP master is known to remove service-discover from the entry.",
 	Manual: "su - zextras -c 'carbonio prov -l gs $(zmhostname)' | grep -i service",

@@ -34,7 +34,7 @@ var diagnoseElectionAdvice = checks.Fixf(
 
 // backUpBeforeSetupAdvice follows advice to set a server up again. A setup that starts a new mesh replaces the
 // credentials, and the services' passwords and settings exist only in Consul.
-var backUpBeforeSetupAdvice = checks.Fixf("Before that, save Consul's data with consul snapshot save, and keep a copy of %s.",
+var backUpBeforeSetupAdvice = checks.Fixf("Before you set a server up again, save Consul's data with consul snapshot save, and keep a copy of %s.",
 	credentialsPath)
 
 // runOnServers returns the advice followed by the same commands for each server, or nil if there is no server.
@@ -66,7 +66,7 @@ func (s meshState) runWithAdminToken(advice checks.Remedy, format shell.Format, 
 // A server that is alive may have rejoined a moment ago, and then recovers by itself.
 func recoverServersRemedy(dead, alive []serverName) checks.Remedy {
 	restart := checks.Fixf("Restart service-discover on the server that has lost its connection to Consul.")
-	inspect := checks.Fixf("Find out why the server is running but does not keep up with the leader.")
+	inspect := checks.Fixf("Find out why the Consul server is not keeping up with the leader, although it is running.")
 
 	return runOnServers(restart, dead, restartAgentCommand).
 		Then(runOnServers(inspect, alive, inspectAgentCommand).AsReadOnly())
@@ -74,7 +74,7 @@ func recoverServersRemedy(dead, alive []serverName) checks.Remedy {
 
 // listPeersRemedy returns the commands that show the Raft peers and the gossip members.
 func (s meshState) listPeersRemedy() checks.Remedy {
-	advice := checks.Fixf("Compare the Raft peers with the members, to find the server that is missing or extra.")
+	advice := checks.Fixf("Compare the Raft peers with Consul's member list to find the missing or extra server.")
 	return s.runWithAdminToken(advice, listPeersCommand+"\nconsul members").AsReadOnly()
 }
 

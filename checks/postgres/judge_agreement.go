@@ -48,7 +48,7 @@ func (c clusterState) judgeMembership(member clusterMember) checks.Finding {
 	case c.isMissingFromMemberLists(member):
 		finding := memberListAgreementCheck.Fail(member, node,
 			"Patroni on %s is responding but is missing from the cluster's member list", node).
-			Got("not in the member list").
+			Got("a member list without this node").
 			Want("a member named %s", member.patroniName).
 			WithRemedy(remedy)
 		finding = headline.Mark(finding, "Patroni is outside its cluster", "Patroni is back in its cluster")
@@ -113,7 +113,8 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 		names := reporter.Cluster.sortedMemberNames()
 		holder := reporter.Cluster.lockHolder()
 		distinctListings[strings.ToLower(strings.Join(names, "\n")+"\n"+holder)] = true
-		lines = append(lines, fmt.Sprintf("%s: %s; leader: %s", reporter.Node(), formatNames(names), cmp.Or(holder, "none")))
+		lines = append(lines, fmt.Sprintf("%s lists %s, with %s as the leader",
+			reporter.Node(), cmp.Or(listNames(names), "no members"), cmp.Or(holder, "no member")))
 	}
 	evidence := strings.Join(lines, "\n")
 
@@ -149,13 +150,14 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 			"the Patroni cluster includes %s, but HAProxy's configuration does not", listNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in haproxy.cfg").
-			WithRemedy(checks.Fixf("Add the node to %s on every database connector, or stop Patroni on that node.", cluster.HAProxyConfigPath))
+			WithRemedy(checks.Fixf("Add each unexpected member to %s on every database connector, or stop Patroni on that member.",
+				cluster.HAProxyConfigPath))
 	case len(unexpected) > 0:
 		return memberListAgreementCheck.Warn(c.provenance, clusterTarget,
 			"the Patroni cluster includes %s, but the inventory does not", listNames(unexpected)).
 			Got("%s", evidence).
 			Want("only members that are in the inventory").
-			WithRemedy(checks.Fixf("Add the node to postgresServers in the inventory, or stop Patroni on that node.").
+			WithRemedy(checks.Fixf("Add each unexpected member to postgresServers in the inventory, or stop Patroni on that member.").
 				Inspect("%s", listMembersCommand))
 	case len(names) == 0:
 		return c.Unknown(memberListAgreementCheck, "Patroni returned an empty member list")
@@ -192,7 +194,7 @@ func (c clusterState) judgeDCSAccess(member clusterMember) checks.Finding {
 
 	evidence := checks.Textf("this Patroni version does not report its last contact with Consul")
 	if sinceContact, ok := member.timeSinceDCSContact(); ok {
-		evidence = checks.Textf("last contact with Consul %v ago", sinceContact)
+		evidence = checks.Textf("the last contact with Consul was %v ago", sinceContact)
 	}
 	status := member.latestStatus()
 	staleHolder := c.staleLockHolder(member)

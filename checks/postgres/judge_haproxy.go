@@ -15,6 +15,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/read/haproxy"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -91,7 +92,7 @@ func (c clusterState) judgeListenerAndBackends(result haproxyResult, port int) c
 	if process != "" && process != "haproxy" {
 		remedy := checks.Fixf("Find the program that is using the port.").
 			InspectHere("ss -lntp 'sport = :%d'", port).
-			Then(checks.Fixf("Stop and disable that program's service, and then restart HAProxy."))
+			Then(checks.Fixf("Stop and disable the service that holds the port, and then restart HAProxy."))
 		failure := haproxyCheck.Fail(result, target,
 			"port %s on %s is used by %s instead of HAProxy", strconv.Itoa(port), node, process).
 			Got("%s", process).
@@ -139,7 +140,7 @@ func (c clusterState) describeLossWithout(node string, port int, data haproxyDat
 			losses = append(losses, "LDAP for the only "+role)
 		}
 	}
-	return strings.Join(losses, ", ")
+	return english.List(losses)
 }
 
 // judgeBackends checks that HAProxy is configured with every PostgreSQL or LDAP server that belongs behind the port,
@@ -174,7 +175,8 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 	allDown := !slices.ContainsFunc(backends, haproxyBackendNode.receivesTraffic)
 	switch {
 	case port == postgresPort && hasLeader && slices.Contains(missing, leader.Node()):
-		finding = haproxyCheck.Fail(result, target, "the PostgreSQL leader %s is missing from HAProxy's configuration", leader.Node()).
+		finding = haproxyCheck.Fail(result, target,
+			"the PostgreSQL leader %s is missing from HAProxy's configuration for port 5432", leader.Node()).
 			Want("%s", formatNames(expected)).
 			WithRemedy(c.addHAProxyServersRemedy(missing, backends[0]))
 	case port == ldapPort && finding.Status == checks.Fail && len(missing) > 0 && allDown:
@@ -195,7 +197,11 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 	}
 
 	lines := xslices.Map(backends, func(b haproxyBackendNode) string {
-		return strings.TrimSpace(fmt.Sprintf("%s (%s/%s): %s %s", b.node, b.Proxy, b.Name, b.Status, b.CheckStatus))
+		line := fmt.Sprintf("%s has the status %q as %s/%s", b.node, b.Status, b.Proxy, b.Name)
+		if b.CheckStatus != "" {
+			line += ", and its last health check returned " + b.CheckStatus
+		}
+		return line
 	})
 	finding = finding.Got("%s", strings.Join(lines, "\n"))
 
@@ -265,7 +271,7 @@ func (c clusterState) judgePostgresRouting(
 			return haproxyCheck.Warn(result, target, "HAProxy switched from %s to %s during the check", leader.Node(), upNode).
 				WithRemedy(checks.Fixf("Run the check again in a minute."))
 		}
-		finding := haproxyCheck.Fail(result, target, "HAProxy is forwarding to %s, but the leader is %s", upNode, leader.Node()).
+		finding := haproxyCheck.Fail(result, target, "HAProxy is forwarding port 5432 to %s, but the leader is %s", upNode, leader.Node()).
 			Want("%s marked as up", leader.Node())
 		return headline.Mark(finding, "HAProxy misdirects writes", "HAProxy writes to the leader again")
 	}

@@ -36,7 +36,8 @@ func (c clusterState) judgeLeader() checks.Finding {
 
 	case leader.sql.ReadOnly:
 		remedy := allowWritesRemedy(node).
-			Then(checks.Fixf("Check that Patroni's configuration does not turn the setting on again.").InspectOn(node, "%s", patronictl("show-config")))
+			Then(checks.Fixf("Check that Patroni's configuration does not turn default_transaction_read_only on again.").
+				InspectOn(node, "%s", patronictl("show-config")))
 		return leaderCheck.Fail(c.provenance, clusterTarget,
 			"the PostgreSQL leader %s is refusing writes because default_transaction_read_only is on", node).
 			Got("read-only").
@@ -141,7 +142,7 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 
 // describeRoles returns one line for each member with the role and state that it reports.
 func (c clusterState) describeRoles() string {
-	lines := xslices.Map(c.Members, func(m clusterMember) string { return m.Node() + ": " + c.describeRole(m) })
+	lines := xslices.Map(c.Members, func(m clusterMember) string { return m.Node() + " " + c.describeRole(m) })
 	return strings.Join(lines, "\n")
 }
 
@@ -149,15 +150,17 @@ func (c clusterState) describeRole(member clusterMember) string {
 	switch {
 	case member.hasStatus():
 		status := member.latestStatus()
-		return fmt.Sprintf("%s, %s, timeline %d", status.Role, status.State, status.Timeline)
+		return fmt.Sprintf("reports the role %s and the state %q on timeline %d", status.Role, status.State, status.Timeline)
+	case member.hasSQLData() && member.sql.InRecovery:
+		return "returned no Patroni status, and its PostgreSQL server is in recovery"
 	case member.hasSQLData():
-		return fmt.Sprintf("no status from Patroni, PostgreSQL in recovery: %t", member.sql.InRecovery)
+		return "returned no Patroni status, and its PostgreSQL server is not in recovery"
 	case member.PostgresContact.State == peer.Open:
-		description := "no status from Patroni, but PostgreSQL responds"
+		description := "returned no Patroni status, but its PostgreSQL server responds"
 		if c.replicationState(member) == "" {
 			description += " and is not replicating from another member"
 		}
 		return description
 	}
-	return "no status"
+	return "returned no status"
 }

@@ -132,7 +132,8 @@ func (c clusterState) explainFailedLogin(result loginResult, data sqlSessionData
 			"the login was not sent to %s because the server's identity could not be verified: %s",
 			node, data.UnverifiedReason).
 			WithRemedy(checks.Fixf(
-				"Install a TLS certificate for PostgreSQL. Alternatively, if you trust the network, add the node to the setting logins.postgres_unverified."))
+				"Install a TLS certificate for PostgreSQL. Alternatively, if you trust the network, add %s to the setting "+
+					"logins.postgres_unverified.", node))
 	case refusal.Code == sqlStateTooManyConnections:
 		return connectionsCheck.Fail(result, node,
 			"PostgreSQL on %s is refusing logins because it has too many connections", node).
@@ -227,10 +228,10 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 			"new copy of the leader's data. Keep its old copy until the new one is complete.").
 			InspectOn(node, "%s", psql("-c 'SELECT slot_name, active, wal_status FROM pg_replication_slots'"))
 		return replicationSlotsCheck.Fail(result, node,
-			"PostgreSQL on %s has removed, or is about to remove, WAL that a replica needs (%s %s)",
+			"PostgreSQL on %s has removed, or is about to remove, WAL that a replica needs for the %s %s",
 			node, english.ByCount(len(lost), "slot", "slots"), listNames(lost)).
 			Got("%s", evidence).
-			Want("reserved").
+			Want(`the WAL status "reserved"`).
 			WithRemedy(remedy)
 	case len(abandoned) > 0:
 		return replicationSlotsCheck.Warn(result, node,
@@ -268,9 +269,9 @@ func describeSlots(slots []replicationSlot) checks.TextLines {
 			usage = "active"
 		}
 
-		line := checks.Textf("%s: %s, retains %s", slot.Name, usage, amount.BinarySize(slot.RetainedBytes))
+		line := checks.Textf("the slot %s is %s and retains %s", slot.Name, usage, amount.BinarySize(slot.RetainedBytes))
 		if slot.WALStatus != "" {
-			return checks.Textf("%s, WAL status %s", line, slot.WALStatus)
+			return checks.Textf("%s, with the WAL status %q", line, slot.WALStatus)
 		}
 		return line
 	})
@@ -297,7 +298,7 @@ func (c clusterState) judgeDatabaseOwners(basis loginResult, data sqlSessionData
 
 func reportWrongOwners(basis loginResult, misowned []databaseOwnership) []checks.Finding {
 	return xslices.Map(misowned, func(database databaseOwnership) checks.Finding {
-		remedy := checks.Fixf("On the database node that accepts writes, change the database's owner to the user that has the same name as the database.").
+		remedy := checks.Fixf("On the database node that accepts writes, change the database's owner to the user of the same name.").
 			Run("%s", psql(`-c 'ALTER DATABASE "%s" OWNER TO "%[1]s"'`, database.Name))
 		finding := databaseOwnersCheck.Fail(basis, database.Name,
 			"the database %s is owned by %s instead of the user %[1]s", database.Name, database.Owner).

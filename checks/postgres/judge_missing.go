@@ -119,10 +119,10 @@ func findDatabasesRemedy(node string, others []instance, haveExisted bool) check
 			InspectOn(node, "%s", shell.Lines(xslices.Map(others, instance.listDatabasesCommand)...))
 	}
 
-	remedy = remedy.Then(checks.Fixf("If another cluster holds them, back up both clusters, stop the one on " +
-		"port 5432, and start the other on that port. Delete neither."))
+	remedy = remedy.Then(checks.Fixf("If another cluster holds the databases, back up both clusters, stop the one on " +
+		"port 5432, and start the other on that port. Do not delete either cluster."))
 	if haveExisted {
-		return remedy.Then(checks.Fixf("Otherwise, restore them from a backup. Do not bootstrap them again, because " +
+		return remedy.Then(checks.Fixf("If no cluster holds the databases, restore them from a backup. Do not bootstrap them again, because " +
 			"the services would start with empty databases."))
 	}
 	return remedy.Then(checks.Fixf("Bootstrap a database only if its service has never been used, because the new database is empty."))

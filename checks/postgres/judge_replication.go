@@ -211,14 +211,14 @@ func (c clusterState) overdueReplayLag(replica, leader clusterMember) time.Durat
 func describeWALPositions(replica, leader clusterMember, written int64) checks.TextLines {
 	status := replica.latestStatus()
 	lines := checks.TextLines{
-		checks.Textf("%s: timeline %s, received %d, replayed %d",
+		checks.Textf("%s is on timeline %s, and has received WAL up to position %d and replayed it up to %d",
 			replica.Node(), strconv.Itoa(status.Timeline), status.WAL.Received, status.WAL.Replayed),
-		checks.Textf("%s: timeline %s, written %d",
+		checks.Textf("%s is on timeline %s, and has written WAL up to position %d",
 			leader.Node(), strconv.Itoa(leader.Status.Timeline), written),
 	}
 
 	if leader.findListedMember(replica.Target).Lag == unknownLag {
-		lines = append(lines, checks.Textf("lag according to Patroni: unknown"))
+		lines = append(lines, checks.Textf("Patroni reports the lag as unknown"))
 	}
 	return lines
 }
@@ -235,7 +235,7 @@ func (c clusterState) judgeSynchronousMode() []checks.Finding {
 			Run("# %s", patronictl("edit-config -s synchronous_mode_strict=false"))
 		finding := replicasCheck.Fail(c.provenance, clusterTarget,
 			"all PostgreSQL writes are blocked because there is no synchronous replica").
-			Got("synchronous_mode_strict").
+			Got("no synchronous standby, with synchronous_mode_strict on").
 			Want("a synchronous standby").
 			AsOutage().
 			WithRemedy(showJournals.AsReadOnly().Then(advice))

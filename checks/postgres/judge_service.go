@@ -25,7 +25,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 	var competingUnits []systemd.Unit
 	patroni := systemd.Unit{Load: systemd.LoadStateNotFound}
 	for _, unit := range units {
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s: %s %s (%s)", unit.Name, unit.File, unit.Active, unit.Sub)))
+		lines = append(lines, describeUnit(unit))
 		if unit.Name == patroniUnit {
 			patroni = unit
 		} else if unitStartsPostgres(unit) {
@@ -62,7 +62,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 			RunOn(node, "systemctl unmask %s", patroniUnit).
 			Then(c.startPatroniRemedy(checks.Fixf("Then start Patroni."), node, enableAndStart))
 	case patroni.Active != "active":
-		failure = patroniUnitCheck.Fail(result, node, "%s is not running on %s (%s)", patroniUnit, node, patroni.Active).
+		failure = patroniUnitCheck.Fail(result, node, "%s is not running on %s, and its state is %q", patroniUnit, node, patroni.Active).
 			CausedBy(dataDiskRef(node))
 		want = "active"
 		remedy = c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, enableAndStart).
@@ -87,6 +87,14 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 		failure = fault.StoppedPatroni.On(node).Mark(failure)
 	}
 	return failure.Got("%s", evidence).Want("%s", want).WithRemedy(remedy)
+}
+
+// describeUnit returns a sentence such as "patroni.service is enabled and active (running)".
+func describeUnit(unit systemd.Unit) string {
+	if unit.File == "" {
+		return fmt.Sprintf("%s is %s (%s)", unit.Name, unit.Active, unit.Sub)
+	}
+	return fmt.Sprintf("%s is %s and %s (%s)", unit.Name, unit.File, unit.Active, unit.Sub)
 }
 
 // disableCompetingUnitsRemedy returns the commands that leave PostgreSQL to Patroni. If mayStop is set, they stop the

@@ -56,7 +56,7 @@ func (c clusterState) judgeFailoverPaused() checks.Finding {
 	if reporters := c.membersReportingPause(); len(reporters) > 0 {
 		return failoverPausedCheck.Fail(c.provenance, clusterTarget,
 			"automatic PostgreSQL failover is paused, according to %s", formatNodes(reporters)).
-			Got("maintenance mode").
+			Got("Patroni in maintenance mode").
 			Want("automatic failover").
 			WithRemedy(c.resumeFailoverRemedy())
 	}
@@ -133,7 +133,7 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 	})
 	if leaderNeedsRestart && len(remedy) > 1 {
 		remedy = remedy.Then(checks.Fixf(
-			"Then run the check again. If a setting's value was reduced, the replicas apply the new value only after the leader has applied it."))
+			"After the restarts, run the check again, because the replicas apply a reduced value only after the leader has applied it."))
 	}
 	return lines, remedy
 }

@@ -115,8 +115,8 @@ func describeFailovers(events []failoverEvent) checks.Text {
 	var text checks.Text
 	var earlier string
 	for _, event := range events {
-		text = checks.Textf("%s: timeline %s, leader: %s",
-			checks.Amount(earlier+event.at.UTC().Format(time.RFC3339)), strconv.Itoa(event.newTimeline()), cmp.Or(event.newLeader, "?"))
+		text = checks.Textf("%s: %s became the leader on timeline %s",
+			checks.Amount(earlier+event.at.UTC().Format(time.RFC3339)), cmp.Or(event.newLeader, "an unknown member"), strconv.Itoa(event.newTimeline()))
 		earlier = text.String() + "\n"
 	}
 	return text

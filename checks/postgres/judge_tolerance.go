@@ -294,7 +294,7 @@ func (c clusterState) describeFailoverReadiness(
 	service checks.Cluster, readiness map[string]failoverReadiness,
 ) checks.TextLines {
 	lines := checks.TextLines{
-		checks.Textf("%d of %d nodes that lead or can take over", len(service.Able), len(service.Members)),
+		checks.Textf("%d of %d nodes able to act as the leader", len(service.Able), len(service.Members)),
 	}
 	for _, node := range cluster.NodeNames(c.Members) {
 		if reason := readiness[node].reason; reason.String() != "" {

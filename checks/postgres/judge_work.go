@@ -107,7 +107,7 @@ func (c clusterState) judgeServerInRecovery(result loginResult, writes writesDat
 func allowWritesRemedy(node string) checks.Remedy {
 	return checks.Fixf("Allow writes again, unless they were turned off on purpose.").
 		RunOn(node, "%s", psql("-c 'ALTER SYSTEM RESET default_transaction_read_only' -c 'SELECT pg_reload_conf()'")).
-		Then(checks.Fixf("If the setting is still on, find out where it is set.").
+		Then(checks.Fixf("If default_transaction_read_only is still on, find out where it is set.").
 			InspectOn(node, "%s", psql("-c 'SELECT setting, source, sourcefile FROM pg_settings WHERE name = $$default_transaction_read_only$$'")))
 }
 

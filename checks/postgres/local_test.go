@@ -377,7 +377,7 @@ func TestService(t *testing.T) {
 		"Patroni stopped": {
 			units:   change("ActiveState=active", "ActiveState=failed"),
 			want:    checks.Fail,
-			message: "patroni.service is not running on svc1.example.com (failed)",
+			message: `patroni.service is not running on svc1.example.com, and its state is "failed"`,
 		},
 		"no Patroni": {
 			units:   parseUnits(ubuntuUnitsOutput)[1:],

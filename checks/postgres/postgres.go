@@ -257,7 +257,7 @@ var memberListAgreementCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "Patroni's member lists differ", Repair: "Patroni's member lists match again"},
 	Why:      "A node that is not a working member of the Patroni cluster cannot take over when the leader fails. " + responsetime.Rule,
 	Manual:   "curl -s http://svc1.example.com:8008/cluster   # compare the output of all database nodes",
-	Remedy: checks.Fixf("Compare Patroni's state, log and member list with those on the other database nodes.").
+	Remedy: checks.Fixf("Compare Patroni's state, log and member list across the database nodes.").
 		Inspect("systemctl status patroni\n%s\n%s", showJournalCommand, listMembersCommand),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml"),
@@ -280,7 +280,7 @@ var leaderLockCheck = &checks.Check{
 	Why: "If Patroni cannot renew its leader lock in Consul, PostgreSQL becomes read-only after 30 seconds and no other node takes over. " +
 		"Carbonio then loses access to its databases, although PostgreSQL itself is healthy.",
 	Manual: "curl -s http://svc1.example.com:8008/patroni   # cluster_unlocked, dcs_last_seen",
-	Remedy: checks.Fixf("Check that the node's Consul agent works and that Patroni's Consul token is still valid.").
+	Remedy: checks.Fixf("Check that the local Consul agent works and that Patroni's Consul token is still valid.").
 		Inspect("consul members\njournalctl -u service-discover -n 50\ngrep -A4 ^consul: %s", patroniConfigPath),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("patroni.config.yaml: consul, ttl 30"),
@@ -363,8 +363,8 @@ var timelineCheck = &checks.Check{
 		"node. Each failover starts a new timeline. If two nodes started the same timeline, they contain different data even " +
 		"though replication works.",
 	Manual: manualPatronictl + "history\ncurl -s http://svc1.example.com:8008/history",
-	Remedy: checks.Fixf("If the change was a planned switchover, no action is needed, and the warning ends after 24 hours. " +
-		"Otherwise, check the log on each database node to see why the leader changed.").
+	Remedy: checks.Fixf("Check the log on each database node to see why the leader changed. After a planned switchover, " +
+		"no action is needed, and the warning ends after 24 hours.").
 		Inspect("journalctl -u patroni --since -1day | grep -iE 'promot|demot|lock'"),
 	Sources:    []platform.Source{platform.SourcePolicy.WithDetail("failovers within a day"), platform.SourcePatroniDocs},
 	Phases:     healthPhaseOnly,
@@ -589,10 +589,10 @@ var databaseOwnersCheck = &checks.Check{
 	ID:       "postgres.databases",
 	Title:    "Every Carbonio database is owned by the user of the same name",
 	Headline: checks.Headline{Problem: "a service's database is missing", Repair: "the service's database now exists"},
-	Why: "Files, Tasks and Chats fail without their databases, and so does an upgrade if a database has the wrong owner. " +
+	Why: "Files, Tasks and Chats cannot work without their databases, and an upgrade fails if a database has the wrong owner. " +
 		"Each service changes its own tables during an upgrade, and otherwise logs \"permission denied for database\".",
 	Manual:     manualPsql + "-c 'SELECT datname, pg_get_userbyid(datdba) FROM pg_database'",
-	Remedy:     checks.Fixf("On the leader, change the database's owner to the user that has the same name as the database."),
+	Remedy:     checks.Fixf("On the leader, change the database's owner to the user of the same name."),
 	Sources:    []platform.Source{platform.SourceManualTroubleshooting.WithDetail("databases")},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,

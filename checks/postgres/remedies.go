@@ -97,7 +97,7 @@ func startServerRemedy(node string) checks.Remedy {
 // noFreeConnectionRemedy returns the command that lists the clients of a server on which even a superuser cannot log in.
 // The title of each server process names its user, database and client.
 func noFreeConnectionRemedy(node string) checks.Remedy {
-	return checks.Fixf("Find out which clients hold the connections, and restart the service that uses too many connections.").
+	return checks.Fixf("Find out which clients hold the connections, and restart the service that holds too many.").
 		InspectOn(node, "ps -u %s -o args", postgresUser)
 }
 
@@ -142,8 +142,8 @@ func stopMemberWritesRemedy(member clusterMember) checks.Remedy {
 	return checks.Fixf("Stop Patroni and PostgreSQL on %s, which does not hold the leader lock.", member.Node()).
 		RunOn(member.Node(), "systemctl stop --no-block patroni\n%s", stopPostgres).
 		Then(checks.Fixf(
-			"Back up %s before you start Patroni on that node again, because Patroni discards data that exists only on this node.",
-			dataDir(major)))
+			"Back up %s on %s before you start Patroni there again, because Patroni discards data that the leader lacks.",
+			dataDir(major), member.Node()))
 }
 
 // upgradePatroniRemedy returns the commands that upgrade a member's Patroni, and restart it on a replica.
@@ -160,7 +160,7 @@ func upgradePatroniRemedy(member clusterMember) checks.Remedy {
 	}
 	return checks.Fixf("Upgrade Patroni.").RunOn(node, "%s", upgrade).
 		Then(checks.Fixf("In a maintenance window, stop Patroni, and start it again after a replica has taken over. " +
-			"Do that only while the replica is in sync, because the commits that it lacks are discarded."))
+			"Make sure first that the replica is in sync, because any commits that it lacks will be lost."))
 }
 
 // upgradePostgresRemedy returns the commands that install the newest minor version of a member's PostgreSQL.
@@ -169,7 +169,7 @@ func upgradePostgresRemedy(member clusterMember) checks.Remedy {
 	major := strconv.Itoa(member.majorVersionOrSupported())
 
 	return checks.Fixf("Install the newest minor version of PostgreSQL %s, and restart PostgreSQL. Do that in a maintenance "+
-		"window, because a restart closes all database connections to the node.", major).
+		"window, because a restart closes all client connections.", major).
 		RunOn(node, "%s &&\n%s", upgradePackageCommand("postgresql-"+major, "postgresql"+major+"-server"),
 			patronictl("restart %s %s", member.clusterName(), member.patroniName))
 }

@@ -49,14 +49,14 @@ func (c clusterState) startPatroniRemedy(summary checks.Remedy, node string, sta
 	// A replica that started first would take over, although the last leader may have newer commits.
 	leaders := c.groupByLeadership()
 	if len(leaders.Yes) == 0 && len(leaders.Unseen) == 0 && len(leaders.No) > 0 {
-		return checks.Fixf("No node is the leader, so start Patroni first on the node that was the leader last. Back up %s "+
-			"on the other nodes before you start it there, because Patroni discards commits that the leader lacks.", c.leaderDataDir())
+		return checks.Fixf("The cluster has no leader, so start Patroni on the most recent leader first. On each other node, back up %s "+
+			"before you start Patroni, because Patroni discards commits that the leader lacks.", c.leaderDataDir())
 	}
 
 	isReplica := safecmd.Require(shell.Commandf("test -e %s/standby.signal", c.leaderDataDir()), "this node was not a replica")
 	return summary.RunOn(node, "%s &&\n%s", isReplica, start).
-		Then(checks.Fixf("This starts only a replica. On a former leader, back up %s and then start Patroni yourself, "+
-			"because it discards the commits that the new leader lacks.", c.leaderDataDir()))
+		Then(checks.Fixf("The command above starts Patroni only on a replica. On a former leader, back up %s before you start "+
+			"Patroni manually, because Patroni discards the commits that the new leader lacks.", c.leaderDataDir()))
 }
 
 // resumeFailoverRemedy returns the command that ends the pause, or the check's advice if a member could lose commits.
@@ -128,7 +128,7 @@ func reconcileForkRemedy(leader, replica clusterMember) checks.Remedy {
 		Then(
 			checks.Fixf("Compare the dumps, and add the missing rows on the leader. Then copy the leader's data to %s with "+
 				"patronictl reinit, which deletes that node's data.", replica.Node()),
-			checks.Fixf("Once that node has been reinitialized, uncomment and run this command. It deletes the incorrect "+
-				"failover history, and the leader creates a new one.").
+			checks.Fixf("Once %s has been reinitialized, uncomment and run this command. It deletes the incorrect "+
+				"failover history, and the leader creates a new one.", replica.Node()).
 				RunOn(replica.Node(), "# %s", deleteHistory))
 }

@@ -123,7 +123,7 @@ func judgeLicence(scope checks.Scope, result checks.ProbeResult[licenceParams, l
 	switch {
 	case licence.Expired, hasEndDate && licence.Ends.Before(result.At):
 		finding := licenceCheck.Fail(result, target, "the license has expired").
-			Got("expiration date %s", licence.formatEndDate()).
+			Got("an expiration date of %s", licence.formatEndDate()).
 			CausedBy(checks.LicenceRef())
 		return headline.Mark(finding, "the license has expired", "the license is valid again")
 	case licence.NotYetValid:
@@ -142,7 +142,7 @@ func judgeLicence(scope checks.Scope, result checks.ProbeResult[licenceParams, l
 		return headline.Mark(finding, "more accounts than the license covers", "the license now covers all accounts")
 	case warnsOfTerms && hasEndDate && daysLeft < carbonio.LicenceWarnDaysSetting.Value(scope):
 		finding := licenceCheck.Warn(result, target, "the license expires in %s", checks.CountOf(daysLeft, "day")).
-			Got("expiration date %s", licence.formatEndDate())
+			Got("an expiration date of %s", licence.formatEndDate())
 		return headline.Mark(finding, "the license expires soon", "the license is renewed")
 
 	case licence.Quantity <= 0:

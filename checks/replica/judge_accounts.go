@@ -125,7 +125,7 @@ func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 		if len(others) == 0 {
 			return nil
 		}
-		return checks.Fixf("Create a replica on %s for each of these accounts that needs one. Each "+
+		return checks.Fixf("Create a replica on %s for each listed account that needs one. Each "+
 			"replicated account counts against the license.", others[0]).
 			RunOn(result.Vantage, "%s",
 				fix.AsZextras("carbonio %s setAccountDestination %s 10 accounts %s", params.Command, others[0], accounts))
@@ -138,7 +138,7 @@ func fixWorstAccountsRemedy(result accountsResult) checks.Remedy {
 			"messages. To resume replication, uncomment and run this command.").
 			RunOn(result.Vantage, "# %s", restart)
 	case problemUnavailable, problemStalled:
-		return checks.Fixf("Restart replication for these accounts.").RunOn(result.Vantage, "%s", restart)
+		return checks.Fixf("Restart replication for the affected accounts.").RunOn(result.Vantage, "%s", restart)
 	case problemEqualPriority:
 		return checks.Fixf("Decide which replica should be promoted first. Give that replica the lowest priority number "+
 			"by using the setAccountDestination command of the %s module.", params.Command)
@@ -215,12 +215,18 @@ func (d accountsData) countProblems(problems ...replicaProblem) (int, checks.Tex
 // formatProblemAccounts returns a line for each account, with its problem, destination and lag.
 func formatProblemAccounts(accounts []problemAccount) checks.TextLines {
 	return xslices.Map(accounts, func(account problemAccount) checks.Text {
-		line := checks.Textf("%s: %s", account.Name, problemDescriptions[account.Problem])
-		if account.Destination != "" {
-			line = checks.Textf("%s, on %s", line, account.Destination)
+		description := problemDescriptions[account.Problem]
+		line := checks.Textf("%s is %s", account.Name, description)
+		switch {
+		case account.Destination == "":
+		case account.Problem == problemUnknownDestination:
+			line = checks.Textf("%s is set to replicate to %s, which is not a mailstore", account.Name, account.Destination)
+		default:
+			line = checks.Textf("the replica of %s on %s is %s", account.Name, account.Destination, description)
 		}
+
 		if account.Lag > 0 {
-			line = checks.Textf("%s, %s behind", line, checks.CountOf(int(account.Lag), "change"))
+			line = checks.Textf("%s, with a backlog of %s", line, checks.CountOf(int(account.Lag), "change"))
 		}
 		return line
 	})

@@ -25,7 +25,7 @@ func judgeActivateScript(scope checks.Scope, result checks.LocalResult[activateS
 	schedule := activateScriptCheck.Pass(result, script, "activateReplica is scheduled")
 	if !data.Scheduled {
 		schedule = activateScriptCheck.Warn(result, script,
-			"activateReplica is installed but not scheduled, so new accounts are not replicated")
+			"%s is installed but not scheduled, so new accounts are not replicated", script)
 		if len(configFindings) == 1 && configFindings[0].Status == checks.Pass {
 			schedule = schedule.WithRemedy(scheduleActivateScriptRemedy(data.Files[0]))
 		}
@@ -51,7 +51,7 @@ func judgeActivateScriptConfig(scope checks.Scope, basis checks.Basis, config ac
 	case config.ReadError != "":
 		return activateScriptCheck.Fail(basis, path,
 			"activateReplica cannot read its configuration file %s because %s", path, errortext.Clause(config.ReadError)).
-			WithRemedy(checks.Fixf("Restore the file, or correct its name in the job that runs activateReplica."))
+			WithRemedy(checks.Fixf("Restore the configuration file, or correct its name in the job that runs activateReplica."))
 
 	case config.HasSamplePassword:
 		remedy := checks.Fixf("In %s, set pg_user and pg_password to the credentials stored in Consul.", path).

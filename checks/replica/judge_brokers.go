@@ -51,7 +51,7 @@ func judgeBrokers(scope checks.Scope, result brokersResult) []checks.Finding {
 func judgeBrokerConnection(result brokersResult, broker configuredBroker) (checks.Finding, bool) {
 	if broker.DialError != "" {
 		return brokersCheck.Unknown(result, broker.Address,
-			"the connection to the Kafka broker could not be tested because %s", errortext.Clause(broker.DialError)), true
+			"the connection to the Kafka broker %s could not be tested because %s", broker.Address, errortext.Clause(broker.DialError)), true
 	}
 	if broker.Contact.State == peer.Open {
 		return checks.Finding{}, false

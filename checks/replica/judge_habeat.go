@@ -32,8 +32,8 @@ var grantConsulNodeReadRemedy = checks.Fixf("Create a Consul ACL policy that all
 	Then(
 		checks.Fixf("Show the AccessorID of the agent's default token, which habeat uses.").
 			InspectHere("env -u CONSUL_HTTP_TOKEN consul acl token read -self"),
-		checks.Fixf("Add the habeat policy to the token with that ID. Use the -policy-name and -merge-policies "+
-			"options of consul acl token update, so that the token keeps its other policies."),
+		checks.Fixf("Add the habeat policy to the agent's default token. Run consul acl token update with the AccessorID and the "+
+			"options -policy-name and -merge-policies, so that the token keeps its other policies."),
 		checks.Fixf("If there is no default token, use the anonymous token, whose ID is "+
 			"00000000-0000-0000-0000-000000000002. In that case, any client that can reach a Consul agent can list the nodes."),
 	)
@@ -110,10 +110,11 @@ func judgeLastHabeatRun(result habeatResult, habeat habeatData) checks.Finding {
 
 	if habeat.AnswersPing != nil && !*habeat.AnswersPing {
 		return habeatCheck.Warn(result, habeatLogPath,
-			"habeat has not finished a run for %s and %s is not responding, so a promotion may be in progress",
-			amount.Age(age), habeat.Watched)
+			"habeat has logged no finished run in %s for %s, and %s is not responding, so a promotion may be in progress",
+			habeatLogPath, amount.Age(age), habeat.Watched)
 	}
-	return habeatCheck.Fail(result, habeatLogPath, "habeat last finished a run %s ago, but it should run every 5 minutes", amount.Age(age)).
+	return habeatCheck.Fail(result, habeatLogPath,
+		"according to %s, habeat last finished a run %s ago, but it should run every 5 minutes", habeatLogPath, amount.Age(age)).
 		Want("a run every 5 minutes").
 		CausedBy(habeatCheck.Ref(habeatTimerUnit)).
 		WithRemedy(checks.Fixf("Find out why habeat does not finish its runs.").InspectHere("journalctl -u habeat.service -n 50"))
@@ -126,15 +127,16 @@ func judgeHabeatLock(result habeatResult, habeat habeatData, lock habeatLock) (c
 	age := result.At.Sub(lock.Since)
 	if habeat.AnswersPing == nil {
 		return habeatCheck.Unknown(result, lock.Path,
-			"habeat created a lock file %s ago, but it is unknown whether %s is responding", amount.Age(age), habeat.Watched), true
+			"habeat's lock file %s is %s old, but it is unknown whether %s is responding",
+			lock.Path, amount.Age(age), habeat.Watched), true
 	}
 	if !*habeat.AnswersPing || age <= maxHabeatRunInterval {
 		return checks.Finding{}, false
 	}
 
 	finding := habeatCheck.Fail(result, lock.Path,
-		"habeat has a lock file that is %s old, so it still treats %s as down even though that node is responding",
-		amount.Age(age), habeat.Watched).
+		"the lock file %s is %s old, so habeat still treats %s as down even though that node is responding",
+		lock.Path, amount.Age(age), habeat.Watched).
 		CausedBy(habeatCheck.Ref(habeatTimerUnit), habeatCheck.Ref(habeatLogPath)).
 		WithRemedy(checks.Fixf("Delete the lock file. This command deletes the file only if habeat has not updated it since this check.").
 			RunHere("%s", lock.removalCommand()))
@@ -170,7 +172,8 @@ func judgeHabeatWatchedMailstore(scope checks.Scope, result habeatResult, habeat
 
 	case habeat.Member.QueryError != "":
 		return habeatCheck.Unknown(result, configPath,
-			"could not check whether habeat can find %s in Consul because %s", watched, errortext.Clause(habeat.Member.QueryError)).
+			"could not check whether habeat can find %s, the mailstore named in %s, in Consul because %s",
+			watched, configPath, errortext.Clause(habeat.Member.QueryError)).
 			CausedBy(checks.MeshAgentRef(result.Vantage))
 	case habeat.Member.Alive:
 		return habeatCheck.Pass(result, configPath,
@@ -178,7 +181,8 @@ func judgeHabeatWatchedMailstore(scope checks.Scope, result habeatResult, habeat
 
 	case habeat.AnswersPing == nil:
 		return habeatCheck.Unknown(result, configPath,
-			"habeat does not see %s as alive in Consul, and the node's actual state could not be checked", watched)
+			"habeat does not see %s, the mailstore named in %s, as alive in Consul, and its actual state could not be checked",
+			watched, configPath)
 	case !*habeat.AnswersPing:
 		return habeatCheck.Skip(result, configPath, "%s is not responding, so habeat is expected to promote its accounts", watched)
 	}
@@ -199,9 +203,9 @@ func isFullMailstoreName(scope checks.Scope, name string) bool {
 func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watched string) checks.Finding {
 	configPath := result.Target.Name
 	finding := habeatCheck.Fail(result, configPath,
-		"habeat cannot find %q in Consul or fail over its accounts because that is not the fully qualified "+
-			"name of a mailstore",
-		watched).
+		"%s names %q, which is not the fully qualified name of a mailstore, so habeat cannot find it in Consul "+
+			"or fail over its accounts",
+		configPath, watched).
 		Got("appserver_vmname: %s", watched)
 
 	mailstores := scope.Topology.NodesWith(platform.ComponentMailstore)
@@ -230,10 +234,10 @@ func judgeMailstoreMissingInConsul(result habeatResult, habeat habeatData) check
 	}
 
 	finding := habeatCheck.Fail(result, result.Target.Name,
-		"habeat cannot find %s in Consul, so a single lost ping would fail over all accounts on that mailstore, "+
-			"even if it is still running",
-		habeat.Watched).
-		Got("/v1/agent/members without a token: %s", reply).
+		"habeat cannot find %s, the mailstore named in %s, in Consul, so a single lost ping would fail over "+
+			"all of its accounts even if it is still running",
+		habeat.Watched, result.Target.Name).
+		Got("a request for /v1/agent/members without a token returned %s", reply).
 		Want("%s to be listed as alive", habeat.Watched).
 		WithRemedy(grantConsulNodeReadRemedy)
 	finding = headline.Mark(finding, "mailboxes may fail over too soon", "mailbox failover is safe again")

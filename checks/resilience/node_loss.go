@@ -1,7 +1,6 @@
 package resilience
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -52,8 +51,8 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 		}
 
 		finding := failureToleranceCheck.Warn(p.provenance, node, "%s, %s will stop working", condition, stops.Describe()).
-			Got("stops %s", stops).
-			Want("stops %s, as on a healthy platform", cmp.Or(byDesign.String(), "nothing"))
+			Got("an outage of %s", stops.Describe()).
+			Want("%s, as on a healthy platform", describeExpectedOutage(byDesign))
 		finding = headline.Mark(finding, "one more node failure means an outage", "the platform is redundant again")
 		if extra.Clusters.IsEmpty() || len(p.services.describeFailedNodes()) == 0 && len(p.down) > 0 {
 			finding.Marks.Add(mark.SparesClusters)
@@ -80,6 +79,14 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 		pass = pass.WithEvidence("looked at", "%s", strings.Join(clusters, ", "))
 	}
 	return withLimits(pass, stops)
+}
+
+// describeExpectedOutage returns what a node's loss stops by design, as a noun phrase.
+func describeExpectedOutage(byDesign impact.Stops) string {
+	if description := byDesign.Describe(); description != "" {
+		return "an outage of only " + description
+	}
+	return "no outage"
 }
 
 func (p platformState) reportUnknownLoss(node string, partlyChecked []string) checks.Finding {

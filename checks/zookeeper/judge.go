@@ -239,7 +239,7 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 	var zxids, problems []checks.Text
 	var diverged []ensembleMember
 	for _, member := range reportsZxid.Yes {
-		zxids = append(zxids, checks.Textf("%s: %#x", member.Node(), member.Zxid))
+		zxids = append(zxids, checks.Textf("zxid %#x on %s", member.Zxid, member.Node()))
 		if problem, ok := describeZxidDivergence(member, leader); ok {
 			problems = append(problems, problem)
 			diverged = append(diverged, member)
@@ -337,7 +337,7 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 		finding := registeredBrokersCheck.Warn(e, ensembleTarget,
 			"ZooKeeper lists Kafka %s, but the inventory does not", english.Named("broker", extraIDs)).
 			Got("registered broker IDs: %s", registered).
-			WithRemedy(checks.Fixf("Add these brokers to the [kafka] group in the inventory, or stop them."))
+			WithRemedy(checks.Fixf("Add the extra brokers to the [kafka] group in the inventory, or stop them."))
 		return headline.Mark(finding, "ZooKeeper lists an unknown broker", "ZooKeeper's brokers are all known now")
 	}
 	if e.scope.Topology.Inventory == nil {
@@ -382,7 +382,7 @@ func (e ensembleState) judgeFailureTolerance(summary checks.Cluster) checks.Find
 	remedy := checks.Fixf("Restore the servers that are down before you restart any other server.")
 	finding = finding.
 		Got("%d of %d servers working", len(summary.Able), len(summary.Members)).
-		Want("more than %d", summary.Needs).
+		Want("more than %d working", summary.Needs).
 		WithRemedy(cluster.RunOnMembers(remedy, e.working.No, showStatusCommand(zookeeperUnit)).AsReadOnly())
 	return cluster.CausedByMembers(finding, serverModeCheck, e.working.No).CausedBy(serverModeCheck.Ref(ensembleTarget))
 }
