@@ -156,7 +156,7 @@ var webmailCheck = &checks.Check{
 	ID:       checkid.AccessWebmail,
 	Title:    "Each proxy serves the login page and reaches a mailbox",
 	Headline: checks.Headline{Problem: "webmail requests fail", Repair: "webmail works again"},
-	Why: "Nobody can use webmail unless browsers can load its pages, and the proxy can reach a mailbox. The check " +
+	Why: "Webmail works only if browsers can load its pages and the proxy can reach a mailstore. The check " +
 		"requests the login page, the web client and a path of the mailbox from the proxy's own address, and follows no " +
 		"redirect. It is skipped behind single sign-on, required client certificates or a rule of nginx, and while the " +
 		"mailbox is starting. It also requests the login page by the public name. There, an expired certificate fails, " +
@@ -186,7 +186,7 @@ var directoryCheck = &checks.Check{
 	ID:       "access.directory",
 	Title:    "Each mailstore reaches the outside directories that verify passwords",
 	Headline: checks.Headline{Problem: "a login server is unreachable", Repair: "outside login servers respond again"},
-	Why: "The users of a domain cannot log in while its Active Directory or outside LDAP server is unreachable. The " +
+	Why: "The users of a domain cannot log in while its Active Directory or external LDAP server is unreachable. The " +
 		"fallback to local passwords does not help, because such users rarely have one. The check connects once to each " +
 		"server in zimbraAuthLdapURL, and sends nothing.",
 	Manual: "su - zextras -c 'carbonio prov -l gad -v zimbraAuthMech zimbraAuthLdapURL'\n" +

@@ -86,7 +86,7 @@ func judgeDirectory(result directoryResult, directory outsideDirectory) checks.F
 
 	return finding.Got("%s", faults).
 		Want("a connection to each server in zimbraAuthLdapURL").
-		WithRemedy(checks.Fixf("Start the directory server and let this node reach it, or correct the domain's zimbraAuthLdapURL.").
+		WithRemedy(checks.Fixf("Start the external directory server and make sure that the mailstore can reach it, or correct the domain's zimbraAuthLdapURL.").
 			InspectHere("%s", fix.AsZextras("carbonio prov -l gd %s zimbraAuthLdapURL", directory.Domain)))
 }
 

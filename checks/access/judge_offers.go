@@ -119,7 +119,7 @@ func offerRemedy(protocol clientProtocol, step offerStep) checks.Remedy {
 		return checks.Fixf("Look in the mail log for the reason why Postfix cannot start TLS or SASL.").
 			InspectHere("grep -E 'smtpd.*(warning|fatal):.*(TLS|SASL)' /var/log/carbonio.log | tail -n 5")
 	}
-	return checks.Fixf("Switch TLS and SASL on for Postfix's ports 465 and 587. A restart of the MTA generates these settings again from LDAP.").
+	return checks.Fixf("Enable TLS and SASL on Postfix's ports 465 and 587. Restarting the MTA regenerates these settings from LDAP.").
 		InspectHere("%s", fix.AsZextras("postconf smtpd_tls_security_level smtpd_sasl_auth_enable")).
 		InspectHere("%s", fix.AsZextras("postconf -M submission/inet 465/inet"))
 }

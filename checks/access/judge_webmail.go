@@ -170,7 +170,7 @@ func loginPageRemedy(data webmailData) checks.Remedy {
 
 func unreadablePageRemedy(data webmailData, file string) checks.Remedy {
 	return permissions.Change{Targets: []permissions.Target{data.WebRoot.Or(webRoot)}, Mode: "a+rX", IsRecursive: true}.
-		Remedy(checks.Fixf("Make the web client's files readable, and check that the user zextras may enter every directory above them.")).
+		Remedy(checks.Fixf("Make the web client's files readable, and check that the user zextras can access all their parent directories.")).
 		InspectHere("namei -l %s", file)
 }
 
@@ -204,7 +204,7 @@ func (j webmailJudge) judgeClientFailure() checks.Finding {
 }
 
 var upstreamRemedy = checks.Fixf("Check that nginx's upstream servers are the mailstores, and that their names resolve to the "+
-	"right addresses. Then restart the proxy, which generates its configuration and resolves the names again.").
+	"right addresses. Then restart the proxy, so that it regenerates its configuration and resolves the names again.").
 	InspectHere("grep -rE 'server +[^ ]+:[0-9]+' /opt/zextras/conf/nginx/includes").
 	InspectHere("%s", fix.AsZextras("carbonio prov -l gas mailbox"))
 

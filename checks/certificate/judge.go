@@ -141,7 +141,7 @@ func judgeKey(result certFilesResult, data certFilesData) checks.Finding {
 		return keyCheck.Unknown(result, certFile, "could not read the private key because %s", data.KeyReadErr)
 
 	case data.KeyFormat == formatEncryptedKey:
-		return keyCheck.Fail(result, certFile, "the private key %s has a passphrase", keyFile).
+		return keyCheck.Fail(result, certFile, "the private key %s for %s has a passphrase", keyFile, certFile).
 			WithRemedy(checks.Fixf("Remove the passphrase. The original file is kept as a numbered backup.").
 				RunHere("%s", convertInPlaceCommand(keyFile, kindPrivateKey, shell.Commandf("openssl pkey"))))
 	case data.KeyFormat == formatUnparsableKey:
@@ -296,7 +296,7 @@ func judgeStrength(result certFilesResult, data certFilesData) checks.Finding {
 		case member.Key == "RSA" && member.Bits < 2048:
 			finding = strengthCheck.Fail(result, certFile,
 				"%s has a %d-bit RSA key, but current clients require at least 2048 bits", certFile, member.Bits).
-				Got("RSA, %d bits", member.Bits).
+				Got("a %d-bit RSA key", member.Bits).
 				Want("at least 2048 bits")
 		case !member.Root && (strings.Contains(member.Signature, "SHA1") || strings.Contains(member.Signature, "MD5")):
 			finding = strengthCheck.Fail(result, certFile,

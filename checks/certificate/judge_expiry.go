@@ -21,7 +21,7 @@ type observedCertificate struct {
 // If a CA in the chain has expired, they name that CA.
 func (c observedCertificate) String() string {
 	if c.use == purposeCarbonioCA {
-		return "Carbonio's internal CA"
+		return "Carbonio's internal CA in " + c.target
 	}
 	if c.Ending != "" && c.observedAt.After(c.Until) {
 		return "the CA " + c.Ending + " in the chain of " + c.target

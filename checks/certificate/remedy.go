@@ -82,7 +82,7 @@ func useDomainCertificateRemedy(file deployedFile, name string) checks.Remedy {
 		// zmproxyconfgen would delete the certificate if its name does not belong to a domain with a virtual host.
 		return checks.Fixf("Deploy the certificate that certbot has obtained for %s, which is in %s.", name, path.Dir(file.path))
 	}
-	return checks.Fixf("Make nginx use %s, which is valid for %s. That name must be a virtual host of the domain in the Admin Panel.",
+	return checks.Fixf("Make nginx use %s, which is valid for %s. In the Admin Panel, that hostname must be listed as a virtual host of the domain.",
 		file.path, name).
 		RunHere("%s", configureProxyCommand)
 }

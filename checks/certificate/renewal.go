@@ -274,8 +274,8 @@ func (n nodeCertificates) judgeRenewal(result checks.LocalResult[renewalData]) c
 		finding = renewalCheck.Warn(result, node, "certbot has failed to renew the certificate for %s", namesOf(failed)).
 			WithEvidence("last attempt", "%s, for %s", formatDate(first.FailedAt), first.Name)
 		finding.ErrorLines = first.ErrorLines.Shown()
-		correct = checks.Fixf("Correct the cause of certbot's error. For an HTTP challenge, each name of the certificate must lead " +
-			"from the Internet to this proxy's port 80.")
+		correct = checks.Fixf("Correct the cause of certbot's error. For an HTTP challenge, port 80 of this proxy must be reachable " +
+			"from the Internet under every name in the certificate.")
 	case finding.Status == checks.Pass:
 		finding = renewalCheck.Warn(result, node,
 			"certbot has not renewed the certificate for %s in time, and no error was found in its log", namesOf(overdue))

@@ -66,5 +66,5 @@ func asCauseOfService(finding checks.Finding, service certPurpose) checks.Findin
 	finding.Units = []string{unit}
 	finding.ExplainsUnits = true
 	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).
-		Then(checks.Fixf("When the files are correct, restart %s.", unit)))
+		Then(checks.Fixf("When the certificate and key files are correct, restart %s.", unit)))
 }

@@ -81,6 +81,17 @@ func (a dnsAnswer) describe() string {
 	return failure
 }
 
+// describeFrom is like describe, but also names the server, as in "NXDOMAIN from 10.0.0.53".
+func (a dnsAnswer) describeFrom(server string) string {
+	switch {
+	case a.Rcode != "" && !a.InvalidName:
+		return a.describe() + " from " + server
+	case a.Contact.State == peer.NoResponse && !a.Truncated:
+		return "no reply from " + server + " in time"
+	}
+	return "no answer from " + server + ", because " + a.describe()
+}
+
 func (a dnsAnswer) describeValues() string {
 	text := cmp.Or(strings.Join(a.Values, ", "), "an empty answer")
 	if a.OmittedValues > 0 {

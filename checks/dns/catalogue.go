@@ -205,7 +205,7 @@ var spfCheck = &checks.Check{
 	ID:       "dns.spf",
 	Title:    "The mail domain has one valid SPF record",
 	Headline: checks.Headline{Problem: "no valid SPF record covers this server", Repair: "the SPF record is valid now"},
-	Why: "Receivers are more likely to treat mail as forged if the domain's SPF record is missing, invalid or omits the sender. " +
+	Why: "Receivers are more likely to treat mail as forged if the domain's SPF record is missing, is invalid or does not list the sending server. " +
 		"Before a single server is installed, the record must also allow its public address, unless relay_host is set.",
 	Manual: "host -t TXT example.com",
 	Remedy: exampleSPFRemedy(exampleDomain),

@@ -276,11 +276,11 @@ func judgeDKIMRecord(result dkimResult, domain string, data dkimData) checks.Fin
 		answer := data.Answers[server]
 		switch {
 		case !answer.isConclusive():
-			lastFailure = server + ": " + answer.describe()
+			lastFailure = answer.describeFrom(server)
 			continue
 		case len(answer.Values) == 0:
 			finding := dkimCheck.Warn(result, domain, "%s has no TXT record, so receivers cannot verify DKIM signatures", name).
-				Got("%s: %s", server, answer.describe()).
+				Got("%s", answer.describeFrom(server)).
 				WithRemedy(showRecord)
 			return headline.Mark(finding, "the DKIM record is missing from DNS", "the DKIM record is now in DNS")
 		case len(answer.Values) > 1:

@@ -82,7 +82,7 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 	for _, result := range v.externalNames {
 		data, _ := result.Data()
 		for _, answer := range data.Failures {
-			evidence = append(evidence, checks.Textf("%s from %s: %s", answer.Name, result.Target.Name, answer.describe()))
+			evidence = append(evidence, checks.Textf("for %s, %s", answer.Name, answer.describeFrom(result.Target.Name)))
 		}
 	}
 

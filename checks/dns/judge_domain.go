@@ -343,7 +343,7 @@ func (v probingNode) judgePolicyRecord(kind mailPolicyRecordKind, domain, want s
 		problem, unresolved := kind.evaluate(v, name, records[0])
 		switch {
 		case problem.String() != "":
-			return check.Warn(basis, domain, "the %s record of %s %s", kind.label, name, problem).Got("%s", evidence)
+			return check.Warn(basis, domain, "the %s record of %s %s", kind.label, strings.TrimPrefix(name, "_dmarc."), problem).Got("%s", evidence)
 		case v.resolvesFromHostsFile(unresolved.Type, unresolved.Name):
 			subject := fmt.Sprintf("the %s record's reference to %s", kind.label, unresolved.Name)
 			return v.unansweredFinding(check, domain, unresolved, subject).Got("%s", evidence)

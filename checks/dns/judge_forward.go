@@ -285,7 +285,7 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 
 	if xslices.All(listed, isOnInterface) && v.looksTranslated(node, withAddress) {
 		finding := hostsFileAgreementCheck.Warn(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
-			Got("/etc/hosts: %s\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
+			Got("%s in /etc/hosts\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
 			Want("the same address in /etc/hosts and in DNS").
 			WithRemedy(natRemedy(node)).
 			CausedBy(forwardLookupCheck.Ref(node.Name))
@@ -296,7 +296,7 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	}
 
 	return hostsFileAgreementCheck.Fail(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
-		Got("/etc/hosts: %s\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
+		Got("%s in /etc/hosts\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
 		Want("the same address in /etc/hosts and in DNS").
 		WithRemedy(compareWithHostsRemedy(node)).
 		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name), checks.HostsDuplicateRef(node.Name))
@@ -320,7 +320,7 @@ func judgeForwardLookupConsistency(topology platform.Topology, vantages []probin
 			replies, basis := v.repliesTo("A", node.Name)
 			if len(replies) > 0 && v.judgeForwardLookup(node, replies, basis).Status == checks.Pass {
 				distinctAnswers[strings.Join(replies[0].Values, ", ")] = true
-				evidence = append(evidence, v.Vantage+": "+replies[0].describe())
+				evidence = append(evidence, replies[0].describe()+" on "+v.Vantage)
 				bases = append(bases, basis)
 			}
 		}

@@ -87,8 +87,8 @@ func judgeBrokenRoute(node platform.Node, route observedRoute) checks.Finding {
 
 	remedy := checks.Fixf("Make sure that /etc/hosts on %s has the address %s for %s.", mta, node.Address, node.Name)
 	if route.UsesDNS {
-		remedy = checks.Fixf("Make Postfix take the mailstore's address from /etc/hosts, which must have %s for %s. "+
-			"Or make the resolvers return that address (split DNS). Postfix then retries automatically.", node.Address, node.Name).
+		remedy = checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and use this command to make Postfix read that file. "+
+			"Alternatively, make the resolvers return that address (split DNS). Postfix then retries automatically.", node.Address, node.Name).
 			RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaLmtpHostLookup native", mta))
 	}
 

@@ -169,8 +169,8 @@ func (r resolverState) isBlockedByOwnFirewall() bool {
 }
 
 func blockedResolversRemedy(servers []string) checks.Remedy {
-	return checks.Fixf("Allow outgoing DNS (53/udp and 53/tcp) to %s in the firewall of this node, of its network or of the "+
-		"provider. If that firewall blocks all outgoing traffic, also allow 80/tcp, 443/tcp, 123/udp and, for mail, 25/tcp.", servers).
+	return checks.Fixf("Allow outgoing DNS (53/udp and 53/tcp) to %s in the node's firewall, the network's firewall and the "+
+		"provider's firewall. If a firewall blocks all outgoing traffic, also allow 80/tcp, 443/tcp, 123/udp and, for mail, 25/tcp.", servers).
 		Then(checks.Fixf("If no firewall is in the way, repair the resolver, or set another one in the network configuration.").
 			InspectHere("%s", showResolvers))
 }
@@ -242,9 +242,9 @@ func (r resolverState) mayNeedDefaultRoute() bool {
 func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency time.Duration) checks.Finding {
 	server := resolver.Target.Name
 	latency := resolver.medianLatency
-	evidence := checks.Textf("%s (median of %d)", latency, resolver.conclusiveCount)
+	evidence := checks.Textf("a median of %s for %s", latency, checks.CountOf(resolver.conclusiveCount, "answer"))
 	if failures := resolver.describeFailureCounts(); len(failures) > 0 {
-		evidence = checks.Textf("%s; %s", evidence, checks.JoinTexts(failures, ", "))
+		evidence = checks.Textf("%s, and %s", evidence, checks.JoinTexts(failures, ", "))
 	}
 
 	basis := resolver.Proof().AcceptPartial()
@@ -270,8 +270,8 @@ func judgeResolverLatency(resolver resolverState, maxLatency, typicalLatency tim
 		}
 	}
 
-	remedy := checks.Fixf("Measure the round-trip time to the resolver. If the resolver is far away, use %s to "+
-		"configure a closer one as the first resolver.", networkTool).
+	remedy := checks.Fixf("Measure the round-trip time to the resolver. If it is far away, use %s to "+
+		"put a closer one first in the list.", networkTool).
 		InspectHere("ping -c 3 %s", server)
 	if isLoopbackAddress(server) {
 		remedy = checks.Fixf("This resolver runs on the node and forwards the queries. Find out which servers it uses, and "+
@@ -370,7 +370,8 @@ func (r resolverState) describeFailure() checks.Text {
 	return checks.Textf("returns %s for every query", first.Rcode)
 }
 
-// describeFailureCounts returns how many queries failed for each reason, in texts such as "timeout for 3 of 36 queries".
+// describeFailureCounts returns how many queries failed for each reason, in texts such as
+// `the error "timeout" for 3 of 36 queries`.
 func (r resolverState) describeFailureCounts() []checks.Text {
 	counts := map[string]int{}
 	for _, answer := range r.answers {
@@ -380,6 +381,6 @@ func (r resolverState) describeFailureCounts() []checks.Text {
 	}
 
 	return xslices.Map(slices.Sorted(maps.Keys(counts)), func(reason string) checks.Text {
-		return checks.Textf("%s for %d of %d queries", reason, counts[reason], len(r.answers))
+		return checks.Textf("the error \"%s\" for %d of %d queries", reason, counts[reason], len(r.answers))
 	})
 }

@@ -331,9 +331,9 @@ func (e expectedPTR) remedy(address string) checks.Remedy {
 	remedy := checks.Fixf("On the DNS server, set the PTR record of %s to %s.", address, e.name)
 	switch {
 	case e.name == "":
-		remedy = checks.Fixf("Ask the provider of the address to set the PTR record of %s to the server's full public name.", address)
+		remedy = checks.Fixf("Ask your hosting or Internet provider to set the PTR record of %s to the server's full public name.", address)
 	case isPublicAddress(address):
-		remedy = checks.Fixf("Ask the provider of the address to set the PTR record of %s to %s.", address, e.name)
+		remedy = checks.Fixf("Ask your hosting or Internet provider to set the PTR record of %s to %s.", address, e.name)
 	}
 	return remedy.Then(verifyHereRemedy("PTR", address))
 }

@@ -104,7 +104,7 @@ func (v probingNode) hostnameRecordRemedy() checks.Remedy {
 		return checks.Fixf("Give this machine a name in your public domain, unless you have an internal DNS server for %s.", parentOf(name)).
 			Then(remedy)
 	case v.setup.isDomainGuessed() && !v.isConfirmedByMX(v.setup.domain.Value):
-		return checks.Fixf("Confirm that %s is your domain, which is only a guess. If it is your provider's, skip the rest and "+
+		return checks.Fixf("Confirm that %s is your domain, because that is only a guess. If it is your provider's, ignore the next steps and "+
 			"give this machine a name in your domain.", parentOf(name)).
 			Then(remedy)
 	}

@@ -33,12 +33,12 @@ func lookupCommand(recordType, name string) shell.Command {
 
 // verifyRemedy returns the step that queries a record on any machine after it has been changed.
 func verifyRemedy(recordType, name string) checks.Remedy {
-	return checks.Fixf("Then verify the record.").Inspect("%s", lookupCommand(recordType, name))
+	return checks.Fixf("Then verify the DNS record.").Inspect("%s", lookupCommand(recordType, name))
 }
 
 // verifyHereRemedy is like verifyRemedy for a record that only the node's own resolvers may have.
 func verifyHereRemedy(recordType, name string) checks.Remedy {
-	return checks.Fixf("Then verify the record.").InspectHere("%s", lookupCommand(recordType, name))
+	return checks.Fixf("Then verify the DNS record.").InspectHere("%s", lookupCommand(recordType, name))
 }
 
 func addARecordRemedy(name, address string) checks.Remedy {
@@ -84,7 +84,7 @@ func (v probingNode) withMXRecord(advice checks.Remedy, domain string) checks.Re
 // confirmGuessRemedy returns the step that comes before any advice for a guessed mail domain.
 // An installed node must keep its name, and the names of several nodes are not changed for a mail domain.
 func (v probingNode) confirmGuessRemedy(domain string) checks.Remedy {
-	const confirm = "Confirm the mail domain, because %s is only a guess from the hostname. If it is wrong, skip the rest and "
+	const confirm = "Confirm the mail domain, because %s is only a guess from the hostname. If the guess is wrong, ignore the next steps and "
 
 	switch {
 	case v.topology.Inventory != nil:
@@ -121,20 +121,20 @@ func (v probingNode) spfRemedy(domain string) checks.Remedy {
 	}
 
 	terms := xslices.Map(v.sendingAddresses(), func(address string) shell.Command { return shell.Commandf("%s", spfTermFor(address)) })
-	return checks.Fixf(publish+"Use this record if only this server and the MX hosts send mail.").
+	return checks.Fixf(publish+"Use the following record if only this server and the MX hosts send mail.").
 		Run(`# %s. IN TXT "v=spf1 mx %s -all"`, domain, shell.Join(" ", terms...)).AsText().
 		Then(verifyRemedy("TXT", domain))
 }
 
 func exampleSPFRemedy(domain string) checks.Remedy {
 	return checks.Fixf("On the DNS server, publish one SPF record that lists every server that sends mail for the domain. "+
-		"Use this record if only the MX hosts send mail.").
+		"Use the following record if only the MX hosts send mail.").
 		Run(`# %s. IN TXT "v=spf1 mx -all"`, domain).AsText().
 		Then(verifyRemedy("TXT", domain))
 }
 
 func dmarcRemedy(domain string) checks.Remedy {
-	return checks.Fixf("On the DNS server, publish one DMARC record. Start with this one, and change its policy to "+
+	return checks.Fixf("On the DNS server, publish one DMARC record. Start with the following record, and change its policy to "+
 		"quarantine when the reports show that all your mail passes SPF or DKIM.").
 		Run(`# _dmarc.%s. IN TXT "v=DMARC1; p=none; rua=mailto:postmaster@%[1]s"`, domain).AsText().
 		Then(verifyRemedy("TXT", "_dmarc."+domain))

@@ -299,7 +299,7 @@ func firstDifferingReply(replies []resolverReply) int {
 	return slices.IndexFunc(replies, func(r resolverReply) bool { return !slices.Equal(r.Values, replies[0].Values) })
 }
 
-// formatReplies returns one line for each reply, with the resolver's address and its answer.
+// formatReplies returns one line for each reply, with the answer and the resolver's address.
 func formatReplies(replies []resolverReply) string {
-	return strings.Join(xslices.Map(replies, func(r resolverReply) string { return r.server + ": " + r.describe() }), "\n")
+	return strings.Join(xslices.Map(replies, func(r resolverReply) string { return r.describeFrom(r.server) }), "\n")
 }

@@ -45,9 +45,9 @@ func judgeBackends(target string, results []backendsResult) checks.Finding {
 	}
 
 	if problems := data.describeMixedCertificates(complete[0].At, name); problems != "" {
-		showCertificate := checks.Fixf("Check the deployed certificate on each of these nodes, and replace it if it is invalid.").
+		showCertificate := checks.Fixf("Check the deployed certificate on each node behind the load balancer, and replace any that is invalid.").
 			Inspect("%s", fix.AsZextras("zmcertmgr viewdeployedcrt"))
-		finding := backendsCheck.Warn(basis, target, "the nodes behind %s present different certificates, and %s", name, problems).
+		finding := backendsCheck.Warn(basis, target, "the nodes behind %s present different certificates, and %s", target, problems).
 			Want("a valid certificate on each node").
 			WithRemedy(showCertificate)
 		return headline.Mark(finding, "the proxies' certificates differ", "the proxies' certificates match again")

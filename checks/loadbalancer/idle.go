@@ -135,7 +135,7 @@ func judgeIdleTimeout(result idleTimeoutResult) checks.Finding {
 		return idleTimeoutCheck.Warn(result, target,
 			"the load balancer closes idle connections to %s after %s, but %s keeps direct connections open for longer",
 			target, amount.Period(public.OpenFor), data.Backend).
-			Got("%s", public.OpenFor).
+			Got("%s", amount.Period(public.OpenFor)).
 			Want("30 minutes")
 	}
 	return idleTimeoutCheck.Skip(result, target,

@@ -198,7 +198,7 @@ func judgeProxyProtocol(name string, results []serviceResult) checks.Finding {
 		return proxyProtocolCheck.Fail(checks.Combine(withHeader...), name,
 			"the load balancer for %s is sending an unexpected PROXY header to the backends on %s",
 			name, english.Named("port", portsWithHeader)).
-			Got("%s (reply without a request)", firstReply).
+			Got("the reply \"%s\" before any request was sent", firstReply).
 			Want("no PROXY header")
 	case len(clean) > 0:
 		return proxyProtocolCheck.Pass(checks.Combine(clean...), name,

@@ -153,7 +153,7 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 			"could not check whether %s forwards WebSocket connections, because they also fail directly on the proxies", target).
 			CausedBy(messageDispatcherCauses(scope)...)
 	}
-	return finding.Got("it %s", data.describeResponse()).Want("HTTP 101, and a reply to a ping")
+	return finding.Got("a server that %s", data.describeResponse()).Want("HTTP 101, and a reply to a ping")
 }
 
 // messageDispatcherCauses returns references to the findings that would explain a failure of the message dispatcher.

@@ -49,9 +49,9 @@ func judgeContentFilter(result checks.LocalResult[contentFilterData]) []checks.F
 		safecmd.Backup("/opt/zextras/common/conf/main.cf"),
 		fix.AsZextras("/opt/zextras/libexec/configrewrite amavis mta"),
 		shell.Commandf("/opt/zextras/common/sbin/postfix reload"))
-	remedy := checks.Fixf("Make configd write Postfix's configuration again. That undoes manual changes of the settings "+
-		"that LDAP holds.").RunHere("%s", rewrite).
-		Then(checks.Fixf("If the parameter stays empty, find out why configd cannot run postconf.").
+	remedy := checks.Fixf("Regenerate Postfix's configuration with configd. This overwrites manual changes to the settings "+
+		"that are stored in LDAP.").RunHere("%s", rewrite).
+		Then(checks.Fixf("If content_filter stays empty, find out why configd cannot run postconf.").
 			InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, contentFilterParameter)))
 
 	finding := filtersCheck.Warn(result, checks.ServiceTarget(contentFilterParameter, mta),

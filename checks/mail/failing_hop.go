@@ -187,8 +187,8 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case isLoop(h.reason):
 		return loopRemedy
 	case h.isAtPublicAddress(scope):
-		return checks.Fixf("Make Postfix take the mailstore's address from /etc/hosts, which must have %s for %s. "+
-			"Or make the resolvers return that address (split DNS). %s", findNode(scope, hop).Address, hop.Name, outlook).
+		return checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and use this command to make Postfix read that file. "+
+			"Alternatively, make the resolvers return that address (split DNS). %s", findNode(scope, hop).Address, hop.Name, outlook).
 			RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaLmtpHostLookup native", mta))
 	}
 

@@ -145,6 +145,6 @@ func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
 		return fix.AsZextras("carbonio prov mcf -zimbraMtaRestriction %s", list.Restriction+" "+list.Entry)
 	})
 
-	return checks.Fixf("Disable this blocklist on all MTAs until it works again.").
+	return checks.Fixf("Disable the failing blocklist on all MTAs until it works again.").
 		RunOn(node, "%s", safecmd.Chain(commands...))
 }

@@ -78,7 +78,7 @@ func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailF
 	}
 
 	finding := filtersCheck.Fail(basis, target,
-		"%s at %s %s, but Postfix needs it to process mail", daemon.name, target, filter.Contact).
+		"%s at %s %s, although Postfix needs it to process mail", daemon.name, target, filter.Contact).
 		Want("a response")
 	finding = headline.Unit(daemon.unit).Mark(finding, "does not respond", "responds again")
 	if filter.State == peer.WrongProtocol {

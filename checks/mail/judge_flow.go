@@ -30,7 +30,7 @@ func judgeMailFlow(result checks.ProbeResult[testaccount.Account, testDeliveryDa
 		return mailFlowCheck.UnknownFromProbe(result, mta)
 	case delivery.OpenErr != checks.ProbeError{}:
 		return mailFlowCheck.Unknown(result, mta,
-			"no test message was sent because the mailbox could not be opened (%s)", delivery.OpenErr)
+			"no test message was sent through %s because the test mailbox could not be opened (%s)", mta, delivery.OpenErr)
 
 	case delivery.Refusal != "":
 		finding := mailFlowCheck.Fail(result, mta, "%s refused a message for the test mailbox", mta).

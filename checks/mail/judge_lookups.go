@@ -64,7 +64,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 		return ldapLookupsCheck.Fail(result, mta,
 			"Postfix on %s does not find the owner of an address in %s, so it refuses the mail of users outside mynetworks", mta, data.Domain).
 			Got("no result from %s", ownersParameter).
-			WithRemedy(checks.Fixf("Make sure that this parameter names Carbonio's table ldap-slm.cf. If that was edited, a restart writes it again.").
+			WithRemedy(checks.Fixf("Make sure that the Postfix parameter below refers to Carbonio's lookup table ldap-slm.cf. If that file was edited, restarting Postfix regenerates it.").
 				InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, ownersParameter)).
 				Then(postfixDaemon.restartRemedy(scope.Vantage(mta).OS))).
 			Shows(userservice.MailClients.Broken(evidence).Through(platform.ComponentMTA, mta), userservice.OutgoingMail.Degraded(evidence))
@@ -109,7 +109,7 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 	}
 
 	evidence := xslices.Map(data.ClosedPaths, func(closed closedPath) string {
-		return fmt.Sprintf("%s: owner %s, group %s, mode %s", closed.Path, closed.Owner, closed.Group, closed.Mode)
+		return fmt.Sprintf("%s with owner %s, group %s and mode %s", closed.Path, closed.Owner, closed.Group, closed.Mode)
 	})
 	remedy := openTablesRemedy(system, data)
 
@@ -140,10 +140,10 @@ func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, dat
 			Shows(incomingMail.degraded("Postfix does not find a mailbox")...)
 	}
 
-	remedy := checks.Fixf("Make sure that these parameters name Carbonio's LDAP tables.").
+	remedy := checks.Fixf("Make sure that the Postfix parameters below refer to Carbonio's LDAP lookup tables.").
 		InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.MissingFrom)).
-		Then(checks.Fixf("If they do, restore the right of %s to read domains and accounts, in the access rules (olcAccess) "+
-			"of the LDAP server. If the tables were edited, a restart writes them again.", postfixBindDN)).
+		Then(checks.Fixf("If the Postfix parameters are correct, change the LDAP server's access rules (olcAccess) so that %s can read "+
+			"domains and accounts. If Postfix's lookup tables were edited, restarting Postfix regenerates them.", postfixBindDN)).
 		Then(postfixDaemon.restartRemedy(system))
 	return finding.Got("no result from %s", strings.Join(data.MissingFrom, ", ")).
 		Want("the entry that \"carbonio prov -l\" finds").
@@ -152,8 +152,8 @@ func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, dat
 
 // openTablesRemedy returns the remedy that lets Postfix's group read the closed tables.
 func openTablesRemedy(system checks.OS, data ldapLookupData) checks.Remedy {
-	sentence := checks.Fixf("Let the group %s read the tables, and restart Postfix. The tables hold a password, so do not "+
-		"open them to everybody.", data.MailGroup)
+	sentence := checks.Fixf("Give the group %s read access to Postfix's LDAP lookup tables, and restart Postfix. These files "+
+		"contain a password, so do not make them world-readable.", data.MailGroup)
 
 	directories := permissions.Change{Mode: "go+x"}
 	files := permissions.Change{Group: data.MailGroup, Mode: "g+r"}

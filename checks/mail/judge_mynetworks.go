@@ -66,7 +66,7 @@ func judgeTrustedClients(scope checks.Scope, basis checks.LocalResult[mynetworks
 	finding := openRelayCheck.Skip(basis, mta, "the open relay test for %s must run on a machine outside mynetworks", mta)
 	if len(problems) > 0 {
 		finding = withOtherProblems(openRelayCheck.Warn(basis, mta, "%s", problems[0]), problems[1:]).
-			Want("the platform's nodes, and no strangers").
+			Want("only the platform's own nodes").
 			WithRemedy(advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected)).Or(advice))
 	}
 	if isMissing && len(problems) == 1 {

@@ -326,7 +326,7 @@ func (q queueData) formatQueues() checks.TextLines {
 	for _, name := range []string{maildropQueueName, incomingQueueName, activeQueueName, deferredQueueName, holdQueueName} {
 		if tally := q.Queues[name]; tally.Messages > 0 {
 			oldest := checks.Amount(tally.Oldest.Format("2006-01-02 15:04"))
-			lines = append(lines, checks.Textf("%s: %s, oldest from %s UTC", name, checks.CountOf(tally.Messages, "message"), oldest))
+			lines = append(lines, checks.Textf("%s in the %s queue, dating back to %s UTC", checks.CountOf(tally.Messages, "message"), name, oldest))
 		}
 	}
 

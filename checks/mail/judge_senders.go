@@ -143,9 +143,9 @@ func burstRemedy(account, logPath string) checks.Remedy {
 	return checks.Fixf("Find out whether the account's owner meant to send this mail. This command shows its latest logins and messages.").
 		InspectHere("zgrep -hiF -e 'sasl_username=%s' -e 'from=<%s>' %s | sort | tail -n 20", user, account, logs).
 		Then(
-			checks.Fixf("If not, lock the account with this command, and change its password before you unlock it.").
+			checks.Fixf("If the owner did not send the mail, lock the account with this command, and change its password before you unlock it.").
 				RunHere("%s", fix.AsZextras("carbonio prov ma %s zimbraAccountStatus locked", account)),
-			checks.Fixf("If it is a newsletter, add a waiver for %s with the account as its target.", sendersCheck.ID))
+			checks.Fixf("If the mail is a newsletter, add a waiver for %s with the account as its target.", sendersCheck.ID))
 }
 
 // judgeQuietSenders returns the finding for an MTA on which no account is known to have exceeded the limit.

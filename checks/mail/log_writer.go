@@ -199,12 +199,12 @@ func judgeLogWriters(scope checks.Scope, observations checks.Observations) []che
 
 		mta := result.Target.Name
 		reason, remedy := log.describeCause()
-		finding := trafficCheck.Warn(result, checks.ServiceTarget("log", mta), "Postfix's lines do not reach %s %s", log.Path, reason).
+		finding := trafficCheck.Warn(result, checks.ServiceTarget("log", mta), "Postfix's log messages are not being written to %s %s", log.Path, reason).
 			WithRemedy(remedy.OnNode(mta))
 		finding = headline.Mark(finding, "the mail log is not being written", "the mail log is written again")
 		finding.Marks.AddFailures(mark.Attempts{logWriting: result.At})
 		if age := result.At.Sub(log.LastLine); !log.LastLine.IsZero() && age >= time.Minute {
-			finding = finding.Got("the last Postfix line is %s old", amount.Age(age))
+			finding = finding.Got("no message from Postfix for %s", amount.Age(age))
 		}
 		if log.Cause == logCauseFullDisk {
 			finding = finding.CausedBy(checks.FreeSpaceRef("/var/log"), checks.FreeSpaceRef("/var"), checks.FreeSpaceRef("/"))

@@ -175,7 +175,7 @@ func TestLookups(t *testing.T) {
 		"healthy":      {func(*lookupMTA) {}, checks.Pass, findsAll},
 		"LDAP is down": {func(m *lookupMTA) { m.isLDAPDown = true }, checks.Fail, "cannot query LDAP"},
 
-		"a table has lost its group": {loseGroup, checks.Fail, "ldap-vmd.cf: owner zextras, group zextras, mode 0640"},
+		"a table has lost its group": {loseGroup, checks.Fail, "ldap-vmd.cf with owner zextras, group zextras and mode 0640"},
 		"a table that may be empty is closed": {
 			func(m *lookupMTA) { m.setTable("canonical", postfixID, 0o600) }, checks.Fail,
 			guardedChange("/opt/zextras/conf/ldap-canonical.cf", "postfix", "g+r"),

@@ -484,7 +484,7 @@ var filtersCheck = &checks.Check{
 	ID:       checkid.MailFilters,
 	Title:    "The mail filters respond",
 	Headline: checks.Headline{Problem: "a mail filter does not respond", Repair: "the mail filters work again"},
-	Why: "While amavis, OpenDKIM or a milter does not respond, mail waits in the queue or is refused. " +
+	Why: "If amavis, OpenDKIM or a milter does not respond, mail waits in the queue or is refused. " +
 		"Each filter can be disabled, so only the filters with a TCP port in the Postfix configuration are tested. " +
 		"That includes the filters that a FILTER action in an access table names. " +
 		"The check warns if content_filter is empty although LDAP enables amavis with its spam or virus scan.",
@@ -511,7 +511,7 @@ var mailstoreCheck = &checks.Check{
 	ID:       "mail.mailstore",
 	Title:    "The mailstore can receive, save and send mail",
 	Headline: checks.Headline{Problem: "the mailbox cannot store some mail", Repair: "the mailbox stores mail again"},
-	Why: "A mailbox that cannot save or send messages still reports that it is healthy, while its users get or send no mail. " +
+	Why: "A mailstore that cannot save or send messages still reports that it is healthy, although its users cannot receive or send mail. " +
 		"The check tests whether the user zextras can write to the message store. It names a system account as a recipient " +
 		"to the LMTP server, and greets the SMTP servers through which webmail sends. It sends no message.",
 	Manual: "su - zextras -c 'test -w " + storeDir + "/incoming && test -w " + storeDir + "/0 && echo writable'\n" +

@@ -205,7 +205,7 @@ func judgePolicyService(basis checks.Basis, system checks.OS, mta string, servic
 		Shows(incomingMail.brokenAt(mta, "a policy service does not respond")...)
 	if daemon := service.daemon(); daemon.unit != "" {
 		finding = finding.CausedBy(checks.UnitRef(daemon.unit, mta)).
-			WithRemedy(daemon.restartRemedy(system).Then(checks.Fixf("If you no longer use this policy service, remove it from the Postfix restrictions.")))
+			WithRemedy(daemon.restartRemedy(system).Then(checks.Fixf("If you no longer use the policy service, remove it from the Postfix restrictions.")))
 	}
 	return finding
 }

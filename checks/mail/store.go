@@ -257,6 +257,6 @@ func judgeStore(result checks.LocalResult[storeData]) checks.Finding {
 func closedStoreRemedy(data storeData) checks.Remedy {
 	change := permissions.Change{Targets: data.Closed, Owner: storeUser, Group: storeUser, Mode: "u+rwX", IsRecursive: true}
 
-	return change.Remedy(checks.Fixf("Give the message store back to the user zextras, unless its disk is not mounted. " +
-		"For NFS, do that on the file server. Postfix then retries the deferred mail."))
+	return change.Remedy(checks.Fixf("Check that the message store's disk is mounted, and then make the user zextras the owner of the store. " +
+		"For NFS, change the owner on the file server. Postfix then retries the deferred mail."))
 }

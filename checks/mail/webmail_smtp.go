@@ -297,8 +297,8 @@ func (j smtpRouteJudge) remedy(server smtpServer) checks.Remedy {
 			"sidecar leads to Postfix, and its log shows why it fails.").
 			InspectHere("journalctl -u carbonio-mailbox-sidecar -n 20")
 	case leadsToMTA && j.Port != usualPort && !server.IsUnknownName && len(j.Servers) == 1:
-		return checks.Fixf("Set zimbraSmtpPort to %s, which leads to Postfix, unless you run another server on port %s. "+
-			"The mailbox tries again after a minute.", strconv.Itoa(usualPort), strconv.Itoa(j.Port)).
+		return checks.Fixf("Set zimbraSmtpPort to %s so that webmail sends through Postfix, unless you run another SMTP server on port %s. "+
+			"The mailstore tries again after a minute.", strconv.Itoa(usualPort), strconv.Itoa(j.Port)).
 			RunHere("%s", fix.AsZextras("carbonio prov %s %s zimbraSmtpPort %s", modify, owner, strconv.Itoa(usualPort))).
 			Or(advice)
 	}

@@ -50,8 +50,8 @@ func tlsRemedy(role hopRole) checks.Remedy {
 			InspectHere("%s", showParameters("smtp_tls_policy_maps", "smtp_tls_security_level"))
 	case rolePostfix, roleFilter, roleInternal, roleMailstoreRoute:
 	}
-	return checks.Fixf("Set zimbraMtaSmtpTlsSecurityLevel (smtp_tls_security_level) to may, because it applies to every server "+
-		"and filter. In smtp_tls_policy_maps, demand TLS only from servers that offer it, such as a relay host.").
+	return checks.Fixf("Set zimbraMtaSmtpTlsSecurityLevel (smtp_tls_security_level) to \"may\", because the setting applies to every server "+
+		"and filter. In smtp_tls_policy_maps, require TLS only for servers that offer it, such as a relay host.").
 		InspectHere("%s", showParameters("smtp_tls_security_level", "smtp_tls_policy_maps"))
 }
 

@@ -161,7 +161,7 @@ var gatewayCheck = &checks.Check{
 		"to other domains. The check fails only if network.outbound cannot reach a required service because of the " +
 		"route. A node that uses a proxy, a local mirror and a mail relay does not need one.",
 	Manual: "ip route get 192.88.99.1\nip neigh",
-	Remedy: checks.Fixf("In the node's network configuration, add a default route through the gateway of its network.").
+	Remedy: checks.Fixf("In the node's network configuration, add a default route through the local gateway.").
 		InspectHere("ip -br addr\nip route"),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network")},
 	Probes:  []checks.AnyProbe{defaultRouteProbe},

@@ -111,7 +111,7 @@ func (d *networkDiagnosis) describeNodeDown(node *indexedNode, edges []trafficEd
 	if node.Address.IsValid() {
 		finding = finding.WithEvidence("address", "%s", node.formatAddressWithSource(nodeAddress(node.Node)))
 	}
-	return finding.Got("no response to the tests from %s", checks.CountOf(len(nodesAtOtherEnd(node.index, edges)), "node")).
+	return finding.Got("no response to test traffic from %s", checks.CountOf(len(nodesAtOtherEnd(node.index, edges)), "node")).
 		Want("a response")
 }
 
@@ -176,8 +176,8 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 			WithRemedy(d.inspectPathRemedy("the groups", example))
 	case faultNodeDown, faultAtNode:
 		affected = shell.Sentencef("%s", node.Name)
-		showMTU := checks.Fixf("Set the MTU of the interface of %s, its switch port and any tunnel to the value that "+
-			"the other nodes use.",
+		showMTU := checks.Fixf("To repair the path, give the network interface of %s, its switch port and any tunnel the "+
+			"MTU that the other nodes use.",
 			node.Name).InspectOn(node.Name, "ip link")
 		finding = mtuCheck.Fail(inferredFromAllNodes, checks.ServiceTarget("link", node.Name),
 			"large packets between %s and %s are being silently dropped",
@@ -189,9 +189,9 @@ func (d *networkDiagnosis) describeMTUBlackHole(fault networkFault, edges []traf
 	}
 
 	return finding.
-		Got("a loss of packets above %d bytes, for example from %s to %s, without an error from any router",
+		Got("packet loss above %d bytes, for example from %s to %s, with no error from any router",
 			loss.arrivedBytes, d.nodes[example.from].Name, d.nodes[example.to].Name).
-		Want("no loss of packets of %d bytes", loss.triedBytes).
+		Want("packets of %d bytes to arrive", loss.triedBytes).
 		WithRemedy(lowerMTURemedy(affected, loss.arrivedBytes, minMTUSetting.Value(d.scope)).Then(finding.Remedy))
 }
 
@@ -313,7 +313,7 @@ func (d *networkDiagnosis) formatBlockedTraffic(edges []trafficEdge) string {
 
 	switch {
 	case passed == 0:
-		return "no traffic that gets through"
+		return "all traffic blocked"
 	case len(passed.ports()) < len(failed.ports()):
 		return "access only to " + passed.String() + "\nno access to " + failed.String()
 	}

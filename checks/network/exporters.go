@@ -80,7 +80,7 @@ func (p probedPort) judgeRefusedExporter() checks.Finding {
 
 	advice := checks.Fixf("Start the exporter for port %d, or install it if it is missing.", p.number)
 	if p.to.exporters != nil {
-		advice = checks.Fixf("Start the exporter of the package %s.", exporter.packageName)
+		advice = checks.Fixf("Start the exporter from the package %s.", exporter.packageName)
 	}
 	return portCheck.Warn(p.basis, p.target,
 		"%s (%s) is refusing connections, so its metrics cannot be collected", p.target, p.spec.Purpose).

@@ -1,7 +1,6 @@
 package network
 
 import (
-	"cmp"
 	"time"
 
 	"carbonio-check/checks"
@@ -30,6 +29,8 @@ func describePathEnd(path checks.Path) checks.Text {
 		return checks.Textf("packets are looping between %s and %s", path.Hops[len(path.Hops)-2].Address, last.Address)
 	case last.Address.IsValid():
 		return checks.Textf("traceroute stops after hop %d at %s%s", last.TTL, last.Address, reason)
+	case path.Stop == traceStopLoop:
+		return checks.Textf("packets are caught in a routing loop")
 	case reason != "":
 		return checks.Textf("traceroute fails before the first hop%s", reason)
 	}
@@ -46,7 +47,20 @@ func formatHops(path checks.Path) checks.TextLines {
 		}
 		lines = append(lines, checks.Textf("%2d  %s", hop.TTL, reply))
 	}
-	return append(lines, checks.Textf("%s", cmp.Or(path.Stop, "reached")))
+	return append(lines, describeTraceStop(path.Stop))
+}
+
+// describeTraceStop returns how a trace ended, given the value of checks.Path.Stop.
+func describeTraceStop(stop string) checks.Text {
+	switch stop {
+	case "":
+		return checks.Textf("the trace reached its destination")
+	case traceStopNoReply:
+		return checks.Textf("the trace ended without a reply")
+	case traceStopLoop:
+		return checks.Textf("the trace ended in a routing loop")
+	}
+	return checks.Textf("the trace ended with the error \"%s\"", stop)
 }
 
 // lastHop returns the last hop of a trace, or the zero value if it has none.
@@ -70,7 +84,7 @@ func (p *platformIndex) describeLostPings(ping checks.Echo) checks.Text {
 }
 
 func formatRoundTrips(ping checks.Echo) checks.Text {
-	return checks.Textf("min %s, avg %s, max %s", formatMillis(ping.Min), formatMillis(ping.Avg), formatMillis(ping.Max))
+	return checks.Textf("an average of %s, ranging from %s to %s", formatMillis(ping.Avg), formatMillis(ping.Min), formatMillis(ping.Max))
 }
 
 func formatMillis(duration time.Duration) checks.Amount {

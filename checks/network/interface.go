@@ -93,7 +93,7 @@ func (d interfacesData) String() string {
 			continue
 		}
 		for _, prefix := range iface.Addresses {
-			entries = append(entries, iface.Name+" "+prefix.String())
+			entries = append(entries, prefix.String()+" on "+iface.Name)
 		}
 	}
 	return cmp.Or(strings.Join(entries, ", "), "no interface with an address")

@@ -108,7 +108,7 @@ func (p probedPort) judgeAgainstListener() checks.Finding {
 			"%s (%s) is reachable, but the source address is translated", p.target, purpose)
 	}
 	return portCheck.Fail(p.basis, p.target, "connections to %s (%s) reach the wrong machine", p.target, purpose).
-		Got("the node was listening, but received no connection").
+		Got("no connection arriving at the node, although it was listening").
 		Want("a response from the node itself").
 		WithRemedy(checks.Fixf("Find the other machine that uses the address %s.", p.triedAddress).
 			InspectHere("ip route get %s\narping -c3 %[1]s", p.triedAddress))

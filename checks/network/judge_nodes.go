@@ -272,9 +272,9 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 	blocker := pingBlocker(ping, p.from.self.Address, p.from.nodeNamed(p.name).Address)
 
 	signs := p.lifeSigns()
-	signOfLife := "it does respond to traceroute"
+	signOfLife := "it responds to traceroute"
 	if signs.hasRespondingPort() {
-		signOfLife = fmt.Sprintf("it does respond on %s", signs.respondingPort)
+		signOfLife = fmt.Sprintf("it responds on %s", signs.respondingPort)
 	}
 
 	var finding checks.Finding
@@ -411,7 +411,7 @@ func (p measuredPeer) judgeLargePacketLoss() checks.Finding {
 		`"fragmentation needed" in every firewall. As a workaround, set the MTU of this node's interface to %d.`, arrivedBytes).
 		InspectHere("ip route get %s\nip link", p.Target.Address)
 	return report(p, p.name, "packets to %s are silently dropped if they exceed %d bytes", p.name, arrivedBytes).
-		Got("a loss of packets above %d bytes, without an ICMP error", arrivedBytes).
-		Want("no loss of packets of %d bytes", p.Target.Ask.largestSize()).
+		Got("packet loss above %d bytes, with no ICMP error", arrivedBytes).
+		Want("packets of %d bytes to arrive", p.Target.Ask.largestSize()).
 		WithRemedy(lowerMTU)
 }

@@ -106,7 +106,7 @@ func (p probedPort) closedPortRemedy(units []checks.FindingRef) checks.Remedy {
 		unit := unitName(units[0])
 		remedy = checks.Fixf("Start %s, unless it was stopped on purpose.", unit).
 			RunOn(node, "systemctl start %s", unit).
-			Then(checks.Fixf("If the port stays closed, read the log, and check on which address the service listens.").
+			Then(checks.Fixf("If the port stays closed, read the service's log, and check which address it listens on.").
 				InspectOn(node, "journalctl -u %s -n 50\nss -ltnup 'sport = :%d'", unit, p.number))
 	}
 	return remedy.Then(fault.RejectingFirewallAdvice(node, p.from.Node, p.number))
@@ -116,7 +116,7 @@ func (p probedPort) closedPortRemedy(units []checks.FindingRef) checks.Remedy {
 func (p probedPort) listenerOrFirewallRemedy() checks.Remedy {
 	return checks.Fixf("Check whether the service listens on port %d at %s.", p.number, p.triedAddress).
 		InspectOn(p.to.Name, "ss -ltnup 'sport = :%d'", p.number).
-		Then(checks.Fixf("If it does, find the firewall rule that rejects the connections. Otherwise check the service's configuration and log.").
+		Then(checks.Fixf("If the service is listening, find the firewall rule that rejects the connections. Otherwise check the service's configuration and log.").
 			DoOn(p.to.Name, firewall.ShowRules{}))
 }
 

@@ -128,7 +128,7 @@ func (w blockedWayOut) describe(node string) checks.Finding {
 		"a firewall seems to be blocking %s, so %s cannot reach %s",
 		traffic, node, checks.CountOf(len(w.blocked), "required service")).
 		Got("%s", checks.TextLines(messages)).
-		Want("a TCP connection to each").
+		Want("a TCP connection to each service").
 		WithRemedy(w.remedy()).
 		AsGroup()
 
@@ -142,8 +142,8 @@ func (w blockedWayOut) describe(node string) checks.Finding {
 }
 
 func (w blockedWayOut) remedy() checks.Remedy {
-	remedy := checks.Fixf("Allow outgoing connections on 443/tcp to %s in the firewall of this node, of its network or "+
-		"of the provider.", xslices.Map(w.blockedWebServers(), hostOf))
+	remedy := checks.Fixf("Allow outgoing connections on 443/tcp to %s in the node's firewall, the network's "+
+		"firewall and the provider's firewall.", xslices.Map(w.blockedWebServers(), hostOf))
 
 	blocksRepository := slices.ContainsFunc(w.blocked, func(finding *checks.Finding) bool {
 		return slices.Contains(builtInRepositories, finding.Target)
@@ -157,7 +157,7 @@ func (w blockedWayOut) remedy() checks.Remedy {
 
 	remedy = remedy.Then(checks.Fixf("If the network has a proxy instead, add https_proxy=http://HOST:PORT to /etc/environment."))
 	if blocksRepository {
-		remedy = remedy.Then(checks.Fixf("For the packages, also add a line like this to %s.", packageProxyFile).
+		remedy = remedy.Then(checks.Fixf("To download packages through the proxy, also add a line like this to %s.", packageProxyFile).
 			RunHere("%s", packageProxyLine).AsText())
 	}
 

@@ -194,7 +194,7 @@ func judgeServiceConnection(origin checks.Origin, data outboundData, service Out
 
 	message := checks.Textf("%s %s", subject, problem)
 	if service.isBuiltInSMTP() && data.looksBlocked() && data.State != peer.Unreachable {
-		message = checks.Textf("outgoing port 25 seems to be blocked (%s)", message)
+		message = checks.Textf("outgoing port 25 seems to be blocked, because %s", message)
 	}
 
 	found := problem

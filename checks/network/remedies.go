@@ -139,7 +139,7 @@ func lowerMTURemedy(nodes shell.Command, arrivedBytes, requiredBytes int) checks
 		policy = shell.Sentencef(", and set policy.mtu to the same value")
 	}
 	return checks.Fixf("If the network cannot carry larger packets, as is common with tunnels and virtual switches, "+
-		"lower the MTU of the interface of %s to %d%s. Otherwise, repair the path.", nodes, arrivedBytes, policy)
+		"lower the interface MTU on %s to %d%s. Otherwise, repair the path.", nodes, arrivedBytes, policy)
 }
 
 // deadLinkRemedy returns the remedy for two nodes between which no packets get through, not even replies. The likely

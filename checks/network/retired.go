@@ -20,7 +20,7 @@ func withRetirementHint(finding checks.Finding, node platform.Node) checks.Findi
 	finding.Message = checks.Textf("%s; the node is either down, or retired but still listed in %s",
 		finding.Message, english.List(sources))
 
-	start := checks.Fixf("Start %s, unless other nodes still reach it.", node.Name)
+	start := checks.Fixf("If no other node can reach %s either, start it.", node.Name)
 	remove := checks.Fixf("If the node is no longer in use, make sure that no account or service depends on it, and "+
 		"remove it from %s.", sources)
 

@@ -58,7 +58,7 @@ func verdictToFinding(
 		finding = check.Pass(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).
 			Want("%s", verdict.Want)
 	case verdict.Verdict == s3bench.VerdictBelowPolicy:
-		finding = check.Fail(result, target, "%s", message).Got("%s", checks.Amount(verdict.Seen)).
+		finding = check.Fail(result, target, "in the bucket %s, %s", target, message).Got("%s", checks.Amount(verdict.Seen)).
 			Want("%s", verdict.Want)
 	case run.Stopped != "":
 		finding = check.Unknown(result, target, "the benchmark ended early because %s; %s", run.Stopped, message)

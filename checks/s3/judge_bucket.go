@@ -164,7 +164,7 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 
 	case slices.Contains(wrongRegionCodes, first.Code) && first.Region != "":
 		remedy := checks.Fixf("Set the region to %s, both in the carbonio-check configuration and in Carbonio's bucket settings.", first.Region)
-		return regionCheck.Fail(b, target, "the bucket is in region %s, not in %s", first.Region,
+		return regionCheck.Fail(b, target, "the bucket %s is in region %s, not in %s", target, first.Region,
 			cmp.Or(config.Region, "us-east-1")).
 			Got("%s", cmp.Or(config.Region, "no region configured")).
 			Want("%s", first.Region).

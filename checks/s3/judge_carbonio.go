@@ -70,7 +70,7 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 				RunOn(node, "%s", fix.AsZextras("carbonio powerstore doUpdateVolume %s %s current_volume true",
 					strings.ToUpper(destination.Store), destination.Name))
 		}
-		return volumesCheck.Fail(result, node, "new mail goes to a volume that is not centralized (%s)", strings.Join(currentLocal, ", ")).
+		return volumesCheck.Fail(result, node, "new mail goes to the non-centralized %s", english.Named("volume", currentLocal)).
 			Got("%s", strings.Join(currentLocal, "\n")).
 			Want("%s", want).
 			WithRemedy(remedy)
@@ -136,7 +136,7 @@ func judgeBucketUsage(result carbonioResult, bucket carbonioBucket, mailstores [
 	}
 
 	lines := xslices.Map(bucket.Usages, func(usage volumeUsage) string {
-		return "server: " + usage.Server + "  volume: " + usage.Volume
+		return "the volume " + usage.Volume + " on " + usage.Server
 	})
 	return volumesCheck.Fail(result, target, "bucket %s is not used by %s", bucket.Name, english.List(missing)).
 		Got("%s", strings.Join(lines, "\n")).
@@ -176,15 +176,16 @@ func judgeCarbonioConnectionTest(result carbonioResult, bucket carbonioBucket) c
 	switch {
 	case test == nil:
 		return carbonioConnectionCheck.Unknown(result, target,
-			"the bucket was skipped because only the first %d are tested", maxTestedBuckets)
+			"the bucket %s with the ID %s was skipped because only the first %d buckets are tested", bucket.Name, bucket.UUID, maxTestedBuckets)
 	case test.RunErr != "":
-		return carbonioConnectionCheck.Unknown(result, target, "the bucket could not be tested because %s", errortext.Clause(test.RunErr)).
+		return carbonioConnectionCheck.Unknown(result, target, "the bucket %s with the ID %s could not be tested because %s",
+			bucket.Name, bucket.UUID, errortext.Clause(test.RunErr)).
 			WithAnswerSample(test.Sample)
 	case !test.OK:
 		remedy := checks.Fixf("Correct the bucket's endpoint and keys in the Admin Panel, then run Carbonio's connection test again.").
 			InspectHere("%s", fix.AsZextras("carbonio %s %s", test.subcommand(), bucket.UUID))
 		return carbonioConnectionCheck.Fail(result, target,
-			"Carbonio's connection test for the bucket %s failed", bucket.Name).
+			"Carbonio's connection test failed for the bucket %s with the ID %s", bucket.Name, bucket.UUID).
 			WithEvidence("exit status", "%s", strconv.Itoa(test.Exit)).
 			Got("%s", cmp.Or(test.Output, "no output")).
 			Want("connection ok").

@@ -68,7 +68,7 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 			remedy := checks.Fixf("In the configuration, set \"endpoint\" to the address and port of the S3 API. Do "+
 				"not use the address of a management console or a web server.").
 				InspectHere("curl -sSi %s/", e.Target.Ask.Endpoint)
-			return endpointCheck.Fail(bucket, target, "the configured object storage endpoint is not an S3 API").
+			return endpointCheck.Fail(bucket, target, "the configured object storage endpoint %s is not an S3 API", target).
 				Got("%s", reason).
 				Want("an S3 response").
 				WithRemedy(remedy)
@@ -81,7 +81,7 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 		return endpointCheck.CouldNotCheck(e, target, "%s",
 			errortext.Clause(cmp.Or(e.ProbeError().String(), "some addresses of the object storage were not tested")))
 	case usesPlainHTTP(e.Target.Ask):
-		finding := endpointCheck.Warn(e, target, "the endpoint uses plain HTTP, so mail crosses the network unencrypted").
+		finding := endpointCheck.Warn(e, target, "the S3 endpoint %s uses plain HTTP, so mail crosses the network unencrypted", target).
 			Got("http").
 			Want("https").
 			WithRemedy(checks.Fixf("Enable TLS on the object storage, then change the endpoint in the configuration to HTTPS."))
@@ -96,7 +96,8 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 }
 
 func (e endpointResult) judgeUnresolvedName() checks.Finding {
-	finding := endpointCheck.Fail(e, e.Target.Name, "the object storage's hostname does not resolve%s", errortext.LookupSuffix(e.ResolveErr))
+	finding := endpointCheck.Fail(e, e.Target.Name, "the hostname of the object storage at %s does not resolve%s",
+		e.Target.Name, errortext.LookupSuffix(e.ResolveErr))
 
 	// Detect virtual-hosted addressing, in which requests go to BUCKET.ENDPOINT instead of the configured endpoint.
 	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
@@ -123,7 +124,7 @@ func (e endpointResult) findUnusableAddresses() (checks.Finding, bool) {
 			continue
 		}
 
-		lines = append(lines, address.Address+": "+problem)
+		lines = append(lines, withSubject(address.Address, problem))
 		firstProblem = cmp.Or(firstProblem, problem)
 		if len(firstRemedy) == 0 {
 			firstRemedy = remedy
@@ -134,23 +135,23 @@ func (e endpointResult) findUnusableAddresses() (checks.Finding, bool) {
 	case 0:
 		return checks.Finding{}, false
 	case len(e.Addresses):
-		return endpointCheck.Fail(e, e.Target.Name, "%s", nameObjectStorage(firstProblem)).
+		return endpointCheck.Fail(e, e.Target.Name, "%s", withSubject("the object storage at "+e.Target.Name, firstProblem)).
 			Got("%s", strings.Join(lines, "\n")).
 			WithRemedy(firstRemedy), true
 	}
 	return endpointCheck.Fail(e, e.Target.Name,
-		"%d of the object storage's %d addresses cannot be used", len(lines), len(e.Addresses)).
+		"%d of the %d addresses of the object storage at %s cannot be used", len(lines), len(e.Addresses), e.Target.Name).
 		Got("%s", strings.Join(lines, "\n")).
 		Want("a response from every address").
 		WithRemedy(firstRemedy), true
 }
 
-// nameObjectStorage returns a problem from addressProblem with the object storage in place of its opening pronoun.
-func nameObjectStorage(problem string) checks.Text {
-	if rest, ok := strings.CutPrefix(problem, "its "); ok {
-		return checks.Textf("the object storage's %s", rest)
+// withSubject returns a problem from addressProblem with the subject in place of its opening pronoun.
+func withSubject(subject, problem string) string {
+	if rest, ok := strings.CutPrefix(problem, "its certificate "); ok {
+		return "the certificate of " + subject + " " + rest
 	}
-	return checks.Textf("the object storage %s", strings.TrimPrefix(problem, "it "))
+	return subject + " " + strings.TrimPrefix(problem, "it ")
 }
 
 // failsOnlyAnonymousRequests reports whether every address returns a server error for "GET /" without credentials,
@@ -286,13 +287,13 @@ func (e endpointResult) judgeClock() checks.Finding {
 	switch {
 	case skew == nil && rejected:
 		return clockSkewCheck.Fail(basis, target,
-			"the object storage is rejecting requests because the clocks are more than 15 minutes apart").
+			"the object storage at %s is rejecting requests because its clock and this node's are more than 15 minutes apart", target).
 			Got("%s", codeRequestTimeTooSkewed).
-			Want("less than 15 minutes apart")
+			Want("clocks that are less than 15 minutes apart")
 	case !ok:
 		return clockSkewCheck.UnknownFromProbe(e, target)
 	case skew == nil:
-		return clockSkewCheck.Unknown(e, target, "the object storage did not report its time").
+		return clockSkewCheck.Unknown(e, target, "the object storage at %s did not report its time", target).
 			CausedBy(endpointCheck.Ref(target))
 	}
 
@@ -300,19 +301,19 @@ func (e endpointResult) judgeClock() checks.Finding {
 	switch {
 	case skew.Abs() >= clockSkewFailLimit && accepted:
 		return clockSkewCheck.Warn(basis, target,
-			"the object storage's clock is %s; requests still work, but most S3 servers allow only 15 minutes of skew",
-			description).
-			Got("%s", description).
+			"the clock of the object storage at %s is %s; requests still work, but most S3 servers allow only 15 minutes of skew",
+			target, description).
+			Got("a clock that is %s", description).
 			Want("synchronized clocks")
 	case skew.Abs() >= clockSkewFailLimit || rejected:
 		return clockSkewCheck.Fail(basis, target,
-			"the object storage's clock is %s, so requests are being rejected", description).
-			Got("%s", description).
-			Want("less than 15 minutes apart")
+			"the clock of the object storage at %s is %s, so requests are being rejected", target, description).
+			Got("a clock that is %s", description).
+			Want("clocks that are less than 15 minutes apart")
 	case skew.Abs() >= clockSkewWarnLimit:
 		return clockSkewCheck.Warn(e, target,
-			"the object storage's clock is %s; requests will fail when the difference reaches 15 minutes", description).
-			Got("%s", description).
+			"the clock of the object storage at %s is %s; requests will fail when the difference reaches 15 minutes", target, description).
+			Got("a clock that is %s", description).
 			Want("synchronized clocks")
 	}
 	return clockSkewCheck.Pass(e, target, "the object storage's clock matches this node's")

@@ -44,19 +44,19 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 	evidence := strings.Join(slices.Concat(harmful, deleting, risky, harmless), "\n")
 	switch {
 	case len(harmful) > 0:
-		return lifecycleCheck.Fail(b, target, "mail in the bucket will be lost or unreadable because %s", summarizeRules(harmful)).
+		return lifecycleCheck.Fail(b, target, "mail in the bucket %s will be lost or unreadable because %s", target, summarizeRules(harmful)).
 			Got("%s", evidence).
 			Want("no rule that deletes or archives mail").
 			WithRemedy(b.disableLifecycleRulesRemedy())
 	case len(deleting) > 0:
 		// This is no failure, because the objects that the rules select may not be mail.
-		return lifecycleCheck.Warn(b, target, "some mail in the bucket may be lost permanently because %s",
+		return lifecycleCheck.Warn(b, target, "some mail in the bucket %s may be lost permanently because %s", target,
 			summarizeRules(slices.Concat(deleting, risky))).
 			Got("%s", evidence).
 			Want("no rule that deletes or archives mail").
 			WithRemedy(b.inspectTieringRemedy().Then(b.disableLifecycleRulesRemedy()))
 	case len(risky) > 0:
-		return lifecycleCheck.Warn(b, target, "some mail in the bucket may become unavailable because %s", summarizeRules(risky)).
+		return lifecycleCheck.Warn(b, target, "some mail in the bucket %s may become unavailable because %s", target, summarizeRules(risky)).
 			Got("%s", evidence).
 			Want("no rule that deletes or archives mail").
 			WithRemedy(b.inspectTieringRemedy().Then(b.disableLifecycleRulesRemedy()))

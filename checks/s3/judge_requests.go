@@ -71,7 +71,7 @@ func (b bucketResult) judgeOperations() checks.Finding {
 	case b.unsafeToWriteReason() != "":
 		return operationsCheck.Skip(b, target, "no test object was written because %s", b.unsafeToWriteReason())
 	case len(audit.untested) > 0:
-		return operationsCheck.Unknown(b, target, "%s could not be tested on the bucket", describeSteps(audit.untested)).
+		return operationsCheck.Unknown(b, target, "%s could not be tested on the bucket %s", describeSteps(audit.untested), target).
 			Got("%s", evidence).
 			CausedBy(permissionsCheck.Ref(target), consistencyCheck.Ref(target))
 	case len(audit.unsupportedOptional) > 0:
@@ -132,12 +132,12 @@ func (d bucketData) auditPermissions() permissionsAudit {
 		case step.isAccessDenied() && isRead && readDenialIsAmbiguous:
 			description, conclusive = "unknown, because the test object was not written", false
 		case step.isAccessDenied():
-			description = "denied: " + required.action
+			description = "denied, because " + required.action + " is not allowed"
 			audit.deniedActions = append(audit.deniedActions, required.action)
 		case step.isUnsupported():
-			description, conclusive = "refused: "+step.Error, false
+			description, conclusive = "refused, because "+wordError(step.Error), false
 		case !step.succeeded() && !step.isNotFound():
-			description, conclusive = "failed: "+step.Error, false
+			description, conclusive = "unknown, because "+wordError(step.Error), false
 		}
 
 		if !conclusive {
@@ -160,21 +160,22 @@ func (b bucketResult) judgePermissions() checks.Finding {
 	var finding checks.Finding
 	switch {
 	case denied != "":
-		finding = permissionsCheck.Fail(b, target, "the S3 access keys lack the %s", english.Named("permission", audit.deniedActions)).
+		finding = permissionsCheck.Fail(b, target, "the access keys for the bucket %s lack the %s",
+			target, english.Named("permission", audit.deniedActions)).
 			Want("permission for every action").
 			WithRemedy(checks.Fixf("Allow %s on %s and %[2]s/*.", denied, arn))
 	case b.unsafeToWriteReason() != "":
 		return withLeftoverObjects(permissionsCheck.Skip(b, target,
 			"no test object was written because %s", b.unsafeToWriteReason()), b.Leftovers)
 	case len(audit.untested) > 0:
-		finding = permissionsCheck.Unknown(b, target, "%s could not be tested on the bucket", describeSteps(audit.untested)).
+		finding = permissionsCheck.Unknown(b, target, "%s could not be tested on the bucket %s", describeSteps(audit.untested), target).
 			CausedBy(operationsCheck.Ref(target), consistencyCheck.Ref(target))
 	case len(b.Leftovers) > 0:
 		remedy := checks.Fixf("Delete the test objects under carbonio-check/ in the bucket.")
 		if b.Versioned || b.Versioning != "" {
 			remedy = checks.Fixf("Allow s3:DeleteObjectVersion on %s/carbonio-check/*, then delete the test objects there.", arn)
 		}
-		finding = permissionsCheck.Warn(b, target, "the test objects could not be deleted").
+		finding = permissionsCheck.Warn(b, target, "the test objects could not be deleted from the bucket %s", target).
 			CausedBy(consistencyCheck.Ref(target)).
 			WithRemedy(remedy.Run("carbonio-check s3bench clean -c carbonio-check.yaml"))
 	default:
@@ -234,7 +235,7 @@ func (b bucketResult) judgeReadBack(
 	case !putRan:
 		return check.Unknown(b, target, "no test object was written")
 	case !put.succeeded():
-		return check.Unknown(b, target, "the test object could not be written because %s", wordError(put.Error)).
+		return check.Unknown(b, target, "the test object could not be written to the bucket %s because %s", target, wordError(put.Error)).
 			CausedBy(operationsCheck.Ref(target))
 	case len(problems) > 0:
 		return check.Fail(b, target, "%s", failMessage).
@@ -245,7 +246,7 @@ func (b bucketResult) judgeReadBack(
 		if check != consistencyCheck {
 			causes = append(causes, consistencyCheck.Ref(target))
 		}
-		return check.Unknown(b, target, "%s could not be tested on the bucket", describeSteps(untested)).
+		return check.Unknown(b, target, "%s could not be tested on the bucket %s", describeSteps(untested), target).
 			CausedBy(causes...)
 	}
 	return check.Pass(b, target, "%s", passMessage)

@@ -72,7 +72,7 @@ func judgeSharedBucket(scope checks.Scope, expected []string, target string, res
 
 	groupsByMarker := groupLinkedMailstores(results, sharedBucketResult.exchangedMarkerWith)
 	if separated := findPairsWithDifferentBuckets(groupsByMarker); len(separated) > 0 {
-		return sharedBucketCheck.Fail(basis, target, "the mailstores do not use the same bucket").
+		return sharedBucketCheck.Fail(basis, target, "the mailstores do not share the bucket %s", target).
 			Got("%s", strings.Join(separated, "\n")).
 			Want("the same objects on every mailstore")
 	}
@@ -85,7 +85,7 @@ func judgeSharedBucket(scope checks.Scope, expected []string, target string, res
 
 	switch {
 	case len(gaps) > 0:
-		return sharedBucketCheck.Unknown(basis, target, "the bucket was not checked from %s", strings.Join(gaps, ", nor from "))
+		return sharedBucketCheck.Unknown(basis, target, "the bucket %s was not checked from %s", target, strings.Join(gaps, ", nor from "))
 	case len(groupsByMarker) == 1:
 		return sharedBucketCheck.Pass(basis, target, "%s %s can read each other's objects", checks.Amount(english.All(len(results))), mailstores)
 	case len(groupsByContent) == 1:
@@ -94,7 +94,7 @@ func judgeSharedBucket(scope checks.Scope, expected []string, target string, res
 			checks.Amount(english.All(len(results))), mailstores)
 	}
 	return sharedBucketCheck.Unknown(basis, target,
-		"the mailstores were checked at different times; use the fleet command to verify that they share the bucket")
+		"the mailstores were checked at different times; use the fleet command to verify that they share the bucket %s", target)
 }
 
 // exchangedMarkerWith reports whether either mailstore read the marker object that the other wrote to the bucket.

@@ -165,7 +165,7 @@ func (n *nodeServices) judgeCrash(unit string, latest crash) checks.Finding {
 	finding := unitsCheck.Warn(n.provenance().AcceptPartial(), checks.ServiceTarget("crash of "+unit, n.Node),
 		"%s on %s crashed at %s, and systemd restarted it", unit, n.Node, at).
 		Got("%s (%s in %d hours)", reported, checks.Amount(english.Times(latest.Count)), int(crashPeriod.Hours())).
-		Want("running without failures").
+		Want("a service that runs without failures").
 		WithRemedy(remedy)
 	if latest.mayBeOOMKill() {
 		finding = finding.CausedBy(fault.Ref(checkid.SystemOOMKills, n.Node))

@@ -143,7 +143,7 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 			nearLimit = append(nearLimit, usage.Process)
 			units = append(units, strings.TrimSuffix(usage.Unit, ".service"))
 			gotLines = append(gotLines,
-				checks.Textf("%s (pid %d): %d of %d open", usage.Process, usage.PID, usage.Open, usage.Limit))
+				checks.Textf("%d of %d file descriptors in use by %s (PID %d)", usage.Open, usage.Limit, usage.Process, usage.PID))
 			if steps := usage.remedy(); !strings.Contains(remedy.String(), steps.String()) {
 				remedy = remedy.Then(steps)
 			}

@@ -193,7 +193,10 @@ func (p exposedPort) describe() string {
 	if purpose := p.purpose(); purpose != "" {
 		text += " (" + purpose + ")"
 	}
-	return strings.TrimSpace(text + " " + p.Process)
+	if p.Process != "" {
+		text += ", opened by " + p.Process
+	}
+	return text
 }
 
 func (p exposedPort) hasSamePort(other exposedPort) bool { return p.portRange() == other.portRange() }

@@ -75,7 +75,7 @@ func (d unitsData) initScriptFaults() (faults []string, remedy checks.Remedy) {
 				shell.Commandf(linkCommands),
 			))
 	case initScriptUnlinked:
-		faults = []string{"no link in /etc/rc*.d starts " + initScriptPath}
+		faults = []string{"no link in /etc/rc*.d that starts " + initScriptPath}
 		remedy = checks.Fixf("Enable Carbonio's init script so that it runs at boot.").RunHere(linkCommands)
 	case initScriptLinked:
 	}

@@ -160,7 +160,7 @@ func (r redundantComponent) judgeSettingDifferences(
 // component's configuration on each of nodesToFix.
 func (r redundantComponent) reconfigureRemedy(reference, outlier string, nodesToFix []string) checks.Remedy {
 	if r.rewriteCommands == (shell.Command{}) {
-		return checks.Fixf("Correct the settings in %s on %s. Then restart the service there, which ends its sessions.",
+		return checks.Fixf("Correct the settings in %s on %s. Then restart the service on each node that you changed. A restart ends the active sessions.",
 			r.configPath, nodesToFix)
 	}
 
@@ -168,7 +168,7 @@ func (r redundantComponent) reconfigureRemedy(reference, outlier string, nodesTo
 	compare := checks.Fixf("Compare the server entries in LDAP, and correct any unintended differences.").
 		InspectOn(outlier, "diff <(%s) <(%s)", showServer(reference), showServer(outlier))
 
-	rewrite := checks.Fixf("Then regenerate the configuration from LDAP. This overwrites manual changes.")
+	rewrite := checks.Fixf("Then regenerate the configuration from LDAP, which overwrites any manual changes.")
 	for _, node := range nodesToFix {
 		rewrite = rewrite.RunOn(node, "%s", r.rewriteCommands)
 	}
@@ -225,7 +225,7 @@ func groupNodesByValue(results []configurationResult, name string, digestOf func
 		config, _ := result.Data()
 		setting, isSet := config[name]
 		if !isSet {
-			setting.Value = "not set"
+			setting.Value = unsetValuePlaceholder
 		}
 
 		digest := digestOf(setting)
@@ -241,22 +241,33 @@ func groupNodesByValue(results []configurationResult, name string, digestOf func
 	return groups
 }
 
-// formatAllValues returns a line such as "message_size_limit: 100 on mta1, mta2; 50 on mta3".
+// formatAllValues returns a line such as "message_size_limit set to 100 on mta1 and mta2, but set to 50 on mta3".
 func (d settingDifference) formatAllValues() string {
 	var values []string
 	for i, group := range d.groups {
-		values = append(values, d.formatValue(i)+" on "+strings.Join(group.nodes, ", "))
+		values = append(values, describeSettingValue(d.formatValue(i))+" on "+english.List(group.nodes))
 	}
-	return d.name + ": " + strings.Join(values, "; ")
+	return d.name + " " + values[0] + ", but " + strings.Join(values[1:], ", and ")
 }
 
 // formatMajorityValue returns a line with the setting's most common value, or with a node that has that value.
 func (d settingDifference) formatMajorityValue() string {
 	value := d.formatValue(0)
 	if value == hiddenValuePlaceholder {
-		value = "the same as on " + d.groups[0].nodes[0]
+		value = "the same value as on " + d.groups[0].nodes[0]
 	}
-	return d.name + ": " + value
+	return d.name + " " + describeSettingValue(value)
+}
+
+// unsetValuePlaceholder stands for the value of a setting that a node does not have.
+const unsetValuePlaceholder = "not set"
+
+// describeSettingValue returns the words that follow a setting's name, such as "set to 100".
+func describeSettingValue(value string) string {
+	if value == unsetValuePlaceholder {
+		return value
+	}
+	return "set to " + value
 }
 
 // formatValue returns the setting's i-th distinct value for a message. It returns the words "one value" or "another

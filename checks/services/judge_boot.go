@@ -38,7 +38,7 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 		}
 	}
 	if len(notAtBoot) > 0 {
-		gotLines = append(gotLines, "no target that starts "+english.List(notAtBoot)+" at boot")
+		gotLines = append(gotLines, "no systemd target that starts "+english.List(notAtBoot)+" at boot")
 	}
 
 	switch {
@@ -46,7 +46,7 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 		finding := startAtBootCheck.Fail(n.units, n.Node,
 			"%s will not start after a reboot of %s", summarizeUnits(affected), n.Node).
 			Got("%s", strings.Join(gotLines, "\n")).
-			Want("enabled at boot").
+			Want("every service to start at boot").
 			WithRemedy(data.startAtBootRemedy(notAtBoot).Then(initScriptRemedy))
 		if len(affected) == 1 && len(notAtBoot) == 1 {
 			return headline.Unit(notAtBoot[0]).Mark(finding, "won't start at boot", "now starts at boot")

@@ -167,10 +167,10 @@ func inspectServiceRemedy(scope checks.Scope, result healthResult, url string) c
 
 	if !endpoint.isRunBy(unit) {
 		_, port, _ := net.SplitHostPort(result.Target.Address)
-		return endpoint.requestRemedy("Request the service's health status, and find the unit that runs the service.", url).
+		return endpoint.requestRemedy("Query the service's health endpoint, and find the unit that runs the service.", url).
 			InspectHere("ss -ltnp 'sport = :%s'\n"+listUnitsCommand, port)
 	}
-	return endpoint.requestRemedy("Request the service's health status, and read its log.", url).
+	return endpoint.requestRemedy("Query the service's health endpoint, and read the service's log.", url).
 		InspectHere("%s", showLogCommand(scope.Vantage(result.Vantage).OS, unit))
 }
 

@@ -49,8 +49,8 @@ func (n *nodeServices) judgeServiceManager() checks.Finding {
 	case len(enabledTargets) == 0:
 		return serviceManagerCheck.Fail(n.units, n.Node,
 			"none of Carbonio's systemd targets is enabled on %s, so zmcontrol would start a second copy of the services", n.Node).
-			Got("%s disabled", strings.Join(targets, " ")).
-			Want("enabled").
+			Got("%s disabled in systemd", english.List(targets)).
+			Want("enabled systemd targets").
 			WithRemedy(data.enableTargetsRemedy(targets)).
 			CausedBy(startAtBootCheck.Ref(n.Node))
 	}
@@ -70,13 +70,12 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 	system := cmp.Or(n.OS.Pretty, strings.TrimSpace(n.OS.ID+" "+n.OS.Version), "this system")
 
 	if len(enabledTargets) > 0 {
-		targets := strings.Join(enabledTargets, " ")
 		remedy := checks.Fixf("Disable Carbonio's systemd targets, so that only zmcontrol starts the mail services.").
 			RunHere("systemctl disable %s", enabledTargets)
 		return serviceManagerCheck.Fail(n.units, n.Node,
 			"zmcontrol manages the services on %s, but %s %s also enabled in systemd",
 			n.Node, english.List(enabledTargets), english.ByCount(len(enabledTargets), "is", "are")).
-			Got("%s enabled on %s", targets, system).
+			Got("%s enabled in systemd on %s", english.List(enabledTargets), system).
 			Want("only zmcontrol to start the mail services").
 			WithRemedy(remedy)
 	}
@@ -89,7 +88,7 @@ func (n *nodeServices) judgeZmcontrolNode(enabledTargets, activeServices []strin
 		return serviceManagerCheck.Fail(n.units, n.Node,
 			"zmcontrol manages the services on %s, but %s %s started with systemctl",
 			n.Node, english.List(activeServices), english.ByCount(len(activeServices), "was", "were")).
-			Got("%s active on %s", services, system).
+			Got("%s running under systemd on %s", services, system).
 			Want("only zmcontrol to start the mail services").
 			WithRemedy(remedy)
 	}

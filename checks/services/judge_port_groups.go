@@ -4,12 +4,12 @@ package services
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -97,7 +97,7 @@ func (f portFault) fail(scope checks.Scope, results []portResult) checks.Finding
 		protocols := xslices.Map(results, func(result portResult) string { return result.Target.Ask.Name })
 		group = portsCheck.Fail(basis, target, "%s on %s %s", f.unit, f.node, peer.Contact{State: f.state}).
 			Got("no response on %s", ports).
-			Want("%s", strings.Join(xslices.SortedUnique(protocols), ", ")).
+			Want("a response over %s", english.List(xslices.SortedUnique(protocols))).
 			WithRemedy(correctLoggedErrorRemedy(scope.Vantage(f.node).OS, f.unit))
 		group = headline.Unit(f.unit).Mark(group, "does not respond", "responds again")
 	}

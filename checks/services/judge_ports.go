@@ -128,7 +128,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	unit := cmp.Or(protocol.owner(), portOwner(scope, result.Vantage, protocol.defaultPort()))
 
 	var finding checks.Finding
-	remedy := checks.Fixf("Check which program is listening on the port.")
+	remedy := checks.Fixf("Check which program is listening on port %d.", protocol.Port)
 	if unit != "" {
 		remedy = correctLoggedErrorRemedy(scope.Vantage(result.Vantage).OS, unit).Then(remedy)
 	}
@@ -144,7 +144,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 		finding = portsCheck.Fail(result, target, "%s listening on %s does not speak %s",
 			strings.TrimSpace("the program "+program), target, protocol.Name).
 			Got("%s", contact.Words)
-		remedy = checks.Fixf("Check whether another program is using the port.")
+		remedy = checks.Fixf("Check whether another program is using port %d.", protocol.Port)
 
 		if refusal, ok := refusalsByGreeting[protocol.ReplyPrefix]; ok && strings.HasPrefix(contact.Words, refusal.prefix) {
 			finding = portsCheck.Fail(result, target, "%s (%s) turns clients away", target, protocol.Name).Got("%s", contact.Words)

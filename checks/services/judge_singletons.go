@@ -96,8 +96,8 @@ func (s singletonService) judgePlacement(basis checks.Provenance, nodes []string
 			Got("%s", nodes[0])
 	}
 
-	remedy := checks.Fixf("Find out which of the instances on %s is in use, and disable %s on the other nodes. Stopping the "+
-		"instance that is in use interrupts the service.", nodes, s.packageName)
+	remedy := checks.Fixf("Find out which node (%s) runs the instance that is in use, and disable %s on the others. "+
+		"Stopping the wrong instance interrupts the service.", nodes, s.packageName)
 	finding := singletonCheck.Warn(basis, s.name,
 		"%s is installed on %s, but only one instance is supported", s.name, strings.Join(nodes, " and ")).
 		Got("%s", strings.Join(nodes, ", ")).

@@ -28,7 +28,7 @@ const (
 )
 
 // waitRemedy names no unit, so that all the units that start after a reboot share one entry.
-var waitRemedy = checks.Fixf("Wait, and check again. If nothing changes, read the unit's log. This command lists the pending starts.").
+var waitRemedy = checks.Fixf("Wait a few minutes, and check again. If nothing changes, read the service's log. This command lists the services that are waiting to start.").
 	InspectHere("systemctl list-jobs")
 
 // A knownError is an error of a start that needs a fix of its own, and that no further attempt overcomes.

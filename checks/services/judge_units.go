@@ -79,7 +79,7 @@ func (n *nodeServices) judgeRecoveredService(service serviceStatus) checks.Findi
 		"%s on %s has been running again for %s, after systemd restarted it %s",
 		service.unit, n.Node, amount.Age(service.recoveredFor), formatOccurrences(unit.Restarts)).
 		Got("%s", service.reportedState).
-		Want("running without failures").
+		Want("a service that runs without failures").
 		WithRemedy(remedy)
 }
 
@@ -179,7 +179,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		WithRemedy(n.startRemedy(service))
 	if service.problem == problemRestartLoop {
 		// Between two crashes, systemd reports the unit as running.
-		finding = finding.Got("%s, after repeated failures", service.reportedState).Want("running without failures")
+		finding = finding.Got("%s, after repeated failures", service.reportedState).Want("a service that runs without failures")
 	}
 	finding = service.withHeadline(finding)
 	finding = fault.MarkStopped(finding, n.Node, forwardedPorts...)

@@ -96,7 +96,7 @@ var (
 		pattern: "has a collation version mismatch",
 		meaning: "PostgreSQL indexes were built on a system that may sort text differently",
 		event:   "PostgreSQL may need a reindex",
-		remedy: checks.Fixf("On the database server or the leader, rebuild the indexes of each database and then " +
+		remedy: checks.Fixf("On the database server (in a cluster, the leader), rebuild the indexes of each database and then " +
 			"refresh its collation version. The postgres.collation check shows the commands."),
 		source: platform.SourceManualUpgrade.WithDetail("known issues"),
 	}

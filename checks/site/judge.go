@@ -46,13 +46,13 @@ func judgeCommand(result commandResult) checks.Finding {
 	switch {
 	case probeErr.Code == checks.CodeTimeout:
 		return commandCheck.Unknown(result, name,
-			"%s did not finish within %.0f seconds and was killed", program, commandTimeout.Seconds())
+			"the command %s of the custom check \"%s\" did not finish within %.0f seconds and was killed", program, name, commandTimeout.Seconds())
 	case probeErr.Code == checks.CodeOther, probeErr.Code == checks.CodePermissionDenied:
 		return commandCheck.Unknown(result, name, "%s", probeErr)
 	case !ok:
 		return commandCheck.UnknownFromProbe(result, name)
 	case outcome.Missing:
-		return commandCheck.Unknown(result, name, "%s is not installed on %s", program, result.Vantage)
+		return commandCheck.Unknown(result, name, "the custom check \"%s\" needs %s, which is not installed on %s", name, program, result.Vantage)
 	}
 
 	finding := judgeExitStatus(result, outcome)
@@ -67,7 +67,7 @@ func judgeCommand(result commandResult) checks.Finding {
 
 func judgeExitStatus(result commandResult, outcome commandData) checks.Finding {
 	name := result.Target.Name
-	exited := checks.Textf("%s exited with status %s", result.Target.Ask.Program, strconv.Itoa(outcome.Status))
+	exited := checks.Textf("the command %s of the custom check \"%s\" exited with status %s", result.Target.Ask.Program, name, strconv.Itoa(outcome.Status))
 
 	summary := outcome.summaryLine()
 	message := markNumbersAndDates(summary)
@@ -185,7 +185,7 @@ func judgeCommandsNotRun(scope checks.Scope, vantage string, executed []checks.F
 		switch {
 		case entry.runsOn(node):
 			findings = append(findings, commandCheck.Unknown(basis, entry.Name,
-				"the collected data has no result for this custom check; collect the data again with the current configuration"))
+				"the collected data has no result for the custom check \"%s\"; collect the data again with the current configuration", entry.Name))
 		case len(entry.Components) > 0 && scope.Topology.Inventory == nil:
 			findings = append(findings, commandCheck.Skip(basis, entry.Name,
 				"the components that this custom check applies to were not found on this node; to confirm the node's components, specify an inventory "+

@@ -152,7 +152,7 @@ func (s videoServer) judgePublicAddress(running janusStatus) checks.Finding {
 // If the inventory has a public address for the server, the remedy writes that address to janus.jcfg.
 func (s videoServer) publicAddressFailure(format string, args ...any) checks.Finding {
 	finding := publicAddressCheck.Fail(s, s.Vantage, format, args...).
-		Got("nat_1_1_mapping = %s", quoteConfigValue(s.config.PublicAddress)).
+		Got("%s", describeConfigValue("nat_1_1_mapping", s.config.PublicAddress)).
 		Want("%s", cmp.Or(s.inventoryAddress, "the address at which users reach this node"))
 	if s.inventoryAddress == "" {
 		return finding
@@ -169,7 +169,7 @@ func (s videoServer) judgePortRange(configs map[string]janusConfig, inventoryAdd
 	sharing, position := s.serversSharingPublicAddress(configs, inventoryAddresses)
 	suggested := suggestPortRange(position, max(len(sharing), 1))
 	withFix := func(finding checks.Finding) checks.Finding {
-		return finding.Got("rtp_port_range = %s", quoteConfigValue(s.config.PortRange)).
+		return finding.Got("%s", describeConfigValue("rtp_port_range", s.config.PortRange)).
 			Want("%s", suggested).
 			WithRemedy(setValueRemedy("rtp_port_range", s.config.PortRange, suggested))
 	}
@@ -260,9 +260,9 @@ func valueOrEmpty(value *string) string {
 	return *value
 }
 
-func quoteConfigValue(value *string) string {
+func describeConfigValue(key string, value *string) string {
 	if value == nil {
-		return "(not set)"
+		return "no value for " + key
 	}
-	return strconv.Quote(*value)
+	return key + " = " + strconv.Quote(*value)
 }
