@@ -56,8 +56,8 @@ var timeServiceCheck = &checks.Check{
 	ID:       "clock.service",
 	Title:    "Exactly one time service is running on the node",
 	Headline: checks.Headline{Problem: "no time service is running", Repair: "a time service runs again"},
-	Why: "Without a time service the clock drifts by seconds each week, and two time services interfere with each " +
-		"other. Carbonio's documentation requires one only for HA. In other scenarios, a missing service is a warning " +
+	Why: "A clock drifts by seconds each week without a time service, and is unstable if two services compete " +
+		"for it. Carbonio's documentation requires one only for HA. In other scenarios, a missing service is a warning " +
 		"as long as the clock is correct.",
 	Manual: "timedatectl | grep 'NTP service'\nps -eo comm= | grep -E 'chronyd|ntpd|timesyn'",
 	Remedy: checks.Fixf("Start one time service, such as chrony or systemd-timesyncd. " +

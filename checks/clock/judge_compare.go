@@ -95,7 +95,7 @@ func (l offsetLimits) compareClocks(nodes []nodeClock) []checks.Finding {
 	for _, group := range groups {
 		servers := strings.Join(cluster.NodeNames(group[0].trusted), ", ")
 		members := checks.TruncateErrorDetail(strings.Join(cluster.NodeNames(group), ", "))
-		lines = append(lines, checks.Textf("%s: %s", servers, members))
+		lines = append(lines, checks.Textf("%s used by %s", servers, members))
 	}
 
 	finding := offsetCheck.Warn(combinedProvenance(nodes), allNodesTargetName,
@@ -147,7 +147,7 @@ func (l offsetLimits) judgeSpreadBetweenNodes(nodes []nodeClock) []checks.Findin
 	farthest := nodeFarthestFromMedian(offsets)
 	summary := checks.Textf("up to %v apart according to %s, and %s is the furthest off",
 		roundDuration(spread), server, farthest)
-	extremes := checks.Textf("%s %s, %s %s", fastest.node, formatOffset(fastest.offset), slowest.node,
+	extremes := checks.Textf("%s running %s, and %s running %s", fastest.node, formatOffset(fastest.offset), slowest.node,
 		formatOffset(slowest.offset))
 
 	var remedy checks.Remedy

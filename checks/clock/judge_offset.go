@@ -47,7 +47,7 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 		return offsetCheck.Unknown(basis, node.name,
 			"%s took %v to respond, which is too slow for an accurate measurement",
 			nearest.Node(), roundDuration(reply.Delay)).
-			Got("%s, with an uncertainty of %v", description, roundDuration(uncertainty))
+			Got("a clock that is %s, with an uncertainty of %v", description, roundDuration(uncertainty))
 	default:
 		finding = offsetCheck.Pass(basis, node.name, "the clock is %s", description)
 	}
@@ -56,7 +56,7 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 		finding = finding.WithRemedy(node.stepClockRemedy())
 	}
 	return finding.WithMeasurement(offsetMetric, -reply.Offset.Seconds()).
-		Got("%s according to %s (round-trip time %v)", description, nearest.Node(), roundDuration(reply.Delay)).
+		Got("a clock that is %s according to %s (round-trip time %v)", description, nearest.Node(), roundDuration(reply.Delay)).
 		Want("within %s", limit)
 }
 
@@ -87,16 +87,16 @@ func (l offsetLimits) judgeOffsetWithoutMajority(node nodeClock) checks.Finding 
 			CausedBy(node.firewallCauses()...)
 	case slices.Min(offsets) > l.fail:
 		return offsetCheck.Fail(basis, node.name, "the time servers disagree, and the clock is wrong according to all of them").
-			Got("%s", checks.JoinTexts(readings, ", ")).
+			Got("a clock that is %s", checks.JoinTexts(readings, " and ")).
 			Want("within %s", l.fail).
 			WithRemedy(node.stepClockRemedy())
 	case slices.Max(offsets) <= l.warn:
 		return offsetCheck.Pass(basis, node.name, "the clock is within %s of every time server", l.warn).
-			Got("%s", checks.JoinTexts(readings, ", "))
+			Got("a clock that is %s", checks.JoinTexts(readings, " and "))
 	}
 
 	return offsetCheck.Warn(basis, node.name, "the clock could not be checked because the time servers disagree").
-		Got("%s", checks.JoinTexts(readings, ", ")).
+		Got("a clock that is %s", checks.JoinTexts(readings, " and ")).
 		WithRemedy(checks.Fixf("Configure at least three time servers, so that the time service can detect and ignore one that is wrong."))
 }
 
@@ -149,7 +149,7 @@ func (l offsetLimits) withCrossCheckRemedy(finding checks.Finding, node nodeCloc
 
 	return finding.WithRemedy(compare.Then(
 		checks.Fixf("If the clock is correct, fix the time server, or replace it in %s.", node.timeSourcesFilePath()),
-		checks.Fixf("Only if the clock is wrong, %srun this command without the leading #.", node.stopCarbonioClause()).
+		checks.Fixf("Only if the clock is wrong, %srun the following command without the leading #.", node.stopCarbonioClause()).
 			RunHere("# %s", node.stepClockCommand()),
 	))
 }

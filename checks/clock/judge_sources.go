@@ -71,7 +71,7 @@ func judgeEachServer(node nodeClock) (findings []checks.Finding, usable []string
 			}
 			findings = append(findings, timeSourcesCheck.Warn(server, name, "the time server %s %s", name, problem).
 				WithRemedy(node.unusableServerRemedy(server)))
-			reasons = append(reasons, checks.Textf("%s: %s", name, reason))
+			reasons = append(reasons, checks.Textf("%s, which is unusable because %s", name, reason))
 		default:
 			usable = append(usable, name)
 		}

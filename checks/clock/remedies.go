@@ -143,15 +143,15 @@ func (n nodeClock) correctSyntaxRemedy() checks.Remedy {
 	restart := shell.Commandf("chronyd -p -f %s >/dev/null && systemctl restart %s", file, unit)
 
 	return checks.Fixf("Correct the line that chronyd rejects.").Then(n.guardAgainstStep(
-		checks.Fixf("If the file is valid, restart chronyd.").RunHere("%s", restart), restart))
+		checks.Fixf("Restart chronyd once its configuration is valid.").RunHere("%s", restart), restart))
 }
 
 // replaceMissingRefclocksRemedy returns a remedy that replaces each missing reference clock with a public time server.
 func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
 	file, server := n.timeSourcesFilePath(), n.publicTimeServer()
 
-	remedy := checks.Fixf("If the reference clock was removed permanently and public time servers are allowed, use "+
-		"%s instead.", server)
+	remedy := checks.Fixf("If the reference clock was removed permanently and public time servers are allowed, replace "+
+		"the reference clock with %s.", server)
 	for _, device := range n.machine.Config.MissingDevices {
 		commentOut := safecmd.Edit(file, `sed -E -i --follow-symlinks 's|^\s*refclock\s.*%s\b|# &|I' %s`, device, file)
 		remedy = remedy.Do(managed.Edit(commentOut, file))

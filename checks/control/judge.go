@@ -206,12 +206,12 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 
 	case compareVersions(ansible.Python, minPythonVersion) < 0:
 		return blocked(m, m.Vantage, "Ansible is using Python %s, which is too old", ansible.Python).
-			Got("%s %s", ansible.Interpreter, ansible.Python).
+			Got("version %s at %s", ansible.Python, ansible.Interpreter).
 			Want("%s or newer", minPythonVersion).
 			WithRemedy(reinstall)
 	case compareVersions(coreVersion, minAnsibleCoreVersion) < 0:
 		return blocked(m, m.Vantage, "ansible-core %s is too old for the Carbonio playbooks", coreVersion).
-			Got("%s", m.Program).
+			Got("version %s at %s", coreVersion, m.Program).
 			Want("%s or newer", minAnsibleCoreVersion).
 			WithRemedy(reinstall)
 	case cannotInstallOnRHEL8(coreVersion) && slices.ContainsFunc(m.scope.Vantages, m.isRHEL8Node):
@@ -221,7 +221,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 			WithRemedy(reinstall)
 	case lacksNetaddr && m.needsNetaddrPackage():
 		return blocked(m, m.Vantage, "netaddr is missing from Ansible's virtual environment, so Carbonio's installer will fail").
-			Got("%s", ansible.Interpreter).
+			Got("no netaddr for %s", ansible.Interpreter).
 			Want("the Python package netaddr").
 			WithSources(platform.SourceInstallPlaybookDevel.WithDetail("ansible_controller_dependencies")).
 			WithRemedy(installNetaddr)
@@ -234,7 +234,7 @@ func (m controllerResult) judgeAnsible() checks.Finding {
 	case lacksNetaddr:
 		return ansibleCheck.Warn(m, m.Vantage,
 			"netaddr is missing from Ansible's virtual environment, and the playbooks for Carbonio 26.6 and later need it").
-			Got("%s", ansible.Interpreter).
+			Got("no netaddr for %s", ansible.Interpreter).
 			Want("the Python package netaddr").
 			WithSources(platform.SourceHAPlaybook.WithDetail("ansible_controller_dependencies")).
 			WithRemedy(installNetaddr)

@@ -126,7 +126,7 @@ func (m controllerResult) judgeCollection(
 		return collectionsCheck.Fail(m, name, "the Ansible collection %s is not installed for the user %s", name, m.User).
 			WithRemedy(installCollectionRemedy(name, expected))
 	case err != nil:
-		return collectionsCheck.Unknown(m, name, "could not determine the version of %s", active.Path)
+		return collectionsCheck.Unknown(m, name, "could not determine the version of the collection %s in %s", name, active.Path)
 	case !expected.IsZero() && (release.Year != expected.Year || release.Month != expected.Month):
 		return mismatchVerdict(m, name, "the installed collection %s is for Carbonio %s, but the expected release is %s", name, release.Series(), expected.Series()).
 			Got("%s in %s", active.Version, active.Path).
@@ -147,7 +147,7 @@ func (m controllerResult) judgeDuplicateCollection(active, shadowed collection) 
 		older = shadowed
 	}
 
-	return collectionsCheck.Warn(m, active.Name, "%s is installed twice, and Ansible uses %s", active.Name,
+	return collectionsCheck.Warn(m, active.Name, "%s is installed twice, and Ansible uses version %s", active.Name,
 		active.Version).
 		Got("%s in %s\n%s in %s", active.Version, active.Path, shadowed.Version, shadowed.Path).
 		Want("only the newer version").
@@ -204,7 +204,7 @@ func (m controllerResult) judgeDependency(name, minVersion string) checks.Findin
 	case active.Name == "":
 		return problem("the collection %s is not installed, but the Carbonio playbooks need it", name)
 	case active.Version == "":
-		return collectionsCheck.Unknown(m, name, "could not determine the version of %s", active.Path)
+		return collectionsCheck.Unknown(m, name, "could not determine the version of the collection %s in %s", name, active.Path)
 	case minVersion != anyVersion && compareVersions(active.Version, minVersion) < 0:
 		return problem("the collection %s is too old for the Carbonio playbooks", name).
 			Got("%s in %s", active.Version, active.Path)

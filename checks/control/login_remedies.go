@@ -83,16 +83,17 @@ func refusedKeyRemedy(node string, params loginParams, outcome loginOutcome) che
 	// ssh-copy-id logs in with a password. By default sshd offers that to root too, but never accepts it.
 	offersPassword := strings.Contains(outcome.Message, "password") || strings.Contains(outcome.Message, "keyboard-interactive")
 	if offersPassword && params.User != rootUser {
-		return checks.Fixf("Copy your public key to the node. You will need the password of the user %s.", params.User).
+		return checks.Fixf("Copy your public key to %s. You will need the password of the user %s.", node, params.User).
 			RunHere("ssh-copy-id %s", params.sshDestination())
 	}
 
-	addKey := checks.Fixf("Log in on the node's console or as another user, and add your public key to ~%s/.ssh/authorized_keys.", params.User)
+	addKey := checks.Fixf("Log in to %s on its console or as another user, and add your public key to ~%s/.ssh/authorized_keys.",
+		node, params.User)
 	if params.User != rootUser {
 		return addKey
 	}
 	return addKey.Then(
-		checks.Fixf("Check that the node's PermitRootLogin option allows key logins.").InspectOn(node, "sshd -T | grep permitrootlogin"),
+		checks.Fixf("Check that sshd's PermitRootLogin option allows key logins.").InspectOn(node, "sshd -T | grep permitrootlogin"),
 		useAnotherUserRemedy,
 	)
 }
@@ -100,7 +101,7 @@ func refusedKeyRemedy(node string, params loginParams, outcome loginOutcome) che
 // inspectSSHServerRemedy returns a remedy that shows the state and the log of the node's SSH server.
 func inspectSSHServerRemedy(node string) checks.Remedy {
 	unit := shell.PerOS(shell.Commandf("ssh"), shell.Commandf("sshd"))
-	return checks.Fixf("On the node's console, find out why its SSH server does not accept connections from the control node.").
+	return checks.Fixf("Use the console of %s to find out why its SSH server does not accept connections from the control node.", node).
 		InspectOn(node, "systemctl status %s\njournalctl -u %[1]s -n 50", unit)
 }
 
@@ -109,15 +110,15 @@ func inspectSSHServerRemedy(node string) checks.Remedy {
 func silentNodeRemedy(node string, params loginParams) checks.Remedy {
 	return checks.Fixf("Check that %s is running, and that the control node reaches it.", node).
 		InspectHere("ping -c3 %s", params.Host).
-		Then(checks.Fixf("If it is running, find the firewall that blocks SSH (port %d) from the control node.",
-			cmp.Or(params.Port, defaultSSHPort)))
+		Then(checks.Fixf("If %s is running, find the firewall that blocks SSH (port %d) from the control node.",
+			node, cmp.Or(params.Port, defaultSSHPort)))
 }
 
 func acceptHostKeysRemedy(logins ...loginParams) checks.Remedy {
 	commands := xslices.Map(logins, func(p loginParams) shell.Command { return shell.Commandf("ssh %s true", p.sshDestination()) })
 
 	// The shell must read all lines first, or ssh would take the next pasted line as the answer to its prompt.
-	return checks.Fixf("Log in once, and verify the node's fingerprint before you accept it.").
+	return checks.Fixf("Log in once with ssh, and verify the fingerprint of the host key before you accept it.").
 		RunHere("%s", shell.Join("; \\\n", commands...))
 }
 
@@ -129,7 +130,7 @@ func forgetHostKeyRemedy(params loginParams) checks.Remedy {
 
 	// ssh-keygen makes a backup too, but overwrites it with the next node's key removed.
 	backup := shell.Commandf("cp -p --backup=numbered ~/.ssh/known_hosts ~/.ssh/known_hosts.before-fix.bak")
-	return checks.Fixf("Remove the old host key, but only if the node was reinstalled.").
+	return checks.Fixf("Remove the old host key, but only if %s was reinstalled.", params.Host).
 		RunHere("%s", safecmd.Chain(backup, forget))
 }
 
@@ -137,7 +138,8 @@ func forgetHostKeyRemedy(params loginParams) checks.Remedy {
 // The remedy's ssh command ignores ~/.ssh/config. Otherwise ssh would offer every IdentityFile from that file in
 // addition to the key being tried (ssh_config(5)).
 func tryEachSSHKeyRemedy(params loginParams) checks.Remedy {
-	return checks.Fixf("Run these commands to find the key that the node accepts, and add their output to the top of ~/.ssh/config.").
+	return checks.Fixf("Find the key that %s accepts with the following commands, and add their output to the top of "+
+		"~/.ssh/config.", params.Host).
 		RunHere(`for key in ~/.ssh/*.pub; do
   ssh -F none -o IdentitiesOnly=yes -o BatchMode=yes -i "${key%%.pub}" -p %d %s@%s true 2>/dev/null || continue
   printf 'Host %[3]s\n  IdentitiesOnly yes\n  IdentityFile %%s\nHost *\n' "${key%%.pub}"

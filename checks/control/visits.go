@@ -94,9 +94,9 @@ func judgeFleetVisit(scope checks.Scope, result checks.ProbeResult[Visit, checks
 
 	case strings.Contains(visit.Why, "Platform unknown on host"):
 		// Ansible could not parse the output of its Python discovery on the node.
-		remedy := checks.Fixf("Remove the commands that print text at login from ~/.bashrc on the node, or set " +
-			"ansible_python_interpreter.").
-			Then(visit.ansibleRemedy(checks.Fixf("Run this command to see the text that is printed at login."), node, "-m raw -a true"))
+		remedy := checks.Fixf("Remove the commands that print text at login from ~/.bashrc on %s, or set "+
+			"ansible_python_interpreter.", node).
+			Then(visit.ansibleRemedy(checks.Fixf("The following command shows the text that is printed at login."), node, "-m raw -a true"))
 		return FleetNodesCheck.Unknown(result, node,
 			"Ansible cannot find Python on %s, probably because the shell prints text at login", node).
 			Got("%s", checks.TruncateErrorDetail(visit.Why)).
@@ -164,7 +164,7 @@ func isInventoryOption(option string) bool { return strings.HasPrefix(option, "-
 // remindOfWithheldOptions adds a step to a remedy whose command lacks the options that were not recorded.
 func (v Visit) remindOfWithheldOptions(remedy checks.Remedy) checks.Remedy {
 	if len(v.Withheld) > 0 {
-		return remedy.Then(checks.Fixf("Add the options that you used for this run (%s) to that command.", v.Withheld))
+		return remedy.Then(checks.Fixf("When you run the command above, add the options that you used for this run (%s).", v.Withheld))
 	}
 	return remedy
 }

@@ -189,15 +189,15 @@ func (n *nodeFix) remedy(checkID string) checks.Remedy {
 
 // describe returns the text that shows a person what the fix does.
 func (n *nodeFix) describe() string {
-	lines := []string{"Change these lines in /etc/hosts."}
+	lines := []string{"Change the following lines in /etc/hosts."}
 	if n.draft.renamesMachine() {
-		lines = []string{"Set the host name to " + n.observed.Vantage + ", and change these lines in /etc/hosts."}
+		lines = []string{"Set the host name to " + n.observed.Vantage + ", and change the following lines in /etc/hosts."}
 	}
 
 	for _, edit := range n.edits() {
 		lines = append(lines, fixtext.EditLines(edit)...)
 	}
-	lines = append(lines, "All comments and other lines stay.")
+	lines = append(lines, "Comments and all other lines in /etc/hosts remain unchanged.")
 
 	for _, address := range addressesOf(n.changes) {
 		if !n.isConfirmed(address) && !n.observed.isSelfNamed(address.Node) {

@@ -118,7 +118,7 @@ func entryText(line string) string {
 // manualEditRemedy returns the advice to correct line in an editor. It quotes the line only if that is safe to paste.
 func manualEditRemedy(line platform.HostsLine) checks.Remedy {
 	if !isPlainEntry(entryText(line.Raw)) {
-		return checks.Fixf("Edit /etc/hosts, and correct this line.")
+		return checks.Fixf("Correct the faulty line in /etc/hosts with an editor.")
 	}
 	return checks.Fixf("Edit /etc/hosts, and correct the line \"%s\".", entryText(line.Raw))
 }

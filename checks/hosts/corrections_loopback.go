@@ -128,8 +128,8 @@ func (f nodeHostsFile) isOwnShortName(name string) bool {
 // correctLocalhost returns the correction that leaves exactly one line with localhost. The argument counted holds the
 // lines that Carbonio's installation playbook recognizes as localhost lines.
 func (f nodeHostsFile) correctLocalhost(counted []platform.HostsLine) correction {
-	c := advise(checks.Fixf("In /etc/hosts, map localhost to 127.0.0.1. Remove that word from all other lines, but keep " +
-		"their other names."))
+	c := advise(checks.Fixf("In /etc/hosts, map localhost to 127.0.0.1. Remove the name localhost from all other lines, " +
+		"but keep the other names on those lines."))
 
 	// Keep the correct line with the fewest names. Any other line at 127.0.0.1 then either equals it, or has a name left
 	// without localhost.

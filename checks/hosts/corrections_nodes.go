@@ -254,8 +254,8 @@ func (f nodeHostsFile) correctIgnoredLine(line platform.HostsLine, entry hostsEn
 		return "no such line", advise(manualEditRemedy(line))
 	case isForeign:
 		// The line would start to override DNS with an address that nothing confirms.
-		return entry.String(), advise(checks.Fixf("If the line is still needed and its address is correct, put the " +
-			"address first. Otherwise comment it out."))
+		return entry.String(), advise(checks.Fixf("If the line in /etc/hosts is still needed and its address is correct, " +
+			"put the address first. Otherwise, comment out the line."))
 	case isListed || hasForbiddenAddress:
 		return "no such line", commentOut(checks.Fixf("Comment out this unnecessary line in /etc/hosts."), line)
 	}

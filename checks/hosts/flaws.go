@@ -75,8 +75,8 @@ func (f nodeHostsFile) judgeInvisibleCharacter(line platform.HostsLine) (checks.
 		return f.isNodeName(name) || name == "localhost" && len(f.lookup(name)) == 0
 	})
 
-	c := advise(checks.Fixf("If the line is still needed and its address is correct, retype it in an editor. Otherwise " +
-		"comment it out."))
+	c := advise(checks.Fixf("If the line in /etc/hosts is still needed and its address is correct, retype the line in " +
+		"an editor. Otherwise, comment it out."))
 	switch {
 	case !hidesNeededName && !slices.Contains(visibleFields(line), "localhost"):
 	case hasBareCR(line):

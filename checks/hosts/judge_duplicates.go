@@ -67,8 +67,8 @@ func (f nodeHostsFile) judgeAmbiguousNames() []checks.Finding {
 		report := chooseFailOrWarn(duplicatesCheck, f.isNodeName(name))
 		finding := report(f, truncateText(name),
 			"%s has %d addresses in /etc/hosts (%s)", truncateText(name), len(addresses), formatList(addresses)).
-			Got("%s", strings.Join(locations, ", ")).
-			Want("only one of these lines").
+			Got("entries at %s", english.List(locations)).
+			Want("only one entry for this name").
 			WithRemedy(checks.Fixf("In /etc/hosts, remove the name %s from all lines but one.", name))
 		if f.isNodeName(name) {
 			finding = f.withCorrection(finding, f.keepOneLine(name))
@@ -131,7 +131,7 @@ func (f nodeHostsFile) judgeSharedAddresses() []checks.Finding {
 			findings = append(findings, duplicatesCheck.Warn(f, address.String(),
 				"%s resolves to %s, because that name is listed in /etc/hosts before %s",
 				address, truncateText(firstLine.Names[0]), nodes[0]).
-				Got("%s before %s", lineLocation(firstLine), lineLocation(nodeLine)).
+				Got("the same address on lines %d and %d of /etc/hosts", firstLine.Line, nodeLine.Line).
 				Want("%s", truncateText(merged)).
 				WithRemedy(manualEditRemedy(firstLine)))
 		}

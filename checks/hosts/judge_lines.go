@@ -167,7 +167,8 @@ func (f nodeHostsFile) judgeIPv6Line(line platform.HostsLine) checks.Finding {
 	hasLocalhost := lineHasName(line, "localhost")
 
 	report := chooseFailOrWarn(ipv6Check, nodeIndex >= 0 || hasLocalhost)
-	finding := report(f, lineLocation(line), "%s has the IPv6 address %s in /etc/hosts", truncateText(name), line.Address).
+	finding := report(f, lineLocation(line), "%s has the IPv6 address %s on line %d of /etc/hosts",
+		truncateText(name), line.Address, line.Line).
 		Got("%s", formatLines(line)).
 		Want("IPv4 addresses only")
 	finding = f.withCorrection(finding, f.dropIPv6(line, name))

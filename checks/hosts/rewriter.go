@@ -100,7 +100,7 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 	case rewriter.Mode == rewriteModeProxmox:
 		return rewrittenAtBootCheck.Warn(result, hostsPath,
 			"Proxmox rewrites the BEGIN PVE section of /etc/hosts whenever the container starts").
-			Want("%s", proxmox.IgnoreHostsPath).
+			Want("the file %s, which turns off the rewriting", proxmox.IgnoreHostsPath).
 			WithSources(platform.SourceProxmoxContainerRepo).
 			WithRemedy(rewriter.stopRewritingRemedy())
 	}
@@ -126,5 +126,5 @@ func (fleet allHostsFiles) judgeRewriteAtBoot(result checks.LocalResult[bootRewr
 	default:
 		return rewrittenAtBootCheck.Pass(result, hostsPath, "cloud-init writes /etc/hosts from a template that lists all nodes")
 	}
-	return finding.Want("cloud-init leaves /etc/hosts alone").WithRemedy(rewriter.stopRewritingRemedy())
+	return finding.Want("no changes to /etc/hosts by cloud-init").WithRemedy(rewriter.stopRewritingRemedy())
 }

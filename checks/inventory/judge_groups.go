@@ -95,7 +95,8 @@ func (l *linter) judgeMissingGroup(name, misspelling string) {
 			WithRemedy(l.declareGroupRemedy(name)))
 	case name == string(platform.ComponentZooKeeper) && l.isRedundant() && l.usesKRaft():
 		l.addFinding(groupsCheck.Warn(l, target,
-			"%s is missing, but Carbonio's documentation includes it as an empty group for compatibility with older installers", target).
+			"the inventory group %s is missing, but Carbonio's documentation includes it as an empty group for "+
+				"compatibility with older installers", target).
 			WithRemedy(l.declareGroupRemedy(name)).
 			WithSources(platform.SourceManualRedundantInstallation, zooKeeperRemovalSource))
 	}
@@ -119,7 +120,7 @@ func (l *linter) declareGroupRemedy(name string) checks.Remedy {
 		return checks.Fixf("In %s, add these lines under all.children, followed by the group's hosts if it has any.", file).
 			Run("%s:\n  hosts:", name).AsText()
 	}
-	return checks.Fixf("Add the group to the inventory. If the group has hosts, list them below its name.").
+	return checks.Fixf("Add the missing group to the inventory. If the group has hosts, list them below its name.").
 		Run("%s", safecmd.Wrap(shell.Commandf(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, file)))
 }
 

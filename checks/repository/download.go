@@ -168,7 +168,8 @@ func (n nodeDownloads) judgeRejectedConfig() checks.Finding {
 	})
 
 	return downloadCheck.Fail(n, n.Vantage, "apt cannot download packages because its configuration has an error").
-		WithRemedy(checks.Fixf("Correct the file that this command reports.").InspectHere("apt-get update --print-uris")).
+		WithRemedy(checks.Fixf("Correct the configuration file that the following command reports as faulty.").
+			InspectHere("apt-get update --print-uris")).
 		CausedBy(causes...)
 }
 
@@ -325,8 +326,8 @@ func (n nodeDownloads) faultRemedy(download packages.Download) checks.Remedy {
 }
 
 var certificateRemedy = checks.Fixf("If a private CA issued the certificate, copy the CA certificate to %s and update "+
-	"the trust store. Private CAs are common with mirrors and with firewalls or proxies that inspect TLS. In all other "+
-	"cases, the repository server needs a valid certificate.",
+	"the trust store. Private CAs are common with mirrors and with firewalls or proxies that inspect TLS. If no private "+
+	"CA is involved, the repository server needs a valid certificate.",
 	shell.PerOS(shell.Sentencef("/usr/local/share/ca-certificates as a .crt file"), shell.Sentencef("/etc/pki/ca-trust/source/anchors"))).
 	RunHere("%s", shell.PerOS(shell.Commandf("update-ca-certificates"), shell.Commandf("update-ca-trust"))).
 	Repeatable()
@@ -393,7 +394,7 @@ func (n nodeDownloads) groupSharedFaults(findings []checks.Finding, failed []fai
 		addGroup(ofNetwork, downloadCheck.Fail(n, checks.ServiceTarget("connections", n.Vantage),
 			"%s cannot connect to the repository servers %s", manager, listServers(ofNetwork)).
 			CausedBy(fault.NoWebAccess.On(n.Vantage).Ref()).
-			WithRemedy(checks.Fixf("Allow outbound connections to these servers in the firewall, or configure a proxy "+
+			WithRemedy(checks.Fixf("Allow outbound connections to the repository servers in the firewall, or configure a proxy "+
 				"or a mirror for %s. "+
 				"Disable any repository that is no longer needed.", manager)))
 	}

@@ -29,14 +29,14 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 	switch {
 	case slices.Contains(channels, channelRC):
 		return channelCheck.Warn(n, entry.String(),
-			"the Carbonio repository is set to the RC channel, which is not suitable for production").
+			"the Carbonio repository at %s is set to the RC channel, which is not suitable for production", entry).
 			Got("%s", urls).
 			Want("the RELEASE channel").
 			WithRemedy(n.leaveRCRemedy(entry))
 
 	case len(unknownChannels) > 0:
-		return channelCheck.Warn(n, entry.String(), "the Carbonio repository is set to the %s channel instead of RELEASE",
-			truncateQuotedText(unknownChannels[0])).
+		return channelCheck.Warn(n, entry.String(), "the Carbonio repository at %s is set to the %s channel instead of RELEASE",
+			entry, truncateQuotedText(unknownChannels[0])).
 			Got("%s", urls).
 			Want("the RELEASE channel")
 
@@ -99,7 +99,7 @@ func (n nodeSources) judgeMixedEntries() checks.Finding {
 	for _, entry := range n.carbonioEntries {
 		repository := strings.Join(slices.Concat(entry.URIs, entry.Suites), " ")
 		repositories[repository] = true
-		evidence = append(evidence, entry.String()+" "+truncateQuotedText(repository))
+		evidence = append(evidence, truncateQuotedText(repository)+" at "+entry.String())
 
 		for _, suite := range entry.releaseSuites("") {
 			suites[suite] = true
@@ -213,7 +213,9 @@ func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]stri
 		return cmp.Compare(len(nodesByChannel[b]), len(nodesByChannel[a]))
 	})
 
-	evidence := xslices.Map(labels, func(label string) string { return label + " on " + listNames(nodesByChannel[label]) })
+	evidence := xslices.Map(labels, func(label string) string {
+		return "the " + label + " channel on " + listNames(nodesByChannel[label])
+	})
 	outliers := xslices.Map(labels[1:], func(label string) string {
 		nodes := nodesByChannel[label]
 		return fmt.Sprintf("%s %s Carbonio's %s channel",
@@ -221,7 +223,7 @@ func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]stri
 	})
 
 	return mixedChannelsVerdict(channels)(basis, allNodesTarget,
-		"%s, while the rest of the platform uses %s", english.List(outliers), labels[0]).
+		"%s, while the rest of the platform uses the %s channel", english.List(outliers), labels[0]).
 		Got("%s", strings.Join(evidence, "\n")).
 		Want("the same channel on all nodes")
 }

@@ -60,10 +60,10 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 	}
 
 	finding := sourceFileCheck.Fail(n, n.standardPath,
-		"no Carbonio repository is configured, so %s cannot find the packages", n.managerName())
+		"no Carbonio repository is configured in %s or elsewhere, so %s cannot find the packages", n.standardPath, n.managerName())
 	if n.node.Phase == checks.Health {
 		finding = sourceFileCheck.Warn(n, n.standardPath,
-			"no Carbonio repository is configured, so Carbonio cannot be updated")
+			"no Carbonio repository is configured in %s or elsewhere, so Carbonio cannot be updated", n.standardPath)
 	}
 
 	if len(n.IgnoredPaths) > 0 {

@@ -79,7 +79,7 @@ func (n nodeSources) judgeEntryWithoutKey(entry repoEntry) checks.Finding {
 				"Carbonio's installer creates")
 
 	case !n.usesApt:
-		return signingKeyCheck.Warn(n, target, "dnf is configured to verify signatures, but the Carbonio repository has no key").
+		return signingKeyCheck.Warn(n, target, "dnf is configured to verify signatures, but the Carbonio repository at %s has no key", entry).
 			Want("gpgkey=%s", zextrasDNFKeyURL).
 			WithRemedy(dnfKeyRemedy(entry))
 	}

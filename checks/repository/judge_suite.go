@@ -47,7 +47,7 @@ func (n nodeSources) judgeAptSuite(entry repoEntry) checks.Finding {
 	}
 
 	return osSuiteCheck.Fail(n, entry.String(),
-		"the Carbonio repository is set to the suite %s, but this system needs %s", truncateQuotedText(suites), n.osRelease).
+		"the Carbonio repository at %s is set to the suite %s, but this system needs %s", entry, truncateQuotedText(suites), n.osRelease).
 		Got("%s", truncateQuotedText(suites)).
 		Want("%s", n.osRelease).
 		WithRemedy(n.correctSuiteRemedy(entry, n.osRelease))
@@ -87,7 +87,7 @@ func (n nodeSources) judgeRHELVersionInURL(entry repoEntry) checks.Finding {
 	}
 
 	return osSuiteCheck.Fail(n, entry.String(),
-		"the Carbonio repository is set to %s, but this system needs rhel%s", segment, n.osRelease).
+		"the Carbonio repository at %s is set to %s, but this system needs rhel%s", entry, segment, n.osRelease).
 		Got("%s", segment).
 		Want("rhel%s", n.osRelease).
 		WithRemedy(n.automate(checks.Fixf("Replace %s with rhel%s in the URL in %s.", segment, n.osRelease, entry.File),

@@ -156,7 +156,7 @@ func (n nodeSources) judgeRejection(rejected rejectedSourceList) checks.Finding 
 	message := rejected.Code.describe(rejected.Word)
 	switch {
 	case rejected.Line > 0:
-		message = fmt.Sprintf("on line %d of %s, %s", rejected.Line, target, message)
+		message = fmt.Sprintf("at line %d of %s, %s", rejected.Line, target, message)
 	case rejected.Path != "":
 		message = fmt.Sprintf("in %s, %s", rejected.Path, message)
 	}

@@ -43,7 +43,7 @@ func TestRealWorldLists(t *testing.T) {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "] ", "]", 1)},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
-					"on line 1 of /etc/apt/sources.list.d/zextras.list, a space is missing between the closing bracket and the URL" + noList,
+					"at line 1 of /etc/apt/sources.list.d/zextras.list, a space is missing between the closing bracket and the URL" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine) + `\1%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras.list"),
 		},
@@ -51,7 +51,7 @@ func TestRealWorldLists(t *testing.T) {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "deb ", "deb", 1)},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
-					"on line 1 of /etc/apt/sources.list.d/zextras.list, the entry starts with deb[arch=amd64 instead of deb or deb-src" + noList,
+					"at line 1 of /etc/apt/sources.list.d/zextras.list, the entry starts with deb[arch=amd64 instead of deb or deb-src" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine),
 		},
@@ -59,7 +59,7 @@ func TestRealWorldLists(t *testing.T) {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "arch=amd64 ", "arch ", 1)},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
-					"on line 1 of /etc/apt/sources.list.d/zextras.list, the option arch does not have the form name=value" + noList,
+					"at line 1 of /etc/apt/sources.list.d/zextras.list, the option arch does not have the form name=value" + noList,
 			},
 			fix: "zextras.gpg] https://repo.zextras.io/release/ubuntu jammy main' >> /etc/apt/sources.list.d/zextras.list\n",
 		},
@@ -67,7 +67,7 @@ func TestRealWorldLists(t *testing.T) {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "jammy", "jammy/", 1)},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras.list]: " +
-					"on line 1 of /etc/apt/sources.list.d/zextras.list, the suite jammy/ ends with a slash and so cannot have components" + noList,
+					"at line 1 of /etc/apt/sources.list.d/zextras.list, the suite jammy/ ends with a slash and so cannot have components" + noList,
 			},
 			fix: "%" + strings.TrimSpace(jammyLine),
 		},
@@ -103,7 +103,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/docker.list]: " +
-					"on line 1 of /etc/apt/sources.list.d/docker.list, the entry starts with https://download.docker.com/linux/ubuntu instead of deb or deb-src" + noList,
+					"at line 1 of /etc/apt/sources.list.d/docker.list, the entry starts with https://download.docker.com/linux/ubuntu instead of deb or deb-src" + noList,
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/docker.list"),
 		},
@@ -112,7 +112,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/sources.list": "deb http://archive.ubuntu.com/ubuntu jammy main\n<<<<<<< HEAD\n",
 			},
 			want: []string{"fail repository.syntax [/etc/apt/sources.list]: " +
-				"on line 2 of /etc/apt/sources.list, the entry starts with"},
+				"at line 2 of /etc/apt/sources.list, the entry starts with"},
 			fix: "/! s/^/# /'" + scriptRunsOn("/etc/apt/sources.list"),
 		},
 		"somebody's stanza without a type": {
@@ -121,7 +121,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/vendor.sources]: " +
-					"on line 2 of /etc/apt/sources.list.d/vendor.sources, the Types field is missing" + noList,
+					"at line 2 of /etc/apt/sources.list.d/vendor.sources, the Types field is missing" + noList,
 			},
 			fix: "mv --backup=numbered /etc/apt/sources.list.d/vendor.sources /etc/apt/sources.list.d/vendor.sources.disabled",
 		},
@@ -131,7 +131,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: " +
-					"on line 1 of /etc/apt/sources.list.d/zextras2.list, another entry for the same URL and suite has a different value for signed-by" + noList,
+					"at line 1 of /etc/apt/sources.list.d/zextras2.list, another entry for the same URL and suite has a different value for signed-by" + noList,
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras2.list"),
 		},
@@ -141,7 +141,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/zextras2.list]: " +
-					"on line 1 of /etc/apt/sources.list.d/zextras2.list, another entry for the same URL and suite has a different value for signed-by" + noList,
+					"at line 1 of /etc/apt/sources.list.d/zextras2.list, another entry for the same URL and suite has a different value for signed-by" + noList,
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/zextras2.list"),
 		},
@@ -163,7 +163,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/b.list]: " +
-					"on line 1 of /etc/apt/sources.list.d/b.list, another entry for the same URL and suite",
+					"at line 1 of /etc/apt/sources.list.d/b.list, another entry for the same URL and suite",
 			},
 			fix: `%# \1\2%'` + scriptRunsOn("/etc/apt/sources.list.d/b.list"),
 		},
@@ -184,7 +184,7 @@ func TestRealWorldLists(t *testing.T) {
 					"URIs: https://repo.zextras.io/rc/ubuntu ", 1),
 			},
 			want: []string{
-				"warn repository.channel [/etc/apt/sources.list.d/zextras.sources:1]: the Carbonio repository is set to the RC channel, which is not suitable for production",
+				"warn repository.channel [/etc/apt/sources.list.d/zextras.sources:1]: the Carbonio repository at /etc/apt/sources.list.d/zextras.sources:1 is set to the RC channel, which is not suitable for production",
 				"fail repository.mixed [db1.example.com]: the node uses 2 Carbonio channels (rc and release)",
 			},
 		},
@@ -193,13 +193,13 @@ func TestRealWorldLists(t *testing.T) {
 				zextrasList: "deb [arch=amd64 signed-by=/usr/share/keyrings/zextras.gpg] https://me:secret@repo.zextras.io/rc/ubuntu jammy main\n",
 			},
 			want: []string{
-				"warn repository.channel [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository is set to the RC channel, which is not suitable for production",
+				"warn repository.channel [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository at /etc/apt/sources.list.d/zextras.list:1 is set to the RC channel, which is not suitable for production",
 			},
 		},
 		"a suite that a shell should have filled in": {
 			files: map[string]string{zextrasList: strings.Replace(jammyLine, "jammy", "$(lsb_release -sc)", 1)},
 			want: []string{
-				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository is set to the suite",
+				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository at /etc/apt/sources.list.d/zextras.list:1 is set to the suite",
 			},
 		},
 		"tabs, a key elsewhere and another suite": {
@@ -208,7 +208,7 @@ func TestRealWorldLists(t *testing.T) {
 				"etc/apt/keyrings/zextras.gpg": binary,
 			},
 			want: []string{
-				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository is set to the suite",
+				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository at /etc/apt/sources.list.d/zextras.list:1 is set to the suite",
 			},
 			fix: `'s%(repo\.zextras\.io/release/ubuntu\s+)focal(\s)%\1jammy\2%'`,
 		},
@@ -218,7 +218,7 @@ func TestRealWorldLists(t *testing.T) {
 			},
 			// A redacted login must not end up in a remedy.
 			want: []string{
-				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository is set to the suite",
+				"fail repository.suite [/etc/apt/sources.list.d/zextras.list:1]: the Carbonio repository at /etc/apt/sources.list.d/zextras.list:1 is set to the suite",
 			},
 		},
 		"another key in the stanza itself": {
@@ -255,7 +255,7 @@ func TestRealWorldLists(t *testing.T) {
 			files: map[string]string{pgdgList: strings.Replace(jammyPGDG, "] ", "]", 1)},
 			want: []string{
 				"fail repository.syntax [/etc/apt/sources.list.d/pgdg.list]: " +
-					"on line 1 of /etc/apt/sources.list.d/pgdg.list, a space is missing",
+					"at line 1 of /etc/apt/sources.list.d/pgdg.list, a space is missing",
 				"fail repository.pgdg [PostgreSQL's repository]: the entry at /etc/apt/sources.list.d/pgdg.list:1 cannot be used because a space is missing",
 			},
 			fix: "%" + strings.TrimSpace(jammyPGDG),
@@ -292,7 +292,7 @@ func TestRealWorldLists(t *testing.T) {
 		"a name with a colon": {
 			files: map[string]string{"etc/apt/sources.list.d/a:b.list": "x"},
 			want: []string{"fail repository.syntax [/etc/apt/sources.list.d/a:b.list]: " +
-				"on line 1 of /etc/apt/sources.list.d/a:b.list,"},
+				"at line 1 of /etc/apt/sources.list.d/a:b.list,"},
 			fix: "/! s/^/# /'" + scriptRunsOn("/etc/apt/sources.list.d/a:b.list"),
 		},
 	}
@@ -495,7 +495,8 @@ func TestDNFOverridesOurParser(t *testing.T) {
 		}))
 	}
 
-	require.Contains(t, findingsFor(), "the Carbonio repository is set to the RC channel, which is not suitable for production")
+	require.Contains(t, findingsFor(), "the Carbonio repository at /etc/yum.repos.d/zextras.repo:1 is set to the RC channel, "+
+		"which is not suitable for production")
 	require.NotContains(t, findingsFor(), "secret")
 
 	repos[0].Enabled = false

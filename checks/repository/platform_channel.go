@@ -122,9 +122,9 @@ func (c platformChannel) describe() shell.Command {
 
 	switch {
 	case c.doubt != shell.Command{} && c.isShared:
-		return shell.Sentencef("%s. First make sure that all nodes are to use this channel, because %s.", repository, c.doubt)
+		return shell.Sentencef("%s. Before you do, confirm that this is the right channel for all nodes, because %s.", repository, c.doubt)
 	case c.doubt != shell.Command{}:
-		return shell.Sentencef("%s. First make sure that you want this channel, because %s.", repository, c.doubt)
+		return shell.Sentencef("%s. Before you do, confirm that this is the right channel, because %s.", repository, c.doubt)
 	case c.name == channelRC && c.isShared:
 		return shell.Sentencef("%s, which the other nodes use.", repository)
 	}
@@ -133,6 +133,6 @@ func (c platformChannel) describe() shell.Command {
 
 // copyEntryRemedy returns the remedy for a node that must get the URL of nodeWithOwnURL.
 func (c platformChannel) copyEntryRemedy() checks.Remedy {
-	return checks.Fixf("Add the Carbonio repository with the URL that all nodes are to use. %s has a mirror or another "+
-		"URL of its own, so copy the entry and the key from there if that is the right one.", c.nodeWithOwnURL)
+	return checks.Fixf("Add the Carbonio repository with the URL that all nodes should use. %s uses a mirror or another "+
+		"custom URL. If that URL is the right one, copy the entry and the key from that node.", c.nodeWithOwnURL)
 }

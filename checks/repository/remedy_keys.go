@@ -175,8 +175,8 @@ func (n nodeSources) switchKeyringRemedy(entry repoEntry, keyringPath string, in
 
 	actions := slices.Concat(install, n.switchKeyringActions(entry, keyringPath))
 	if !actions.Command().IsRefused() {
-		sentence := shell.Sentencef("Change the entry to use a keyring that contains only the %s key (%s).%s",
-			vendor.name, keyringPath, keyNote(install))
+		sentence := shell.Sentencef("Change the repository entry to use the keyring %s, which contains only the %s key.%s",
+			keyringPath, vendor.name, keyNote(install))
 		return n.automate(checks.Fixf("%s", sentence), actions)
 	}
 
@@ -253,5 +253,5 @@ func dnfKeyRemedy(entry repoEntry) checks.Remedy {
 
 // confirmDNFKeyRemedy makes dnf fetch Zextras' key. The manual gives a fingerprint only for Ubuntu.
 var confirmDNFKeyRemedy = checks.Fixf(
-	"Then let dnf download the key. If dnf shows a fingerprint other than %s, contact Zextras before you accept it.",
+	"Then let dnf download the signing key. If its fingerprint is not %s, contact Zextras before you accept the key.",
 	zextrasFingerprint).RunHere("dnf makecache")

@@ -28,7 +28,7 @@ func (n nodeDownloads) rejectionRemedy(download packages.Download, affected []pa
 			"current mirror in %s, or disable the entry.", download.File)
 	case releasesig.Mismatch, releasesig.Malformed:
 		return checks.Fixf("Try again in a few minutes, because the repository may be in the middle of an update. If the "+
-			"fault remains, the server or a proxy changes the file, so use another mirror in %s.", download.File)
+			"error persists, the server or a proxy is altering the release file, so switch to another mirror in %s.", download.File)
 	}
 	return checks.Fixf("Ask the repository's publisher for a valid signature, or disable the entry in %s.", download.File)
 }
@@ -65,8 +65,8 @@ func (n nodeDownloads) currentKeyRemedy(download packages.Download, affected []p
 			"Ubuntu server.", ubuntuKeyringPath).RunHere("apt-get install --reinstall ubuntu-keyring"))
 
 	case result.Keyring == "":
-		return checks.Fixf("Get the current signing key from the repository's publisher, and name its file with signed-by "+
-			"in %s. Disable the entry if it is no longer needed.", download.File)
+		return checks.Fixf("Get the current signing key from the repository's publisher, save it to a file, and point "+
+			"signed-by in %s to that file. Disable the entry if it is no longer needed.", download.File)
 	}
 	return checks.Fixf("Get the current signing key from the repository's publisher, and put it in %s. Disable the entry "+
 		"in %s if it is no longer needed.", result.Keyring, download.File)

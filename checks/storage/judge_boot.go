@@ -181,15 +181,19 @@ func (l mountLayout) compareWithBootEntry(volume mountedVolume) checks.Finding {
 		return check.Unknown(l, point, "nothing is mounted on the automount point %s yet", point)
 
 	case boot.BootDevice != "" && boot.CurrentDevice != "" && boot.BootDevice != boot.CurrentDevice:
+		bootDevice := entry.Spec
+		if bootDevice != boot.BootDevice {
+			bootDevice += ", which is " + boot.BootDevice
+		}
 		return check.Fail(l, point,
-			"at the next boot, %s will be mounted on %s (set in %s), but %s is mounted there now", entry.Spec, point, file, mount.Source).
-			Got("%s: %s", entry.Spec, boot.BootDevice).
+			"according to %s, %s will be mounted on %s at the next boot, but %s is mounted there now", file, entry.Spec, point, mount.Source).
+			Got("%s", bootDevice).
 			Want("%s", volume.preferredFstabSource()).
 			WithRemedy(volume.changeSettingRemedy(deviceSetting, volume.preferredFstabSource(), byHand))
 
 	case !entry.acceptsFilesystemType(mount.Type):
-		return check.Fail(l, point, "at the next boot, %s will be mounted as %s (set in %s), but its file "+
-			"system type is %s", point, entry.Type, file, mount.Type).
+		return check.Fail(l, point, "according to %s, %s will be mounted as %s at the next boot, but its file "+
+			"system type is %s", file, point, entry.Type, mount.Type).
 			Got("%s", entry.Type).
 			Want("%s", mount.Type).
 			WithRemedy(volume.changeSettingRemedy(typeSetting, mount.Type, byPlaybook))

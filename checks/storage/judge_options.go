@@ -43,8 +43,8 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 
 	case len(restrictedNow) == 0 && len(restrictedAtBoot) > 0:
 		return optMountOptionsCheck.Fail(l, dir,
-			"at the next boot, %s will be mounted with %s (set in %s)",
-			dir, english.List(restrictedAtBoot), volume.Boot.configFilePath()).
+			"according to %s, %s will be mounted with %s at the next boot",
+			volume.Boot.configFilePath(), dir, english.List(restrictedAtBoot)).
 			Got("%s", strings.Join(entry.Options, ",")).
 			Want("%s", joinPermissiveOptions(restrictedAtBoot)).
 			WithRemedy(configured.askIfShared(configured.replaceOptionsRemedy(oppositeMountOptions, byPlaybook)))
@@ -115,12 +115,12 @@ func (l mountLayout) liftRestrictionsRemedy(volume mountedVolume, now, atBoot []
 		return checks.Fixf("Check the kernel log for disk errors, which can make a file system read-only.").
 			InspectHere(kernelErrorsCommand).
 			Then(checks.Fixf("If the kernel log shows errors, repair the file system first, because writing could "+
-				"damage it further. If there are no errors, remount %s with %s.", point, joinPermissiveOptions(now)))
+				"damage it further. If there are no errors, remount %s with %s.", point, describePermissiveOptions(now)))
 	}
 
 	// A remount fails while the entry in fstab is wrong, and a failed task would end the node's play.
 	action := remount{Point: point, Restrictions: now}
-	remedy := checks.Fixf("Remount %s with %s.", point, joinPermissiveOptions(now)).Automate(action)
+	remedy := checks.Fixf("Remount %s with %s.", point, describePermissiveOptions(now)).Automate(action)
 	isEntryWrong := volume.Boot.effectiveEntry() != nil && l.judgeMountAfterReboot(volume).Status == checks.Fail
 	if isEntryWrong {
 		remedy = checks.Fixf("After you have corrected the entry in %s, remount %s.", volume.Boot.configFilePath(), point).Do(action)
@@ -130,4 +130,9 @@ func (l mountLayout) liftRestrictionsRemedy(volume mountedVolume, now, atBoot []
 		return remedy
 	}
 	return volume.replaceOptionsRemedy(oppositeMountOptions, !isEntryWrong).Then(remedy)
+}
+
+// describePermissiveOptions returns a phrase such as "the options exec and suid" for the options that lift restrictions.
+func describePermissiveOptions(restrictions []string) string {
+	return english.Named("the option", strings.Split(joinPermissiveOptions(restrictions), ","))
 }

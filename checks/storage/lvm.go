@@ -63,7 +63,7 @@ func (d filesystemData) spareSpaceNote() checks.Text {
 	if d.SpareBytes == 0 {
 		return checks.Text{}
 	}
-	return checks.Textf("; the volume group has %s unallocated", amount.Size(d.SpareBytes))
+	return checks.Textf(", with another %s unallocated in the volume group", amount.Size(d.SpareBytes))
 }
 
 // growRemedy returns a remedy that extends the file system into its volume group's spare space, or nil.
@@ -71,7 +71,7 @@ func (d filesystemData) growRemedy() checks.Remedy {
 	if !shell.IsPlain(d.LogicalVolume) {
 		return nil
 	}
-	return checks.Fixf("If you do not need the volume group's free space for other volumes or snapshots, extend this "+
+	return checks.Fixf("If you do not need the volume group's free space for other volumes or snapshots, extend the "+
 		"file system to use all of that space. This is hard to undo.").
 		RunHere("lvextend --resizefs --extents +100%%FREE /dev/mapper/%s", d.LogicalVolume)
 }

@@ -180,8 +180,8 @@ func judgeTmpAccess(result checks.LocalResult[tmpAccessData]) checks.Finding {
 			WithRemedy(tmpAccessCheck.Remedy.Then(fixBoot))
 
 	case isBootModeWrong:
-		return tmpAccessCheck.Fail(result, tmpDir, "after a reboot, /tmp will have mode %s instead of 1777 (set in %s)",
-			formatMode(data.BootMode.Permissions), data.BootMode.File).
+		return tmpAccessCheck.Fail(result, tmpDir, "%s will give /tmp mode %s instead of 1777 at the next boot",
+			data.BootMode.File, formatMode(data.BootMode.Permissions)).
 			WithRemedy(fixBoot)
 
 	case data.ReadOnlyBy != "":

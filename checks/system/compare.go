@@ -51,7 +51,7 @@ func (c nodeComparison) judge(input judgeInput, nodes []checks.Vantage) []checks
 		return []checks.Finding{c.check.Pass(basis, allNodesTargetName, "all checked nodes run %s", groups[0].value)}
 	}
 
-	evidence := xslices.Map(groups, func(g nodesWithValue) string { return g.value + ": " + g.joinNames() })
+	evidence := xslices.Map(groups, func(g nodesWithValue) string { return g.value + " on " + english.List(g.nodes) })
 	outliers := xslices.Map(groups[1:], nodesWithValue.describe)
 	rest := groups[0].describe()
 	if len(groups[0].nodes) > 1 {
@@ -69,8 +69,6 @@ type nodesWithValue struct {
 	value string
 	nodes []string
 }
-
-func (g nodesWithValue) joinNames() string { return strings.Join(g.nodes, ", ") }
 
 // describe returns a clause such as "mta1 and mta2 run RHEL 9".
 func (g nodesWithValue) describe() string {

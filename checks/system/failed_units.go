@@ -18,8 +18,8 @@ var failedUnitsCheck = &checks.Check{
 	ID:       "system.failed-units",
 	Title:    "No mounts, logging services or cron services have failed",
 	Headline: checks.Headline{Problem: "a systemd unit has failed", Repair: "the systemd unit works again"},
-	Why: "If these systemd units fail, logs fill the disk or are lost, scheduled jobs do not run, or data goes to the " +
-		"wrong disk. " +
+	Why: "A failed systemd unit can fill the disk with logs, lose log entries, stop scheduled jobs, or send data to " +
+		"the wrong disk. " +
 		"The check covers mounts, logrotate, rsyslog and cron. It ignores the mounts in /dev, /proc, /run and /sys, " +
 		"some of which always fail in a container.",
 	Manual:  "systemctl --failed",

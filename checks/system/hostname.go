@@ -190,8 +190,8 @@ func reportUncomparedHostname(result pernode.Result[hostnameData], err checks.Pr
 func findHostnameProblem(result pernode.Result[hostnameData]) checks.Finding {
 	node, data := result.Vantage, result.Data
 	setHostname := withKeptName(result, fix.HostnameRemedy(result.Scope, node, data.Kernel))
-	editHosts := checks.Fixf("In /etc/hosts, put the node's full name first on the line with its address, and on no " +
-		"earlier line. The hosts checks show what to change.")
+	editHosts := checks.Fixf("In /etc/hosts, put the node's full name directly after its address, and remove that name " +
+		"from any earlier line. The command \"carbonio-check hosts\" shows what to change.")
 
 	lowerName := strings.ToLower(node)
 	needsExactName := result.Node.Phase == checks.Preinstall && result.Node.Release.Requires(platform.GateExactHostname)

@@ -144,7 +144,7 @@ func (n nodeInstallation) reportPackageStep(scope checks.Scope) checks.Finding {
 	case step == installation.FinishPackages:
 		finding := n.reportInterruptedPackages()
 		return finding.WithRemedy(finding.Remedy.Then(checks.Fixf("Then repeat the command that installed Carbonio, because " +
-			"some packages may not have been unpacked, and check again.")))
+			"some packages may not have been unpacked. Afterward, check again.")))
 
 	case step == installation.ReinstallCore:
 		return n.reportMissingVersionFile()

@@ -19,8 +19,8 @@ var sysctlConsistencyCheck = &checks.Check{
 	Why: "A node with a different kernel or lower limits may not cope with the load when it takes over from a failed " +
 		"node. Typical causes are a limit that was raised on only one node, and a kernel update without a reboot.",
 	Manual: "uname -r; sysctl -a 2>/dev/null | sort > /tmp/sysctl     # on each, and compare with diff",
-	Remedy: checks.Fixf("Use the same files in /etc/sysctl.d on these nodes, and reload them. To switch to a new " +
-		"kernel, reboot the nodes one at a time."),
+	Remedy: checks.Fixf("Make the files in /etc/sysctl.d identical on the nodes that differ, and reload the settings. " +
+		"To switch to a new kernel, reboot the nodes one at a time."),
 	Sources: []platform.Source{platform.SourceManualScenarioHA},
 	Probes:  []checks.AnyProbe{sysctlProbe},
 }
@@ -119,7 +119,7 @@ func compareSysctls(results []checks.LocalResult[sysctlValues]) checks.Finding {
 
 		differing = append(differing, name)
 		for _, group := range groups {
-			evidence = append(evidence, fmt.Sprintf("%s = %s on %s", name, group.value, group.joinNames()))
+			evidence = append(evidence, fmt.Sprintf("%s = %s on %s", name, group.value, english.List(group.nodes)))
 		}
 	}
 

@@ -158,7 +158,7 @@ func judgeKernelTables(result pernode.Result[kernelTablesData]) []checks.Finding
 		}
 
 		warnings = append(warnings, kernelTablesCheck.Warn(result, table.Sysctl,
-			"%s is %.0f%% full, with %d of %d entries in use", name, percent, table.Used, table.Limit).
+			"%s is %.0f%% full, with %d of the %d entries that %s allows", name, percent, table.Used, table.Limit, table.Sysctl).
 			Got("%.0f%%", percent).
 			Want("at most %g%%", maxPercent).
 			WithRemedy(checks.Fixf("Find out what is filling the kernel table, or increase %s in /etc/sysctl.d.", table.Sysctl)))

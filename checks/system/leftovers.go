@@ -2,6 +2,7 @@ package system
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -77,7 +78,7 @@ func (in judgeInput) reportRemains(node nodeInstallation) checks.Finding {
 		finding = installLeftoversCheck.Fail(node.basis, node.node,
 			"an earlier Carbonio installation remains on %s, and holds mail", node.node).
 			WithRemedy(checks.Fixf("Do not delete anything, and do not run carbonio-bootstrap. Back up %s first. If this "+
-				"server is to serve that mail again, install the packages of the same release over the present files, and "+
+				"server should serve the old mail again, install the packages of the same release over the existing files, and "+
 				"restore conf/localconfig.xml from a backup if it is gone, because it has the passwords. Otherwise "+
 				"use another machine for the new installation, or stop the old programs and rename those directories once "+
 				"the backup is tested.", english.List(left.dirs())))
@@ -102,23 +103,23 @@ func (r remains) dirs() []string {
 // describe returns a line for each kind of remains.
 func (r remains) describe() []string {
 	var lines []string
-	add := func(label string, names ...string) {
+	add := func(format string, names ...string) {
 		if names = xslices.SortedUnique(names); cmp.Or(names...) != "" {
 			const maxListed = 4
-			lines = append(lines, label+english.ListUpTo(names, maxListed))
+			lines = append(lines, fmt.Sprintf(format, english.ListUpTo(names, maxListed)))
 		}
 	}
 
-	add("mail in ", r.MailDir)
-	add("still running: ", xslices.Map(r.Processes, func(process installation.Process) string { return process.Name })...)
+	add("mail in %s", r.MailDir)
+	add("%s still running", xslices.Map(r.Processes, func(process installation.Process) string { return process.Name })...)
 	for _, file := range installation.SetupFiles {
 		if slices.Contains(r.Paths, file.Path) {
-			lines = append(lines, file.Path+": "+file.Effect)
+			lines = append(lines, "the file "+file.Path+", so "+file.Effect)
 		}
 	}
-	add("signs of use in ", r.UsedPath)
-	add("still installed: ", r.Packages...)
-	add("removed but not purged: ", r.RemovedPackages...)
+	add("signs of use in %s", r.UsedPath)
+	add("%s still installed", r.Packages...)
+	add("%s removed but not purged", r.RemovedPackages...)
 	if r.user.Name != "" {
 		lines = append(lines, "the user zextras")
 	}
@@ -138,7 +139,7 @@ func (r remains) removalRemedy() checks.Remedy {
 		}
 	}
 	if programs = xslices.SortedUnique(programs); len(programs) > 0 {
-		remedy = checks.Fixf("Stop what still runs from that installation: %s.", english.List(programs)).
+		remedy = checks.Fixf("Stop %s, which the earlier installation left running.", english.List(programs)).
 			InspectHere("ps -o pid,user,unit,args -C %s", strings.Join(programs, ","))
 	}
 
@@ -164,7 +165,7 @@ func (r remains) removalRemedy() checks.Remedy {
 	if r.HasVersionFile {
 		coreFile = installation.BootstrapPath
 	}
-	return remedy.Then(checks.Fixf("If you no longer need the old data, unmount any disks in the old directories and set the "+
-		"remains aside. The new installation will start with no data. Then check again.").
+	return remedy.Then(checks.Fixf("If you no longer need the old data, unmount any disks in the old directories, move the "+
+		"earlier installation out of the way, and check again. The new installation will start with no data.").
 		RunHere("%s", unlessInstalled(coreFile, commands...)))
 }

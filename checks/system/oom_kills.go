@@ -156,8 +156,8 @@ func judgeOOMKills(result pernode.Result[oomKillsData]) checks.Finding {
 		// Only the last kill identifies the event, because the earlier ones leave the period first.
 		finding := oomKillsCheck.Warn(result, node, "the out-of-memory killer terminated %s in the last %s",
 			checks.Amount(english.ListUpTo(victims, 5)), amount.Period(maxAge)).
-			Got("%s", checks.CountOf(len(recent), "kill")).
-			WithEvidence("last kill", "%s, number %s since the last boot", lastDay, strconv.FormatUint(*data.SinceBoot, 10))
+			Got("%s in the kernel log", checks.CountOf(len(recent), "out-of-memory kill")).
+			WithEvidence("last kill", "on %s, which brought the total since the last boot to %s", lastDay, strconv.FormatUint(*data.SinceBoot, 10))
 		finding.Marks.Add(mark.Event)
 		return finding
 

@@ -61,7 +61,7 @@ var minimizedUbuntuCheck = &checks.Check{
 		"26.6, Carbonio's installer rejects it.",
 	Manual: "ls /etc/update-motd.d/60-unminimize",
 	Remedy: checks.Fixf("If the node can be updated now, restore the full Ubuntu Server installation. This upgrades " +
-		"existing packages and installs new ones. If the command is missing, install the package unminimize.").
+		"existing packages and installs new ones. If the unminimize command is missing, install the package of that name.").
 		RunHere("unminimize"),
 	Sources: []platform.Source{
 		platform.SourceManualRequirements,

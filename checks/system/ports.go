@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/stage"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -185,5 +185,5 @@ func (p occupiedPort) formatAddresses() string {
 	addresses := xslices.Map(p.listeners, func(listener listenerData) string {
 		return netip.AddrPortFrom(listener.Address, uint16(listener.Port)).String()
 	})
-	return strings.Join(slices.Compact(addresses), ", ")
+	return english.List(slices.Compact(addresses))
 }

@@ -151,7 +151,7 @@ func judgePressureLimits(result pernode.Result[pressureData]) checks.Finding {
 	node, data := result.Vantage, result.Data
 	memoryLimit, ioLimit := memoryPressureSetting.Value(result.Scope), ioPressureSetting.Value(result.Scope)
 
-	const message = "all active processes were waiting on %s for %.0f%% of the last 5 minutes, and the limit is %g%%"
+	const message = "all active processes were waiting for %s during %.0f%% of the last 5 minutes, which exceeds the limit of %g%%"
 	switch {
 	case data.Memory == nil || data.IO == nil:
 		return pressureCheck.Skip(result, node, "this kernel or container does not measure memory and disk pressure")

@@ -180,9 +180,9 @@ func (input judgeInput) judgeRHELRepositories(result pernode.Result[[]string]) c
 	return report(result, result.Vantage, "the required %s %s not enabled",
 		english.List(missing), english.ByCount(len(missing), "repository is", "repositories are")).
 		Got("%s", strings.Join(result.Data, "\n")).
-		Want("BaseOS, AppStream, CodeReady, EPEL").
+		Want("BaseOS, AppStream, CodeReady and EPEL").
 		WithRemedy(checks.Fixf("Unless your own mirror provides the same packages, enable %s. If a repository ID is "+
-			"rejected, look up the correct ID in dnf's list of disabled repositories.", missing).
+			"rejected, look up the correct ID in dnf's list of disabled repositories.", english.List(missing)).
 			RunHere("%s", safecmd.Chain(commands...)))
 }
 

@@ -45,8 +45,8 @@ func reportChangedName(result pernode.Result[hostnameData], current string) chec
 	if platform.IsValidFQDN(serverName) {
 		remedy = withKeptName(result, remedy.RunHere("%s", fix.SetHostname{Name: serverName}.Command()))
 	}
-	remedy = remedy.Then(checks.Fixf("Make %s the first name of this node's address in /etc/hosts, and restore its DNS "+
-		"records. Then restart Carbonio.", serverName))
+	remedy = remedy.Then(checks.Fixf("In /etc/hosts, put %s directly after this node's address, and restore the DNS "+
+		"records for that name. Then restart Carbonio.", serverName))
 
 	// The aliases make this failure the cause of whatever depends on the node's name or on its LDAP server.
 	return hostnameCheck.Fail(result, node, "the hostname is %s, but Carbonio was installed as %s", current, serverName).

@@ -98,7 +98,7 @@ func judgeCPU(result pernode.Result[int]) checks.Finding {
 	return minimum.Complete(finding.
 		Got("%d", cpus).
 		Want("%d (%s)", minimum.CPUs, minimum.Name).
-		WithRemedy(enlargeRemedy(minimum, shell.Sentencef("Increase %s to %d CPUs", node, minimum.CPUs))))
+		WithRemedy(enlargeRemedy(minimum, shell.Sentencef("Increase the number of CPUs on %s to %d", node, minimum.CPUs))))
 }
 
 func judgeMemory(result pernode.Result[uint64]) checks.Finding {

@@ -247,5 +247,6 @@ func includeSudoersDirRemedy(data sudoData, os checks.OS) checks.Remedy {
 			shell.Commandf(`cat %s > "$new"`, data.File),
 			shell.Commandf(`printf '\n%%s\n' %s >> "$new"`, line),
 			shell.Commandf(`(cd %s && visudo -cf - < "$new")`, path.Dir(data.File)))...)
-	return remedy.Then(checks.Fixf("If your security policy allows it, include the directory.").Do(managed.Edit(appendLine, data.File)))
+	return remedy.Then(checks.Fixf("If your security policy allows it, make %s include %s.", data.File, sudoersDir).
+		Do(managed.Edit(appendLine, data.File)))
 }

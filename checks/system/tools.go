@@ -204,8 +204,8 @@ func judgePythonVersion(result pernode.Result[[]toolData], python toolData) chec
 
 	case isBeforePython37(python.Version):
 		return requiredToolsCheck.Warn(result, python.Name,
-			"Python %s is too old for ansible-core 2.17 and newer", python.Version).
-			Got("%s %s", python.Path, python.Version).
+			"%s is version %s, which is too old for ansible-core 2.17 and newer", python.Name, python.Version).
+			Got("version %s at %s", python.Version, python.Path).
 			Want("3.7 or newer, or ansible-core 2.15.13 to 2.16 on the control node").
 			WithRemedy(checks.Fixf("On the control node, use ansible-core 2.16. Run the following command in Ansible's " +
 				"virtual environment.").

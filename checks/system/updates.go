@@ -161,21 +161,21 @@ func judgeAutoUpdates(result pernode.Result[autoUpdateData]) []checks.Finding {
 	if data.UpgradeSetting != "" {
 		findings = append(findings, autoUpdatesCheck.Warn(result, "upgrade of "+node,
 			"%s will upgrade Carbonio automatically when a new release is available", node).
-			Got("%s", data.UpgradeSetting).
+			Got("the setting %s for automatic updates", data.UpgradeSetting).
 			WithRemedy(excludeCarbonioRemedy))
 	}
 
 	if data.RebootTime != "" {
 		findings = append(findings, autoUpdatesCheck.Warn(result, "restart of "+node,
 			"%s reboots automatically after updates, possibly at the same time as other nodes", node).
-			Got("the reboot time %q", data.RebootTime).
+			Got("automatic reboots scheduled for %q", data.RebootTime).
 			WithRemedy(disableRebootRemedy))
 	}
 
 	if data.RestartSetting != "" {
 		findings = append(findings, autoUpdatesCheck.Warn(result, "services of "+node,
 			"%s restarts Carbonio's services automatically after updates, possibly at the same time as other nodes", node).
-			Got("%s for needrestart", data.RestartSetting).
+			Got("automatic restarts by needrestart (%s)", data.RestartSetting).
 			WithRemedy(disableRestartsRemedy))
 	}
 

@@ -140,7 +140,7 @@ func judgeLDAPDump(scope checks.Scope, results []diskSpaceResult) []checks.Findi
 		finding = backupCheck.Warn(basis, target,
 			"the newest LDAP dump (%s on %s) is %s old, but the limit is %s", newest.DumpPath, newestResult.Vantage,
 			amount.AgeAbove(age, maxAge), amount.Period(maxAge)).
-			Got("%s", checks.Amount(newest.DumpedAt.Format(time.DateTime+" UTC"))).
+			Got("a dump from %s", checks.Amount(newest.DumpedAt.Format(time.DateTime+" UTC"))).
 			WithRemedy(remedy)
 	}
 	return []checks.Finding{finding}

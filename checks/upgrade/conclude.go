@@ -89,11 +89,12 @@ func findingRefs(findings []checks.Finding) []checks.FindingRef {
 	return xslices.Map(findings, func(f checks.Finding) checks.FindingRef { return f.Check.Ref(f.Target) })
 }
 
-// distinctMessages returns a line "check: message" for each finding. A line that several nodes report appears once.
+// distinctMessages returns a line with the message and check of each finding.
+// A line that several nodes report appears once.
 func distinctMessages(findings []checks.Finding) checks.TextLines {
 	var lines checks.TextLines
 	for _, finding := range findings {
-		line := checks.Textf("%s: %s", finding.Check.ID, finding.Message)
+		line := checks.Textf("%s, according to %s", finding.Message, finding.Check.ID)
 		if !slices.ContainsFunc(lines, func(other checks.Text) bool { return other.String() == line.String() }) {
 			lines = append(lines, line)
 		}

@@ -58,7 +58,7 @@ func TestLicence(t *testing.T) {
 
 func TestStores(t *testing.T) {
 	tests := map[string][]string{
-		`^warn.*\n.*migration of the connector .*\(MinIO\) to Standard S3`: {"S3", "MinIO"},
+		`^warn.*\n.*requires the connector .*\(MinIO\) to be migrated to Standard S3`: {"S3", "MinIO"},
 		`^warn.*\n.*\(Custom_S3\)`: {"S3", "Custom_S3"},
 		`^pass`:                    nil,
 		`^unknown`:                 {"storeType", "kind"},

@@ -100,7 +100,7 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 		return licenceCheck.Fail(result, target,
 			"the license covers Carbonio only up to %s, so the upgrade playbook for %s will stop and prompt for confirmation",
 			licence.MaxRelease, newRelease).
-			Got("maxCarbonioVersion %s", licence.MaxRelease).
+			Got("a license with maxCarbonioVersion set to %s", licence.MaxRelease).
 			Want("%s or newer", newRelease)
 
 	case licence.InstalledRelease.IsZero():

@@ -117,7 +117,7 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 	broken := xslices.Filter(data.HeldOrIncomplete, func(p packages.Package) bool { return !p.IsFullyInstalled() })
 	if len(broken) > 0 {
 		findings = append(findings, packagesCheck.Fail(result, "half-installed",
-			"the installation of %s on %s was not completed", listPackageNames(broken), node).
+			"an incomplete installation left %s half-installed on %s", listPackageNames(broken), node).
 			Got("%s", packages.FormatStates(broken)).
 			WithRemedy(packages.FinishInstallationRemedy).
 			CausedBy(checks.InstallationRef(node)))
@@ -174,7 +174,8 @@ func mergeConfigsRemedy(newFiles []string) checks.Remedy {
 	diffs := xslices.Map(newFiles[:min(len(newFiles), maxDiffs)], func(newFile string) shell.Command {
 		return shell.Commandf("diff %s %s", strings.TrimSuffix(newFile, path.Ext(newFile)), newFile)
 	})
-	return checks.Fixf("Compare each file with its new version, and merge the changes that you need. Then delete the new version.").
+	return checks.Fixf("Compare each configuration file with its new version, and merge the changes that you need. "+
+		"Then delete the new version.").
 		InspectHere("%s", shell.Lines(diffs...))
 }
 

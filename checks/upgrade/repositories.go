@@ -57,12 +57,12 @@ func disableRepositoriesRemedy(thirdParty, enabled []packages.Repository) checks
 
 	// If one of these is not recognised, it may be among the third parties, as a mirror with a neutral name.
 	if !hasPublisher(packages.PublisherCarbonio) || !hasPublisher(packages.PublisherSystem) {
-		return checks.Fixf("Disable these repositories until the upgrade is finished, unless they are mirrors of " +
+		return checks.Fixf("Disable the third-party repositories until the upgrade is finished, unless they are mirrors of " +
 			"the Carbonio, PostgreSQL or operating system repositories.")
 	}
 
-	remedy := checks.Fixf("Disable these repositories until the upgrade is finished, unless they are mirrors that " +
-		"the upgrade needs. Packages from these repositories are not updated until you enable the repositories again.")
+	remedy := checks.Fixf("Disable the third-party repositories until the upgrade is finished, unless they are mirrors that " +
+		"the upgrade needs. While a repository is disabled, its packages are not updated.")
 	if thirdParty[0].IsDNF() {
 		return remedy.RunHere("dnf config-manager --set-disabled %s", xslices.Map(thirdParty, repositoryName))
 	}

@@ -147,10 +147,10 @@ func upgradePostgresRemedy(os checks.OS, from, to string) checks.Remedy {
 
 	if os.Family() == "ubuntu" {
 		return install.RunHere("apt-get install postgresql-%s\npg_lsclusters", to).Then(
-			checks.Fixf("If the package has just created an empty cluster named \"%s main\", remove it with "+
+			checks.Fixf("If the installation has just created an empty cluster named \"%s main\", remove it with "+
 				"pg_dropcluster. This deletes the cluster's data.", to),
 			checks.Fixf("Then make a backup, and upgrade the cluster \"%s main\" with pg_upgradecluster. The "+
-				"databases are unavailable while it runs.", from))
+				"databases are unavailable during this step.", from))
 	}
 	return install.RunHere("dnf install postgresql%s-server", to).
 		Then(checks.Fixf("Then make a backup, and run pg_upgrade as described in Carbonio's documentation. The " +

@@ -70,7 +70,7 @@ func judgeS3Connectors(scope checks.Scope, result checks.LocalResult[[]s3Connect
 
 	if len(affected) > 0 {
 		return s3ConnectorsCheck.Warn(result, target,
-			"Carbonio %s requires a migration of %s to Standard S3", scope.Upgrade, english.Named("the connector", affected))
+			"Carbonio %s requires %s to be migrated to Standard S3", scope.Upgrade, english.Named("the connector", affected))
 	}
 	return s3ConnectorsCheck.Pass(result, target, "no S3 connectors need to be migrated")
 }

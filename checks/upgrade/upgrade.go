@@ -253,7 +253,7 @@ var runningOperationsCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "operations block the upgrade", Repair: "no operation blocks the upgrade"},
 	Why:      "The upgrade restarts every mailstore, which interrupts any running backup, restore, mailbox move or volume move.",
 	Manual:   "su - zextras -c 'carbonio core getAllOperations'",
-	Remedy: checks.Fixf("Wait until this command lists no operations.").
+	Remedy: checks.Fixf("Wait until the following command lists no operations.").
 		InspectHere("%s", fix.AsZextras("carbonio core getAllOperations")),
 	Sources:    []platform.Source{platform.SourceManualCoreModule},
 	Phases:     upgradePhaseList,
@@ -269,7 +269,7 @@ var clustersSettledCheck = &checks.Check{
 		"The upgrade restarts the nodes one at a time. A member is also considered not ready if its replica is still catching up or if it has a pending setup." +
 		"",
 	Manual: "carbonio-check kafka zookeeper postgres directory mesh resilience",
-	Remedy: checks.Fixf("Postpone the upgrade until these checks report no warnings.").
+	Remedy: checks.Fixf("Postpone the upgrade until the following command reports no warnings.").
 		Inspect("carbonio-check kafka zookeeper postgres directory mesh resilience"),
 	Sources: []platform.Source{
 		platform.SourceUpgradePlaybook.WithDetail("the order of its plays"),

@@ -23,7 +23,7 @@ import (
 func TestSlowFilesOfFifteenNodes(t *testing.T) {
 	for finding, message := range map[string]string{
 		"services.packages all nodes": "carbonio-core is at version 25.3.0-1jammy on mta2.example.com, but 25.6.0-1jammy elsewhere",
-		"repository.mixed all nodes":  "proxy2.example.com uses Carbonio's rc channel, while the rest of the platform uses release",
+		"repository.mixed all nodes":  "proxy2.example.com uses Carbonio's rc channel, while the rest of the platform uses the release channel",
 	} {
 		t.Run(finding, func(t *testing.T) {
 			singles := demo.SingleFaults()
