@@ -21,7 +21,7 @@ var Release26_6 = registerRelease(ReleaseChanges{
 			Checklist:  checklist.Item{Stage: checklist.Before},
 			Commercial: true,
 			Says:       "SOAP logins no longer bypass two-factor authentication, so scripts and monitoring cannot log in to accounts that use it",
-			Advice:     "Before the upgrade, switch these scripts to an account without two-factor authentication.",
+			Advice:     "Before the upgrade, switch scripts that log in over SOAP to an account without two-factor authentication.",
 			Source:     SourceReleaseNotes.WithDetail("26.6: CO-3809"),
 		},
 	},

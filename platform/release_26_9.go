@@ -78,7 +78,7 @@ var Release26_9 = registerRelease(ReleaseChanges{
 			Name:      "free/busy",
 			Checklist: checklist.Item{Stage: checklist.After},
 			Says:      "free/busy information is no longer available without a login",
-			Advice:    "After the upgrade, allow it again in the settings of each domain that needs it.",
+			Advice:    "After the upgrade, allow anonymous free/busy access again in the settings of each domain that needs it.",
 			Source:    SourceReleaseNotes.WithDetail("26.9: Security & Auth"),
 		},
 		{

@@ -100,8 +100,7 @@ func (d describer) missingPlace(line *entryLine) string {
 		return isOwnNode || mentionsName(line.message, name)
 	}
 
-	// A bare reason, such as a missing program, does not say what could not be checked.
-	needsLabel := len(line.targets) > 1 || line.isBareReason() || result.moduleDefinition().UserNamesTargets
+	needsLabel := len(line.targets) > 1 || result.moduleDefinition().UserNamesTargets
 	isMissing := func(name string) bool {
 		// A label such as "restart of mbox1.example.com" adds nothing to a message that has its proper names.
 		properNames := xslices.Filter(strings.Fields(strings.ReplaceAll(name, ",", " ")), d.isProperName)

@@ -49,8 +49,8 @@ func (d describer) summarizeUndecidedChecks(entry *problemEntry) string {
 	return text
 }
 
-// summarizeFix returns the distinct sentences of a fix, without its commands and lists.
-func summarizeFix(blocks []fixtext.Block) string {
+// summarizeFix returns the prose of a fix's distinct steps, without their commands and lists.
+func summarizeFix(blocks []fixtext.Block) []string {
 	var sentences []string
 	for _, block := range blocks[:min(len(blocks), maxPreviewItems)] {
 		sentence := block.Prose
@@ -65,5 +65,5 @@ func summarizeFix(blocks []fixtext.Block) string {
 			sentences = append(sentences, sentence)
 		}
 	}
-	return strings.Join(sentences, " ")
+	return sentences
 }

@@ -212,8 +212,8 @@ func (p *terminalPage) drawFirstFix(entry *problemEntry, mayShowCommands bool) {
 		return
 	}
 
-	if advice := summarizeFix(blocks); advice != "" {
-		p.drawLabelled(entryIndent, labelFix, plainSpan(strings.Join(strings.Fields(advice), " ")))
+	if steps := summarizeFix(blocks); len(steps) > 0 {
+		p.drawRows(entryIndent, []detailRow{{label: labelFix, text: strings.Join(steps, "\n")}})
 	}
 	if len(lines) > 0 && p.firstEntryRow > 0 {
 		what := "changes"

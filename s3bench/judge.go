@@ -186,7 +186,7 @@ func judgeTTFB(result Result, limit time.Duration) Verdict {
 	verdict.Value = average
 	verdict.Seen = fmt.Sprintf("%.1f ms for %s with %s",
 		average, FormatSize(worst.Size), formatThreadCount(worst.Threads))
-	verdict.Message = fmt.Sprintf("the average time to first byte is %.1f ms in the slowest step, %s the limit is %s ms",
+	verdict.Message = fmt.Sprintf("the average time to first byte reaches %.1f ms, %s the limit is %s ms",
 		average, verdict.conjunction(), formatLimit(limitMillis))
 	return verdict
 }

@@ -25,7 +25,7 @@ func judgeStability(result Result, limits Limits) Verdict {
 		}
 	}
 	if worst.factor > 0 {
-		verdict.Seen = fmt.Sprintf("%.1f times", worst.factor)
+		verdict.Seen = fmt.Sprintf("a factor of %.1f", worst.factor)
 	}
 
 	switch {

@@ -30,15 +30,15 @@ func (a OpenPorts) Remedy() checks.Remedy {
 	case len(a.connections()) == 0:
 		return checks.Fixf("Open %s to the other nodes in the firewall.", ports)
 	case a.Firewall.Program == "":
-		return checks.Fixf("Open %s to the other nodes in the firewall that blocks them. Check the node's own rules, and "+
+		return checks.Fixf("Find the firewall that blocks the other nodes, and open %s to them. Check the node's own rules, and "+
 			"then any network or cloud firewall.", ports).
 			Do(ShowRules{})
 	case a.Firewall.Program == None:
-		return checks.Fixf("Open %s to the other nodes in the firewall that blocks them. Neither ufw nor firewalld is "+
-			"active on the node, so check its nftables rules, and then any network or cloud firewall.", ports).
+		return checks.Fixf("Find the firewall that blocks the other nodes, and open %s to them. Neither ufw nor firewalld is "+
+			"active on the destination, so check its nftables rules, and then any network or cloud firewall.", ports).
 			Do(ShowRules{})
 	case a.isAlreadyOpen():
-		return checks.Fixf("Open %s to the other nodes in the firewall that blocks them. The %s rules already allow "+
+		return checks.Fixf("Find the firewall that blocks the other nodes, and open %s to them. The %s rules already allow "+
 			"this traffic, so check the node's other rules, and then any network or cloud firewall.",
 			ports, a.Firewall.Program).
 			Do(ShowRules{})

@@ -96,7 +96,7 @@ func TestStateOfWebmail(t *testing.T) {
 		},
 		"all proxies are restarting": {
 			problems: []checks.Finding{newFinding(checks.Unknown, nginx("proxy1")), newFinding(checks.Unknown, nginx("proxy2"))},
-			want:     "not-seen: proxy1: nginx is starting or stopping, which may affect it",
+			want:     "not-seen: on proxy1, nginx is starting or stopping, which may affect it",
 		},
 		"a failed unit whose port responds proves no fault": {
 			problems: []checks.Finding{fail(nginx("proxy2")), newFinding(checks.Pass, checks.LocalPortRef("proxy2", 443))},
@@ -113,7 +113,7 @@ func TestStateOfWebmail(t *testing.T) {
 				fail(checks.FreeSpaceRef("/opt")).WithAliases(checks.DataDiskRef(checks.MailboxData, "mbox1")),
 				fail(checks.FreeSpaceRef("/opt")).WithAliases(checks.DataDiskRef(checks.MailboxData, "mbox2")),
 			},
-			want: "not-seen: mbox1: the disk of the mailbox service is full, missing or broken, which may affect it",
+			want: "not-seen: on mbox1, the disk of the mailbox service is full, missing or broken, which may affect it",
 		},
 		"a warning that may affect all users": {
 			problems: []checks.Finding{newFinding(checks.Warn, otherRef, webmail.MayBeAffectedBy("the name does not resolve"))},
@@ -142,7 +142,7 @@ func TestOneOfTwoPortsDegradesAService(t *testing.T) {
 		newFinding(checks.Pass, checks.LocalPortRef("mta1", 587)),
 		newFinding(checks.Fail, checks.UnitRef("carbonio-saslauthd", "mta2")),
 	}
-	assert.Equal(t, "degraded: affects the users of mta1 and mta2, because Postfix does not respond on port 465 on mta1", describe(newScope("mta1"), findings, nil)[clients])
+	assert.Equal(t, "degraded: the users of mta1 and mta2 are affected because Postfix does not respond on port 465 on mta1", describe(newScope("mta1"), findings, nil)[clients])
 }
 
 func TestServicesWithoutEvidenceSayHowToGetIt(t *testing.T) {

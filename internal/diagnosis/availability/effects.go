@@ -69,7 +69,7 @@ func keepUnweighedEffects(model impact.Model, finding *checks.Finding) {
 			continue
 		case effect.State == userservice.Degraded:
 			effect.Impact = userservice.OnUsers
-			effect.Evidence = "affects some users, because " + effect.Evidence
+			effect.Evidence = "some users are affected because " + effect.Evidence
 		case effect.State == userservice.NotSeen && model.HasPeers(effect):
 			effect.Evidence = withNode(effect.Evidence, effect.Node)
 		case effect.State == userservice.Broken && finding.IsSymptom:
@@ -123,7 +123,7 @@ func effectOf(harm impact.Harm, fault impact.Fault, affected affectedUsers) (use
 	switch harm.Extent {
 	case impact.Everyone:
 		if fault.IsPartial() {
-			return degraded(userservice.OnUsers, "affects some users, because %s", reason), true
+			return degraded(userservice.OnUsers, "some users are affected because %s", reason), true
 		}
 		if harm.Members > 1 && harm.Role.IsShared() {
 			return service.Broken("%s, and no other %s takes over", reason, harm.Role.Name), true
@@ -137,7 +137,7 @@ func effectOf(harm impact.Harm, fault impact.Fault, affected affectedUsers) (use
 		if affected.soleNode == fault.Node {
 			reason = fault.Evidence
 		}
-		effect := degraded(userservice.OnUsers, "affects %s, because %s", affected.words, reason)
+		effect := degraded(userservice.OnUsers, "%s are affected because %s", affected.words, reason)
 		effect.Node = harm.Node
 		return effect, true
 	case impact.ReadOnly:
@@ -150,7 +150,7 @@ func effectOf(harm impact.Harm, fault impact.Fault, affected affectedUsers) (use
 		if harm.Role.FacesUsers() {
 			users, reason = "the users of "+harm.Node, fault.Evidence
 		}
-		return degraded(userservice.OnUsers, "may affect %s, because %s and no other %s was seen to work", users, reason, harm.Role.Name), true
+		return degraded(userservice.OnUsers, "%s may be affected because %s and no other %s was seen to work", users, reason, harm.Role.Name), true
 	case impact.NoSpare:
 		if harm.Up > 1 {
 			return degraded(userservice.OnRedundancy, "users notice nothing, but there is one spare less, because %s", reason), harm.IsProven()
@@ -192,7 +192,7 @@ func withNode(evidence, node string) string {
 	if strings.Contains(evidence, node) {
 		return evidence
 	}
-	return node + ": " + evidence
+	return "on " + node + ", " + evidence
 }
 
 // onNode is like withNode, for the end of a sentence.

@@ -50,7 +50,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		"healthy": {healthy(), "works works works works", ""},
 		"one of two moved ports is closed": {
 			healthy().Add(movedPort(checks.Fail, 9993, 993), movedPort(checks.Pass, 9143, 143)), "works works works users",
-			"affects the users of edge1, because nginx does not respond on port 9993",
+			"the users of edge1 are affected because nginx does not respond on port 9993",
 		},
 		"one proxy is stopped": {
 			healthy().Stop(nginx, "edge1"), "works works redundancy redundancy",
@@ -58,7 +58,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"an unseen proxy is no spare": {
 			healthy().Stop(nginx, "edge1").Hide("edge2"), "works works users users",
-			"may affect the users of edge1, because nginx is down and no other proxy was seen to work",
+			"the users of edge1 may be affected because nginx is down and no other proxy was seen to work",
 		},
 		"Consul has seen the other proxy": {
 			healthy().Stop(nginx, "edge1").Hide("edge2").Add(healthyInConsul), "works works redundancy redundancy",
@@ -69,13 +69,13 @@ func TestServicesOfAPlatform(t *testing.T) {
 			healthy().Stop(postfix, "edge1").SwitchOff("edge2"), "broken broken works broken", "Postfix is down on edge1, and no other MTA takes over",
 		},
 		"nobody leaves a port that is open": {
-			healthy().Add(hungPort), "users users works works", "affects the users of edge1, because Postfix does not respond on port 25",
+			healthy().Add(hungPort), "users users works works", "the users of edge1 are affected because Postfix does not respond on port 25",
 		},
 		"the only MX is stopped": {
 			healthy().SetMX("edge1").Stop(postfix, "edge1"), "broken redundancy works redundancy", "Postfix is down on edge1, and no other MTA takes over",
 		},
 		"the first MX keeps the mail": {
-			healthy().SetMX("edge1", "edge2").Add(stuckMail("edge1")), "users works works works", "affects the users of edge1, because mail is stuck",
+			healthy().SetMX("edge1", "edge2").Add(stuckMail("edge1")), "users works works works", "the users of edge1 are affected because mail is stuck",
 		},
 		"the second MX would keep the mail": {
 			healthy().SetMX("edge1", "edge2").Add(stuckMail("edge2")), "redundancy works works works",
@@ -83,26 +83,26 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 
 		"one mailstore is stopped": {
-			healthy().Stop(mailbox, "mbox2"), "users works users users", "affects the users of mbox2, because the mailbox service is down",
+			healthy().Stop(mailbox, "mbox2"), "users works users users", "the users of mbox2 are affected because the mailbox service is down",
 		},
 		"one mailstore is off": {
-			healthy().SwitchOff("mbox2"), "users works users users", "affects the users of mbox2, because the mailstore does not respond",
+			healthy().SwitchOff("mbox2"), "users works users users", "the users of mbox2 are affected because the mailstore does not respond",
 		},
 		"only Consul has seen its fault": {
 			healthy().Hide("mbox2").Add(unhealthyMailbox), "users works users users",
-			"affects the users of mbox2, because the mailbox service fails its health check in Consul",
+			"the users of mbox2 are affected because the mailbox service fails its health check in Consul",
 		},
 		"the mailstore itself knows better": {healthy().Add(unhealthyMailbox), "works works works works", ""},
 		"both mailstores are lost": {
-			healthy().Stop(mailbox, "mbox1").SwitchOff("mbox2"), "broken broken broken broken", "mbox1: the mailbox service is down",
+			healthy().Stop(mailbox, "mbox1").SwitchOff("mbox2"), "broken broken broken broken", "on mbox1, the mailbox service is down",
 		},
 		"a login needs no mailbox database": {
 			healthy().Stop("carbonio-appserver-db", "mbox1").SwitchOff("mbox2"), "broken works broken broken",
-			"mbox1: the mailbox database is down",
+			"on mbox1, the mailbox database is down",
 		},
 		"the users of one mailstore have no way to send": {
 			healthy().Stop(mailbox, "mbox2").Stop("carbonio-saslauthd", "edge1"), "users users users users",
-			"affects the users of mbox2, because the mailbox service is down",
+			"the users of mbox2 are affected because the mailbox service is down",
 		},
 		"a mailstore with only replicas is stopped": {
 			healthy().SetAccounts("mbox2", mark.HasNoAccounts).Stop(mailbox, "mbox2"), "redundancy works redundancy redundancy",
@@ -110,10 +110,10 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"its source is stopped": {
 			healthy().SetAccounts("mbox2", mark.HasNoAccounts).Stop(mailbox, "mbox1"), "broken works broken broken",
-			"mbox1: the mailbox service is down",
+			"on mbox1, the mailbox service is down",
 		},
 		"an MTA cannot deliver to one mailstore": {
-			healthy().Block("edge1", "mbox2", 7025), "users works works works", "affects the users of mbox2, because edge1 cannot connect to mbox2",
+			healthy().Block("edge1", "mbox2", 7025), "users works works works", "the users of mbox2 are affected because edge1 cannot connect to mbox2",
 		},
 		"only the second MX cannot":        {healthy().SetMX("edge1", "edge2").Block("edge2", "mbox2", 7025), "works works works works", ""},
 		"a node that is no MTA cannot":     {healthy().Block("mbox1", "mbox2", 7025), "works works works works", ""},
@@ -133,23 +133,23 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"a mailstore knows only the stopped master": {
 			healthy().SetLDAPURL("mbox1", "ldap://ldap1:389").Stop(slapd, "ldap1"), "users redundancy users users",
-			"affects the users of mbox1, because LDAP is down on ldap1",
+			"the users of mbox1 are affected because LDAP is down on ldap1",
 		},
 		"a mailstore reaches neither master": {
 			healthy().Block("mbox1", "ldap1", 389).Block("mbox1", "ldap2", 389), "users works users users",
-			"affects the users of mbox1, because mbox1 cannot connect to ldap1",
+			"the users of mbox1 are affected because mbox1 cannot connect to ldap1",
 		},
 		"HAProxy is stopped on a mailstore": {
 			healthy().Mark(fault.Stopped.OnPort("mbox2", 389)), "users works users users",
-			"affects the users of mbox2, because the HAProxy that leads to LDAP is down",
+			"the users of mbox2 are affected because the HAProxy that leads to LDAP is down",
 		},
 		"HAProxy is stopped on an MTA": {
 			healthy().Mark(fault.Stopped.OnPort("edge1", 389)), "works users works users",
-			"affects the users of edge1, because the HAProxy that leads to LDAP is down",
+			"the users of edge1 are affected because the HAProxy that leads to LDAP is down",
 		},
 		"LDAP rejects a mailstore's password": {
 			healthy().Mark(fault.LockedOutOfLDAP.On("mbox1")), "not-seen works not-seen not-seen",
-			"mbox1: LDAP rejects the mailbox's password, which may affect it",
+			"on mbox1, LDAP rejects the mailbox's password, which may affect it",
 		},
 		"no MTA has a resolver": {
 			healthy().Mark(fault.NoResolver.On("edge1")).Mark(fault.NoResolver.On("edge2")), "broken broken works works",

@@ -140,7 +140,7 @@ func assessPromise(scope checks.Scope, finding checks.Finding, obstacle *checks.
 
 // warnOfObstacle returns a warning in place of a promise, for an obstacle that no other finding of the run reports.
 func warnOfObstacle(promise checks.Finding, obstacle *checks.Finding) checks.Finding {
-	remedy := checks.Fixf("Run the check that explains this, and fix the problem before you stop any node.").
+	remedy := checks.Fixf("Find out why redundancy is not confirmed, and fix that before you stop any node.").
 		InspectOn(obstacle.Vantage, "carbonio-check %s", obstacle.Check.ID)
 	return failover.WarnOf(fault.RefOf(obstacle), promise, checks.Inferred(promise.Vantage), obstacle.Message).WithRemedy(remedy)
 }

@@ -177,8 +177,8 @@ func (b Block) withQuotedCommand() Block {
 func (b *Block) absorb(next Block) bool {
 	switch {
 	case next.Prose == "" && len(next.Lines) == 0:
-	case len(b.Lines) == 0 && !strings.Contains(b.Prose, "\n"):
-		next.Prose = strings.TrimSpace(b.Prose + " " + next.Prose)
+	case len(b.Lines) == 0 && !strings.Contains(b.Prose, "\n") && (b.Prose == "" || next.Prose == ""):
+		next.Prose = cmp.Or(b.Prose, next.Prose)
 		*b = next
 	case next.Prose != "" || next.Kind != b.Kind:
 		return false

@@ -33,13 +33,13 @@ func TestArrange(t *testing.T) {
 			rename.RunOn("a", "name").RunOn("b", "name").RunOn("b", "reboot"),
 			"Set the name. | Run on a, b: | name\n | Run on b: | reboot",
 		},
-		"advice joins the next sentence": {
+		"advice is a step of its own": {
 			checks.Fixf("Make a backup.").Then(rename.Run("name")),
-			"Make a backup. Set the name. | Run: | name",
+			"Make a backup. |  | \nSet the name. | Run: | name",
 		},
 		"advice for one node names it": {
 			checks.Remedy{{Node: "a", Advice: "Edit the file by hand."}, {Node: "b", Advice: "Leave b as it is."}},
-			"On a, edit the file by hand. Leave b as it is. |  | ",
+			"On a, edit the file by hand. |  | \nLeave b as it is. |  | ",
 		},
 		"a record is no command": {
 			checks.Fixf("Add this record.").Run("# a. IN A 10.0.0.1").AsText(),

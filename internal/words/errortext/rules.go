@@ -33,7 +33,7 @@ var rules = sync.OnceValue(func() []rule {
 		newRule(`this machine was too busy: its own timers were (\S+) late`, "this machine was too busy (delayed by $1)"),
 		newRule(`this machine was too busy: its own timers were late`, "this machine was too busy"),
 		newRule(`this machine was too busy: (?:.*: )?(.+)`, "this machine was too busy ($1)"),
-		newRule(`not available with --root, which only reads files`, "this is not available with --root, which only reads files"),
+		newRule(`not available with --root, which only reads files`, "the option --root only reads files"),
 		newRule(`a defect in carbonio-check, please report it: (.+)`, `of a defect in carbonio-check, please report it ("$1")`),
 
 		newRule(`the observations of (\S+) are incomplete: .*`, "the data file of $1 is incomplete"),
