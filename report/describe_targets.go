@@ -65,7 +65,7 @@ const onSomeNode = " on the node"
 // messageWithFaultyNodes returns the line's message. If that is about the nodes which reported it, it names them.
 func (d describer) messageWithFaultyNodes(line *entryLine, maxNames int) string {
 	nodes := d.formatReportingNodes(line.vantages, maxNames)
-	if nodes == "" || !line.isLocalFault() || len(line.vantages) == 1 && mentionsName(line.message, nodes) {
+	if nodes == "" || !line.isLocalFault() || len(line.vantages) == 1 && d.mentionsNode(line.message, line.vantages[0]) {
 		return line.message
 	}
 
@@ -79,6 +79,12 @@ func (d describer) messageWithFaultyNodes(line *entryLine, maxNames int) string 
 		}
 	}
 	return "on " + nodes + ", " + line.message
+}
+
+// mentionsNode reports whether the text names the node. A short name such as "mail" does not count, because it is also a word.
+func (d describer) mentionsNode(text, node string) bool {
+	short := d.ShortName(node)
+	return mentionsName(text, node) || d.isProperName(short) && mentionsName(text, short)
 }
 
 // asSingularSubject returns a list of nodes in a form that takes a verb in the singular.

@@ -59,6 +59,11 @@ func TestFaultyNodesArePartOfTheSentence(t *testing.T) {
 	}
 }
 
+func TestANodeWhoseNameIsAWordIsStillNamed(t *testing.T) {
+	finding := withVantage("mail", newFinding(checks.Fail, "mail.queue", fqdn("mail"), "the mail queue is full"))
+	assert.Contains(t, renderEntries(t, newRun("mail", "svc1"), finding), "on mail, the mail queue is full")
+}
+
 func TestWitnessesAreNamedOnlyWhereTheyMatter(t *testing.T) {
 	seenBy := func(node string, status checks.Status, target string) checks.Finding {
 		return withVantage(node, newFinding(status, "postgres.a", target, "db:1 is down"))

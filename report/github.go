@@ -23,6 +23,7 @@ var (
 // Each failure becomes an error, each warning or unknown becomes a warning, and the verdict becomes a notice.
 func WriteGitHub(w io.Writer, report Report) error {
 	describer := newDescriber(report)
+	describer.entryNumbers = nil
 
 	var errorLines, warningLines []string
 	for _, outage := range describer.describeWaivedOutages(report.overview().waivedOutages) {

@@ -297,8 +297,12 @@ func (c clusterState) describeFailoverReadiness(
 		checks.Textf("%d of %d nodes able to act as the leader", len(service.Able), len(service.Members)),
 	}
 	for _, node := range cluster.NodeNames(c.Members) {
-		if reason := readiness[node].reason; reason.String() != "" {
-			lines = append(lines, checks.Textf("%s: %s", node, reason))
+		switch reason := readiness[node].reason; {
+		case reason.String() == "":
+		case strings.Contains(reason.String(), node):
+			lines = append(lines, reason)
+		default:
+			lines = append(lines, checks.Textf("%s cannot take over because %s", node, reason))
 		}
 	}
 	return lines

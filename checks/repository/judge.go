@@ -53,7 +53,7 @@ func (n nodeSources) judgeNode() []checks.Finding {
 	}
 	if n.node.OS.ID == "" {
 		return xslices.Map(configurationChecks, func(check *checks.Check) checks.Finding {
-			return check.Unknown(n, target, "the operating system is unknown, so the repository files could not be checked")
+			return check.Unknown(n, target, "the repository files cannot be checked on an unknown operating system")
 		})
 	}
 	if !n.isUbuntuOrRHEL() {
