@@ -302,7 +302,7 @@ func (c clusterState) describeFailoverReadiness(
 		case strings.Contains(reason.String(), node):
 			lines = append(lines, reason)
 		default:
-			lines = append(lines, checks.Textf("%s cannot take over because %s", node, reason))
+			lines = append(lines, checks.Textf("%s does not count because %s", node, reason))
 		}
 	}
 	return lines
