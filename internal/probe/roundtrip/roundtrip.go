@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"carbonio-check/checks"
@@ -97,7 +98,9 @@ type trip struct {
 	legs    []*leg
 	data    Data
 
-	isPasswordAccepted, hasSecondFactor, isIMAPOff, areMailboxesFrozen bool
+	isPasswordAccepted, hasSecondFactor, isIMAPOff bool
+	// areMailboxesFrozen is set by any webmail session, and those send their messages at the same time.
+	areMailboxesFrozen atomic.Bool
 
 	// ownErr is the first error whose cause was on our side.
 	ownErr     error
@@ -152,7 +155,7 @@ func (t *trip) logIn(ctx context.Context) {
 
 		// Each further login would wait as long for a mailbox that hangs, and add to its load.
 		hangs := leg.Way == Webmail && leg.Login.Contact.State == peer.AcceptsButSilent && leg.Login.Request == authRequest
-		isOver = t.data.IsRefused || t.areMailboxesFrozen || hangs && !t.isPasswordAccepted
+		isOver = t.data.IsRefused || t.areMailboxesFrozen.Load() || hangs && !t.isPasswordAccepted
 	}
 }
 

@@ -186,7 +186,9 @@ func (w *webSession) exchange(path string, header http.Header, payload any) (web
 	context.AfterFunc(watched, func() { _ = conn.SetDeadline(time.Now()) })
 
 	response, err := sendRequest(dial.Limit(conn, maxWebResponseBytes, dial.ErrTooLong), request)
-	w.areMailboxesFrozen = stop()
+	if wasSilent := stop(); wasSilent {
+		w.areMailboxesFrozen.Store(true)
+	}
 	w.isBroken = err != nil
 	return response, err
 }
