@@ -74,9 +74,12 @@ func (d mynetworksData) includesClient(client netip.Addr) cluster.Tristate {
 	return trusted
 }
 
+// bracketRemover is built once, because mynetworks is matched against the client of every message in the mail log.
+var bracketRemover = strings.NewReplacer("[", "", "]", "")
+
 // parseMynetworksEntry returns the network in an entry such as "10.0.0.0/8", "[::1]/128" or "127.0.0.1".
 func parseMynetworksEntry(entry string) (netip.Prefix, bool) {
-	entry = strings.NewReplacer("[", "", "]", "").Replace(entry)
+	entry = bracketRemover.Replace(entry)
 	if address, err := netip.ParseAddr(entry); err == nil {
 		return netip.PrefixFrom(address, address.BitLen()), true
 	}
