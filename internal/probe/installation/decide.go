@@ -28,8 +28,9 @@ import (
 // Signs are the traces of Carbonio on a node. Observations of 0.5.0 lack all fields from Packages on, so the zero
 // value of each must not make a running node look unfinished.
 type Signs struct {
-	// HasPackages is set if any of Carbonio's packages is installed, and the next two if those packages are.
+	// HasPackages is set if any of Carbonio's packages is installed.
 	HasPackages bool `json:"installed,omitempty"`
+	// HasCore and HasAdvanced are set if carbonio-core and carbonio-advanced are among them.
 	HasCore     bool `json:"core,omitempty"`
 	HasAdvanced bool `json:"advanced,omitempty"`
 	// Unfinished lists the Carbonio packages that are not fully installed.
