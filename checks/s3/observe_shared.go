@@ -58,9 +58,14 @@ type sharedBucketData struct {
 	Until   time.Time `json:"until,omitzero"`
 	// ReadMarkers holds the marker objects of the other mailstores, sorted by key.
 	ReadMarkers []markerObject `json:"read,omitempty"`
+	// HasReadAllMarkers is set if ReadMarkers has a marker of every other mailstore.
+	HasReadAllMarkers bool `json:"read_all,omitempty"`
 	// Sample holds fingerprints of the bucket's first objects, excluding those written by carbonio-check.
 	Sample []string `json:"sample,omitempty"`
 }
+
+// isCertain reports whether the data proves that the bucket is shared, however slow this machine was.
+func (d sharedBucketData) isCertain() bool { return d.HasReadAllMarkers && d.Failed == nil }
 
 // A markerObject is an object that one mailstore writes for the others to read.
 type markerObject struct {
@@ -124,6 +129,7 @@ func (e *markerExchange) exchangeMarkers(ctx context.Context) {
 	start := time.Now()
 	e.waitForMarkers(ctx)
 	e.data.Until = e.data.Written.Add(time.Since(start))
+	e.data.HasReadAllMarkers = len(e.awaited) == 0
 
 	slices.SortStableFunc(e.data.ReadMarkers, func(a, b markerObject) int { return cmp.Compare(a.Key, b.Key) })
 }

@@ -70,6 +70,7 @@ var (
 		Grace:   cleanupTimeout,
 		Targets: sharedBucketTargets,
 		Observe: observeSharedBucket,
+		Certain: sharedBucketData.isCertain,
 	}
 	// carbonioProbe queries Carbonio for its buckets and volumes. It is slow because each command starts a JVM.
 	carbonioProbe = &checks.Probe[checks.NoParams, carbonioData]{

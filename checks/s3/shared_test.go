@@ -51,6 +51,18 @@ func sharedFinding(t *testing.T, scope checks.Scope, observations []checks.Obser
 	return findings[0]
 }
 
+// countCertain returns how many of the observations the runner would keep on an overloaded machine.
+func countCertain(t *testing.T, observations []checks.Observation) int {
+	t.Helper()
+	count := 0
+	for result := range sharedBucketProbe.Results(checks.NewObservations(observations)) {
+		if data, ok := result.Data(); ok && sharedBucketProbe.Certain(data) {
+			count++
+		}
+	}
+	return count
+}
+
 func TestMailstoresMeet(t *testing.T) {
 	t.Parallel()
 
@@ -60,6 +72,7 @@ func TestMailstoresMeet(t *testing.T) {
 		finding := sharedFinding(t, scope, observations)
 		require.Equal(attempt, checks.Pass, finding.Status, checkstest.RenderFindings([]checks.Finding{finding}))
 		require.Empty(attempt, server.Versions(), "the markers must have been deleted")
+		require.Equal(attempt, 3, countCertain(t, observations))
 	})
 }
 
@@ -73,4 +86,13 @@ func TestMailstoresMissEachOther(t *testing.T) {
 		require.Equal(attempt, checks.Fail, finding.Status, checkstest.RenderFindings([]checks.Finding{finding}))
 		require.Contains(attempt, finding.Evidence["seen"].String(), "neither saw the other's object")
 	})
+}
+
+// On an overloaded machine, a marker may be missing only because it came late. The markers that were read do not change that.
+func TestOneMissingMarkerIsNotCertain(t *testing.T) {
+	t.Parallel()
+
+	server := startFakeS3(t, fakes3.Options{})
+	_, observations := observeConcurrently(t, server, server, startFakeS3(t, fakes3.Options{}))
+	require.Zero(t, countCertain(t, observations))
 }
