@@ -30,6 +30,8 @@ func assertScreen(t *testing.T, name, commandLine string) {
 	screen := drawDemo(t, commandLine)
 	screen = regexp.MustCompile(`^carbonio-check \S+`).ReplaceAllString(screen, "carbonio-check VERSION")
 	screen = regexp.MustCompile(`[\d-]{10}T[\d:]{8}Z`).ReplaceAllString(screen, "TIME")
+	// The demo issues its certificates when it starts, so the day on which they expire moves.
+	screen = regexp.MustCompile(`[\d-]{10}( \[certificate\.expiry\])`).ReplaceAllString(screen, "DATE$1")
 	checkstest.Golden(t, "testdata/screens/"+name+".txt", screen)
 }
 
