@@ -141,7 +141,8 @@ func (f *fakeServer) startTLS(w *gldap.ResponseWriter, r *gldap.Request) {
 func (f *fakeServer) bind(w *gldap.ResponseWriter, r *gldap.Request) {
 	message, err := r.GetSimpleBindMessage()
 	code := gldap.ResultInvalidCredentials
-	if err == nil && f.loginErrorText != nil {
+	// A bind without a name is no login. The probe sends one to time a server again that was slow.
+	if err == nil && message.UserName != "" && f.loginErrorText != nil {
 		f.receivedPassword = string(message.Password)
 		_ = w.Write(r.NewBindResponse(gldap.WithResponseCode(code),
 			gldap.WithDiagnosticMessage(f.loginErrorText(f.receivedPassword))))
