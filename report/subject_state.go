@@ -249,7 +249,7 @@ func newMaintenanceIndex(results []Result) maintenanceIndex {
 	return index
 }
 
-// countedStatus returns the status with which a consequence counts in a run of only the checks isInRun.
+// countedStatus returns the status with which a consequence counts in a run of only the checks that isInRun accepts.
 //
 // A maintenance window waives the consequences of the node's failures. A run that lacks the cause cannot connect them
 // to the node, and fails. Such a consequence counts as a warning: it is not in order, but nobody needs to be woken.

@@ -78,7 +78,7 @@ func (g *groupCounter) addDomain(domain string) {
 	}
 }
 
-// queueCounter counts queued messages in several ways at once.
+// queueCounter counts queued messages by queue, reason, next hop and sender, in one pass over the listing.
 type queueCounter struct {
 	history deliveryHistory
 

@@ -64,8 +64,8 @@ func observeUser(_ context.Context, host checks.Host) (passwdEntry, error) {
 	return passwdEntry{}, nil
 }
 
-// judgeUser returns a failure if the user zextras exists, unless the packages of this installation have created it. Like
-// every judge, it decides from the data and does no I/O.
+// judgeUser returns a failure if the user zextras exists, unless the packages of this installation
+// have created it.
 func (in judgeInput) judgeUser(result pernode.Result[passwdEntry]) checks.Finding {
 	node, user := result.Vantage, result.Data
 	if user.Name == "" {
