@@ -111,6 +111,7 @@ generate: ## rewrite the pages, samples and lists that are generated from the ca
 
 record: ## record what this version accepts and writes, in fixtures/released
 	VERSION='$(VERSION)' $(GO) test -count=1 ./fixtures/released -run '^TestSlowRecord$$' -release '$(VERSION)'
+	VERSION='$(VERSION)' $(GO) test -count=1 ./fixtures/released -run '^TestSlowRecordTimers$$' -release '$(VERSION)'
 
 conformance: ## compare our checks with the gates of Carbonio's playbooks in the directories PLAYBOOKS
 	$(if $(PLAYBOOKS),,$(error name the folders of the collections: make conformance PLAYBOOKS=../carbonio-install-ansible))
