@@ -20,11 +20,11 @@ type Heartbeat struct {
 // A Timer is a kind of scheduled run. Each has its own heartbeat, so that one cannot hide that another has stopped.
 type Timer int
 
-// The timers.
+// The timers. notices.json stores their numbers, so those must stay.
 const (
-	NodeTimer Timer = iota
-	FleetTimer
-	OutagesTimer
+	NodeTimer    Timer = 0
+	FleetTimer   Timer = 1
+	OutagesTimer Timer = 2
 )
 
 // A keyedURL is a URL with its key in the setting.

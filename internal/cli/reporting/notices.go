@@ -25,11 +25,11 @@ const (
 // A notice is a message that a channel has received.
 type notice struct {
 	// Receiver and DeadChannel are the IDs of channels. DeadChannel is empty if the notice is about a failed run.
-	Receiver    string
-	DeadChannel string `json:",omitempty"`
+	Receiver    string `json:"Receiver"`
+	DeadChannel string `json:"DeadChannel,omitempty"`
 	// Timer is that of the failed run.
-	Timer notify.Timer `json:",omitempty"`
-	Sent  time.Time
+	Timer notify.Timer `json:"Timer,omitempty"`
+	Sent  time.Time    `json:"Sent"`
 }
 
 func (n notice) isRecent() bool {

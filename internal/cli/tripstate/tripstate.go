@@ -32,7 +32,7 @@ type State struct {
 type account struct {
 	roundtrip.Record
 	// Checksum shows that the password has changed. Its 16 bits are too few to find the password.
-	Checksum [2]byte
+	Checksum [2]byte `json:"Checksum"`
 
 	// wasTried is set if this run has a result for the account.
 	wasTried bool

@@ -1,5 +1,7 @@
 package roundtrip
 
+// Observations and round-trips.json store these types, so their JSON keys and the values of their constants must stay.
+
 import (
 	"time"
 
@@ -9,15 +11,15 @@ import (
 // Data is what one round trip has found.
 type Data struct {
 	// Attempts are in the order of the logins.
-	Attempts []Attempt `json:",omitempty"`
+	Attempts []Attempt `json:"Attempts,omitempty"`
 	// IsRefused is set if the first login was denied, after which nothing else was tried.
-	IsRefused bool `json:",omitempty"`
+	IsRefused bool `json:"IsRefused,omitempty"`
 	// IsFull is set if the account's quota has no room for the messages, so none was sent.
-	IsFull bool `json:",omitempty"`
+	IsFull bool `json:"IsFull,omitempty"`
 	// SentAt is when a server may last have accepted a message of this run, or of an earlier scheduled run.
-	SentAt time.Time `json:",omitzero"`
+	SentAt time.Time `json:"SentAt,omitzero"`
 	// Mailbox is the step that lists and removes the messages.
-	Mailbox Step `json:",omitzero"`
+	Mailbox Step `json:"Mailbox,omitzero"`
 }
 
 // Refusal returns the attempt whose login was the first, and was denied. It is zero unless IsRefused is set.
@@ -43,15 +45,15 @@ const (
 
 // An Attempt is the use of one way through one node. Its steps are zero unless they were tried.
 type Attempt struct {
-	Way  Way
-	Node string
+	Way  Way    `json:"Way"`
+	Node string `json:"Node"`
 	// Port is the last one that was tried.
-	Port int `json:",omitempty"`
+	Port int `json:"Port,omitempty"`
 
-	Login Step `json:",omitzero"`
+	Login Step `json:"Login,omitzero"`
 	// Send and Message may be those of an earlier scheduled run.
-	Send    Step    `json:",omitzero"`
-	Message Message `json:",omitzero"`
+	Send    Step    `json:"Send,omitzero"`
+	Message Message `json:"Message,omitzero"`
 }
 
 // IsLate reports whether the attempt's message was accepted, and has not arrived in time.
@@ -60,28 +62,28 @@ func (a Attempt) IsLate() bool { return a.Message.Folder == "" && a.Message.Wait
 // A Message is a test message that a server has accepted.
 type Message struct {
 	// Tag ends its subject.
-	Tag string
+	Tag string `json:"Tag"`
 	// Folder is empty unless it was seen to arrive.
-	Folder string `json:",omitempty"`
+	Folder string `json:"Folder,omitempty"`
 	// Waited is how long it was looked for in vain.
-	Waited time.Duration `json:",omitempty"`
+	Waited time.Duration `json:"Waited,omitempty"`
 	// Deferral is Postfix's reason, if the wait has ended because it had deferred all missing messages.
-	Deferral string `json:",omitempty"`
+	Deferral string `json:"Deferral,omitempty"`
 	// IsLost is set if it was in no queue at the end of the wait.
-	IsLost bool `json:",omitempty"`
+	IsLost bool `json:"IsLost,omitempty"`
 }
 
 // A Step is a login, the sending of a message, or the work in the mailbox.
 type Step struct {
-	At      time.Time
-	Outcome Outcome
+	At      time.Time `json:"At"`
+	Outcome Outcome   `json:"Outcome"`
 	// Request names the part that did not succeed, such as "RCPT". It is empty up to the server's greeting.
-	Request string `json:",omitempty"`
+	Request string `json:"Request,omitempty"`
 	// Reply is the server's refusal. If there is none, Contact says what became of the connection.
-	Reply   string       `json:",omitempty"`
-	Contact peer.Contact `json:",omitzero"`
+	Reply   string       `json:"Reply,omitempty"`
+	Contact peer.Contact `json:"Contact,omitzero"`
 	// Obstacle is set if the outcome is Untested.
-	Obstacle Obstacle `json:",omitempty"`
+	Obstacle Obstacle `json:"Obstacle,omitempty"`
 }
 
 // An Outcome says how a step has ended.

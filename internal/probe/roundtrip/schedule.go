@@ -33,11 +33,11 @@ type Records map[string]Record
 
 // A Record is what scheduled runs know about one account.
 type Record struct {
-	Last Data `json:",omitzero"`
+	Last Data `json:"Last,omitzero"`
 	// RefusedAt is set if the last login was denied, and no other problem explained that.
-	RefusedAt time.Time `json:",omitzero"`
+	RefusedAt time.Time `json:"RefusedAt,omitzero"`
 	// UnfinishedAt is the start of a run that did not come to its end, and may have sent messages.
-	UnfinishedAt time.Time `json:",omitzero"`
+	UnfinishedAt time.Time `json:"UnfinishedAt,omitzero"`
 }
 
 // isWithin reports whether a time is less than the period away. It may be in the future, if the clock was set back, and must
