@@ -136,7 +136,7 @@ func TestNotifyReportsAnInvalidConfiguration(t *testing.T) {
 
 func TestNotifyWithoutTheSection(t *testing.T) {
 	n := newNotifyingNode(t)
-	n.write("config.yaml", "notify: {recheck_after: 0s}") // By default, a new problem waits a minute for its second look.
+	n.write("config.yaml", "")
 	n.run(notifyArgs, 1)
 	n.write("config.yaml", "")
 	n.run(notifyArgs, 1)

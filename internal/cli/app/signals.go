@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
@@ -12,11 +13,15 @@ import (
 // timeout(1) sends its signal twice: to the program, and then to the program's process group.
 const repeatedSignalWindow = time.Second
 
+// ErrTerminated is the cause of a context that SIGTERM has cancelled. Libraries return the cause as their error, so it
+// reads like [context.Canceled], and matches it.
+var ErrTerminated = fmt.Errorf("%w", context.Canceled)
+
 // WatchSignals returns a context that SIGINT, SIGTERM or SIGHUP cancels. The running command then cleans up
 // and reports its partial results. A second SIGINT or SIGTERM, at least a second later, ends the program at once.
 // Call stop when the command has finished.
 func WatchSignals() (ctx context.Context, stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancelCause(context.Background())
 
 	// If the reader of standard output or error has gone, SIGPIPE would kill the program before it has cleaned up.
 	// Once the signal is caught, the write fails instead (https://pkg.go.dev/os/signal, SIGPIPE).
@@ -37,10 +42,14 @@ func WatchSignals() (ctx context.Context, stop func()) {
 		for {
 			select {
 			case <-hangups:
-				cancel()
-			case <-terminations:
+				cancel(nil)
+			case received := <-terminations:
 				time.AfterFunc(repeatedSignalWindow, func() { signal.Stop(terminations) })
-				cancel()
+				if received == syscall.SIGTERM {
+					cancel(ErrTerminated)
+				} else {
+					cancel(nil)
+				}
 				return
 			case <-stopped:
 				return
@@ -50,6 +59,6 @@ func WatchSignals() (ctx context.Context, stop func()) {
 
 	return ctx, func() {
 		close(stopped)
-		cancel()
+		cancel(nil)
 	}
 }

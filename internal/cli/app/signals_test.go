@@ -2,10 +2,13 @@ package app
 
 import (
 	"bufio"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
+	"os/signal"
 	"syscall"
 	"testing"
 	"time"
@@ -63,4 +66,18 @@ func TestLaterSignalEndsTheProgram(t *testing.T) {
 		return cmd.Process.Signal(syscall.SIGTERM) != nil
 	}, 30*time.Second, 10*time.Millisecond)
 	require.EqualError(t, <-exited, "signal: terminated")
+}
+
+func TestOnlySIGTERMIsATermination(t *testing.T) {
+	defer signal.Reset()
+
+	for sent, want := range map[syscall.Signal]bool{syscall.SIGTERM: true, syscall.SIGINT: false} {
+		ctx, stop := WatchSignals()
+		require.NoError(t, syscall.Kill(os.Getpid(), sent))
+		<-ctx.Done()
+		stop()
+
+		require.Equal(t, want, errors.Is(context.Cause(ctx), ErrTerminated), sent)
+		require.ErrorIs(t, context.Cause(ctx), context.Canceled)
+	}
 }

@@ -69,6 +69,10 @@ func PublishAndNotify(ctx context.Context, env app.Env, opts Options, job Job) e
 
 	// An interrupted run leaves its changes to the next one.
 	isComplete := !outcome.Report.Run.Interrupted
+	if isComplete && n.deliversDespiteStop(ctx) {
+		ctx = context.WithoutCancel(ctx)
+		n.deadline = time.Now() // Each channel gets one attempt.
+	}
 	isDelivered := !isComplete || n.sendNews(ctx, outcome.updates, *publisher.published)
 	if err != nil && !isExitStatus(err) {
 		return n.sendFailure(ctx, err)

@@ -128,7 +128,7 @@ func TestTheFiveMinuteTimerLeavesOtherNewsToTheDailyRun(t *testing.T) {
 }
 
 func TestARunOfSomeChecksSaysNothingAboutTheOthers(t *testing.T) {
-	simulate(t, strings.Replace(mailOnlyConfig, "news", "classic", 1), func(t *testing.T, s *site) {
+	simulate(t, classicConfig, func(t *testing.T, s *site) {
 		assert.Len(t, s.daily(healthy.withDiskAt(92)).mails, 1)
 
 		result := s.daily(scene{recording: "healthy", only: []string{"services", "mail"}})
@@ -213,16 +213,67 @@ func TestASecondLookWithAProbeThatWasCutShortRefutesNothing(t *testing.T) {
 
 func nilIfEmpty(texts []string) []string { return append([]string(nil), texts...) }
 
-func TestARunThatIsStoppedBetweenItsLooksSendsNothing(t *testing.T) {
-	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
-		ctx, cancel := context.WithCancel(t.Context())
-		time.AfterFunc(30*time.Second, cancel)
+// stoppedAfter returns a context that a signal ends.
+func stoppedAfter(t *testing.T, delay time.Duration, cause error) context.Context {
+	ctx, cancel := context.WithCancelCause(t.Context())
+	time.AfterFunc(delay, func() { cancel(cause) })
+	return ctx
+}
 
-		result := s.run(ctx, notify.OutagesTimer, []scene{postfixStopped})
-		assert.Equal(t, app.ExitInterrupted, result.err)
-		assert.Empty(t, result.inbox)
-		assert.Equal(t, []string{postfixDown}, s.outages(postfixStopped).subjects())
-	})
+func TestARunThatIsStoppedBetweenItsLooksSendsNothing(t *testing.T) {
+	for name, test := range map[string]struct {
+		config string
+		timer  notify.Timer
+		cause  error
+	}{
+		"outages":                      {mailOnlyConfig, notify.OutagesTimer, app.ErrTerminated},
+		"outages in the classic style": {classicConfig, notify.OutagesTimer, app.ErrTerminated},
+		"the style news":               {mailOnlyConfig, notify.NodeTimer, app.ErrTerminated},
+		"Ctrl-C":                       {classicConfig, notify.NodeTimer, context.Canceled},
+	} {
+		t.Run(name, func(t *testing.T) {
+			simulate(t, test.config, func(t *testing.T, s *site) {
+				result := s.run(stoppedAfter(t, 30*time.Second, test.cause), test.timer, []scene{postfixStopped})
+				assert.Equal(t, app.ExitInterrupted, result.err)
+				assert.Empty(t, result.inbox)
+
+				s.configure(mailOnlyConfig)
+				assert.Equal(t, []string{postfixDown}, s.outages(postfixStopped).subjects())
+			})
+		})
+	}
+}
+
+func TestAClassicRunUnderTimeoutDeliversItsFirstLook(t *testing.T) {
+	const limit = 20 * time.Second
+
+	for _, timer := range []notify.Timer{notify.NodeTimer, notify.FleetTimer} {
+		simulate(t, classicConfig, func(t *testing.T, s *site) {
+			result := s.run(stoppedAfter(t, limit, app.ErrTerminated), timer, []scene{postfixStopped})
+			assert.Equal(t, app.ExitStatus(1), result.err)
+			require.Len(t, result.mails, 1)
+			assert.Contains(t, result.mails[0].subject, "new problem in services.units")
+			assert.Len(t, result.heartbeats, 1)
+			assert.Empty(t, s.daily(postfixStopped).mails)
+
+			s.failNext([]string{"451 4.3.0 try again later"}, nil)
+			result = s.run(stoppedAfter(t, limit, app.ErrTerminated), timer, []scene{ldapStopped})
+			assert.Equal(t, app.ExitCannotRun, result.err)
+			assert.Equal(t, limit, result.took, "it waits for no retry")
+			assert.Len(t, s.daily(ldapStopped).mails, 1)
+		})
+	}
+}
+
+func TestThereIsNoPauseWithoutARecipient(t *testing.T) {
+	for _, config := range []string{skipSection, skipSection + newsSection + heartbeatSection} {
+		simulate(t, config, func(t *testing.T, s *site) {
+			result := s.daily(postfixStopped, healthy)
+			assert.Zero(t, result.took)
+			assert.Equal(t, app.ExitStatus(1), result.err)
+			assert.Contains(t, result.stdout, "carbonio-postfix on mail.example.com is stopped")
+		})
+	}
 }
 
 func TestOnlyTemporaryErrorsAreRetried(t *testing.T) {

@@ -1,15 +1,18 @@
 package reporting
 
 // This file keeps a passing fault from waking anybody. A run with --notify observes everything a second time before it
-// reports a new failure or unknown result.
+// sends anybody a new failure or unknown result.
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/tripstate"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -42,28 +45,35 @@ func (n notifier) observe(ctx context.Context, publisher *Publisher) (Outcome, e
 
 	started := time.Now()
 	outcome, err := n.look(ctx, n.timeLeft(), roundTrips)
-	if err != nil || n.config.RecheckAfter == 0 || outcome.Report.Run.Interrupted {
+	if err != nil || n.config.RecheckAfter == 0 || len(n.config.Channels) == 0 || outcome.Report.Run.Interrupted {
 		return outcome, err
 	}
 	firstEnded := time.Now()
 
-	first := n.unconfirmedChanges(publisher, outcome)
+	first := unconfirmedChanges(outcome.updates)
 	pause := n.config.RecheckAfter
 	for needsLook := len(first) > 0; needsLook; {
 		later, isFinished := n.lookAgain(ctx, pause, firstEnded.Sub(started), roundTrips)
 		if !isFinished {
 			// Whoever stops the run may be about to stop Carbonio, and expects no message.
-			outcome.Report.Run.Interrupted = ctx.Err() != nil
+			outcome.Report.Run.Interrupted = ctx.Err() != nil && !n.deliversDespiteStop(ctx)
 			break
 		}
 		outcome = later
 
 		pause = min(pause, maxStartWait-time.Since(firstEnded))
-		needsLook = pause > 0 && mayWaitForStart(n.unconfirmedChanges(publisher, outcome))
+		needsLook = pause > 0 && mayWaitForStart(unconfirmedChanges(outcome.updates))
 	}
 
 	publisher.vanished = describeVanished(first, outcome.Report)
 	return outcome, nil
+}
+
+// deliversDespiteStop reports whether the run was stopped, and must still deliver a look that has finished. A cron line
+// that was written before there was a pause may run under a timeout(1) that is shorter, and would never send anything. Such
+// a line has neither the style news nor "outages".
+func (n notifier) deliversDespiteStop(ctx context.Context) bool {
+	return errors.Is(context.Cause(ctx), app.ErrTerminated) && n.config.Style == notify.Classic && !n.opts.isOutagesRun()
 }
 
 // look observes and judges once, and compares the report with what each channel knows.
@@ -126,15 +136,8 @@ func hasReachedDeadline(node runner.Node) bool {
 }
 
 // unconfirmedChanges returns the failures and unknown results that would be news to anybody, and that no earlier run has
-// found. Without a channel, the news goes to the output.
-func (n notifier) unconfirmedChanges(publisher *Publisher, outcome Outcome) []report.Change {
-	updates := outcome.updates
-	if len(updates) == 0 {
-		previous := publisher.lastRun(outcome.Report)
-		_, changes := previous.AdvanceBy(outcome.Report, n.rules())
-		updates = []*channelUpdate{{previous: previous, changes: changes}}
-	}
-
+// found.
+func unconfirmedChanges(updates []*channelUpdate) []report.Change {
 	var unconfirmed []report.Change
 	isListed := map[string]bool{}
 	for _, update := range updates {

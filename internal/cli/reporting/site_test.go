@@ -241,6 +241,7 @@ const (
 	skipSection      = "skip: [{check: system.cpu, reason: test}, {check: clock, reason: test}, {check: network.outbound, reason: test}]\n"
 
 	mailOnlyConfig = skipSection + newsSection + mailSection + heartbeatSection
+	classicConfig  = skipSection + "notify:\n" + mailSection + heartbeatSection
 	fullConfig     = mailOnlyConfig + webhookSection
 )
 
