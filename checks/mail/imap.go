@@ -38,7 +38,7 @@ type imapSession struct {
 func openIMAPSession(ctx context.Context, host checks.Host, account testaccount.Account) (*imapSession, error) {
 	server, err := mailserver.ParseIMAP(account.Server)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("mailbox.server: %w", err)
 	}
 	password, err := host.Secret(account.Password)
 	if err != nil {

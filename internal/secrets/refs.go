@@ -15,38 +15,52 @@ func FindRefs(settings any) []platform.SecretRef { return findRefs(reflect.Value
 
 func findRefs(value reflect.Value) []platform.SecretRef {
 	var refs []platform.SecretRef
+	visitRefs(value, func(found reflect.Value) {
+		ref, _ := reflect.TypeAssert[platform.SecretRef](found)
+		refs = append(refs, ref)
+	})
+	return refs
+}
 
+// FindFilePaths returns the field File of each reference that [FindRefs] finds, so that the caller can change it.
+// setting must be a pointer, and must hold no reference directly in a map or an interface, where it has no address.
+func FindFilePaths(setting any) []*string {
+	var paths []*string
+	visitRefs(reflect.ValueOf(setting), func(found reflect.Value) {
+		ref, _ := reflect.TypeAssert[*platform.SecretRef](found.Addr())
+		paths = append(paths, &ref.File)
+	})
+	return paths
+}
+
+func visitRefs(value reflect.Value, visit func(ref reflect.Value)) {
 	switch value.Kind() {
 	case reflect.Map:
 		for _, key := range value.MapKeys() {
-			refs = append(refs, findRefs(value.MapIndex(key))...)
+			visitRefs(value.MapIndex(key), visit)
 		}
 
 	case reflect.Slice:
 		for i := range value.Len() {
-			refs = append(refs, findRefs(value.Index(i))...)
+			visitRefs(value.Index(i), visit)
 		}
 
 	case reflect.Interface, reflect.Pointer:
 		if !value.IsNil() {
-			return findRefs(value.Elem())
+			visitRefs(value.Elem(), visit)
 		}
 
 	case reflect.Struct:
-		if value.Type() == refType {
-			ref, _ := reflect.TypeAssert[platform.SecretRef](value)
-			if ref == (platform.SecretRef{}) {
-				return nil
-			}
-			return []platform.SecretRef{ref}
+		if value.Type() == refType && !value.IsZero() {
+			visit(value)
+			return
 		}
 		for i := range value.NumField() {
 			if isSearched(value.Type().Field(i)) {
-				refs = append(refs, findRefs(value.Field(i))...)
+				visitRefs(value.Field(i), visit)
 			}
 		}
 	}
-	return refs
 }
 
 // isSearched reports whether references are looked for in a field. An embedded struct may have exported fields even if

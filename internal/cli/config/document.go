@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -98,7 +97,7 @@ func (d document) readSetting(setting checks.AnySetting, node *platform.YAMLNode
 		return err
 	}
 
-	d.settings[setting.Name()], err = resolvePaths(filepath.Dir(d.path), value)
+	d.settings[setting.Name()], err = resolvePaths(filepath.Dir(d.path), withoutServerLogin(value))
 	return err
 }
 
@@ -128,45 +127,4 @@ func (d document) validateCheckID(id string) error {
 		return fmt.Errorf("an unknown check %q%s", id, didYouMean(id, checkIDs))
 	}
 	return nil
-}
-
-// resolvePaths returns the value of a setting with its relative file paths made absolute.
-// They are relative to configDir, the directory of the configuration file.
-func resolvePaths(configDir string, value any) (any, error) {
-	var err error
-	resolve := func(paths ...*string) {
-		for _, path := range paths {
-			if *path == "" || filepath.IsAbs(*path) || err != nil {
-				continue
-			}
-			*path, err = filepath.Abs(filepath.Join(configDir, *path))
-		}
-	}
-
-	switch value := value.(type) {
-	case []platform.Bucket:
-		for i := range value {
-			resolve(&value[i].CAFile, &value[i].AccessKey.File, &value[i].SecretKey.File)
-		}
-		return value, err
-	case platform.CertificateFiles:
-		resolve(&value.Certificate, &value.Key, &value.Chain)
-		return value, err
-	case platform.Login:
-		resolve(&value.Password.File)
-		return value, err
-	case notify.Mail:
-		resolve(&value.Password.File)
-		return value, err
-	case notify.Webhook:
-		resolve(&value.URL.File)
-		return value, err
-	case notify.Heartbeat:
-		resolve(&value.URL.File, &value.FleetURL.File, &value.OutagesURL.File)
-		return value, err
-	case platform.SecretRef:
-		resolve(&value.File)
-		return value, err
-	}
-	return value, nil
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -56,4 +57,14 @@ func findServerLines(dottedKey string, node *platform.YAMLNode) []int {
 		lines = append(lines, findServerLines(strings.TrimPrefix(dottedKey+"."+pair[0].Value, "."), pair[1])...)
 	}
 	return lines
+}
+
+// withoutServerLogin replaces a mailbox.server that has a login, because settings are stored with the observations. Only the
+// "@" stays, so that --mail-flow reports the mistake. What follows it may be a part of the password, or a mail domain.
+func withoutServerLogin(value any) any {
+	if mailbox, ok := value.(testaccount.Mailbox); ok && strings.Contains(mailbox.Server, "@") {
+		mailbox.Server = platform.RedactionMarker + "@"
+		return mailbox
+	}
+	return value
 }

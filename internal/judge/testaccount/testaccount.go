@@ -103,8 +103,7 @@ func (m Mailbox) validate() error {
 	}
 
 	// Any other mistake in the server is left to --mail-flow, so that it does not stop the runs that never use the mailbox.
-	// A login is refused, because it would be stored with the observations.
-	if _, err := mailserver.ParseIMAP(m.Server); m.Server == "" && !m.RoundTrip || strings.Contains(m.Server, "@") {
+	if _, err := mailserver.ParseIMAP(m.Server); m.Server == "" && !m.RoundTrip {
 		return fielderr.Wrap("server", err)
 	}
 	if err := (Login{User: m.User, Password: m.Password}).validate(); err != nil {

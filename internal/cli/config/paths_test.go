@@ -1,0 +1,54 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/secrets"
+)
+
+// The sample has every setting, so a new one with a secret is tested too.
+func TestRelativePathsOfSecrets(t *testing.T) {
+	sample, err := os.ReadFile("../../../docs/configuration.sample.yaml")
+	require.NoError(t, err)
+	content := regexp.MustCompile(`(?m)^#(  |\w)`).ReplaceAllString(string(sample), "$1")
+	content = regexp.MustCompile(`\b(file|env): [^\s}]+`).ReplaceAllString(content, "file: relative")
+
+	for name, test := range map[string]struct{ isBesideConfig, isInCurrentDir, mailboxFallsBack bool }{
+		"missing":                  {},
+		"beside the configuration": {isBesideConfig: true},
+		"in both directories":      {isBesideConfig: true, isInCurrentDir: true},
+		"in the current directory": {isInCurrentDir: true, mailboxFallsBack: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			configDir, currentDir := t.TempDir(), t.TempDir()
+			t.Chdir(currentDir)
+			for dir, hasSecret := range map[string]bool{configDir: test.isBesideConfig, currentDir: test.isInCurrentDir} {
+				if hasSecret {
+					require.NoError(t, os.WriteFile(filepath.Join(dir, "relative"), []byte("made-up"), 0o600))
+				}
+			}
+
+			loaded, err := parseFiles(newSchema(assembleSuite(t)), []File{{Path: filepath.Join(configDir, "a.yaml"), Content: []byte(content)}})
+			require.NoError(t, err)
+			require.Len(t, loaded.SecretRefs(), strings.Count(content, "file: relative"))
+
+			for key, value := range loaded.Settings {
+				wantDir := configDir
+				if key == testaccount.Setting.Key && test.mailboxFallsBack {
+					wantDir = currentDir
+				}
+				for _, ref := range secrets.FindRefs(value) {
+					assert.Equal(t, filepath.Join(wantDir, "relative"), ref.File, key)
+				}
+			}
+		})
+	}
+}
