@@ -411,7 +411,9 @@ func TestOnlyOurOwnMessagesAreRemoved(t *testing.T) {
 				for range 200 {
 					store.AddAt(stale, folder, message(tripUser, subject))
 				}
-				store.AddAt(stale, folder, message("<"+tripUser+">", "***UNCHECKED*** "+subject))
+				for _, tag := range []string{"***UNCHECKED*** ", "[SPAM]", "{Spam?} ", "***UNCHECKED*** *** SPAM 7.1 *** "} {
+					store.AddAt(stale, folder, message("<"+tripUser+">", tag+subject))
+				}
 			}
 			kept := []int{
 				store.AddAt(stale.Add(time.Minute), fakemail.Inbox, message(tripUser, subject)),
@@ -419,6 +421,10 @@ func TestOnlyOurOwnMessagesAreRemoved(t *testing.T) {
 				store.AddAt(stale, fakemail.Sent, message(tripUser, "Fwd: "+subject)),
 				store.AddAt(stale, fakemail.Inbox, message(tripUser, "carbonio-check: test message")),
 				store.AddAt(stale, fakemail.Junk, message(tripUser, "Holidays")),
+				store.AddAt(stale, fakemail.Sent, message(tripUser, subject+" (what is this?)")),
+			}
+			for _, prefix := range []string{"Отв: ", "回复: ", "[Ticket 7] Re: ", "[Ticket 7] ", "[SPAM] Re: ", "Re: [SPAM] ", "[#7] ", "?? "} {
+				kept = append(kept, store.AddAt(stale, fakemail.Sent, message(tripUser, prefix+subject)))
 			}
 
 			assert.Empty(t, l.run().problems())

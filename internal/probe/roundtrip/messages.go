@@ -40,10 +40,13 @@ const (
 	maxPollInterval = 2 * time.Second
 )
 
+// spamTag matches what a filter puts before a subject, such as "[SPAM 7.1] " or amavis's "***UNCHECKED*** ".
+const spamTag = `[[:punct:]]+ ?(?i:spam|junk|unchecked)[[:punct:]\d ]+`
+
 var (
 	tagPattern = lazyregexp.New(SubjectPrefix + `([a-z2-7]{26})`)
-	// unchangedSubjectPattern allows for a filter's remark, such as "***UNCHECKED***", but not for a person's "Re:" or "Fwd:".
-	unchangedSubjectPattern = lazyregexp.New(`^(?:\W.*\W ?)?` + SubjectPrefix + `[a-z2-7]{26}$`)
+	// ownSubjectPattern matches the subject of a message that may be removed. Any other text may be a person's, such as "Re:".
+	ownSubjectPattern = lazyregexp.New(`^(?:` + spamTag + `)*` + SubjectPrefix + `[a-z2-7]{26}$`)
 )
 
 // A mailbox shows the messages in the account's folders.
@@ -194,7 +197,7 @@ func (t *trip) collect(mailbox mailbox, tags []string) error {
 				leg.Message = Message{Tag: match[1], Folder: message.folder}
 			}
 		}
-		if slices.Contains(tags, match[1]) || t.isStale(message) {
+		if ownSubjectPattern.MatchString(message.subject) && (slices.Contains(tags, match[1]) || t.isStale(message)) {
 			removable = append(removable, message)
 		}
 	}
@@ -208,6 +211,6 @@ func (t *trip) collect(mailbox mailbox, tags []string) error {
 // isStale reports whether a test message is from the account itself, and no run is waiting for it.
 func (t *trip) isStale(message storedMessage) bool {
 	from, err := mail.ParseAddress(message.from)
-	return err == nil && strings.EqualFold(from.Address, t.User) && unchangedSubjectPattern.MatchString(message.subject) &&
+	return err == nil && strings.EqualFold(from.Address, t.User) &&
 		!message.received.IsZero() && time.Since(message.received) >= MinStaleAge
 }
