@@ -67,7 +67,7 @@ func newNode(t *testing.T) *node {
 	n.write("su", readFile(t, "testdata/su"))
 	n.install("su", `"$STATE/su"`)
 	n.install("id", "echo 0; :")
-	for name := range strings.FieldsSeq("base64 cat head install mkdir rm sed sha256sum touch tr") {
+	for name := range strings.FieldsSeq("base64 cat head install mkdir rm sed sha256sum touch tr truncate wc") {
 		path, err := exec.LookPath(name)
 		require.NoError(t, err)
 		n.install(name, path)

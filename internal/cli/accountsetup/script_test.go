@@ -147,3 +147,23 @@ func TestWrongPlaceToRun(t *testing.T) {
 	n.host.Machine = checkstest.FakeMachine{User: 1000}
 	refuses("as root")
 }
+
+func TestFullDiskLeavesTheConfigurationWhole(t *testing.T) {
+	// Like a full disk, this limit of 256 KiB lets a write succeed in part.
+	const limitFileSize = "trap '' XFSZ; ulimit -f 256\n"
+
+	for _, lineEnd := range []string{"\n", "\r\n"} {
+		n := newNode(t)
+		original := strings.Repeat("#", 256<<10-50) + lineEnd
+		n.write("etc/config.yaml", original)
+		script := n.print()
+
+		assert.Contains(t, n.runToFailure(limitFileSize+script), "config.yaml was not changed")
+		rest, hasOriginal := strings.CutPrefix(n.read("etc/config.yaml"), original)
+		require.True(t, hasOriginal)
+		require.Empty(t, rest)
+
+		n.run(script)
+		assert.Equal(t, firstAccount, n.setting(n.config).User)
+	}
+}

@@ -76,7 +76,12 @@ if [[ $(content | tr -d '\r\0') == *"$setting"* ]]; then
 elif [[ $(content | sha256sum) == 441eb1939a816ec8e098e88d2ed19a300a6778caeda46be5dfc1fe6208fd20c9* ]]; then
   # This is the content with which carbonio-check has tested the addition.
   mkdir -p "${config%/*}/"
-  printf '\n%s\n' "$setting" | sed 's/$/\r/' >>"$config"
+  size=$(content | wc -c)
+  printf '\n%s\n' "$setting" | sed 's/$/\r/' >>"$config" || {
+    # A full disk may have taken a part of the setting.
+    truncate -c -s "$size" "$config"
+    fail "$config was not changed, because it cannot be written. Fix the cause, and run this script again."
+  }
   echo "Added the setting mailbox to $config."
 else
   printf '\n%s\n' "$config was not changed, because it is newer than this script." \

@@ -63,7 +63,12 @@ if [[ $(content | tr -d '\r\0') == *"$setting"* ]]; then
 elif [[ $(content | sha256sum) == e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855* ]]; then
   # This is the content with which carbonio-check has tested the addition.
   mkdir -p "${config%/*}/"
-  printf '\n%s\n' "$setting" >>"$config"
+  size=$(content | wc -c)
+  printf '\n%s\n' "$setting" >>"$config" || {
+    # A full disk may have taken a part of the setting.
+    truncate -c -s "$size" "$config"
+    fail "$config was not changed, because it cannot be written. Fix the cause, and run this script again."
+  }
   echo "Added the setting mailbox to $config."
   echo "With use_by_default, all settings in that file now also apply to runs without -c."
 else
