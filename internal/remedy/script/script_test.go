@@ -2,6 +2,7 @@ package script_test
 
 import (
 	"cmp"
+	"fmt"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -276,4 +277,31 @@ func TestOtherShellsAreRefused(t *testing.T) {
 	output, status := m.Run(t, "dash /etc/fix.sh --yes")
 	assert.Equal(t, 2, status)
 	assert.Equal(t, "Run this script with bash.\n", output)
+}
+
+// The disk has /etc and the temporary files, and fills up at each point of the step in turn.
+func TestFullDiskIsNamedAndLeavesNoFalseBackup(t *testing.T) {
+	t.Parallel()
+	const onSmallDisk = `cp -a /etc/. /opt; mount -t tmpfs -o nr_blocks=%d none /etc; cp -a /opt/. /etc
+TMPDIR=/etc bash /var/fix.sh --yes; status=$?
+cp -a /etc/. /opt; exit $status`
+
+	fixes := newScript()
+	fixes.AddFix("red is wrong", checks.Fixf("Correct the table.").Automate(fix.ReplaceLine{Path: "/etc/table", Old: "red 1", New: "red 3"}))
+
+	for freeBlocks := range 3 {
+		m := newMachine(t)
+		blocks := len(m.Files(t)) + freeBlocks
+		writeFile(t, m, "/var/fix.sh", render(t, fixes))
+
+		output, status := m.Run(t, "export LC_ALL=C\n"+fmt.Sprintf(onSmallDisk, blocks))
+		assert.Equal(t, 1, status)
+		assert.Contains(t, output, "No space left on device")
+
+		files := m.Files(t)
+		assert.Equal(t, oldTable, files["/opt/table"])
+		if backup, exists := files["/opt/table.before-fix.bak"]; exists {
+			assert.Equal(t, oldTable, backup)
+		}
+	}
 }

@@ -238,6 +238,8 @@ list_backups() {
       [ "$(identify "$backup")" != "${backups[i]}" ] || cp -p --backup=numbered -- "$old" "$backup" || continue
       echo "backup: $backup"
       listed=$path
+    elif [ "$(identify "$backup")" != "${backups[i]}" ] && ! cmp -s -- "$old" "$backup"; then
+      rm -f -- "$backup" # The step has left the file as it was, and has not finished this copy.
     fi
   done
 }
@@ -245,9 +247,9 @@ list_backups() {
 # explain_failure STATUS prints the reason that a guard has given, or else the end of the commands' output.
 explain_failure() {
   local reason
-  reason=$(sed -n 's/^Stopped because //p' "$work/output" | tail -n 1)
+  reason=$(sed -n 's/^Stopped because //p' "$step_output" | tail -n 1)
   say '    ' "stopped because ${reason:-a command has failed with status $1.}"
-  grep -av '^Stopped because ' "$work/output" | tail -n 8 | tr -d '\000-\010\013-\037' |
+  grep -av '^Stopped because ' "$step_output" | tail -n 8 | tr -d '\000-\010\013-\037' |
     sed -E 's#://[^/ ]*@#://#g; s/^/      /'
 }
 
@@ -267,7 +269,7 @@ run_step() {
     return 1
   fi
 
-  ("apply_$n") </dev/null >"$work/output" 2>&1
+  ("apply_$n") </dev/null >"$step_output" 2>&1
   status=$?
   notes=$(list_backups "$n")
 
@@ -289,7 +291,9 @@ run_step() {
 run_steps() {
   local n
   work=$(mktemp -d) || exit 1
-  trap 'rm -rf "$work"' EXIT
+  # /dev/shm is in memory, so it can take the error of a full disk.
+  step_output=$(mktemp -p /dev/shm 2>/dev/null) || step_output=$work/output
+  trap 'rm -rf "$work" "$step_output"' EXIT
 
   echo
   for n in "${!summary[@]}"; do
