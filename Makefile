@@ -48,13 +48,13 @@ help: ## list the targets
 
 install: build ## install below DESTDIR and PREFIX; an existing configuration is kept
 	install -D -m 0755 $(BIN) $(DESTDIR)$(PREFIX)/bin/carbonio-check
-	for page in packaging/*.[157]; do \
+	umask 022 && for page in packaging/*.[157]; do \
 	  section=$(SHARE)/man/man$${page##*.} && mkdir -p $$section && gzip -9nc $$page > $$section/$${page##*/}.gz || exit 1; \
 	done
-	mkdir -p $(SHARE)/bash-completion/completions $(SHARE)/zsh/site-functions $(SHARE)/fish/vendor_completions.d
-	'$(abspath $(BIN))' completion bash > $(SHARE)/bash-completion/completions/carbonio-check
-	'$(abspath $(BIN))' completion zsh > $(SHARE)/zsh/site-functions/_carbonio-check
-	'$(abspath $(BIN))' completion fish > $(SHARE)/fish/vendor_completions.d/carbonio-check.fish
+	umask 022 && mkdir -p $(SHARE)/bash-completion/completions $(SHARE)/zsh/site-functions $(SHARE)/fish/vendor_completions.d
+	umask 022 && '$(abspath $(BIN))' completion bash > $(SHARE)/bash-completion/completions/carbonio-check
+	umask 022 && '$(abspath $(BIN))' completion zsh > $(SHARE)/zsh/site-functions/_carbonio-check
+	umask 022 && '$(abspath $(BIN))' completion fish > $(SHARE)/fish/vendor_completions.d/carbonio-check.fish
 	install -D -m 0755 -t $(SHARE)/carbonio-check packaging/mail-report
 	install -D -m 0644 -t $(SHARE)/carbonio-check/monitoring $(filter-out %.test.yml,$(wildcard packaging/monitoring/*))
 	install -D -m 0644 -t $(SHARE)/doc/carbonio-check docs/configuration.sample.yaml

@@ -6,13 +6,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
-
-	"carbonio-check/ansible"
-	"carbonio-check/fixtures/checkout"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"carbonio-check/ansible"
+	"carbonio-check/fixtures/checkout"
 )
 
 const repositoryRoot = "../.."
@@ -43,6 +44,19 @@ func TestInstall(t *testing.T) {
 		require.NoError(t, err)
 		assert.Equal(t, root+config+"\n", string(left))
 	}
+}
+
+func TestEverybodyCanReadWhatIsInstalled(t *testing.T) {
+	program, err := exec.LookPath("true")
+	require.NoError(t, err)
+	root := t.TempDir()
+
+	defer syscall.Umask(syscall.Umask(0o077))
+	require.NoError(t, checkout.Make(repositoryRoot, "-o", "build", "install", "BIN="+program, "DESTDIR="+root))
+
+	private, err := exec.Command("find", root, "-mindepth", "1", "!", "-perm", "-o=r").Output()
+	require.NoError(t, err)
+	assert.Empty(t, string(private))
 }
 
 // The two services share their state, so a difference in what they can see would be sent as news.
