@@ -139,7 +139,7 @@ func unsupportedOSRemedy(result pernode.Result[osData], want string) checks.Reme
 	}
 	return checks.Fixf("Use a server with one of these systems. Reinstalling this machine would erase it. To see what " +
 		"carbonio-check reports on such a server, run the demo.").
-		Inspect("carbonio-check demo")
+		Inspect("carbonio-check demo --single --broken")
 }
 
 // judgeOtherRHELRebuild returns the finding on a rebuild of RHEL other than Rocky Linux, such as AlmaLinux.
