@@ -44,6 +44,10 @@ func severityOf(effect userservice.Effect, finding *checks.Finding) severity {
 
 // laneOf returns the lane through which a judge has seen an effect, or nil if the effect concerns the whole platform.
 func (m *Model) laneOf(effect userservice.Effect) *lane {
+	if !slices.Contains(userservice.All, effect.Service) {
+		return nil // A damaged observation may name a protocol that belongs to no service.
+	}
+
 	for _, role := range roles {
 		if l := m.lane(effect.Service, role); slices.Contains(role.components, effect.Role) && l.byNode[effect.Node] != nil {
 			return l
