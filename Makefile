@@ -13,7 +13,8 @@ LESS_GC  := GOGC=400
 # "make lint" runs go vet, which would otherwise analyze all dependencies before the first test.
 GO_TEST  := $(GO) test -vet=off $(PACKAGES_IN_PARALLEL) -timeout 30m
 # The packages that take longest start first, so that no core is idle at the end.
-QUICK_TESTS := -skip '^TestSlow' ./cmd/carbonio-check ./fixtures/released ./...
+TEST_PACKAGES := ./cmd/carbonio-check ./fixtures/released ./...
+QUICK_TESTS := -skip '^TestSlow' $(TEST_PACKAGES)
 TOOL     := $(GO) tool -modfile=tools.mod
 # Use an installed golangci-lint if it works, because building the one in tools.mod takes minutes.
 LINTER    = $(shell golangci-lint linters >/dev/null 2>&1 && echo golangci-lint || echo $(TOOL) golangci-lint)
@@ -102,7 +103,7 @@ test-race: ## run the same tests with the race detector, and without the test ca
 	$(LESS_GC) CGO_ENABLED=1 $(GO_TEST) -race -count=1 $(QUICK_TESTS)
 
 test-slow: ## run the tests named TestSlow…, without the race detector
-	$(GO_TEST) -count=1 -run '^TestSlow' $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
+	$(LESS_GC) $(GO_TEST) -count=1 -run '^TestSlow' ./fixtures/demo $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
 
 generate: ## rewrite the pages, samples and lists that are generated from the catalogue
 	$(GO) test ./cmd/carbonio-check -run 'Page|Sample|^TestMan[A-Z]' -update

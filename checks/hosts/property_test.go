@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/sweep"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -28,6 +29,10 @@ func TestSlowTasksAreRightForAnyChoiceOfTags(t *testing.T)   { forSeeds(t, 4, 10
 
 func forSeeds(t *testing.T, first, end uint64, test func(*testing.T, generatedPlatform)) {
 	for seed := first; seed < end; seed++ {
+		if !sweep.Includes(seed) {
+			continue
+		}
+
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
 			p := generatePlatform(t, seed)

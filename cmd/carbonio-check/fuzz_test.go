@@ -12,6 +12,7 @@ import (
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/fixtures/mutate"
+	"carbonio-check/fixtures/sweep"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/report"
@@ -30,7 +31,9 @@ func FuzzConfig(f *testing.F) {
 
 func TestSlowConfig(t *testing.T) {
 	for seed := range uint64(200) {
-		judgeWithMutatedConfig(t, seed)
+		if sweep.Includes(seed) {
+			judgeWithMutatedConfig(t, seed)
+		}
 	}
 }
 
