@@ -56,6 +56,9 @@ type Module struct {
 	// NeedsMailService is set if users read the subject as "mail works". Reports then mark it as affected while the only
 	// mailstore, MTA or proxy is down, even if its own checks pass; see [Finding.AsWaivableOutage].
 	NeedsMailService bool
+	// FoldsValues is set if reports show the evidence as [Text.WithFoldedValues] does, so that the text of a server cannot
+	// make a line of its own. Every module should set it, unless its judge joins the lines of a list in a plain string.
+	FoldsValues bool
 }
 
 // A RemedyScope is the part of the platform that a module's remedies change.

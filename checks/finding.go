@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/premise"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/platform"
 )
 
@@ -265,7 +266,7 @@ func (f Finding) WithAnswerSample(sample string) Finding {
 	if sample == "" {
 		return f
 	}
-	return f.WithEvidence("answer", "%s", Amount(sample)).
+	return f.WithEvidence("answer", "%s", multiline.Amount(sample)).
 		WithRemedy(Fixf("If the command works when you run it manually, report a bug in carbonio-check and include the output above."))
 }
 

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 )
 
 // A Text is a message that keeps its format and arguments apart until it is shown. Reports can therefore compare
@@ -81,6 +82,27 @@ func (t Text) WithoutName(name string) string {
 	}).String()
 }
 
+// WithFoldedValues returns the message with a space for each line break in an argument. The line breaks of the format
+// stay, and so do those between the items of [TextLines].
+func (t Text) WithFoldedValues() string {
+	return t.mapArgs(func(arg any) any {
+		switch arg.(type) {
+		case multiline.Text, multiline.Amount:
+			return arg
+		case int:
+			return arg // It may be the width in "%*s".
+		}
+		return foldedValue{arg}
+	}).String()
+}
+
+// A foldedValue prints like its value, but on one line.
+type foldedValue struct{ value any }
+
+func (v foldedValue) Format(state fmt.State, verb rune) {
+	_, _ = io.WriteString(state, multiline.Fold(fmt.Sprintf(fmt.FormatString(state, verb), v.value)))
+}
+
 // mapArgs returns the text with each argument converted, including the arguments of nested texts.
 func (t Text) mapArgs(convert func(arg any) any) Text {
 	args := make([]any, len(t.args))
@@ -119,7 +141,7 @@ func (s verbIgnoringString) Format(state fmt.State, _ rune) { _, _ = io.WriteStr
 
 func isQuantityArg(arg any) bool {
 	switch arg.(type) {
-	case Amount, time.Time:
+	case Amount, multiline.Amount, time.Time:
 		return true
 	}
 

@@ -176,7 +176,11 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	}
 
 	for name, text := range finding.Evidence {
-		result.Evidence[name] = text.String()
+		if module != nil && module.FoldsValues {
+			result.Evidence[name] = text.WithFoldedValues()
+		} else {
+			result.Evidence[name] = text.String()
+		}
 	}
 	for _, measurement := range finding.Measurements {
 		if result.Measured == nil {

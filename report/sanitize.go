@@ -120,7 +120,7 @@ func (r Result) sanitized() Result {
 		r.Waived = &waived
 	}
 	if r.ungrouped != nil {
-		r.ungrouped = &ungroupedVerdict{r.ungrouped.status, terminal.SanitizeText(r.ungrouped.message)}
+		r.ungrouped = &ungroupedVerdict{r.ungrouped.status, terminal.SanitizeLine(r.ungrouped.message)}
 	}
 	return r
 }

@@ -35,6 +35,8 @@ var Module = &checks.Module{
 	Checks:   []*checks.Check{webmailCheck, directoryCheck, clientsCheck, domainsCheck, roundTripCheck},
 	Settings: []checks.AnySetting{testaccount.Setting},
 	Judge:    judge,
+
+	FoldsValues: true,
 }
 
 const (

@@ -20,6 +20,8 @@ var Module = &checks.Module{
 	Checks:   []*checks.Check{modulesCheck, licenceCheck},
 	Settings: []checks.AnySetting{carbonio.LicenceWarnDaysSetting},
 	Judge:    judge,
+
+	FoldsValues: true,
 }
 
 var (

@@ -23,6 +23,8 @@ var Module = &checks.Module{
 	Judge:       judge,
 	Local:       true,
 	RemedyScope: checks.RemedyOnStorage,
+
+	FoldsValues: true,
 }
 
 var maxBackupAgeSetting = &checks.Setting[platform.Duration]{

@@ -23,6 +23,8 @@ var Module = &checks.Module{
 	Checks:   catalogue,
 	Settings: []checks.AnySetting{certToDeploySetting, expiryWarnDaysSetting, expiryFailDaysSetting},
 	Judge:    judge,
+
+	FoldsValues: true,
 }
 
 var certToDeploySetting = &checks.Setting[platform.CertificateFiles]{

@@ -27,6 +27,8 @@ var Module = &checks.Module{
 	Judge:    judge,
 	Settings: []checks.AnySetting{ntpServersSetting, warnOffsetSetting, failOffsetSetting},
 	Local:    true,
+
+	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{

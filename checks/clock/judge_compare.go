@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -65,7 +66,7 @@ func compareTimeZones(nodes []nodeClock) []checks.Finding {
 		finding = timezoneCheck.Warn(basis, allNodesTargetName,
 			"the time zone is %s, but the other nodes use %s", english.List(differences),
 			common).
-			Got("%s", strings.Join(differences, "\n")).
+			Got("%s", multiline.Join(differences)).
 			Want("%s", common).
 			WithRemedy(alignTimeZonesRemedy(nodes, common))
 	case len(unknown) > 0:

@@ -29,6 +29,8 @@ var Module = &checks.Module{
 	Judge:        judge,
 	RunsAnywhere: true,
 	RemedyScope:  checks.RemedyOutsideNode,
+
+	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{ansibleCheck, collectionsCheck, inventoryCheck, sshCheck, FleetNodesCheck}

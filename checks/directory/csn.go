@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"carbonio-check/checks"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -48,8 +48,8 @@ func formatServerID(serverID string) string {
 type csnVector map[string]string
 
 // format returns the CSNs in ascending order, one on each line.
-func (v csnVector) format() checks.Amount {
-	return checks.Amount(strings.Join(slices.Sorted(maps.Values(v)), "\n"))
+func (v csnVector) format() multiline.Amount {
+	return multiline.Amount(multiline.Join(slices.Sorted(maps.Values(v))))
 }
 
 // parseCSNs returns the change sequence numbers by server ID, from the values of the attribute contextCSN, which may

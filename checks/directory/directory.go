@@ -41,6 +41,8 @@ var Module = &checks.Module{
 	},
 	Judge:       judgeDirectory,
 	RemedyScope: checks.RemedyInCluster,
+
+	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -58,7 +59,7 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 
 	if len(target) == 0 {
 		return csnCheck.Pass(d, node, "nothing has been written since the masters were given their server IDs").
-			Got("%s", checks.Amount(strings.Join(server.Last.CSNs, "\n")))
+			Got("%s", multiline.Amount(multiline.Join(server.Last.CSNs)))
 	}
 	return csnCheck.Pass(d, node, "%s has the latest changes from every LDAP master", node).
 		Got("%s", csns.format()).

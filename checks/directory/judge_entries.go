@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -54,7 +54,7 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 		return entryCountCheck.Fail(d, directoryTarget,
 			"some parent entries are missing on %s, and were replaced by placeholders", formatNodes(withGlue)).
 			Want("no placeholders (glue entries)").
-			WithEvidence("placeholders", "%s", strings.Join(withGlue[0].GlueEntries, "\n")).
+			WithEvidence("placeholders", "%s", multiline.Join(withGlue[0].GlueEntries)).
 			WithRemedy(differingEntriesRemedy(d.respondingServers(), nil))
 	}
 

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -31,7 +32,7 @@ func (d directoryState) judgeWritable(server *serverState) checks.Finding {
 		return writableCheck.Pass(d, node, "LDAP on %s is not set to read-only", node)
 	}
 	return writableCheck.Fail(d, node, "LDAP on %s is set to read-only", node).
-		Got("%s", strings.Join(restrictions, "\n")).
+		Got("%s", multiline.Join(restrictions)).
 		Want("neither olcReadOnly nor olcRestrict").
 		WithRemedy(d.allowWritesRemedy(server))
 }

@@ -37,6 +37,8 @@ var Module = &checks.Module{
 	AddFacts:    addFacts,
 	Judge:       judge,
 	RemedyScope: checks.RemedyOutsideNode,
+
+	FoldsValues: true,
 }
 
 // mtaProbeTimeout is the deadline of the probes that run Carbonio's commands on an MTA.

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -332,7 +333,7 @@ func (v probingNode) judgePolicyRecord(kind mailPolicyRecordKind, domain, want s
 			continue
 		}
 
-		evidence := strings.Join(records, "\n")
+		evidence := multiline.Join(records)
 		if len(records) > 1 {
 			return check.Warn(basis, domain,
 				"%s has %d %s records, so receivers ignore all of them", name, len(records), kind.label).

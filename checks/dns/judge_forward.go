@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -333,7 +334,7 @@ func judgeForwardLookupConsistency(topology platform.Topology, vantages []probin
 			Inspect("%s\n%s", lookupCommand("A", node.Name), showResolvers)
 		finding := forwardLookupCheck.Fail(checks.Combine(bases...), node.Name,
 			"%s resolves to different addresses on different nodes", node.Name).
-			Got("%s", strings.Join(evidence, "\n")).
+			Got("%s", multiline.Join(evidence)).
 			Want("the same address on all nodes").
 			WithRemedy(remedy)
 		findings = append(findings, headline.Mark(finding, "DNS answers for the node differ", "DNS answers for the node match again"))

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -69,9 +70,9 @@ func (v probingNode) judgeDestination(domain string, answer dnsAnswer, basis che
 	return v.withHowToNameRoles(finding)
 }
 
-func (v probingNode) describeExchangers(names []string) string {
+func (v probingNode) describeExchangers(names []string) multiline.Text {
 	describe := func(name string) string { return name + ": " + strings.Join(v.addressesInDNS(name), ", ") }
-	return strings.Join(xslices.Map(names, describe), "\n")
+	return multiline.Join(xslices.Map(names, describe))
 }
 
 // redirectMailRemedy returns the remedy for MX records that lead to another host, with the usual reasons for that.

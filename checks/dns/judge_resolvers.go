@@ -16,6 +16,7 @@ import (
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
 )
@@ -41,7 +42,7 @@ func judgeResolvConf(result checks.LocalResult[resolvConf], hasNoResolver bool) 
 			InspectHere("grep -ni nameserver %s", resolvConfPath)
 		return resolversCheck.Warn(result, resolvConfPath,
 			"%s has a nameserver line that the system ignores", resolvConfPath).
-			Got("%s", strings.Join(conf.BadLines, "\n")).
+			Got("%s", multiline.Join(conf.BadLines)).
 			Want("\"nameserver\" at the start of the line, followed by a space and one address").
 			WithRemedy(remedy)
 

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -300,6 +301,6 @@ func firstDifferingReply(replies []resolverReply) int {
 }
 
 // formatReplies returns one line for each reply, with the answer and the resolver's address.
-func formatReplies(replies []resolverReply) string {
-	return strings.Join(xslices.Map(replies, func(r resolverReply) string { return r.describeFrom(r.server) }), "\n")
+func formatReplies(replies []resolverReply) multiline.Text {
+	return multiline.Join(xslices.Map(replies, func(r resolverReply) string { return r.describeFrom(r.server) }))
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -23,13 +24,13 @@ const (
 func lineLocation(line platform.HostsLine) string { return fmt.Sprintf("%s:%d", hostsPath, line.Line) }
 
 // formatLines returns the text of the first few lines, one below the other, and counts the rest.
-func formatLines(lines ...platform.HostsLine) string {
+func formatLines(lines ...platform.HostsLine) multiline.Text {
 	texts := xslices.Map(lines, func(line platform.HostsLine) string { return strings.TrimSpace(line.Raw) })
-	return joinTruncated(texts, "\n")
+	return multiline.Join(truncateItems(texts))
 }
 
 // formatList returns the first few names or addresses, separated by commas, and counts the rest.
-func formatList[T any](items []T) string { return joinTruncated(items, ", ") }
+func formatList[T any](items []T) string { return strings.Join(truncateItems(items), ", ") }
 
 // listInSentence is like [formatList], but puts "and" before the last item.
 func listInSentence[T any](items []T) string {
@@ -39,8 +40,8 @@ func listInSentence[T any](items []T) string {
 	return english.List(xslices.Map(items, func(item T) string { return truncateText(fmt.Sprint(item)) }))
 }
 
-// joinTruncated returns at most maxListedItems items joined by separator, followed by the number of omitted ones.
-func joinTruncated[T any](items []T, separator string) string {
+// truncateItems returns the texts of at most maxListedItems items, followed by the number of omitted ones.
+func truncateItems[T any](items []T) []string {
 	var texts []string
 	for _, item := range items[:min(len(items), maxListedItems)] {
 		texts = append(texts, truncateText(fmt.Sprint(item)))
@@ -48,7 +49,7 @@ func joinTruncated[T any](items []T, separator string) string {
 	if omitted := len(items) - maxListedItems; omitted > 0 {
 		texts = append(texts, english.AndMore(omitted))
 	}
-	return strings.Join(texts, separator)
+	return texts
 }
 
 // truncateText returns s cut to maxQuotedTextBytes, with an ellipsis if anything was cut.

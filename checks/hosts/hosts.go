@@ -25,6 +25,8 @@ var Module = &checks.Module{
 	Judge:           judge,
 	CombineRemedies: combineRemedies,
 	Local:           true,
+
+	FoldsValues: true,
 }
 
 const hostsPath = "/etc/hosts"

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -55,7 +56,7 @@ func (fleet allHostsFiles) judgeAgreementOnNode(
 		})
 		finding := crossNodeAgreementCheck.Fail(basis, node.Name,
 			"the nodes disagree on the address of %s in /etc/hosts (%s)", node.Name, formatList(addresses)).
-			Got("%s", strings.Join(evidence, "\n"))
+			Got("%s", multiline.Join(evidence))
 
 		var remedy checks.Remedy
 		for _, file := range fleet.files {

@@ -19,6 +19,8 @@ var Module = &checks.Module{
 	RunsAnywhere: true,
 	SharedFiles:  true,
 	RemedyScope:  checks.RemedyOutsideNode,
+
+	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -99,7 +99,7 @@ func (l *linter) findValueOnlyAnsibleCanRead(
 }
 
 // formatHostLines returns one INI inventory line for each host, with the host's value of the variable if it has one.
-func formatHostLines(hosts []string, key string, valueByHost map[string]string) string {
+func formatHostLines(hosts []string, key string, valueByHost map[string]string) multiline.Text {
 	var lines []string
 	for _, host := range hosts {
 		line := host
@@ -108,7 +108,7 @@ func formatHostLines(hosts []string, key string, valueByHost map[string]string) 
 		}
 		lines = append(lines, line)
 	}
-	return strings.Join(lines, "\n")
+	return multiline.Join(lines)
 }
 
 // rewriteGroupRemedy returns a remedy that shows the correct host lines, in the inventory's format.

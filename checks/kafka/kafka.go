@@ -25,6 +25,8 @@ var Module = &checks.Module{
 	Settings:    []checks.AnySetting{spaceFreeSetting},
 	Judge:       judgeKafka,
 	RemedyScope: checks.RemedyInCluster,
+
+	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

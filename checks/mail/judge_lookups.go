@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -113,7 +114,7 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 	})
 	remedy := openTablesRemedy(system, data)
 
-	return finding.Got("%s", strings.Join(evidence, "\n")).
+	return finding.Got("%s", multiline.Join(evidence)).
 		Want("files that the group %s can read", data.MailGroup).
 		WithRemedy(remedy)
 }

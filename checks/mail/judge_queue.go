@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
@@ -14,6 +13,7 @@ import (
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -313,11 +313,11 @@ func (q queueJudge) formatWaiting(count checks.Amount, tally messageTally) check
 }
 
 // formatSenders returns a line for each sender with its number of messages. The lines may change between runs.
-func formatSenders(senders ...senderCount) checks.Amount {
+func formatSenders(senders ...senderCount) multiline.Amount {
 	lines := xslices.Map(senders, func(sender senderCount) string {
 		return fmt.Sprintf("%d× %s", sender.Messages, sender.Address)
 	})
-	return checks.Amount(strings.Join(lines, "\n"))
+	return multiline.Amount(multiline.Join(lines))
 }
 
 // formatQueues returns a line for each queue that holds messages, and a line for each deferral reason.

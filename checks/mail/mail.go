@@ -43,6 +43,8 @@ var Module = &checks.Module{
 	},
 	Judge:            judge,
 	NeedsMailService: true,
+
+	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

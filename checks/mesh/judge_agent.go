@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -177,7 +178,7 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 	}
 
 	return finding.
-		Got("%s", cmp.Or(strings.Join(lines, "\n"), "no other Consul server")).
+		Got("%s", cmp.Or(multiline.Join(lines), "no other Consul server")).
 		Want("a connection to the Consul servers").
 		WithRemedy(remedy)
 }

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/read/haproxy"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -161,7 +162,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	})
 	unit := checks.UnitOfMeshService(instance.service)
 	finding := newFinding(s, instance.String(), "a Consul health check for %s is in a %s state", instance, status).
-		Got("%s", strings.Join(lines, "\n")).
+		Got("%s", multiline.Join(lines)).
 		Want("passing").
 		CausedBy(membersCheck.Ref(instance.node)).
 		CausedBy(checks.UnitRef(unit, instance.node)).

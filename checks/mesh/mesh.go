@@ -29,6 +29,8 @@ var Module = &checks.Module{
 	Settings:    []checks.AnySetting{meshTokenSetting, certificateWarnSetting},
 	Judge:       judge,
 	RemedyScope: checks.RemedyInCluster,
+
+	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

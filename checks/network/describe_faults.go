@@ -2,13 +2,13 @@ package network
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -126,7 +126,7 @@ func (d *networkDiagnosis) describePartition(edges []trafficEdge) checks.Finding
 	finding := d.checkForFailedTraffic(edges).Fail(inferredFromAllNodes, "groups of nodes",
 		"the network is split into %d groups of nodes that cannot reach each other%s",
 		len(groups), d.failedTrafficMessageSuffix(edges)).
-		Got("%s", strings.Join(groups, "\n")).
+		Got("%s", multiline.Join(groups)).
 		Want("a connection between all nodes").
 		WithRemedy(d.inspectPathRemedy("the groups", edges[0]))
 	return headline.Mark(finding, "the network between nodes is split", "the nodes reach each other again")
@@ -307,17 +307,17 @@ func (d *networkDiagnosis) failedTrafficMessageSuffix(edges []trafficEdge) check
 
 // formatBlockedTraffic returns the list of blocked traffic for display in a finding.
 // It also lists the traffic that gets through, if that list is shorter.
-func (d *networkDiagnosis) formatBlockedTraffic(edges []trafficEdge) string {
+func (d *networkDiagnosis) formatBlockedTraffic(edges []trafficEdge) checks.Text {
 	failed := combinedTraffic(edges)
 	passed := d.passedTraffic(edges) &^ trafficTrace
 
 	switch {
 	case passed == 0:
-		return "all traffic blocked"
+		return checks.Textf("all traffic blocked")
 	case len(passed.ports()) < len(failed.ports()):
-		return "access only to " + passed.String() + "\nno access to " + failed.String()
+		return checks.Textf("access only to %s\nno access to %s", passed.String(), failed.String())
 	}
-	return "no access to " + failed.String()
+	return checks.Textf("no access to %s", failed.String())
 }
 
 // passedTraffic returns all traffic that gets through between the given pairs of nodes.

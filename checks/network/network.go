@@ -36,6 +36,8 @@ var Module = &checks.Module{
 	Judge:       judge,
 	RemedyScope: checks.RemedyInNetwork,
 	ChecksPaths: true,
+
+	FoldsValues: true,
 }
 
 var (

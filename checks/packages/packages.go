@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -61,7 +62,7 @@ func JoinNames(packages []Package) string {
 // FormatStates returns a line such as "nginx: half-configured" for each package.
 func FormatStates(packages []Package) string {
 	lines := xslices.Map(packages, func(p Package) string { return p.Name + ": " + p.State })
-	return strings.Join(lines, "\n")
+	return string(multiline.Join(lines))
 }
 
 // IsCarbonioName reports whether a package or systemd unit of this name is part of Carbonio.

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -116,7 +117,7 @@ func (c clusterState) judgeMemberListAgreement() checks.Finding {
 		lines = append(lines, fmt.Sprintf("%s lists %s, with %s as the leader",
 			reporter.Node(), cmp.Or(listNames(names), "no members"), cmp.Or(holder, "no member")))
 	}
-	evidence := strings.Join(lines, "\n")
+	evidence := multiline.Join(lines)
 
 	if len(distinctListings) > 1 {
 		finding := memberListAgreementCheck.Fail(c.provenance, clusterTarget,

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -203,7 +204,7 @@ func (c clusterState) judgeBackends(result haproxyResult, data haproxyData, targ
 		}
 		return line
 	})
-	finding = finding.Got("%s", strings.Join(lines, "\n"))
+	finding = finding.Got("%s", multiline.Join(lines))
 
 	if port == ldapPort {
 		saturated := xslices.Filter(data.Saturated, func(usage haproxy.Usage) bool { return usage.Proxy == backends[0].Proxy })

@@ -3,12 +3,12 @@ package postgres
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -141,9 +141,9 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 }
 
 // describeRoles returns one line for each member with the role and state that it reports.
-func (c clusterState) describeRoles() string {
+func (c clusterState) describeRoles() multiline.Text {
 	lines := xslices.Map(c.Members, func(m clusterMember) string { return m.Node() + " " + c.describeRole(m) })
-	return strings.Join(lines, "\n")
+	return multiline.Join(lines)
 }
 
 func (c clusterState) describeRole(member clusterMember) string {

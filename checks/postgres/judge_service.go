@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -32,7 +33,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 			competingUnits = append(competingUnits, unit)
 		}
 	}
-	evidence := strings.Join(lines, "\n")
+	evidence := multiline.Join(lines)
 
 	enableAndStart := fix.EnableUnit{Unit: patroniUnit, Now: true}.Command()
 

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -43,11 +43,11 @@ func (c clusterState) judgeConfiguration() checks.Finding {
 		return configurationCheck.Warn(c.provenance, clusterTarget,
 			"the Patroni %s %s %s from Carbonio's defaults", english.ByCount(len(changedKeys), "setting", "settings"),
 			listNames(changedKeys), english.ByCount(len(changedKeys), "differs", "differ")).
-			Got("%s", strings.Join(got, "\n")).
-			Want("%s", strings.Join(want, "\n"))
+			Got("%s", multiline.Join(got)).
+			Want("%s", multiline.Join(want))
 	}
 	return configurationCheck.Pass(c.provenance, clusterTarget, "Patroni's settings match Carbonio's defaults").
-		Got("%s", strings.Join(got, "\n"))
+		Got("%s", multiline.Join(got))
 }
 
 // judgeFailoverPaused checks that automatic failover is not paused. A pause applies to the whole cluster, so one

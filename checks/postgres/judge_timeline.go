@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -116,8 +117,8 @@ func describeFailovers(events []failoverEvent) checks.Text {
 	var earlier string
 	for _, event := range events {
 		text = checks.Textf("%s: %s became the leader on timeline %s",
-			checks.Amount(earlier+event.at.UTC().Format(time.RFC3339)), cmp.Or(event.newLeader, "an unknown member"), strconv.Itoa(event.newTimeline()))
-		earlier = text.String() + "\n"
+			multiline.Amount(earlier+event.at.UTC().Format(time.RFC3339)), cmp.Or(event.newLeader, "an unknown member"), strconv.Itoa(event.newTimeline()))
+		earlier = text.WithFoldedValues() + "\n"
 	}
 	return text
 }

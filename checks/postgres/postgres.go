@@ -46,6 +46,8 @@ var Module = &checks.Module{
 	},
 	Judge:       judgePostgres,
 	RemedyScope: checks.RemedyInCluster,
+
+	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

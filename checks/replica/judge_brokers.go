@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -75,7 +76,7 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 
 	if len(data.Brokers) == 0 {
 		finding := brokersCheck.Fail(result, target, "no Kafka brokers are configured in Carbonio, so no mailboxes are replicated").
-			Want("%s", strings.Join(expected, "\n")).
+			Want("%s", multiline.Join(expected)).
 			WithRemedy(checks.Fixf("Configure the list of Kafka brokers in Carbonio.").RunOn(result.Vantage, "%s", setBrokers(expected)))
 		return headline.Mark(finding, "Carbonio lists no Kafka brokers", "Carbonio now lists Kafka brokers")
 	}
@@ -112,7 +113,7 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 	default:
 		finding = brokersCheck.Pass(result, target, "Carbonio is configured with %s", checks.CountOf(len(configured), "Kafka broker"))
 	}
-	return finding.Got("%s", strings.Join(configured, "\n")).Want("%s", strings.Join(expected, "\n"))
+	return finding.Got("%s", multiline.Join(configured)).Want("%s", multiline.Join(expected))
 }
 
 func formatBrokerAddress(node platform.Node) string {

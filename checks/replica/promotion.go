@@ -2,11 +2,11 @@ package replica
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -57,12 +57,12 @@ func judgePromotion(accounts checks.Finding, findings []checks.Finding, clusters
 	case len(unknown) > 0 || containsStatus(prerequisites, checks.Unknown):
 		return promotableCheck.Unknown(basis, mailstore,
 			"it is unknown whether the accounts on %s can be promoted, because some prerequisites were not checked", mailstore).
-			WithEvidence("not seen", "%s", strings.Join(unknown, "\n")).
+			WithEvidence("not seen", "%s", multiline.Join(unknown)).
 			CausedBy(causes...)
 	}
 
 	return promotableCheck.Pass(basis, mailstore, "the accounts on %s can be promoted, and %s", mailstore, accounts.Message).
-		WithEvidence("works", "%s", strings.Join(working, "\n"))
+		WithEvidence("works", "%s", multiline.Join(working))
 }
 
 // classifyNeededClusters sorts the clustered services that a promotion needs into working, stopped and unknown.

@@ -25,6 +25,8 @@ var Module = &checks.Module{
 	Judge:       judge,
 	Conclude:    concludePromotability,
 	RemedyScope: checks.RemedyInCluster,
+
+	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -130,7 +131,7 @@ func (n nodeSources) judgeMixedEntries() checks.Finding {
 	}
 
 	return finding.
-		Got("%s", strings.Join(evidence[:min(len(evidence), maxEvidenceLines)], "\n")).
+		Got("%s", multiline.Join(evidence[:min(len(evidence), maxEvidenceLines)])).
 		Want("one entry").
 		WithRemedy(n.keepOneEntryRemedy())
 }
@@ -224,6 +225,6 @@ func judgeDifferentChannels(basis checks.Basis, nodesByChannel map[string][]stri
 
 	return mixedChannelsVerdict(channels)(basis, allNodesTarget,
 		"%s, while the rest of the platform uses the %s channel", english.List(outliers), labels[0]).
-		Got("%s", strings.Join(evidence, "\n")).
+		Got("%s", multiline.Join(evidence)).
 		Want("the same channel on all nodes")
 }

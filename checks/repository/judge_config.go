@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
 )
@@ -60,7 +61,7 @@ func (n nodeSources) judgeManagerQueryProblems(target string, config managerConf
 	}
 
 	finding := syntaxCheck.Warn(n, target, "dnf is ignoring part of its configuration").
-		WithEvidence("dnf", "%s", strings.Join(warnings, "\n")).
+		WithEvidence("dnf", "%s", multiline.Join(warnings)).
 		WithRemedy(n.showConfigErrorsRemedy())
 	return []checks.Finding{finding}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -138,7 +139,7 @@ func compareURLs(nodes, withoutURL []nodeSources, nodesByURL map[string][]string
 	default:
 		return nil
 	}
-	return []checks.Finding{failure.Got("%s", strings.Join(evidence, "\n")).Want("the same URL on all nodes")}
+	return []checks.Finding{failure.Got("%s", multiline.Join(evidence)).Want("the same URL on all nodes")}
 }
 
 // aptPrintedURLPattern captures the parts of an HTTP URL that "apt update" prints: the scheme, and the rest without the

@@ -216,7 +216,7 @@ func (n nodeSources) withRejectionRemedy(finding checks.Finding, rejected reject
 		return finding.Want("%s", repairedLine).WithRemedy(n.withRefresh(repair).Or(disable))
 
 		// A correct entry can be rejected for a reason outside it, such as a conflict with another entry.
-	case n.isCarbonioFile(file) && strings.TrimSpace(rejected.Raw) != n.sampleCarbonioEntry(n.channel.name):
+	case n.isCarbonioFile(file) && strings.TrimSpace(rejected.Raw) != n.sampleCarbonioEntry(n.channel.name).String():
 		return finding.Want("%s", n.sampleCarbonioEntry(n.channel.name)).WithRemedy(disable)
 	}
 	return finding.WithRemedy(disable)

@@ -1,7 +1,6 @@
 package repository
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -79,13 +78,13 @@ func (s packageSystem) carbonioURL(channel string) string {
 
 // sampleCarbonioEntry returns Carbonio's entry as the manual prints it. For an unsupported system it uses the newest
 // release.
-func (s packageSystem) sampleCarbonioEntry(channel string) string {
+func (s packageSystem) sampleCarbonioEntry(channel string) checks.Text {
 	if !s.isSupportedRelease() {
 		s.osRelease = s.supportedReleases[len(s.supportedReleases)-1]
 	}
 
 	if s.usesApt {
-		return fmt.Sprintf(zextrasAptLineFormat, zextras.keyringPath, s.carbonioURL(channel), s.osRelease)
+		return checks.Textf(zextrasAptLineFormat, zextras.keyringPath, s.carbonioURL(channel), s.osRelease)
 	}
-	return "[zextras]\nname=zextras\nbaseurl=" + s.carbonioURL(channel) + "\nenabled=1"
+	return checks.Textf("[zextras]\nname=zextras\nbaseurl=%s\nenabled=1", s.carbonioURL(channel))
 }

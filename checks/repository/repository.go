@@ -32,6 +32,8 @@ var Module = &checks.Module{
 	Checks: catalogue,
 	Judge:  judge,
 	Local:  true,
+
+	FoldsValues: true,
 }
 
 var catalogue = append(slices.Clip(configurationChecks), downloadCheck)

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -209,10 +210,10 @@ func (p platformState) judgeRunningServices() checks.Finding {
 	}
 
 	if failed := p.describeFailedNodes(); len(failed) > 0 {
-		finding = finding.WithEvidence("down", "%s", strings.Join(failed, "\n"))
+		finding = finding.WithEvidence("down", "%s", multiline.Join(failed))
 	}
 	if len(unchecked) > 0 {
-		finding = finding.WithEvidence("not seen", "%s", strings.Join(unchecked, "\n"))
+		finding = finding.WithEvidence("not seen", "%s", multiline.Join(unchecked))
 	}
 	return finding.Got("%s", p.services.describeTolerances(stopped))
 }

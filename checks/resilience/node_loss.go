@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -93,7 +94,7 @@ func (p platformState) reportUnknownLoss(node string, partlyChecked []string) ch
 	finding := failureToleranceCheck.Unknown(p.provenance, node,
 		"the impact of losing %s is unknown because some %s nodes could not be checked",
 		node, english.List(partlyChecked)).
-		WithEvidence("not seen", "%s", strings.Join(p.services.describeUncheckedNodes(), "\n")).
+		WithEvidence("not seen", "%s", multiline.Join(p.services.describeUncheckedNodes())).
 		CausedBy(failureToleranceCheck.Ref(platformTarget))
 
 	clusters := xslices.Filter(p.reportedClusters, func(c checks.Cluster) bool {
@@ -200,7 +201,7 @@ func (p platformState) addRepairRemedy(finding checks.Finding) checks.Finding {
 	for _, node := range slices.Sorted(maps.Keys(modulesByNode)) {
 		remedy = remedy.InspectOn(node, "carbonio-check %s", xslices.SortedUnique(modulesByNode[node]))
 	}
-	return finding.WithEvidence("down", "%s", strings.Join(failed, "\n")).WithRemedy(remedy)
+	return finding.WithEvidence("down", "%s", multiline.Join(failed)).WithRemedy(remedy)
 }
 
 // nodeToCheckFrom returns a working member of the service, or "" if its checks apply to one of the probing nodes.

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/judge/impact"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -53,7 +54,7 @@ func (p platformState) judgeRestartOrder() checks.Finding {
 	finding := restartOrderCheck.Pass(p.provenance, platformTarget,
 		"the nodes can be restarted in %s; check that the platform is healthy before each round",
 		checks.CountOf(len(rounds), "round")).
-		Got("%s", strings.Join(lines, "\n"))
+		Got("%s", multiline.Join(lines))
 	if failed := p.describeFailedNodes(); len(failed) > 0 {
 		finding.Message = checks.Textf("%s; the steps assume no repair of %s", finding.Message, strings.Join(failed, ", "))
 	}

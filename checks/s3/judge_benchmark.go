@@ -2,9 +2,9 @@ package s3
 
 import (
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/s3bench"
 )
 
@@ -91,5 +91,5 @@ func withLeftoverObjects(finding checks.Finding, leftovers []string) checks.Find
 	if len(leftovers) == 0 {
 		return finding
 	}
-	return finding.WithEvidence("left behind", "%s", checks.Amount(strings.Join(leftovers, "\n")))
+	return finding.WithEvidence("left behind", "%s", multiline.Amount(multiline.Join(leftovers)))
 }

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -254,7 +255,7 @@ func (b bucketResult) judgeServerErrors(failed []stepOutcome) checks.Finding {
 	messages := xslices.Map(failed, func(step stepOutcome) string { return step.Error })
 
 	finding := bucketCheck.Fail(b, b.Target.Name, "the object storage is returning server errors (%s)", failed[0].formatStatus()).
-		Got("%s", strings.Join(messages, "\n")).
+		Got("%s", multiline.Join(messages)).
 		Want("success for every request").
 		WithRemedy(checks.Fixf("Check that the object storage has started and that enough of its disks and servers are online. On SeaweedFS, also check the bucket quota.")).
 		CausedBy(endpointCheck.Ref(b.Target.Address)).

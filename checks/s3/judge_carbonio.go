@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -71,7 +72,7 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 					strings.ToUpper(destination.Store), destination.Name))
 		}
 		return volumesCheck.Fail(result, node, "new mail goes to the non-centralized %s", english.Named("volume", currentLocal)).
-			Got("%s", strings.Join(currentLocal, "\n")).
+			Got("%s", multiline.Join(currentLocal)).
 			Want("%s", want).
 			WithRemedy(remedy)
 	case len(unknown) > 0:
@@ -84,7 +85,7 @@ func judgePrimaryVolumes(result carbonioResult, data carbonioData) checks.Findin
 			"This operation deletes the local copies and may take hours, so check the backup first.")
 		return volumesCheck.Warn(result, node,
 			"older mail is still on the non-centralized %s", english.Named("volume", olderLocal)).
-			Got("%s", strings.Join(olderLocal, "\n")).
+			Got("%s", multiline.Join(olderLocal)).
 			Want("%s", want).
 			WithRemedy(remedy)
 	}
@@ -139,7 +140,7 @@ func judgeBucketUsage(result carbonioResult, bucket carbonioBucket, mailstores [
 		return "the volume " + usage.Volume + " on " + usage.Server
 	})
 	return volumesCheck.Fail(result, target, "bucket %s is not used by %s", bucket.Name, english.List(missing)).
-		Got("%s", strings.Join(lines, "\n")).
+		Got("%s", multiline.Join(lines)).
 		Want("a volume in the bucket for every mailstore").
 		WithRemedy(remedy)
 }

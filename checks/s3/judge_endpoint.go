@@ -15,6 +15,7 @@ import (
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -136,12 +137,12 @@ func (e endpointResult) findUnusableAddresses() (checks.Finding, bool) {
 		return checks.Finding{}, false
 	case len(e.Addresses):
 		return endpointCheck.Fail(e, e.Target.Name, "%s", withSubject("the object storage at "+e.Target.Name, firstProblem)).
-			Got("%s", strings.Join(lines, "\n")).
+			Got("%s", multiline.Join(lines)).
 			WithRemedy(firstRemedy), true
 	}
 	return endpointCheck.Fail(e, e.Target.Name,
 		"%d of the %d addresses of the object storage at %s cannot be used", len(lines), len(e.Addresses), e.Target.Name).
-		Got("%s", strings.Join(lines, "\n")).
+		Got("%s", multiline.Join(lines)).
 		Want("a response from every address").
 		WithRemedy(firstRemedy), true
 }

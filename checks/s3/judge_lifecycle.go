@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/s3bench/store"
 )
 
@@ -41,7 +42,7 @@ func (b bucketResult) judgeLifecycle() checks.Finding {
 	}
 
 	target := b.Target.Name
-	evidence := strings.Join(slices.Concat(harmful, deleting, risky, harmless), "\n")
+	evidence := multiline.Join(slices.Concat(harmful, deleting, risky, harmless))
 	switch {
 	case len(harmful) > 0:
 		return lifecycleCheck.Fail(b, target, "mail in the bucket %s will be lost or unreadable because %s", target, summarizeRules(harmful)).

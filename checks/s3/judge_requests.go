@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -59,7 +60,7 @@ func (d bucketData) auditOperations() operationsAudit {
 func (b bucketResult) judgeOperations() checks.Finding {
 	target := b.Target.Name
 	audit := b.auditOperations()
-	evidence := strings.Join(audit.lines, "\n")
+	evidence := multiline.Join(audit.lines)
 
 	switch {
 	case len(audit.refusals) > 0:
@@ -182,7 +183,7 @@ func (b bucketResult) judgePermissions() checks.Finding {
 		return permissionsCheck.Pass(b, target, "the access keys allow these operations: PUT, GET, HEAD, LIST, DELETE and multipart upload")
 	}
 
-	return withLeftoverObjects(finding, b.Leftovers).Got("%s", strings.Join(audit.lines, "\n"))
+	return withLeftoverObjects(finding, b.Leftovers).Got("%s", multiline.Join(audit.lines))
 }
 
 func (b bucketResult) judgeIntegrity() checks.Finding {
@@ -239,7 +240,7 @@ func (b bucketResult) judgeReadBack(
 			CausedBy(operationsCheck.Ref(target))
 	case len(problems) > 0:
 		return check.Fail(b, target, "%s", failMessage).
-			Got("%s", strings.Join(problems, "\n")).
+			Got("%s", multiline.Join(problems)).
 			Want("reads that match the latest write")
 	case len(untested) > 0:
 		causes := []checks.FindingRef{operationsCheck.Ref(target)}

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -73,7 +74,7 @@ func judgeSharedBucket(scope checks.Scope, expected []string, target string, res
 	groupsByMarker := groupLinkedMailstores(results, sharedBucketResult.exchangedMarkerWith)
 	if separated := findPairsWithDifferentBuckets(groupsByMarker); len(separated) > 0 {
 		return sharedBucketCheck.Fail(basis, target, "the mailstores do not share the bucket %s", target).
-			Got("%s", strings.Join(separated, "\n")).
+			Got("%s", multiline.Join(separated)).
 			Want("the same objects on every mailstore")
 	}
 

@@ -33,6 +33,8 @@ var Module = &checks.Module{
 	},
 	Judge:       judge,
 	RemedyScope: checks.RemedyOutsideNode,
+
+	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -167,7 +168,7 @@ func judgeExposedPorts(scope checks.Scope, result checks.LocalResult[publicPorts
 	finding := exposedPortsCheck.Warn(result, node,
 		"%s exposes internal %s on its public address %s, unless a firewall blocks %s",
 		node, english.Named("port", portNames(exposed)), addresses, english.ByCount(len(exposed), "it", "them")).
-		Got("%s", strings.Join(xslices.Map(exposed, exposedPort.describe), "\n")).
+		Got("%s", multiline.Join(xslices.Map(exposed, exposedPort.describe))).
 		Want("only client ports")
 	if len(unidentified) > 0 {
 		finding = finding.WithEvidence("not checked", "%s, whose programs only root can see", formatPorts(unidentified))

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -106,7 +107,7 @@ func (r redundantComponent) judgeUnprobedNodes(scope checks.Scope, results []con
 	finding := configConsistencyCheck.Unknown(checks.Combine(results...).PlatformWide(), r.findingTarget(),
 		"the %s could not be compared because the configuration of %s is unavailable",
 		r.pluralName, english.List(names)).
-		WithEvidence("unseen", "%s", strings.Join(reasons, "\n")).
+		WithEvidence("unseen", "%s", multiline.Join(reasons)).
 		CausedBy(causes...)
 	return finding, len(names) > 0
 }
@@ -136,7 +137,7 @@ func (r redundantComponent) judgeSettingDifferences(
 	if len(names) > maxSettingsInMessage {
 		settings = english.ListUpTo(names, maxSettingsInMessage)
 	}
-	got := strings.Join(english.Truncate(gotLines, maxSettingsInEvidence), "\n")
+	got := multiline.Join(english.Truncate(gotLines, maxSettingsInEvidence))
 
 	if !hasMajority || len(outliers) == len(results) {
 		return configConsistencyCheck.Warn(basis, r.findingTarget(),
@@ -152,7 +153,7 @@ func (r redundantComponent) judgeSettingDifferences(
 		english.List(outliers), english.ByCount(len(outliers), "differs", "differ"), r.pluralName,
 		english.ByCount(len(names), "setting", "settings"), settings).
 		Got("%s", got).
-		Want("%s", strings.Join(english.Truncate(wantLines, maxSettingsInEvidence), "\n")).
+		Want("%s", multiline.Join(english.Truncate(wantLines, maxSettingsInEvidence))).
 		WithRemedy(r.reconfigureRemedy(reference, outliers[0], outliers))
 }
 

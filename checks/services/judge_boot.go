@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -45,7 +46,7 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 	case len(affected) > 0:
 		finding := startAtBootCheck.Fail(n.units, n.Node,
 			"%s will not start after a reboot of %s", summarizeUnits(affected), n.Node).
-			Got("%s", strings.Join(gotLines, "\n")).
+			Got("%s", multiline.Join(gotLines)).
 			Want("every service to start at boot").
 			WithRemedy(data.startAtBootRemedy(notAtBoot).Then(initScriptRemedy))
 		if len(affected) == 1 && len(notAtBoot) == 1 {

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -198,7 +199,7 @@ func judgePackageVersions(scope checks.Scope, results []packagesResult) checks.F
 		Inspect("%s", shell.PerOS(shell.Commandf("apt list --upgradable"), shell.Commandf("dnf check-update")))
 	finding := packagesCheck.Warn(basis, allNodesTargetName,
 		"%s is at version %s, but %s elsewhere", example.name, english.List(outliers), example.versions[0].version).
-		Got("%s", strings.Join(gotLines, "\n")).
+		Got("%s", multiline.Join(gotLines)).
 		Want("the same version of each package on all nodes").
 		WithRemedy(remedy)
 	finding = headline.Mark(finding, "Carbonio's package versions differ", "package versions match again")

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/amount"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -235,7 +236,7 @@ func (n *nodeServices) addCrashEvidence(finding checks.Finding, service serviceS
 		}
 	}
 	if len(holders) > 0 {
-		finding = finding.WithEvidence("ports", "%s", strings.Join(holders, "\n"))
+		finding = finding.WithEvidence("ports", "%s", multiline.Join(holders))
 	}
 
 	// zmcontrol reports the mailbox and MariaDB as one service.

@@ -1,7 +1,6 @@
 package services
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -72,7 +71,7 @@ type serviceStatus struct {
 	// errorLines are the errors with which the service has ended, or the error that it repeats while it starts.
 	errorLines errorlines.Lines
 	// reportedState is the state in the words of systemd or zmcontrol.
-	reportedState string
+	reportedState checks.Text
 	// stoppedTarget is the systemd target that should start the service, if that target is stopped too.
 	stoppedTarget string
 	// onlyWarns is set if a stop of this service is reported as a warning instead of a failure.
@@ -267,15 +266,19 @@ func (n *nodeServices) statusFromZmcontrol(entry zmcontrolService) serviceStatus
 			serviceDescription: info,
 			state:              runStateDown,
 			problem:            problemAdvancedDown,
-			reportedState:      entry.Detail,
+			reportedState:      checks.Textf("%s", entry.Detail),
 		}
 	}
 
+	reported := checks.Textf("%s: Stopped", entry.Name)
+	if entry.Detail != "" {
+		reported = checks.Textf("%s\n%s", reported, entry.Detail)
+	}
 	return serviceStatus{
 		serviceDescription: info,
 		state:              runStateDown,
 		problem:            problemStopped,
-		reportedState:      strings.TrimSpace(entry.Name + ": Stopped\n" + entry.Detail),
+		reportedState:      reported,
 		onlyWarns:          info.minor,
 		errorLines:         entry.ErrorLines,
 	}
@@ -316,10 +319,10 @@ func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
 	service := serviceStatus{
 		serviceDescription: serviceForUnit(unit.Name),
 		unitFile:           unit.Name,
-		reportedState:      fmt.Sprintf("%s (%s)", unit.Active, unit.Sub),
+		reportedState:      checks.Textf("%s (%s)", unit.Active, unit.Sub),
 	}
 	if unit.Result != "" && unit.Result != "success" {
-		service.reportedState += fmt.Sprintf(" with the result %q", unit.Result)
+		service.reportedState = checks.Textf("%s with the result %q", service.reportedState, unit.Result)
 	}
 
 	isServiceOrTarget := slices.Contains([]string{".service", ".target"}, path.Ext(unit.Name))

@@ -26,6 +26,8 @@ var Module = &checks.Module{
 	Checks: allChecks,
 	Judge:  judge,
 	Local:  true,
+
+	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{

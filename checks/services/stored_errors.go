@@ -5,9 +5,9 @@ package services
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/words/multiline"
 )
 
 // storedErrorsProbe has no targets. It only decodes stored observations.
@@ -40,5 +40,5 @@ func (e errorsByUnit) addTo(finding checks.Finding, units ...string) checks.Find
 	}
 
 	// As an amount, the list can change without making the finding a new one.
-	return finding.WithEvidence("errors", "%s", checks.Amount(strings.Join(lines, "\n")))
+	return finding.WithEvidence("errors", "%s", multiline.Amount(multiline.Join(lines)))
 }

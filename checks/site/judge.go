@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -57,7 +58,7 @@ func judgeCommand(result commandResult) checks.Finding {
 
 	finding := judgeExitStatus(result, outcome)
 	if len(outcome.Details) > 0 {
-		finding = finding.WithEvidence("output", "%s", checks.Amount(strings.Join(outcome.Details, "\n")))
+		finding = finding.WithEvidence("output", "%s", multiline.Amount(multiline.Join(outcome.Details)))
 	}
 	if outcome.Performance != "" {
 		finding = finding.WithEvidence("data", "%s", checks.Amount(outcome.Performance))

@@ -22,6 +22,8 @@ var Module = &checks.Module{
 	Settings:         []checks.AnySetting{siteCommandsSetting},
 	Judge:            judge,
 	Local:            true,
+
+	FoldsValues: true,
 }
 
 var siteCommandsSetting = &checks.Setting[[]Entry]{

@@ -35,6 +35,8 @@ var Module = &checks.Module{
 	Judge:       judge,
 	Local:       true,
 	RemedyScope: checks.RemedyOnStorage,
+
+	FoldsValues: true,
 }
 
 var catalogue = []*checks.Check{

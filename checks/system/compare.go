@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -59,7 +59,7 @@ func (c nodeComparison) judge(input judgeInput, nodes []checks.Vantage) []checks
 	}
 
 	finding := c.mismatch(basis, allNodesTargetName, "%s, while %s", english.List(outliers), rest).
-		Got("%s", strings.Join(evidence, "\n")).
+		Got("%s", multiline.Join(evidence)).
 		Want("the same %s on every node", c.property)
 	return []checks.Finding{finding}
 }

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -171,7 +172,7 @@ func (n nodeInstallation) reportInterruptedPackages() checks.Finding {
 	stoppedAt := slices.IndexFunc(unfinished, func(p packages.Package) bool { return strings.HasPrefix(p.State, "half-") })
 	return n.reportIncomplete("%s", states[max(stoppedAt, 0)]).
 		WithRemedy(packages.FinishInstallationRemedy).
-		Got("%s", strings.Join(states, "\n")).
+		Got("%s", multiline.Join(states)).
 		Want("installed")
 }
 

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/platform"
 )
 
@@ -133,7 +134,7 @@ func compareSysctls(results []checks.LocalResult[sysctlValues]) checks.Finding {
 	slices.Sort(differing)
 	finding := sysctlConsistencyCheck.Warn(basis, target,
 		"%s have different values for %s", english.List(nodeNames(nodes)), english.List(differing)).
-		Got("%s", strings.Join(evidence, "\n")).
+		Got("%s", multiline.Join(evidence)).
 		Want("the same values on all of these nodes")
 	if slices.Contains(differing, kernelReleaseSysctl) {
 		return headline.Mark(finding, "kernel versions differ", "kernel versions match again")

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -83,7 +84,7 @@ func (in judgeInput) reportRemains(node nodeInstallation) checks.Finding {
 				"use another machine for the new installation, or stop the old programs and rename those directories once "+
 				"the backup is tested.", english.List(left.dirs())))
 	}
-	return finding.Got("%s", strings.Join(left.describe(), "\n"))
+	return finding.Got("%s", multiline.Join(left.describe()))
 }
 
 // addListeners adds the processes that only their ports reveal.

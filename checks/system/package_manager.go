@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/limits"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -110,7 +111,7 @@ func (in judgeInput) judgePackageManager(result pernode.Result[packageManagerDat
 		finding := packageManagerCheck.Fail(result, node,
 			"the installation of %s is incomplete",
 			english.List(xslices.Map(data.Broken, func(p packages.Package) string { return p.Name }))).
-			Got("%s", packages.FormatStates(data.Broken)).
+			Got("%s", multiline.Text(packages.FormatStates(data.Broken))).
 			Want("installed").
 			CausedBy(checks.FreeSpaceRef("/boot"), checks.FreeSpaceRef("/"), checks.FreeSpaceRef("/var"))
 		return in.asPartOfInstallation(finding)

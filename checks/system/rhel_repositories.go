@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -179,7 +180,7 @@ func (input judgeInput) judgeRHELRepositories(result pernode.Result[[]string]) c
 	}
 	return report(result, result.Vantage, "the required %s %s not enabled",
 		english.List(missing), english.ByCount(len(missing), "repository is", "repositories are")).
-		Got("%s", strings.Join(result.Data, "\n")).
+		Got("%s", multiline.Join(result.Data)).
 		Want("BaseOS, AppStream, CodeReady and EPEL").
 		WithRemedy(checks.Fixf("Unless your own mirror provides the same packages, enable %s. If a repository ID is "+
 			"rejected, look up the correct ID in dnf's list of disabled repositories.", english.List(missing)).

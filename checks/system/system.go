@@ -29,6 +29,8 @@ var Module = &checks.Module{
 	GuardProbes: guardProbes,
 	Judge:       judge,
 	Local:       true,
+
+	FoldsValues: true,
 }
 
 // catalogue lists the checks in the order in which a report shows them.

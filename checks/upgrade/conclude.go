@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/judge/failover"
 	"carbonio-check/internal/judge/impact"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -224,5 +225,5 @@ func judgeMaintenanceWindow(scope checks.Scope, nodeLosses, findings []checks.Fi
 	}
 
 	return maintenanceWindowCheck.Pass(basis, allNodesTargetName, "the restart order and the impact of each restart are known").
-		Got("%s", strings.Join(lines, "\n"))
+		Got("%s", multiline.Join(lines))
 }

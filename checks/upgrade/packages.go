@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -118,7 +119,7 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 	if len(broken) > 0 {
 		findings = append(findings, packagesCheck.Fail(result, "half-installed",
 			"an incomplete installation left %s half-installed on %s", listPackageNames(broken), node).
-			Got("%s", packages.FormatStates(broken)).
+			Got("%s", multiline.Text(packages.FormatStates(broken))).
 			WithRemedy(packages.FinishInstallationRemedy).
 			CausedBy(checks.InstallationRef(node)))
 	}
@@ -140,7 +141,7 @@ func judgePackages(scope checks.Scope, result checks.LocalResult[packageObstacle
 	if len(data.UnmergedConfigs) > 0 {
 		findings = append(findings, packagesCheck.Warn(result, "configuration files",
 			"the last upgrade of %s left new configuration files that have not been merged", node).
-			Got("%s", strings.Join(data.UnmergedConfigs, "\n")).
+			Got("%s", multiline.Join(data.UnmergedConfigs)).
 			WithRemedy(mergeConfigsRemedy(data.UnmergedConfigs)))
 	}
 

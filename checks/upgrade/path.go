@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -33,7 +34,7 @@ func judgeUpgradePath(scope checks.Scope, results []softwareResult) []checks.Fin
 		findings = append(findings, upgradePathCheck.Unknown(checks.Combine(results...).PlatformWide(), allNodesTargetName,
 			"%d of %d nodes could not be checked because no data was collected there",
 			len(unchecked), len(scope.Topology.Nodes)).
-			WithEvidence("not seen", "%s", strings.Join(unchecked, "\n")).
+			WithEvidence("not seen", "%s", multiline.Join(unchecked)).
 			WithRemedy(checks.Fixf("Run the \"observe\" command on every node to collect its data, then evaluate all the resulting files together.")))
 	}
 

@@ -12,7 +12,14 @@ import (
 )
 
 // Module holds the video server checks and their judge.
-var Module = &checks.Module{Name: "video", Topic: "the video server", Checks: catalogue, Judge: judge}
+var Module = &checks.Module{
+	Name:   "video",
+	Topic:  "the video server",
+	Checks: catalogue,
+	Judge:  judge,
+
+	FoldsValues: true,
+}
 
 var catalogue = []*checks.Check{publicAddressCheck, janusRespondsCheck, udpPortRangeCheck}
 

@@ -20,6 +20,8 @@ var Module = &checks.Module{
 	Checks:      allChecks,
 	Judge:       judgeEnsemble,
 	RemedyScope: checks.RemedyInCluster,
+
+	FoldsValues: true,
 }
 
 var allChecks = []*checks.Check{serverModeCheck, transactionLagCheck, registeredBrokersCheck, failureToleranceCheck}

@@ -1,10 +1,9 @@
 package diagnosis
 
 import (
-	"strings"
-
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
+	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -43,7 +42,7 @@ func published(v *graph.Vertex) checks.Finding {
 	finding := *v.Finding
 	if contributors := v.Contributors(); v.Stopped && len(contributors) > 1 {
 		names := xslices.Map(contributors, func(cause *graph.Vertex) string { return cause.Ref().String() })
-		finding = finding.WithEvidence(CausesEvidence, "%s", strings.Join(names, "\n"))
+		finding = finding.WithEvidence(CausesEvidence, "%s", multiline.Join(names))
 	}
 
 	root := v.RootCause()
