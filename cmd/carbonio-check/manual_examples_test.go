@@ -32,10 +32,11 @@ func runForOutput(t *testing.T, args ...string) (string, error) {
 	return output.String(), err
 }
 
-// The report in the README is the program's output for a demo node with one problem.
+// The report in the README is the ending of the program's output for a new server.
 func TestReadmeSampleReport(t *testing.T) {
-	_, withoutHeader, _ := strings.Cut(drawDemo(t, "demo --single --installed --broken"), "\n\n")
-	compareGeneratedSection(t, repositoryRoot+"/README.md", "report", "```text\n"+withoutHeader+"```\n")
+	ending := regexp.MustCompile("(?s)START HERE.*").FindString(drawDemo(t, "demo --single --broken"))
+	require.NotEmpty(t, ending)
+	compareGeneratedSection(t, repositoryRoot+"/README.md", "report", "```text\n"+ending+"```\n")
 }
 
 // The program accepts each configuration that the manual shows.
