@@ -54,8 +54,8 @@ var recheckSetting = &checks.Setting[platform.Duration]{
 	Key:     notifySection + ".recheck_after",
 	Default: platform.Duration(time.Minute),
 	Unit:    "a duration, such as 2m",
-	Doc: "How long a run with --notify waits before it looks again at a new failure or unknown result. With 0s, it reports " +
-		"what it has found at once.",
+	Doc: "How long a run with --notify waits before it looks again at a new failure or unknown result. With 0s, or without " +
+		"a recipient, it reports what it has found at once.",
 	Within: checks.Between(0, platform.Duration(5*time.Minute)),
 }
 
