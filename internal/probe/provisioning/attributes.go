@@ -74,8 +74,7 @@ const (
 	DKIMSelector  Attribute = "DKIMSelector"
 	DKIMPublicKey Attribute = "DKIMPublicKey"
 
-	AuthFallbackToLocal Attribute = "zimbraAuthFallbackToLocal"
-
+	AuthFallbackToLocal   Attribute = "zimbraAuthFallbackToLocal"
 	DomainStatus          Attribute = "zimbraDomainStatus"
 	PublicServiceHostname Attribute = "zimbraPublicServiceHostname"
 	PublicServicePort     Attribute = "zimbraPublicServicePort"
@@ -85,9 +84,8 @@ const (
 var (
 	ownDomainAttributes = []Attribute{
 		DomainName, DomainType, MailStatus, AuthMech, AuthLdapURL, DKIMDomain, DKIMSelector, DKIMPublicKey, SMTPHostname, SMTPPort,
-		AuthFallbackToLocal,
 	}
-	inheritedDomainAttributes = []Attribute{DomainStatus, PublicServiceHostname, PublicServicePort, PublicServiceProtocol}
+	inheritedDomainAttributes = []Attribute{AuthFallbackToLocal, DomainStatus, PublicServiceHostname, PublicServicePort, PublicServiceProtocol}
 )
 
 // The attributes that only the global configuration has.

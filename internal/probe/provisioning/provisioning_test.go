@@ -58,6 +58,8 @@ func TestInheritance(t *testing.T) {
 			provisioning.SMTPHostname: {"127.78.0.7"},
 			provisioning.SMTPPort:     {"20025"},
 			provisioning.DomainStatus: {"maintenance"},
+
+			provisioning.AuthFallbackToLocal: {"FALSE"},
 		},
 		Servers: entries{
 			serverName:          {provisioning.SMTPHostname: {"mta1", "mta2"}},
@@ -75,6 +77,7 @@ func TestInheritance(t *testing.T) {
 
 	assert.Equal(t, provisioning.Maintenance, snapshot.Domains[0].Status())
 	assert.Equal(t, provisioning.Locked, snapshot.Domains[1].Status())
+	assert.Equal(t, "FALSE", snapshot.Domains[0].Value(provisioning.AuthFallbackToLocal))
 	assert.Empty(t, snapshot.Domains[0].Value(provisioning.SMTPPort), "only a server inherits it")
 }
 
