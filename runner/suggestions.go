@@ -15,6 +15,17 @@ import (
 // maxSuggestions keeps the error for an unknown name short.
 const maxSuggestions = 4
 
+// everydayWords lists the words and commands that administrators use for a subject.
+var everydayWords = map[string][]string{
+	"certificate": {"ssl", "openssl", "pem", "certs"},
+	"clock":       {"time", "date", "timedatectl", "chrony", "chronyc", "timesyncd"},
+	"dns":         {"dig", "nslookup", "resolvectl"},
+	"network":     {"reachability", "connectivity", "tracepath", "traceroute", "trace", "mtr"},
+	"repository":  {"repos", "repositories", "apt", "dnf", "yum"},
+	"s3":          {"minio"},
+	"storage":     {"df", "fstab", "volumes"},
+}
+
 // unknownNameError returns the error for a name that is none of the known ones, with what the user may have meant.
 func unknownNameError(suite checks.Suite, name string, known []string) error {
 	noun, listCommand := "subject", "help subjects"
@@ -39,10 +50,24 @@ func unknownNameError(suite checks.Suite, name string, known []string) error {
 	return errors.New(message)
 }
 
-// suggestNames returns the known name with a similar spelling, followed by the checks that have the word in their ID.
-// If no spelling is similar, the checks with the word in their title follow. In "mail.spf", the word is "spf".
+// findMeantName returns the known name that a word stands for, abbreviates or misspells, or "".
+func findMeantName(word string, known []string) string {
+	const minAbbreviation = 3
+
+	lower := strings.ToLower(word)
+	for _, name := range known {
+		isAbbreviation := len(lower) >= minAbbreviation && strings.HasPrefix(name, lower) && !strings.Contains(name, ".")
+		if isAbbreviation || slices.Contains(everydayWords[name], lower) {
+			return name
+		}
+	}
+	return platform.NearestWord(word, slices.Concat(known, slices.Sorted(maps.Keys(subjectByAlias))))
+}
+
+// suggestNames returns the known name that is probably meant, followed by the checks that have the word in their ID.
+// If there is no such name, the checks with the word in their title follow. In "mail.spf", the word is "spf".
 func suggestNames(suite checks.Suite, name string, known []string) []string {
-	nearest := platform.NearestWord(name, slices.Concat(known, slices.Sorted(maps.Keys(subjectByAlias))))
+	nearest := findMeantName(name, known)
 	word := name[strings.LastIndex(name, ".")+1:]
 
 	var byID, byTitle []string
