@@ -28,6 +28,17 @@ func (c Config) isQuick() bool {
 	return c.DecideBy != nil && c.Workload == WorkloadLadder && c.Begin.IsZero()
 }
 
+// sizesInOrderOfRun returns the object sizes. A quick run may be stopped early, so it starts with the largest, on which
+// the throughput is judged.
+func (c Config) sizesInOrderOfRun() []int64 {
+	if !c.isQuick() {
+		return c.Sizes
+	}
+
+	largest := slices.Index(c.Sizes, c.largestObjectSize())
+	return slices.Concat(c.Sizes[largest:largest+1], c.Sizes[:largest], c.Sizes[largest+1:])
+}
+
 // isStepDecided reports whether measuring the running read step for longer could not change the verdict.
 func (r *benchmarkRun) isStepDecided(soFar StepResult) bool {
 	if r.hasFailedLongEnough() {
@@ -58,8 +69,9 @@ func (r *benchmarkRun) isStepDecided(soFar StepResult) bool {
 
 // hasFailedLongEnough reports whether the run has taken maxFailingRunTime, and a finished step has missed a limit.
 // The remaining steps cannot make the verdict good, and on a slow storage or a busy machine they would take minutes.
+// The writes and reads of the first size always run in full.
 func (r *benchmarkRun) hasFailedLongEnough() bool {
-	if time.Since(r.result.Started) < maxFailingRunTime {
+	if len(r.result.Steps) < 2*len(r.config.Threads) || time.Since(r.result.Started) < maxFailingRunTime {
 		return false
 	}
 	return slices.ContainsFunc(judgeMeasurements(r.result, *r.config.DecideBy), Verdict.isBelowPolicy)

@@ -2,6 +2,7 @@ package s3bench_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -55,6 +56,8 @@ func TestQuickRun(t *testing.T) {
 				assert.Len(t, result.Warnings, test.warnings)
 				assert.Less(t, time.Duration(result.Took), time.Minute)
 				assert.Equal(t, test.isStopped, len(result.Steps) < 18, result.Stopped)
+				assert.Equal(t, s3bench.VerdictOK, result.Verdicts[0].Verdict, "the throughput is measured even in a stopped run")
+				assert.True(t, slices.IsSortedFunc(result.Steps, func(a, b s3bench.StepResult) int { return int(a.Size - b.Size) }))
 				assert.Empty(t, requireForeignKeysIntact(t, server, result.ID))
 			})
 		})

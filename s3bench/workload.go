@@ -39,12 +39,17 @@ func (r *benchmarkRun) runWorkload() {
 		r.forEachSize(r.runListSteps)
 	default:
 		r.forEachSize(r.runWriteThenReadSteps)
+
+		// The result lists the sizes as they were given, in whichever order they have run.
+		slices.SortStableFunc(r.result.Steps, func(a, b StepResult) int {
+			return slices.Index(r.config.Sizes, a.Size) - slices.Index(r.config.Sizes, b.Size)
+		})
 	}
 }
 
 // forEachSize calls runSteps for each object size until the run is stopped, and deletes the objects after each size.
 func (r *benchmarkRun) forEachSize(runSteps func(size int64)) {
-	for _, size := range r.config.Sizes {
+	for _, size := range r.config.sizesInOrderOfRun() {
 		if r.isStopped() {
 			return
 		}
@@ -73,7 +78,7 @@ func (r *benchmarkRun) deleteWrittenObjects() {
 
 // countRemainingSizes returns the number of object sizes that remain to be benchmarked, including the given one.
 func (r *benchmarkRun) countRemainingSizes(size int64) int {
-	return len(r.config.Sizes) - slices.Index(r.config.Sizes, size)
+	return len(r.config.Sizes) - slices.Index(r.config.sizesInOrderOfRun(), size)
 }
 
 // budgetForWriteStep returns the byte budget for the write step with this object size and thread count.
