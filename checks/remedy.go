@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/byhand"
 )
 
 // A Remedy is the list of steps that fix a finding, in order. It starts with a sentence, and commands may follow:
@@ -61,6 +62,9 @@ func (s Step) Writes() []string {
 	}
 	return strings.Split(s.writtenPaths, "\n")
 }
+
+// ByHand returns what a person does in place of pasting Run; see [shell.Command.ByHand].
+func (s Step) ByHand() byhand.Form { return s.commands.HandForm(s.Run) }
 
 // everyAffectedNodeLabel is shown in place of a node name in a remedy step if several nodes report the same fault about
 // themselves.

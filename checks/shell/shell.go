@@ -14,8 +14,10 @@ package shell
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
+	"unique"
 
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
@@ -31,6 +33,8 @@ type Format string
 type Command struct {
 	ubuntu, rhel string
 	isRefused    bool
+	// byHand is zero unless a person does something else; see [Command.ByHand]. A handle keeps commands small and comparable.
+	byHand unique.Handle[handForms]
 }
 
 // Refused is the command that results from an unsafe argument. A command that contains it is refused too.
@@ -41,7 +45,13 @@ var Refused = Command{isRefused: true}
 // An argument of type [Command] is inserted unchanged. A []string becomes several words, and any other value becomes
 // one. A word is quoted if necessary. It is refused if it is empty, starts with a hyphen like an option, or fails
 // [IsHarmless]. Inside quotes or a comment nothing can be quoted, so there it must pass [IsPlain].
-func Commandf(format Format, args ...any) Command { return expand(format, args, formatWord) }
+func Commandf(format Format, args ...any) Command {
+	command := expand(format, args, formatWord)
+	if slices.ContainsFunc(args, isArgumentWithHandForm) {
+		return command.withHandForms(expandByHand(format, args))
+	}
+	return command
+}
 
 // Sentencef is like [Commandf] for text that a person reads, which is shown between commands.
 // It quotes nothing, and separates the items of a []string with commas. It refuses arguments that fail [IsHarmless].
@@ -49,7 +59,8 @@ func Sentencef(format Format, args ...any) Command { return expand(format, args,
 
 // PerOS returns a command, or a part of one, that differs between the operating systems.
 func PerOS(ubuntu, rhel Command) Command {
-	return Command{ubuntu: ubuntu.ubuntu, rhel: rhel.rhel, isRefused: ubuntu.isRefused || rhel.isRefused}
+	return Command{ubuntu: ubuntu.ubuntu, rhel: rhel.rhel, isRefused: ubuntu.isRefused || rhel.isRefused}.
+		withHandForms(handForms{ubuntu.handForms().ubuntu, rhel.handForms().rhel})
 }
 
 // Lines returns the commands that are not empty, one a line.
@@ -63,7 +74,15 @@ func Join(separator Format, commands ...Command) Command {
 		joined.rhel = joinNonEmpty(joined.rhel, string(separator), command.rhel)
 		joined.isRefused = joined.isRefused || command.isRefused
 	}
-	return joined
+	if !slices.ContainsFunc(commands, Command.differsByHand) {
+		return joined
+	}
+
+	var forms handForms
+	for _, command := range commands {
+		forms = forms.then(separator, command.handForms())
+	}
+	return joined.withHandForms(forms)
 }
 
 func joinNonEmpty(left, separator, right string) string {
@@ -79,7 +98,13 @@ func Quote(text string) Command { return Command{ubuntu: text, rhel: text}.Quote
 
 // Quoted returns the command as one word, such as the argument of "su -c".
 func (c Command) Quoted() Command {
-	return Command{ubuntu: quote(c.ubuntu), rhel: quote(c.rhel), isRefused: c.isRefused}
+	quoted := Command{ubuntu: quote(c.ubuntu), rhel: quote(c.rhel), isRefused: c.isRefused}
+	if !c.differsByHand() {
+		return quoted
+	}
+
+	commands, rest := c.handForms().cutCommands()
+	return quoted.withHandForms(commands.Quoted().handForms().then("\n", rest))
 }
 
 // IsRefused reports whether an argument of the command was unsafe.

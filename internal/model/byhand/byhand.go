@@ -1,0 +1,38 @@
+// Package byhand defines the form of a fix that a person carries out.
+//
+// A fix for a program guards itself with tests, checksums and temporary files. A person reads the condition, edits the
+// file, and types a few plain commands.
+package byhand
+
+// A Form is a change as a person makes it. Any part may be missing. It has no slices, because commands are comparable.
+type Form struct {
+	// StopIf is a clause that states when the commands would do harm.
+	StopIf string
+	// Commands come before the edits. Without edits they are the whole change.
+	Commands string
+	// Edits are the changed lines, each file's below its path.
+	Edits string
+	// LaterCommands come after the edits.
+	LaterCommands string
+}
+
+// Then returns the form that makes both changes, with the separator between their commands.
+func (f Form) Then(separator string, next Form) Form {
+	if f.Edits != "" && next.Edits == "" {
+		next.Commands, next.LaterCommands = "", next.Commands
+	}
+
+	return Form{
+		StopIf:        join(f.StopIf, ", or if ", next.StopIf),
+		Commands:      join(f.Commands, separator, next.Commands),
+		Edits:         join(f.Edits, "\n", next.Edits),
+		LaterCommands: join(f.LaterCommands, separator, next.LaterCommands),
+	}
+}
+
+func join(left, separator, right string) string {
+	if left == "" || right == "" {
+		return left + right
+	}
+	return left + separator + right
+}
