@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/byhand"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -29,13 +30,25 @@ func Unless(test shell.Command, commands ...shell.Command) shell.Command {
 	return Wrap(shell.Commandf("if ! %s; then\n  %s\nfi", test, shell.Join(" &&\n  ", commands...)))
 }
 
+// RefreshAptLists is the step that ends a change of apt's sources. The script makes it once, after all others.
+const RefreshAptLists = "apt update"
+
 // StopPrefix starts the line by which a guard explains why it has stopped a chain.
 const StopPrefix = "Stopped because "
 
 // Require returns a guard for a chain, which fails with the reason unless the test succeeds. The reason is a clause; see
 // [shell.Sentencef] for its arguments.
 func Require(test shell.Command, reason shell.Format, args ...any) shell.Command {
-	return shell.Commandf("{ %s ||\n  { %s; }; }", test, Stop(reason, args...))
+	return shell.Commandf("{ %s ||\n  { %s; }; }", test, Stop(reason, args...)).ByHand(StopIf(reason, args...))
+}
+
+// StopIf returns the condition that takes the place of a guard for a person; see [shell.Command.ByHand].
+func StopIf(condition shell.Format, args ...any) shell.Command {
+	clause := shell.Sentencef(condition, args...)
+	if clause.IsRefused() {
+		return clause
+	}
+	return shell.OnlyByHand(byhand.Form{StopIf: clause.String()})
 }
 
 // Stop returns the commands that print the reason and fail. Unlike exit, they leave a terminal open.
@@ -88,9 +101,9 @@ func Backup(file string) shell.Command {
 	return shell.Commandf("cp -p --backup=numbered %s %s", file, BackupPath(file))
 }
 
-// BackupIfPresent is like [Backup], but succeeds if the file is missing.
+// BackupIfPresent is like [Backup], but succeeds if the file is missing. A person gets the plain backup.
 func BackupIfPresent(file string) shell.Command {
-	return shell.Commandf("{ test ! -e %s || %s; }", file, Backup(file))
+	return shell.Commandf("{ test ! -e %s || %s; }", file, Backup(file)).ByHand(Backup(file))
 }
 
 // BackupDirectory is like [Backup] for all files in a directory. The directory may be a symbolic link.
@@ -101,5 +114,6 @@ func BackupDirectory(dir string) shell.Command {
 // MoveAside returns the command that turns a file or a directory into its backup, in place of deleting it. It succeeds
 // if there is nothing to move.
 func MoveAside(name string) shell.Command {
-	return shell.Commandf("{ test ! -e %s || mv -T --backup=numbered %[1]s %[2]s; }", name, name+backupSuffix)
+	move := shell.Commandf("mv -T --backup=numbered %s %s", name, name+backupSuffix)
+	return shell.Commandf("{ test ! -e %s || %s; }", name, move).ByHand(move)
 }

@@ -41,6 +41,7 @@ const (
 //
 // A longer word is continued through an empty command substitution, "$(" and ")", because after a backslash the next
 // line's indentation would end the word. Comments are not wrapped, and neither are commands with a here-document.
+// The form for a person stays as it is, because a report fits that to its screen.
 func Wrap(command shell.Command) shell.Command {
 	if command.IsRefused() {
 		return command
@@ -51,9 +52,9 @@ func Wrap(command shell.Command) shell.Command {
 		return shell.Commandf(shell.Format(strings.ReplaceAll(wrapped, "%", "%%")))
 	}
 	if command.String() == command.OnRHEL() {
-		return wrap(command.String())
+		return wrap(command.String()).ByHand(command)
 	}
-	return shell.PerOS(wrap(command.String()), wrap(command.OnRHEL()))
+	return shell.PerOS(wrap(command.String()), wrap(command.OnRHEL())).ByHand(command)
 }
 
 // WrapBetweenWords is like [Wrap] for a screen of any width, but leaves a line too long before it breaks a word.

@@ -32,10 +32,11 @@ type Script struct {
 	// CheckCommand is the command that checks again.
 	CheckCommand string
 
-	steps         []*step
-	preconditions []checks.Precondition
-	followUps     []string
-	leftOver      []string
+	steps             []*step
+	preconditions     []checks.Precondition
+	followUps         []string
+	leftOver          []string
+	refreshesAptLists bool
 	// oldHostname is set if a step renames the machine.
 	oldHostname string
 }
@@ -82,7 +83,13 @@ func (s *Script) AddFix(problem string, remedy checks.Remedy) {
 }
 
 // AddFollowUp adds a step that a person makes after the automated ones, unless it has been added before.
+// The script refreshes apt's lists itself. It leaves dnf's to a person, who must confirm a new key.
 func (s *Script) AddFollowUp(followUp checks.Step) {
+	if followUp.Run == safecmd.RefreshAptLists {
+		s.refreshesAptLists = true
+		return
+	}
+
 	text := strings.TrimSpace(followUp.Summary + followUp.Advice + "\n" + followUp.Run)
 	if !slices.Contains(s.followUps, text) {
 		s.followUps = append(s.followUps, text)
@@ -231,7 +238,7 @@ func (s *Script) Write(w io.Writer) error {
 		Hostnames, FollowUps, LeftOver                 []string
 		Steps                                          []*step
 		NotInstalled, Preconditions                    []checks.Precondition
-		NeedsRPM                                       bool
+		NeedsRPM, RefreshesAptLists                    bool
 		ListRPMPackages, FingerprintPrefix, StopPrefix string
 		BackupSuffix                                   string
 	}{
@@ -242,6 +249,7 @@ func (s *Script) Write(w io.Writer) error {
 		Steps:             s.steps,
 		NotInstalled:      notInstalled,
 		Preconditions:     s.preconditions,
+		RefreshesAptLists: s.refreshesAptLists,
 		NeedsRPM:          needsRPM,
 		ListRPMPackages:   precondition.ListRPMPackages,
 		FingerprintPrefix: invocation.FingerprintPrefix,

@@ -305,3 +305,39 @@ cp -a /etc/. /opt; exit $status`
 		}
 	}
 }
+
+// commandStep returns an automated step with the given commands.
+func commandStep(commands string) checks.Remedy {
+	return checks.Remedy{{Summary: "Run it.", Run: commands, Automation: &checks.Automation{}}}
+}
+
+func TestCtrlCStopsAfterTheCurrentStep(t *testing.T) {
+	t.Parallel()
+	fixes := newScript()
+	// A terminal signals both the script and the step.
+	fixes.AddFix("first", commandStep("kill -INT $$ $BASHPID; touch /etc/first"))
+	fixes.AddFix("second", commandStep("touch /etc/second"))
+
+	m := newMachine(t)
+	output, status := m.Run(t, render(t, fixes), "--yes")
+	assert.Equal(t, 1, status)
+	assert.Contains(t, output, "stopped because you have pressed Ctrl-C")
+	assert.Contains(t, m.Files(t), "/etc/first")
+	assert.NotContains(t, m.Files(t), "/etc/second")
+}
+
+func TestScriptRefreshesThePackageLists(t *testing.T) {
+	t.Parallel()
+	fixes := newScript()
+	fixes.AddFix("no repository", commandStep("echo source >> /etc/calls"))
+	fixes.AddFollowUp(checks.Step{Run: safecmd.RefreshAptLists})
+
+	for result, isLeftToPerson := range map[string]bool{"true": false, "false": true} {
+		m := newMachine(t)
+		output, status := m.Run(t, `apt-get() { echo "$1" >> /etc/calls; `+result+"; }\n"+render(t, fixes), "--yes")
+
+		assert.Zero(t, status, output)
+		assert.Equal(t, "source\nupdate\n", m.Files(t)["/etc/calls"])
+		assert.Equal(t, isLeftToPerson, strings.Contains(output, "apt update"), output)
+	}
+}

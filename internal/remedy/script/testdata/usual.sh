@@ -7,6 +7,7 @@
 #
 # The exit status is 0 if no step has stopped, and 2 for a wrong option.
 # It is 1 if a step has stopped, or if the script or you have refused.
+# Ctrl-C lets the current step finish, and stops the others.
 #
 # Quoted text is only data, and the steps' functions are called by number.
 # shellcheck disable=SC1003,SC1111,SC1112,SC2016,SC2317,SC2329
@@ -19,6 +20,7 @@
 
 title='Fixes for the test.'
 check_command='sudo carbonio-check all'
+refreshes_apt_lists=no
 declare -a problems summary changes files follows
 
 ############################################################################
@@ -212,6 +214,7 @@ list_steps() {
       pending=$((pending + 1))
     fi
   done
+  [[ $refreshes_apt_lists == no || $pending == 0 ]] || printf '\nAfter these steps, the package lists are refreshed.\n'
 }
 
 identify() { stat -c '%i %z' -- "$1" 2>/dev/null; }
@@ -261,6 +264,9 @@ run_step() {
   if is_done "$n"; then
     echo '    already done'
     return 0
+  elif [[ $is_interrupted ]]; then
+    echo '    stopped because you have pressed Ctrl-C.'
+    return 1
   elif [[ ${follows[n]} && ${stopped[follows[n]]} ]]; then
     echo "    stopped because step ${follows[n]} has stopped."
     return 1
@@ -269,9 +275,10 @@ run_step() {
     return 1
   fi
 
-  ("apply_$n") </dev/null >"$step_output" 2>&1
+  # Half a step, such as half an installed package, is worse than a whole one.
+  (trap '' INT; "apply_$n") </dev/null >"$step_output" 2>&1
   status=$?
-  notes=$(list_backups "$n")
+  notes=$(trap '' INT; list_backups "$n")
 
   if ((status != 0)); then
     explain_failure "$status"
@@ -282,24 +289,37 @@ run_step() {
     echo '    already done'
   else
     echo '    done'
+    has_made_a_step=1
   fi
 
   [ -z "$notes" ] || say '    ' "$notes"
   return "$status"
 }
 
+# A failure stops no step, because it may come from any other source.
+refresh_apt_lists() {
+  if [[ ! $is_interrupted ]]; then
+    printf '\nRefresh the package lists.\n'
+    apt-get update --error-on=any </dev/null >"$step_output" 2>&1 && echo '    done' && return
+    explain_failure $?
+  fi
+  follow_ups+=($'Refresh the package lists.\napt update')
+}
+
 run_steps() {
-  local n
+  local n is_interrupted='' has_made_a_step=''
   work=$(mktemp -d) || exit 1
   # /dev/shm is in memory, so it can take the error of a full disk.
   step_output=$(mktemp -p /dev/shm 2>/dev/null) || step_output=$work/output
   trap 'rm -rf "$work" "$step_output"' EXIT
+  trap 'is_interrupted=1' INT
 
   echo
   for n in "${!summary[@]}"; do
     say "$(printf '%2d. ' "$n")" "${summary[n]%%$'\n'*}"
     run_step "$n" || stopped[n]=1
   done
+  [[ $refreshes_apt_lists == no || ! $has_made_a_step ]] || refresh_apt_lists
 }
 
 confirm() {
