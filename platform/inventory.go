@@ -12,6 +12,9 @@ type Inventory struct {
 	// Path is the absolute path of the first inventory file. It is empty if the inventory was not read from disk.
 	Path string `json:"path,omitempty"`
 
+	// IsHostList is set if File is no path, but host names with commas between them.
+	IsHostList bool `json:"is_host_list,omitempty"`
+
 	Groups []InventoryGroup `json:"groups"`
 
 	// Others lists the inventory files after the first, in the order in which they were read.

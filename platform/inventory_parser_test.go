@@ -192,9 +192,6 @@ func TestReadInventory(t *testing.T) {
 	_, err = ReadInventory(dir)
 	require.ErrorContains(t, err, "contains no inventory")
 
-	_, err = ReadInventory("svc1.example.com,")
-	require.ErrorContains(t, err, "is a list of hosts")
-
 	fifo := filepath.Join(dir, "fifo")
 	require.NoError(t, syscall.Mkfifo(fifo, 0o600))
 

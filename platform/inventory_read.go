@@ -24,7 +24,13 @@ const (
 // ReadInventory reads and merges inventories as Ansible does. Each path is a file or a directory of files,
 // and may have group_vars and host_vars next to it. Anything but a regular file is rejected unread,
 // because reading a FIFO could hang and reading a device might never end.
+//
+// A list of host names with commas may take the place of a path; see [Topology.HostList].
 func ReadInventory(paths ...string) (*Inventory, error) {
+	if slices.ContainsFunc(paths, isHostList) {
+		return readHostLists(paths)
+	}
+
 	var loader inventoryLoader
 	if err := loader.findInventoryFiles(paths); err != nil {
 		return nil, err
@@ -87,8 +93,8 @@ func (l *inventoryLoader) findInventoryFiles(paths []string) error {
 // collectFiles appends the inventory files at or below path to l.inventoryFiles, in Ansible's reading order.
 func (l *inventoryLoader) collectFiles(path string, depthLeft int) error {
 	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) && strings.Contains(path, ",") {
-		return fmt.Errorf("%s is a list of hosts; specify an inventory file with Carbonio's groups instead", path)
+	if errors.Is(err, fs.ErrNotExist) && IsValidFQDN(path) && strings.Count(path, ".") > 1 {
+		return fmt.Errorf("%w; if this is the name of a host, put a comma after it", err)
 	}
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package platform
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"strings"
@@ -81,10 +82,17 @@ type Topology struct {
 	Inventory *Inventory `json:"inventory,omitempty"`
 	Discovery *Discovery `json:"discovery,omitempty"`
 
+	// HostList is the list of names that was given in place of an inventory. It states no roles, so Inventory is nil, and
+	// installed nodes add a Discovery.
+	HostList *Inventory `json:"host_list,omitempty"`
+
 	// Assumed records how the components were determined without an inventory. See [Topology.DescribeAssumption].
-	// It is empty if there is an inventory or a discovery.
+	// It is empty if there is an inventory, a list of names or a discovery.
 	Assumed string `json:"assumed,omitempty"`
 }
+
+// InventoryOrList returns what the user has given to name the nodes, or nil.
+func (t Topology) InventoryOrList() *Inventory { return cmp.Or(t.Inventory, t.HostList) }
 
 // Node returns the node with the given name, ignoring case.
 func (t Topology) Node(name string) (Node, bool) {

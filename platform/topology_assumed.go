@@ -10,6 +10,13 @@ const (
 
 // DescribeAssumption returns the wording of [Topology.Assumed] for reports.
 func (t Topology) DescribeAssumption() string {
+	if t.HostList != nil && t.Discovery == nil {
+		if len(t.Nodes) == 1 {
+			return "the only name in the list (-i), so assumed to be a single server"
+		}
+		return "the roles are unknown; an inventory would add each role's sizes, ports and /opt, and the installer's requirements"
+	}
+
 	switch t.Assumed {
 	case assumedFromPackages:
 		return "no inventory was given, so this node's components were detected from its packages"

@@ -43,6 +43,10 @@ func (inv *Inventory) Topology() Topology {
 	if others := xslices.Filter(topology.Nodes, func(n Node) bool { return !xnetip.IsLocalhost(n.Name) }); len(others) > 0 {
 		topology.Nodes = others
 	}
+
+	if inv.IsHostList {
+		return topology.asHostList()
+	}
 	return topology
 }
 

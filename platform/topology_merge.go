@@ -64,6 +64,9 @@ func mergeDiscoveries(finders []string, byNode map[string]Topology, merged Topol
 	result := &Discovery{BrokerIDs: map[string]string{}}
 	for _, finder := range finders {
 		discovery := byNode[finder].Discovery
+		if discovery == nil && merged.HostList != nil {
+			continue // The node is not installed yet.
+		}
 		if discovery == nil {
 			discovery = &Discovery{Gaps: []DiscoveryGap{{DiscoveredInLDAP, "discovery did not run"}}}
 		}

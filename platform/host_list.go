@@ -1,0 +1,64 @@
+package platform
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"carbonio-check/internal/x/xslices"
+)
+
+// This file reads a list of host names that is given in place of an inventory, as in -i a.example.com,b.example.com.
+
+// isHostList applies Ansible's rule: the value has a comma, and names no file.
+func isHostList(source string) bool {
+	_, err := os.Stat(source)
+	return err != nil && strings.Contains(source, ",")
+}
+
+// readHostLists returns an inventory without Carbonio's groups that has the hosts of all lists.
+func readHostLists(lists []string) (*Inventory, error) {
+	if !xslices.All(lists, isHostList) {
+		return nil, errors.New("a list of names cannot be combined with an inventory file; add the hosts to that file")
+	}
+
+	joined := strings.Join(lists, ",")
+	items := slices.DeleteFunc(xslices.Map(strings.Split(joined, ","), strings.TrimSpace), func(item string) bool { return item == "" })
+	if len(items) == 0 {
+		return nil, fmt.Errorf("the list %q names no host", joined)
+	}
+
+	// Reports repeat the list in commands, so it gets a form that needs no quotes.
+	canonical := strings.Join(items, ",")
+	if len(items) == 1 {
+		canonical += ","
+	}
+
+	parser := newInventoryParser(canonical)
+	parser.inventory.IsHostList = true
+	for _, item := range items {
+		// Carbonio knows a node by its full name, which a list cannot state beside an address.
+		if name, _ := cutPortSuffix(item); !IsValidFQDN(name) {
+			return nil, fmt.Errorf("%q is not a full host name such as mbox.example.com; "+
+				"if a node's name does not resolve yet, give its address in /etc/hosts or ~/.ssh/config", item)
+		}
+
+		names, vars, err := parser.expandAndCountHosts(item)
+		if err != nil {
+			return nil, err
+		}
+		parser.addHosts(names, vars, 0)
+	}
+	return parser.inventory, nil
+}
+
+// asHostList returns the topology of an inventory that is only a list of names. Its nodes have no components, except that
+// the only node of a platform has them all.
+func (t Topology) asHostList() Topology {
+	if len(t.Nodes) == 1 {
+		t.Nodes[0].Components = singleServerComponents()
+	}
+	return Topology{Nodes: t.Nodes, HostList: t.Inventory}
+}
