@@ -39,7 +39,7 @@ func newAutomator(report Report, file fixFile) automator {
 			a.exclusionReasons[node.Name] = "it is for another node"
 		case file == playbookFile && looksLikeHostPattern(node.Name):
 			a.exclusionReasons[node.Name] = "Ansible would read the node name as a host pattern"
-		case len(node.Components) == 0 && len(report.Run.Inventories) > 0:
+		case len(node.Components) == 0 && len(report.Run.Inventories) > 0 && !report.Run.HasOnlyNames:
 			a.exclusionReasons[node.Name] = "the node is in no Carbonio group"
 		default:
 			a.exclusionReasons[node.Name] = ""

@@ -80,7 +80,9 @@ func TestScreenAgreesWithTheOfferedFile(t *testing.T) {
 			report := reportOnNodes(test.inventories, test.vantages, failureOn("a", "hosts.self", test.remedy))
 			screen := renderScreen(t, report, terminal.Terminal{})
 
-			assert.Equal(t, test.want == noFixFile, strings.Contains(screen, "sed -E"), screen)
+			assert.Equal(t, test.want == noFixFile, strings.Contains(screen, "cp -p --backup"), screen)
+			assert.Contains(t, screen, "+ red 3")
+			assert.NotContains(t, screen, "sed -E")
 			assert.Equal(t, test.want != noFixFile, strings.Contains(screen, " -o "+string(test.want)), screen)
 
 			if len(test.vantages) == 1 {

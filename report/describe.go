@@ -31,6 +31,8 @@ type describer struct {
 	observedNodes []string          // the platform's nodes that ran probes, sorted
 	// isVerbose lists what is otherwise counted or left out.
 	isVerbose bool
+	// showsFixesByHand replaces guarded commands with what a person would do.
+	showsFixesByHand bool
 	// hidesErrorLines is set for a page that may be sent as a notification.
 	hidesErrorLines bool
 	// automator knows the fixes that are shown by their edits. The zero value knows none.

@@ -51,6 +51,8 @@ func (d describer) summarizeUndecidedChecks(entry *problemEntry) string {
 
 // summarizeFix returns the prose of a fix's distinct steps, without their commands and lists.
 func summarizeFix(blocks []fixtext.Block) []string {
+	blocks = xslices.Filter(blocks, func(block fixtext.Block) bool { return !block.IsContinuation })
+
 	var sentences []string
 	for _, block := range blocks[:min(len(blocks), maxPreviewItems)] {
 		sentence := block.Prose

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -44,7 +43,7 @@ type htmlEntry struct {
 	// FixCount is the number of remedies, and AllFixes is their full text.
 	// Both are set only if there are too many remedies to show at once.
 	FixCount int
-	AllFixes string
+	AllFixes []htmlStep
 
 	entry *problemEntry
 }
@@ -53,23 +52,26 @@ type htmlEntry struct {
 type htmlStep struct {
 	Sentence       string
 	Edits          []fixtext.EditLine
-	Remarks        string
 	Node, Commands string
 }
 
-func newHTMLStep(step checks.Step) htmlStep {
-	prepared := htmlStep{Sentence: cmp.Or(step.Summary, step.Advice), Node: step.Node, Commands: step.Run}
-	if step.Automation == nil {
-		return prepared
-	}
+// newHTMLSteps returns the remedies in the form for a person.
+func newHTMLSteps(remedies []checks.Remedy) []htmlStep {
+	blocks := slices.Concat(xslices.Map(slices.Concat(remedies...), fixtext.BlocksByHand)...)
 
-	var lines []string
-	prepared.Sentence, lines, prepared.Remarks = fixtext.CutEdits(prepared.Sentence, step.Automation.Edits)
-	prepared.Edits = xslices.Map(lines, func(line string) fixtext.EditLine { return fixtext.EditLine(line) })
-	if len(lines) > 0 && step.Run == "" {
-		prepared.Sentence = fixtext.OnNode(step.Node, prepared.Sentence)
-	}
-	return prepared
+	return xslices.Map(blocks, func(block fixtext.Block) htmlStep {
+		step := htmlStep{Sentence: block.Prose}
+		if block.Kind == fixtext.Edits {
+			step.Edits = xslices.Map(block.Lines, func(line string) fixtext.EditLine { return fixtext.EditLine(line) })
+			return step
+		}
+
+		if block.HasCommands() && block.Kind != fixtext.Run && block.Kind != fixtext.Inspect {
+			step.Sentence = strings.TrimSpace(block.Prose + " " + string(block.Kind) + ":")
+		}
+		step.Node, step.Commands = strings.Join(block.Nodes, ", "), strings.Join(block.Lines, "\n")
+		return step
+	})
 }
 
 // An htmlListItem is one item of a list on the page.
@@ -149,13 +151,13 @@ func (p *htmlPage) newHTMLEntry(entry *problemEntry) *htmlEntry {
 
 func (e *htmlEntry) addRemedies(remedies []checks.Remedy) {
 	if len(remedies) <= maxDetailedItems {
-		e.Remedy = xslices.Map(slices.Concat(remedies...), newHTMLStep)
+		e.Remedy = newHTMLSteps(remedies)
 		return
 	}
 
-	e.Remedy = xslices.Map(remedies[0], newHTMLStep)
+	e.Remedy = newHTMLSteps(remedies[:1])
 	e.FixCount = len(remedies)
-	e.AllFixes = formatRemedies(remedies)
+	e.AllFixes = newHTMLSteps(remedies)
 }
 
 // addDetails fills in the collapsed part of an entry, which lists its findings if there are several.

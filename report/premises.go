@@ -81,8 +81,8 @@ func (p *terminalPage) drawPremises() {
 	}
 }
 
-// describeVerdictLimits returns the lines beside the verdict: one for each way of installing that will fail, and one for
-// what was not checked.
+// describeVerdictLimits returns the lines beside the verdict: the caveats, one for each way of installing that will fail,
+// and one for what was not checked.
 func describeVerdictLimits(report Report) []string {
 	lines := xslices.Map(report.Run.FailingMethods, func(failing preinstall.FailingMethod) string {
 		return failing.Method.Describe() + " will fail (see " + listWithAnd(failing.Checks, maxNamesInList) + ")"
@@ -90,7 +90,7 @@ func describeVerdictLimits(report Report) []string {
 	if unchecked := describeUnchecked(report); unchecked != "" {
 		lines = append(lines, unchecked)
 	}
-	return lines
+	return slices.Concat(report.Run.Caveats, lines)
 }
 
 // describeUnchecked returns the line that names the omissions, and the nodes that were checked without root.
@@ -122,7 +122,7 @@ func describeOmissions(omissions []preinstall.Omission) string {
 		if namesByReason[omission.Reason] == nil {
 			reasons = append(reasons, omission.Reason)
 		}
-		namesByReason[omission.Reason] = append(namesByReason[omission.Reason], omission.Name)
+		namesByReason[omission.Reason] = xslices.AppendMissing(namesByReason[omission.Reason], omission.Name)
 	}
 
 	return strings.Join(xslices.Map(reasons, func(reason string) string {

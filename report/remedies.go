@@ -122,6 +122,10 @@ func (d describer) arrangeFix(remedies []checks.Remedy) []fixtext.Block {
 			steps[i].Node = ""
 		}
 	}
+
+	if d.showsFixesByHand {
+		return fixtext.ArrangeByHand(steps)
+	}
 	return fixtext.Arrange(steps)
 }
 

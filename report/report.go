@@ -68,6 +68,8 @@ type RunInfo struct {
 	Asked       []string         `json:"asked,omitempty"`     // the requested modules and checks; empty means all
 	Skipped     []string         `json:"skipped,omitempty"`   // the modules and checks excluded with --skip
 	Inventories []string         `json:"-"`                   // all inventory files, for use in Ansible commands
+	// HasOnlyNames is set if Inventories holds a list of host names, which states no roles.
+	HasOnlyNames bool `json:"-"`
 	// UnusedConfig is the path of the system's configuration file, if it has settings that this run did not use.
 	// The command line gives its reason in Notes instead.
 	UnusedConfig string `json:"-"`
@@ -91,6 +93,8 @@ type RunInfo struct {
 	NotChecked []preinstall.Omission `json:"not_checked,omitempty"`
 	// FailingMethods lists the ways of installing that will fail, although their problems are only warnings.
 	FailingMethods []preinstall.FailingMethod `json:"failing_methods,omitempty"`
+	// Caveats are lines for below the verdict. They name the warnings with which the server may not work.
+	Caveats []string `json:"caveats,omitempty"`
 }
 
 // An AnsibleLogin holds the login options of the Ansible that "carbonio-check fleet" ran.

@@ -62,6 +62,7 @@ func newTerminalPage(report Report, term terminal.Terminal) *terminalPage {
 		shownEdits: shownEdits{},
 	}
 	page.isVerbose = term.Verbose
+	page.showsFixesByHand = !term.Verbose
 	return page
 }
 

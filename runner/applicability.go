@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/x/xslices"
@@ -24,7 +25,7 @@ type probingNode struct {
 
 func newProbingNode(scope checks.Scope, vantage checks.Vantage) probingNode {
 	node, inTopology := scope.Topology.Node(vantage.Node)
-	return probingNode{Vantage: vantage, node: node, inTopology: inTopology}
+	return probingNode{Vantage: vantage, node: node, inTopology: inTopology && !pernode.IsUnlisted(scope, vantage.Node)}
 }
 
 // skipReason returns why the check does not apply to this node, or "" if it applies. A check normally applies only to
@@ -41,15 +42,14 @@ func (v probingNode) skipReason(
 		return reason
 	}
 
-	hasInventory := scope.Topology.Inventory != nil
+	hasInventory := scope.Topology.InventoryOrList() != nil
+	isRequested := check.Wants != nil && selection.IsNamed(check.ID) && check.Wants.Given(scope)
 	switch {
+	case isRequested && scope.Topology.HostList != nil:
+		return "" // This includes the control node, which has the files of a new certificate.
 	case hasInventory && !v.inTopology && !module.RunsAnywhere:
 		return "this machine is not a node of the platform"
-	case len(check.Components) == 0, v.node.Has(check.Components...):
-		return ""
-	case check.Wants != nil && selection.IsNamed(check.ID) && check.Wants.Given(scope):
-		return ""
-	case v.mayNeed(check, scope):
+	case len(check.Components) == 0, v.node.Has(check.Components...), isRequested, v.mayNeed(check, scope):
 		return ""
 	case len(v.node.Components) == 0 && !scope.Topology.IsMembershipKnown():
 		return "the components of this node are unknown without an inventory (-i)"

@@ -321,6 +321,9 @@ func shareEqualParts(topology, previous platform.Topology) platform.Topology {
 	if reflect.DeepEqual(topology.Inventory, previous.Inventory) {
 		topology.Inventory = previous.Inventory
 	}
+	if reflect.DeepEqual(topology.HostList, previous.HostList) {
+		topology.HostList = previous.HostList
+	}
 	for i := range min(len(topology.Nodes), len(previous.Nodes)) {
 		if reflect.DeepEqual(&topology.Nodes[i], &previous.Nodes[i]) {
 			topology.Nodes[i] = previous.Nodes[i]

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/x/xslices"
 )
@@ -37,13 +38,14 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 				platformPassed = false
 			}
 		}
-		if onlyWarns[finding.Vantage] {
-			*finding = soleserver.AsWarning(*finding)
+		failsEveryRole := finding.Marks.Has(mark.FailsEveryRole)
+		if onlyWarns[finding.Vantage] && !failsEveryRole {
+			*finding = soleserver.AsWarning(c.run.Scope, *finding, check.Components...)
 		}
 		if skipsEachTarget {
 			*finding = check.Skip(checks.Inferred(finding.Vantage), finding.Target, "%s", scenarioSkipReason(check, c.run.Scope))
 		}
-		if skipReasons[finding.Vantage] == "" {
+		if skipReasons[finding.Vantage] == "" || failsEveryRole {
 			judged.FillNode(finding, c.isNode)
 			c.findings = append(c.findings, withCheckDefaults(*finding))
 		}
@@ -68,6 +70,8 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 		switch {
 		case skipReasons[node] != "":
 			c.findings = append(c.findings, check.Skip(checks.Unobserved(node), "", "%s", skipReasons[node]))
+		case !vantage.inTopology && hasFinding[node] && check.Wants != nil:
+			// The control node records only its own subjects as selected, although it has checked a configured file too.
 		case !c.run.checksSelectedOn(node).Has(check.ID):
 			c.findings = append(c.findings, check.Unknown(checks.Unobserved(node), "", "the check was not selected on %s", node))
 		case c.toolVersionPredatesCheck(node, check):

@@ -10,7 +10,7 @@ import (
 
 // UnknownMaintenanceNodeNotes returns a note for each active maintenance window whose node is not in the inventory.
 func (m MergedRun) UnknownMaintenanceNodeNotes() []string {
-	if m.Scope.Topology.Inventory == nil {
+	if m.Scope.Topology.InventoryOrList() == nil {
 		return nil
 	}
 	nodeNames := xslices.Map(m.Scope.Topology.Nodes, func(node platform.Node) string { return node.Name })

@@ -96,11 +96,12 @@ func Merge(runs []Node) (MergedRun, error) {
 
 // noteExcludedNodes returns a note that names the nodes which Ansible's --limit has left out, or nil if there are none.
 func (m MergedRun) noteExcludedNodes() []string {
-	if m.Scope.Topology.Inventory == nil {
+	inventory := m.Scope.Topology.InventoryOrList()
+	if inventory == nil {
 		return nil
 	}
 
-	unchecked := xslices.Filter(m.Scope.Topology.Inventory.Excluded, func(name string) bool {
+	unchecked := xslices.Filter(inventory.Excluded, func(name string) bool {
 		run, hasRun := m.nodes[name]
 		return !hasRun || run.Asked.RunsAnywhere()
 	})
@@ -238,7 +239,7 @@ func pickRunWithMajorityInventory(runs []Node) (reference Node, tieNotes []strin
 	return reference, tieNotes
 }
 
-func (n Node) hasInventory() bool { return n.Scope.Topology.Inventory != nil }
+func (n Node) hasInventory() bool { return n.Scope.Topology.InventoryOrList() != nil }
 
 // describeRunInputMismatch returns a message if the run differs from the reference run in its inventory, or in the
 // Carbonio release to upgrade to. Otherwise it returns "".
@@ -250,7 +251,7 @@ func describeRunInputMismatch(run, reference Node) string {
 	}
 
 	bothHaveInventories := run.hasInventory() && reference.hasInventory()
-	if bothHaveInventories && !isSameInventory(run.Scope.Topology.Inventory, reference.Scope.Topology.Inventory) {
+	if bothHaveInventories && !isSameInventory(run.Scope.Topology.InventoryOrList(), reference.Scope.Topology.InventoryOrList()) {
 		return fmt.Sprintf(
 			"the node was observed with a different inventory than %s; observe both with the same inventory", reference.Name())
 	}
@@ -274,6 +275,7 @@ func isSameInventory(a, b *platform.Inventory) bool {
 // release to upgrade to. Each node gets the address that most of those runs found for that node.
 func majorityTopology(runs []Node, reference Node) platform.Topology {
 	matching := map[string]platform.Topology{}
+	byMember := map[string]platform.Topology{}
 	var fromMembers []platform.Topology
 	for _, run := range runs {
 		if describeRunInputMismatch(run, reference) != "" {
@@ -284,12 +286,17 @@ func majorityTopology(runs []Node, reference Node) platform.Topology {
 		// Only the platform's own nodes vote on node addresses.
 		// Ansible's control node may reach them over another network.
 		if run.hasInventory() && hasNode(run.Scope.Topology, run.Name()) {
+			byMember[run.Name()] = run.Scope.Topology
 			fromMembers = append(fromMembers, run.Scope.Topology)
 		}
 	}
 
-	if !reference.hasInventory() {
+	switch {
+	case !reference.hasInventory():
 		return platform.MergeTopologies(matching)
+	case reference.Scope.Topology.HostList != nil && len(byMember) > 0:
+		// The installed nodes of a list have found their roles themselves.
+		return platform.MergeTopologies(byMember).WithMajorityAddresses(fromMembers)
 	}
 	return reference.Scope.Topology.WithMajorityAddresses(fromMembers)
 }
@@ -304,7 +311,7 @@ func hasNode(topology platform.Topology, name string) bool {
 // its results would show each cluster with a single member.
 func reasonToExcludeRun(topology platform.Topology, run Node) string {
 	switch {
-	case topology.Inventory == nil || run.Asked.RunsAnywhere():
+	case topology.InventoryOrList() == nil || run.Asked.RunsAnywhere():
 		return ""
 	case !hasNode(topology, run.Name()):
 		return "is not in the inventory"

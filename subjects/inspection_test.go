@@ -24,7 +24,8 @@ var (
 		`chronyd -[pQ]|consul (members|validate|maint$|kv get|acl token read|operator \w+ (get|list))|haproxy -c`,
 		`ip|iptables (-t nat )?-S|nft list|ufw status|kafka-\S+ .*--(describe|list)|mdadm --detail`,
 		`patronictl .* (list|history|show-config)|psql .*-c '(SHOW|SELECT|TABLE|\\\w+)|psql .*-l|postmap -q|postqueue -[jp]`,
-		`resolvectl (query|status)|sshd -T|systemctl (status|show|list-|--failed)|zmcertmgr viewdeployedcrt|zmldapmmrtool -q`,
+		`resolvectl (query|status)|sshd -T|sysctl -n|systemctl (status|show|list-|--failed)`,
+		`zmcertmgr viewdeployedcrt|zmldapmmrtool -q`,
 	}, "|") + `)\b`)
 
 	// changingArgument matches what makes one of those commands change something after all.

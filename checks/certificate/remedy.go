@@ -140,8 +140,8 @@ func requestCertificateRemedy(names ...string) checks.Remedy {
 // convertInPlaceCommand returns a command that replaces a file with the converter's output if the converter succeeds.
 // The file keeps its owner, a symbolic link stays one, and the original stays as a numbered backup.
 func convertInPlaceCommand(file string, kind cryptoObjectKind, converter shell.Command) shell.Command {
-	target := shell.Commandf(`"$file"`)
-	return safecmd.Chain(shell.Commandf("file=$(realpath %s)", file), convertFileCommand(target, target, kind, converter))
+	target := shell.Commandf(`"$file"`).ByHand(shell.Commandf("%s", file))
+	return safecmd.Chain(shell.Commandf("file=$(realpath %s)", file).ByHand(), convertFileCommand(target, target, kind, converter))
 }
 
 // convertToPEMRemedy returns the remedy that replaces a file with the converter's output.
@@ -154,15 +154,22 @@ func convertToPEMRemedy(file observedFile, converter shell.Command) checks.Remed
 // The copy only gives the new file the owner and the mode of the source. It is in a private directory, because the user
 // zextras could put a link beside the destination.
 func convertFileCommand(source, destination shell.Command, kind cryptoObjectKind, converter shell.Command) shell.Command {
+	draft := shell.Commandf("~/carbonio-check-new.pem")
+
 	var hideKey shell.Command
 	if kind == kindPrivateKey {
-		hideKey = shell.Commandf(`chmod o= "$dir/new"`)
+		hideKey = shell.Commandf(`chmod o= "$dir/new"`).ByHand(shell.Commandf("chmod o= %s", draft))
 	}
 	return safecmd.Chain(
 		shell.Commandf(`dir=$(mktemp -d) && cp -p %s "$dir/new"`, source),
 		hideKey,
 		shell.Commandf(`%s -in %s > "$dir/new"`, converter, source),
 		shell.Commandf(`mv -TZ --backup=numbered "$dir/new" %s && rmdir "$dir"`, destination),
+	).ByHand(
+		shell.Commandf("cp -p %s %s", source, draft),
+		hideKey,
+		shell.Commandf("%s -in %s -out %s", converter, source, draft),
+		shell.Commandf("mv -TZ --backup=numbered %s %s", draft, destination),
 	)
 }
 

@@ -102,6 +102,8 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	if omission := marks.Omission(); omission != nil {
 		p.add("not checked", omission.Name, omission.Reason)
 	}
+	p.add("would fail", marks.WouldFail())
+	p.add("closes", xslices.Map(marks.ClosedPorts(), strconv.Itoa)...)
 	if layout := marks.Layout(); layout != nil && layout.Entrance != nil {
 		p.add("preferred entrance", layout.Entrance.Preferred...)
 		p.add("standby entrance", layout.Entrance.Standbys...)

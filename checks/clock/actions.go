@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 )
 
@@ -150,7 +151,8 @@ const insertTimeSectionScript = `/^\s*\[/h; /^\s*(NTP|FallbackNTP|Servers)\s*=/{
 
 // Command implements [checks.Action].
 func (a insertTimeSection) Command() shell.Command {
-	return safecmd.Edit(a.Path, "sed -E -i --follow-symlinks %s %s", shell.Quote(insertTimeSectionScript), a.Path)
+	command := safecmd.Edit(a.Path, "sed -E -i --follow-symlinks %s %s", shell.Quote(insertTimeSectionScript), a.Path)
+	return fixtext.AsEdits(command, a.Automation().Edits...)
 }
 
 // Automation implements [checks.AutomatableAction].

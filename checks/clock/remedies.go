@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
@@ -154,7 +155,8 @@ func (n nodeClock) replaceMissingRefclocksRemedy() checks.Remedy {
 		"the reference clock with %s.", server)
 	for _, device := range n.machine.Config.MissingDevices {
 		commentOut := safecmd.Edit(file, `sed -E -i --follow-symlinks 's|^\s*refclock\s.*%s\b|# &|I' %s`, device, file)
-		remedy = remedy.Do(managed.Edit(commentOut, file))
+		line := "refclock … " + device + " …"
+		remedy = remedy.Do(managed.Edit(fixtext.AsEdits(commentOut, checks.Edit{Path: file, Old: line, New: "# " + line}), file))
 	}
 	return remedy.Do(fix.AddLine{Path: file, Line: "server " + server + " iburst"}).Then(n.restartServiceRemedy())
 }

@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/platform"
 )
@@ -63,7 +64,7 @@ var (
 )
 
 var ansibleCheck = &checks.Check{
-	ID:       "control.ansible",
+	ID:       checkid.ControlAnsible,
 	Title:    "The control node has a supported version of the full Ansible package",
 	Headline: checks.Headline{Problem: "Ansible is outdated or incomplete", Repair: "Ansible is ready to use"},
 	Why: "If Ansible is too old or only ansible-core is installed, Carbonio's playbooks stop partway or skip " +
@@ -75,7 +76,7 @@ var ansibleCheck = &checks.Check{
 }
 
 var collectionsCheck = &checks.Check{
-	ID:       "control.collections",
+	ID:       checkid.ControlCollections,
 	Title:    "The Carbonio collections match the release that will be installed",
 	Headline: checks.Headline{Problem: "an Ansible collection needs a fix", Repair: "the Ansible collections are correct"},
 	Why: "A collection for a different release writes a configuration that does not match the installed packages. The " +
@@ -92,7 +93,7 @@ var collectionsCheck = &checks.Check{
 }
 
 var sshCheck = &checks.Check{
-	ID:       "control.ssh",
+	ID:       checkid.ControlSSH,
 	Title:    "The control node can log in to every node over SSH without a prompt",
 	Headline: checks.Headline{Problem: "the SSH login fails", Repair: "the SSH login works again"},
 	Why: "Ansible skips a node that it cannot log in to, and configures the other nodes without it. A password prompt or " +
@@ -105,6 +106,7 @@ var sshCheck = &checks.Check{
 	Limits: []string{
 		"With fleet, if Ansible uses a jump host or a separate SSH key, the check reports Ansible's login instead of " +
 			"logging in itself. With --limit, only the chosen nodes are tested.",
+		"With a list of names in place of an inventory, only the logins that failed during fleet are tested.",
 	},
 }
 

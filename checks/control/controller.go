@@ -21,6 +21,8 @@ const (
 type controllerParams struct {
 	// InventoryDir is the directory of the inventory file, which may also contain an ansible.cfg.
 	InventoryDir string `json:"folder,omitempty"`
+	// IsLeftOut is set on the nodes of a fleet run. The probe then examines nothing.
+	IsLeftOut bool `json:"is_left_out,omitempty"`
 }
 
 // controllerData describes the Ansible installation and the collections that the current user has on a machine.
@@ -55,11 +57,18 @@ type ansibleVersions struct {
 	CollectionDirs []string `json:"folders,omitempty"`
 }
 
+// controllerTargets returns this machine, unless the run has only a list of names, which the installer cannot use.
 func controllerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[controllerParams], error) {
+	if scope.Topology.HostList != nil {
+		return nil, nil
+	}
 	return []checks.Target[controllerParams]{{Name: scope.Self().Node, Ask: newControllerParams(scope)}}, nil
 }
 
 func newControllerParams(scope checks.Scope) controllerParams {
+	if isFleetNode(scope) {
+		return controllerParams{IsLeftOut: true}
+	}
 	if inventory := scope.Topology.Inventory; inventory != nil && inventory.Path != "" {
 		return controllerParams{InventoryDir: path.Dir(inventory.Path)}
 	}
@@ -69,6 +78,9 @@ func newControllerParams(scope checks.Scope) controllerParams {
 func observeController(
 	ctx context.Context, host checks.Host, target checks.Target[controllerParams],
 ) (controllerData, error) {
+	if target.Ask.IsLeftOut {
+		return controllerData{}, nil
+	}
 	data, config := inspectControllerFiles(host, target.Ask)
 
 	// The administrator will run the ansible-playbook that the shell finds, so prefer that path.

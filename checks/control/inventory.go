@@ -42,7 +42,7 @@ var comparedInventoryGroups = func() []string {
 // if this machine is not an Ansible control node.
 func inventoryTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]string], error) {
 	inventory := scope.Topology.Inventory
-	if inventory == nil {
+	if inventory == nil || isFleetNode(scope) {
 		return nil, nil
 	}
 	controller, _ := inspectControllerFiles(host, newControllerParams(scope))

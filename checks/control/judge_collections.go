@@ -182,7 +182,9 @@ func (c collection) replaceRemedy(release platform.Release) checks.Remedy {
 // version has replaced it in the meantime. The copy is hidden and not deleted, because it may hold someone's changes.
 func (c collection) removeRemedy() checks.Remedy {
 	hiddenPath := path.Join(path.Dir(c.Path), "."+path.Base(c.Path)+"-"+c.Version)
-	hide := shell.Commandf("! grep -qswF %s %s/MANIFEST.json %[2]s/galaxy.yml || mv -T --backup=numbered %[2]s %s", c.Version, c.Path, hiddenPath)
+	move := shell.Commandf("mv -T --backup=numbered %s %s", c.Path, hiddenPath)
+	hide := shell.Commandf("! grep -qswF %s %s/MANIFEST.json %[2]s/galaxy.yml || %s", c.Version, c.Path, move).
+		ByHand(safecmd.StopIf("that directory now holds another version"), move)
 	return checks.Fixf("If Ansible still finds version %s of the collection, move that copy out of Ansible's search path.", c.Version).
 		RunHere("%s", safecmd.Wrap(hide))
 }

@@ -55,13 +55,15 @@ type hostVarTable map[string]map[string]platform.InventoryVar
 // loginTargets returns the inventory's nodes, or none if this machine is not a control node.
 // The control node itself is included if it is in the inventory, because Ansible also reaches it through SSH.
 // After "carbonio-check fleet", only the nodes that Ansible tried to run on are included.
+//
+// A list of names needs no login for the installer. It gets only the logins that have failed, to find out why.
 func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginParams], error) {
-	inventory := scope.Topology.Inventory
-	if inventory == nil {
+	inventory := scope.Topology.InventoryOrList()
+	if inventory == nil || isFleetNode(scope) {
 		return nil, nil
 	}
 	controller, config := inspectControllerFiles(host, newControllerParams(scope))
-	if controller.notControlNodeReason(scope, scope.Self().Node) != "" {
+	if !inventory.IsHostList && controller.notControlNodeReason(scope, scope.Self().Node) != "" {
 		return nil, nil
 	}
 
@@ -80,10 +82,16 @@ func loginTargets(scope checks.Scope, host checks.Host) ([]checks.Target[loginPa
 	for _, node := range scope.Topology.Nodes {
 		params := config.loginParamsFor(node.Name, hostVars)
 		params.Vault = inventory.UnreadVaultFile(node.Name)
-		if visit, visited := visitsByLowerName[strings.ToLower(node.Name)]; visited {
-			params = params.withFleetVisit(visit)
-		} else if isFleetRun {
+
+		visit, visited := visitsByLowerName[strings.ToLower(node.Name)]
+		if isFleetRun && !visited || inventory.IsHostList && !visit.failedAtLogin() {
 			continue
+		}
+		if visited {
+			params = params.withFleetVisit(visit)
+		}
+		if inventory.IsHostList {
+			params.User = cmp.Or(visit.user(), controller.User)
 		}
 
 		if hostVars["ansible_connection"][node.Name].Value != "local" {

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
@@ -70,8 +71,10 @@ func restrictedLoginRemedy(result loginResult, outcome loginOutcome, working wor
 	}
 
 	const keysPath = "/root/.ssh/authorized_keys"
+	unblock := safecmd.Edit(keysPath, `sed -i --follow-symlinks 's/^no-port-forwarding.*exit 142" //' %s`, keysPath)
+	edit := checks.Edit{Path: keysPath, Old: `no-port-forwarding,… exit 142" KEY`, New: "KEY"}
 	return allowRoot.
-		RunOn(node, "%s", safecmd.Edit(keysPath, `sed -i --follow-symlinks 's/^no-port-forwarding.*exit 142" //' %s`, keysPath)).
+		RunOn(node, "%s", fixtext.AsEdits(unblock, edit)).
 		Then(useAnotherUserRemedy)
 }
 
@@ -138,13 +141,18 @@ func forgetHostKeyRemedy(params loginParams) checks.Remedy {
 // The remedy's ssh command ignores ~/.ssh/config. Otherwise ssh would offer every IdentityFile from that file in
 // addition to the key being tried (ssh_config(5)).
 func tryEachSSHKeyRemedy(params loginParams) checks.Remedy {
-	return checks.Fixf("Find the key that %s accepts with the following commands, and add their output to the top of "+
-		"~/.ssh/config.", params.Host).
-		RunHere(`for key in ~/.ssh/*.pub; do
+	port := cmp.Or(params.Port, defaultSSHPort)
+	tryAll := shell.Commandf(`for key in ~/.ssh/*.pub; do
   ssh -F none -o IdentitiesOnly=yes -o BatchMode=yes -i "${key%%.pub}" -p %d %s@%s true 2>/dev/null || continue
   printf 'Host %[3]s\n  IdentitiesOnly yes\n  IdentityFile %%s\nHost *\n' "${key%%.pub}"
   break
-done`, cmp.Or(params.Port, defaultSSHPort), params.User, params.Host)
+done`, port, params.User, params.Host)
+
+	tryOne := shell.Commandf("# ssh -F none -o IdentitiesOnly=yes -i ~/.ssh/KEY -p %d %s@%s true", port, params.User, params.Host)
+	lines := fixtext.Additions("~/.ssh/config", "Host "+params.Host, "IdentitiesOnly yes", "IdentityFile ~/.ssh/KEY", "Host *")
+	return checks.Fixf("Try each of your keys to find the one that %s accepts, and add the lines for it to the top of "+
+		"~/.ssh/config.", params.Host).
+		RunHere("%s", tryAll.ByHand(tryOne, fixtext.Editing(lines...)))
 }
 
 // sshDestination returns the arguments with which ssh and ssh-copy-id reach the node as Ansible does.

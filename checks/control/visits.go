@@ -20,6 +20,12 @@ import (
 // FleetVisits holds the outcome of carbonio-check fleet on each node, by node name.
 var FleetVisits = checks.Input[map[string]Visit]{Name: "fleet"}
 
+// isFleetNode reports whether carbonio-check fleet has started this run on a node. Only the control node has visits.
+func isFleetNode(scope checks.Scope) bool {
+	visits, isFleetRun := FleetVisits.Value(scope)
+	return isFleetRun && len(visits) == 0
+}
+
 // fleetVisitProbe performs no I/O. It records whether "carbonio-check fleet" could run on each node (FleetVisits), so
 // that this is stored like any other observation.
 var fleetVisitProbe = &checks.Probe[Visit, checks.NoParams]{
@@ -167,6 +173,29 @@ func (v Visit) remindOfWithheldOptions(remedy checks.Remedy) checks.Remedy {
 		return remedy.Then(checks.Fixf("When you run the command above, add the options that you used for this run (%s).", v.Withheld))
 	}
 	return remedy
+}
+
+// sshFailurePattern matches the errors of Ansible's ssh plugin, without and with pipelining.
+var sshFailurePattern = lazyregexp.New(`Failed to connect to the host via ssh|Make sure this host can be reached over ssh`)
+
+// failedAtLogin reports whether ssh could not log in, as opposed to a later failure such as that of sudo.
+func (v Visit) failedAtLogin() bool { return sshFailurePattern.MatchString(v.Why) }
+
+// deniedUserPattern captures the user in ssh's refusal, who may come from ansible.cfg or ssh's own configuration.
+var deniedUserPattern = lazyregexp.New(`([\w.-]+)@\S+: Permission denied`)
+
+// user returns as whom Ansible has tried to log in, or "" if that is not known.
+func (v Visit) user() string {
+	if match := deniedUserPattern.FindStringSubmatch(v.Why); match != nil {
+		return match[1]
+	}
+
+	for _, option := range slices.Backward(v.Options) {
+		if user, isUser := strings.CutPrefix(option, "--user="); isUser {
+			return user
+		}
+	}
+	return ""
 }
 
 // LoginOptions returns the options of the visit that are safe to paste, apart from those that name the inventory.

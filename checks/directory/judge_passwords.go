@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 type passwordsResult = checks.ProbeResult[passwordParams, passwordData]
@@ -132,14 +133,18 @@ func mostImportantAccount(passwordKeys []string) serviceAccount {
 func setPasswordsRemedy(place string, passwordKeys ...string) checks.Remedy {
 	showPasswords := checks.Fixf("Look up the correct passwords on %s:\n%s", place,
 		fix.AsZextras("zmlocalconfig -s %s", passwordKeys))
-	setPasswords := checks.Fixf("Enter the passwords when prompted, and then restart Carbonio. The old passwords are "+
-		"kept in a copy of localconfig.xml.").
-		RunHere("%s", safecmd.Wrap(fix.AsZextras(
-			`%s &&
-  for key in %s; do
+
+	backup := safecmd.Backup("/opt/zextras/conf/localconfig.xml")
+	loop := shell.Commandf(`for key in %s; do
     read -rsp "$key: " new && test -n "$new" &&
     zmlocalconfig -f -e "$key=$new"; echo
-  done`,
-			safecmd.Backup("/opt/zextras/conf/localconfig.xml"), passwordKeys)))
+  done`, passwordKeys)
+	oneByOne := xslices.Map(passwordKeys, func(key string) shell.Command {
+		return shell.Commandf(`read -rsp "%s: " new && echo &&`+"\n"+`  zmlocalconfig -f -e "%[1]s=${new:?}"`, key)
+	})
+
+	setPasswords := checks.Fixf("Enter the passwords when prompted, and then restart Carbonio. The old passwords are "+
+		"kept in a copy of localconfig.xml.").
+		RunHere("%s", safecmd.Wrap(fix.AsZextras("%s &&\n  %s", backup, loop.ByHand(oneByOne...))))
 	return showPasswords.Then(setPasswords)
 }

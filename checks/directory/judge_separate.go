@@ -109,7 +109,7 @@ func (d directoryState) separationRemedy(s separation) checks.Remedy {
 	case canJoin && s.isUnused():
 		commands := slices.Concat(d.emptyServerCommands(server), joinCommands)
 		return checks.Fixf("Empty %s, so that it copies the directory from %s. Change nothing on %[2]s. The commands "+
-			"export the unused directory, stop if it is not the one that was checked, and keep its database files.",
+			"export the unused directory, and keep its database files.",
 			server.Name, source.Name).
 			RunOn(server.Name, "%s", safecmd.Chain(commands...)).
 			Then(checkAgain)
@@ -135,10 +135,14 @@ func (d directoryState) emptyServerCommands(server *serverState) []shell.Command
 		exportEntriesScript, server.directoryID(), server.Accounts.All)
 
 	return []shell.Command{
-		safecmd.Require(export, "the export has failed, or LDAP has changed since the check"),
-		safecmd.Require(shell.Commandf("test -f %s", mainDatabaseFile), "the database is not in its usual place"),
+		safecmd.Require(export, "the export has failed, or LDAP has changed since the check").
+			ByHand(safecmd.StopIf("its LDAP has changed since the check"), exportEntriesCommand),
+		safecmd.Require(shell.Commandf("test -f %s", mainDatabaseFile), "the database is not in its usual place").
+			ByHand(shell.Commandf("ls -l %s", mainDatabaseFile)),
 		d.slapdServiceCommand(server, "stop"),
-		safecmd.MoveAside(accessLogDatabaseFile),
+		// A replica has no such file, and a plain mv would then end the chain while slapd is stopped.
+		safecmd.MoveAside(accessLogDatabaseFile).ByHand(shell.Commandf(`find /opt/zextras/data/ldap/ -path %s -exec mv --backup=numbered {} %s \;`,
+			accessLogDatabaseFile, safecmd.BackupPath("{}"))),
 		safecmd.MoveAside(mainDatabaseFile),
 		d.slapdServiceCommand(server, "start"),
 	}

@@ -124,7 +124,8 @@ const (
 
 var (
 	// newExportDirScript sets $dir to a new directory that only its owner can read. No export overwrites an earlier one.
-	newExportDirScript = shell.Commandf("dir=$(mktemp -d /opt/zextras/data/ldap/export-XXXXXX)")
+	newExportDirScript = shell.Commandf("dir=$(mktemp -d /opt/zextras/data/ldap/export-XXXXXX)").
+				ByHand(shell.Commandf("dir=/opt/zextras/data/ldap/export-$(date +%%s) && mkdir -m 700 $dir"))
 
 	// exportEntriesScript must run as zextras. It lists the export, because zmslapcat succeeds if slapcat is missing.
 	exportEntriesScript  = shell.Commandf("%s &&\n  /opt/zextras/libexec/zmslapcat $dir && ls -l $dir/ldap.bak", newExportDirScript)

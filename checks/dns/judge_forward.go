@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -51,6 +52,8 @@ func (v probingNode) judgeForwardLookup(
 		if finding = v.judgeTranslatedNode(node, wrong, basis); finding.Status != checks.Warn {
 			return finding
 		}
+	case len(wrong) > 0 && len(serversByProblem[foreignAddressProblem]) == len(replies) && v.isOnlyInHostsFile(node):
+		return v.failDisputedAddress(node, replies, basis)
 	case len(wrong) > 0:
 		finding = v.judgeWrongReplies(node, basis, wrong, serversByProblem, len(replies))
 	case configured == "" && differing > 0:
@@ -66,6 +69,23 @@ func (v probingNode) judgeForwardLookup(
 		want = cmp.Or(v.wantedServerAddress(node.Name), "this server's address")
 	}
 	return finding.Got("%s", formatReplies(replies)).Want("%s from every resolver", want)
+}
+
+// isOnlyInHostsFile reports whether nothing confirms the address that /etc/hosts gives another node, before the installation.
+func (v probingNode) isOnlyInHostsFile(node platform.Node) bool {
+	return node.AddressFrom == hostsPath && node.Name != v.Vantage && len(v.interfaceAddressesOf(node)) == 0 &&
+		!v.isInstalled[strings.ToLower(v.Vantage)]
+}
+
+// failDisputedAddress returns the failure for a node about which either /etc/hosts or DNS is wrong.
+func (v probingNode) failDisputedAddress(node platform.Node, replies []resolverReply, basis checks.Provenance) checks.Finding {
+	finding := forwardLookupCheck.Fail(basis, node.Name, "/etc/hosts gives %s the address %s, but DNS has %s",
+		node.Name, node.Address, replies[0].describe()).
+		Got("%s", formatReplies(replies)).
+		Want("the same address in /etc/hosts and in DNS").
+		WithRemedy(compareWithHostsRemedy(node)).
+		CausedBy(checks.HostsSelfRef(node.Name), checks.HostsEntryRef(node.Name))
+	return fault.DisputedAddress.On(node.Name).Mark(finding)
 }
 
 // judgeWrongReplies returns the finding for a node that some resolvers resolve wrongly or not at all.
@@ -208,16 +228,18 @@ func (v probingNode) looksTranslated(node platform.Node, replies []resolverReply
 	}
 
 	actual := v.interfaceAddressesOf(node)
+	if v.topology.HostList != nil && v.isOnlyInHostsFile(node) {
+		actual = []string{node.Address.String()}
+	}
 	return slices.Contains(actual, node.Address.String()) && !slices.ContainsFunc(actual, isPublicAddress) &&
 		xslices.All(replies, func(r resolverReply) bool { return len(r.Values) == 1 && isPublicAddress(r.Values[0]) })
 }
 
-// natRemedy returns the advice for a node whose A record may be the public side of a NAT router.
-func natRemedy(node platform.Node) checks.Remedy {
-	return checks.Fixf("If %s is behind NAT, keep its private address in /etc/hosts. Some programs query only DNS, so "+
-		"either configure the resolvers to return the private address (split DNS), or make sure that the nodes can "+
-		"reach the public address. Without NAT, correct the A record.", node.Name)
-}
+// natRemedy is the advice for a node whose A record may be the public side of a NAT router. It names no node, so that all
+// nodes behind one router share an entry.
+var natRemedy = checks.Fixf("If the node is behind NAT, keep its private address in /etc/hosts. Some programs query only DNS, so " +
+	"either configure the resolvers to return the private address (split DNS), or make sure that the nodes can " +
+	"reach the public address. Without NAT, correct the A record.")
 
 // compareWithHostsRemedy returns commands that show the node's address in /etc/hosts and in DNS.
 // The commands change nothing, because either source may be wrong.
@@ -284,11 +306,11 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 		}
 	}
 
-	if xslices.All(listed, isOnInterface) && v.looksTranslated(node, withAddress) {
+	if (xslices.All(listed, isOnInterface) || v.isOnlyInHostsFile(node)) && v.looksTranslated(node, withAddress) {
 		finding := hostsFileAgreementCheck.Warn(basis, node.Name, "/etc/hosts and DNS have different addresses for %s", node.Name).
 			Got("%s in /etc/hosts\n%s", strings.Join(listed, ", "), formatReplies(withAddress)).
 			Want("the same address in /etc/hosts and in DNS").
-			WithRemedy(natRemedy(node)).
+			WithRemedy(natRemedy).
 			CausedBy(forwardLookupCheck.Ref(node.Name))
 		if v.setup.isServer(node.Name) {
 			return v.withHowToNameRoles(finding)

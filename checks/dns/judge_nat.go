@@ -68,7 +68,10 @@ func (v probingNode) judgeTranslatedNode(node platform.Node, replies []resolverR
 
 	finding := forwardLookupCheck.Warn(basis, node.Name,
 		"%s has a public address in DNS, but its interfaces have only private addresses", node.Name).
-		WithRemedy(natRemedy(node))
+		WithRemedy(natRemedy)
+	if v.isOnlyInHostsFile(node) {
+		finding.Message = checks.Textf("%s has a public address in DNS, but a private one in /etc/hosts", node.Name)
+	}
 	if v.isInstalled[strings.ToLower(node.Name)] && node.Has(platform.ComponentMailstore) {
 		finding = finding.CausedBy(fault.BehindNAT.On(node.Name).Ref())
 		finding.MayBeConsequence = true

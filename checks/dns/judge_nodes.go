@@ -112,7 +112,7 @@ func (v probingNode) asNeighbourWarning(finding checks.Finding) checks.Finding {
 	if v.setup.server == nil {
 		return finding
 	}
-	return soleserver.AsWarning(finding)
+	return soleserver.AsWarning(v.setup.server.scope, finding)
 }
 
 // deferToNameQuestion returns the finding about a node's record. If the node's name may be a typo, the remedy asks for
@@ -271,7 +271,7 @@ func (j *nodeRecordsJudge) reportZoneGaps(topology platform.Topology) {
 			remedy = remedy.Run("%s", shell.Lines(records...)).AsText()
 		}
 		if gap.mayBeSingleServer {
-			remedy = remedy.Then(checks.Fixf(soleserver.HowToNameRoles))
+			remedy = remedy.Then(soleserver.HowToNameRoles(j.scope))
 		}
 		j.tally.Add(finding.Want("a record for each node").WithRemedy(remedy).AsGroup())
 	}

@@ -10,9 +10,11 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
@@ -90,8 +92,11 @@ func brokenLinkRemedy(target string) checks.Remedy {
 // warnOfExtraAddressesOnLine returns the warning for servers that follow another address on a nameserver line.
 func warnOfExtraAddressesOnLine(basis checks.Basis, servers []string) checks.Finding {
 	const splitLines = `sed -i --follow-symlinks -E ':a; s/^(nameserver\s+[0-9a-f.:]+)[ \t,]+([0-9a-f]*[.:])/\1\nnameserver \2/IM; ta' %s`
+	edits := xslices.Map(servers, func(server string) checks.Edit {
+		return checks.Edit{Path: resolvConfPath, New: "nameserver " + server, Remark: "remove this address from its present line"}
+	})
 	remedy := checks.Fixf("Put each address on a separate nameserver line. If the file is generated, make the change with %s.",
-		networkTool).Do(managed.Edit(safecmd.Edit(resolvConfPath, splitLines, resolvConfPath), resolvConfPath))
+		networkTool).Do(managed.Edit(fixtext.AsEdits(safecmd.Edit(resolvConfPath, splitLines, resolvConfPath), edits...), resolvConfPath))
 
 	return resolversCheck.Warn(basis, resolvConfPath,
 		"%s has several addresses on one nameserver line, so the system never queries %s",
@@ -204,7 +209,11 @@ func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Fin
 		Want("an answer").
 		WithRemedy(remedy)
 
-	if resolver.looksBlocked() && v.areAllResolversBlocked() {
+	switch {
+	case isLoopbackAddress(server) || slices.Contains(v.conf.InterfaceAddresses, server):
+		finding.Message = checks.Textf("the resolver on this machine (%s) %s", server, resolver.describeFailure())
+		finding = finding.WithRemedy(v.localResolverRemedy())
+	case resolver.looksBlocked() && v.areAllResolversBlocked():
 		finding = finding.WithRemedy(blockedResolversRemedy([]string{server}))
 		if len(v.effectiveResolvers()) == 1 && !resolver.isBlockedByOwnFirewall() {
 			finding.Message = checks.Textf("%s, so either it is down or a firewall is blocking outgoing traffic", finding.Message)
@@ -214,6 +223,10 @@ func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Fin
 	// The stub of systemd-resolved only forwards queries, so its upstream servers are the likely cause.
 	if isSystemdResolvedStub(server) {
 		remedy := checks.Fixf("Find out which DNS servers systemd-resolved uses, and repair them.").InspectHere("resolvectl status")
+		if resolver.answers[0].Contact.State == peer.Refused {
+			remedy = checks.Fixf("Start systemd-resolved. If it or its stub listener was disabled on purpose, put another "+
+				"name server into %s instead.", resolvConfPath).RunHere("systemctl enable --now systemd-resolved")
+		}
 		finding = cluster.CausedByMembers(finding.WithRemedy(remedy), resolversCheck, v.upstreamResolvers())
 		finding = v.withNoUpstreamCause(finding)
 	}
@@ -230,6 +243,18 @@ func (v probingNode) failUnresponsiveResolver(resolver resolverState) checks.Fin
 		finding = finding.CausedBy(fault.NoWayOut.On(v.Vantage).Ref())
 	}
 	return finding
+}
+
+// localResolverRemedy returns the remedy for a resolver that should run on the node itself.
+func (v probingNode) localResolverRemedy() checks.Remedy {
+	place := shell.Sentencef(resolvConfPath)
+	if len(v.conf.Upstream) > 0 {
+		place = shell.Sentencef("the settings of systemd-resolved")
+	}
+
+	return checks.Fixf("Start or repair the DNS service on this machine, such as dnsmasq, unbound or BIND, and check the "+
+		"servers to which it forwards. If it is no longer wanted, put another name server into %s.", place).
+		InspectHere("systemctl --failed\nss -lunp 'sport = :53'")
 }
 
 // mayNeedDefaultRoute reports whether a missing route or a dead gateway can be the reason why the resolver fails.

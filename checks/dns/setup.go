@@ -45,6 +45,7 @@ type mailSetup struct {
 // A singleServer is a node that is the platform's only server, or may be.
 type singleServer struct {
 	platform.Node
+	scope checks.Scope
 	// isCertain is false if the node's roles are unknown, because /etc/hosts lists other hosts of its domain.
 	isCertain   bool
 	isInstalled bool
@@ -105,7 +106,7 @@ func findSingleServer(scope checks.Scope) *singleServer {
 	if !isNode || !isCertain && !soleserver.IsScenarioGuessed(scope, node.Name) {
 		return nil
 	}
-	return &singleServer{Node: node, isCertain: isCertain, isInstalled: vantages[0].Phase == checks.Health}
+	return &singleServer{Node: node, scope: scope, isCertain: isCertain, isInstalled: vantages[0].Phase == checks.Health}
 }
 
 func statedPremise(name premise.Name, value, origin string) premise.Premise {

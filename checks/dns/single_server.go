@@ -192,5 +192,5 @@ func (v probingNode) withHowToNameRoles(finding checks.Finding) checks.Finding {
 	if v.setup.server == nil || v.setup.server.isCertain || !isProblem(finding) {
 		return finding
 	}
-	return soleserver.WithHowToNameRoles(finding)
+	return soleserver.WithHowToNameRoles(v.setup.server.scope, finding)
 }

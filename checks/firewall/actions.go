@@ -162,7 +162,8 @@ var saveIPTablesRemedy = checks.Fixf("Save the rules, so that they outlast a reb
 // saveIPTablesCommand returns the commands that replace the saved rules with the active ones. The file may hold comments
 // and rules that are not active. Unlike "netfilter-persistent save", they leave the rules for IPv6 alone.
 func saveIPTablesCommand(file string) shell.Command {
-	return safecmd.Replace(file, shell.Commandf(`iptables-save > "$new"`))
+	return safecmd.Replace(file, shell.Commandf(`iptables-save > "$new"`)).
+		ByHand(safecmd.Backup(file), shell.Commandf("iptables-save -f %s", file))
 }
 
 // Command implements [checks.Action].

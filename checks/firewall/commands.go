@@ -76,7 +76,8 @@ func iptablesCommands(ports []PortRange) shell.Command {
 	return shell.Lines(xslices.Map(portsByProtocol(ports), func(group []PortRange) shell.Command {
 		numbers := xslices.Map(group, func(port PortRange) string { return port.numbers(":") })
 		rule := shell.Commandf("INPUT -p %s -m multiport --dports %s -j ACCEPT", group[0].Protocol, strings.Join(numbers, ","))
-		return shell.Commandf("iptables -C %s 2>/dev/null || iptables -I %s", rule, rule)
+		insert := shell.Commandf("iptables -I %s", rule)
+		return shell.Commandf("iptables -C %s 2>/dev/null || %s", rule, insert).ByHand(insert)
 	})...)
 }
 

@@ -8,9 +8,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
-	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
 )
 
@@ -39,7 +39,8 @@ func (a WriteFile) Command() shell.Command {
 	}
 
 	makeReadable := permissions.SetMode(permissions.SystemFile(a.Path), "644").Command()
-	return safecmd.Chain(createDirectory, safecmd.Write(a.Path, write), makeReadable)
+	return safecmd.Chain(createDirectory, safecmd.Write(a.Path, write), makeReadable).
+		ByHand(createDirectory, fixtext.Editing(fixtext.Additions(a.Path, a.Lines...)...))
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -72,7 +73,7 @@ func (a WriteFile) Automation() checks.Automation {
 
 	return checks.Automation{
 		Tasks:    tasks,
-		Edits:    xslices.Map(a.Lines, func(line string) checks.Edit { return checks.Edit{Path: a.Path, New: line} }),
+		Edits:    fixtext.Additions(a.Path, a.Lines...),
 		DoneTest: shell.Commandf(`printf '%%s\n' %s | cmp -s - %s`, a.Lines, a.Path),
 		Preconditions: []checks.Precondition{{
 			Path:     a.Path,
@@ -105,7 +106,17 @@ func (a RepairEncoding) Command() shell.Command {
 	if a.Key != "" {
 		script = a.Problem.FixCommandForKey(a.Path, a.Key)
 	}
-	return safecmd.Wrap(shell.Commandf(shell.Format(strings.ReplaceAll(script, "%", "%%"))))
+	command := safecmd.Wrap(shell.Commandf(shell.Format(strings.ReplaceAll(script, "%", "%%"))))
+	if a.Problem.Encoding == "" || script == "" {
+		return command
+	}
+
+	return command.ByHand(
+		safecmd.StopIf("the file has been converted already"),
+		safecmd.Backup(a.Path),
+		shell.Commandf("iconv -f %s -t UTF-8 -o %s %s", a.Problem.Encoding, a.Path, safecmd.BackupPath(a.Path)),
+		shell.Commandf(`sed -i --follow-symlinks 's/\r$//' %s`, a.Path),
+	)
 }
 
 // Automation implements [checks.AutomatableAction]. It has no task if the file must be converted, or if only some lines

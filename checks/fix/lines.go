@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 )
 
@@ -17,7 +18,8 @@ type ReplaceLine struct{ Path, Old, New string }
 
 // Command implements [checks.Action].
 func (a ReplaceLine) Command() shell.Command {
-	return sedCommand(a.Path, a.sedScript(), a.Old, a.New)
+	command := sedCommand(a.Path, a.sedScript(), a.Old, a.New)
+	return fixtext.AsEdits(command, a.Automation().Edits...)
 }
 
 func (a ReplaceLine) sedScript() string {
@@ -44,7 +46,8 @@ type CommentOutLine struct{ Path, Line string }
 
 // Command implements [checks.Action].
 func (a CommentOutLine) Command() shell.Command {
-	return sedCommand(a.Path, a.sedScript(), a.Line)
+	command := sedCommand(a.Path, a.sedScript(), a.Line)
+	return fixtext.AsEdits(command, a.Automation().Edits...)
 }
 
 func (a CommentOutLine) sedScript() string { return "s%" + sedEntryPattern(a.Line) + "%# &%" }
@@ -74,7 +77,8 @@ type AddLine struct {
 // Command implements [checks.Action].
 func (a AddLine) Command() shell.Command {
 	// Unlike "echo >>", sed starts a new line even if the file lacks its final newline.
-	return safecmd.Wrap(shell.Commandf("%s || { %s; }", a.doneTest(), sedCommand(a.Path, "$a "+a.Line, a.Line)))
+	command := safecmd.Wrap(shell.Commandf("%s || { %s; }", a.doneTest(), sedCommand(a.Path, "$a "+a.Line, a.Line)))
+	return fixtext.AsEdits(command, a.Automation().Edits...)
 }
 
 func (a AddLine) doneTest() shell.Command { return shell.Commandf("grep -qxF %s %s", a.Line, a.Path) }

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 )
 
@@ -32,7 +33,8 @@ func (a substitution) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
 func (a substitution) Command() shell.Command {
-	return safecmd.Edit(a.path, "sed -E -i --follow-symlinks %s %s", shell.Quote(a.sedScript()), a.path)
+	command := safecmd.Edit(a.path, "sed -E -i --follow-symlinks %s %s", shell.Quote(a.sedScript()), a.path)
+	return fixtext.AsEdits(command, a.Automation().Edits...)
 }
 
 // Automation implements [checks.AutomatableAction].

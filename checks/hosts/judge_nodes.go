@@ -2,9 +2,11 @@ package hosts
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
+	"unicode"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/x/xslices"
@@ -272,8 +274,8 @@ func (fleet allHostsFiles) judgeAddresslessNodes(topology platform.Topology) map
 			continue
 		}
 
-		remedy := checks.Fixf("If the node no longer exists, remove it from the inventory. Otherwise add it to DNS and to " +
-			"/etc/hosts on each node.")
+		remedy := fleet.spellingAdvice(node.Name).Then(checks.Fixf("If the node no longer exists, remove it from the inventory. " +
+			"Otherwise add it to DNS and to /etc/hosts on each node."))
 		findings[node.Name] = nodeEntriesCheck.Fail(checks.Combine(fleet.files...), node.Name,
 			"%s is in the inventory, but no node has an address for it", node.Name).
 			Got("no line in %s on %s", hostsPath, checks.CountOf(len(fleet.files), "node")).
@@ -282,4 +284,18 @@ func (fleet allHostsFiles) judgeAddresslessNodes(topology platform.Topology) map
 			AsGroup()
 	}
 	return findings
+}
+
+// spellingAdvice returns the advice for a name that may be a typo. It suggests a similar name from /etc/hosts, unless the two
+// differ only in their numbers, as those of two nodes often do.
+func (fleet allHostsFiles) spellingAdvice(name string) checks.Remedy {
+	withoutDigits := func(text string) string { return strings.Join(strings.FieldsFunc(text, unicode.IsDigit), "") }
+
+	similar := platform.NearestWord(name, slices.Sorted(maps.Keys(fleet.files[0].linesByName)))
+	// A long common domain makes any two names look alike.
+	isClose := platform.NearestWord(platform.ShortHostname(name), []string{platform.ShortHostname(similar)}) != ""
+	if !isClose || !platform.IsValidFQDN(similar) || strings.EqualFold(withoutDigits(similar), withoutDigits(name)) {
+		return checks.Fixf("Check how the name is spelled.")
+	}
+	return checks.Fixf("If the name is a misspelling of %s, correct it.", similar)
 }

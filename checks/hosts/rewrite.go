@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform/text"
@@ -73,7 +74,12 @@ func (a rewriteHosts) Command() shell.Command {
 	if len(command.String()) > maxCommandBytes {
 		return shell.Command{}
 	}
-	return command
+
+	var backup shell.Command
+	if !a.observed.Missing {
+		backup = safecmd.Backup(hostsPath)
+	}
+	return command.ByHand(backup, fixtext.Editing(a.edits()...), rename)
 }
 
 func (n *nodeFix) checksumAfter(changes []change) string {

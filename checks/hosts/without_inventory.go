@@ -66,5 +66,5 @@ func (f nodeHostsFile) softenForNeighbour(name string, finding checks.Finding) c
 	}
 
 	f.dropCorrection(finding)
-	return soleserver.AsWarning(finding)
+	return soleserver.AsWarning(f.scope, finding)
 }

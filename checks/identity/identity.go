@@ -165,6 +165,10 @@ func (s sources) statedAddresses() []netip.Addr {
 // It also reports whether an independent source confirms the address.
 func (s sources) chooseAddress() (address netip.Addr, isConfirmed bool) {
 	candidates := usableAddresses(slices.Concat(s.inDNS, s.inHostsFiles))
+	if s.isBehindNAT() {
+		// People put the router's public address into /etc/hosts, but no service can listen on it.
+		candidates = slices.DeleteFunc(candidates, xnetip.IsPublic)
+	}
 
 	if len(candidates) == 0 && len(s.onInterfaces) == 1 {
 		// ansible_host counts only for a machine with one address. Otherwise it may be on a management network.

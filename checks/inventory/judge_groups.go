@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -33,16 +34,30 @@ func isStandardInstallGroup(group string) bool {
 	return group != string(platform.ComponentKafka) && group != string(platform.ComponentZooKeeper)
 }
 
+// maxNamesInExample is the most hosts that a remedy repeats as a list of names.
+const maxNamesInExample = 5
+
+// missingRolesRemedy returns the remedy for a file that has none of Carbonio's groups.
+func (l *linter) missingRolesRemedy() checks.Remedy {
+	list := "NAME,NAME"
+	if names := platform.NodeNames(l.scope.Topology.Nodes); len(names) > 0 && len(names) <= maxNamesInExample && xslices.All(names, platform.IsValidFQDN) {
+		list = names[0] + "," + strings.Join(names[1:], ",")
+	}
+
+	return checks.Fixf(`To check the nodes without roles, list their full names instead of the file, as in "-i %s". To check `+
+		"their roles too, use the inventory of Carbonio's installer, or write one from the example "+
+		"/usr/share/doc/carbonio-check/docs/inventories/multi-server.", list)
+}
+
 // judgeGroups reports groups that are missing, misspelled or unknown to Carbonio.
 func (l *linter) judgeGroups() {
 	file := l.inventory.File
 	l.judgeDuplicateKeys(groupsCheck, platform.KeyKindGroupName)
 
 	if l.hasNoCarbonioGroup() {
-		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio groups, so it may be the wrong file", file).
+		l.addFinding(groupsCheck.Fail(l, file, "%s has no Carbonio groups, so it gives the nodes no roles", file).
 			Want("%s", sectionHeader(strings.Join(xslices.Filter(carbonioGroups, isStandardInstallGroup), "], ["))).
-			WithRemedy(checks.Fixf("Find the inventory that Carbonio's installer uses, and pass it with -i.").
-				Inspect(`grep -rls '^\[applicationServers\]' /etc/ansible ~`)))
+			WithRemedy(l.missingRolesRemedy()))
 		return
 	}
 
@@ -110,7 +125,9 @@ func (l *linter) renameGroupRemedy(misspelling, name string) checks.Remedy {
 	}
 
 	file := l.inventory.File
-	return remedy.Run("%s", safecmd.Edit(file, `sed -i -E --follow-symlinks 's|^\[%s([]:])|[%s\1|' %s`, misspelling, name, file))
+	rename := safecmd.Edit(file, `sed -i -E --follow-symlinks 's|^\[%s([]:])|[%s\1|' %s`, misspelling, name, file)
+	edit := checks.Edit{Path: file, Old: sectionHeader(misspelling), New: sectionHeader(name), Remark: "the same for its :vars and :children"}
+	return remedy.Run("%s", fixtext.AsEdits(rename, edit))
 }
 
 // declareGroupRemedy returns the remedy that adds an empty group to the inventory.
@@ -120,8 +137,10 @@ func (l *linter) declareGroupRemedy(name string) checks.Remedy {
 		return checks.Fixf("In %s, add these lines under all.children, followed by the group's hosts if it has any.", file).
 			Run("%s:\n  hosts:", name).AsText()
 	}
+
+	add := safecmd.Wrap(shell.Commandf(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, file))
 	return checks.Fixf("Add the missing group to the inventory. If the group has hosts, list them below its name.").
-		Run("%s", safecmd.Wrap(shell.Commandf(`grep -q '^\[%s]' %s || printf '\n[%[1]s]\n' >> %[2]s`, name, file)))
+		Run("%s", add.ByHand(fixtext.Editing(checks.Edit{Path: file, New: sectionHeader(name)})))
 }
 
 // judgeCustomGroup judges a group that Carbonio does not know.

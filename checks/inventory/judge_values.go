@@ -54,12 +54,12 @@ func (l *linter) judgeVariableValues() {
 	l.judgeValuesFromAnsible()
 
 	if l.isFreshInstall || l.scope.Upgrade.Requires(platform.GateLowerCaseNames) {
-		l.requireVariable(platform.ComponentVideo, "public_ip_address",
+		l.requireVariable(platform.ComponentVideo, "public_ip_address", "PUBLIC-ADDRESS",
 			"Carbonio's installer needs it to configure the video server",
 			platform.SourceInstallPlaybook.WithDetail("configure-videoserver"), valueValidationSource)
 	}
 	if l.isRedundant() {
-		l.requireVariable(platform.ComponentDatabase, "postgres_version",
+		l.requireVariable(platform.ComponentDatabase, "postgres_version", "16",
 			"the Patroni playbook needs it to find PostgreSQL",
 			platform.SourceHAPlaybook.WithDetail("configure_postgres"))
 	}
@@ -97,8 +97,8 @@ func (l *linter) findValueMaybeInVault(check *checks.Check, hosts []string, key,
 	return checks.Finding{}, false
 }
 
-// requireVariable reports each host in the group that lacks the variable.
-func (l *linter) requireVariable(group platform.Component, key, reason string, sources ...platform.Source) {
+// requireVariable reports each host in the group that lacks the variable. The remedy suggests the value.
+func (l *linter) requireVariable(group platform.Component, key, value, reason string, sources ...platform.Source) {
 	valueByHost := l.inventory.VarByHost(key)
 	for _, host := range l.hostsIn(group) {
 		if _, isSet := valueByHost[host]; isSet || l.isLocalhost(host) {
@@ -107,10 +107,20 @@ func (l *linter) requireVariable(group platform.Component, key, reason string, s
 
 		finding, mayBeInVault := l.findValueMaybeInVault(variableValuesCheck, []string{host}, key, host+" "+key)
 		if !mayBeInVault {
-			finding = variableValuesCheck.Fail(l, host+" "+key, "%s has no %s, but %s", host, key, reason).WithSources(sources...)
+			finding = variableValuesCheck.Fail(l, host+" "+key, "%s has no %s, but %s", host, key, reason).
+				WithSources(sources...).
+				WithRemedy(l.addVariableRemedy(group, host, key, value))
 		}
 		l.addFinding(finding)
 	}
+}
+
+// addVariableRemedy returns the remedy that shows the line with which a host gets a variable.
+func (l *linter) addVariableRemedy(group platform.Component, host, key, value string) checks.Remedy {
+	if l.inventory.YAML {
+		return checks.Fixf("Add this line below %s in the group %s.", host, group).Run("# %s: %s", key, value).AsText()
+	}
+	return checks.Fixf("Add the variable to the host's line in [%s], like this.", group).Run("# %s %s=%s", host, key, value).AsText()
 }
 
 // A varLocation is the file and the line where a variable is defined.

@@ -1,11 +1,13 @@
 package kafka
 
 import (
+	"fmt"
 	"slices"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
@@ -43,23 +45,29 @@ func showNameResolutionRemedy(node string) checks.Remedy {
 // advertiseOwnNameRemedy returns the commands that make a broker advertise the name of its node.
 func advertiseOwnNameRemedy(node string) checks.Remedy {
 	return editPropertiesRemedy(checks.Fixf("Configure the broker to advertise its fully qualified name."), node,
-		shell.Commandf("'/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#'", node, brokerPort))
+		shell.Commandf("'/^advertised.listeners=/s#PLAINTEXT://[^,]*#PLAINTEXT://%s:%d#'", node, brokerPort),
+		checks.Edit{
+			Path:   serverPropertiesPath,
+			New:    fmt.Sprintf("advertised.listeners=PLAINTEXT://%s:%d", node, brokerPort),
+			Remark: "this replaces the PLAINTEXT address in that setting; keep any other listeners",
+		})
 }
 
 // raiseDefaultReplicationRemedy returns the commands that set one of a broker's default replication factors.
 func raiseDefaultReplicationRemedy(node, key string) checks.Remedy {
 	// Unlike "echo >>", sed starts a new line even if the file lacks its final newline.
 	return editPropertiesRemedy(checks.Fixf("Set %s to %d.", key, carbonioReplicationFactor), node,
-		shell.Commandf("-e '$a %[1]s=%[2]d' -e '/^%[1]s *=/d'", key, carbonioReplicationFactor))
+		shell.Commandf("-e '$a %[1]s=%[2]d' -e '/^%[1]s *=/d'", key, carbonioReplicationFactor),
+		fixtext.Setting(serverPropertiesPath, key, fmt.Sprintf("%s=%d", key, carbonioReplicationFactor)))
 }
 
 // editPropertiesRemedy returns the goal, followed by the commands that back up server.properties, edit it with sed and
 // restart the broker.
-func editPropertiesRemedy(goal checks.Remedy, node string, sedScript shell.Command) checks.Remedy {
+func editPropertiesRemedy(goal checks.Remedy, node string, sedScript shell.Command, edit checks.Edit) checks.Remedy {
 	return goal.Then(checks.Fixf("These commands restart the broker, so make sure that all other brokers are running. "+
 		"Some transactions cannot be committed during the restart.").
 		DoOn(node, managed.Edit(safecmd.Chain(
-			safecmd.Edit(serverPropertiesPath, "sed -i --follow-symlinks %s %s", sedScript, serverPropertiesPath),
+			fixtext.AsEdits(safecmd.Edit(serverPropertiesPath, "sed -i --follow-symlinks %s %s", sedScript, serverPropertiesPath), edit),
 			shell.Commandf("systemctl restart %s", kafkaUnit),
 		), serverPropertiesPath)))
 }

@@ -187,7 +187,7 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 // A server's ID is also its identity in Raft, so the remedy has commands only for a client agent.
 func (s meshState) judgeNodeIDConflict() checks.Finding {
 	remedy := checks.Fixf("Give the agent a new node ID, because this machine is probably a clone of the member that has "+
-		"the same ID. The commands do nothing if the file node-id.cloned already exists.").
+		"the same ID.").
 		RunHere("%s", safecmd.Chain(
 			safecmd.Require(shell.Commandf("test ! -e %s/node-id.cloned", consulDataDir), "the ID has been replaced before"),
 			shell.Commandf("mv %[1]s/node-id %[1]s/node-id.cloned", consulDataDir),

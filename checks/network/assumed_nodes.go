@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/platform"
 )
 
 // checksBetweenNodes are the checks that judge the traffic from one node to another.
@@ -21,7 +22,7 @@ func assumedNodes(scope checks.Scope) []string {
 		ranProbes := slices.ContainsFunc(scope.Vantages, func(vantage checks.Vantage) bool {
 			return strings.EqualFold(vantage.Node, node.Name)
 		})
-		if !ranProbes && soleserver.MayBe(scope, node.Name) {
+		if !ranProbes && soleserver.HasGuessedPeers(scope, node.Name) {
 			names = append(names, node.Name)
 		}
 	}
@@ -30,7 +31,7 @@ func assumedNodes(scope checks.Scope) []string {
 
 // areOtherNodesAssumed reports whether only this node ran probes, and all others come from its /etc/hosts.
 func areOtherNodesAssumed(scope checks.Scope, node string) bool {
-	return soleserver.MayBe(scope, node) && len(scope.Vantages) == 1
+	return soleserver.HasGuessedPeers(scope, node) && len(scope.Vantages) == 1
 }
 
 // explainAssumedNodes modifies the findings in place. A problem with the traffic to an assumed node then says that the
@@ -48,8 +49,10 @@ func explainAssumedNodes(scope checks.Scope, findings []checks.Finding) {
 		}
 
 		isAbout := finding.Check.Ref(finding.Target).IsAboutNode
+		silent := assumed
 		switch named := slices.IndexFunc(assumed, isAbout); {
 		case named >= 0:
+			silent = assumed[named : named+1]
 			finding.Message = checks.Textf("%s; %s was found in /etc/hosts and may not be a Carbonio node",
 				finding.Message, referToNode(scope, finding.Message.String(), assumed[named]))
 		case len(scope.Vantages) == 1:
@@ -59,9 +62,20 @@ func explainAssumedNodes(scope checks.Scope, findings []checks.Finding) {
 			continue // The problem may be between two nodes that both ran the checks.
 		}
 
-		finding.Remedy = checks.Fixf(soleserver.HowToNameRoles).
+		finding.Remedy = howToLeaveOut(scope, silent).
 			Then(checks.Fixf("The rest of this fix applies only to hosts that will run Carbonio."), finding.Remedy.Or(finding.Check.Remedy))
 	}
+}
+
+// howToLeaveOut returns the advice for a run without the hosts.
+func howToLeaveOut(scope checks.Scope, hosts []string) checks.Remedy {
+	others := slices.DeleteFunc(platform.NodeNames(scope.Topology.Nodes), func(name string) bool { return slices.Contains(hosts, name) })
+	if len(others) > 1 {
+		return checks.Fixf(`To leave %s out, list only Carbonio's nodes, as in "-i %s". If this is the only server, set `+
+			`"scenario: single-server" in the configuration (-c).`, hosts[0], strings.Join(others, ","))
+	}
+	return checks.Fixf(`To leave the other hosts out, set "scenario: single-server" in the configuration (-c). If Carbonio ` +
+		"will have several nodes, list them with -i NAME,NAME.")
 }
 
 // referToNode returns the words for a node that the message has named. They repeat its name only if the message also

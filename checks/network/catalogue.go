@@ -74,6 +74,7 @@ var mtuCheck = &checks.Check{
 	Limits: []string{
 		"The silent loss of packets larger than policy.mtu fails only if both nodes detect it. Otherwise it is a " +
 			"warning, because the other node may just have a smaller MTU, which is harmless for TCP.",
+		"If a firewall allows only Carbonio's ports, the MTU cannot be measured, and is listed as not checked.",
 	},
 }
 

@@ -31,7 +31,7 @@ type clientService struct {
 // default, but many platforms do not use them, and keep them closed on purpose.
 var clientServices = []clientService{
 	{"incoming mail", userservice.IncomingMail, platform.ComponentMTA, []int{smtpPort}},
-	{"webmail", userservice.Webmail, platform.ComponentProxy, []int{443}},
+	{"webmail", userservice.Webmail, platform.ComponentProxy, []int{httpsPort}},
 	{"submission", userservice.MailClients, platform.ComponentMTA, []int{587, 465}},
 	{"IMAP", userservice.MailClients, platform.ComponentProxy, []int{993, 143}},
 }
@@ -209,12 +209,19 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 	closed, uncertain, open := portsByAccess[firewall.Closed], portsByAccess[firewall.Uncertain], portsByAccess[firewall.Open]
 	switch {
 	case len(closed) > 0:
-		return firewallCheck.Warn(result, target,
+		finding := firewallCheck.Warn(result, target,
 			"%s on %s is blocking access to %s from all %s", program, target, listPortRanges(closed), outsiders).
 			Got("closed ports for %s", english.List(closedServices)).
 			Want("ports that are open to clients, or to the load balancer or mail gateway in front of the node").
 			WithRemedy(firewall.OpenToEveryone{Firewall: data.Firewall, Address: node.Address, Ports: closed}.Remedy()).
 			Shows(effects...)
+
+		// After the installation, the lines for the services name the ports.
+		if scope.Vantage(target).Phase == checks.Preinstall {
+			numbers := xslices.Map(closed, func(port firewall.PortRange) int { return port.First })
+			finding.Marks.SetClosedPorts(xslices.Filter(numbers, func(port int) bool { return port == smtpPort || port == httpsPort }))
+		}
+		return finding
 	case len(uncertain) > 0:
 		return firewallCheck.Skip(result, target,
 			"the %s rules for %s could not be interpreted", program, formatPortRanges(uncertain))

@@ -47,6 +47,20 @@ func (d *networkDiagnosis) describeFault(fault networkFault, edges []trafficEdge
 	return d.describeBlockedNode(node, edges)
 }
 
+// withPathEnd adds to a fault's finding where the first of its broken paths ends, if a router has replied on the way.
+func (d *networkDiagnosis) withPathEnd(finding checks.Finding, edges []trafficEdge) checks.Finding {
+	for _, edge := range edges {
+		path := d.unfinishedPaths[trafficEdge{from: edge.from, to: edge.to}]
+		if path == nil || !d.links.linkAt(edge).isDead() {
+			continue
+		}
+
+		end := checks.Textf("from %s to %s, %s", d.nodes[edge.from].Name, d.nodes[edge.to].Name, describePathEnd(*path))
+		return finding.Got("%s", checks.TextLines{finding.Evidence["seen"], end})
+	}
+	return finding
+}
+
 // checkForFailedTraffic returns the check under which a network fault is reported. It returns network.ping if the user
 // selected that check and the fault is not limited to particular ports. Otherwise it returns network.port.
 func (d *networkDiagnosis) checkForFailedTraffic(edges []trafficEdge) *checks.Check {
@@ -258,8 +272,12 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 				"or the node went down during the check",
 			node.Name)
 	case !slices.Contains(sourceNodes(edges), node.index):
+		suspect := "a firewall"
+		if len(otherNodes) == 1 && d.mayBeMisrouted(edges[0]) {
+			suspect = "a firewall or a wrong route"
+		}
 		return check.Fail(inferredFromAllNodes, d.firewallFindingTarget(node, edges),
-			"a firewall is preventing %s from reaching %s%s", others, node.Name, suffix)
+			"%s is preventing %s from reaching %s%s", suspect, others, node.Name, suffix)
 	case !slices.Contains(destinationNodes(edges), node.index):
 		return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
 			"%s cannot reach %s%s", node.Name, others, suffix)
@@ -269,6 +287,11 @@ func (d *networkDiagnosis) failBlockedNode(node *indexedNode, edges []trafficEdg
 	}
 	return check.Fail(inferredFromAllNodes, checks.ServiceTarget("connections", node.Name),
 		"connections between %s and %s fail in both directions%s", node.Name, others, suffix)
+}
+
+// mayBeMisrouted reports whether nothing gets through, and no firewall has said that it is the cause.
+func (d *networkDiagnosis) mayBeMisrouted(edge trafficEdge) bool {
+	return d.links.isDeadBothWays(edge) && d.blockerOf(edge) == blockerUnknown
 }
 
 // firewallFindingTarget returns the name under which a problem with a node's firewall is reported. If the firewall
@@ -314,6 +337,8 @@ func (d *networkDiagnosis) formatBlockedTraffic(edges []trafficEdge) checks.Text
 	switch {
 	case passed == 0:
 		return checks.Textf("all traffic blocked")
+	case len(failed.ports()) == 0:
+		return checks.Textf("no reply to ping")
 	case len(passed.ports()) < len(failed.ports()):
 		return checks.Textf("access only to %s\nno access to %s", passed.String(), failed.String())
 	}

@@ -22,6 +22,8 @@ type networkDiagnosis struct {
 	partitionOf []int
 	// lossyLinkCount is the number of links that lost some pings but not all.
 	lossyLinkCount int
+	// unfinishedPaths holds the traces between two nodes that end at a router.
+	unfinishedPaths map[trafficEdge]*checks.Path
 
 	causes []*rootCause
 	// lossCauseByNode maps the index of a node that loses packets to the root cause that reports the loss.
@@ -53,6 +55,7 @@ type linkFailureCause struct {
 func diagnose(index *platformIndex, observations checks.Observations) *networkDiagnosis {
 	d := &networkDiagnosis{
 		platformIndex:      index,
+		unfinishedPaths:    map[trafficEdge]*checks.Path{},
 		impostorMACs:       map[int]string{},
 		lossCauseByNode:    map[int]*rootCause{},
 		addressCauseByNode: map[int]*rootCause{},
@@ -96,7 +99,7 @@ func (d *networkDiagnosis) addFault(fault networkFault, edges []trafficEdge) {
 	}
 
 	if len(edges) > 0 {
-		cause.finding = d.describeFault(fault, edges)
+		cause.finding = d.withPathEnd(d.describeFault(fault, edges), edges)
 		cause.finding = d.withLocalCause(cause, edges)
 		d.addCause(cause, edges)
 	}
@@ -141,6 +144,11 @@ func (d *networkDiagnosis) buildLinkMatrices(observations checks.Observations) (
 			continue
 		}
 		d.mergeLink(from, to, result.Target.Address, linkFromPings(data, from, to))
+		if data.Path != nil && !data.Path.Reached {
+			if last := lastHop(*data.Path).Address; last.IsValid() && last != from.Address {
+				d.unfinishedPaths[trafficEdge{from: from.index, to: to.index}] = data.Path
+			}
+		}
 		if data.MTU != nil {
 			loss := d.largePacketLosses[trafficEdge{from: from.index, to: to.index}]
 			isLost := loss != nil && !loss.isDueToDestinationMTU()
@@ -151,19 +159,38 @@ func (d *networkDiagnosis) buildLinkMatrices(observations checks.Observations) (
 		}
 	}
 
+	findsNoNeighbour := map[trafficEdge]bool{}
 	for result := range portsProbe.Results(observations) {
 		if from, to := d.nodesByName[result.Vantage], d.nodesByName[result.Target.Node]; from != nil && to != nil {
 			d.mergeLink(from, to, result.Target.Address, linkFromPorts(d.portResultsFor(result), from, to))
+			if d.hasUnansweredARP(result) {
+				findsNoNeighbour[trafficEdge{from: from.index, to: to.index}] = true
+			}
 		}
 	}
 
-	for _, link := range d.links.allLinks() {
+	for edge, link := range d.links.allLinks() {
+		// The other node's packets arrive, so it is there. The sender must be looking for it on the wrong interface.
+		if findsNoNeighbour[edge] && link.isDead() && d.links.linkAt(edge.reversed()).repliesLost {
+			link.blocker = blockerSenderRoute
+		}
+
 		link.ignoreAmbiguousUDPRefusals()
 		if link.failed.overlaps(trafficAllPingsAnswered) {
 			d.lossyLinkCount++
 		}
 	}
 	return largePacketLinks
+}
+
+// hasUnansweredARP reports whether the probing node's own kernel has found nobody with the other node's address.
+func (d *networkDiagnosis) hasUnansweredARP(result portsProbeResult) bool {
+	for _, port := range d.portResultsFor(result) {
+		if port.hasNoRoute() && d.interfacesByNode[result.Vantage].hasAddress(port.By) {
+			return true
+		}
+	}
+	return false
 }
 
 // mergeLink adds probe results to the link between two nodes. It ignores results with failures if the probe did not use

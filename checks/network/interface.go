@@ -167,7 +167,7 @@ func privateAddressRemedy(scope checks.Scope, node string) checks.Remedy {
 	if areOtherNodesAssumed(scope, node) {
 		return checks.Fixf("Keep the address for now. Only a platform of several nodes should use private addresses, and " +
 			"the other nodes are only assumed, because /etc/hosts lists them.").
-			Then(checks.Fixf(soleserver.HowToNameRoles))
+			Then(soleserver.HowToNameRoles(scope))
 	}
 
 	return checks.Fixf("Assign the internal interface an address in 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16, "+

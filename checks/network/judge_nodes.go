@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -27,6 +28,12 @@ type measuredPeer struct {
 func (p measuredPeer) Node() string { return p.Target.Node }
 
 func (p measuredPeer) lifeSigns() lifeSigns { return p.from.lifeSignsOf(p.Target.Node) }
+
+// mayFilterTestPackets reports whether the peer responds on a port, but not to ping. A firewall may rightly allow only
+// Carbonio's ports, so what cannot be measured then is no reason for doubt.
+func (p measuredPeer) mayFilterTestPackets() bool {
+	return p.ProbeError() == checks.ProbeError{} && !p.answeredPing() && p.lifeSigns().hasRespondingPort()
+}
 
 // hasNoRoute reports whether the probing node's own kernel found no route to the peer.
 func (p measuredPeer) hasNoRoute() bool {
@@ -309,6 +316,9 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 			WithRemedy(unreachableNodeRemedy(p.name, address))
 		finding = headline.MarkSilentNode(fault.Silent.On(p.name).Mark(finding))
 		finding = withRetirementHint(finding, p.from.nodeNamed(p.name).Node)
+		if p.from.Phase == checks.Preinstall {
+			finding = finding.CausedBy(fault.DisputedAddress.On(p.name).Ref())
+		}
 	}
 
 	if p.Path != nil {
@@ -334,13 +344,13 @@ func (p measuredPeer) judgePath() checks.Finding {
 			WithRemedy(tracePathRemedy(p.Target.Address))
 	case p.answeredPing():
 		finding = tracePathCheck.Pass(p, p.name, "%s responds to ping, but only the first part of the path (%s) could be traced", p.name, hops)
-	case !p.wasPinged() && path.Stop == traceStopNoReply:
-		finding = tracePathCheck.Unknown(p, p.name,
-			"%s does not respond to traceroute, and the current user is not allowed to ping", p.name)
 	case p.lifeSigns().hasRespondingPort():
 		return tracePathCheck.Skip(p, p.name,
 			"%s responds on %s but not to traceroute, so its path cannot be traced to the end",
 			p.name, p.lifeSigns().respondingPort)
+	case !p.wasPinged() && path.Stop == traceStopNoReply:
+		finding = tracePathCheck.Unknown(p, p.name,
+			"%s does not respond to traceroute, and the current user is not allowed to ping", p.name)
 	default:
 		finding = tracePathCheck.Fail(p, p.name, "%s is unreachable, and %s", p.name, describePathEnd(path)).
 			WithRemedy(tracePathRemedy(p.Target.Address))
@@ -356,6 +366,11 @@ func (p measuredPeer) judgeMTU() checks.Finding {
 	want := checks.Textf("%d bytes (%s)", minBytes, minMTUSetting.Key)
 
 	switch {
+	case mtu == nil && p.mayFilterTestPackets():
+		finding := mtuCheck.Skip(p, p.name, "%s responds on its ports, but not to the packets that measure the MTU", p.name)
+		finding.Marks.SetOmission(mark.Omission{Name: "the MTU", Reason: "ping and traceroute got no reply"})
+		return finding
+
 	case mtu == nil && (p.MTUError != nil || !p.wasPinged()):
 		return p.missingMeasurementFinding(mtuCheck, p.MTUError, p.PingError)
 

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -31,6 +32,8 @@ type probedPort struct {
 	// triedAddress is the address at which the other node was probed.
 	triedAddress string
 	nodeIsAlive  bool
+	// mayLackRole is set if the probe has tried all ports that it knew of, but the other node may have found more roles on itself.
+	mayLackRole bool
 }
 
 // judgePorts adds a finding to the report for every port that the probing node must reach on one other node. It works
@@ -67,6 +70,7 @@ func (v *probingNode) judgePorts(result portsProbeResult) {
 			target:       checks.PortRef(to.Name, port.number, port.protocol).Target(),
 			triedAddress: result.Target.Address,
 			nodeIsAlive:  nodeIsAlive,
+			mayLackRole:  v.scope.Topology.HostList != nil && result.Proof().IsComplete(),
 		}
 
 		traffic := port.asTrafficSet()
@@ -128,6 +132,10 @@ func (p probedPort) judgePort(hasData bool) checks.Finding {
 		return portCheck.Skip(p.basis, p.target, "the address of %s is unknown", p.to.Name)
 	case !hasData:
 		return nameUnresponsiveNode(portCheck.UnknownFromProbe(p.basis, p.target), p.to.Name).CausedBy(checks.PingRef(p.to.Name))
+	case p.portResult == nil && p.mayLackRole:
+		finding := portCheck.Skip(p.basis, p.target, "%s (%s) was not tested, because only an inventory names that role", p.target, p.spec.Purpose)
+		finding.Marks.SetOmission(mark.Omission{Name: "some ports between the nodes", Reason: "their roles could not be discovered"})
+		return finding
 	case p.portResult == nil:
 		return portCheck.Unknown(p.basis, p.target, "%s (%s) was not tested", p.target, p.spec.Purpose)
 	case p.ProbeError != checks.ProbeError{}:

@@ -45,7 +45,7 @@ func (v *probingNode) groupBlockedServices(observations checks.Observations, out
 		group = group.WithRemedy(outageOfHostRemedy)
 	}
 	if group.Status == checks.Warn && soleserver.MayBe(v.scope, v.Node) {
-		group = soleserver.WithHowToNameRoles(group)
+		group = soleserver.WithHowToNameRoles(v.scope, group)
 	}
 	for _, member := range wayOut.blocked {
 		*member = member.InGroup(group)
@@ -75,8 +75,9 @@ func (v *probingNode) examineWayOut(attempts outboundAttempts, outbound []checks
 		}
 	}
 
-	// Many providers block port 25 alone. That is a fault of its own, unless nothing else gets out either.
-	if wayOut.reachesWeb {
+	// Many providers block port 25 alone. That is a fault of its own, unless nothing else gets out either. It is also one
+	// beside mere warnings about the web, as at a site with a proxy, because its fix is then the only one that is needed.
+	if wayOut.reachesWeb || !slices.ContainsFunc(wayOut.blockedWebServers(), isFailure) {
 		wayOut.blocked = wayOut.blockedWebServers()
 	}
 	return wayOut
@@ -87,6 +88,8 @@ func (v *probingNode) examineWayOut(attempts outboundAttempts, outbound []checks
 func (d outboundData) looksBlocked() bool {
 	return slices.Contains([]peer.ContactState{peer.NoResponse, peer.Rejected, peer.Refused, peer.Unreachable}, d.State)
 }
+
+func isFailure(finding *checks.Finding) bool { return finding.Status == checks.Fail }
 
 func isAboutSMTP(finding *checks.Finding) bool {
 	return fault.RefOf(finding) == checks.OutboundSMTPRef()
@@ -111,7 +114,7 @@ func (w blockedWayOut) blocksSMTP() bool { return slices.ContainsFunc(w.blocked,
 // describe returns the group finding. It is a failure if one of its members is.
 func (w blockedWayOut) describe(node string) checks.Finding {
 	report := outboundCheck.Warn
-	if slices.ContainsFunc(w.blocked, func(finding *checks.Finding) bool { return finding.Status == checks.Fail }) {
+	if slices.ContainsFunc(w.blocked, isFailure) {
 		report = outboundCheck.Fail
 	}
 

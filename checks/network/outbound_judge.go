@@ -33,6 +33,9 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 
 	var findings []checks.Finding
 	for _, service := range requiredOutboundServices(scope, vantage) {
+		mayBeUnneeded := service.Edition != checks.EditionUnknown && isEditionOpen(scope, vantage)
+		service.Optional = service.Optional || mayBeUnneeded
+
 		result, wasProbed := results[service.String()]
 		switch {
 		case isReplacedByRelay(scope, service):
@@ -44,16 +47,13 @@ func judgeOutboundServices(scope checks.Scope, vantage checks.Vantage, observati
 				"it was not tried when the observations were made"))
 			continue
 		case mayNeed(scope, vantage.Node, service):
-			findings = append(findings, judgeServiceOfUnknownRoles(result, service))
+			findings = append(findings, judgeServiceOfUnknownRoles(scope, result, service))
 			continue
 		case !wasProbed:
 			findings = append(findings, outboundCheck.Unknown(checks.Unobserved(vantage.Node), service.String(),
 				"%s was not tested from this node", service.describe()))
 			continue
 		}
-
-		mayBeUnneeded := service.Edition != checks.EditionUnknown && isEditionOpen(scope, vantage)
-		service.Optional = service.Optional || mayBeUnneeded
 
 		// A package mirror may also be listed in the setting policy.outbound.
 		// The loop reports each host and port only once.
@@ -87,8 +87,7 @@ func isEditionOpen(scope checks.Scope, vantage checks.Vantage) bool {
 
 // judgeServiceOfUnknownRoles judges a service that the node may not need.
 // The result is never worse than a warning, and a service that could not be tried is skipped.
-func judgeServiceOfUnknownRoles(result checks.LocalResult[outboundData], service Outbound) checks.Finding {
-	service.Optional = true
+func judgeServiceOfUnknownRoles(scope checks.Scope, result checks.LocalResult[outboundData], service Outbound) checks.Finding {
 	finding := judgeServiceOrMirrors(result, service)[0]
 	data, _ := result.Data()
 
@@ -101,7 +100,7 @@ func judgeServiceOfUnknownRoles(result checks.LocalResult[outboundData], service
 	case finding.Status == checks.Unknown:
 		return outboundCheck.Skip(checks.Unobserved(result.Vantage), service.String(), "%s", finding.Message)
 	}
-	return soleserver.AsWarning(finding)
+	return soleserver.AsWarning(scope, finding, service.Components...)
 }
 
 // judgeServiceOrMirrors judges an outside service, or the mirrors that the node uses in its place.

@@ -17,6 +17,7 @@ import (
 
 const (
 	smtpPort          = 25
+	httpsPort         = 443
 	licenseServerHost = "api.zextras.io"
 )
 

@@ -16,6 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/mailsetup"
 	"carbonio-check/platform"
 )
@@ -241,4 +242,20 @@ func TestServiceThatUnknownRolesLeftOutIsSkipped(t *testing.T) {
 	require.Contains(t, checkstest.RenderFindings(judgeOutboundServices(scope, scope.Self(), observations)), "unknown"+smtp)
 	checks.ScenarioSetting.Set(scope.Settings, "single-server")
 	require.Contains(t, checkstest.RenderFindings(judgeOutboundServices(scope, scope.Self(), observations)), "skip"+smtp)
+}
+
+// At a site with a proxy, the key servers only warn, so the fix for port 25 is the only one that is needed.
+func TestBlockedPort25StandsApartFromWarnings(t *testing.T) {
+	basis := checks.Inferred("a")
+	findings := []checks.Finding{outboundCheck.Fail(basis, checks.OutboundSMTPRef().Target(), "blocked")}
+	attempts := outboundAttempts{findings[0].Target: {Contact: peer.Contact{State: peer.NoResponse}}}
+	for _, server := range keyServers {
+		findings = append(findings, outboundCheck.Warn(basis, server, "only through the proxy"))
+		attempts[server] = outboundData{Proxy: "proxy:3128", IsOnlyForApt: true}
+	}
+
+	node := probingNode{networkDiagnosis: &networkDiagnosis{platformIndex: &platformIndex{}}}
+	wayOut := node.examineWayOut(attempts, findings)
+	require.Len(t, wayOut.blocked, len(keyServers))
+	require.False(t, wayOut.blocksSMTP())
 }

@@ -15,9 +15,9 @@ var showNetworkCommands = shell.Commandf("ip -br addr\nip route\nnft list rulese
 
 // allowPingRemedy returns the remedy for a node that ignores pings. It does not name that node.
 func allowPingRemedy() checks.Remedy {
-	return checks.Fixf("If your security policy allows it, enable ping replies on the node and allow ICMP in its " +
-		"firewall. Path MTU discovery also needs ICMP.").
-		RunHere("sysctl -w net.ipv4.icmp_echo_ignore_all=0")
+	return checks.Fixf("If your security policy allows it, allow ICMP in the node's firewall and in the provider's, " +
+		"because path MTU discovery needs it. If this command prints 1, the node itself ignores pings.").
+		InspectHere("sysctl -n net.ipv4.icmp_echo_ignore_all")
 }
 
 // unreachableNodeRemedy returns commands that show the node's addresses and routes, and the path to it.
@@ -148,8 +148,12 @@ func (d *networkDiagnosis) deadLinkRemedy(edge trafficEdge) checks.Remedy {
 	from, to := d.nodes[edge.from], d.nodes[edge.to]
 	_, blockerIsKnown := d.links.blockingNode(edge)
 	if blockerIsKnown && from.Address.IsValid() {
-		return checks.Fixf("Find the firewall rule that blocks %s, and delete it.", from.Address).
+		remedy := checks.Fixf("Find the firewall rule that blocks %s, and delete it.", from.Address).
 			DoOn(to.Name, firewall.ShowRules{})
+		if d.mayBeMisrouted(edge) && to.Address.IsValid() {
+			remedy = remedy.Then(checks.Fixf("If there is none, check the sender's route.").InspectOn(from.Name, "ip route get %s", to.Address))
+		}
+		return remedy
 	}
 	return checks.Fixf("Check the addresses, routes and firewall rules of both nodes.").
 		InspectOn(to.Name, "%s", showNetworkCommands).

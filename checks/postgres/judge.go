@@ -47,9 +47,6 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 		}
 
 		findings = append(findings, state.judgeLogins(vantage.Node, observations)...)
-		if isPatroniCluster(scope) && len(expectedHAProxyPorts(scope, vantage.Node)) == 0 {
-			findings = append(findings, skippedHAProxyFinding(scope, vantage.Node))
-		}
 	}
 
 	for result := range serverProbe.Results(observations) {
@@ -71,6 +68,8 @@ func judgePostgres(scope checks.Scope, observations checks.Observations) ([]chec
 			}
 		}
 	}
+	findings = append(findings, skipUnjudgedHAProxies(scope, findings)...)
+
 	instances.addErrorLines(findings)
 	standbyPort.Verify(observations, findings, clusters)
 	forwarding.Verify(scope, observations, findings, clusters)

@@ -40,13 +40,26 @@ func (b haproxyBackendNode) lacksHealthCheck() bool { return b.Status == "no che
 // receivesTraffic reports whether HAProxy forwards connections to the server.
 func (b haproxyBackendNode) receivesTraffic() bool { return b.isUp() || b.lacksHealthCheck() }
 
-// skippedHAProxyFinding returns the finding for a node of a clustered platform that is not expected to run HAProxy.
-func skippedHAProxyFinding(scope checks.Scope, vantage string) checks.Finding {
-	unobserved := checks.Unobserved(vantage)
-	if !knowsAllDatabaseNodes(scope) {
-		return haproxyCheck.Skip(unobserved, "", "an inventory is needed to determine which nodes should run HAProxy")
+// skipUnjudgedHAProxies returns a finding for each node that has none about HAProxy, and is not known to need it.
+// In a list of names, that includes a node which has discovered other database nodes than the rest.
+func skipUnjudgedHAProxies(scope checks.Scope, findings []checks.Finding) []checks.Finding {
+	isJudged := map[string]bool{}
+	for _, finding := range findings {
+		isJudged[finding.Vantage] = isJudged[finding.Vantage] || finding.Check == haproxyCheck
 	}
-	return haproxyCheck.Skip(unobserved, "", "LDAP servers do not run HAProxy because they use port 389 themselves")
+
+	var skipped []checks.Finding
+	for _, vantage := range scope.Vantages {
+		unobserved := checks.Unobserved(vantage.Node)
+		switch {
+		case isJudged[vantage.Node]:
+		case knowsAllDatabaseNodes(scope) && len(expectedHAProxyPorts(scope, vantage.Node)) == 0:
+			skipped = append(skipped, haproxyCheck.Skip(unobserved, "", "LDAP servers do not run HAProxy because they use port 389 themselves"))
+		case !knowsAllDatabaseNodes(scope), scope.Topology.HostList != nil:
+			skipped = append(skipped, haproxyCheck.Skip(unobserved, "", "an inventory is needed to determine which nodes should run HAProxy"))
+		}
+	}
+	return skipped
 }
 
 // judgeHAProxyPort checks that HAProxy listens on one port and forwards it to the right servers.

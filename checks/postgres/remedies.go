@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 )
@@ -178,6 +179,8 @@ func upgradePostgresRemedy(member clusterMember) checks.Remedy {
 // The lines have the same form as in Carbonio's Ansible playbook. The argument anchor is an existing server, below
 // whose line they are inserted. The result is refused if Patroni lists no address for a missing node.
 func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor haproxyBackendNode) checks.Remedy {
+	const serverOptions = ":5432 maxconn 500 check port 8008"
+
 	// A slash would end the address of the sed command.
 	if strings.Contains(anchor.Name, "/") {
 		return nil
@@ -185,15 +188,26 @@ func (c clusterState) addHAProxyServersRemedy(missingNodes []string, anchor hapr
 	leader, _ := c.soleLeader()
 
 	commands := []shell.Command{shell.Commandf(`cat %s > "$new"`, cluster.HAProxyConfigPath)}
+	var edits []checks.Edit
 	for _, node := range missingNodes {
 		target := patroniTarget{Node: node, Address: c.scope.Node(node).AddressWithPort(patroniPort)}
+		host := leader.findListedMember(target).Host
+		edits = append(edits, checks.Edit{
+			Path:   cluster.HAProxyConfigPath,
+			New:    "server " + node + " " + host + serverOptions,
+			Remark: "this goes below the line for " + anchor.Name,
+		})
 		commands = append(commands, safecmd.Unless(
 			shell.Commandf(`grep -q '^\s*server\s\+%s\s' "$new"`, node),
-			shell.Commandf(`sed -i '/^\s*server\s\+%s\s/a\    server %s %s:5432 maxconn 500 check port 8008' "$new"`,
-				anchor.Name, node, leader.findListedMember(target).Host)))
+			shell.Commandf(`sed -i '/^\s*server\s\+%s\s/a\    server %s %s`+serverOptions+`' "$new"`, anchor.Name, node, host)))
 	}
 	commands = append(commands, shell.Commandf(`haproxy -c -f "$new"`))
-	edit := safecmd.Chain(safecmd.Replace(cluster.HAProxyConfigPath, commands...), shell.Commandf("systemctl reload haproxy"))
+	replace := safecmd.Replace(cluster.HAProxyConfigPath, commands...).ByHand(
+		safecmd.Backup(cluster.HAProxyConfigPath),
+		fixtext.Editing(edits...),
+		shell.Commandf("haproxy -c -f %s", cluster.HAProxyConfigPath),
+	)
+	edit := safecmd.Chain(replace, shell.Commandf("systemctl reload haproxy"))
 
 	return checks.Fixf("Add %s to HAProxy's database servers, validate the configuration, and reload HAProxy.", missingNodes).
 		Do(managed.Edit(edit, cluster.HAProxyConfigPath))

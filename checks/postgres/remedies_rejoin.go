@@ -53,9 +53,10 @@ func (c clusterState) startPatroniRemedy(summary checks.Remedy, node string, sta
 			"before you start Patroni, because Patroni discards commits that the leader lacks.", c.leaderDataDir())
 	}
 
-	isReplica := safecmd.Require(shell.Commandf("test -e %s/standby.signal", c.leaderDataDir()), "this node was not a replica")
-	return summary.RunOn(node, "%s &&\n%s", isReplica, start).
-		Then(checks.Fixf("The command above starts Patroni only on a replica. On a former leader, back up %s before you start "+
+	isReplica := safecmd.Require(shell.Commandf("test -e %s/standby.signal", c.leaderDataDir()), "this node was not a replica").
+		ByHand(safecmd.StopIf("the node lacks the file %s/standby.signal, which marks a replica", c.leaderDataDir()))
+	return summary.RunOn(node, "%s", shell.Join(" &&\n", isReplica, start)).
+		Then(checks.Fixf("The command above is only for a replica. On a former leader, back up %s before you start "+
 			"Patroni manually, because Patroni discards the commits that the new leader lacks.", c.leaderDataDir()))
 }
 
@@ -117,7 +118,8 @@ func (c clusterState) refusedLoginRemedy(replica clusterMember) (checks.Remedy, 
 // Patroni rewrites the failover history only if it is missing, so the old one would keep naming the replica as the origin
 // of the timeline. Its deletion is a comment, because the history is the only evidence of the fork.
 func reconcileForkRemedy(leader, replica clusterMember) checks.Remedy {
-	dump := fix.AsUser(postgresUser, `pg_dumpall > "$(mktemp ~/postgres-XXXXXX.sql)"`)
+	dump := fix.AsUser(postgresUser, `pg_dumpall > "$(mktemp ~/postgres-XXXXXX.sql)"`).
+		ByHand(shell.Commandf("(umask 077; %s)", fix.AsUser(postgresUser, "pg_dumpall > ~/postgres-$(date +%%s).sql")))
 	deleteHistory := shell.Commandf(
 		`CONSUL_HTTP_TOKEN=$(awk '$1 == "token:" {print $2}' %s | tr -d '"') consul kv delete service/%s/history`,
 		patroniConfigPath, replica.clusterName())

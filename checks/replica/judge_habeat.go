@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/amount"
@@ -217,8 +218,9 @@ func judgeInvalidWatchedHostname(scope checks.Scope, result habeatResult, watche
 	fullName := mailstores[i].Name
 	setName := safecmd.Edit(configPath,
 		`sed -E -i --follow-symlinks 's/(appserver_vmname: *"?)%s([" ]|$)/\1%s\2/' %s`, watched, fullName, configPath)
+	edit := checks.Edit{Path: configPath, Old: "appserver_vmname: " + watched, New: "appserver_vmname: " + fullName}
 	remedy := checks.Fixf("Set the fully qualified name of the mailstore in habeat's configuration.").
-		Do(managed.Edit(setName, configPath))
+		Do(managed.Edit(fixtext.AsEdits(setName, edit), configPath))
 	return finding.
 		Want("appserver_vmname: %s", fullName).
 		WithRemedy(remedy)

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -47,19 +48,25 @@ func (s substitution) Command() shell.Command {
 	if s.pattern == "" {
 		return shell.Refused
 	}
-	return sedCommand(s.path, s.sedScript())
+	return fixtext.AsEdits(sedCommand(s.path, s.sedScript()), s.recordedEdits()...)
 }
 
 func (s substitution) sedScript() string {
 	return "s%" + escapeSedDelimiter(s.pattern) + "%" + escapeSedDelimiter(s.replacement) + "%"
 }
 
-// edits returns the recorded lines that the substitution changes.
+// edits returns the recorded lines that the substitution changes, or else a remark.
 func (s substitution) edits() []checks.Edit {
-	unknownLines := []checks.Edit{{Path: s.path, Remark: "the lines are not shown, because they may have a password"}}
+	if edits := s.recordedEdits(); len(edits) > 0 {
+		return edits
+	}
+	return []checks.Edit{{Path: s.path, Remark: "the lines are not shown, because they may have a password"}}
+}
+
+func (s substitution) recordedEdits() []checks.Edit {
 	matcher, err := regexp.Compile(s.pattern)
 	if err != nil {
-		return unknownLines
+		return nil
 	}
 	template := groupReferencePattern.ReplaceAllString(s.replacement, `$${$1}`)
 
@@ -69,10 +76,6 @@ func (s substitution) edits() []checks.Edit {
 			changed := line[:match[0]] + string(matcher.ExpandString(nil, template, line, match)) + line[match[1]:]
 			edits = append(edits, checks.Edit{Path: s.path, Old: strings.TrimSpace(line), New: strings.TrimSpace(changed)})
 		}
-	}
-
-	if len(edits) == 0 {
-		return unknownLines
 	}
 	return edits
 }
@@ -112,7 +115,7 @@ func sedCommand(file, script string) shell.Command {
 		safecmd.Unless(shell.Commandf(`sed -E "$script" %s | cmp -s - %[1]s`, file),
 			safecmd.Backup(file),
 			shell.Commandf(`sed -E -i --follow-symlinks "$script" %s`, file)),
-	)
+	).ByHand(safecmd.Edit(file, "sed -E -i --follow-symlinks %s %s", shell.Quote(script), file))
 }
 
 // textPattern returns a pattern that matches recorded text in its file.
@@ -351,7 +354,8 @@ func (a commentOutStrayLines) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
 func (a commentOutStrayLines) Command() shell.Command {
-	return sedCommand(a.path, `/^\s*(deb(-src)?\s+[^# ]|#|$)/! s/^/# /`)
+	return fixtext.AsEdits(sedCommand(a.path, `/^\s*(deb(-src)?\s+[^# ]|#|$)/! s/^/# /`),
+		checks.Edit{Path: a.path, Remark: "put # before each line that is no deb or deb-src entry"})
 }
 
 // commentOutRepetitions turns all occurrences of a line in a .list file but one into comments.
@@ -365,7 +369,8 @@ func (a commentOutRepetitions) Command() shell.Command {
 	if !isWritable(a.raw) {
 		return shell.Refused
 	}
-	return sedCommand(a.path, a.sedScript())
+	return fixtext.AsEdits(sedCommand(a.path, a.sedScript()),
+		checks.Edit{Path: a.path, Old: a.raw, New: "# " + a.raw, Remark: "keep the first of these lines as it is"})
 }
 
 func (a commentOutRepetitions) sedScript() string {
@@ -411,7 +416,8 @@ func (a disableFile) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
 func (a disableFile) Command() shell.Command {
-	return safecmd.Wrap(shell.Commandf("test ! -e %s || mv --backup=numbered %[1]s %[2]s", a.path, a.path+".disabled"))
+	move := shell.Commandf("mv --backup=numbered %s %s", a.path, a.path+".disabled")
+	return safecmd.Wrap(shell.Commandf("test ! -e %s || %s", a.path, move)).ByHand(move)
 }
 
 // setDNFOption saves an option in the section of a repository.

@@ -101,7 +101,24 @@ func (a installKey) Command() shell.Command {
 		shell.Commandf(`gpg --show-keys "$key"`),
 		safecmd.Require(hasOnlyVendorsKey, "the download or the keyring has another key"),
 		write,
-	)
+	).ByHand(a.stepsByHand(download)...)
+}
+
+// stepsByHand needs no comparison, because gpg exports only the key that has the vendor's fingerprint.
+func (a installKey) stepsByHand(download string) []shell.Command {
+	export := shell.Commandf("--export")
+	if path.Ext(a.path) == ".asc" {
+		export = shell.Commandf("--armor --export")
+	}
+
+	// gpg writes no file if it lacks the key, so install then fails.
+	exported := shell.Commandf("~/carbonio-check-%s.key", strings.ToLower(a.vendor.name))
+	return []shell.Command{
+		shell.Commandf("/usr/lib/apt/apt-helper download-file %s %s", a.vendor.keyURL, download),
+		shell.Commandf("gpg --import %s", download),
+		shell.Commandf("gpg --yes -o %s %s %s", exported, export, a.vendor.fingerprint),
+		shell.Commandf("install -D -m 644 --backup=numbered %s %s", exported, a.path),
+	}
 }
 
 // converter returns the filter that turns the download into the format of the keyring.
@@ -151,7 +168,7 @@ func (a installKey) Automation() checks.Automation {
 			"changed_when": checks.TaskExpression("signing_key.stdout is search('(?m)^changed: ')"),
 		},
 	}
-	remark := "gets the signing key of " + a.vendor.name + ", if the download has the fingerprint " + a.vendor.fingerprint
+	remark := "the " + a.vendor.name + " signing key is downloaded to this file, and must have the fingerprint " + a.vendor.fingerprint
 	return checks.Automation{Tasks: []checks.Task{task}, Edits: []checks.Edit{{Path: a.path, Remark: remark}}}
 }
 
@@ -163,7 +180,8 @@ func (a copyKey) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
 func (a copyKey) Command() shell.Command {
-	return shell.Commandf("{ test -e %s || install -m 644 %s %[1]s; }", a.path, a.source)
+	return shell.Commandf("{ test -e %s || install -m 644 %s %[1]s; }", a.path, a.source).
+		ByHand(shell.Commandf("install -m 644 --backup=numbered %s %s", a.source, a.path))
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -181,7 +199,7 @@ func (a copyKey) Automation() checks.Automation {
 	}
 	return checks.Automation{
 		Tasks:    []checks.Task{task},
-		Edits:    []checks.Edit{{Path: a.path, Remark: "becomes a copy of " + a.source}},
+		Edits:    []checks.Edit{{Path: a.path, Remark: "this file is created as a copy of " + a.source}},
 		DoneTest: shell.Commandf("test -e %s", a.path),
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
@@ -201,7 +203,7 @@ func expectedNodeNames(scope checks.Scope) (names []string, unreachableRefs []ch
 	for _, node := range scope.Topology.Nodes {
 		if len(node.Components) > 0 && !slices.Contains(vantages, node.Name) && !pernode.IsExcluded(scope, node.Name) {
 			names = append(names, node.Name)
-			unreachableRefs = append(unreachableRefs, address.SSH(node.Name))
+			unreachableRefs = append(unreachableRefs, address.SSH(node.Name), checks.HostsEntryRef(node.Name), fault.Ref(checkid.ControlSSH, node.Name))
 		}
 	}
 	return names, unreachableRefs

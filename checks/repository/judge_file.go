@@ -75,8 +75,9 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 
 // unreadableFileRemedy returns the remedy for a source file that is no regular file, such as a directory.
 func (n nodeSources) unreadableFileRemedy(file string) checks.Remedy {
+	move := shell.Commandf("mv --backup=numbered %s %s", file, file+".disabled")
 	remedy := checks.Fixf("Rename %s if it is not a regular file.", file).
-		RunHere("%s", safecmd.Wrap(shell.Commandf("test -f %s || mv --backup=numbered %[1]s %[2]s", file, file+".disabled")))
+		RunHere("%s", safecmd.Wrap(shell.Commandf("test -f %s || %s", file, move)).ByHand(safecmd.StopIf("it is one by now"), move))
 
 	if len(n.carbonioEntries) == 0 && n.isSupportedRelease() {
 		remedy = remedy.Then(n.restoreCarbonioRemedy(file))

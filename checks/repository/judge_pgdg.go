@@ -53,6 +53,10 @@ func (n nodeSources) judgeMissingPGDG() checks.Finding {
 		return pgdgCheck.Unknown(n, pgdgTarget, "no PostgreSQL repository was found, but %s", n.incompleteReason)
 	}
 
+	if n.isOneOfListed {
+		return pgdgCheck.Skip(n, pgdgTarget, "only some roles need PostgreSQL's repository, and the roles are unknown")
+	}
+
 	server := "download.postgresql.org"
 	if n.usesApt {
 		server = "apt.postgresql.org"

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -17,6 +18,8 @@ type nodeSources struct {
 	sourcesData
 	packageSystem
 	node checks.Vantage
+	// isOneOfListed is set if a list of names leaves the node's roles open.
+	isOneOfListed bool
 
 	// entries holds the entries of all recorded files that the node's package manager reads.
 	entries []repoEntry
@@ -42,6 +45,7 @@ func newNodeSources(result checks.LocalResult[sourcesData], scope checks.Scope) 
 	node := scope.Vantage(result.Vantage)
 	data, _ := result.Data()
 	n := nodeSources{LocalResult: result, sourcesData: data, packageSystem: packageSystemFor(node), node: node}
+	n.isOneOfListed = soleserver.IsOneOfListed(scope, result.Vantage)
 
 	files := xslices.Filter(data.Files, func(file sourceFile) bool { return n.readsFile(file.Path) })
 	n.incompleteReason = n.incompleteEntriesReason(files)

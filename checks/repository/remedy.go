@@ -57,7 +57,7 @@ func (s packageSystem) withRefresh(remedy checks.Remedy) checks.Remedy {
 
 	refresh := checks.Fixf("Then refresh the package lists.")
 	if s.usesApt {
-		return remedy.Then(refresh.RunHere("apt update").Repeatable())
+		return remedy.Then(refresh.RunHere(safecmd.RefreshAptLists).Repeatable())
 	}
 	return remedy.Then(refresh.RunHere("dnf makecache").Repeatable())
 }
@@ -89,6 +89,9 @@ func (n nodeSources) withRecordedText(action checks.AutomatableAction) checks.Au
 func (n nodeSources) propose(sentence checks.Remedy, action checks.Action) checks.Remedy {
 	if n.editsForeignEntry(action) {
 		return foreignEntryAdvice(sentence)
+	}
+	if automatable, mayHaveEdits := action.(checks.AutomatableAction); mayHaveEdits {
+		action = n.withRecordedText(automatable)
 	}
 	return n.withRefresh(sentence.Do(action).Or(sentence))
 }

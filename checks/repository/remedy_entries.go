@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
@@ -37,6 +38,10 @@ func (a addRepository) Writes() []string { return append(a.key.Writes(), a.path)
 
 // Command implements [checks.Action].
 func (a addRepository) Command() shell.Command {
+	return a.guardedCommand().ByHand(a.key.Command(), fixtext.Editing(fixtext.Additions(a.path, a.lines...)...))
+}
+
+func (a addRepository) guardedCommand() shell.Command {
 	if a.appends {
 		return safecmd.Chain(
 			safecmd.Require(shell.Commandf("! grep -qxF %s %s", a.lines[0], a.path), "%s already has the entry", a.path),

@@ -233,6 +233,13 @@ func TestFaults(t *testing.T) {
 					"<Error><Code>InvalidArgument</Code><Message>S3 API Requests must be made to API port.</Message></Error>")
 			},
 		}},
+		"console-port-forbids": {options: fakes3.Options{
+			TLS: true,
+			Intercept: func(w http.ResponseWriter, _ *http.Request) bool {
+				return writeResponse(w, 403,
+					"<Error><Code>AccessDenied</Code><Message>S3 API Request made to Console port. S3 Requests should be sent to API port.</Message></Error>")
+			},
+		}},
 		"not-found-page": {options: fakes3.Options{
 			TLS: true,
 			Intercept: func(w http.ResponseWriter, _ *http.Request) bool {

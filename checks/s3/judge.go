@@ -3,6 +3,7 @@ package s3
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/mark"
 )
 
 func judge(scope checks.Scope, observations checks.Observations) ([]checks.Finding, []checks.Cluster) {
@@ -31,4 +32,12 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeBenchmark(BenchmarkLimits(scope), result)...)
 	}
 	return carbonio.AddCommandCauses(findings), nil
+}
+
+// withSuspect returns a failure with the trait for the setting that may have caused it, if there is one.
+func withSuspect(finding checks.Finding, setting mark.Trait) checks.Finding {
+	if setting != "" {
+		finding.Marks.Add(setting)
+	}
+	return finding
 }

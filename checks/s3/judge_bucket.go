@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
@@ -161,15 +162,16 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 			Want("an unchanged Host header").
 			WithRemedy(remedy)
 	case badCredentialsReasons[first.Code] != "", b.forbidsEverything():
-		return b.judgeRejectedCredentials(first)
+		return withSuspect(b.judgeRejectedCredentials(first), mark.WrongKeys)
 
 	case slices.Contains(wrongRegionCodes, first.Code) && first.Region != "":
 		remedy := checks.Fixf("Set the region to %s, both in the carbonio-check configuration and in Carbonio's bucket settings.", first.Region)
-		return regionCheck.Fail(b, target, "the bucket %s is in region %s, not in %s", target, first.Region,
+		finding := regionCheck.Fail(b, target, "the bucket %s is in region %s, not in %s", target, first.Region,
 			cmp.Or(config.Region, "us-east-1")).
 			Got("%s", cmp.Or(config.Region, "no region configured")).
 			Want("%s", first.Region).
 			WithRemedy(remedy)
+		return withSuspect(finding, mark.WrongRegion)
 	case first.Code == codeNoSuchBucket:
 		remedy := checks.Fixf("List the existing buckets, then correct the bucket name in the configuration "+
 			"or create the bucket.").
@@ -177,7 +179,7 @@ func (b bucketResult) diagnoseRejection(first stepOutcome) checks.Finding {
 		finding := bucketCheck.Fail(b, target, "the bucket %s does not exist", config.Bucket).
 			Got("%s", first.Error).
 			WithRemedy(remedy)
-		return headline.Mark(finding, "the S3 bucket does not exist", "the S3 bucket exists now")
+		return headline.Mark(withSuspect(finding, mark.WrongBucket), "the S3 bucket does not exist", "the S3 bucket exists now")
 	case first.isServerError():
 		return b.judgeServerErrors([]stepOutcome{first})
 	}

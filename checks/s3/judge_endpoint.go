@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -69,10 +70,11 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 			remedy := checks.Fixf("In the configuration, set \"endpoint\" to the address and port of the S3 API. Do "+
 				"not use the address of a management console or a web server.").
 				InspectHere("curl -sSi %s/", e.Target.Ask.Endpoint)
-			return endpointCheck.Fail(bucket, target, "the configured object storage endpoint %s is not an S3 API", target).
+			finding := endpointCheck.Fail(bucket, target, "the configured object storage endpoint %s is not an S3 API", target).
 				Got("%s", reason).
 				Want("an S3 response").
 				WithRemedy(remedy)
+			return withSuspect(finding, mark.WrongEndpoint)
 		}
 	}
 
@@ -102,11 +104,12 @@ func (e endpointResult) judgeUnresolvedName() checks.Finding {
 
 	// Detect virtual-hosted addressing, in which requests go to BUCKET.ENDPOINT instead of the configured endpoint.
 	if _, configured, _ := strings.Cut(e.Target.Ask.Endpoint, "://"); !strings.HasPrefix(configured, e.hostname()) {
-		return finding.WithRemedy(checks.Fixf(
+		return withSuspect(finding, mark.NeedsPathStyle).WithRemedy(checks.Fixf(
 			"Enable path_style in the configuration, unless the bucket should have a separate hostname under %s.", configured))
 	}
-	return finding.WithRemedy(checks.Fixf("Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup.").
-		InspectHere("getent ahosts %s", e.hostname()))
+	return withSuspect(finding, mark.WrongEndpoint).
+		WithRemedy(checks.Fixf("Correct the endpoint in the configuration or add its hostname to DNS, then test the lookup.").
+			InspectHere("getent ahosts %s", e.hostname()))
 }
 
 // findUnusableAddresses returns a failure and true if any IP address of the endpoint has a problem.
@@ -136,15 +139,30 @@ func (e endpointResult) findUnusableAddresses() (checks.Finding, bool) {
 	case 0:
 		return checks.Finding{}, false
 	case len(e.Addresses):
-		return endpointCheck.Fail(e, e.Target.Name, "%s", withSubject("the object storage at "+e.Target.Name, firstProblem)).
+		finding := endpointCheck.Fail(e, e.Target.Name, "%s", withSubject("the object storage at "+e.Target.Name, firstProblem)).
 			Got("%s", multiline.Join(lines)).
-			WithRemedy(firstRemedy), true
+			WithRemedy(firstRemedy)
+		return withSuspect(finding, e.suspectSetting(e.Addresses[0])), true
 	}
 	return endpointCheck.Fail(e, e.Target.Name,
 		"%d of the %d addresses of the object storage at %s cannot be used", len(lines), len(e.Addresses), e.Target.Name).
 		Got("%s", multiline.Join(lines)).
 		Want("a response from every address").
 		WithRemedy(firstRemedy), true
+}
+
+// suspectSetting returns the setting of the bucket that may keep an address from being used, or "".
+func (e endpointResult) suspectSetting(address addressData) mark.Trait {
+	cert := address.Certificate
+	switch {
+	case cert != nil && cert.Fault(e.At) == peer.UntrustedCA:
+		return mark.NeedsCAFile
+	case cert != nil && cert.Fault(e.At) == peer.NameMismatch && e.isValidForPathStyle(*cert):
+		return mark.NeedsPathStyle
+	case address.OtherScheme, address.Contact.State == peer.Refused:
+		return mark.WrongEndpoint
+	}
+	return ""
 }
 
 // withSubject returns a problem from addressProblem with the subject in place of its opening pronoun.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -70,7 +71,7 @@ func (b bucketResult) judgeOperations() checks.Finding {
 			Want("success for every request").
 			WithRemedy(b.refusedRequestsRemedy())
 	case b.unsafeToWriteReason() != "":
-		return operationsCheck.Skip(b, target, "no test object was written because %s", b.unsafeToWriteReason())
+		return b.skipWrites(operationsCheck)
 	case len(audit.untested) > 0:
 		return operationsCheck.Unknown(b, target, "%s could not be tested on the bucket %s", describeSteps(audit.untested), target).
 			Got("%s", evidence).
@@ -86,6 +87,13 @@ func (b bucketResult) judgeOperations() checks.Finding {
 	return operationsCheck.Pass(b, target,
 		"the object storage supports all requests that Carbonio or its S3 library may send").
 		Got("%s", evidence)
+}
+
+// skipWrites returns the finding of a check that needs a test object, for a bucket to which none may be written.
+func (b bucketResult) skipWrites(check *checks.Check) checks.Finding {
+	finding := check.Skip(b, b.Target.Name, "no test object was written because %s", b.unsafeToWriteReason())
+	finding.Marks.SetOmission(mark.Omission{Name: "writing to " + b.Target.Name, Reason: b.unsafeToWriteReason()})
+	return finding
 }
 
 func (b bucketResult) refusedRequestsRemedy() checks.Remedy {
@@ -106,6 +114,8 @@ type permissionsAudit struct {
 	lines []string
 	// deniedActions holds the sorted policy actions that were denied, such as "s3:PutObject".
 	deniedActions []string
+	// firstDenial is the server's error for the first of them.
+	firstDenial string
 	// untested names the steps whose outcome does not show whether they are allowed.
 	untested []string
 }
@@ -134,6 +144,7 @@ func (d bucketData) auditPermissions() permissionsAudit {
 			description, conclusive = "unknown, because the test object was not written", false
 		case step.isAccessDenied():
 			description = "denied, because " + required.action + " is not allowed"
+			audit.firstDenial = cmp.Or(audit.firstDenial, step.Error)
 			audit.deniedActions = append(audit.deniedActions, required.action)
 		case step.isUnsupported():
 			description, conclusive = "refused, because "+wordError(step.Error), false
@@ -160,14 +171,19 @@ func (b bucketResult) judgePermissions() checks.Finding {
 
 	var finding checks.Finding
 	switch {
+	case denied != "" && !slices.ContainsFunc(b.Steps, stepOutcome.provesSignatureAccepted):
+		// A console's port may deny everything too, and only the server's sentence tells the two apart.
+		finding = permissionsCheck.Fail(b, target, "every request to the bucket %s is denied; %s", target, wordError(audit.firstDenial)).
+			Want("permission for every action").
+			WithRemedy(checks.Fixf("Make sure that the endpoint has the port of the S3 API, and not that of a console. If it has, "+
+				"allow %s on %s and %[2]s/*.", denied, arn))
 	case denied != "":
-		finding = permissionsCheck.Fail(b, target, "the access keys for the bucket %s lack the %s",
-			target, english.Named("permission", audit.deniedActions)).
+		finding = permissionsCheck.Fail(b, target, "the access keys for the bucket %s lack the %s; %s",
+			target, english.Named("permission", audit.deniedActions), wordError(audit.firstDenial)).
 			Want("permission for every action").
 			WithRemedy(checks.Fixf("Allow %s on %s and %[2]s/*.", denied, arn))
 	case b.unsafeToWriteReason() != "":
-		return withLeftoverObjects(permissionsCheck.Skip(b, target,
-			"no test object was written because %s", b.unsafeToWriteReason()), b.Leftovers)
+		return withLeftoverObjects(b.skipWrites(permissionsCheck), b.Leftovers)
 	case len(audit.untested) > 0:
 		finding = permissionsCheck.Unknown(b, target, "%s could not be tested on the bucket %s", describeSteps(audit.untested), target).
 			CausedBy(operationsCheck.Ref(target), consistencyCheck.Ref(target))
@@ -232,7 +248,7 @@ func (b bucketResult) judgeReadBack(
 	put, putRan := b.findStep(stepPut)
 	switch {
 	case b.unsafeToWriteReason() != "":
-		return check.Skip(b, target, "no test object was written because %s", b.unsafeToWriteReason())
+		return b.skipWrites(check)
 	case !putRan:
 		return check.Unknown(b, target, "no test object was written")
 	case !put.succeeded():

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
@@ -57,7 +58,8 @@ func (a setFstabField) Command() shell.Command {
 	if !isOldValuePlain || !shell.IsPlain(a.Fields[pointSetting.fstabField], a.Value) {
 		return shell.Refused
 	}
-	return safecmd.Edit(fstabPath, "sed -E -i --follow-symlinks %s %s", shell.Quote(a.sedScript()), fstabPath)
+	command := safecmd.Edit(fstabPath, "sed -E -i --follow-symlinks %s %s", shell.Quote(a.sedScript()), fstabPath)
+	return fixtext.AsEdits(command, a.Automation().Edits...)
 }
 
 func (a setFstabField) sedScript() string {
@@ -98,7 +100,8 @@ func (a addFstabEntry) Writes() []string { return []string{fstabPath} }
 
 // Command implements [checks.Action]. The first newline ends a last line that lacks one.
 func (a addFstabEntry) Command() shell.Command {
-	return safecmd.Wrap(shell.Commandf(`findmnt --fstab -M %s || printf '\n%%s\n' %s >> %s`, a.Point, a.Line, fstabPath))
+	command := safecmd.Wrap(shell.Commandf(`findmnt --fstab -M %s || printf '\n%%s\n' %s >> %s`, a.Point, a.Line, fstabPath))
+	return fixtext.AsEdits(command, checks.Edit{Path: fstabPath, New: a.Line})
 }
 
 // Automation implements [checks.AutomatableAction].

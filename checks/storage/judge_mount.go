@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/platform/text"
@@ -24,6 +25,8 @@ type mountLayout struct {
 	wantsSeparateOpt bool
 	// requiresSeparateOpt is set in the HA scenario, the only one for which the manual demands a separate /opt.
 	requiresSeparateOpt bool
+	// isOneOfListed is set if a list of names leaves open whether the node is a mailstore.
+	isOneOfListed bool
 }
 
 func (l mountLayout) isOptOnRootDevice() bool { return l.OptMount.Device == l.RootMount.Device }
@@ -49,6 +52,7 @@ func judgeLayout(
 		isInstalled:         scope.Vantage(result.Vantage).Phase != checks.Preinstall,
 		wantsSeparateOpt:    !scope.IsSingleServer() && !soleserver.IsScenarioGuessed(scope, result.Vantage),
 		requiresSeparateOpt: scope.Scenario() == checks.HA,
+		isOneOfListed:       soleserver.IsOneOfListed(scope, result.Vantage),
 	}
 	for _, filesystem := range filesystems {
 		if filesystem.Target.Ask.Device == data.RootMount.Device {
@@ -56,7 +60,7 @@ func judgeLayout(
 		}
 	}
 
-	findings := []checks.Finding{layout.judgeOptMount(), layout.judgeMountOptions(optDir, layout.optVolume())}
+	findings := []checks.Finding{layout.judgeOptMountForRoles(), layout.judgeMountOptions(optDir, layout.optVolume())}
 	findings = append(findings, layout.judgeDataDisks()...)
 	if data.ZextrasMount.Point != data.OptMount.Point {
 		findings = append(findings, layout.judgeMountOptions(zextrasDir, layout.zextrasVolume()))
@@ -92,6 +96,19 @@ var unsuitableFilesystems = map[string]string{
 	"udf":      "does not support file capabilities",
 	"squashfs": "is read-only",
 	"erofs":    "is read-only",
+}
+
+// judgeOptMountForRoles returns the finding on /opt. Every role is installed there, so a failure is one of them all,
+// unless /opt only lacks the separate disk that a mailstore needs.
+func (l mountLayout) judgeOptMountForRoles() checks.Finding {
+	ofAnyRole := l
+	ofAnyRole.wantsSeparateOpt = false
+
+	if finding := ofAnyRole.judgeOptMount(); finding.Status == checks.Fail {
+		finding.Marks.Add(mark.FailsEveryRole)
+		return finding
+	}
+	return l.judgeOptMount()
 }
 
 // judgeOptMount returns the finding on whether /opt is a suitable separate mount that comes back after a reboot.
@@ -147,8 +164,11 @@ type verdictFunc = func(basis checks.Basis, target, format string, args ...any) 
 
 // judgeNotSeparate returns the finding for an /opt that works, but is no separate mount.
 func (l mountLayout) judgeNotSeparate(verdict verdictFunc, format string, args ...any) checks.Finding {
-	if !l.wantsSeparateOpt {
+	switch {
+	case !l.wantsSeparateOpt:
 		return optMountCheck.Skip(l, optDir, "a single server needs no separate /opt")
+	case l.isOneOfListed && !l.requiresSeparateOpt:
+		return optMountCheck.Skip(l, optDir, "only a mailstore needs a separate /opt, and the roles are unknown")
 	}
 	return verdict(l, optDir, format, args...)
 }
@@ -195,13 +215,13 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 			"/opt/zextras is a separate mount (%s), but /opt is part of %s", l.ZextrasMount.Source, parent.Point)
 	}
 
-	const partOfParent = "/opt is part of %s (%s), not a separate mount"
 	if boot.DiskMissing && boot.isMountedAfterBoot() {
 		// A disk that is configured but absent is a fault in any scenario.
-		return optMountCheck.Fail(l, optDir, partOfParent, parent.Point, parent.Source).
+		return optMountCheck.Fail(l, optDir, "/opt is not mounted because the disk that %s lists for it does not exist", boot.configFilePath()).
 			WithRemedy(attachDiskRemedy(optDir, boot))
 	}
-	return l.judgeNotSeparate(notSeparate, partOfParent, parent.Point, parent.Source).WithRemedy(l.createOptVolumeRemedy())
+	return l.judgeNotSeparate(notSeparate, "/opt is part of %s (%s), not a separate mount", parent.Point, parent.Source).
+		WithRemedy(l.createOptVolumeRemedy())
 }
 
 // judgeDataDisks returns a finding for each disk below /opt or /var, whether it is mounted or missing.

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/amount"
@@ -93,16 +94,17 @@ func (l mountLayout) createOptVolumeRemedy() checks.Remedy {
 	}
 
 	device := "/dev/" + group + "/opt"
+	entry := device + " /opt ext4 defaults 0 2"
 	commands := safecmd.Chain(
 		requireEmpty(optDir),
 		shell.Commandf("lvcreate --extents 100%%FREE --name opt %s", group),
 		shell.Commandf("mkfs.ext4 %s", device),
-		shell.Commandf(`printf '\n%%s\n' %s >> %s`, device+" /opt ext4 defaults 0 2", fstabPath),
+		fixtext.AsEdits(shell.Commandf(`printf '\n%%s\n' %s >> %s`, entry, fstabPath), checks.Edit{Path: fstabPath, New: entry}),
 		fix.ReloadSystemd{}.Command(),
 		shell.Commandf("mount /opt"),
 	)
 	return checks.Fixf("Create a volume for /opt from the %s of free space in %s, unless you need that space for other "+
-		"volumes or snapshots. The commands make changes only if /opt is empty.",
+		"volumes or snapshots.",
 		amount.Size(l.rootFilesystem.SpareBytes), group).
 		Do(managed.Edit(commands, fstabPath))
 }

@@ -159,10 +159,9 @@ func unmaskRemedy(point, suffix string) checks.Remedy {
 
 // mountIfEmptyRemedy returns a remedy that mounts a configured file system, unless that would hide files.
 func mountIfEmptyRemedy(point string) checks.Remedy {
-	return checks.Fixf("Move the files in %s to another directory, then mount the file system. The second command "+
-		"mounts it only if the mount point is empty.", point).
+	return checks.Fixf("Move the files in %s to another directory, then mount the file system.", point).
 		InspectHere("ls -A %s", point).
-		RunHere("%s &&\nmount %s", requireEmpty(point), point)
+		RunHere("%s", shell.Join(" &&\n", requireEmpty(point), shell.Commandf("mount %s", point)))
 }
 
 // attachDiskRemedy returns the remedy for a mount whose configured disk does not exist.

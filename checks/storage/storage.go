@@ -137,7 +137,8 @@ var optMountCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "/opt lacks its own lasting disk", Repair: "/opt now has its own disk"},
 	Why: "Without a separate /opt, mail can fill the system disk, and if /opt is not mounted after a reboot, mail is " +
 		"unavailable. Carbonio's documentation requires a separate /opt only for HA. On other platforms with several " +
-		"servers, a shared disk causes only a warning. A single server needs no separate /opt, but one that it has must work.",
+		"servers, a shared disk causes only a warning. A single server and the other roles need no separate /opt, " +
+		"but one that they have must work.",
 	Manual: "df -h /opt\n" +
 		"findmnt -T /opt\n" +
 		"grep /opt /etc/fstab\n" +
@@ -302,6 +303,7 @@ var diskSizeCheck = &checks.Check{
 	Limits: []string{
 		limits.Sentence("A small disk is only a warning, except before the installation of a single server or of a node whose "+
 			"roles are unknown. There the check fails below %s GB, of which the file systems may lack a tenth.", minInstallableDiskGB),
+		"A separate /opt has no minimum of its own, except on a mailstore for which policy.users is set.",
 		limits.CommunitySize,
 	},
 }

@@ -31,7 +31,7 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 	}
 
 	verdict := tmpExecutableCheck.Fail
-	if scope.IsSingleServer() && scope.Topology.Inventory == nil {
+	if scope.IsSingleServer() && scope.Topology.Inventory == nil || scope.Topology.HostList != nil {
 		verdict = tmpExecutableCheck.Warn
 	}
 	finding := verdict(result, tmpDir,
@@ -42,7 +42,7 @@ func judgeTmpMount(scope checks.Scope, result checks.LocalResult[tmpMountData]) 
 	finding.Marks.Add(mark.StopsAnsibleInstallation)
 
 	if soleserver.IsScenarioGuessed(scope, result.Vantage) {
-		return soleserver.AsWarning(finding)
+		return soleserver.AsWarning(scope, finding)
 	}
 	return finding
 }

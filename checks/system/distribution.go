@@ -31,5 +31,6 @@ func majorVersion(os checks.OS) string {
 // the directories that it changes then belong to Carbonio. coreFile is a file of carbonio-core that the node lacks.
 func unlessInstalled(coreFile string, commands ...shell.Command) shell.Command {
 	return safecmd.Wrap(shell.Commandf("if test -e %s; then\n  %s\nelse\n  %s\nfi",
-		coreFile, safecmd.Stop("Carbonio is installed now"), shell.Join(" &&\n  ", commands...)))
+		coreFile, safecmd.Stop("Carbonio is installed now"), shell.Join(" &&\n  ", commands...))).
+		ByHand(safecmd.StopIf("Carbonio has been installed since the check"), safecmd.Chain(commands...))
 }

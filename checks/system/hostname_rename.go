@@ -129,7 +129,7 @@ func (s hostnameSetter) keepNameRemedy() checks.Remedy {
 // no such task.
 func withKeptName(result pernode.Result[hostnameData], setName checks.Remedy) checks.Remedy {
 	setter := result.Data.Setter
-	isLeftOut := setter == setByCloudInit && result.Scope.Topology.Inventory != nil
+	isLeftOut := setter == setByCloudInit && result.Scope.Topology.InventoryOrList() != nil
 	if setName == nil || isLeftOut || result.Scope.Identity(result.Vantage).MayBeOtherMachine {
 		return setName
 	}

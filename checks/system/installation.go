@@ -42,8 +42,8 @@ var installationCheck = &checks.Check{
 	ReportsStage: stage.Unfinished,
 	Probes:       []checks.AnyProbe{installationProbe},
 	Limits: []string{
-		"A node that has mail, rotated logs or data of an unrecorded bootstrap counts as running, even if a step was never " +
-			"completed. Only its packages and localconfig.xml are then checked here.",
+		"A node that has mail, rotated logs, an upgrade, a finished pending setup or data of an unrecorded bootstrap counts as " +
+			"running, even if its bootstrap never ended. Only its packages, localconfig.xml and the later steps are then checked here.",
 		"Of the packages that were never unpacked, only those of the Directory Server, MTA, Proxy and mailstore are missed, " +
 			"and only if the node's roles are known or it is assumed to be a single server.",
 	},
@@ -101,10 +101,16 @@ func judgeRunningInstallation(result pernode.Result[installation.Signs]) checks.
 		return installationCheck.Fail(result, node.node, "Carbonio was set up on %s, but %s is missing", node.node, installation.LocalConfigPath).
 			WithRemedy(checks.Fixf("Restore the file from a backup, and do not restart Carbonio until then. Do not set the node " +
 				"up again, because its data needs the passwords in that file."))
+	case node.StepAfterBootstrap() != installation.NoStep && node.Stage() == stage.Running && !node.IsIncomplete:
+		return node.reportSetupStep(result.Scope, node.StepAfterBootstrap())
+	case node.UsedPath != "" && node.BootstrapStep == "" && !node.HasServerName && !node.IsIncomplete && needsBootstrap(result.Scope.Node(node.node)):
+		return installationCheck.Fail(result, node.node, "Carbonio was set up on %s, but %s has no server name", node.node, installation.LocalConfigPath).
+			WithRemedy(checks.Fixf("If this node has ever served users, restore the file from a backup, and do not set the node up " +
+				"again. If it is new, compare the steps of its installation with Carbonio's manual, because one was left out."))
 	case node.MailDir != "" || node.UsedPath != "":
 		return installationCheck.Pass(result, node.node, "the packages on %s are complete, and it has been in use", node.node)
 	case result.Node.Stage == stage.Running && node.Stage() == stage.Unfinished && node.HasCore:
-		return node.reportSetupStep(result.Scope) // --phase has overruled the signs.
+		return node.reportSetupStep(result.Scope, node.NextStep()) // --phase has overruled the signs.
 	}
 	return installationCheck.Pass(result, node.node, "the installation on %s is complete", node.node)
 }
@@ -115,7 +121,7 @@ func (in judgeInput) reportUnfinished(node nodeInstallation) checks.Finding {
 		return installationCheck.Unknown(node.basis, node.node, "the installation on %s has changed during this run", node.node)
 	}
 
-	finding, prerequisites := node.reportSetupStep(in.scope), setupPrerequisites
+	finding, prerequisites := node.reportSetupStep(in.scope, node.NextStep()), setupPrerequisites
 	if !node.isPastPackages(in.scope) {
 		finding, prerequisites = node.reportPackageStep(in.scope), packagePrerequisites
 	}
@@ -216,7 +222,7 @@ func (n nodeInstallation) reportMissingFiles() checks.Finding {
 }
 
 // reportSetupStep returns the failure for an installation that has its packages.
-func (n nodeInstallation) reportSetupStep(scope checks.Scope) checks.Finding {
+func (n nodeInstallation) reportSetupStep(scope checks.Scope, step installation.Step) checks.Finding {
 	// The playbook does the remaining steps too, and in the order that the nodes need. But it skips the bootstrap of a node
 	// that has a server name (execute-carbonio-bootstrap.yml).
 	byHandOrPlaybook := func(byHand checks.Remedy) checks.Remedy {
@@ -227,20 +233,14 @@ func (n nodeInstallation) reportSetupStep(scope checks.Scope) checks.Finding {
 			"following, on the Directory Server first.").Then(byHand)
 	}
 
-	// carbonio-bootstrap rewrites localconfig.xml, which may hold the only copy of the passwords that it has set.
-	bootstrap := safecmd.Chain(safecmd.BackupIfPresent(installation.LocalConfigPath), shell.Commandf("carbonio-bootstrap"))
-
-	switch n.NextStep() {
+	switch step {
 	case installation.WaitForBootstrap:
 		return n.reportIncomplete("carbonio-bootstrap is still running").
 			WithRemedy(checks.Fixf("Wait for carbonio-bootstrap to finish, and check again. It may be waiting for an answer " +
 				"in its terminal. Do not start it a second time."))
 
 	case installation.ResumeBootstrap:
-		return n.reportIncomplete("carbonio-bootstrap stopped after the step %s", checks.TruncateErrorDetail(n.BootstrapStep)).
-			WithRemedy(checks.Fixf("Find the error at the end of /tmp/zmsetup.log and correct its cause. Then run "+
-				"carbonio-bootstrap again, and let it complete the configuration.").
-				RunHere("%s", bootstrap))
+		return n.reportStoppedBootstrap(scope.Vantage(n.node).Release)
 
 	case installation.SetUpMesh:
 		return n.reportIncomplete("service-discover setup-wizard has not been run").
@@ -254,7 +254,39 @@ func (n nodeInstallation) reportSetupStep(scope checks.Scope) checks.Finding {
 
 	return n.reportIncomplete("carbonio-bootstrap has not been run").
 		WithRemedy(byHandOrPlaybook(checks.Fixf("Once all packages for this node are installed, configure it with "+
-			"carbonio-bootstrap, and check again.").RunHere("%s", bootstrap)))
+			"carbonio-bootstrap, and check again.").RunHere("%s", n.bootstrapCommand())))
+}
+
+// reportStoppedBootstrap returns the failure for a bootstrap that has begun, but not ended.
+func (n nodeInstallation) reportStoppedBootstrap(release platform.Release) checks.Finding {
+	finding := n.reportIncomplete("carbonio-bootstrap stopped after the step %s", checks.TruncateErrorDetail(n.BootstrapStep))
+	if n.BootstrapStep == "BEGIN" {
+		finding = n.reportIncomplete("carbonio-bootstrap stopped before it had completed its first step")
+	}
+
+	// The log moves in 26.12; see bootstrap.md in zextras/carbonio-configd.
+	log := shell.Sentencef("/tmp/zmsetup.log")
+	if platform.Release26_9.Before(release) {
+		log = shell.Sentencef("the newest /opt/zextras/log/bootstrap.*.log")
+	}
+	return finding.WithRemedy(checks.Fixf("Find the error at the end of %s and correct its cause. Then run "+
+		"carbonio-bootstrap again, and let it complete the configuration.", log).
+		RunHere("%s", n.bootstrapCommand()))
+}
+
+// bootstrapCommand first backs up what carbonio-bootstrap overwrites, which may hold the only copy of the passwords.
+func (n nodeInstallation) bootstrapCommand() shell.Command {
+	localConfig := safecmd.BackupIfPresent(installation.LocalConfigPath)
+	if n.LacksLocalConfig {
+		localConfig = localConfig.ByHand()
+	}
+
+	// The archive is in root's home, where zextras can put no link. The directory may not exist yet.
+	var slapdConfig shell.Command
+	if n.BootstrapStep != "" && n.HasDirectoryServer() {
+		slapdConfig = shell.Commandf("(umask 077; tar --backup=numbered --ignore-failed-read -cf ~/slapd-config.tar %s)", installation.SlapdConfigDir+"/.")
+	}
+	return safecmd.Chain(localConfig, slapdConfig, shell.Commandf("carbonio-bootstrap"))
 }
 
 // compareCarbonioEditions returns the finding on whether all mailstores have the same edition.

@@ -17,7 +17,7 @@ func newJudgeInput(scope checks.Scope, observations checks.Observations) judgeIn
 }
 
 // usesPlaybooks reports whether Carbonio's Ansible playbooks install and upgrade the platform.
-// A single server without an inventory is installed by a script, or by hand.
+// A single server without an inventory is installed by a script, or by hand. A list of names leaves the method open.
 func usesPlaybooks(scope checks.Scope) bool {
-	return !scope.IsSingleServer() || scope.Topology.Inventory != nil
+	return !scope.IsSingleServer() && scope.Topology.HostList == nil || scope.Topology.Inventory != nil
 }

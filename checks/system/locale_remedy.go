@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
@@ -112,7 +113,7 @@ func (a setSystemLocale) Command() shell.Command {
 	// Without --no-checks, update-locale refuses a locale that is not generated yet.
 	ubuntu := shell.Commandf("update-locale --no-checks --locale-file %s LANG=en_US.UTF-8", a.File.Path)
 	setLocale := shell.PerOS(ubuntu, shell.Commandf("localectl set-locale LANG=en_US.UTF-8"))
-	return safecmd.Chain(safecmd.BackupIfPresent(a.File.Path), setLocale)
+	return safecmd.Chain(safecmd.BackupIfPresent(a.File.Path), setLocale).ByHand(fixtext.Editing(a.Automation().Edits...))
 }
 
 // Automation implements [checks.AutomatableAction].
@@ -164,7 +165,8 @@ func (a commentOutVariables) Writes() []string { return []string{a.Path} }
 
 // Command implements [checks.Action].
 func (a commentOutVariables) Command() shell.Command {
-	return safecmd.Edit(a.Path, `sed -E -i --follow-symlinks 's/%s/# &/' %s`, a.sedPattern(), a.Path)
+	command := safecmd.Edit(a.Path, `sed -E -i --follow-symlinks 's/%s/# &/' %s`, a.sedPattern(), a.Path)
+	return fixtext.AsEdits(command, a.Automation().Edits...)
 }
 
 func (a commentOutVariables) sedPattern() shell.Command {

@@ -133,7 +133,7 @@ func unsupportedOSRemedy(result pernode.Result[osData], want string) checks.Reme
 		return checks.Fixf("Move Carbonio to %s. Make a backup first.", want)
 	}
 
-	isCandidate := isUbuntu(result.Node.OS) || isRHEL(result.Node.OS) || result.Scope.Topology.Inventory != nil
+	isCandidate := isUbuntu(result.Node.OS) || isRHEL(result.Node.OS) || result.Scope.Topology.InventoryOrList() != nil
 	if isCandidate {
 		return checks.Fixf("Reinstall %s with %s. This erases the machine.", result.Vantage, want)
 	}
@@ -162,7 +162,7 @@ func judgeOtherRHELRebuild(result pernode.Result[osData], name string) checks.Fi
 	finding.Marks.Add(mark.StopsAnsibleInstallation)
 
 	if soleserver.IsScenarioGuessed(result.Scope, result.Vantage) {
-		return soleserver.AsWarning(finding)
+		return soleserver.AsWarning(result.Scope, finding)
 	}
 	return finding
 }

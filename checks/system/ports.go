@@ -72,7 +72,7 @@ func (in judgeInput) judgeOccupiedPorts(result pernode.Result[[]listenerData]) [
 			finding = finding.CausedBy(installLeftoversCheck.Ref(result.Vantage))
 		}
 		if hasUnknownRoles && port.required.Component != platform.ComponentAny {
-			finding = soleserver.AsWarning(finding)
+			finding = soleserver.AsWarning(result.Scope, finding, port.required.Component)
 		}
 		findings = append(findings, finding)
 	}

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/platform"
@@ -22,15 +23,16 @@ var selinuxCheck = &checks.Check{
 	Manual:   "getenforce; grep ^SELINUX= /etc/selinux/config",
 	Remedy: checks.Fixf("If your security policy allows it, switch SELinux to permissive mode permanently. In this " +
 		"mode, SELinux does not restrict any program on this node.").
-		Do(managed.Edit(shell.Commandf("%s &&\nsetenforce 0", setPermissiveCommand), selinuxConfigPath)),
+		Do(managed.Edit(safecmd.Chain(setPermissiveCommand, shell.Commandf("setenforce 0")), selinuxConfigPath)),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("RHEL 8 and 9")},
 	Probes:  []checks.AnyProbe{selinuxProbe},
 }
 
 const selinuxConfigPath = "/etc/selinux/config"
 
-var setPermissiveCommand = safecmd.Edit(selinuxConfigPath,
-	"sed -i --follow-symlinks 's/^SELINUX=.*/SELINUX=permissive/' %s", selinuxConfigPath)
+var setPermissiveCommand = fixtext.AsEdits(
+	safecmd.Edit(selinuxConfigPath, "sed -i --follow-symlinks 's/^SELINUX=.*/SELINUX=permissive/' %s", selinuxConfigPath),
+	fixtext.Setting(selinuxConfigPath, "SELINUX", "SELINUX=permissive"))
 
 var selinuxProbe = checks.NewLocalProbe("selinux", observeSELinux)
 

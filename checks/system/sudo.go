@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
@@ -247,6 +248,8 @@ func includeSudoersDirRemedy(data sudoData, os checks.OS) checks.Remedy {
 			shell.Commandf(`cat %s > "$new"`, data.File),
 			shell.Commandf(`printf '\n%%s\n' %s >> "$new"`, line),
 			shell.Commandf(`(cd %s && visudo -cf - < "$new")`, path.Dir(data.File)))...)
+	appendLine = fixtext.AsEdits(appendLine,
+		checks.Edit{Path: data.File, New: line, Remark: "add this at the end with visudo, which tests the syntax"})
 	return remedy.Then(checks.Fixf("If your security policy allows it, make %s include %s.", data.File, sudoersDir).
 		Do(managed.Edit(appendLine, data.File)))
 }

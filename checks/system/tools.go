@@ -135,7 +135,7 @@ func judgeACL(result pernode.Result[[]toolData], setfacl toolData) []checks.Find
 	isInstallerDue := result.Node.Phase == checks.Preinstall || !result.Scope.Upgrade.IsZero()
 
 	switch {
-	case user == "" || user == "root" || !isInstallerDue:
+	case user == "" || user == "root" || !isInstallerDue || result.Scope.Topology.HostList != nil:
 		return nil
 	case setfacl.Path != "":
 		return []checks.Finding{requiredToolsCheck.Pass(result, target, "the package acl is installed")}

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/lazyregexp"
@@ -166,6 +167,7 @@ func judgeUmask(result pernode.Result[umaskData]) checks.Finding {
 	}
 
 	relax := safecmd.Edit(data.File, `sed -E -i --follow-symlinks '/^\s*#/!s/(umask[[:space:]=]+)0*%o\b/\1022/I' %s`, data.Bits, data.File)
+	relax = fixtext.AsEdits(relax, checks.Edit{Path: data.File, Remark: "replace the umask " + octal + " with 022"})
 	remedy := checks.Fixf("If your security policy allows it, set the umask to 022 until Carbonio is installed, and log " +
 		"in again. With this umask, everyone can read the files that the affected users create.").
 		Do(managed.Edit(relax, data.File))

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
@@ -126,15 +127,17 @@ var (
 	)).Do(managed.Edit(shell.PerOS(
 		writeSettingCommand(aptExclusionsPath,
 			`Unattended-Upgrade::Package-Blacklist { "carbonio"; "service-discover"; "postgresql"; "patroni"; };`),
-		safecmd.Edit("/"+dnfAutomaticPath,
+		fixtext.AsEdits(safecmd.Edit("/"+dnfAutomaticPath,
 			`sed -i --follow-symlinks -e '/^[ \t]*upgrade_type/d' -e 's/^\[commands\]/&\nupgrade_type = security/' /`+dnfAutomaticPath),
+			fixtext.Setting("/"+dnfAutomaticPath, "upgrade_type in [commands]", "upgrade_type = security")),
 	), aptExclusionsPath, "/"+dnfAutomaticPath)).Repeatable()
 
 	disableRebootRemedy = checks.Fixf("Turn off automatic reboots, but only if you plan to reboot the node manually " +
 		"after kernel updates.").Do(managed.Edit(shell.PerOS(
 		writeSettingCommand(aptRebootPath, `Unattended-Upgrade::Automatic-Reboot "false";`),
-		safecmd.Edit("/"+dnfAutomaticPath,
+		fixtext.AsEdits(safecmd.Edit("/"+dnfAutomaticPath,
 			`sed -i --follow-symlinks 's/^[ \t]*reboot[ \t]*=.*/reboot = never/' /`+dnfAutomaticPath),
+			fixtext.Setting("/"+dnfAutomaticPath, "reboot in [commands]", "reboot = never")),
 	), aptRebootPath, "/"+dnfAutomaticPath)).Repeatable()
 
 	disableRestartsRemedy = checks.Fixf("Prevent needrestart from restarting Carbonio's services.").Do(managed.Edit(
@@ -150,7 +153,7 @@ func writeSettingCommand(file string, line shell.Format) shell.Command {
 	return safecmd.Chain(
 		safecmd.Write(file, shell.Commandf(`echo %s > "$new"`, shell.Commandf(line).Quoted())),
 		permissions.SetMode(permissions.SystemFile(file), "644").Command(),
-	)
+	).ByHand(fixtext.Editing(checks.Edit{Path: file, New: string(line)}))
 }
 
 // judgeAutoUpdates returns a warning for each unwanted effect of automatic updates, or one pass.

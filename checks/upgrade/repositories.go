@@ -81,7 +81,8 @@ func disableRepositoriesRemedy(thirdParty, enabled []packages.Repository) checks
 				Or(checks.Fixf("In %s, comment out only the third-party entry.", file)))
 		case !slices.Contains(renamed, file):
 			renamed = append(renamed, file)
-			remedy = remedy.RunHere("%s", safecmd.Wrap(shell.Commandf("test ! -e %s || mv --backup=numbered %[1]s %[2]s", file, file+".disabled")))
+			move := shell.Commandf("mv --backup=numbered %s %s", file, file+".disabled")
+			remedy = remedy.RunHere("%s", safecmd.Wrap(shell.Commandf("test ! -e %s || %s", file, move)).ByHand(move))
 		}
 	}
 	return remedy.Then(edits)

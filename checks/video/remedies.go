@@ -3,6 +3,7 @@ package video
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 )
 
@@ -31,7 +32,11 @@ type setConfigValue struct {
 
 // Command implements [checks.Action].
 func (a setConfigValue) Command() shell.Command {
-	return safecmd.Chain(safecmd.Backup(janusConfigPath), a.editCommand(), shell.Commandf(restartJanusCommand))
+	line := fixtext.Setting(janusConfigPath, a.key, a.key+` = "`+a.value+`"`)
+	if !a.isSet {
+		line.Remark = "this replaces the commented line for " + a.key
+	}
+	return safecmd.Chain(safecmd.Backup(janusConfigPath), a.editCommand().ByHand(fixtext.Editing(line)), shell.Commandf(restartJanusCommand))
 }
 
 // Writes implements [checks.FileAction].

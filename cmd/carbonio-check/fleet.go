@@ -30,10 +30,13 @@ func newFleetCommand(suite checks.Suite) *cobra.Command {
 platform. Run this command on the Ansible control node. It uses your ansible.cfg and
 SSH keys, and passes any options after -- to ansible-playbook.
 
+In place of an inventory, -i takes the nodes' full names with commas between them.
+
 If a node does not have the same version of carbonio-check, the program is copied to the
 node and removed after the run. If a node is unreachable, its result is "unknown", and the other nodes
 are still checked.`,
-		Example: `  carbonio-check fleet -i inventory
+		Example: `  carbonio-check fleet -i core.example.com,mbox.example.com,video.example.com
+  carbonio-check fleet -i inventory
   carbonio-check fleet -i inventory kafka postgres -o html=report.html
   carbonio-check fleet -i inventory -- --limit mbox1.example.com,mbox2.example.com
   carbonio-check fleet -i inventory -- --user admin --become --ask-become-pass`,

@@ -82,7 +82,7 @@ var foundations = []string{
 
 // foundationRank returns a number that is smallest for what frees a machine for Carbonio. Next are
 // [checks.Check.FixFirst] and the next step of an installation, which only its prerequisites precede. The number is
-// greatest if no other fix needs this one.
+// greater if no other fix needs this one, and greatest for the installer's tools, which are needed only after all else.
 func (i *draft) foundationRank() int {
 	switch position := slices.Index(foundations, i.head.Check.ID); {
 	case i.head.Marks.Has(mark.EndsOtherUse) && i.head.Marks.Prerequisites() == nil:
@@ -91,6 +91,8 @@ func (i *draft) foundationRank() int {
 		return -1
 	case position >= 0 && i.Status == checks.Fail:
 		return position
+	case i.head.Check.ID == checkid.ControlAnsible, i.head.Check.ID == checkid.ControlCollections:
+		return len(foundations) + 1
 	}
 	return len(foundations)
 }

@@ -40,6 +40,7 @@ func TestRank(t *testing.T) {
 		failure(checks.NetworkGatewayID),
 		failure(checks.DNSResolversID),
 		failure("a.other"),
+		failure("control.ansible"),
 		newFinding(checks.Unknown, "a.unknown"),
 		newFinding(checks.Warn, "a.warning"),
 	}

@@ -75,12 +75,18 @@ func fileOrEnvSecret(path, variable string) platform.SecretRef {
 	return platform.SecretRef{Env: variable}
 }
 
-// openBucket returns a client for the bucket. The keys come from the fleet request if there is one,
+// A bucketAccess is a bucket, and the host from which its keys are read and its requests are sent.
+type bucketAccess struct {
+	bucket platform.Bucket
+	host   checks.Host
+}
+
+// newBucketAccess returns the access to the bucket. The keys come from the fleet request if there is one,
 // and otherwise from this machine.
-func openBucket(bucket platform.Bucket, loaded config.Config, request *fleetproto.Request) (*store.Store, error) {
+func newBucketAccess(bucket platform.Bucket, loaded config.Config, request *fleetproto.Request) (bucketAccess, error) {
 	host, err := machine.Local("/", 0)
 	if err != nil {
-		return nil, err
+		return bucketAccess{}, err
 	}
 
 	host.Secret = loaded.ReadSecret
@@ -90,8 +96,10 @@ func openBucket(bucket platform.Bucket, loaded config.Config, request *fleetprot
 
 	if bucket.CAFile != "" {
 		if bucket.CAFile, err = filepath.Abs(bucket.CAFile); err != nil {
-			return nil, err
+			return bucketAccess{}, err
 		}
 	}
-	return s3.OpenBucket(host, bucket)
+	return bucketAccess{bucket: bucket, host: host}, nil
 }
+
+func (a bucketAccess) open() (*store.Store, error) { return s3.OpenBucket(a.host, a.bucket) }

@@ -44,7 +44,11 @@ func Clean(ctx context.Context, env app.Env, opts CleanOptions) error {
 	if err != nil {
 		return err
 	}
-	client, err := openBucket(bucket, loaded, nil)
+	access, err := newBucketAccess(bucket, loaded, nil)
+	if err != nil {
+		return err
+	}
+	client, err := access.open()
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/cli/fleetproto"
 	"carbonio-check/internal/cli/fleetrun"
 	"carbonio-check/internal/cli/output"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
@@ -63,6 +64,7 @@ func RunOnFleet(ctx context.Context, env app.Env, opts FleetOptions) error {
 	if err != nil {
 		return err
 	}
+	request.IsBucketFromFlags = opts.Bucket.Bucket.Endpoint != ""
 
 	workDir, release, err := fleetrun.AcquireWorkDir()
 	if err != nil {
@@ -75,9 +77,9 @@ func RunOnFleet(ctx context.Context, env app.Env, opts FleetOptions) error {
 		return fmt.Errorf("%s has no mailstore, because the group %s is empty", request.Inventory.File, platform.ComponentMailstore)
 	}
 
-	fmt.Fprintf(env.Stderr, "writing at most %s per run below %s in %s, in two runs on each mailstore; "+
+	fmt.Fprintf(env.Stderr, "writing at most %s per run below %s in %s, in two runs on %s; "+
 		"the test objects are deleted afterward\n",
-		s3bench.FormatSize(workload.Bytes), store.RootPrefix, bucket)
+		s3bench.FormatSize(workload.Bytes), store.RootPrefix, bucket, english.List(play.Hosts))
 	outcome, err := fleetrun.RunPlay(ctx, env, play, workDir)
 	if err != nil {
 		return err
@@ -114,9 +116,13 @@ func newBenchmarkRequest(
 }
 
 // newBenchmarkPlay returns the description of an ansible-playbook run that benchmarks the bucket from every mailstore
-// in the request's inventory.
+// in the request's inventory. In a list of names, any node may be a mailstore.
 func newBenchmarkPlay(opts FleetOptions, request *fleetproto.Request, workload s3bench.Config) fleet.Play {
-	mailstores := request.Inventory.Topology().NodesWith(platform.ComponentMailstore)
+	topology := request.Inventory.Topology()
+	mailstores := topology.NodesWith(platform.ComponentMailstore)
+	if topology.HostList != nil {
+		mailstores = topology.Nodes
+	}
 
 	return fleet.Play{
 		Playbook:   fleet.PlaybookBenchmark,

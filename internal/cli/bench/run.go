@@ -82,7 +82,11 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 	}
 	env.Warn(loaded.Notes...)
 
-	client, err := openBucket(bucket, loaded, request)
+	access, err := newBucketAccess(bucket, loaded, request)
+	if err != nil {
+		return err
+	}
+	client, err := access.open()
 	if err != nil {
 		return err
 	}
@@ -95,7 +99,16 @@ func Run(ctx context.Context, env app.Env, opts Options) error {
 
 	fmt.Fprintf(env.Stderr, "writing at most %s below %s in %s; the test objects are deleted afterward\n",
 		s3bench.FormatSize(workload.Bytes), store.RootPrefix, bucket)
+
+	// The deadline covers the explanation too. That writes test objects, so it is left out if some could not be deleted.
+	explainCtx, cancel := app.WithDeadline(ctx, opts.Deadline)
+	defer cancel()
+
 	result, err := measureWithProgress(ctx, env, opts, client, workload)
+	if err != nil && len(result.Left) == 0 {
+		isFromFlags := opts.Bucket.Bucket.Endpoint != "" || request != nil && request.IsBucketFromFlags
+		err = access.explainFailedStart(explainCtx, env.Suite, err, isFromFlags)
+	}
 	if err != nil {
 		return err
 	}

@@ -50,6 +50,8 @@ type Request struct {
 	NotNodes []string `json:"not_nodes,omitempty"`
 	// Bucket is the bucket that fleet s3bench measures.
 	Bucket platform.Bucket `json:"bucket,omitzero"`
+	// IsBucketFromFlags is set if flags describe it, and not the configuration.
+	IsBucketFromFlags bool `json:"is_bucket_from_flags,omitempty"`
 	// ControlNodeTestsLogins is set if the control node tests the SSH logins itself, so that no node needs to.
 	ControlNodeTestsLogins bool `json:"controlled,omitempty"`
 	// NeedsKnownHostKeys makes the playbook log in only with ssh, and only to nodes whose host keys are known.
@@ -119,7 +121,7 @@ type ProgramInfo struct {
 // and the secrets to which these refer.
 func NewRequest(suite checks.Suite, version string, inventoryPaths, configPaths []string) (*Request, error) {
 	if len(inventoryPaths) == 0 {
-		return nil, errors.New("an inventory is required; specify it with -i")
+		return nil, errors.New("an inventory is required; specify it with -i, or list the nodes, as in -i core.example.com,mbox.example.com")
 	}
 
 	inventory, err := platform.ReadInventory(inventoryPaths...)
@@ -207,9 +209,15 @@ func ReadRequest(stdin io.Reader) (*Request, error) {
 }
 
 // MatchesTopology reports whether a node's topology is that of the request's inventory.
-// It ignores the addresses, because each node resolves them itself.
+// It ignores the addresses, because each node resolves them itself. With a list of names, it also ignores what the node
+// has discovered.
 func (r *Request) MatchesTopology(topology platform.Topology) bool {
-	return topologyJSONWithoutAddresses(topology) == topologyJSONWithoutAddresses(r.Inventory.Topology())
+	sent := r.Inventory.Topology()
+	if r.Inventory.IsHostList {
+		topology.Nodes = sent.Nodes
+		topology.Discovery = nil
+	}
+	return topologyJSONWithoutAddresses(topology) == topologyJSONWithoutAddresses(sent)
 }
 
 func topologyJSONWithoutAddresses(topology platform.Topology) string {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/certificate"
 	"carbonio-check/checks/control"
 	"carbonio-check/checks/inventory"
 	"carbonio-check/internal/cli/app"
@@ -31,6 +32,8 @@ type controlNodeRun struct {
 	started time.Time
 	// earlyIDs are the checks that run during the playbook, and lateIDs those that run after it.
 	earlyIDs, lateIDs []string
+	// requested holds the checks of the whole run.
+	requested runner.Selection
 
 	cancelEarly context.CancelFunc
 	// earlyDone is closed when the fields below it are set.
@@ -47,7 +50,7 @@ type controlNodeRun struct {
 func startControlNodeRun(
 	ctx context.Context, env app.Env, opts observe.Options, selection runner.Selection, started time.Time,
 ) *controlNodeRun {
-	run := &controlNodeRun{env: env, opts: opts, started: started, earlyDone: make(chan struct{})}
+	run := &controlNodeRun{env: env, opts: opts, started: started, requested: selection, earlyDone: make(chan struct{})}
 	for _, check := range slices.Concat(inventory.Module.Checks, control.Module.Checks) {
 		switch {
 		case !selection.Has(check.ID) && check != control.FleetNodesCheck:
@@ -77,10 +80,26 @@ func (r *controlNodeRun) observeEarly(ctx context.Context) error {
 	}
 
 	// An empty list would select all checks.
-	if len(r.earlyIDs) > 0 {
-		r.early, err = r.observe(ctx, r.earlyIDs)
+	if checkIDs := slices.Concat(r.earlyIDs, r.certificateCheckIDs()); len(checkIDs) > 0 {
+		r.early, err = r.observe(ctx, checkIDs)
 	}
 	return err
+}
+
+// certificateCheckIDs returns the requested checks of the configured certificate, whose files are on this machine.
+// With an inventory there are none, because such runs have always ignored that setting.
+func (r *controlNodeRun) certificateCheckIDs() []string {
+	if r.scope.Topology.HostList == nil || r.scope.Self().Phase != checks.Preinstall {
+		return nil
+	}
+
+	var checkIDs []string
+	for _, check := range certificate.Module.Checks {
+		if r.requested.Has(check.ID) && check.Wants != nil && check.Wants.Given(r.scope) {
+			checkIDs = append(checkIDs, check.ID)
+		}
+	}
+	return checkIDs
 }
 
 // finish runs the remaining checks, and returns all observations of the control node.
@@ -94,8 +113,9 @@ func (r *controlNodeRun) finish(
 		return runner.Node{}, r.err
 	}
 
-	r.scope.Topology.Inventory.Evaluated = sent.Evaluated
-	r.scope.Topology.Inventory.Excluded = sent.Excluded
+	own := r.scope.Topology.InventoryOrList()
+	own.Evaluated = sent.Evaluated
+	own.Excluded = sent.Excluded
 	control.FleetVisits.Set(&r.scope.Inputs, visits)
 	node, err := r.observe(ctx, r.lateIDs)
 	if err != nil {

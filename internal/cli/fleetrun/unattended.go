@@ -1,10 +1,12 @@
 package fleetrun
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/user"
 	"path/filepath"
+	"strings"
 
 	"carbonio-check/internal/read/searchpath"
 	"carbonio-check/machine"
@@ -22,6 +24,10 @@ func verifyAnsibleFiles(inventoryPaths []string) error {
 	var roots []string
 	for _, path := range inventoryPaths {
 		info, err := os.Stat(path)
+		if err != nil && strings.Contains(path, ",") {
+			// Ansible would take the list for a file, if somebody created one of that name in the current directory.
+			return errors.New("--unattended needs an inventory file, and not a list of names")
+		}
 		if err != nil {
 			return fmt.Errorf("cannot read the inventory: %w", err)
 		}

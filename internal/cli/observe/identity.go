@@ -70,6 +70,10 @@ func findNodeName(topology platform.Topology, hostname string) (name string, fou
 // notInInventoryError returns the error for a machine that is not a node of the inventory.
 // isFromFlag is set if the name was given with --as.
 func notInInventoryError(name, inventoryPath string, topology platform.Topology, isFromFlag bool) error {
+	if !isFromFlag && topology.HostList != nil {
+		return fmt.Errorf("this machine's hostname, %s, is not in the list. If it is one of the nodes, add --as NAME. "+
+			"Otherwise, run carbonio-check fleet -i %s to check the nodes from here", name, inventoryPath)
+	}
 	if !isFromFlag {
 		return fmt.Errorf(
 			"this machine's hostname, %s, is not in %s. If it is one of the nodes, its hostname is wrong: use --as NAME to check it as that node and see the fix. Otherwise, run carbonio-check fleet -i %[2]s to check the nodes from here, or carbonio-check inventory control -i %[2]s to check only the inventory and the control node",

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -39,8 +40,22 @@ func NarrowRequest(suite checks.Suite, opts Options, names []string) (*fleetprot
 	for _, phase := range possibleNodePhases(opts.Phase) {
 		scope.Vantages = []checks.Vantage{{Node: nodeName, Phase: phase, Release: scope.Release}}
 		scopes = append(scopes, scope)
+		if phase == checks.Health && scope.Topology.HostList != nil {
+			scopes = append(scopes, withEveryRole(scope))
+		}
 	}
 	return opts.FleetRequest.Narrow(suite, config.WithoutSkipped(suite, scope, selection), scopes)
+}
+
+// withEveryRole returns the scope with all components on each node, because only the nodes can discover their real ones.
+func withEveryRole(scope checks.Scope) checks.Scope {
+	all := xslices.Map(platform.Components, func(info platform.ComponentInfo) platform.Component { return info.Component })
+
+	scope.Topology.Nodes = xslices.Map(scope.Topology.Nodes, func(node platform.Node) platform.Node {
+		node.Components = all
+		return node
+	})
+	return scope
 }
 
 // possibleNodePhases returns the phases in which a node may be checked for a value of --phase.

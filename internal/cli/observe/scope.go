@@ -98,8 +98,8 @@ func selectsOnlyInventoryChecks(selection runner.Selection) bool {
 // setFleetInputs sets the inputs that the modules need on a node of a fleet run.
 func setFleetInputs(inputs *checks.Inputs, opts Options) {
 	if opts.FleetRequest != nil && opts.FleetRequest.ControlNodeTestsLogins {
-		// The control node tests the SSH logins, so this node must not test them too, even if it has Ansible. The
-		// module "control" skips its login test when the input FleetVisits is set, even to an empty map.
+		// The control node tests its Ansible and the SSH logins, so this node must not, even if it has Ansible. An empty
+		// map tells that to the module "control".
 		control.FleetVisits.Set(inputs, map[string]control.Visit{})
 	}
 	if request := opts.FleetRequest; request != nil {
@@ -123,7 +123,12 @@ type scopeBuilder struct {
 
 // build returns a scope with the topology, the releases and the description of this node, but without settings.
 func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
-	installed, hasUnpackaged, err := b.installedComponents(ctx)
+	inventory, err := b.loadInventory()
+	if err != nil {
+		return checks.Scope{}, err
+	}
+
+	installed, hasUnpackaged, err := b.installedComponents(ctx, inventory)
 	if err != nil {
 		return checks.Scope{}, err
 	}
@@ -146,7 +151,7 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 	}
 
 	var topology platform.Topology
-	if vantage.Node, topology, err = b.loadTopology(ctx, installed); err != nil {
+	if vantage.Node, topology, err = b.loadTopology(ctx, inventory, installed); err != nil {
 		return checks.Scope{}, err
 	}
 
@@ -175,9 +180,11 @@ func (b scopeBuilder) build(ctx context.Context) (checks.Scope, error) {
 // installedComponents returns the Carbonio components that are installed on this machine. If the user gave an inventory
 // and a --phase other than "upgrade", the components are not needed. The function then returns nil, which saves a
 // search of 3 ms. hasUnpackaged is set if the machine has a component that is not one of Carbonio's packages.
-func (b scopeBuilder) installedComponents(ctx context.Context) (installed []platform.Component, hasUnpackaged bool, err error) {
+func (b scopeBuilder) installedComponents(
+	ctx context.Context, inventory *platform.Inventory,
+) (installed []platform.Component, hasUnpackaged bool, err error) {
 	isPhaseGiven := b.opts.Phase != ""
-	if isPhaseGiven && b.opts.Phase != checks.Upgrade && b.opts.HasInventory() {
+	if isPhaseGiven && b.opts.Phase != checks.Upgrade && inventory != nil && !inventory.IsHostList {
 		return nil, false, nil
 	}
 
@@ -271,9 +278,10 @@ func (b scopeBuilder) detectRelease() (release platform.Release, source string, 
 }
 
 // loadTopology returns this node's name and the platform's topology, with the addresses resolved.
-// Without an inventory, an installed node discovers the topology. Any other node derives it from /etc/hosts.
+// Without an inventory, an installed node discovers the topology. Any other node takes it from the list of names,
+// or derives it from /etc/hosts.
 func (b scopeBuilder) loadTopology(
-	ctx context.Context, installed []platform.Component,
+	ctx context.Context, inventory *platform.Inventory, installed []platform.Component,
 ) (string, platform.Topology, error) {
 	resolveCtx, cancel := context.WithTimeout(ctx, resolveTimeout)
 	defer cancel()
@@ -282,11 +290,6 @@ func (b scopeBuilder) loadTopology(
 	hostsFile, _ := b.host.ReadUpTo("etc/hosts", maxHostsFileBytes)
 	hostsLines := platform.ParseHosts(hostsFile)
 	nodeName := b.nameForInventoryLookup(resolveCtx)
-
-	inventory, err := b.loadInventory()
-	if err != nil {
-		return "", platform.Topology{}, err
-	}
 
 	if inventory == nil && b.shouldDiscover(installed) {
 		return nodeName, b.discoverTopology(ctx, nodeName, installed, hostsLines), nil
@@ -308,7 +311,28 @@ func (b scopeBuilder) loadTopology(
 	if !selectsOnlyInventoryChecks(b.selection) {
 		lookup = func(name string) ([]netip.Addr, error) { return b.host.Network.Lookup(resolveCtx, name) }
 	}
-	return nodeName, topology.ResolveAddresses(platform.AddressesByHostName(hostsLines), lookup), nil
+	topology = topology.ResolveAddresses(platform.AddressesByHostName(hostsLines), lookup)
+
+	self := slices.IndexFunc(topology.Nodes, func(node platform.Node) bool { return node.Name == nodeName })
+	switch {
+	case topology.HostList == nil, self < 0, len(installed) == 0:
+	case b.shouldDiscover(installed):
+		topology = withListedNodes(b.discoverTopology(ctx, nodeName, installed, hostsLines), topology)
+	default:
+		topology.Nodes[self].Components = installed
+	}
+	return nodeName, topology, nil
+}
+
+// withListedNodes returns the discovered topology with the list of names, and with the nodes that only the list has.
+func withListedNodes(discovered, listed platform.Topology) platform.Topology {
+	discovered.HostList = listed.HostList
+	for _, node := range listed.Nodes {
+		if _, isDiscovered := discovered.Node(node.Name); !isDiscovered {
+			discovered.Nodes = append(discovered.Nodes, node)
+		}
+	}
+	return discovered
 }
 
 // shouldDiscover reports whether a run without an inventory should discover the platform.

@@ -24,6 +24,7 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 	header := buildReportHeader(record, configPaths)
 	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)
 	header.FailingMethods = preinstall.ListFailingMethods(record.Scope, judgement.Findings)
+	header.Caveats = preinstall.ListCaveats(record.Scope, judgement.Findings, judgement.Incidents.Open)
 	explainConfiguredSkips(suite, record, &header, &judgement.Coverage)
 	return report.New(header, record.Scope.Topology.Nodes, judgement, opts.reportOptions())
 }
@@ -80,6 +81,9 @@ func buildReportHeader(record runner.MergedRun, configPaths []string) report.Run
 
 	if inventory := scope.Topology.Inventory; inventory != nil {
 		run.Inventory = inventory.File
+	}
+	if inventory := scope.Topology.InventoryOrList(); inventory != nil {
+		run.HasOnlyNames = inventory.IsHostList
 		run.Inventories = append([]string{inventory.File}, inventory.Others...)
 	}
 	if visit, found := control.FindFleetVisit(record.Observations); found {

@@ -47,7 +47,7 @@ func decideAutomation(scope checks.Scope, findings []checks.Finding) {
 // isLocalRun reports whether the only probing node is the machine on which somebody started a run without an inventory.
 // Such a run cannot have reached a different machine.
 func isLocalRun(scope checks.Scope) bool {
-	return len(scope.Vantages) == 1 && scope.Topology.Inventory == nil
+	return len(scope.Vantages) == 1 && scope.Topology.InventoryOrList() == nil
 }
 
 // cautionAboutOtherMachines starts the finding's remedy with a caution if it has commands for a node whose machine may

@@ -73,7 +73,7 @@ func (o ownership) objectToFiles(node string, step checks.Step) (objection, bool
 // ForgetAddressesOfUsedMachines keeps the other nodes of an inventory from getting the address of a machine that has
 // another use. The name may move to a new machine, as in a migration, and their hosts files would still lead to the old one.
 func ForgetAddressesOfUsedMachines(scope checks.Scope, facts checks.Facts, identities map[string]checks.Identity) {
-	if scope.Topology.Inventory == nil {
+	if scope.Topology.InventoryOrList() == nil {
 		return
 	}
 

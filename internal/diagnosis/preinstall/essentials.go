@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
 )
 
 // An essential is something without which READY says little about a server.
@@ -78,7 +79,7 @@ func listMarkedOmissions(scope checks.Scope, findings []checks.Finding) []Omissi
 			if nodes[omission] == nil {
 				omissions = append(omissions, omission)
 			}
-			nodes[omission] = append(nodes[omission], finding.Vantage)
+			nodes[omission] = xslices.AppendMissing(nodes[omission], finding.Vantage)
 		}
 	}
 
@@ -93,7 +94,7 @@ func listMarkedOmissions(scope checks.Scope, findings []checks.Finding) []Omissi
 // isAboutNeighbour reports whether the finding is about a host that is only assumed to be a node, because /etc/hosts
 // lists it. Its records prove nothing about this server's.
 func isAboutNeighbour(scope checks.Scope, finding *checks.Finding) bool {
-	return scope.Topology.Inventory == nil && finding.Node != "" && finding.Vantage != "" && finding.Node != finding.Vantage
+	return scope.Topology.InventoryOrList() == nil && finding.Node != "" && finding.Vantage != "" && finding.Node != finding.Vantage
 }
 
 // explainOmission returns why the essential did not run, or "" if it ran. The findings are those of its check, so there

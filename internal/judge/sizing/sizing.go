@@ -19,7 +19,8 @@ var communityProfile = platform.Profile{Name: "Community Edition", CPUs: 4, Memo
 
 // A Minimum is the hardware that a node needs. A size of 0 means that there is no minimum.
 type Minimum struct {
-	// Profile holds the sizes below which the node gets a warning. They are a single server's if the roles are unknown.
+	// Profile holds the sizes below which the node gets a warning. If the roles are unknown, they are a single server's,
+	// or the smallest role's for a node that the user has listed among several.
 	platform.Profile
 	// SmallestRole holds the sizes below which the node fails. It is zero unless the roles are unknown.
 	SmallestRole platform.Profile
@@ -30,6 +31,8 @@ type Minimum struct {
 
 	// advanced is the built-in profile of a single server with Advanced. It is zero if that cannot apply to the node.
 	advanced platform.Profile
+	// howToNameRoles is set with HasUnknownRoles.
+	howToNameRoles checks.Remedy
 }
 
 // MinimumFor returns the hardware that the node needs.
@@ -44,6 +47,10 @@ func MinimumFor(scope checks.Scope, node string) Minimum {
 	if hasUnknownRoles {
 		minimum.HasUnknownRoles = true
 		minimum.SmallestRole = smallestRole(profiles, minimum.Profile)
+		minimum.howToNameRoles = soleserver.HowToNameRoles(scope)
+	}
+	if soleserver.IsOneOfListed(scope, node) {
+		return Minimum{Profile: minimum.SmallestRole, SmallestRole: minimum.SmallestRole}
 	}
 	return minimum
 }
@@ -106,6 +113,8 @@ func (m Minimum) Describe(size func(platform.Profile) checks.Text) checks.Text {
 		return checks.Textf("a single server needs %s to run Carbonio Advanced", size(m.Profile))
 	case m.HasUnknownRoles:
 		return checks.Textf("a single server needs %s", size(m.Profile))
+	case m.SmallestRole.Name != "":
+		return checks.Textf("the smallest role needs %s", size(m.Profile))
 	}
 	return checks.Textf("its components need %s", size(m.Profile))
 }
@@ -117,7 +126,7 @@ func (m Minimum) Complete(finding checks.Finding) checks.Finding {
 	case finding.Status == checks.Pass && (m.IsCommunity || m.HasUnknownRoles):
 		finding.Marks.Add(mark.MeetsSmallerMinimum)
 	case m.HasUnknownRoles && (finding.Status == checks.Warn || finding.Status == checks.Fail):
-		return soleserver.WithHowToNameRoles(finding)
+		return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(m.howToNameRoles))
 	}
 	return finding
 }

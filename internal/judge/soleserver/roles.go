@@ -2,16 +2,15 @@ package soleserver
 
 import (
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
-// HowToNameRoles ends the remedy of a warning that [MayBe] makes necessary.
-const HowToNameRoles = `If this is the only server, set "scenario: single-server" in the configuration (-c). ` +
-	"Otherwise name each node's roles in an inventory (-i)."
-
-// MayBe reports whether the node's roles are unknown, so that it may be a single server that needs everything. That is
-// so before the installation, if there is no inventory and /etc/hosts lists other hosts of the node's domain.
+// MayBe reports whether the node's roles are unknown, so that it may need everything that a single server does. That is
+// so before the installation, if the other nodes come from a list of names, or from /etc/hosts.
 func MayBe(scope checks.Scope, node string) bool {
 	if scope.Topology.Inventory != nil || scope.Topology.Discovery != nil {
 		return false
@@ -21,29 +20,65 @@ func MayBe(scope checks.Scope, node string) bool {
 	return isNode && len(self.Components) == 0 && scope.Vantage(node).Phase != checks.Health
 }
 
+// IsOneOfListed reports whether the node's roles are unknown, but the user has listed it as one of several.
+func IsOneOfListed(scope checks.Scope, node string) bool {
+	return scope.Topology.HostList != nil && MayBe(scope, node)
+}
+
+// HasGuessedPeers reports whether the node's roles are unknown, and its peers are only the hosts in /etc/hosts.
+func HasGuessedPeers(scope checks.Scope, node string) bool {
+	return scope.Topology.HostList == nil && MayBe(scope, node)
+}
+
 // IsScenarioGuessed reports whether nothing but /etc/hosts suggests that the node is one of several.
 func IsScenarioGuessed(scope checks.Scope, node string) bool {
-	return MayBe(scope, node) && checks.ScenarioSetting.Value(scope) == "" && len(scope.Vantages) == 1
+	return HasGuessedPeers(scope, node) && checks.ScenarioSetting.Value(scope) == "" && len(scope.Vantages) == 1
+}
+
+// HowToNameRoles returns the end of the remedy for a warning that [MayBe] makes necessary.
+func HowToNameRoles(scope checks.Scope) checks.Remedy {
+	if scope.Topology.HostList != nil {
+		return checks.Fixf("Only some roles need this. To check only their nodes, name the roles in an inventory (-i).")
+	}
+	return checks.Fixf(`If this is the only server, set "scenario: single-server" in the configuration (-c). ` +
+		"Otherwise name each node's roles in an inventory (-i).")
 }
 
 // WithHowToNameRoles returns the finding with [HowToNameRoles] at the end of its remedy.
-func WithHowToNameRoles(finding checks.Finding) checks.Finding {
-	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(checks.Fixf(HowToNameRoles)))
+func WithHowToNameRoles(scope checks.Scope, finding checks.Finding) checks.Finding {
+	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(HowToNameRoles(scope)))
 }
 
-// AsWarning returns a problem that only some roles have as a warning that says how to name the roles. Its remedy is
-// left to a person. A finding that is no problem is returned unchanged.
-func AsWarning(finding checks.Finding) checks.Finding {
+// AsWarning returns a problem that only the given roles have as a warning that says how to name the roles. Without roles,
+// the problem is one of every platform with several nodes. The remedy is left to a person. A finding that is no problem
+// is returned unchanged.
+func AsWarning(scope checks.Scope, finding checks.Finding, roles ...platform.Component) checks.Finding {
 	if finding.Status != checks.Fail && finding.Status != checks.Warn {
 		return finding
 	}
 
-	finding.MayBeConsequence = finding.MayBeConsequence || finding.Status == checks.Fail
-	finding.Status = checks.Warn
+	if finding.Status == checks.Fail {
+		finding.Status = checks.Warn
+		finding.MayBeConsequence = true
+		finding.Marks.SetWouldFail(describeAffected(scope, finding.Vantage, roles))
+	}
 
 	finding.Remedy = slices.Clone(finding.Remedy)
 	for i := range finding.Remedy {
 		finding.Remedy[i].Automation = nil
 	}
-	return WithHowToNameRoles(finding)
+	return WithHowToNameRoles(scope, finding)
+}
+
+// describeAffected returns a noun phrase for the servers that have one of the roles.
+func describeAffected(scope checks.Scope, node string, roles []platform.Component) string {
+	if len(roles) == 0 {
+		return "a platform of several nodes"
+	}
+
+	withRole := "a node with the " + strings.Join(xslices.Map(roles, platform.Component.Title), " or ") + " role"
+	if IsScenarioGuessed(scope, node) {
+		return "a single server or " + withRole
+	}
+	return withRole
 }

@@ -19,7 +19,7 @@ func singleServerTopology(name string) platform.Topology {
 // topology. It returns the observations that are not about those hosts.
 func ApplyScenario(scope *checks.Scope, observations []checks.Observation) []checks.Observation {
 	isStated := checks.Scenario(checks.ScenarioSetting.Value(*scope)) == checks.SingleServer
-	if !isStated || len(scope.Vantages) != 1 || !MayBe(*scope, scope.Self().Node) {
+	if !isStated || len(scope.Vantages) != 1 || !HasGuessedPeers(*scope, scope.Self().Node) {
 		return observations
 	}
 

@@ -47,6 +47,8 @@ const (
 	HasZimbra Kind = "has Zimbra"
 	// Ungrouped means that the inventory lists the host in no Carbonio group.
 	Ungrouped Kind = "ungrouped"
+	// DisputedAddress means that /etc/hosts and DNS give a node different addresses, and the node itself was not asked.
+	DisputedAddress Kind = "disputed address"
 	// SharedMachine means that the inventory leads to the node's machine under two names.
 	SharedMachine Kind = "shared machine"
 	// StoppedPatroni means that the node itself has found that its Patroni does not run.

@@ -40,6 +40,8 @@ const (
 	SparesClusters Trait = "spares the clusters"
 	// MeetsSmallerMinimum marks a pass for a size that another edition or role could find too small.
 	MeetsSmallerMinimum Trait = "meets a smaller minimum"
+	// FailsEveryRole marks a failure that stands whatever roles the node has, although its check is meant for only some.
+	FailsEveryRole Trait = "fails every role"
 	// WasWarning marks a failure that earlier releases reported as a warning.
 	WasWarning Trait = "was a warning"
 	// StopsAnsibleInstallation marks a problem at which Carbonio's playbook fails, but a manual installation does not.

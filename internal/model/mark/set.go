@@ -19,6 +19,8 @@ type content struct {
 
 	prerequisites []string
 	plainMessage  string
+	wouldFail     string
+	closedPorts   []int
 
 	failures, successes Attempts
 }
@@ -74,6 +76,18 @@ func (s Set) Omission() *Omission { return s.read().omission }
 
 // SetOmission sets what the finding has left unchecked.
 func (s *Set) SetOmission(omission Omission) { s.detach().omission = &omission }
+
+// WouldFail returns "" unless the finding is only a warning because the roles are unknown.
+func (s Set) WouldFail() string { return s.read().wouldFail }
+
+// SetWouldFail sets a noun phrase for the servers on which the warning would be a failure.
+func (s *Set) SetWouldFail(servers string) { s.detach().wouldFail = servers }
+
+// ClosedPorts returns nil unless the finding is about a firewall that would keep mail or webmail from a new server.
+func (s Set) ClosedPorts() []int { return s.read().closedPorts }
+
+// SetClosedPorts sets the ports that the firewall closes.
+func (s *Set) SetClosedPorts(ports []int) { s.detach().closedPorts = ports }
 
 // Reserve returns nil unless the finding is a warning about free space.
 func (s Set) Reserve() *Reserve { return s.read().reserve }

@@ -122,8 +122,10 @@ func (s Signs) NextStep() Step {
 	switch {
 	case s.MailDir != "", s.UsedPath != "", s.IsIncomplete:
 		return NoStep
+	case s.BootstrapStep == lastBootstrapStep:
+		return s.StepAfterBootstrap()
 	case s.isBootstrapped():
-		return s.stepAfterBootstrap()
+		return NoStep
 	case len(s.LockHolders) > 0:
 		return WaitForPackages
 	case len(s.Unfinished) > 0:
@@ -140,18 +142,16 @@ func (s Signs) NextStep() Step {
 	return ResumeBootstrap
 }
 
-// isBootstrapped reports whether the node needs no bootstrap. A node that was restored from a backup may have a name but
-// no history. One without a mail component is working once it has joined the mesh.
+// isBootstrapped reports whether a node without a complete history needs no bootstrap. A node that was restored from a
+// backup may have a name but no history. One without a mail component is working once it has joined the mesh.
 func (s Signs) isBootstrapped() bool {
-	return s.BootstrapStep == lastBootstrapStep ||
-		s.BootstrapStep == "" && s.HasServerName ||
-		!s.hasPackageOf(MailComponents...) && !s.LacksMesh
+	return s.BootstrapStep == "" && s.HasServerName || !s.hasPackageOf(MailComponents...) && !s.LacksMesh
 }
 
-// stepAfterBootstrap returns the step that a new node still needs. A node whose bootstrap is over but whose packages or
-// name are damaged is not new.
-func (s Signs) stepAfterBootstrap() Step {
-	isIntact := s.BootstrapStep == lastBootstrapStep && s.HasServerName && s.HasCore && len(s.Unfinished) == 0
+// StepAfterBootstrap returns the later step that the node lacks. Unlike a bootstrap, such a step cannot harm a node that has
+// been in use. There is none for a node whose packages or name are damaged.
+func (s Signs) StepAfterBootstrap() Step {
+	isIntact := s.HasServerName && s.HasCore && len(s.Unfinished) == 0
 
 	switch {
 	case !isIntact || !slices.ContainsFunc(s.Packages, isMeshPackage):
@@ -174,6 +174,9 @@ func (s Signs) hasPackageOf(components ...platform.Component) bool {
 		return slices.Contains(s.Packages, info.Packages[0])
 	})
 }
+
+// HasDirectoryServer reports whether the node has the package of the LDAP server.
+func (s Signs) HasDirectoryServer() bool { return s.hasPackageOf(platform.ComponentDirectory) }
 
 // MissingPackages returns the main packages of the node's mail components that are not installed.
 func (s Signs) MissingPackages(node platform.Node) []string {

@@ -23,6 +23,8 @@ const (
 	BootstrapPath   = "/usr/bin/carbonio-bootstrap"
 	HistoryPath     = "/opt/zextras/.install_history"
 	LocalConfigPath = "/opt/zextras/conf/localconfig.xml"
+	// SlapdConfigDir is slapd's cn=config, which a bootstrap that has never ended overwrites before its first question.
+	SlapdConfigDir = "/opt/zextras/data/ldap/config"
 )
 
 const (
@@ -54,7 +56,8 @@ var (
 	}
 	// rotatedLogPatterns show that the services have run for longer than a bootstrap takes.
 	rotatedLogPatterns = []string{
-		"/opt/zextras/log/mailbox.log.*", "/opt/zextras/log/audit.log.*", "/opt/zextras/log/nginx.access.log.*",
+		"/opt/zextras/log/mailbox.log.*", "/opt/zextras/log/audit.log.*",
+		"/opt/zextras/log/nginx.access.log.*", "/opt/zextras/log/nginx.access.log-*",
 	}
 	// bootstrapResultPatterns show use only if the history records no bootstrap, because a bootstrap creates them too.
 	bootstrapResultPatterns = []string{
@@ -139,9 +142,10 @@ func (s *Signs) readProgress(host checks.Host) error {
 		s.LacksMesh = isAbsent(host, meshConfigPath, meshCredentialsPath, "/var/lib/service-discover/data/*")
 		waiting, _ := host.Glob("/etc/zextras/pending-setups.d/*.sh")
 		s.LacksSetups = len(waiting) > 0
-	} else if s.HasCore && !s.HasVersionFile && history == "" {
-		// The node was set up, and has lost /opt/zextras since. Its disk may only be unmounted.
-		s.UsedPath = path.Dir(doneSetupsPattern)
+	} else if s.HasCore && s.BootstrapStep != lastBootstrapStep {
+		// The latest step that has left a trace decides. The playbook skips a bootstrap that was once interrupted, and the
+		// disk with the history may be unmounted.
+		s.UsedPath = cmp.Or(s.UsedPath, path.Dir(doneSetupsPattern))
 	}
 
 	s.LacksLocalConfig = isAbsent(host, LocalConfigPath)
@@ -167,15 +171,15 @@ func ServerName(host checks.Host) (string, error) {
 }
 
 // parseHistory returns the last step that carbonio-bootstrap completed, and whether carbonio-core was installed again
-// after a finished run. The history has lines such as "1766000000: CONFIGURED configSetupLdap". Steps after "END" are
+// after any step. The history has lines such as "1766000000: CONFIGURED configSetupLdap". Steps after "END" are
 // ignored, because the node has been set up by then.
 func parseHistory(history string) (step string, wasUpgraded bool) {
 	for line := range strings.Lines(history) {
 		switch fields := strings.Fields(line); {
 		case len(fields) != 3:
-		case step == lastBootstrapStep:
-			wasUpgraded = wasUpgraded || fields[1] == "INSTALLED" && fields[2] == CorePackage
-		case fields[1] == "CONFIGURED":
+		case fields[1] == "INSTALLED" && fields[2] == CorePackage:
+			wasUpgraded = step != ""
+		case fields[1] == "CONFIGURED" && step != lastBootstrapStep:
 			step = fields[2]
 		}
 	}

@@ -25,8 +25,11 @@ const (
 	Inspect Kind = "Inspect"
 	// Run is commands that change something.
 	Run Kind = "Run"
+	// RunFirst and RunLater are the commands before and after edits that a person makes.
+	RunFirst Kind = "First run"
+	RunLater Kind = "Then run"
 	// Guarded is commands that need a decision or an edit first. They are shell comments, so pasting them does nothing.
-	Guarded Kind = "Run without the #"
+	Guarded Kind = "Remove the leading # and run"
 )
 
 const commentPrefix = "# "
@@ -35,7 +38,9 @@ const commentPrefix = "# "
 type Block struct {
 	// Prose may have line breaks, as in a list of changes.
 	Prose string
-	Kind  Kind
+	// IsContinuation is set if the prose only leads from the previous block to the lines.
+	IsContinuation bool
+	Kind           Kind
 	// Nodes are the machines on which the lines run. There are none if any machine will do.
 	Nodes []string
 	// Lines must not be wrapped like prose.
@@ -80,11 +85,13 @@ func (b Block) CanBeIndented() bool {
 
 // Arrange returns the blocks of a remedy, in the order of its steps. A sentence that consecutive steps share stands
 // once, and so do the commands that several nodes run in turn.
-func Arrange(remedy checks.Remedy) []Block {
+func Arrange(remedy checks.Remedy) []Block { return arrange(remedy, newBlocks) }
+
+func arrange(remedy checks.Remedy, blocksOf func(checks.Step) []Block) []Block {
 	var blocks []Block
 	lastProse := ""
 	for _, step := range remedy {
-		parts := newBlocks(step)
+		parts := blocksOf(step)
 		if parts[0].Prose == lastProse && len(parts) == 1 {
 			parts[0].Prose = ""
 		}

@@ -47,11 +47,11 @@ func TestArrange(t *testing.T) {
 		},
 		"a guarded command stays a comment": {
 			checks.Fixf("If it is idle, stop it.").Run("# stop"),
-			"If it is idle, stop it. | Run without the #: | # stop",
+			"If it is idle, stop it. | Remove the leading # and run: | # stop",
 		},
 		"a command that advice quotes is guarded": {
 			checks.Fixf("If it is gone, remove it:\nconsul leave"),
-			"If it is gone, remove it. | Run without the #: | # consul leave",
+			"If it is gone, remove it. | Remove the leading # and run: | # consul leave",
 		},
 	} {
 		var got []string

@@ -66,7 +66,7 @@ func (c Change) Command() shell.Command {
 	change := c.changeFile(shell.Commandf("/dev/fd/3"))
 	switch {
 	case c.IsRecursive && c.Owner != "":
-		change = c.handOverTree()
+		change = c.handOverTree(shell.Commandf("/dev/fd/3/"), shell.Commandf(`"$file"`))
 	case c.IsRecursive:
 		loop = shell.Commandf("find -H %s -type d,f -print0 |\nwhile IFS= read -rd '' file", paths)
 	}
@@ -75,7 +75,19 @@ func (c Change) Command() shell.Command {
   exec 3< "$file" && test "$(realpath /dev/fd/3)" = "$file" ||
     { echo "$file is missing or behind a link" >&2; exit 1; }
   %s || exit
-done)`, loop, change))
+done)`, loop, change)).ByHand(c.byHand(paths)...)
+}
+
+// byHand returns the steps of a person, who looks for links first.
+func (c Change) byHand(paths []string) []shell.Command {
+	change := c.changeFile(shell.Commandf("%s", paths))
+	switch {
+	case c.IsRecursive && c.Owner != "":
+		change = c.handOverTree(shell.Commandf("%s", paths), shell.Commandf("%s", paths))
+	case c.IsRecursive:
+		change = shell.Commandf("find %s -type d,f -exec %s +", paths, c.changeFile(shell.Commandf("{}")))
+	}
+	return []shell.Command{safecmd.StopIf("namei -l shows a symbolic link in a path below"), change}
 }
 
 func (c Change) changeFile(file shell.Command) shell.Command {
@@ -91,14 +103,15 @@ func (c Change) changeFile(file shell.Command) shell.Command {
 	return shell.Join(" && ", setOwner, setMode)
 }
 
-// handOverTree returns the commands for an open directory and everything below it. Root never runs "chmod -R", which
-// before coreutils 9.5 follows a link that replaces a file while it runs.
-func (c Change) handOverTree() shell.Command {
+// handOverTree returns the commands for a directory and everything below it, given the paths that root and the new
+// owner use for it. Root never runs "chmod -R", which before coreutils 9.5 follows a link that replaces a file
+// while it runs.
+func (c Change) handOverTree(forRoot, forOwner shell.Command) shell.Command {
 	var setMode shell.Command
 	if c.Mode != "" {
-		setMode = shell.Commandf(`runuser -u %s -- chmod -R %s "$file"`, c.Owner, c.Mode)
+		setMode = shell.Commandf(`runuser -u %s -- chmod -R %s %s`, c.Owner, c.Mode, forOwner)
 	}
-	return shell.Join(" &&\n  ", shell.Commandf("chown -hR %s /dev/fd/3/", c.Owner+":"+c.Group), setMode)
+	return shell.Join(" &&\n  ", shell.Commandf("chown -hR %s %s", c.Owner+":"+c.Group, forRoot), setMode)
 }
 
 // Automation implements [checks.AutomatableAction]. Ansible follows links, so an unprotected file needs a person.

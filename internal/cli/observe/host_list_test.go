@@ -1,0 +1,89 @@
+package observe
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
+	"carbonio-check/fixtures/demo"
+	"carbonio-check/fixtures/demo/demotest"
+	"carbonio-check/internal/cli/fleetproto"
+	"carbonio-check/platform"
+	"carbonio-check/runner"
+)
+
+// observeListedNodes runs all checks on each of the nodes, as fleet does with a list of their names.
+func observeListedNodes(t *testing.T, p *demo.Platform, names []string) runner.MergedRun {
+	t.Helper()
+	list, err := platform.ReadInventory(strings.Join(names, ","))
+	require.NoError(t, err)
+	request := &fleetproto.Request{Inventory: list, ControlNodeTestsLogins: true}
+
+	env := newTestEnv(t)
+	var runs []runner.Node
+	for _, name := range names {
+		env.NewHost = func(string, time.Duration) (checks.Host, error) { return p.Host(name), nil }
+		observer, err := NewObserver(t.Context(), env, Options{NodeName: name, FleetRequest: request}, nil)
+		require.NoError(t, err)
+
+		run := observer.ObserveWithProgress(t.Context(), observer.Selection, nil)
+		require.True(t, request.MatchesTopology(run.Scope.Topology))
+		runs = append(runs, run)
+	}
+
+	merged, err := runner.Merge(runs)
+	require.NoError(t, err)
+	return merged
+}
+
+func TestNamesAreEnoughBeforeTheInstallation(t *testing.T) {
+	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+		p := demotest.Start(t, demo.Options{})
+		run := observeListedNodes(t, p, platform.NodeNames(p.Topology().Nodes))
+		judgement := runner.Judge(newTestEnv(t).Suite, run)
+
+		assert.Equal(t, checks.MultiServer, run.Scope.Scenario())
+		assert.Equal(t, runner.VerdictReady, judgement.Verdict)
+		assert.Empty(t, judgement.Incidents.Open)
+	})
+}
+
+// The demo's nodes lack some files that a discovery reads, so they disagree about the members of LDAP and PostgreSQL.
+func TestListedNodesThatDiscoverDifferentRolesRaiseNoAlarm(t *testing.T) {
+	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+		p := demotest.Start(t, demo.Options{Installed: true})
+		run := observeListedNodes(t, p, platform.NodeNames(p.Topology().Nodes))
+		judgement := runner.Judge(newTestEnv(t).Suite, run)
+
+		var entries []string
+		for _, entry := range judgement.Incidents.Open {
+			entries = append(entries, string(entry.Status)+" "+entry.Head.Check)
+		}
+		assert.Equal(t, checks.HA, run.Scope.Scenario())
+		assert.Equal(t, []string{"unknown directory.serverid", "unknown resilience.tolerance"}, entries)
+	})
+}
+
+func TestListedNodeGetsTheSecretsOfEveryRoleUnlessItIsNew(t *testing.T) {
+	suite := newTestEnv(t).Suite
+	request := newRequestWithSecrets(t, suite)
+
+	var err error
+	request.Inventory, err = platform.ReadInventory("a.example.com,b.example.com")
+	require.NoError(t, err)
+
+	for phase, want := range map[checks.Phase]string{"": "s3 s3key ldap postgres mesh", checks.Preinstall: ""} {
+		narrowed, err := NarrowRequest(suite, Options{NodeName: "a.example.com", Phase: phase, FleetRequest: request}, nil)
+		require.NoError(t, err)
+
+		var sent []string
+		for _, secret := range narrowed.Secrets {
+			sent = append(sent, string(secret.Value))
+		}
+		assert.ElementsMatch(t, strings.Fields(want), sent, phase)
+	}
+}
