@@ -25,6 +25,8 @@ var unitByPortNumber = map[int]string{
 	3310:  "carbonio-antivirus",
 	7026:  "carbonio-milter",
 	8301:  "service-discover",
+	8465:  "carbonio-opendkim",
+	10024: "carbonio-mailthreat",
 	11211: "carbonio-memcached",
 }
 
