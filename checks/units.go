@@ -7,6 +7,9 @@ import (
 	"carbonio-check/platform"
 )
 
+// This file serves the exported API. The project itself reads internal/model/programs, which imports this package, and
+// whose test compares the two.
+
 // unitByComponent maps a component to the systemd unit that listens on most of its ports.
 var unitByComponent = map[platform.Component]string{
 	platform.ComponentDirectory:        "carbonio-openldap",

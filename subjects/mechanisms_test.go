@@ -7,9 +7,12 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/x/xslices"
 
 	"github.com/stretchr/testify/assert"
 )
@@ -89,4 +92,30 @@ func stringLiterals(file *ast.File) []string {
 		}
 	}
 	return texts
+}
+
+const programsDir = "internal/model/programs"
+
+// A second list of units or control scripts would come to disagree with the table.
+func TestOnlyTheTableSpellsOutPrograms(t *testing.T) {
+	// The exceptions have exports that are promised, or packages that are named like their units.
+	exceptions := []string{programsDir, "fixtures", "platform", "checks/units.go", "checks/carbonio/carbonio.go", "checks/services/judge_singletons.go"}
+
+	expressions := []string{`\bzm[a-z]+ctl\b`, `mysql\.server`, `/configrewrite`, `/postfix reload`, `-s reload`, `^carbonio\.service$`}
+	for _, program := range programs.All {
+		expressions = append(expressions, "^"+regexp.QuoteMeta(program.UnitFile())+"$")
+		if strings.HasPrefix(program.Unit, "carbonio-") { // The other units are also the names of users and processes.
+			expressions = append(expressions, "^"+program.Unit+"$", `systemctl \S*(start|stop|%s) `+program.Unit)
+		}
+		for _, log := range program.Logs {
+			expressions = append(expressions, "^"+regexp.QuoteMeta(log.Path)+"$")
+		}
+	}
+	pattern := regexp.MustCompile(strings.Join(expressions, "|"))
+
+	for name, file := range sourceFiles(t) {
+		if !slices.ContainsFunc(exceptions, func(exception string) bool { return isWithin(name, exception) }) {
+			assert.Empty(t, xslices.Filter(stringLiterals(file), pattern.MatchString), name)
+		}
+	}
 }

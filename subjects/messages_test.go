@@ -21,7 +21,7 @@ func TestMessages(t *testing.T) {
 	declsByPackage := map[string][]ast.Decl{}
 	for name, file := range sourceFiles(t) {
 		dir, isBelowChecks := strings.CutPrefix(path.Dir(name), "checks/")
-		if isBelowChecks && dir != "checkstest" {
+		if isBelowChecks && dir != "checkstest" || dir == programsDir {
 			declsByPackage[dir] = append(declsByPackage[dir], file.Decls...)
 		}
 	}

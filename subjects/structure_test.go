@@ -43,7 +43,7 @@ var allowedImports = map[string][]string{
 	"internal/diagnosis": {"platform", "checks", "internal/model", "internal/judge", "internal/remedy"},
 	"internal/judge":     {"platform", "checks", "internal/model", "internal/probe", "internal/read"},
 	"internal/probe":     {"platform", "checks", "internal/model"},
-	"internal/read":      {"platform", "checks", "internal/secrets"},
+	"internal/read":      {"platform", "checks", "internal/model/programs", "internal/secrets"},
 	"internal/remedy":    {"platform", "checks", "internal/model"},
 	"internal/secrets":   {"platform", "checks", "internal/read/errorlines"},
 	"internal/model":     {"platform", "checks"},

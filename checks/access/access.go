@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/provisioning"
@@ -38,16 +39,6 @@ var Module = &checks.Module{
 
 	FoldsValues: true,
 }
-
-const (
-	nginxUnit     = "carbonio-nginx"
-	mailboxUnit   = "carbonio-appserver"
-	postfixUnit   = "carbonio-postfix"
-	saslauthdUnit = "carbonio-saslauthd"
-	ldapUnit      = "carbonio-openldap"
-
-	nginxLogPath = "/opt/zextras/log/nginx.log"
-)
 
 type localTarget = checks.Target[checks.NoParams]
 
@@ -168,7 +159,7 @@ var webmailCheck = &checks.Check{
 		"curl -skI --connect-to ::PROXY: -b " + sessionCookie + " https://PUBLIC_NAME" + webpage.Client + "\n" +
 		"curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + mailboxPath + "\n" +
 		"curl -I https://PUBLIC_NAME" + webpage.Login,
-	Remedy:     checks.Fixf("Look for the reason in nginx's error log.").InspectHere("tail -n 20 %s", nginxLogPath),
+	Remedy:     checks.Fixf("Look for the reason in nginx's error log.").InspectHere("tail -n 20 %s", programs.NginxLog),
 	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMailboxRepo},
 	Phases:     []checks.Phase{checks.Health},
 	Local:      true,

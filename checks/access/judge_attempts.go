@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/imapclient"
 	"carbonio-check/internal/probe/roundtrip"
@@ -243,7 +244,7 @@ func (j tripJudge) listLoginCauses(attempt roundtrip.Attempt) []checks.FindingRe
 
 	switch attempt.Way {
 	case roundtrip.Submission:
-		causes = append(causes, checks.UnitRef(saslauthdUnit, attempt.Node), clientsCheck.Ref(saslauthdTarget(attempt.Node)))
+		causes = append(causes, programs.Saslauthd.Ref(attempt.Node), clientsCheck.Ref(saslauthdTarget(attempt.Node)))
 		causes = append(causes, mailboxAddresses(j.logins.scope, mailboxLoginPort)...)
 	case roundtrip.IMAP:
 		causes = append(causes, clientsCheck.Ref(routesTarget(attempt.Node)))
@@ -269,8 +270,8 @@ func (j tripJudge) loginRemedy(attempt roundtrip.Attempt) checks.Remedy {
 	}
 
 	remedy := checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log.").
-		InspectOn(attempt.Node, "grep -E 'error|crit|upstream (sent|timed)' %s | tail -n 5", nginxLogPath)
-	return j.onMailstore(remedy, "grep -E -A 2 ' (WARN|ERROR|FATAL) ' %s | tail -n 30", mailboxLogPath)
+		InspectOn(attempt.Node, "grep -E 'error|crit|upstream (sent|timed)' %s | tail -n 5", programs.NginxLog)
+	return j.onMailstore(remedy, "grep -E -A 2 ' (WARN|ERROR|FATAL) ' %s | tail -n 30", programs.MailboxLog)
 }
 
 func (j tripJudge) failForSending(attempt roundtrip.Attempt) checks.Finding {
@@ -328,7 +329,7 @@ func (j tripJudge) sendingRemedy(attempt roundtrip.Attempt) checks.Remedy {
 	case attempt.Way == roundtrip.Webmail:
 		remedy := checks.Fixf("Look for the reason in mailbox.log. The mailbox needs its store, and the MTA at zimbraSmtpHostname " +
 			"and zimbraSmtpPort. After a failure, it avoids that MTA for a minute.")
-		return j.onMailstore(remedy, "grep -iF -A 2 -- %s %s | tail -n 30", j.user, mailboxLogPath)
+		return j.onMailstore(remedy, "grep -iF -A 2 -- %s %s | tail -n 30", j.user, programs.MailboxLog)
 	case strings.Contains(reply, " 5.3.4 "):
 		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit). Its unit is bytes, and the test message has about 500.").
 			InspectOn(attempt.Node, "%s", fix.AsZextras("postconf message_size_limit"))

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
@@ -156,12 +157,12 @@ func holdsOn[P, D any](probe *checks.Probe[P, D], observations checks.Observatio
 // wasRestarted reports whether a unit that the source needs has started after the last failure. Logs count in seconds.
 func (j loginsJudge) wasRestarted(s loginStreak) bool {
 	ownUnits := map[platform.Component][]string{
-		platform.ComponentProxy: {nginxUnit},
-		platform.ComponentMTA:   {postfixUnit, saslauthdUnit},
+		platform.ComponentProxy: {programs.Nginx.Unit},
+		platform.ComponentMTA:   {programs.Postfix.Unit, programs.Saslauthd.Unit},
 	}[s.Component]
 
 	for result := range loginsProbe.Results(j.observations) {
-		units := []string{mailboxUnit, ldapUnit, initScriptUnit}
+		units := []string{programs.Mailbox.Unit, programs.LDAP.Unit, initScriptUnit}
 		if result.Vantage == s.node {
 			units = append(units, ownUnits...)
 		}
@@ -178,7 +179,7 @@ func (j loginsJudge) wasRestarted(s loginStreak) bool {
 func (j loginsJudge) wasMailboxRestarting(record loginRecord) bool {
 	for result := range loginsProbe.Results(j.observations) {
 		data, _ := result.Data()
-		for _, started := range []time.Time{data.Started[mailboxUnit], data.Started[initScriptUnit]} {
+		for _, started := range []time.Time{data.Started[programs.Mailbox.Unit], data.Started[initScriptUnit]} {
 			if record.AreConnections && record.Failed.First.After(started.Add(-maxRestartTime)) &&
 				record.Failed.Last.Before(started.Add(warmUpTime)) {
 				return true
@@ -334,11 +335,11 @@ func (j loginsJudge) listCauses(s loginStreak) []checks.FindingRef {
 	case s.Component == platform.ComponentMailstore:
 		causes = []checks.FindingRef{address.LDAP(s.node), address.Program(s.node, mailboxHTTPPort)}
 	case s.Protocol == submission:
-		causes = append(causes, checks.UnitRef(saslauthdUnit, s.node), clientsCheck.Ref(saslauthdTarget(s.node)))
-		causes = slices.Concat(causes, mailboxAddresses(j.scope, mailboxLoginPort), []checks.FindingRef{checks.UnitRef(postfixUnit, s.node), offers})
+		causes = append(causes, programs.Saslauthd.Ref(s.node), clientsCheck.Ref(saslauthdTarget(s.node)))
+		causes = slices.Concat(causes, mailboxAddresses(j.scope, mailboxLoginPort), []checks.FindingRef{programs.Postfix.Ref(s.node), offers})
 	case s.Protocol == imap:
 		causes = append(mailboxAddresses(j.scope, routeLookupPort, mailboxIMAPPort, mailboxIMAPSPort),
-			clientsCheck.Ref(routesTarget(s.node)), checks.UnitRef(nginxUnit, s.node), offers)
+			clientsCheck.Ref(routesTarget(s.node)), programs.Nginx.Ref(s.node), offers)
 	default:
 		causes = append(mailboxAddresses(j.scope, mailboxHTTPPort), webmailCheck.Ref(s.node), clientsCheck.Ref(routesTarget(s.node)))
 		if slices.ContainsFunc(s.ErrorLines, func(line string) bool { return strings.Contains(line, nginxTempDir) }) {
@@ -379,7 +380,7 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 	case s.IsSuspended:
 		return checks.Fixf("If that address is a load balancer or a reverse proxy, add it to zimbraMailTrustedIP and restart the mailbox, "+
 			"so that the mailbox sees the address of each user. Otherwise the suspension ends by itself.").
-			InspectHere("grep 'suspended, for repeated' %s | tail -n 5", mailboxLogPath)
+			InspectHere("grep 'suspended, for repeated' %s | tail -n 5", programs.MailboxLog)
 	case strings.Contains(reason, "maintenance"):
 		return checks.Fixf("Find out why the accounts or their domain are in maintenance (zimbraAccountStatus, zimbraDomainStatus).").
 			InspectHere("%s", fix.AsZextras("carbonio prov -l sa zimbraAccountStatus=maintenance"))
@@ -409,7 +410,7 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 
 	case s.Protocol == webScript:
 		return checks.Fixf("Make the web client's scripts readable for the user zextras, or remove the rule of nginx that denies them.").
-			InspectHere("grep 'GET /static/' %s | tail -n 5", nginxLogPath)
+			InspectHere("grep 'GET /static/' %s | tail -n 5", programs.NginxLog)
 	case strings.Contains(reason, "lookup handler"):
 		return lookupHandler{}.remedy()
 	case s.Protocol == imap && s.AreRefusals && j.isIMAPOffByDefault():
@@ -418,9 +419,9 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 	}
 
 	remedy := checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log on the mailstores.").
-		InspectHere("grep -E 'error|crit|upstream (sent|timed)' %s | tail -n 5", nginxLogPath)
+		InspectHere("grep -E 'error|crit|upstream (sent|timed)' %s | tail -n 5", programs.NginxLog)
 	if j.scope.Node(s.node).Has(platform.ComponentMailstore) {
-		return remedy.InspectHere("grep -E -A 2 ' (WARN|ERROR|FATAL) ' %s | tail -n 30", mailboxLogPath)
+		return remedy.InspectHere("grep -E -A 2 ' (WARN|ERROR|FATAL) ' %s | tail -n 30", programs.MailboxLog)
 	}
 	return remedy
 }

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/read/maillog"
@@ -64,7 +65,7 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 	}
 	if first.Message.IsLost {
 		remedy = j.onMailstore(remedy.Then(checks.Fixf("If Postfix has delivered them, look for a filter rule of the account or its domain.")),
-			"grep -iF -- %s %s | tail -n 20", j.user, mailboxLogPath)
+			"grep -iF -- %s %s | tail -n 20", j.user, programs.MailboxLog)
 	}
 
 	finding = finding.WithEvidence("sent through", "%s", english.ListUpTo(nodes, maxListed)).WithRemedy(remedy).Shows(effects...)

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -103,7 +104,7 @@ func judgeOffer(result offersResult) checks.Finding {
 		CausedBy(certificateCauses(info.certificatePath)...).
 		Shows(effect.Through(info.component, node))
 	if protocol == submission && faulty[0].FailedStep == stepTLS {
-		finding = finding.CausedBy(checks.UnitRef(saslauthdUnit, node), address.Program(node, int(info.tlsPort)), address.LDAP(node))
+		finding = finding.CausedBy(programs.Saslauthd.Ref(node), address.Program(node, int(info.tlsPort)), address.LDAP(node))
 	}
 	finding = withOfferHeadline(finding, protocol == submission)
 	finding.Units = []string{info.unit}
@@ -117,7 +118,7 @@ func offerRemedy(protocol clientProtocol, step offerStep) checks.Remedy {
 			InspectHere("grep -r starttls /opt/zextras/conf/nginx/includes")
 	case step == stepTLS:
 		return checks.Fixf("Look in the mail log for the reason why Postfix cannot start TLS or SASL.").
-			InspectHere("grep -E 'smtpd.*(warning|fatal):.*(TLS|SASL)' /var/log/carbonio.log | tail -n 5")
+			InspectHere("grep -E 'smtpd.*(warning|fatal):.*(TLS|SASL)' %s | tail -n 5", programs.MailLog)
 	}
 	return checks.Fixf("Enable TLS and SASL on Postfix's ports 465 and 587. Restarting the MTA regenerates these settings from LDAP.").
 		InspectHere("%s", fix.AsZextras("postconf smtpd_tls_security_level smtpd_sasl_auth_enable")).

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/confine"
@@ -58,7 +59,7 @@ func judgePublicName(scope checks.Scope, observations checks.Observations) []che
 	for result := range webmailProbe.Results(observations) {
 		data, _ := result.Data()
 		j.ownCertificates = append(j.ownCertificates, data.Login.Certificate)
-		j.isStarting = j.isStarting || slices.Contains(starting[result.Vantage], nginxUnit)
+		j.isStarting = j.isStarting || slices.Contains(starting[result.Vantage], programs.Nginx.Unit)
 	}
 	return []checks.Finding{j.judge()}
 }

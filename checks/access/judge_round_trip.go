@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/words/amount"
@@ -176,7 +177,7 @@ func (j tripJudge) judgeAccount() (_ checks.Finding, isNeeded bool) {
 	case j.Mailbox.Outcome == roundtrip.Failed:
 		remedy := checks.Fixf("Look for the reason in mailbox.log. A later run removes the messages that are left.")
 		finding := roundTripCheck.Warn(j.result, j.user, "the test messages could not be found and removed because %s", describeReply(j.Mailbox)).
-			WithRemedy(j.onMailstore(remedy, "grep -iF -- %s %s | tail", j.user, mailboxLogPath)).
+			WithRemedy(j.onMailstore(remedy, "grep -iF -- %s %s | tail", j.user, programs.MailboxLog)).
 			Shows(
 				userservice.Webmail.MayBeAffectedBy("the test account's mailbox returns an error"),
 				userservice.MailClients.MayBeAffectedBy("the test account's mailbox returns an error"),

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
@@ -31,7 +31,7 @@ func judgeSaslauthd(scope checks.Scope, observations checks.Observations) []chec
 			finding = clientsCheck.Pass(result, target, "%s is responding", target)
 		case data.Socket == "", isLoginOff[node]:
 			finding = clientsCheck.Skip(result, target, "Postfix is not configured for logins through saslauthd")
-		case slices.Contains(starting[node], saslauthdUnit):
+		case slices.Contains(starting[node], programs.Saslauthd.Unit):
 			finding = clientsCheck.Skip(result, target, "saslauthd is still starting")
 		default:
 			finding = failForSaslauthd(scope, result)
@@ -59,7 +59,7 @@ func failForSaslauthd(scope checks.Scope, result checks.LocalResult[saslauthdDat
 	node := result.Vantage
 
 	problem := data.String()
-	remedy := checks.Fixf("Restart saslauthd.").RunHere("systemctl restart %s", saslauthdUnit)
+	remedy := programs.Saslauthd.RestartRemedy(scope.Vantage(node).OS)
 	switch {
 	case data.IsForbidden:
 		problem = "has a socket that Postfix may not use"
@@ -70,20 +70,18 @@ func failForSaslauthd(scope checks.Scope, result checks.LocalResult[saslauthdDat
 		remedy = checks.Fixf("Compare saslauthd_path with the socket of saslauthd, and correct it. Restart saslauthd only if it has none.").
 			InspectHere("grep saslauthd_path %s", saslConfigPath).
 			InspectHere("ss -lxp | grep saslauthd")
-	case scope.Vantage(node).OS.UsesZmcontrol():
-		remedy = checks.Fixf("Restart saslauthd.").RunHere("%s", fix.AsZextras("zmsaslauthdctl restart"))
 	}
 
 	finding := clientsCheck.Fail(result, saslauthdTarget(node), "mail clients cannot log in to send mail because saslauthd %s", problem).
 		WithEvidence("socket", "%s", data.Socket).
 		WithRemedy(remedy).
-		CausedBy(checks.UnitRef(saslauthdUnit, node)).
+		CausedBy(programs.Saslauthd.Ref(node)).
 		Shows(userservice.MailClients.Broken("the login service for sending mail does not respond").Through(platform.ComponentMTA, node))
 	finding = headline.Mark(finding, "logins for sending mail fail", "logins for sending mail work again")
 	if hasTimedOut(data.Contact) {
 		// All processes of saslauthd may be waiting for a mailbox.
 		finding = finding.CausedBy(mailboxAddresses(scope, mailboxLoginPort)...)
 	}
-	finding.Units = []string{saslauthdUnit}
+	finding.Units = []string{programs.Saslauthd.Unit}
 	return finding
 }

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/remedy/permissions"
@@ -41,7 +42,7 @@ func judgeWebmail(scope checks.Scope, observations checks.Observations, doubt st
 			result:            result,
 			data:              data,
 			node:              result.Target.Name,
-			isNginxStarting:   slices.Contains(starting[result.Vantage], nginxUnit),
+			isNginxStarting:   slices.Contains(starting[result.Vantage], programs.Nginx.Unit),
 			isMailboxStarting: isMailboxStarting,
 			doubt:             doubt,
 		}
@@ -135,7 +136,7 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 		return webmailCheck.Unknown(j.result, j.node,
 			"nginx is not serving the login page to this node, and its configuration could not be read because %s",
 			*j.data.ConfigError).
-			CausedBy(listenerCauses(j.scope, j.node, nginxUnit, port)...)
+			CausedBy(listenerCauses(j.scope, j.node, programs.Nginx.Unit, port)...)
 
 	case login.Status == 0:
 		finding = webmailCheck.Fail(j.result, j.node, "webmail on port %s %s", strconv.Itoa(port), login.Contact).
@@ -151,9 +152,9 @@ func (j webmailJudge) judgeLoginFailure() checks.Finding {
 		finding = headline.Mark(finding, "webmail's login page fails", "webmail works again")
 	}
 
-	finding.Units = []string{nginxUnit}
+	finding.Units = []string{programs.Nginx.Unit}
 	finding.ErrorLines = login.ErrorLines.Shown()
-	finding.Needs = append(listenerCauses(j.scope, j.node, nginxUnit, port), finding.Needs...)
+	finding.Needs = append(listenerCauses(j.scope, j.node, programs.Nginx.Unit, port), finding.Needs...)
 	return finding.Want("HTTP 200 from %s", webpage.Login)
 }
 
@@ -196,9 +197,9 @@ func (j webmailJudge) judgeClientFailure() checks.Finding {
 	finding := webmailCheck.Fail(j.result, j.node, "the web client %s, so users get no further than the login page", result).
 		Want("HTTP 200 from %s", webpage.Client).
 		WithRemedy(remedy).
-		CausedBy(checks.UnitRef(nginxUnit, j.node)).
+		CausedBy(programs.Nginx.Ref(j.node)).
 		Shows(j.through(userservice.Webmail.Broken("the web client %s", result)))
-	finding.Units = []string{nginxUnit}
+	finding.Units = []string{programs.Nginx.Unit}
 	finding.ErrorLines = client.ErrorLines.Shown()
 	return finding
 }
@@ -232,7 +233,7 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 			WithRemedy(upstreamRemedy).
 			Shows(affect("the proxy reaches no mailbox (%s)", mailbox.formatStatus()))
 		finding = headline.Mark(finding, "webmail cannot reach the mailbox", "webmail works again")
-		finding.Units = []string{nginxUnit}
+		finding.Units = []string{programs.Nginx.Unit}
 	case mailbox.Status == 0:
 		finding = webmailCheck.Fail(j.result, j.node, "the mailstore is not responding to webmail requests").
 			Got("a server that %s", mailbox.Contact).
@@ -243,14 +244,14 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 		finding = webmailCheck.Fail(j.result, j.node, "a webmail request to the mailstore returned %s", mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).
 			WithRemedy(checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log on the mailstores.").
-				InspectHere("tail -n 20 %s", nginxLogPath)).
+				InspectHere("tail -n 20 %s", programs.NginxLog)).
 			Shows(affect("the mailbox returns %s", mailbox.formatStatus()))
 	}
 
 	finding.ErrorLines = mailbox.ErrorLines.Shown()
 	return finding.Want("HTTP 200 from %s", mailboxPath).
 		CausedBy(mailboxAddresses(j.scope, mailboxHTTPPort)...).
-		CausedBy(checks.UnitRef(nginxUnit, j.node), checks.LocalPortRef(j.node, int(j.data.Endpoint.Address.Port())))
+		CausedBy(programs.Nginx.Ref(j.node), checks.LocalPortRef(j.node, int(j.data.Endpoint.Address.Port())))
 }
 
 // skip returns the finding for webmail that a probe without a login cannot see.

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/provisioning"
@@ -74,12 +75,12 @@ func (l *testLogs) write(path, layout, recording string, user loginUser, replace
 // nginx adds a line about an IMAP session, such as "[info] client logged in".
 func (l *testLogs) nginx(user loginUser, line string, replacements ...string) *testLogs {
 	level, message, _ := strings.Cut(line, " ")
-	return l.next().write(nginxLogPath, "2006/01/02 15:04:05", "nginx/log-imap-login", user,
+	return l.next().write(programs.NginxLog, "2006/01/02 15:04:05", "nginx/log-imap-login", user,
 		append(replacements, "[info]", level, "*59 client logged in", fmt.Sprintf("*%d %s", l.connection, message))...)
 }
 
 func (l *testLogs) failLookup(user loginUser) *testLogs {
-	return l.next().write(nginxLogPath, "2006/01/02 15:04:05", "nginx/log-no-lookup", user, "*31", fmt.Sprint("*", l.connection))
+	return l.next().write(programs.NginxLog, "2006/01/02 15:04:05", "nginx/log-no-lookup", user, "*31", fmt.Sprint("*", l.connection))
 }
 
 func (l *testLogs) audit(user loginUser, result string, replacements ...string) *testLogs {
@@ -248,7 +249,7 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 		"the mailbox has suspended the balancer": {
 			atHome, 12, func(l *testLogs, i int) {
 				l.request(atHome(i), browser, soapPath, 503)
-				l.byPath[mailboxLogPath] += l.at.Format("2006-01-02 15:04:05,000") +
+				l.byPath[programs.MailboxLog] += l.at.Format("2006-01-02 15:04:05,000") +
 					" INFO  [qtp1-81] [] misc - Access from IP 203.0.113.9 suspended, for repeated failed login.\n"
 			}, "fail works broken", "has suspended their address",
 		},
@@ -335,7 +336,7 @@ func TestLastLogin(t *testing.T) {
 	}
 
 	server := newTestServer()
-	server.writeLog(nginxLogPath+".1", newTestLogs().nginx(alice, loggedIn).byPath[nginxLogPath])
+	server.writeLog(programs.NginxLog+".1", newTestLogs().nginx(alice, loggedIn).byPath[programs.NginxLog])
 	_, summary := newTestLogs().judge(t, server)
 	assert.Equal(t, allWork, summary, "in a rotated file")
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/x/lazyregexp"
 )
@@ -23,7 +24,7 @@ type nginxLogMark int64
 
 // markNginxLog returns the current size of the log, or zero if it cannot be read.
 func markNginxLog(host checks.Host) nginxLogMark {
-	info, err := fs.Stat(host.Files, strings.TrimPrefix(nginxLogPath, "/"))
+	info, err := fs.Stat(host.Files, strings.TrimPrefix(programs.NginxLog, "/"))
 	if err != nil {
 		return 0
 	}
@@ -45,7 +46,7 @@ func (m nginxLogMark) readErrorsFor(ctx context.Context, host checks.Host, path 
 		return loggedErrors{}
 	}
 
-	tail, err := logtail.Open(ctx, host.Files, nginxLogPath, min(growth, maxNewLogBytes))
+	tail, err := logtail.Open(ctx, host.Files, programs.NginxLog, min(growth, maxNewLogBytes))
 	if err != nil {
 		return loggedErrors{}
 	}

@@ -21,6 +21,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/logtail"
@@ -31,10 +32,9 @@ import (
 )
 
 const (
-	accessLogPath  = "/opt/zextras/log/nginx.access.log"
-	auditLogPath   = "/opt/zextras/log/audit.log"
-	mailboxLogPath = "/opt/zextras/log/mailbox.log"
-	nginxTempDir   = "/opt/zextras/data/tmp/nginx"
+	accessLogPath = "/opt/zextras/log/nginx.access.log"
+	auditLogPath  = "/opt/zextras/log/audit.log"
+	nginxTempDir  = "/opt/zextras/data/tmp/nginx"
 
 	// maxLoginLogBytes limits how much is read from the end of each log, including its rotated files.
 	maxLoginLogBytes = 8 << 20
@@ -56,7 +56,7 @@ var loginLogs = []struct {
 	cutStamp  logtail.StampCutter
 	parse     func(text string) attempt
 }{
-	{platform.ComponentProxy, nginxLogPath, logtail.NewStampCutter("2006/01/02 15:04:05"), parseNginxLine},
+	{platform.ComponentProxy, programs.NginxLog, logtail.NewStampCutter("2006/01/02 15:04:05"), parseNginxLine},
 	{platform.ComponentProxy, accessLogPath, cutRequestStamp, parseRequestLine},
 	{platform.ComponentMailstore, auditLogPath, logtail.NewStampCutter("2006-01-02 15:04:05,000"), parseAuditLine},
 }
@@ -182,7 +182,7 @@ func observeLogins(ctx context.Context, host checks.Host, target checks.Target[l
 
 // findStartTimes returns when the units that logins need have started, if that was within the window.
 func findStartTimes(ctx context.Context, host checks.Host) map[string]time.Time {
-	names := []string{nginxUnit, postfixUnit, saslauthdUnit, mailboxUnit, ldapUnit, initScriptUnit}
+	names := []string{programs.Nginx.Unit, programs.Postfix.Unit, programs.Saslauthd.Unit, programs.Mailbox.Unit, programs.LDAP.Unit, initScriptUnit}
 	units, _ := systemd.ShowDetails(ctx, host, // Without them, no restart is known.
 		xslices.Map(names, func(name string) string { return name + ".service" })...)
 
@@ -337,18 +337,18 @@ var (
 // explainRequests adds what the logs of nginx and of a local mailbox have on failed requests.
 func (r *loginRecord) explainRequests(ctx context.Context, host checks.Host) {
 	find := func(path string, pattern *lazyregexp.Regexp) errorlines.Lines {
-		return errorlines.Matching(ctx, host, errorlines.File{Path: path}, r.Failed.First, pattern)
+		return errorlines.Matching(ctx, host, programs.Log{Path: path}, r.Failed.First, pattern)
 	}
 
 	switch r.Protocol {
 	case webScript:
-		r.ErrorLines = find(nginxLogPath, scriptErrorPattern)
+		r.ErrorLines = find(programs.NginxLog, scriptErrorPattern)
 	case webRequest:
 		isUnavailable := strings.HasSuffix(r.Failed.Typical(), http.StatusText(http.StatusServiceUnavailable))
-		r.IsSuspended = isUnavailable && len(find(mailboxLogPath, suspensionPattern)) > 0
+		r.IsSuspended = isUnavailable && len(find(programs.MailboxLog, suspensionPattern)) > 0
 
-		if r.ErrorLines = find(nginxLogPath, requestErrorPattern); len(r.ErrorLines) == 0 && !r.IsSuspended {
-			r.ErrorLines = find(mailboxLogPath, mailboxErrorPattern)
+		if r.ErrorLines = find(programs.NginxLog, requestErrorPattern); len(r.ErrorLines) == 0 && !r.IsSuspended {
+			r.ErrorLines = find(programs.MailboxLog, mailboxErrorPattern)
 		}
 	case imap, submission, webLogin:
 	}

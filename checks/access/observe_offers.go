@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/platform"
@@ -45,7 +46,7 @@ type ldapSwitch struct {
 var protocols = map[clientProtocol]protocolInfo{
 	imap: {
 		component:       platform.ComponentProxy,
-		unit:            nginxUnit,
+		unit:            programs.Nginx.Unit,
 		certificatePath: nginxCertificatePath,
 		plainPort:       143,
 		tlsPort:         993,
@@ -53,7 +54,7 @@ var protocols = map[clientProtocol]protocolInfo{
 	},
 	submission: {
 		component:       platform.ComponentMTA,
-		unit:            postfixUnit,
+		unit:            programs.Postfix.Unit,
 		certificatePath: "/opt/zextras/conf/smtpd.crt",
 		plainPort:       587,
 		tlsPort:         465,

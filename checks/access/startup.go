@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/platform"
 )
 
@@ -23,19 +24,19 @@ const (
 // observeStartingUnits returns which of nginx, the mailbox and saslauthd are being started or restarted on this node.
 func observeStartingUnits(ctx context.Context, host checks.Host, _ localTarget) ([]string, error) {
 	units, err := systemd.ShowDetails(ctx, host,
-		nginxUnit+".service", mailboxUnit+".service", saslauthdUnit+".service", initScriptUnit+".service")
+		programs.Nginx.UnitFile(), programs.Mailbox.UnitFile(), programs.Saslauthd.UnitFile(), initScriptUnit+".service")
 
 	starting := []string{}
 	for _, unit := range units {
 		name := strings.TrimSuffix(unit.Name, ".service")
-		isWarmingUp := name == mailboxUnit && unit.Active == "active" && unit.For > 0 && unit.For < warmUpTime
+		isWarmingUp := name == programs.Mailbox.Unit && unit.Active == "active" && unit.For > 0 && unit.For < warmUpTime
 		isInTransition := unit.Queued || unit.Active == "activating" || unit.Active == "deactivating"
 		isFailing := unit.Restarts >= restartLoopThreshold || strings.HasPrefix(unit.Sub, "auto-restart")
 
 		switch {
 		case isFailing || !isWarmingUp && !isInTransition:
 		case name == initScriptUnit:
-			return []string{nginxUnit, mailboxUnit, saslauthdUnit}, err
+			return []string{programs.Nginx.Unit, programs.Mailbox.Unit, programs.Saslauthd.Unit}, err
 		default:
 			starting = append(starting, name)
 		}
@@ -57,6 +58,6 @@ func findStartingUnits(observations checks.Observations) startingUnits {
 // hasMailbox reports whether the mailbox is starting on any mailstore.
 func (s startingUnits) hasMailbox(scope checks.Scope) bool {
 	return slices.ContainsFunc(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) bool {
-		return slices.Contains(s[node.Name], mailboxUnit)
+		return slices.Contains(s[node.Name], programs.Mailbox.Unit)
 	})
 }

@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
 )
@@ -168,7 +169,7 @@ func TestWebmailFailureQuotesTheErrorOfItsOwnRequest(t *testing.T) {
 	})
 
 	server.handlers[ownAddress(443)] = func(conn net.Conn) {
-		log, err := os.OpenFile(filepath.Join(string(disk), nginxLogPath), os.O_APPEND|os.O_WRONLY, 0)
+		log, err := os.OpenFile(filepath.Join(string(disk), programs.NginxLog), os.O_APPEND|os.O_WRONLY, 0)
 		if assert.NoError(t, err) {
 			fmt.Fprintf(log, format+format, denied, webpage.Login, "an error of a user", "/home/ann@example.com/inbox")
 			assert.NoError(t, log.Close())
@@ -183,7 +184,7 @@ func TestWebmailFailureQuotesTheErrorOfItsOwnRequest(t *testing.T) {
 	require.Len(t, finding.ErrorLines, 1)
 	assert.Contains(t, finding.ErrorLines[0], denied)
 	assert.NotRegexp(t, `203\.0\.113\.50|GET`, finding.ErrorLines[0])
-	assert.Equal(t, []string{nginxUnit}, finding.Units)
+	assert.Equal(t, []string{programs.Nginx.Unit}, finding.Units)
 	assert.True(t, finding.IsSymptom)
 }
 
@@ -193,13 +194,13 @@ func TestOnlyAStartingMailboxExcusesABadGateway(t *testing.T) {
 		properties []string
 		want       checks.Status
 	}{
-		"running":         {mailboxUnit, nil, checks.Fail},
-		"starting":        {mailboxUnit, []string{"ActiveState=activating", "SubState=start"}, checks.Skip},
-		"just started":    {mailboxUnit, []string{"ActiveEnterTimestampMonotonic=863995000000"}, checks.Skip},
-		"between crashes": {mailboxUnit, []string{"ActiveState=activating", "SubState=auto-restart"}, checks.Fail},
-		"restart loop":    {mailboxUnit, []string{"ActiveState=activating", "SubState=start", "NRestarts=3"}, checks.Fail},
+		"running":         {programs.Mailbox.Unit, nil, checks.Fail},
+		"starting":        {programs.Mailbox.Unit, []string{"ActiveState=activating", "SubState=start"}, checks.Skip},
+		"just started":    {programs.Mailbox.Unit, []string{"ActiveEnterTimestampMonotonic=863995000000"}, checks.Skip},
+		"between crashes": {programs.Mailbox.Unit, []string{"ActiveState=activating", "SubState=auto-restart"}, checks.Fail},
+		"restart loop":    {programs.Mailbox.Unit, []string{"ActiveState=activating", "SubState=start", "NRestarts=3"}, checks.Fail},
 		"init script":     {initScriptUnit, []string{"ActiveState=activating", "SubState=start"}, checks.Skip},
-		"another unit":    {nginxUnit, []string{"ActiveState=activating", "SubState=start"}, checks.Fail},
+		"another unit":    {programs.Nginx.Unit, []string{"ActiveState=activating", "SubState=start"}, checks.Fail},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := newTestServer()

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/platform"
 )
 
@@ -53,7 +54,7 @@ var modulesCheck = &checks.Check{
 	Manual: "su - zextras -c 'carbonio core getAllServicesStatus'",
 	Remedy: checks.Fixf("Check the mailbox log to see why Carbonio Advanced has not started. It cannot start without its " +
 		"PostgreSQL databases and Consul.").
-		InspectHere("grep -E 'FATAL|PSQLException' /opt/zextras/log/mailbox.log"),
+		InspectHere("grep -E 'FATAL|PSQLException' " + programs.MailboxLog),
 	Sources:    []platform.Source{platform.SourceCoreUtilsRepo.WithDetail("advanced_status.sh")},
 	Phases:     []checks.Phase{checks.Health},
 	Components: []platform.Component{platform.ComponentMailstore},

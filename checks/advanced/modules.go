@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 )
 
 // appserverStartupTime is how long after the start of carbonio-appserver its modules may still be loading.
@@ -194,7 +195,7 @@ func (m moduleState) mayBeNeeded() bool {
 // isAppserverStarting reports whether systemd has just started carbonio-appserver, and not after a crash.
 // It returns false where zmcontrol starts the service.
 func isAppserverStarting(ctx context.Context, host checks.Host) bool {
-	units, err := systemd.ShowDetails(ctx, host, carbonio.AppserverUnit+".service")
+	units, err := systemd.ShowDetails(ctx, host, programs.Mailbox.UnitFile())
 	if err != nil || units[0].Restarts > 0 {
 		return false
 	}
@@ -237,7 +238,7 @@ func startupCauses(node string) []checks.FindingRef {
 	// Where zmcontrol starts the services, services.units reports Carbonio Advanced as if it were a unit.
 	return []checks.FindingRef{
 		address.PostgreSQL(node), checks.MeshAgentRef(node),
-		checks.UnitRef(carbonio.AppserverUnit, node), checks.UnitRef("Carbonio Advanced", node),
+		programs.Mailbox.Ref(node), checks.UnitRef("Carbonio Advanced", node),
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/issuer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
 )
@@ -45,7 +46,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 				finding = finding.CausedBy(portCauses(result)...)
 			}
 			if data, _ := result.Data(); finding.Status == checks.Unknown && data.Leaf == nil {
-				finding.Units = []string{unitsByService[result.Target.Ask.Use]}
+				finding.Units = []string{result.Target.Ask.Use.unit()}
 			}
 			findings = append(findings, finding)
 		}
@@ -349,7 +350,7 @@ func portCauses(result portResult) []checks.FindingRef {
 	var causes []checks.FindingRef
 	for _, service := range tlsPortsByComponent {
 		if service.use == params.Use {
-			causes = checks.PortOwnerRefs(node, platform.Port{Number: params.Number, Component: service.components[0]})
+			causes = programs.PortOwnerRefs(node, platform.Port{Number: params.Number, Component: service.components[0]})
 		}
 	}
 

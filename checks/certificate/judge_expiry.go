@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 )
 
 // An observedCertificate is a certificate together with where and when it was observed.
@@ -63,7 +64,7 @@ func judgeFileExpiry(
 
 // ldapCertificateRef returns the name by which all nodes refer to the certificate that they see when they connect to LDAP.
 func ldapCertificateRef(node string) checks.FindingRef {
-	return checks.CertificateExpiryRef(checks.ServiceTarget(unitsByService[purposeLDAP], node))
+	return checks.CertificateExpiryRef(checks.ServiceTarget(programs.LDAP.Unit, node))
 }
 
 // judgeExpiry judges the certificate's validity period, and measures the time that remains.

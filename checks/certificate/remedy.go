@@ -8,19 +8,17 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/platform"
 )
 
-// reloadProxyCommand makes nginx load its certificates. The source is proxyctl.sh in carbonio-core-utils.
-var reloadProxyCommand = fix.AsZextras("/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload")
-
-// configureProxyCommand copies certbot's certificates to LDAP and from there to the proxy, writes the configuration of
-// nginx, and loads it. The source is ProxyConfGen.java in carbonio-proxy.
+// configureProxyCommand copies certbot's certificates to LDAP and from there to the proxy, writes
+// the configuration of nginx, and loads it. The source is ProxyConfGen.java in carbonio-proxy.
 var configureProxyCommand = safecmd.Chain(
 	fix.AsZextras("%s", safecmd.BackupDirectory(domainCertsDir)),
 	fix.AsZextras("/opt/zextras/libexec/zmproxyconfgen"),
-	reloadProxyCommand,
+	programs.Nginx.Reload,
 )
 
 // A chainedRemedy is a remedy whose commands form one chain, so that no service is restarted after a failure.
@@ -49,10 +47,10 @@ func (n nodeCertificates) reloadRemedy(node string) checks.Remedy {
 
 	var steps chainedRemedy
 	if hasPortOf(ports, purposeProxy) {
-		steps.add("Reload nginx so that it reads its certificates again.", reloadProxyCommand)
+		steps.add("Reload nginx so that it reads its certificates again.", programs.Nginx.Reload)
 	}
 	if hasPortOf(ports, purposeMTA) {
-		steps.add("Reload Postfix so that it reads its certificate again.", shell.Commandf("/opt/zextras/common/sbin/postfix reload"))
+		steps.add("Reload Postfix so that it reads its certificate again.", programs.Postfix.Reload)
 	}
 
 	if hasPortOf(ports, purposeLDAP) {
@@ -60,20 +58,12 @@ func (n nodeCertificates) reloadRemedy(node string) checks.Remedy {
 		if len(n.scope.Topology.NodesWith(platform.ComponentDirectory, platform.ComponentDirectoryReplica)) > 1 {
 			advice = "Restart LDAP on one server at a time, because logins through that server fail during the restart."
 		}
-		steps.add(advice, restartCommand(system, purposeLDAP, "ldap"))
+		steps.add(advice, programs.LDAP.Command(system, programs.Restart))
 	}
 	if slices.ContainsFunc(ports, n.sharesOldCertificateWithMailbox) {
-		steps.add("Restart the mailbox, which disconnects its users.", restartCommand(system, purposeMailbox, "zmmailboxdctl"))
+		steps.add("Restart the mailbox, which disconnects its users.", programs.Mailbox.Command(system, programs.Restart))
 	}
 	return steps.remedy()
-}
-
-// restartCommand returns the command that restarts a service. The script does that where zmcontrol starts the services.
-func restartCommand(system checks.OS, service certPurpose, script string) shell.Command {
-	if system.UsesZmcontrol() {
-		return fix.AsZextras("%s restart", script)
-	}
-	return shell.Commandf("systemctl restart %s", unitsByService[service])
 }
 
 // useDomainCertificateRemedy returns the remedy for a domain's certificate that nginx does not present for the name.
@@ -112,7 +102,7 @@ func (n nodeCertificates) certbotRemedy(lineage certbotLineage) checks.Remedy {
 	if hasCopy(purposeMailDomain) {
 		steps.add("Copy certbot's new certificate to the proxy, and reload nginx.", configureProxyCommand)
 	} else if !isForServices {
-		steps.add("Reload nginx, in case it reads certbot's files.", reloadProxyCommand)
+		steps.add("Reload nginx, in case it reads certbot's files.", programs.Nginx.Reload)
 	}
 
 	if !isForServices {
@@ -196,7 +186,7 @@ func (c observedCertificate) renewalRemedy(node nodeCertificates) checks.Remedy 
 			RunHere("%s", safecmd.Chain(
 				fix.AsZextras("%s", safecmd.BackupDirectory(domainCertsDir)),
 				fix.AsZextras("/opt/zextras/libexec/zmdomaincertmgr deploycrts"),
-				reloadProxyCommand,
+				programs.Nginx.Reload,
 			))
 	case purposeMailbox:
 		isRenewal := func(file deployedFile) bool {
@@ -204,7 +194,7 @@ func (c observedCertificate) renewalRemedy(node nodeCertificates) checks.Remedy 
 		}
 		if file, found := node.findFile(isRenewal, purposeProxy, purposeMTA, purposeLDAP); found {
 			return checks.Fixf("If the new certificate was deployed for the mailbox too, restart the mailbox, which disconnects its users.").
-				RunHere("%s", restartCommand(node.scope.Vantage(file.result.Vantage).OS, purposeMailbox, "zmmailboxdctl")).
+				RunHere("%s", programs.Mailbox.Command(node.scope.Vantage(file.result.Vantage).OS, programs.Restart)).
 				Then(checks.Fixf("Otherwise first deploy it with zmcertmgr. This node has it in %s.", file.path))
 		}
 	case purposeMesh:

@@ -8,14 +8,23 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 )
 
-// unitsByService maps a service that presents certificates to its systemd unit.
-var unitsByService = map[certPurpose]string{
-	purposeLDAP:    "carbonio-openldap",
-	purposeMTA:     "carbonio-postfix",
-	purposeProxy:   "carbonio-nginx",
-	purposeMailbox: "carbonio-appserver",
+// programsByPurpose maps the purpose of a certificate to the program that presents it.
+var programsByPurpose = map[certPurpose]*programs.Program{
+	purposeLDAP:    programs.LDAP,
+	purposeMTA:     programs.Postfix,
+	purposeProxy:   programs.Nginx,
+	purposeMailbox: programs.Mailbox,
+}
+
+// unit returns the unit that presents certificates of this purpose, or "" if there is none.
+func (p certPurpose) unit() string {
+	if program := programsByPurpose[p]; program != nil {
+		return program.Unit
+	}
+	return ""
 }
 
 // A serviceOnNode is a service of one node that presents certificates.
@@ -57,7 +66,7 @@ func findServicesWithoutTLS(observations checks.Observations) map[serviceOnNode]
 // asCauseOfService returns a finding on the files of a service that has no TLS.
 // If the finding shows that the files are unusable, it then explains the other problems of the service's unit.
 func asCauseOfService(finding checks.Finding, service certPurpose) checks.Finding {
-	unit := unitsByService[service]
+	unit := service.unit()
 	if finding.Status != checks.Fail || !slices.Contains([]*checks.Check{keyCheck, pemCheck}, finding.Check) {
 		return finding
 	}

@@ -11,11 +11,9 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/ldapclient"
 )
-
-// slapdUnit is the systemd unit of the LDAP server.
-const slapdUnit = "carbonio-openldap"
 
 // judgeReachable checks that a server responds on port 389, and that its TLS works for those who require it.
 func (d directoryState) judgeReachable(server *serverState) checks.Finding {
@@ -30,7 +28,7 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 		return headline.Mark(finding, "LDAP sends invalid replies", "LDAP responds again")
 	case server.Descriptors.isExhausted():
 		finding := d.reportExhaustedDescriptors(server)
-		finding.Units = []string{slapdUnit}
+		finding.Units = []string{programs.LDAP.Unit}
 		finding.ExplainsUnits = true
 		return finding
 	case contact.State != peer.Open:
@@ -42,10 +40,10 @@ func (d directoryState) judgeReachable(server *serverState) checks.Finding {
 		finding = headline.Mark(finding, "LDAP does not respond", "LDAP responds again")
 		if contact.State == peer.Refused || contact.State == peer.AcceptsButSilent || contact.State == peer.HungUp {
 			// The node itself has replied, so the network is not at fault.
-			finding.Units = []string{slapdUnit}
+			finding.Units = []string{programs.LDAP.Unit}
 		}
 		return fault.MarkUnresponsive(finding, node, contact, ldapPort, ldapsPort).
-			CausedBy(checks.UnitRef(slapdUnit, node), checks.DataDiskRef(checks.LDAPData, node))
+			CausedBy(programs.LDAP.Ref(node), checks.DataDiskRef(checks.LDAPData, node))
 	case server.StartTLSError != "":
 		return d.judgeRefusedStartTLS(server)
 	}
@@ -130,7 +128,7 @@ func (d directoryState) findCertificateProblem(server *serverState, certificate 
 // presentedCertificateRef names the finding on the certificate that a node's slapd presents, if it has expired or if
 // a newer one is deployed.
 func presentedCertificateRef(node string) checks.FindingRef {
-	return checks.CertificateExpiryRef(checks.ServiceTarget(slapdUnit, node))
+	return checks.CertificateExpiryRef(checks.ServiceTarget(programs.LDAP.Unit, node))
 }
 
 // reportCertificateDates returns the finding for a certificate that has expired or is not yet valid.

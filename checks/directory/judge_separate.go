@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
@@ -139,12 +140,12 @@ func (d directoryState) emptyServerCommands(server *serverState) []shell.Command
 			ByHand(safecmd.StopIf("its LDAP has changed since the check"), exportEntriesCommand),
 		safecmd.Require(shell.Commandf("test -f %s", mainDatabaseFile), "the database is not in its usual place").
 			ByHand(shell.Commandf("ls -l %s", mainDatabaseFile)),
-		d.slapdServiceCommand(server, "stop"),
+		d.slapdServiceCommand(server, programs.Stop),
 		// A replica has no such file, and a plain mv would then end the chain while slapd is stopped.
 		safecmd.MoveAside(accessLogDatabaseFile).ByHand(shell.Commandf(`find /opt/zextras/data/ldap/ -path %s -exec mv --backup=numbered {} %s \;`,
 			accessLogDatabaseFile, safecmd.BackupPath("{}"))),
 		safecmd.MoveAside(mainDatabaseFile),
-		d.slapdServiceCommand(server, "start"),
+		d.slapdServiceCommand(server, programs.Start),
 	}
 }
 

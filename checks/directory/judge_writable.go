@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
 )
@@ -79,7 +80,7 @@ func (d directoryState) allowWritesRemedy(server *serverState) checks.Remedy {
 	node := server.Name
 	if len(changes) == 0 {
 		return checks.Fixf("Restart slapd to remove the read-only restriction, which was set through cn=monitor.").
-			RunOn(node, "%s", d.slapdServiceCommand(server, "restart"))
+			RunOn(node, "%s", d.slapdServiceCommand(server, programs.Restart))
 	}
 
 	ldif := shell.Join("\n\n", changes...)
@@ -93,8 +94,8 @@ func (d directoryState) allowWritesRemedy(server *serverState) checks.Remedy {
 	modifyOffline := fix.AsUser("zextras", "/opt/zextras/common/sbin/slapmodify -n 0 -F /opt/zextras/data/ldap/config")
 	return checks.Fixf("Remove the read-only restriction, unless it was set on purpose. The commands export cn=config and stop "+
 		"slapd briefly, because the restriction also locks cn=config.").
-		RunOn(node, "%s &&\n%s &&\n%s <<'EOF'\n%s\nEOF", exportConfigCommand, d.slapdServiceCommand(server, "stop"), modifyOffline, ldif).
-		Then(checks.Fixf("Start slapd again, even if the change has failed.").RunOn(node, "%s", d.slapdServiceCommand(server, "start")))
+		RunOn(node, "%s &&\n%s &&\n%s <<'EOF'\n%s\nEOF", exportConfigCommand, d.slapdServiceCommand(server, programs.Stop), modifyOffline, ldif).
+		Then(checks.Fixf("Start slapd again, even if the change has failed.").RunOn(node, "%s", d.slapdServiceCommand(server, programs.Start)))
 }
 
 // restrictedEntryDN returns the DN of the entry that holds a write restriction, and whether the restriction applies to

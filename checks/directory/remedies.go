@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 )
 
 var (
@@ -75,18 +76,13 @@ func diagnoseLinkRemedy(node string) checks.Remedy {
 // slapdServiceCommand returns the command that applies action, which is "start", "stop", "restart" or "status", to
 // an LDAP server.
 //
-// Before Ubuntu 24.04 and RHEL 9, zmcontrol runs slapd. systemctl would not stop that process, and must not start a
-// second one. If the server's operating system is unknown, it is assumed to be the same as the probing node's.
-func (d directoryState) slapdServiceCommand(server *serverState, action string) shell.Command {
+// If the server's operating system is unknown, it is assumed to be the same as the probing node's.
+func (d directoryState) slapdServiceCommand(server *serverState, action programs.Action) shell.Command {
 	system := d.scope.Vantage(server.Name).OS
 	if system.ID == "" {
 		system = d.scope.Vantage(d.Vantage).OS
 	}
-
-	if system.UsesZmcontrol() {
-		return fix.AsZextras("ldap %s", action)
-	}
-	return shell.Commandf("systemctl %s carbonio-openldap", action)
+	return programs.LDAP.Command(system, action)
 }
 
 // unresponsiveServerRemedy returns the remedy for a server that does not respond. The remedy includes a restart only if
@@ -98,17 +94,17 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 	}
 	if contact.State == peer.AcceptsButSilent {
 		return checks.Fixf("Check whether slapd on %s has run out of disk space or file descriptors. Then restart slapd.", server.Name).
-			RunOn(server.Name, "df -h /opt/zextras/data/ldap\n%s\n%s", showLogCommand, d.slapdServiceCommand(server, "restart"))
+			RunOn(server.Name, "df -h /opt/zextras/data/ldap\n%s\n%s", showLogCommand, d.slapdServiceCommand(server, programs.Restart))
 	}
 	if contact.State == peer.Refused {
 		// The refusal may come from a firewall, but a start does not disturb a running server.
 		return checks.Fixf("Start slapd on %s, unless it was stopped on purpose, and read its log.", server.Name).
-			RunOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "start"), showLogCommand).
+			RunOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, programs.Start), showLogCommand).
 			Then(fault.RejectingFirewallAdvice(server.Name, d.Vantage, ldapPort))
 	}
 
 	showStatus := checks.Fixf("Check the status and the log of slapd on %s.", server.Name).
-		InspectOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, "status"), showLogCommand)
+		InspectOn(server.Name, "%s\n%s", d.slapdServiceCommand(server, programs.Status), showLogCommand)
 	if !contact.ReachedHost() && server.Address.IsValid() {
 		return checks.Fixf("Test the route to %s, because the problem may be in the network.", server.Name).
 			InspectHere("ip route get %s\nping -c 3 %[1]s", server.Address.WithZone("")).

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -84,7 +85,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	switch {
 	case !broker.Contact.ReachedHost() && c.quorum != nil && c.isAlive(broker) == cluster.Unknown:
 		showAddresses := checks.Fixf("Compare the resolved address with the broker's IP addresses.").
-			InspectOn(node, "ip -br address\nsystemctl status %s", kafkaUnit)
+			InspectOn(node, "ip -br address\nsystemctl status %s", programs.Kafka.UnitFile())
 		return finding.
 			Got("unreachable at %s, although the other brokers list it as alive", broker.Target.Address).
 			WithRemedy(showNameResolutionRemedy(node).Then(showAddresses))
@@ -97,7 +98,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 		// The remedy starts the broker instead of restarting it. The refused connection may come from a firewall, and a
 		// start does not disturb a broker that is already running.
 		finding = finding.WithRemedy(checks.Fixf("Start Kafka, and read its log.").
-			DoOn(node, fix.StartUnit{Unit: kafkaUnit}).
+			DoOn(node, fix.StartUnit{Unit: programs.Kafka.UnitFile()}).
 			InspectOn(node, "%s", showJournalCommand).
 			Then(fault.RejectingFirewallAdvice(node, c.Vantage, brokerPort)))
 		return c.explainStoppedBroker(finding, node)
@@ -108,7 +109,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	}
 
 	return finding.WithRemedy(showStatusRemedy(node).
-		Then(checks.Fixf("If the broker is still starting, wait for it. If it is stuck, restart %s.", kafkaUnit)))
+		Then(checks.Fixf("If the broker is still starting, wait for it. If it is stuck, restart %s.", programs.Kafka.UnitFile())))
 }
 
 // judgeBrokerOfOtherCluster returns the failure for a broker with a different cluster ID than the others.

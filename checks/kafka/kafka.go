@@ -12,6 +12,7 @@ package kafka
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -48,8 +49,6 @@ const (
 	brokerPort           = 9092
 	kafkaDataDir         = "/var/lib/queue/kafka/logs"
 	serverPropertiesPath = "/opt/kafka/config/server.properties"
-
-	kafkaUnit = "carbonio-kafka.service"
 
 	// carbonioReplicationFactor is the number of copies that Carbonio keeps of each topic.
 	carbonioReplicationFactor = 2
@@ -119,7 +118,7 @@ var advertisedAddressCheck = &checks.Check{
 		"getent ahosts svc1.example.com   # on every mailstore",
 	Remedy: checks.Fixf(
 		"On that node, set the PLAINTEXT entry of advertised.listeners in %s to the node's fully qualified name, and restart %s.",
-		serverPropertiesPath, kafkaUnit),
+		serverPropertiesPath, programs.Kafka.UnitFile()),
 	Sources: []platform.Source{
 		platform.SourceHAPlaybook.WithDetail("server.properties"),
 		platform.SourceManualActiveReplica,

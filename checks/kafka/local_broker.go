@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -44,13 +45,13 @@ func localBrokerTargets(scope checks.Scope, host checks.Host) ([]checks.Target[c
 }
 
 func observeLocalBroker(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (localBrokerData, error) {
-	units, err := systemd.ShowDetails(ctx, host, kafkaUnit)
+	units, err := systemd.ShowDetails(ctx, host, programs.Kafka.UnitFile())
 	if err != nil || units[0].Active == "active" && units[0].Restarts == 0 {
 		return localBrokerData{}, err
 	}
 
 	data := localBrokerData{IsLogDirEmpty: isLogDirEmpty(host)}
-	data.ErrorLines, data.HasFailed = errorlines.OfFailedRun(ctx, host, errorlines.Source{Unit: kafkaUnit})
+	data.ErrorLines, data.HasFailed = errorlines.OfFailedRun(ctx, host, errorlines.Source{Unit: programs.Kafka.UnitFile()})
 	return data, nil
 }
 
@@ -73,7 +74,7 @@ func isLogDirEmpty(host checks.Host) bool {
 // explainStoppedBroker returns the failure of a broker that refuses connections, with what its node knows about it.
 func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) checks.Finding {
 	local := c.localBrokers[node]
-	failure.Units = []string{strings.TrimSuffix(kafkaUnit, ".service")}
+	failure.Units = []string{programs.Kafka.Unit}
 	failure.ErrorLines = local.ErrorLines.Shown()
 
 	switch {
@@ -86,7 +87,7 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) 
 	case local.HasFailed:
 		return failure.WithRemedy(checks.Fixf("Read Kafka's log to see why it failed, and correct the cause.").
 			InspectOn(node, "%s", showJournalCommand).
-			Then(checks.Fixf("Then start Kafka.").RunOn(node, "%s", fix.StartUnit{Unit: kafkaUnit}.Command())))
+			Then(checks.Fixf("Then start Kafka.").RunOn(node, "%s", fix.StartUnit{Unit: programs.Kafka.UnitFile()}.Command())))
 	}
 	return failure
 }
@@ -101,7 +102,7 @@ func (c clusterState) emptyStorageRemedy(node string) checks.Remedy {
 			"because the other brokers may not have all of it."))
 	}
 
-	start := fix.StartUnit{Unit: kafkaUnit}.Command()
+	start := fix.StartUnit{Unit: programs.Kafka.UnitFile()}.Command()
 	if c.mode == modeKRaft {
 		start = shell.Join(" && ", fix.AsUser("carbonio-queue", "/opt/kafka/bin/kafka-storage.sh format --ignore-formatted -t %s -c %s",
 			c.responding[0].ClusterID, serverPropertiesPath), start)

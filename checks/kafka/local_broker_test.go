@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/programs"
 )
 
 func TestEmptyLogDirectoryIsFormattedOnlyOnRequest(t *testing.T) {
@@ -58,7 +59,7 @@ var refusingNetwork = checkstest.FakeNetwork{DialFunc: func(context.Context, str
 // failedBrokerCommands answers as systemctl and journalctl do after Kafka 4.0 has failed to start.
 func failedBrokerCommands(_ context.Context, name string, _ ...string) (string, error) {
 	if name == "systemctl" {
-		return "Id=" + kafkaUnit + "\nActiveState=failed\n", nil
+		return "Id=" + programs.Kafka.UnitFile() + "\nActiveState=failed\n", nil
 	}
 	return `2026-01-02T10:00:03+0000 a systemd[1]: carbonio-kafka.service: Failed with result 'exit-code'.
 2026-01-02T10:00:03+0000 a java[7]: Exception in thread "main" java.lang.RuntimeException: No readable meta.properties files found.

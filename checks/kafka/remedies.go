@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
@@ -14,8 +15,8 @@ import (
 )
 
 var (
-	showJournalCommand    = shell.Commandf("journalctl -u %s -n 50", kafkaUnit)
-	showStatusCommand     = shell.Commandf("systemctl status %s\n%s", kafkaUnit, showJournalCommand)
+	showJournalCommand    = shell.Commandf("journalctl -u %s -n 50", programs.Kafka.UnitFile())
+	showStatusCommand     = shell.Commandf("systemctl status %s\n%s", programs.Kafka.UnitFile(), showJournalCommand)
 	showClusterIDCommand  = shell.Commandf("grep cluster.id %s/meta.properties", kafkaDataDir)
 	showBrokerIDCommand   = showPropertiesCommand("node.id|broker.id")
 	describeTopicsCommand = shell.Commandf("/opt/kafka/bin/kafka-topics.sh --bootstrap-server 127.0.0.1:9092 --describe")
@@ -68,7 +69,7 @@ func editPropertiesRemedy(goal checks.Remedy, node string, sedScript shell.Comma
 		"Some transactions cannot be committed during the restart.").
 		DoOn(node, managed.Edit(safecmd.Chain(
 			fixtext.AsEdits(safecmd.Edit(serverPropertiesPath, "sed -i --follow-symlinks %s %s", sedScript, serverPropertiesPath), edit),
-			shell.Commandf("systemctl restart %s", kafkaUnit),
+			shell.Commandf("systemctl restart %s", programs.Kafka.UnitFile()),
 		), serverPropertiesPath)))
 }
 
@@ -85,11 +86,11 @@ func reformatStorageRemedy(broker brokerState, clusterID string) checks.Remedy {
 			"the cluster ID has changed since the check"),
 		// The user creates its directories itself, so that root changes no owner on a path that the user controls.
 		fix.AsUser(kafkaUser, "mkdir %s", movedDir),
-		shell.Commandf("systemctl stop %s", kafkaUnit),
+		shell.Commandf("systemctl stop %s", programs.Kafka.UnitFile()),
 		shell.Commandf("mv -T %s %s", kafkaDataDir, movedDir),
 		fix.AsUser(kafkaUser, "mkdir %s", kafkaDataDir),
 		fix.AsUser(kafkaUser, "/opt/kafka/bin/kafka-storage.sh format -t %s -c %s", clusterID, serverPropertiesPath),
-		fix.StartUnit{Unit: kafkaUnit}.Command(),
+		fix.StartUnit{Unit: programs.Kafka.UnitFile()}.Command(),
 	)
 	return checks.Fixf("This broker has no topics, so give it an empty log directory with which it joins the other brokers' "+
 		"cluster. These commands move its current directory to %s. That path must not exist yet.", movedDir).

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -135,12 +136,12 @@ func judgeWebSocket(scope checks.Scope, result serviceResult) checks.Finding {
 	case len(failingAlike) > 0 && (len(working) > 0 || strings.HasPrefix(data.Words, "HTTP 5")):
 		proxy := failingAlike[0]
 		showLog := checks.Fixf("Find out why nginx cannot reach the message dispatcher.").
-			InspectOn(proxy, "grep ws-xmpp /opt/zextras/log/nginx.log | tail")
+			InspectOn(proxy, "grep ws-xmpp %s | tail", programs.NginxLog)
 		finding = webSocketCheck.Fail(result, target,
 			"WebSocket connections to Chats fail both through %s and directly on %s",
 			target, english.List(failingAlike)).
 			WithRemedy(showLog).
-			CausedBy(checks.UnitRef("carbonio-proxy-sidecar", proxy), checks.PingRef(proxy)).
+			CausedBy(programs.ProxySidecar.Ref(proxy), checks.PingRef(proxy)).
 			CausedBy(messageDispatcherCauses(scope)...)
 
 	case len(working) > 0:
@@ -167,7 +168,7 @@ func messageDispatcherCauses(scope checks.Scope) []checks.FindingRef {
 	node := chatsNodes[0].Name
 	return []checks.FindingRef{
 		checks.PingRef(node),
-		checks.UnitRef("carbonio-message-dispatcher", node),
-		checks.UnitRef("carbonio-message-dispatcher-http-sidecar", node),
+		programs.Dispatcher.Ref(node),
+		programs.DispatcherHTTPSidecar.Ref(node),
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/remedy/safecmd"
 )
@@ -47,8 +47,8 @@ func judgeContentFilter(result checks.LocalResult[contentFilterData]) []checks.F
 
 	rewrite := safecmd.Chain(
 		safecmd.Backup("/opt/zextras/common/conf/main.cf"),
-		fix.AsZextras("/opt/zextras/libexec/configrewrite amavis mta"),
-		shell.Commandf("/opt/zextras/common/sbin/postfix reload"))
+		programs.RewriteCommand(programs.Amavis, programs.Postfix),
+		programs.Postfix.Reload)
 	remedy := checks.Fixf("Regenerate Postfix's configuration with configd. This overwrites manual changes to the settings "+
 		"that are stored in LDAP.").RunHere("%s", rewrite).
 		Then(checks.Fixf("If content_filter stays empty, find out why configd cannot run postconf.").

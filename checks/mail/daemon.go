@@ -9,54 +9,22 @@ import (
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 )
 
 // daemonReplyTimeout limits the wait for a reply from a daemon on the same node. It is long enough for a busy daemon.
 const daemonReplyTimeout = 10 * time.Second
 
-// mailDaemon is a server program that mail depends on. For a daemon that is not part of Carbonio, only the name is set.
-type mailDaemon struct {
-	name string
-	unit string // unit is the systemd unit, without ".service".
-	// script is the name of the daemon's control script, for systems that use zmcontrol instead of systemd.
-	script string
-}
-
-var (
-	postfixDaemon   = mailDaemon{name: "Postfix", unit: "carbonio-postfix", script: "zmmtactl"}
-	clamdDaemon     = mailDaemon{name: "ClamAV", unit: "carbonio-antivirus", script: "zmclamdctl"}
-	freshclamDaemon = mailDaemon{name: "freshclam", unit: "carbonio-freshclam", script: "zmfreshclamctl"}
-)
-
 // isStarting reports whether systemd is still starting the daemon.
 // The pause before a restart after a crash does not count as starting.
-func (d mailDaemon) isStarting(ctx context.Context, host checks.Host) bool {
-	if d.unit == "" {
+func isStarting(ctx context.Context, host checks.Host, daemon *programs.Program) bool {
+	if daemon.Unit == "" {
 		return false
 	}
-	units, err := systemd.Show(ctx, host, d.unit+".service")
+	units, err := systemd.Show(ctx, host, daemon.UnitFile())
 	return err == nil && units[0].Active == "activating" && units[0].Sub != "auto-restart"
-}
-
-// restartRemedy returns the command that restarts the daemon on a node with the given system.
-// It returns nil if the daemon's unit is unknown.
-func (d mailDaemon) restartRemedy(system checks.OS) checks.Remedy {
-	if d.unit == "" {
-		return nil
-	}
-
-	return checks.Fixf("Restart %s.", d.name).RunHere("%s", d.restartCommand(system))
-}
-
-func (d mailDaemon) restartCommand(system checks.OS) shell.Command {
-	if system.UsesZmcontrol() {
-		return fix.AsZextras("%s restart", d.script)
-	}
-	return shell.Commandf("systemctl restart %s", d.unit)
 }
 
 // dialFunc opens a connection, like [checks.Network.Dial].

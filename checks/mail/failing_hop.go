@@ -10,13 +10,13 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xnetip"
 )
 
 const (
-	mailboxLogPath       = "/opt/zextras/log/mailbox.log"
-	mailboxErrorsCommand = "grep -E -A 2 ' (WARN|ERROR|FATAL) ' " + mailboxLogPath + " | tail -n 30"
+	mailboxErrorsCommand = "grep -E -A 2 ' (WARN|ERROR|FATAL) ' " + programs.MailboxLog + " | tail -n 30"
 )
 
 // failingHop is a mailstore, filter, relay host or Postfix transport that accepts no mail.
@@ -143,18 +143,18 @@ func (h failingHop) connectionCauses(scope checks.Scope, mta string) []checks.Fi
 // filterCauses returns the findings about the programs behind one of Carbonio's filters.
 func (h failingHop) filterCauses(mta string) []checks.FindingRef {
 	var causes []checks.FindingRef
-	if unit := filterDaemonsByPort[strconv.Itoa(h.Hop.Port)].unit; unit != "" {
+	if unit := filterOnPort(h.Hop.Port).Unit; unit != "" {
 		causes = append(causes, checks.UnitRef(unit, mta))
 	}
 
 	if h.isFromSigningPort() {
 		causes = append(causes,
-			checks.UnitRef(openDKIMDaemon.unit, mta),
+			programs.OpenDKIM.Ref(mta),
 			filtersCheck.Ref(checks.ServiceTarget("localhost:8465", mta)),
 			filtersCheck.Ref(checks.ServiceTarget("127.0.0.1:8465", mta)))
 	}
 	if strings.Contains(h.reason, "virus_scan") {
-		causes = append(causes, checks.UnitRef(clamdDaemon.unit, mta), antivirusCheck.Ref(mta))
+		causes = append(causes, programs.ClamAV.Ref(mta), antivirusCheck.Ref(mta))
 	}
 	return causes
 }
@@ -203,13 +203,13 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		}
 		return remedy
 	case roleFilter:
-		if _, isCarbonios := filterDaemonsByPort[strconv.Itoa(hop.Port)]; !isCarbonios && hop.Port != dkimPort && h.Step == stepConnect {
+		if filterOnPort(hop.Port) == otherFilter && hop.Port != dkimPort && h.Step == stepConnect {
 			return checks.Fixf("Start the filter on port %d, or correct the setting that sends mail there. %s", hop.Port, outlook).
 				InspectHere("%s", showParameters("content_filter", "transport_maps"))
 		}
 		return checks.Fixf("Fix the error that the filter has logged. %s "+
 			"This command shows the log entries of Carbonio's mail filters.", outlook).
-			InspectHere("grep -E ' (amavis|clamd|opendkim)\\[' %s | tail -n 30", mailLogPath)
+			InspectHere("grep -E ' (amavis|clamd|opendkim)\\[' %s | tail -n 30", programs.MailLog)
 	case roleRelay:
 		advice := checks.Fixf("Compare the relay host's name and port (zimbraMtaRelayHost) and its credentials with the values that its operator gave you. "+
 			"If they match, report the error to the operator. %s", outlook)
@@ -221,7 +221,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case rolePostfix, roleMailstoreRoute:
 		return checks.Fixf("Make sure that defer_transports is empty, and fix the transport or table that Postfix warns about. %s", outlook).
 			InspectHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail",
-				showParameters("defer_transports", "default_transport", "virtual_transport", "transport_maps", "content_filter"), mailLogPath)
+				showParameters("defer_transports", "default_transport", "virtual_transport", "transport_maps", "content_filter"), programs.MailLog)
 	case roleInternal, roleOutside:
 	}
 	return checks.Fixf("Find the error in the log of the server %s, and correct its cause. %s", hop.endpoint(), outlook)

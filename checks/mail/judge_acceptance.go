@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/errortext"
@@ -36,7 +37,7 @@ func judgeAcceptance(
 		return acceptanceCheck.Skip(result, mta, "the node has only loopback addresses")
 	case data.Starting:
 		finding = acceptanceCheck.Unknown(result, mta, "Postfix is still starting")
-		finding.Units = []string{postfixDaemon.unit}
+		finding.Units = []string{programs.Postfix.Unit}
 		return finding
 	case data.Command == "":
 		return acceptanceCheck.Pass(result, mta, "Postfix on %s accepts mail from this node", endpoint)
@@ -58,13 +59,13 @@ func judgeAcceptance(
 			AsOutage()
 		if refusals.FailedTable != "" && refusals.Reloaded.IsZero() && parseReplyCode(refusals.Reason) == parseReplyCode(data.Refusal) {
 			finding = finding.WithEvidence("unreadable table", "%s", refusals.FailedTable).
-				WithRemedy(refusals.refusalRemedy(mta, mailLogPath))
+				WithRemedy(refusals.refusalRemedy(mta, programs.MailLog))
 		}
 	case data.Command == commandConnect:
 		finding = acceptanceCheck.Fail(result, mta, "the MTA on %s %s", endpoint, data.Contact).
 			Want("an SMTP greeting").
 			CausedBy(address.Port(mta, smtpPort))
-		finding.Units = []string{postfixDaemon.unit}
+		finding.Units = []string{programs.Postfix.Unit}
 	case data.State == peer.AcceptsButSilent:
 		finding = acceptanceCheck.Fail(result, mta, "Postfix on %s is not accepting mail (no reply to %s within %s)",
 			endpoint, data.Command, amount.Period(acceptanceTimeout)).
@@ -135,4 +136,4 @@ func findRefusalCauses(observations checks.Observations) func(mta string) []chec
 func nodeUnitsRef(node string) checks.FindingRef { return fault.Ref(checks.ServicesUnitsID, node) }
 
 // postfixUnitRef returns a reference to the finding that Postfix runs on a node.
-func postfixUnitRef(node string) checks.FindingRef { return checks.UnitRef(postfixDaemon.unit, node) }
+func postfixUnitRef(node string) checks.FindingRef { return programs.Postfix.Ref(node) }

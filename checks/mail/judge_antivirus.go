@@ -8,10 +8,11 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/amount"
 )
 
-const clamdLogCommand = "tail /opt/zextras/log/clamd.log"
+const clamdLogCommand = "tail " + programs.ClamAVLog
 
 // judgeAntivirus returns a finding on whether clamd responds and has current signatures.
 func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) checks.Finding {
@@ -26,7 +27,7 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 			"clamd is running but not listening yet; it can take up to a minute to load its signatures").
 			WithRemedy(checks.Fixf("Wait a minute, and read the log if clamd is still not listening.").
 				InspectHere(clamdLogCommand))
-		finding.Units = []string{clamdDaemon.unit}
+		finding.Units = []string{programs.ClamAV.Unit}
 		return finding
 	case clamd.Disabled:
 		return antivirusCheck.Skip(result, mta, "the virus scanner is not enabled on this node")
@@ -34,13 +35,13 @@ func judgeAntivirus(scope checks.Scope, result checks.LocalResult[clamdData]) ch
 		return antivirusCheck.Unknown(result, mta,
 			"port %s is closed, but the virus scanner may be disabled; its setting could not be read because %s",
 			strconv.Itoa(clamdPort), clamd.EnabledErr).
-			CausedBy(checks.UnitRef(clamdDaemon.unit, mta), address.LDAP(mta), nodeUnitsRef(mta))
+			CausedBy(programs.ClamAV.Ref(mta), address.LDAP(mta), nodeUnitsRef(mta))
 	case clamd.State != peer.Open:
 		finding := antivirusCheck.Fail(result, mta, "the virus scanner %s, so mail may be delivered unscanned", clamd.Contact).
 			Want("PONG").
-			WithRemedy(clamdDaemon.restartRemedy(scope.Vantage(mta).OS).InspectHere(clamdLogCommand))
+			WithRemedy(programs.ClamAV.RestartRemedy(scope.Vantage(mta).OS).InspectHere(clamdLogCommand))
 		finding = headline.Mark(finding, "the virus scanner does not work", "the virus scanner works again")
-		finding.Units = []string{clamdDaemon.unit}
+		finding.Units = []string{programs.ClamAV.Unit}
 		return finding
 	case result.ProbeError() != checks.ProbeError{} || clamd.Version == "":
 		return antivirusCheck.Unknown(result, mta, "the virus scanner responded but did not report its version")
@@ -54,7 +55,7 @@ func judgeSignatureAge(scope checks.Scope, result checks.LocalResult[clamdData])
 	clamd, _ := result.Data()
 
 	// A restart is enough, because freshclam downloads new signatures when it starts.
-	updateRemedy := freshclamDaemon.restartRemedy(scope.Vantage(mta).OS).
+	updateRemedy := programs.Freshclam.RestartRemedy(scope.Vantage(mta).OS).
 		Then(checks.Fixf("Check the freshclam log to confirm that new signatures have been downloaded.").
 			InspectHere("tail /opt/zextras/log/freshclam.log"))
 	if clamd.Signatures.IsZero() {

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
@@ -30,7 +31,7 @@ const (
 // deferredMailRemedy does not flush the queue. While the cause remains, a flush only adds load, and makes a provider
 // that throttles the MTA do so for longer.
 var deferredMailRemedy = checks.Fixf("Find the cause of the deferrals in the mail log, and fix it. Postfix then retries automatically.").
-	InspectHere("grep status=deferred %s | tail", mailLogPath)
+	InspectHere("grep status=deferred %s | tail", programs.MailLog)
 
 // findDeferralProblems returns the problems of the deferred queue.
 func (q queueJudge) findDeferralProblems() []mailProblem {
@@ -416,7 +417,7 @@ func (q queueJudge) findThrottlingProviders() []mailProblem {
 				group.Hop.provider(), group.Reply, q.describeWaiting(group)),
 			remedy: checks.Fixf("Follow the advice in the provider's reply, and check that no account is sending spam. "+
 				"Do not flush the queue, because that prolongs throttling.").
-				InspectHere("grep status=deferred %s | tail", mailLogPath),
+				InspectHere("grep status=deferred %s | tail", programs.MailLog),
 		}
 	})
 }

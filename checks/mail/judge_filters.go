@@ -38,12 +38,12 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter]) [
 
 		switch {
 		case finding.Status == checks.Fail && !filter.Optional:
-			finding = finding.Shows(services.brokenAt(node, filter.daemon().name+" does not respond")...)
+			finding = finding.Shows(services.brokenAt(node, filter.daemon().Name+" does not respond")...)
 		case finding.Status == checks.Warn:
-			finding = finding.Shows(services.notSeenAt(node, filter.daemon().name+" is overloaded or hung; use --mail-flow")...)
+			finding = finding.Shows(services.notSeenAt(node, filter.daemon().Name+" is overloaded or hung; use --mail-flow")...)
 		}
 
-		if unit := filter.daemon().unit; unit != "" {
+		if unit := filter.daemon().Unit; unit != "" {
 			finding = finding.CausedBy(checks.UnitRef(unit, node)).CausedBy(earlierPortsByUnit[unit]...)
 			if finding.Status != checks.Pass {
 				finding = finding.CausedBy(nodeUnitsRef(node))
@@ -68,24 +68,24 @@ func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailF
 	case filter.ProbeErr != checks.ProbeError{}:
 		return filtersCheck.CouldNotCheck(basis, target, "%s", filter.ProbeErr)
 	case filter.State == peer.Open:
-		return filtersCheck.Pass(basis, target, "%s is responding on %s", daemon.name, filter.Address)
+		return filtersCheck.Pass(basis, target, "%s is responding on %s", daemon.Name, filter.Address)
 	case filter.Starting:
-		return filtersCheck.Unknown(basis, target, "%s is still starting", daemon.name)
+		return filtersCheck.Unknown(basis, target, "%s is still starting", daemon.Name)
 	case filter.State == peer.AcceptsButSilent && !filter.Milter:
 		// This is only a warning, because a busy amavis sends no greeting until one of its worker processes is free.
 		return filtersCheck.Warn(basis, target,
-			"%s at %s sends no greeting, so it is either overloaded or hung", daemon.name, target)
+			"%s at %s sends no greeting, so it is either overloaded or hung", daemon.Name, target)
 	}
 
 	finding := filtersCheck.Fail(basis, target,
-		"%s at %s %s, although Postfix needs it to process mail", daemon.name, target, filter.Contact).
+		"%s at %s %s, although Postfix needs it to process mail", daemon.Name, target, filter.Contact).
 		Want("a response")
-	finding = headline.Unit(daemon.unit).Mark(finding, "does not respond", "responds again")
+	finding = headline.Unit(daemon.Unit).Mark(finding, "does not respond", "responds again")
 	if filter.State == peer.WrongProtocol {
 		return finding
 	}
 
-	remedy := daemon.restartRemedy(system)
+	remedy := daemon.RestartRemedy(system)
 	if remedy != nil && filter.State == peer.Refused {
 		remedy = remedy.Then(checks.Fixf("If it still refuses connections, make it listen on %s. This shows the open ports.", filter.Address).
 			InspectHere("ss -ltnp"))

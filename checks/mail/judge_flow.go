@@ -7,6 +7,7 @@ import (
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/imapclient"
 	"carbonio-check/internal/words/amount"
@@ -71,7 +72,7 @@ func judgeMailFlow(result checks.ProbeResult[testaccount.Account, testDeliveryDa
 			WithRemedy(traceMessageRemedy(mta, delivery.ID))
 	case delivery.Folder != imapclient.Inbox:
 		remedy := checks.Fixf("Check the log to see why amavis classified the message as spam.").
-			InspectOn(mta, "grep amavis %s | tail", mailLogPath)
+			InspectOn(mta, "grep amavis %s | tail", programs.MailLog)
 		finding := mailFlowCheck.Warn(result, mta,
 			"a test message sent through %s arrived after %s but went to the %s folder", mta, transitTime, delivery.Folder).
 			WithRemedy(remedy).
@@ -85,5 +86,5 @@ func judgeMailFlow(result checks.ProbeResult[testaccount.Account, testDeliveryDa
 // traceMessageRemedy returns a command that finds the message with the given Message-ID in the MTA's log.
 func traceMessageRemedy(mta, messageID string) checks.Remedy {
 	return checks.Fixf("Find the message in the log. The other lines with its queue ID show where it went.").
-		InspectOn(mta, "grep -F -A 10 %s %s", messageID, mailLogPath)
+		InspectOn(mta, "grep -F -A 10 %s %s", messageID, programs.MailLog)
 }

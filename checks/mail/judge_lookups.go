@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
@@ -57,7 +58,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			Want("a successful query").
 			WithRemedy(checks.Fixf("Find the tables of these parameters, and fix the error that Postfix logs for them.").
 				InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.FailedIn)).
-				InspectHere("grep -E 'postfix/.*warning:' %s | tail", mailLogPath)).
+				InspectHere("grep -E 'postfix/.*warning:' %s | tail", programs.MailLog)).
 			CausedBy(address.LDAP(mta)).
 			Shows(incomingMail.brokenAt(mta, "Postfix cannot look up recipients")...)
 	case data.LacksOwner:
@@ -67,7 +68,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			Got("no result from %s", ownersParameter).
 			WithRemedy(checks.Fixf("Make sure that the Postfix parameter below refers to Carbonio's lookup table ldap-slm.cf. If that file was edited, restarting Postfix regenerates it.").
 				InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, ownersParameter)).
-				Then(postfixDaemon.restartRemedy(scope.Vantage(mta).OS))).
+				Then(programs.Postfix.RestartRemedy(scope.Vantage(mta).OS))).
 			Shows(userservice.MailClients.Broken(evidence).Through(platform.ComponentMTA, mta), userservice.OutgoingMail.Degraded(evidence))
 	case data.HasNoTables:
 		return ldapLookupsCheck.Skip(result, mta, "Postfix uses no LDAP table")
@@ -145,7 +146,7 @@ func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, dat
 		InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.MissingFrom)).
 		Then(checks.Fixf("If the Postfix parameters are correct, change the LDAP server's access rules (olcAccess) so that %s can read "+
 			"domains and accounts. If Postfix's lookup tables were edited, restarting Postfix regenerates them.", postfixBindDN)).
-		Then(postfixDaemon.restartRemedy(system))
+		Then(programs.Postfix.RestartRemedy(system))
 	return finding.Got("no result from %s", strings.Join(data.MissingFrom, ", ")).
 		Want("the entry that \"carbonio prov -l\" finds").
 		WithRemedy(remedy)
@@ -169,6 +170,6 @@ func openTablesRemedy(system checks.OS, data ldapLookupData) checks.Remedy {
 		}
 	}
 
-	commands := safecmd.Chain(directories.Command(), files.Command(), postfixDaemon.restartCommand(system))
+	commands := safecmd.Chain(directories.Command(), files.Command(), programs.Postfix.Command(system, programs.Restart))
 	return permissions.Objection(slices.Concat(directories.Targets, files.Targets)...).Or(sentence.RunHere("%s", commands))
 }

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -53,7 +54,7 @@ func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData], traffi
 	}
 	if data.isSpoolBroken() {
 		finding := judgeBrokenSpool(result, scope.Vantage(mta).OS, mta, data)
-		finding.Units = []string{postfixDaemon.unit}
+		finding.Units = []string{programs.Postfix.Unit}
 		finding.ExplainsUnits = !data.ListingCrashed
 		return finding.Shows(allSessions.refusedAt(mta, "Postfix cannot use its queue")...), queueVerdict{}
 	}
@@ -102,8 +103,8 @@ func (q queueJudge) isDeferredAfterLastOutgoing(group deferralGroup) bool {
 func judgeBrokenSpool(basis checks.Basis, system checks.OS, mta string, data queueData) checks.Finding {
 	remedy := checks.Fixf("Make the user postfix the owner of the queue directories and their files. "+
 		"These commands show the current owners and the errors.").
-		InspectOn(mta, "ls -l %s/\ngrep -E 'postfix/.*(fatal|Permission denied)' %s | tail", spoolDir, mailLogPath).
-		Then(postfixDaemon.restartRemedy(system))
+		InspectOn(mta, "ls -l %s/\ngrep -E 'postfix/.*(fatal|Permission denied)' %s | tail", spoolDir, programs.MailLog).
+		Then(programs.Postfix.RestartRemedy(system))
 
 	if data.ListingCrashed {
 		finding := queueCheck.Fail(basis, mta, "Postfix cannot read its own queue").
@@ -169,18 +170,18 @@ var untriedQueues = []struct {
 		name:   maildropQueueName,
 		reason: "Postfix is not picking up mail from local programs",
 		remedy: checks.Fixf("Read the log of the Postfix pickup service.").
-			InspectHere("grep -E 'postfix/(pickup|cleanup)' %s | tail", mailLogPath),
+			InspectHere("grep -E 'postfix/(pickup|cleanup)' %s | tail", programs.MailLog),
 	},
 	{
 		name:   incomingQueueName,
 		reason: "Postfix is not starting new deliveries",
-		remedy: checks.Fixf("Read the log of the Postfix queue manager.").InspectHere("grep postfix/qmgr %s | tail", mailLogPath),
+		remedy: checks.Fixf("Read the log of the Postfix queue manager.").InspectHere("grep postfix/qmgr %s | tail", programs.MailLog),
 	},
 	{
 		name:   activeQueueName,
 		reason: "the mail filter or another destination server is slow or not responding",
 		remedy: checks.Fixf("Find the slow server in the mail log. The log shows the destination server and the delay for each delivery.").
-			InspectHere("grep -E 'amavis|status=' %s | tail", mailLogPath),
+			InspectHere("grep -E 'amavis|status=' %s | tail", programs.MailLog),
 	},
 }
 

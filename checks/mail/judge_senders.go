@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/limits"
@@ -156,7 +157,7 @@ func judgeQuietSenders(result sendersResult, limit int) checks.Finding {
 	case !ok:
 		return sendersCheck.UnknownFromProbe(result, mta)
 	case data.Log.Path == "":
-		return sendersCheck.Skip(result, mta, "%s is missing or has no recent Postfix lines from this host", mailLogPath)
+		return sendersCheck.Skip(result, mta, "%s is missing or has no recent Postfix lines from this host", programs.MailLog)
 	}
 
 	return sendersCheck.Pass(result, mta, "in the last %s, no account wrote to more than %s outside recipients in an hour",

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/words/amount"
@@ -82,7 +83,7 @@ func judgeTraffic(result trafficResult, judge trafficJudge, queue queueVerdict) 
 		return trafficCheck.Skip(result, mta, "the last %s of the mail log have no recent Postfix lines from this host",
 			amount.BinarySize(maillog.MaxBytes))
 	case data.Log.Path == "":
-		return trafficCheck.Skip(result, mta, "%s is missing or has no recent Postfix lines from this host", mailLogPath)
+		return trafficCheck.Skip(result, mta, "%s is missing or has no recent Postfix lines from this host", programs.MailLog)
 	}
 
 	all := judge.findProblems()

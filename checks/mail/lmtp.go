@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/silence"
@@ -35,8 +36,6 @@ const (
 	// mailstore is accepted, and its mail is passed on (ZimbraLmtpBackend.java in carbonio-mailbox).
 	statusNoSuchMailstore = "4.2.0"
 )
-
-var mailboxDaemon = mailDaemon{name: "the mailbox", unit: "carbonio-appserver", script: "zmmailboxdctl"}
 
 // lmtpData records how a mailstore replied when it was offered a message.
 type lmtpData struct {
@@ -81,7 +80,7 @@ func observeLMTP(ctx context.Context, host checks.Host, target targetWithoutPara
 			err = data.offerMessage(ctx, host, other, settings.Server.Name, recipient)
 		}
 	}
-	data.IsStarting = !data.hasSucceeded() && mailboxDaemon.isStarting(ctx, host)
+	data.IsStarting = !data.hasSucceeded() && isStarting(ctx, host, programs.Mailbox)
 
 	// If the probe ran out of time, a silent mailstore did not get its full timeout and must not be blamed.
 	if ctx.Err() != nil {
@@ -201,7 +200,7 @@ func judgeLMTP(result checks.LocalResult[lmtpData]) checks.Finding {
 			"the mailstore accepts a sender on port %s; no active domain has a system account to test as the recipient", port)
 	case data.IsStarting:
 		finding = mailstoreCheck.Unknown(result, target, "the mailbox is still starting")
-		finding.Units = []string{mailboxDaemon.unit}
+		finding.Units = []string{programs.Mailbox.Unit}
 	case data.Command == commandRcpt && reply.Status == statusNoSuchMailstore:
 		return mailstoreCheck.Skip(result, target, "the system account that was tested belongs to a mailstore that no longer exists")
 	case data.Command == commandRcpt && reply.hasSubject(subjectMailbox):
@@ -223,7 +222,7 @@ func judgeLMTP(result checks.LocalResult[lmtpData]) checks.Finding {
 		finding = mailstoreCheck.Fail(result, target, "the LMTP server on %s:%s %s", node, port, data.Contact).
 			WithEvidence("step", "%s", data.Command)
 		finding = headline.Mark(finding, "the mailbox takes no incoming mail", "the mailbox accepts mail again")
-		finding.Units = []string{mailboxDaemon.unit}
+		finding.Units = []string{programs.Mailbox.Unit}
 	}
 
 	if finding.Status == checks.Fail {

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/maillog"
 )
 
@@ -40,13 +41,13 @@ func TestCauseOfAStoppedLog(t *testing.T) {
 	} {
 		now := time.Now()
 		s := state{
-			syslogDaemon: syslogDaemon{name: "rsyslog", pid: 7, rules: maillog.Rules{File: mailLogPath}},
+			syslogDaemon: syslogDaemon{name: "rsyslog", pid: 7, rules: maillog.Rules{File: programs.MailLog}},
 			gap:          maillog.Gap{LastLine: now.Add(-time.Hour), LastActivity: now.Add(-time.Minute), IsInJournal: true},
 			free:         1 << 30,
 		}
 		test.change(&s)
 
 		host := checks.Host{Files: fstest.MapFS{}, Machine: checkstest.FakeMachine{Usages: map[string]checks.Usage{"/var/log": {Total: 1 << 30, Free: s.free}}}}
-		assert.Equal(t, test.want, s.explain(t.Context(), host, s.gap, mailLogPath), name)
+		assert.Equal(t, test.want, s.explain(t.Context(), host, s.gap, programs.MailLog), name)
 	}
 }

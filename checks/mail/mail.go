@@ -20,6 +20,7 @@ import (
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/read/postqueue"
@@ -70,7 +71,6 @@ const (
 	clamdPort    = 3310
 	clamdAddress = "127.0.0.1:3310"
 	spoolDir     = "/opt/zextras/data/postfix/spool"
-	mailLogPath  = "/var/log/carbonio.log"
 )
 
 var (
@@ -303,7 +303,7 @@ var acceptanceCheck = &checks.Check{
 	Manual: "# on the MTA, with its own address and an existing account\n" +
 		"nc mta1.example.com 25     # wait for 220, then type: EHLO me, MAIL FROM:<ann@example.com>, RCPT TO:<ann@example.com>, QUIT",
 	Remedy: checks.Fixf("Fix the error that Postfix has logged.").
-		InspectHere("grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", mailLogPath),
+		InspectHere("grep -E 'postfix/.*(warning|fatal|reject):' %s | tail", programs.MailLog),
 	Sources:    []platform.Source{platform.SourcePostfixDocs.WithDetail("SMTPD_ACCESS_README.html"), platform.SourcePolicy},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
@@ -324,9 +324,9 @@ var trafficCheck = &checks.Check{
 		"strangers and unknown recipients, and discarding spam. Three messages warn. Ten attempts for three people fail, and " +
 		"so do five lost messages of three users, or new messages to three providers. " +
 		"After a restart, earlier failures are a warning until a success follows. The check is skipped if there is no log or no traffic.",
-	Manual: "grep -E 'reject:|discard|status=(bounced|deferred)' " + mailLogPath + " | tail",
+	Manual: "grep -E 'reject:|discard|status=(bounced|deferred)' " + programs.MailLog + " | tail",
 	Remedy: checks.Fixf("Review the rejected and bounced messages in the mail log.").
-		InspectHere("grep -E 'reject:|status=bounced' %s | tail", mailLogPath),
+		InspectHere("grep -E 'reject:|status=bounced' %s | tail", programs.MailLog),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceCoreUtilsRepo.WithDetail("syslogsetup.pl")},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
@@ -371,9 +371,9 @@ var sendersCheck = &checks.Check{
 		"The check counts the different outside recipients of each account in the mail log, for any hour of the last day. " +
 		"A mail client counts for its login, and webmail for its sender. Deferred and bounced mail counts too. " +
 		"The mail may be a newsletter. In that case, add a waiver with the account as its target.",
-	Manual: "grep -o 'sasl_username=[^,]*' " + mailLogPath + " | sort | uniq -c | sort -rn | head     # messages, not recipients",
+	Manual: "grep -o 'sasl_username=[^,]*' " + programs.MailLog + " | sort | uniq -c | sort -rn | head     # messages, not recipients",
 	Remedy: checks.Fixf("Find out whether the account's owner meant to send this mail. If not, lock the account and change its password.").
-		InspectHere("grep sasl_username= %s | tail", mailLogPath),
+		InspectHere("grep sasl_username= %s | tail", programs.MailLog),
 	Sources:    []platform.Source{platform.SourcePolicy},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,
@@ -493,7 +493,7 @@ var filtersCheck = &checks.Check{
 	Manual: fix.AsZextras("%s -n; %[1]s -P", carbonio.PostconfPath).String() +
 		" | grep -E 'content_filter|milters'\nnc 127.0.0.1 10024     # amavis: 220\nnc -zv 127.0.0.1 8465     # OpenDKIM",
 	Remedy: checks.Fixf("Find out which program listens on the filter's port, and read the filter's log.").
-		InspectHere("ss -ltnp\ngrep -iE 'amavis|milter' %s | tail", mailLogPath),
+		InspectHere("ss -ltnp\ngrep -iE 'amavis|milter' %s | tail", programs.MailLog),
 	Sources: []platform.Source{
 		platform.SourceManualMonitoring.WithDetail("MTA"),
 		platform.SourceMTARepo.WithDetail("postfix_master.cf.in"),
@@ -645,7 +645,7 @@ var mailFlowCheck = &checks.Check{
 		" | curl --url smtp://mta1.example.com --mail-rcpt carbonio-check@example.com --upload-file -\n" +
 		"curl --url imaps://mail.example.com/INBOX --user carbonio-check@example.com -X 'SEARCH SUBJECT test'",
 	Remedy: checks.Fixf("On the MTA, find the test message in the log to see where it went and what the reply was.").
-		Inspect("grep 'status=' %s | grep carbonio-check | tail", mailLogPath),
+		Inspect("grep 'status=' %s | grep carbonio-check | tail", programs.MailLog),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualMonitoring},
 	Phases:     healthPhaseList,
 	Components: mtaComponentList,

@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/postqueue"
 )
 
@@ -49,7 +50,7 @@ func queued(n int, queue, reason string) string {
 
 func mtaWithLog(log string, commands map[string]string) checks.Host {
 	return checks.Host{
-		Files:   checkstest.FakeFiles(map[string]string{mailLogPath[1:]: log}),
+		Files:   checkstest.FakeFiles(map[string]string{programs.MailLog[1:]: log}),
 		Zextras: checkstest.FakeCommands(commands),
 		Run:     checkstest.FakeCommands(commands),
 		Machine: checkstest.FakeMachine{Name: "mta1.example.com"},
@@ -239,7 +240,7 @@ func TestTraditionalTimestampAtNewYear(t *testing.T) {
 
 	// The year has ended for the writer, who is further east than the node.
 	host = mtaWithLog("Jan  1 00:04:00 mta1 postfix/qmgr[7]: A1: removed\n", nil)
-	host.Files.(fstest.MapFS)[mailLogPath[1:]].ModTime = now.Add(-time.Minute)
+	host.Files.(fstest.MapFS)[programs.MailLog[1:]].ModTime = now.Add(-time.Minute)
 	coverage, err = readMailLog(t.Context(), host, now.UTC(), func(logLine) {})
 	require.NoError(t, err)
 	assert.Equal(t, time.Minute, now.Sub(coverage.Start))

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -66,7 +67,7 @@ func observeAcceptance(ctx context.Context, host checks.Host, target targetWitho
 		}
 	}
 	data.IsKnownAccount = mailbox != "" && data.Refusal != ""
-	data.Starting = data.State == peer.Refused && postfixDaemon.isStarting(ctx, host)
+	data.Starting = data.State == peer.Refused && isStarting(ctx, host, programs.Postfix)
 
 	// If the probe ran out of time, a silent MTA did not get its full timeout and must not be blamed.
 	if ctx.Err() != nil {

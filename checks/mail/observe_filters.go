@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -35,29 +36,28 @@ type mailFilter struct {
 	ProbeErr checks.ProbeError `json:"unseen,omitzero"`
 }
 
-var (
-	amavisDaemon   = mailDaemon{name: "amavis", unit: "carbonio-mailthreat", script: "zmamavisdctl"}
-	openDKIMDaemon = mailDaemon{name: "OpenDKIM", unit: "carbonio-opendkim", script: "zmopendkimctl"}
+// otherFilter stands for a filter that the administrator has added. Its unit is unknown.
+var otherFilter = &programs.Program{Name: "the filter"}
 
-	// filterDaemonsByPort maps a TCP port to the Carbonio mail filter that listens on it.
-	// The source is postfix_master.cf.in and the FILTER tables in carbonio-mta.
-	filterDaemonsByPort = map[string]mailDaemon{
-		"10024": amavisDaemon,
-		"10026": amavisDaemon,
-		"10032": amavisDaemon,
-		"8465":  openDKIMDaemon,
-		"7026":  {name: "Carbonio's milter", unit: "carbonio-milter", script: "zmmilterctl"},
+// filterOnPort returns the mail filter of Carbonio that listens on a TCP port, or otherFilter.
+func filterOnPort(port int) *programs.Program {
+	for _, filter := range []*programs.Program{programs.Amavis, programs.OpenDKIM, programs.Milter} {
+		if slices.Contains(filter.Ports, port) {
+			return filter
+		}
 	}
-)
+	return otherFilter
+}
 
-// daemon returns the name and the systemd unit of the program that listens on the filter's port.
-// For a filter that the administrator added, the name is "the filter" and the unit is empty.
-func (f mailFilter) daemon() mailDaemon {
+// daemon returns the program that listens on the filter's port.
+func (f mailFilter) daemon() *programs.Program {
+	if !isLoopbackEndpoint(f.Address) {
+		return otherFilter
+	}
+
 	_, port, _ := net.SplitHostPort(f.Address)
-	if known, ok := filterDaemonsByPort[port]; ok && isLoopbackEndpoint(f.Address) {
-		return known
-	}
-	return mailDaemon{name: "the filter"}
+	number, _ := strconv.Atoi(port)
+	return filterOnPort(number)
 }
 
 // isLoopbackEndpoint reports whether address has the form "host:port" with a loopback host.
@@ -198,7 +198,7 @@ func (f *mailFilter) testConnection(ctx context.Context, host checks.Host) {
 	contact, err := dialAndHandshake(ctx, host.Network.Dial, "tcp", f.Address, handshake)
 	f.Contact = contact
 	f.ProbeErr = checks.ClassifyError(err)
-	f.Starting = contact.State != peer.Open && f.daemon().isStarting(ctx, host)
+	f.Starting = contact.State != peer.Open && isStarting(ctx, host, f.daemon())
 }
 
 // smtpHandshake reads an SMTP or LMTP greeting and quits without sending a message.

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/x/lazyregexp"
@@ -33,9 +34,7 @@ const (
 	dkimPort = 10030
 )
 
-const ldapUnit = "carbonio-openldap"
-
-var mailstoreUnits = []string{mailboxDaemon.unit, "carbonio-appserver-db"}
+var mailstoreUnits = []string{programs.Mailbox.Unit, programs.MariaDB.Unit}
 
 // summarizeTrace returns the last successes in a trace, the failures since then, and the counts of the last hour.
 func summarizeTrace(ctx context.Context, host checks.Host, trace *mailTrace, now time.Time) trafficData {
@@ -278,7 +277,7 @@ func (s *failureStreak) examineFailedTable(ctx context.Context, host checks.Host
 // findFilterRestart records when the filter that has stopped the mail, or its virus scanner, was restarted.
 func (s *failureStreak) findFilterRestart(ctx context.Context, host checks.Host) {
 	if s.isOfStoppedMail() && s.Hop.Address.IsLoopback() && s.Hop.Port != 0 {
-		s.Restarted = findLastStart(ctx, host, []string{amavisDaemon.unit, clamdDaemon.unit})
+		s.Restarted = findLastStart(ctx, host, []string{programs.Amavis.Unit, programs.ClamAV.Unit})
 	}
 }
 
@@ -320,11 +319,11 @@ func (s failureStreak) readOwnErrors(ctx context.Context, host checks.Host) erro
 	switch {
 	case s.Reply.Code == 0:
 	case s.Route == routeMailstore:
-		return errorlines.Matching(ctx, host, errorlines.File{Path: mailboxLogPath}, since, mailboxErrorPattern)
+		return errorlines.Matching(ctx, host, programs.Log{Path: programs.MailboxLog}, since, mailboxErrorPattern)
 	case s.failingHop().isOpenDKIM():
-		return errorlines.Matching(ctx, host, errorlines.File{Path: mailLogPath, Program: "opendkim"}, since, openDKIMErrorPattern)
+		return errorlines.Matching(ctx, host, programs.OpenDKIM.Logs[0], since, openDKIMErrorPattern)
 	case s.Route == routeFilter:
-		return errorlines.Matching(ctx, host, errorlines.File{Path: mailLogPath, Program: "amavis"}, since, amavisErrorPattern)
+		return errorlines.Matching(ctx, host, programs.Amavis.Logs[0], since, amavisErrorPattern)
 	}
 	return nil
 }
@@ -334,12 +333,12 @@ func (s failureStreak) units() []string {
 	var own, needed []string
 	switch {
 	case s.Route == routeMailstore:
-		own, needed = mailstoreUnits, []string{ldapUnit}
+		own, needed = mailstoreUnits, []string{programs.LDAP.Unit}
 	case s.Route != routeFilter:
 	case s.Hop.Port == dkimPort:
-		needed = []string{openDKIMDaemon.unit, ldapUnit}
-	case filterDaemonsByPort[strconv.Itoa(s.Hop.Port)] == amavisDaemon:
-		own, needed = []string{amavisDaemon.unit}, []string{clamdDaemon.unit, openDKIMDaemon.unit, ldapUnit}
+		needed = []string{programs.OpenDKIM.Unit, programs.LDAP.Unit}
+	case filterOnPort(s.Hop.Port) == programs.Amavis:
+		own, needed = []string{programs.Amavis.Unit}, []string{programs.ClamAV.Unit, programs.OpenDKIM.Unit, programs.LDAP.Unit}
 	}
 
 	if s.Reply.Code == 0 {

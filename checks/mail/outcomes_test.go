@@ -26,6 +26,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/fixtures/provisioningtest"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/postqueue"
@@ -570,7 +571,7 @@ func TestTheFailingFilterIsNamedAndQuoted(t *testing.T) {
 		"421 4.3.2 Service shutting down": {"the mail filter", "TROUBLE"},
 	} {
 		log := errors + outgoing(0, filter, replied(filter, reply, "end of DATA")).times(12)
-		finding := mailServer{files: fstest.MapFS{mailLogPath[1:]: {Data: []byte(log), ModTime: time.Now()}}}.check(t)[1]
+		finding := mailServer{files: fstest.MapFS{programs.MailLog[1:]: {Data: []byte(log), ModTime: time.Now()}}}.check(t)[1]
 		assert.Contains(t, finding.Message.String(), want[0])
 		require.Len(t, finding.ErrorLines, 1)
 		assert.Contains(t, finding.ErrorLines[0], want[1])

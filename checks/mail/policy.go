@@ -8,21 +8,18 @@ import (
 	"net"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
 const maxPolicyServices = 16
-
-var policydDaemon = mailDaemon{name: "cbpolicyd", unit: "carbonio-policyd", script: "zmcbpolicydctl"}
-
-// policydPort is the default of zimbraCBPolicydBindPort.
-const policydPort = "10031"
 
 // policyService is a server that a check_policy_service restriction names, with the outcome of a test query.
 type policyService struct {
@@ -37,12 +34,12 @@ type policyService struct {
 }
 
 // daemon returns Carbonio's own policy daemon if the service is that one.
-func (s policyService) daemon() mailDaemon {
+func (s policyService) daemon() *programs.Program {
 	address := strings.TrimPrefix(s.Endpoint, "inet:")
-	if isLoopbackEndpoint(address) && strings.HasSuffix(address, ":"+policydPort) {
-		return policydDaemon
+	if isLoopbackEndpoint(address) && strings.HasSuffix(address, ":"+strconv.Itoa(programs.Policyd.Ports[0])) {
+		return programs.Policyd
 	}
-	return mailDaemon{}
+	return &programs.Program{}
 }
 
 // describeFailure returns the end of a sentence about a service that gave no reply. It also suits a Unix socket.
@@ -145,7 +142,7 @@ func (s *policyService) query(ctx context.Context, host checks.Host, queueDir st
 	contact, err := dialAndHandshake(ctx, dial, protocol, address, policyHandshake)
 	s.Contact = contact
 	s.ProbeErr = checks.ClassifyError(err)
-	s.Starting = contact.State != peer.Open && s.daemon().isStarting(ctx, host)
+	s.Starting = contact.State != peer.Open && isStarting(ctx, host, s.daemon())
 }
 
 // policyTestRequest is what Postfix sends when a local client connects; see SMTPD_POLICY_README.
@@ -203,9 +200,9 @@ func judgePolicyService(basis checks.Basis, system checks.OS, mta string, servic
 		"the policy service %s %s, but Postfix depends on it", target, service.describeFailure()).
 		Want("a reply to a policy request").
 		Shows(incomingMail.brokenAt(mta, "a policy service does not respond")...)
-	if daemon := service.daemon(); daemon.unit != "" {
-		finding = finding.CausedBy(checks.UnitRef(daemon.unit, mta)).
-			WithRemedy(daemon.restartRemedy(system).Then(checks.Fixf("If you no longer use the policy service, remove it from the Postfix restrictions.")))
+	if daemon := service.daemon(); daemon.Unit != "" {
+		finding = finding.CausedBy(daemon.Ref(mta)).
+			WithRemedy(daemon.RestartRemedy(system).Then(checks.Fixf("If you no longer use the policy service, remove it from the Postfix restrictions.")))
 	}
 	return finding
 }

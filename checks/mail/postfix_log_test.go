@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/maillog"
 )
 
@@ -41,7 +42,7 @@ func (w logWriter) attempts(oldest, newest int, result string) string {
 // mtaWithTraffic returns an MTA whose log was last written some time ago.
 func mtaWithTraffic(log string, ago time.Duration) checks.Host {
 	host := mtaWithLog(log, map[string]string{carbonio.PostconfPath + " -x mynetworks": "mynetworks = 10.0.0.0/24"})
-	host.Files.(fstest.MapFS)[mailLogPath[1:]].ModTime = time.Now().Add(-ago)
+	host.Files.(fstest.MapFS)[programs.MailLog[1:]].ModTime = time.Now().Add(-ago)
 	return host
 }
 

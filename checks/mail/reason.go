@@ -48,7 +48,7 @@ func (h nextHop) endpoint() string {
 
 // mayBeFilter reports whether the hop is a local server on another port than those of mail servers and mailstores.
 func (h nextHop) mayBeFilter() bool {
-	_, isFilterPort := filterDaemonsByPort[strconv.Itoa(h.Port)]
+	isFilterPort := filterOnPort(h.Port) != otherFilter
 	isLocal := h.Address.IsLoopback() || h.Address.IsPrivate()
 	return isFilterPort || isLocal && h.Port != lmtpPort && !slices.Contains(submissionPorts, h.Port)
 }

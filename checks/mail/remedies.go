@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/lazyregexp"
@@ -23,7 +24,7 @@ var (
 	loopRemedy = checks.Fixf("Correct the route that leads back to this MTA. An account's zimbraMailTransport must be lmtp:, "+
 		"its mailstore and port 7025, and the relay host must be another server. Postfix does not retry bounced mail.").
 		InspectHere("%s\ngrep 'loops back to myself' %s | tail",
-			showParameters("relayhost", "transport_maps", "virtual_transport"), mailLogPath)
+			showParameters("relayhost", "transport_maps", "virtual_transport"), programs.MailLog)
 
 	relayRestrictionsRemedy = checks.Fixf("Make sure that mynetworks has the platform's nodes, and that the restrictions "+
 		"start with permit_mynetworks.").

@@ -10,12 +10,12 @@ import (
 	"io/fs"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/secrets"
 )
@@ -144,7 +144,7 @@ func (a *tracedAttempt) wasSwallowed() bool {
 		return a.status == statusSent && a.service == "discard"
 	}
 
-	isAmavis := filterDaemonsByPort[strconv.Itoa(a.hop.Port)] == amavisDaemon && a.hop.Address.IsLoopback()
+	isAmavis := filterOnPort(a.hop.Port) == programs.Amavis && a.hop.Address.IsLoopback()
 	hasVanished := !a.message.hasChild && !strings.Contains(a.reason, "queued as ")
 	return parseReplyCode(a.reason).hasSubject(subjectPolicy) || isAmavis && hasVanished
 }
@@ -224,7 +224,7 @@ func (h *routeHistory) noteUser(message *tracedMessage) {
 
 // routeTo returns the route to a server, which the given Postfix service has contacted.
 func (s *outcomeSorter) routeTo(hop nextHop, service string) route {
-	_, isFilterPort := filterDaemonsByPort[strconv.Itoa(hop.Port)]
+	isFilterPort := filterOnPort(hop.Port) != otherFilter
 
 	switch {
 	case hop.Port == lmtpPort, service == "lmtp" && !hop.Address.IsLoopback() && !isFilterPort:

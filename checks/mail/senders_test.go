@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/platform"
 )
 
@@ -125,7 +126,7 @@ func TestABurstIsOneEventUntilAnotherDay(t *testing.T) {
 		return findings[0].Message.WithoutAmounts() + findings[0].Evidence["when"].WithoutAmounts()
 	}
 	start, end := fromAnn(ago, "r#@example.net", 300), fromAnn(ago-time.Second, "s#@example.net", 200)
-	rotated := fstest.MapFS{mailLogPath[1:] + ".1": {Data: []byte(start + end), ModTime: time.Now().Add(-20 * time.Hour)}}
+	rotated := fstest.MapFS{programs.MailLog[1:] + ".1": {Data: []byte(start + end), ModTime: time.Now().Add(-20 * time.Hour)}}
 
 	whole := identify(mailServer{log: start + end})
 	assert.Equal(t, whole, identify(mailServer{log: start}), "while it goes on")

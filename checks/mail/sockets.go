@@ -13,13 +13,14 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 
 // unixSocketDaemon is a daemon that listens on a Unix socket, whose path is in its configuration file.
 type unixSocketDaemon struct {
-	mailDaemon
+	*programs.Program
 	component     platform.Component
 	configPath    string
 	socketPattern *lazyregexp.Regexp
@@ -28,14 +29,14 @@ type unixSocketDaemon struct {
 
 var unixSocketDaemons = []unixSocketDaemon{
 	{
-		mailDaemon:    clamdDaemon,
+		Program:       programs.ClamAV,
 		component:     platform.ComponentMTA,
 		configPath:    "/opt/zextras/conf/clamd.conf",
 		socketPattern: lazyregexp.New(`(?m)^LocalSocket[ \t]+(/\S{1,107})`),
 		handshake:     clamdHandshake,
 	},
 	{
-		mailDaemon:    mailDaemon{name: "MariaDB", unit: "carbonio-appserver-db", script: "mysql.server"},
+		Program:       programs.MariaDB,
 		component:     platform.ComponentMailstore,
 		configPath:    "/opt/zextras/conf/my.cnf",
 		socketPattern: lazyregexp.New(`(?m)^socket[ \t]*=[ \t]*(/\S{1,107})`),
@@ -46,11 +47,11 @@ var unixSocketDaemons = []unixSocketDaemon{
 // findUnixSocketDaemon returns the daemon with the given name. For an unknown name, only the name is set.
 func findUnixSocketDaemon(name string) unixSocketDaemon {
 	for _, server := range unixSocketDaemons {
-		if server.name == name {
+		if server.Name == name {
 			return server
 		}
 	}
-	return unixSocketDaemon{mailDaemon: mailDaemon{name: name}}
+	return unixSocketDaemon{Program: &programs.Program{Name: name}}
 }
 
 // unixSocketData is the outcome of a connection to a daemon's Unix socket.
@@ -72,7 +73,7 @@ func unixSocketTargets(scope checks.Scope, _ checks.Host) ([]targetWithoutParams
 	var targets []targetWithoutParams
 	for _, server := range unixSocketDaemons {
 		if self.Has(server.component) {
-			targets = append(targets, targetWithoutParams{Name: server.name, Node: self.Name})
+			targets = append(targets, targetWithoutParams{Name: server.Name, Node: self.Name})
 		}
 	}
 	return targets, nil
@@ -99,7 +100,7 @@ func observeUnixSocket(ctx context.Context, host checks.Host, target targetWitho
 		return data, nil
 	}
 
-	data.Starting = server.isStarting(ctx, host)
+	data.Starting = isStarting(ctx, host, server.Program)
 	if server.component == platform.ComponentMTA {
 		tcpContact, err := dialAndHandshake(ctx, host.Network.Dial, "tcp", clamdAddress, clamdHandshake)
 		if err != nil {
@@ -145,7 +146,7 @@ var sqlStatePattern = lazyregexp.New(`^#\w{5}`)
 func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketData]) checks.Finding {
 	server := findUnixSocketDaemon(result.Target.Name)
 	node := result.Target.Node
-	target := checks.ServiceTarget(server.name, node)
+	target := checks.ServiceTarget(server.Name, node)
 	data, ok := result.Data()
 
 	var finding checks.Finding
@@ -153,36 +154,36 @@ func judgeUnixSocket(scope checks.Scope, result checks.LocalResult[unixSocketDat
 	case !ok:
 		finding = unixSocketsCheck.UnknownFromProbe(result, target)
 	case data.Path == "":
-		finding = unixSocketsCheck.Skip(result, target, "%s has no Unix socket configured", server.name)
+		finding = unixSocketsCheck.Skip(result, target, "%s has no Unix socket configured", server.Name)
 	case data.State == peer.Open:
-		finding = unixSocketsCheck.Pass(result, target, "%s is responding on %s", server.name, data.Path)
+		finding = unixSocketsCheck.Pass(result, target, "%s is responding on %s", server.Name, data.Path)
 	case data.PortAlsoDown:
 		finding = unixSocketsCheck.Skip(result, target,
-			"%s does not respond on its TCP port either; see the check mail.antivirus", server.name)
+			"%s does not respond on its TCP port either; see the check mail.antivirus", server.Name)
 	case data.Starting:
-		finding = unixSocketsCheck.Unknown(result, target, "%s is still starting", server.name)
+		finding = unixSocketsCheck.Unknown(result, target, "%s is still starting", server.Name)
 	case data.State == peer.Refused:
 		finding = unixSocketsCheck.Fail(result, target, "%s is not listening on %s", target, data.Path).
-			WithRemedy(server.restartRemedy(scope.Vantage(node).OS))
+			WithRemedy(server.RestartRemedy(scope.Vantage(node).OS))
 	default:
-		finding = unixSocketsCheck.Fail(result, target, "the %s socket %s on %s %s", server.name, data.Path, node, data.Contact)
+		finding = unixSocketsCheck.Fail(result, target, "the %s socket %s on %s %s", server.Name, data.Path, node, data.Contact)
 	}
 
 	if finding.Status == checks.Fail {
-		finding = headline.Unit(server.unit).Mark(finding, "does not respond", "responds again")
+		finding = headline.Unit(server.Unit).Mark(finding, "does not respond", "responds again")
 	}
 
-	finding = finding.CausedBy(checks.UnitRef(server.unit, node))
+	finding = finding.CausedBy(server.Ref(node))
 	if finding.Status == checks.Fail || finding.Status == checks.Unknown {
-		finding.Units = []string{server.unit}
+		finding.Units = []string{server.Unit}
 	}
 	if server.component == platform.ComponentMailstore {
 		// A stopped mailbox service also explains a stopped MariaDB, because zmcontrol treats MariaDB as a part of that
 		// service.
-		finding = finding.CausedBy(checks.UnitRef("carbonio-appserver", node), checks.DataDiskRef(checks.MariaDBData, node))
+		finding = finding.CausedBy(programs.Mailbox.Ref(node), checks.DataDiskRef(checks.MariaDBData, node))
 		if finding.Status == checks.Fail {
 			readLog := checks.Fixf("Look for the cause in the MariaDB error log.").
-				InspectHere("tail -n 50 /opt/zextras/log/mysql_error.log")
+				InspectHere("tail -n 50 " + programs.MariaDBLog)
 			finding = finding.WithRemedy(readLog.Then(finding.Remedy))
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/errortext"
@@ -266,7 +267,7 @@ func (j smtpRouteJudge) causes(server smtpServer) []checks.FindingRef {
 }
 
 func (j smtpRouteJudge) sidecarCauses(server smtpServer) []checks.FindingRef {
-	causes := []checks.FindingRef{checks.UnitRef("carbonio-mailbox-sidecar", j.mailstore), nodeUnitsRef(j.mailstore)}
+	causes := []checks.FindingRef{programs.MailboxSidecar.Ref(j.mailstore), nodeUnitsRef(j.mailstore)}
 
 	// A sidecar that takes the connection closes it if it reaches no MTA.
 	if server.State != peer.Refused {

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 )
 
 func showParameters(names ...string) shell.Command {
@@ -148,7 +149,7 @@ func (s failureStreak) stoppedMailRemedy() checks.Remedy {
 		return contentRuleRemedy
 	case s.Hop.Port == 0:
 		return checks.Fixf("Correct the access table, transport or milter that stops ordinary mail.").
-			InspectHere("grep -E 'postfix/discard|(discard|hold): ' %s | tail", mailLogPath)
+			InspectHere("grep -E 'postfix/discard|(discard|hold): ' %s | tail", programs.MailLog)
 	case strings.Contains(reason, " - INFECTED"):
 		advice = checks.Fixf("If these messages have no virus, update ClamAV's signatures, or remove or ignore the one in the reply.")
 	case strings.Contains(reason, " - BANNED"):
@@ -158,6 +159,6 @@ func (s failureStreak) stoppedMailRemedy() checks.Remedy {
 	case strings.Contains(reason, "Rejected by next-hop MTA"):
 		advice = checks.Fixf("Correct the Postfix rule or the milter that refuses the mail when the filter hands it back.")
 	}
-	return advice.InspectHere("grep -E ' amavis\\[.* Blocked ' %s | tail", mailLogPath).
+	return advice.InspectHere("grep -E ' amavis\\[.* Blocked ' %s | tail", programs.MailLog).
 		Then(checks.Fixf("Postfix does not retry such mail, but it may be in the quarantine."))
 }

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -40,7 +41,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		// An agent that runs reads its LDAP entry only at its next start.
 		isStopped := func(s meshState) bool { return s.Vantage == result.Vantage && s.Contact.State == peer.Refused }
 		if finding.Status == checks.Fail && slices.ContainsFunc(states, isStopped) {
-			finding.Units = []string{agentUnit}
+			finding.Units = []string{programs.Consul.Unit}
 			finding.ExplainsUnits = true
 		}
 		findings = append(findings, finding)

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/words/multiline"
@@ -34,8 +35,8 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			Got("no response on %s", agentAddress).
 			Want("a response").
 			CausedBy(checks.DataDiskRef(checks.ConsulData, node)).
-			WithRemedy(checks.Fixf("Restart the unresponsive Consul agent.").RunHere(restartAgentCommand + "\n" + agentLogCommand))
-		finding.Units = []string{agentUnit}
+			WithRemedy(checks.Fixf("Restart the unresponsive Consul agent.").RunHere("%s\n%s", restartAgentCommand, agentLogCommand))
+		finding.Units = []string{programs.Consul.Unit}
 		return finding, "the Consul agent is not responding"
 
 	case s.Contact != peer.Contact{}:
@@ -43,9 +44,9 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 			"the Consul agent is not running (nothing is listening on %s)", agentAddress).
 			Got("connection refused").
 			Want("a response").
-			CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node), checks.UnitRef(agentUnit, node))
+			CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node), programs.Consul.Ref(node))
 		finding = headline.Mark(finding, "Consul is not running", "Consul runs again")
-		finding.Units = []string{agentUnit}
+		finding.Units = []string{programs.Consul.Unit}
 		return markAgentStopped(finding, node), "the Consul agent is not running"
 
 	case !ok:
@@ -170,9 +171,9 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 		}
 	}
 
-	remedy := checks.Fixf("Check the agent's log and address. The agent needs a valid certificate, the gossip key, " +
+	remedy := checks.Fixf("Check the agent's log and address. The agent needs a valid certificate, the gossip key, "+
 		"and access to 8300/tcp, 8301/tcp and 8301/udp on the servers.").
-		InspectHere(agentLogCommand + "\n" + showAdvertisedAddressCommand)
+		InspectHere("%s\n"+showAdvertisedAddressCommand, agentLogCommand)
 	if !s.summary.someNodeSeesLeader {
 		remedy = remedy.Then(checks.Fixf("Check the Consul servers too, because they may be down.").Inspect("carbonio-check mesh"))
 	}
@@ -191,7 +192,7 @@ func (s meshState) judgeNodeIDConflict() checks.Finding {
 		RunHere("%s", safecmd.Chain(
 			safecmd.Require(shell.Commandf("test ! -e %s/node-id.cloned", consulDataDir), "the ID has been replaced before"),
 			shell.Commandf("mv %[1]s/node-id %[1]s/node-id.cloned", consulDataDir),
-			shell.Commandf(restartAgentCommand),
+			restartAgentCommand,
 		))
 	if s.Target.Ask.Server {
 		remedy = checks.Fixf("Find out which of the two machines with this node ID is the clone, and set up service-discover again on the clone.").

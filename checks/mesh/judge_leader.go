@@ -54,7 +54,7 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 		}
 
 		remedy := checks.Fixf("Find out why the two Consul clusters have not joined each other.").
-			InspectHere("consul members\n" + inspectAgentCommand)
+			InspectHere("consul members\n%s", inspectAgentCommand)
 		finding := leaderCheck.Fail(s, wholeMeshTargetName,
 			"Consul has split into two clusters, with this node in one and %s in the other",
 			english.List(otherMesh)).
@@ -74,7 +74,7 @@ func (s meshState) judgeMissingLeader() checks.Finding {
 	reply, _ := s.findNoLeaderReply()
 	if s.summary.someNodeSeesLeader {
 		remedy := checks.Fixf("Find out why this node cannot reach the leader on ports 8300 and 8301.").
-			InspectHere(inspectAgentCommand)
+			InspectHere("%s", inspectAgentCommand)
 		return leaderCheck.Fail(s, wholeMeshTargetName, "this node does not see a Consul leader, but other nodes do").
 			Got("%s", reply).
 			Want("the address of a leader").
@@ -117,7 +117,7 @@ func (s meshState) judgeUnresponsiveLeader() checks.Finding {
 		"%s is the Consul leader, but it did not respond to a request", leader)
 	if requestErr.Code == codeLeaderNotInGossip || requestErr.Code == codeNoServer {
 		remedy := checks.Fixf("Find out why the leader does not respond on ports 8300 and 8301.").
-			InspectOn(serverName(leader).host(), inspectAgentCommand)
+			InspectOn(serverName(leader).host(), "%s", inspectAgentCommand)
 		finding = leaderCheck.Fail(s, wholeMeshTargetName,
 			"%s is the Consul leader, but requests are not reaching it", leader).
 			Want("a response from the leader").

@@ -109,7 +109,7 @@ func (s meshState) judgeNodeMembership(node platform.Node, losses map[string]int
 
 	case losses[member.Name] >= minFlappingFailures:
 		remedy := checks.Fixf("Check whether port 8301/udp is blocked, the node is overloaded, or NAT is in use.").
-			InspectOn(name, grepRecentLogCommand+"E 'probe|refute'")
+			InspectOn(name, "%sE 'probe|refute'", grepRecentLogCommand)
 		finding := membersCheck.Warn(s, name,
 			"%s lost its connection to Consul %s in the last hour", name, checks.Amount(english.Times(losses[member.Name]))).
 			Got("alive now, but marked as failed %d times", losses[member.Name]).
@@ -159,7 +159,7 @@ func (s meshState) judgeAbsentNode(node string) checks.Finding {
 	}
 
 	remedy := checks.Fixf("Check whether the Consul agent is set up and running.").
-		InspectOn(node, inspectAgentCommand+"\nls "+pendingSetupsDir)
+		InspectOn(node, "%s\nls "+pendingSetupsDir, inspectAgentCommand)
 
 	// A server in LDAP whose name does not even resolve may be retired, which the check hosts.nodes reports.
 	causes := append(unreachableNodeCauses(node), checks.ServerNameRef(node))
@@ -184,7 +184,7 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 	})
 	if len(dissenters) > 0 {
 		remedy := checks.Fixf("Find out why only some members can reach %s. "+gossipPortsHint, node).
-			InspectOn(node, grepRecentLogCommand+" probe")
+			InspectOn(node, "%s probe", grepRecentLogCommand)
 		return finding.
 			WithEvidence("alive for", "%s", strings.Join(cluster.NodeNames(dissenters), ", ")).
 			WithRemedy(remedy).
@@ -197,10 +197,10 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 	// seems dead could then break the quorum, so the remedy uses "start" instead of "restart".
 	lacksQuorum := s.isLeaderless() || s.isLeaderUnresponsive() || len(s.classifyVotersByHealth().Yes) < s.quorum()
 	if member.isServer() && lacksQuorum {
-		return finding.WithRemedy(checks.Fixf("Start the Consul server. "+gossipPortsHint).RunOn(node, startAgentCommand))
+		return finding.WithRemedy(checks.Fixf("Start the Consul server. "+gossipPortsHint).RunOn(node, "%s", startAgentCommand))
 	}
 
-	restart := checks.Fixf("Restart the Consul agent. "+gossipPortsHint).RunOn(node, restartAgentCommand)
+	restart := checks.Fixf("Restart the Consul agent. "+gossipPortsHint).RunOn(node, "%s", restartAgentCommand)
 	checkAddress := checks.Fixf("If the agent does not rejoin the cluster, check that it advertises its own address.").
 		InspectOn(node, showAdvertisedAddressCommand)
 	return finding.WithRemedy(restart.Then(checkAddress))

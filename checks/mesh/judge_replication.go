@@ -46,7 +46,7 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 	if stalled.Unreachable {
 		remedy := checks.Fixf("Check that the firewalls allow TCP port 8300 between the Consul servers, and read the "+
 			"log of the unreachable server.").
-			InspectOn(server.host(), "ss -ltn 'sport = :8300'\nnft list ruleset\n"+agentLogCommand)
+			InspectOn(server.host(), "ss -ltn 'sport = :8300'\nnft list ruleset\n%s", agentLogCommand)
 		finding := replicationCheck.Fail(s.replication, node,
 			"the Consul leader cannot reach the server on %s, so that server receives no changes", node).
 			Got("no response from %s, whose last known Raft index is %d", stalled.Address, stalled.Index).
@@ -60,7 +60,7 @@ func (s meshState) judgeStalledServer(stalled stalledServer) checks.Finding {
 	}
 
 	remedy := checks.Fixf("Check the disk space and the log of the Consul server.").
-		InspectOn(server.host(), "df -h %s\n"+agentLogCommand, consulDataDir)
+		InspectOn(server.host(), "df -h %s\n%s", consulDataDir, agentLogCommand)
 	return replicationCheck.Fail(s.replication, node,
 		"the Consul server on %s has stopped storing changes, so its Raft index is %d while the leader's is %d",
 		node, stalled.Index, stalled.LeaderIndex).

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -128,7 +129,7 @@ func ownFailures(instance serviceInstance, failing map[serviceInstance][]healthC
 // isDisabledVirusScanner reports whether the checks fail only because LDAP disables the virus scanner on the node.
 // The scanner's mesh definition stays in that case.
 func (s meshState) isDisabledVirusScanner(instance serviceInstance, failing []healthCheck) bool {
-	const scanner = "carbonio-clamav"
+	scanner := programs.ClamAV.ConsulService()
 	isScanner := instance.service == scanner ||
 		instance.service == scanner+sidecarSuffix && xslices.All(failing, healthCheck.isSidecarAlias)
 
@@ -160,7 +161,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		}
 		return line
 	})
-	unit := checks.UnitOfMeshService(instance.service)
+	unit := programs.ByConsulService(instance.service).Unit
 	finding := newFinding(s, instance.String(), "a Consul health check for %s is in a %s state", instance, status).
 		Got("%s", multiline.Join(lines)).
 		Want("passing").
@@ -179,7 +180,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 	if _, isKnown := s.scope.Topology.Node(instance.node); !isKnown && len(s.scope.Topology.Nodes) == 1 {
 		finding = finding.CausedBy(checks.ServerNameRef(s.Vantage))
 	}
-	if unit == checks.UnitOfMeshService("carbonio-mailbox") {
+	if unit == programs.Mailbox.Unit {
 		const mailboxHTTPPort = 8080
 		finding = finding.CausedBy(address.Program(instance.node, mailboxHTTPPort))
 	}
@@ -227,22 +228,15 @@ func (i serviceInstance) isDatabase() bool {
 	return strings.HasPrefix(i.service, "carbonio-") && strings.HasSuffix(i.service, "-db")
 }
 
-// servicesWithOwnUnit lists the Consul services that are known to have a unit of the same name.
-var servicesWithOwnUnit = []string{
-	"carbonio-catalog", "carbonio-docs-connector", "carbonio-docs-editor", "carbonio-files", "carbonio-memcached",
-	"carbonio-message-broker", "carbonio-message-dispatcher-auth", "carbonio-preview", "carbonio-storages",
-	"carbonio-tasks", "carbonio-user-management", "carbonio-videoserver", "carbonio-ws-collaboration",
-}
-
 // findUnit returns the unit that runs the instance, or "" if none is known. The name of an unknown service is no guide,
 // because a unit may run several services, and the instance may be on a node whose units were not probed.
 func (i serviceInstance) findUnit() string {
-	unit := checks.UnitOfMeshService(i.service)
+	unit := programs.ByConsulService(i.service).Unit
 
 	switch {
 	case i.service == patroniServiceName:
-		return "patroni"
-	case unit != i.service, slices.Contains(servicesWithOwnUnit, unit), strings.HasPrefix(unit, "carbonio-prometheus"):
+		return programs.Patroni.Unit
+	case unit != i.service, strings.HasPrefix(unit, "carbonio-") && programs.ByUnit(unit).IsListed(), strings.HasPrefix(unit, "carbonio-prometheus"):
 		return unit
 	}
 	return ""
@@ -254,11 +248,6 @@ func (i serviceInstance) units() []string {
 		return []string{unit}
 	}
 	return nil
-}
-
-// zmcontrolUnits are the units of Consul services that do not exist where zmcontrol starts the mail services.
-var zmcontrolUnits = []string{
-	"carbonio-appserver", "carbonio-postfix", "carbonio-antivirus", "carbonio-nginx", "carbonio-memcached",
 }
 
 // inspectInstanceRemedy returns the commands that show why the program behind a service instance does not work.
@@ -275,7 +264,7 @@ func (s meshState) inspectInstanceRemedy(instance serviceInstance) checks.Remedy
 		return checks.Fixf("Check the program that registered the service %s on %s.", instance.service, node)
 	case unit == "":
 		return checks.Fixf("Find the unit that runs %s, and read its log.", instance.service).InspectOn(node, listUnitsCommand)
-	case system.UsesZmcontrol() && slices.Contains(zmcontrolUnits, unit):
+	case programs.ByUnit(unit).IsRunByZmcontrol(system):
 		return checks.Fixf("Find out which mail service is stopped.").InspectOn(node, "%s", fix.AsZextras("zmcontrol status"))
 	}
 	return checks.Fixf("Find out why %s is not working.", unit).

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
@@ -23,7 +24,7 @@ var consulDaemonModePattern = lazyregexp.New(`(?m)^ExecStart=\S*/service-discove
 
 var removeServerFromLDAPRemedy = checks.Fixf("Remove this node from the Consul servers in LDAP, and start its agent.").
 	RunHere("%s &&\n%s",
-		fix.AsZextras("zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover"), fix.StartUnit{Unit: agentUnit}.Command())
+		fix.AsZextras("zmprov -l ms $(zmhostname) -zimbraServiceEnabled service-discover"), fix.StartUnit{Unit: programs.Consul.Unit}.Command())
 
 // ldapTargets lists what the LDAP probe examines: a single item for the local node. The item records whether the node's
 // systemd unit starts a Consul server or a client agent. The inventory is not trusted for this, because it may omit a

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -109,7 +110,7 @@ var (
 		Kind:     "node-id",
 		Root:     checks.RootForJournal,
 		Optional: true,
-		Targets:  singleTargetFunc(agentUnit),
+		Targets:  singleTargetFunc(programs.Consul.Unit),
 		Observe:  observeNodeIDConflict,
 	}
 	memberFailuresProbe = &checks.LocalProbe[memberFailureCounts]{
@@ -143,7 +144,7 @@ var agentCheck = &checks.Check{
 		"other. Carbonio calls the agent service-discover.",
 	Manual: "systemctl status service-discover\ncurl -s http://127.0.0.1:8500/v1/status/leader",
 	Remedy: checks.Fixf("Start the Consul agent and read its log.").
-		RunHere(startAgentCommand),
+		RunHere("%s", startAgentCommand),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, nodeIDProbe},
@@ -178,7 +179,7 @@ var leaderCheck = &checks.Check{
 	Why: "Without a Consul leader, services cannot find each other and PostgreSQL cannot elect a leader, so " +
 		"Carbonio stops working. Two different leaders mean that Consul has split into two clusters.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/leader     # \"IP:8300\"; \"\" means no leader",
-	Remedy: diagnoseElectionAdvice.Inspect(inspectAgentCommand),
+	Remedy: diagnoseElectionAdvice.Inspect("%s", inspectAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceInstallPlaybook.WithDetail("CHANGELOG 25.9.2"),
@@ -196,7 +197,7 @@ var raftPeersCheck = &checks.Check{
 		"the quorum.",
 	Manual: "curl -s http://127.0.0.1:8500/v1/status/peers\n" +
 		"consul operator raft list-peers     # with CONSUL_HTTP_TOKEN",
-	Remedy: checks.Fixf("Read the log on the server that is missing or is not a voting member.").Inspect(inspectAgentCommand),
+	Remedy: checks.Fixf("Read the log on the server that is missing or is not a voting member.").Inspect("%s", inspectAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA.WithDetail("three for quorum"),
 		platform.SourceInstallPlaybook.WithDetail("consul_checks"),
@@ -212,7 +213,7 @@ var membersCheck = &checks.Check{
 	Why: "Other nodes cannot find the services on a node that is not a live member of Consul. If a node is flapping " +
 		"(repeatedly leaving and rejoining), its services are unavailable each time it leaves.",
 	Manual:  "consul members\njournalctl -u service-discover --since -1h | grep EventMember",
-	Remedy:  checks.Fixf("Read the log on the node that Consul does not list as alive. " + gossipPortsHint).Inspect(inspectAgentCommand),
+	Remedy:  checks.Fixf("Read the log on the node that Consul does not list as alive. "+gossipPortsHint).Inspect("%s", inspectAgentCommand),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceManualTroubleshooting.WithDetail("mesh")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, memberFailuresProbe},
@@ -235,7 +236,7 @@ var replicationCheck = &checks.Check{
 		"behind. This check needs the administration token, so by default it runs only on the Consul servers.",
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health | " +
 		"jq '.Servers[] | {Name, LastIndex}'",
-	Remedy:  checks.Fixf("Check the disk space and the log of the Consul server that is behind.").Inspect(inspectAgentCommand),
+	Remedy:  checks.Fixf("Check the disk space and the log of the Consul server that is behind.").Inspect("%s", inspectAgentCommand),
 	Sources: []platform.Source{platform.SourceConsulDocs.WithDetail("operator/autopilot")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{agentProbe, replicationProbe},
@@ -252,7 +253,7 @@ var autopilotCheck = &checks.Check{
 	Why: "An unhealthy server cannot replace a failed one. Autopilot " +
 		"is Consul's built-in monitor, which checks that each server is alive, stable and up to date.",
 	Manual: "curl -s -H \"X-Consul-Token: $CONSUL_HTTP_TOKEN\" http://127.0.0.1:8500/v1/operator/autopilot/health",
-	Remedy: checks.Fixf("Read the log on the unhealthy server.").Inspect(inspectAgentCommand),
+	Remedy: checks.Fixf("Read the log on the unhealthy server.").Inspect("%s", inspectAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceConsulDocs.WithDetail("operator/autopilot"),
 		platform.SourceManualScenarioHA,
@@ -291,7 +292,7 @@ var failureToleranceCheck = &checks.Check{
 	Why: "If Consul stops, services cannot find each other, and PostgreSQL stops accepting writes after 30 seconds. " +
 		"Consul works as long as more than half of its servers work.",
 	Manual: "consul members | grep server; curl -s http://127.0.0.1:8500/v1/status/peers",
-	Remedy: checks.Fixf("Start service-discover on the Consul server that is down.").Run(startAgentCommand),
+	Remedy: checks.Fixf("Start service-discover on the Consul server that is down.").Run("%s", startAgentCommand),
 	Sources: []platform.Source{
 		platform.SourceManualScenarioHA,
 		platform.SourceConsulDocs.WithDetail("the quorum is n/2+1"),

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/lazyregexp"
@@ -43,7 +44,7 @@ const codeJournalCut checks.ErrorCode = "journal-cut"
 type journalCutError struct{ covered time.Duration }
 
 func (e journalCutError) Error() string {
-	return fmt.Sprintf("only the last %s of the %s journal could be read", amount.Age(e.covered), agentUnit)
+	return fmt.Sprintf("only the last %s of the %s journal could be read", amount.Age(e.covered), programs.Consul.Unit)
 }
 
 // ProbeErrorCode lets [checks.ClassifyError] keep the kind of the error.
@@ -122,7 +123,7 @@ func readAgentLog(ctx context.Context, host checks.Host) (journal.Excerpt, error
 	if host.Machine.UID() != 0 {
 		return journal.Excerpt{}, fmt.Errorf("%w: only root can read the service-discover log", fs.ErrPermission)
 	}
-	return journal.Read(ctx, host, journal.Query{Unit: agentUnit, Period: time.Hour, MaxEntries: maxJournalEntries})
+	return journal.Read(ctx, host, journal.Query{Unit: programs.Consul.Unit, Period: time.Hour, MaxEntries: maxJournalEntries})
 }
 
 // observePendingSetups returns the names of the shell scripts in the directory of pending setups. A missing directory

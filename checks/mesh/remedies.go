@@ -5,18 +5,19 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
+)
+
+var (
+	restartAgentCommand = shell.Commandf("systemctl restart %s", programs.Consul.Unit)
+	agentLogCommand     = shell.Commandf("journalctl -u %s -n 50", programs.Consul.Unit)
+	inspectAgentCommand = shell.Commandf("systemctl status %s\n%s", programs.Consul.Unit, agentLogCommand)
+	startAgentCommand   = shell.Commandf("systemctl start %s\n%s", programs.Consul.Unit, agentLogCommand)
+	// grepRecentLogCommand searches the last hour of the agent's log. The caller appends the pattern.
+	grepRecentLogCommand = shell.Commandf("journalctl -u %s --since -1h | grep -i", programs.Consul.Unit)
 )
 
 const (
-	// agentUnit is the systemd unit of Consul, on servers and client agents alike.
-	agentUnit = "service-discover"
-
-	restartAgentCommand = "systemctl restart " + agentUnit
-	agentLogCommand     = "journalctl -u " + agentUnit + " -n 50"
-	inspectAgentCommand = "systemctl status " + agentUnit + "\n" + agentLogCommand
-	startAgentCommand   = "systemctl start " + agentUnit + "\n" + agentLogCommand
-	// grepRecentLogCommand searches the last hour of the agent's log. The caller appends the pattern.
-	grepRecentLogCommand = "journalctl -u " + agentUnit + " --since -1h | grep -i"
 	// showAdvertisedAddressCommand prints the address that a node advertises to the other members.
 	showAdvertisedAddressCommand = "grep -rE '(bind|advertise)_addr' /etc/zextras/service-discover"
 	listPeersCommand             = "consul operator raft list-peers"
@@ -38,14 +39,14 @@ var backUpBeforeSetupAdvice = checks.Fixf("Before you set a server up again, sav
 	credentialsPath)
 
 // runOnServers returns the advice followed by the same commands for each server, or nil if there is no server.
-func runOnServers(advice checks.Remedy, servers []serverName, commands shell.Format) checks.Remedy {
+func runOnServers(advice checks.Remedy, servers []serverName, commands shell.Command) checks.Remedy {
 	if len(servers) == 0 {
 		return nil
 	}
 
 	remedy := advice
 	for _, server := range servers {
-		remedy = remedy.RunOn(server.host(), commands)
+		remedy = remedy.RunOn(server.host(), "%s", commands)
 	}
 	return remedy
 }
@@ -87,7 +88,7 @@ func (s meshState) awaitVoteRemedy() checks.Remedy {
 // electionLogRemedy returns the command that shows the recent elections on each server.
 func (s meshState) electionLogRemedy() checks.Remedy {
 	advice := checks.Fixf("Check again in a minute. If the leader keeps changing, look for elections in the logs.")
-	return runOnServers(advice, s.servers, grepRecentLogCommand+" leader").AsReadOnly()
+	return runOnServers(advice, s.servers, shell.Commandf("%s leader", grepRecentLogCommand)).AsReadOnly()
 }
 
 // checkLDAPEntryRemedy returns the command that shows how to correct a node's LDAP entry.

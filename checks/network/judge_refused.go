@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -49,7 +50,7 @@ func (p probedPort) judgeRefused() checks.Finding {
 			Between(p.to.Name, p.from.Node)
 	}
 
-	units := checks.PortOwnerRefs(p.to.Name, *p.spec)
+	units := programs.PortOwnerRefs(p.to.Name, *p.spec)
 	finding := portCheck.Fail(p.basis, p.target,
 		"%s (%s) is refusing connections; either the service is down or a firewall is blocking it", p.target, p.spec.Purpose).
 		WithRemedy(p.closedPortRemedy(units))
@@ -88,7 +89,7 @@ func (p probedPort) isOwnerRunning(units []checks.FindingRef) bool {
 	for _, edge := range p.from.cachedEdges {
 		result := p.siblings.find(portOfRequiredConnection(edge))
 		isOpen := result != nil && result.protocol == protocolTCP && result.State == peer.Open
-		if isOpen && len(units) > 0 && slices.Equal(units, checks.PortOwnerRefs(p.to.Name, *edge.Port)) {
+		if isOpen && len(units) > 0 && slices.Equal(units, programs.PortOwnerRefs(p.to.Name, *edge.Port)) {
 			return true
 		}
 	}

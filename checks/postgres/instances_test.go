@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/platform"
 )
 
@@ -71,7 +72,7 @@ func TestPatroniMemberShowsItsError(t *testing.T) {
 		"active": `FATAL: could not connect to the primary server: connection to server at "10.0.0.2", port 5432 failed: ` +
 			`FATAL: password authentication failed for user "replicator"`,
 	} {
-		host := hostWithoutServer(patroniUnit, state, nil,
+		host := hostWithoutServer(programs.Patroni.UnitFile(), state, nil,
 			"patroni[7]: 2026-01-02 10:00:00,101 "+want,
 			"patroni[7]: 2026-01-02 10:00:00.101 UTC [12] FATAL:  the database system is starting up")
 

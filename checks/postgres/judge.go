@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
 )
 
@@ -204,7 +205,7 @@ func isPatroniInstalled(node string, observations checks.Observations) bool {
 }
 
 func isInstalledPatroni(unit systemd.Unit) bool {
-	return unit.Name == patroniUnit && unit.Load != systemd.LoadStateNotFound
+	return unit.Name == programs.Patroni.UnitFile() && unit.Load != systemd.LoadStateNotFound
 }
 
 // Unknown returns an unknown finding about the whole database cluster. Its causes are the findings on the members that

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -90,7 +91,7 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 	// If PostgreSQL runs on its own and may accept writes, Patroni would discard them when it starts.
 	if c.isLeader(member) == cluster.No {
 		start := c.startPatroniRemedy(checks.Fixf("Start Patroni, unless it was stopped on purpose."),
-			node, fix.StartUnit{Unit: patroniUnit}.Command())
+			node, fix.StartUnit{Unit: programs.Patroni.UnitFile()}.Command())
 		finding = finding.WithRemedy(start.Then(
 			checks.Fixf("Read Patroni's log.").InspectOn(node, "%s", showJournalCommand),
 			fault.RejectingFirewallAdvice(node, c.Vantage, patroniPort)))

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -95,7 +96,7 @@ func (c clusterState) judgeListenerAndBackends(result haproxyResult, port int) c
 			Want("haproxy").
 			WithRemedy(checks.Fixf("Validate HAProxy's configuration, start or reload HAProxy, and then read its log.").
 				RunHere("haproxy -c -f %s && systemctl reload-or-restart haproxy\njournalctl -u haproxy -n 50", cluster.HAProxyConfigPath)).
-			CausedBy(checks.UnitRef(haproxy.Unit, node))
+			CausedBy(programs.HAProxy.Ref(node))
 		failure = headline.Mark(failure, "HAProxy is not listening", "HAProxy listens again")
 		failure = fault.MarkStopped(failure, node, port)
 		if loss := c.describeLossWithout(node, port, data); loss != "" {
@@ -113,7 +114,7 @@ func (c clusterState) judgeListenerAndBackends(result haproxyResult, port int) c
 			Want("haproxy").
 			WithRemedy(remedy)
 		failure = headline.Mark(failure, "HAProxy's port is taken", "HAProxy has its port again")
-		failure.Units, failure.ExplainsUnits = []string{haproxy.Unit}, true
+		failure.Units, failure.ExplainsUnits = []string{programs.HAProxy.Unit}, true
 		return failure
 	}
 

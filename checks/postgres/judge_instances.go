@@ -11,13 +11,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/xslices"
-)
-
-// These are the names under which all modules list PostgreSQL in [checks.Finding.Units], whatever its unit is called.
-const (
-	serverIncidentUnit  = "postgresql"
-	patroniIncidentUnit = "patroni"
 )
 
 var listInstancesCommand = shell.Commandf("/usr/bin/pg_lsclusters")
@@ -51,7 +46,7 @@ func (nodes instancesByNode) addErrorLines(findings []checks.Finding) {
 		}
 
 		if isAboutServer && len(finding.Units) == 0 && (finding.Vantage == node || data.FailedUnit != "") {
-			finding.Units = []string{patroniIncidentUnit}
+			finding.Units = []string{programs.Patroni.Unit}
 		}
 		if isAboutServer {
 			finding.ErrorLines = data.ErrorLines.Shown()

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 )
 
 // judgeServer checks that a database node's own PostgreSQL accepts connections.
@@ -65,7 +66,7 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 		finding = finding.CausedBy(dataDiskRef(node))
 	}
 	if !usesPatroni {
-		finding.Units = []string{serverIncidentUnit}
+		finding.Units = []string{programs.PostgreSQL.Unit}
 		return finding.AsOutage()
 	}
 	if isFull {

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -27,7 +28,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 	patroni := systemd.Unit{Load: systemd.LoadStateNotFound}
 	for _, unit := range units {
 		lines = append(lines, describeUnit(unit))
-		if unit.Name == patroniUnit {
+		if unit.Name == programs.Patroni.UnitFile() {
 			patroni = unit
 		} else if unitStartsPostgres(unit) {
 			competingUnits = append(competingUnits, unit)
@@ -35,7 +36,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 	}
 	evidence := multiline.Join(lines)
 
-	enableAndStart := fix.EnableUnit{Unit: patroniUnit, Now: true}.Command()
+	enableAndStart := fix.EnableUnit{Unit: programs.Patroni.UnitFile(), Now: true}.Command()
 
 	var failure checks.Finding
 	var want string
@@ -50,20 +51,20 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 		// A server is stopped only if Patroni is sure to start it again.
 		remedy = disableCompetingUnitsRemedy(node, competingUnits, patroni.Active == "active" || c.nodeRejoinsWithoutLoss(node))
 		if patroni.Active != "active" {
-			remedy = remedy.Then(c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, fix.StartUnit{Unit: patroniUnit}.Command()))
+			remedy = remedy.Then(c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, fix.StartUnit{Unit: programs.Patroni.UnitFile()}.Command()))
 		}
 	case patroni.Load == systemd.LoadStateNotFound:
-		failure = patroniUnitCheck.Fail(result, node, "%s is not installed on %s", patroniUnit, node)
+		failure = patroniUnitCheck.Fail(result, node, "%s is not installed on %s", programs.Patroni.UnitFile(), node)
 		want = "enabled and running"
 		remedy = checks.Fixf("Run Carbonio's carbonio_patroni_install playbook again to install and configure Patroni.")
 	case strings.HasPrefix(patroni.File, "masked"):
-		failure = patroniUnitCheck.Fail(result, node, "%s is masked on %s, so it cannot be started", patroniUnit, node)
+		failure = patroniUnitCheck.Fail(result, node, "%s is masked on %s, so it cannot be started", programs.Patroni.UnitFile(), node)
 		want = "enabled and running"
 		remedy = checks.Fixf("Unmask Patroni, unless the node was removed from the cluster on purpose.").
-			RunOn(node, "systemctl unmask %s", patroniUnit).
+			RunOn(node, "systemctl unmask %s", programs.Patroni.UnitFile()).
 			Then(c.startPatroniRemedy(checks.Fixf("Then start Patroni."), node, enableAndStart))
 	case patroni.Active != "active":
-		failure = patroniUnitCheck.Fail(result, node, "%s is not running on %s, and its state is %q", patroniUnit, node, patroni.Active).
+		failure = patroniUnitCheck.Fail(result, node, "%s is not running on %s, and its state is %q", programs.Patroni.UnitFile(), node, patroni.Active).
 			CausedBy(dataDiskRef(node))
 		want = "active"
 		remedy = c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, enableAndStart).
@@ -75,10 +76,10 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 		}
 	case patroni.File != "enabled":
 		failure = patroniUnitCheck.Fail(result, node,
-			"%s is running on %s, but it will not start at boot because it is %s", patroniUnit, node, patroni.File)
+			"%s is running on %s, but it will not start at boot because it is %s", programs.Patroni.UnitFile(), node, patroni.File)
 		failure = headline.Mark(failure, "Patroni won't start at boot", "Patroni now starts at boot")
 		want = "enabled"
-		remedy = checks.Fixf("Enable Patroni so that it starts at boot.").DoOn(node, fix.EnableUnit{Unit: patroniUnit})
+		remedy = checks.Fixf("Enable Patroni so that it starts at boot.").DoOn(node, fix.EnableUnit{Unit: programs.Patroni.UnitFile()})
 	default:
 		return patroniUnitCheck.Pass(result, node,
 			"PostgreSQL on %s is started only by Patroni", node).Got("%s", evidence)

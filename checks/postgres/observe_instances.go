@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/x/xslices"
 )
@@ -60,8 +61,10 @@ func observeInstances(ctx context.Context, host checks.Host, target parameterles
 		return data, err
 	}
 
-	source := errorlines.Source{Unit: patroniUnit, Files: listServerLogs(host)}
-	if slices.ContainsFunc(units, func(unit systemd.Unit) bool { return unit.Name == patroniUnit && unit.Active == "active" }) {
+	source := errorlines.Source{Unit: programs.Patroni.UnitFile(), Files: listServerLogs(host)}
+	if slices.ContainsFunc(units, func(unit systemd.Unit) bool {
+		return unit.Name == programs.Patroni.UnitFile() && unit.Active == "active"
+	}) {
 		data.ErrorLines = errorlines.RecentFatal(ctx, host, source, fatalLinesPeriod)
 		return data, nil
 	}
@@ -83,10 +86,10 @@ func (d instancesData) isFailedServerUnit(unit systemd.Unit) bool {
 }
 
 // listServerLogs returns the log files of PostgreSQL. On RHEL there is one for each day of the week.
-func listServerLogs(host checks.Host) []errorlines.File {
+func listServerLogs(host checks.Host) []programs.Log {
 	onUbuntu, _ := fs.Glob(host.Files, "var/log/postgresql/postgresql-*-main.log")
 	onRHEL, _ := fs.Glob(host.Files, "var/lib/pgsql/*/data/log/postgresql-*.log")
 
 	paths := append(onUbuntu, onRHEL...)
-	return xslices.Map(paths[:min(len(paths), maxInstances)], func(name string) errorlines.File { return errorlines.File{Path: name} })
+	return xslices.Map(paths[:min(len(paths), maxInstances)], func(name string) programs.Log { return programs.Log{Path: name} })
 }

@@ -9,17 +9,16 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
 )
 
-const patroniUnit = "patroni.service"
-
 // observeUnits returns Patroni's systemd unit and every unit that could start PostgreSQL without Patroni:
 // Ubuntu's unit, RHEL's unit and Ubuntu's instance units.
 func observeUnits(ctx context.Context, host checks.Host, _ parameterlessTarget) ([]systemd.Unit, error) {
-	return systemd.Show(ctx, host, patroniUnit, "postgresql.service", "postgresql-16.service", "postgresql@*.service")
+	return systemd.Show(ctx, host, programs.Patroni.UnitFile(), programs.PostgreSQL.UnitFile(), "postgresql-16.service", "postgresql@*.service")
 }
 
 // haproxyData describes HAProxy on the local node.

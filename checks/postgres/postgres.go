@@ -22,6 +22,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -551,7 +552,7 @@ var patroniUnitCheck = &checks.Check{
 		"systemctl is-active postgresql@16-main.service patroni.service",
 	Remedy: checks.Fixf("Enable Patroni at boot, and disable the PostgreSQL unit.").
 		RunHere("systemctl disable %s", serverUnit).
-		Do(fix.EnableUnit{Unit: patroniUnit}),
+		Do(fix.EnableUnit{Unit: programs.Patroni.UnitFile()}),
 	Sources:    []platform.Source{platform.SourceHAPlaybook.WithDetail("install_patroni")},
 	Phases:     healthPhaseOnly,
 	Components: []platform.Component{platform.ComponentDatabase},

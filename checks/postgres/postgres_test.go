@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/platform"
 )
 
@@ -408,7 +409,7 @@ func TestOneDatabaseNodeOfMany(t *testing.T) {
 
 	for load, want := range map[string]checks.Status{"loaded": checks.Unknown, systemd.LoadStateNotFound: checks.Skip} {
 		findings, _ := judgePostgres(scope,
-			singleObservation(t, node, "service", node, []systemd.Unit{{Name: patroniUnit, Load: load}}))
+			singleObservation(t, node, "service", node, []systemd.Unit{{Name: programs.Patroni.UnitFile(), Load: load}}))
 		require.NotEmpty(t, findings)
 		for _, finding := range findings {
 			require.Equal(t, want, finding.Status, finding.Check.ID)

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
@@ -23,7 +24,7 @@ var (
 	showJournalCommand = shell.Commandf("journalctl -u patroni -n 50")
 	listMembersCommand = patronictl("list")
 	// serverUnit is the unit that starts PostgreSQL if there is no Patroni.
-	serverUnit = shell.PerOS(shell.Commandf("postgresql.service"), shell.Commandf("postgresql-%d.service", supportedMajorVersion))
+	serverUnit = shell.PerOS(shell.Commandf("%s", programs.PostgreSQL.UnitFile()), shell.Commandf("postgresql-%d.service", supportedMajorVersion))
 	// showServerLogCommand shows the log of a PostgreSQL without Patroni. On RHEL, the server writes to the journal only
 	// until it has opened its own log, which has a file for each day of the week.
 	showServerLogCommand = shell.PerOS(

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/internal/words/amount"
 )
@@ -70,7 +71,7 @@ var brokerAlarms = []brokerAlarm{
 		metric: "rabbitmq_alarms_file_descriptor_limit",
 		effect: "has run out of file descriptors and is not accepting new connections",
 		remedy: checks.Fixf("Find the client that opens too many connections, or raise LimitNOFILE for the unit.").
-			InspectHere("systemctl show -p LimitNOFILE " + brokerUnit),
+			InspectHere("systemctl show -p LimitNOFILE %s", programs.Broker.Unit),
 	},
 }
 
@@ -92,8 +93,8 @@ func (m brokerMetrics) amqpAddress() string { return cmp.Or(m.AMQPAddress, defau
 
 // brokerTargets returns the local node if it has the broker's unit or its Consul service definition.
 func brokerTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
-	isDefined, _ := host.Exists(meshdef.Dir + "/" + brokerUnit + ".hcl")
-	if hasUnit, err := hasUnitFile(host, brokerUnit); !isDefined && !hasUnit {
+	isDefined, _ := host.Exists(meshdef.Dir + "/" + programs.Broker.Unit + ".hcl")
+	if hasUnit, err := hasUnitFile(host, programs.Broker.Unit); !isDefined && !hasUnit {
 		return nil, err
 	}
 	return checks.ThisNode(scope, host)
@@ -124,7 +125,7 @@ func observeBrokerMetrics(ctx context.Context, host checks.Host, _ targetWithout
 func findAMQPAddress(host checks.Host) string {
 	definitions, _ := meshdef.Read(host)
 	for _, service := range definitions {
-		if service.Name == brokerUnit {
+		if service.Name == programs.Broker.Unit {
 			return service.TCPAddress
 		}
 	}
@@ -166,8 +167,8 @@ func (nodes servicesByNode) judgeBroker(result checks.LocalResult[brokerMetrics]
 		return findings
 	}
 
-	target := checks.ServiceTarget(brokerUnit, node)
-	unitRef := checks.UnitRef(brokerUnit, node)
+	target := checks.ServiceTarget(programs.Broker.Unit, node)
+	unitRef := programs.Broker.Ref(node)
 	// RabbitMQ 4 has no alarm for file descriptors, so only the first two alarms are required.
 	_, hasDiskAlarm := metrics.Values[brokerAlarms[0].metric]
 	_, hasMemoryAlarm := metrics.Values[brokerAlarms[1].metric]
@@ -188,7 +189,7 @@ func (nodes servicesByNode) judgeBroker(result checks.LocalResult[brokerMetrics]
 	default:
 		finding = brokerCheck.Unknown(result, target, "the message broker's metrics endpoint %s %s", brokerMetricsAddress, metrics.Contact).
 			CausedBy(unitRef, portsCheck.Ref(checks.ServiceTarget(metrics.amqpAddress(), node))).
-			CausedBy(dataDiskRefs(brokerUnit, node)...)
+			CausedBy(dataDiskRefs(programs.Broker.Unit, node)...)
 	}
 	return []checks.Finding{finding}
 }
@@ -199,7 +200,7 @@ func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], metrics b
 	finding := brokerCheck.Fail(result, checks.ServiceTarget(a.name, node),
 		"the message broker on %s %s (%s)", node, a.effect, a.name).
 		WithRemedy(a.remedy)
-	finding.Units, finding.ExplainsUnits = []string{brokerUnit}, true
+	finding.Units, finding.ExplainsUnits = []string{programs.Broker.Unit}, true
 
 	value, hasValue := metrics.Values[a.valueMetric]
 	limit, hasLimit := metrics.Values[a.limitMetric]
@@ -209,7 +210,7 @@ func (a brokerAlarm) failure(result checks.LocalResult[brokerMetrics], metrics b
 
 	switch a.name {
 	case brokerDiskAlarmName:
-		finding = finding.CausedBy(dataDiskRefs(brokerUnit, node)...)
+		finding = finding.CausedBy(dataDiskRefs(programs.Broker.Unit, node)...)
 	case brokerDescriptorAlarmName:
 		finding = finding.WithRemedy(a.remedy.InspectHere("ss -tnp dst %s", metrics.amqpAddress()))
 	}

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/meshdef"
 )
 
@@ -35,7 +36,7 @@ func TestBrokerRemediesFitTheNode(t *testing.T) {
 
 // The key of the lock is PREFIX/CLUSTER/startup_lock, and Carbonio's rabbitmq.conf has set both a prefix and none.
 func TestLostBrokerTokenWithAnyLockPrefix(t *testing.T) {
-	source := logSource{Unit: meshAgentJournal}
+	source := logSource{Unit: programs.Consul.Unit}
 	linesWithKey := func(key string) string {
 		return carbonio.Output("service-discoverd/broker-token", "rabbitmq/default/startup_lock", key)
 	}

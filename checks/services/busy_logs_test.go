@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/programs"
 )
 
 func TestABusyLogReportsThePeriodThatWasRead(t *testing.T) {
@@ -21,12 +22,12 @@ func TestABusyLogReportsThePeriodThatWasRead(t *testing.T) {
 
 	for count, isCut := range map[int]bool{10: false, maxJournalEntries: true} {
 		host := checks.Host{
-			Files:   fstest.MapFS{mailboxLogPath[1:]: {Data: []byte(strings.Repeat(line, count)), ModTime: at}},
+			Files:   fstest.MapFS{programs.MailboxLog[1:]: {Data: []byte(strings.Repeat(line, count)), ModTime: at}},
 			Run:     func(context.Context, string, ...string) (string, error) { return strings.Repeat(entry, count), nil },
 			Machine: checkstest.FakeMachine{},
 		}
 
-		for _, source := range []logSource{{File: mailboxLogPath}, {Unit: meshAgentJournal}} {
+		for _, source := range []logSource{{File: programs.MailboxLog}, {Unit: programs.Consul.Unit}} {
 			matches, err := observeLog(t.Context(), host, checks.Target[logSource]{Ask: source})
 			require.NoError(t, err)
 

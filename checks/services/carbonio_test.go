@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/platform"
 )
@@ -319,7 +320,7 @@ func TestWhyTheMeshDaemonDoesNotStart(t *testing.T) {
 	}
 
 	for name, want := range tests {
-		hits := findLogSignatures(carbonio.Output("service-discoverd/"+name), logSource{Unit: meshAgentJournal})
+		hits := findLogSignatures(carbonio.Output("service-discoverd/"+name), logSource{Unit: programs.Consul.Unit})
 		if !assert.Len(t, hits, 1, name) {
 			continue
 		}

@@ -16,7 +16,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
-	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
@@ -137,8 +137,8 @@ func (c crash) mayBeOOMKill() bool {
 func (n *nodeServices) judgeCrashes() []checks.Finding {
 	var findings []checks.Finding
 	for _, service := range n.services {
-		if latest, hasCrashed := n.crashes[service.unit]; hasCrashed && !service.hasFailed() && service.recoveredFor == 0 {
-			findings = append(findings, n.judgeCrash(service.unit, latest))
+		if latest, hasCrashed := n.crashes[service.Unit]; hasCrashed && !service.hasFailed() && service.recoveredFor == 0 {
+			findings = append(findings, n.judgeCrash(service.Unit, latest))
 		}
 	}
 	return findings
@@ -152,9 +152,9 @@ func (n *nodeServices) judgeCrash(unit string, latest crash) checks.Finding {
 
 	remedy := checks.Fixf("Find the cause in the log. This warning ends %d hours after the crash.", int(crashPeriod.Hours())).
 		InspectHere("journalctl -u %s --until %s -n 50", unit, until)
-	if files := errorFilesByUnit[unit]; len(files) > 0 {
+	if files := programs.ByUnit(unit).Logs; len(files) > 0 {
 		remedy = remedy.Then(checks.Fixf("The service also writes to %s.",
-			xslices.Map(files, func(file errorlines.File) string { return file.Path })))
+			xslices.Map(files, func(file programs.Log) string { return file.Path })))
 	}
 
 	reported := "result " + latest.Result

@@ -1,32 +1,20 @@
 package services
 
 import (
-	"maps"
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 )
 
-// dataStoresByUnit maps a unit to the stores whose disks it needs. The mailbox also needs MariaDB's disk, and zmcontrol
-// reports the two as one service.
-var dataStoresByUnit = map[string][]checks.DataStore{
-	mailboxUnit:          {checks.MailboxData, checks.MariaDBData},
-	mariaDBUnit:          {checks.MariaDBData},
-	ldapUnit:             {checks.LDAPData},
-	meshAgentUnit:        {checks.ConsulData},
-	brokerUnit:           {checks.RabbitMQData},
-	kafkaJournal:         {checks.KafkaData},
-	patroniJournal:       {checks.PostgresData},
-	postgresService:      {checks.PostgresData},
-	"carbonio-zookeeper": {checks.ZooKeeperData},
-	"carbonio-postfix":   {checks.MailQueueData},
-}
-
-// dataDiskRefs returns the findings on the disks that hold a unit's data on a node.
+// dataDiskRefs returns the findings on the disks that hold a unit's data on a node, and the data of what it requires.
+// zmcontrol reports the mailbox and MariaDB as one service.
 func dataDiskRefs(unit, node string) []checks.FindingRef {
 	var refs []checks.FindingRef
-	for _, store := range dataStoresByUnit[unit] {
-		refs = append(refs, checks.DataDiskRef(store, node))
+	for program := programs.ByUnit(unit); program != nil; program = program.Requires {
+		if program.Data != "" {
+			refs = append(refs, checks.DataDiskRef(program.Data, node))
+		}
 	}
 	return refs
 }
@@ -34,9 +22,9 @@ func dataDiskRefs(unit, node string) []checks.FindingRef {
 // dataDiskRefsOfUnits is like dataDiskRefs, for those of a node's units that the references point to.
 func dataDiskRefsOfUnits(unitRefs []checks.FindingRef, node string) []checks.FindingRef {
 	var refs []checks.FindingRef
-	for _, unit := range slices.Sorted(maps.Keys(dataStoresByUnit)) {
-		if slices.Contains(unitRefs, checks.UnitRef(unit, node)) {
-			refs = append(refs, dataDiskRefs(unit, node)...)
+	for _, program := range programs.All {
+		if slices.Contains(unitRefs, program.Ref(node)) {
+			refs = append(refs, dataDiskRefs(program.Unit, node)...)
 		}
 	}
 	return refs

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/procfs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
@@ -69,7 +70,7 @@ func unitFileLimitRemedy(unit string) checks.Remedy {
 // findLimitingUnit returns the systemd service that sets the limits of a process, or "" if there is none.
 // carbonio.service does not count, because it only runs zmcontrol, whose services get the limits of the user zextras.
 func findLimitingUnit(host checks.Host, procDir string) string {
-	if unit := readServiceUnit(host, procDir); unit != initScriptUnit {
+	if unit := readServiceUnit(host, procDir); unit != programs.InitScriptUnit {
 		return unit
 	}
 	return ""

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/ldapurl"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -42,7 +43,7 @@ func findForwardedPorts(host checks.Host, meshServices []string) []int {
 
 // portsForwardedBy returns the ports that are closed while the service is down, if it is HAProxy.
 func (n *nodeServices) portsForwardedBy(service serviceStatus) []int {
-	if service.unit != haproxy.Unit {
+	if service.Unit != programs.HAProxy.Unit {
 		return nil
 	}
 	data, _ := n.units.Data()
@@ -56,5 +57,5 @@ func describeForwarded(ports []int) string {
 
 // withoutHAProxy returns Carbonio's own services, which start and stop together.
 func withoutHAProxy(services []serviceStatus) []serviceStatus {
-	return xslices.Filter(services, func(service serviceStatus) bool { return service.unit != haproxy.Unit })
+	return xslices.Filter(services, func(service serviceStatus) bool { return service.Unit != programs.HAProxy.Unit })
 }

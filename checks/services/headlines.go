@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 )
 
 // shortProblems holds the words of a headline for those problems whose phrase is too long for one.
@@ -23,7 +24,7 @@ func (s serviceStatus) withHeadline(finding checks.Finding) checks.Finding {
 	if s.problem == problemAdvancedDown {
 		return headline.Mark(finding, "Carbonio Advanced is not running", "Carbonio Advanced runs again")
 	}
-	return headline.Unit(s.unit).Mark(finding, cmp.Or(shortProblems[s.problem], s.problem), "runs again")
+	return headline.Unit(s.Unit).Mark(finding, cmp.Or(shortProblems[s.problem], s.problem), "runs again")
 }
 
 // withNodeWideHeadline returns the finding on the services that are down together with its headline.
@@ -44,7 +45,7 @@ func withJustStartedHeadline(finding checks.Finding, unit string) checks.Finding
 
 // withHealthHeadline returns a problem of a health endpoint with a headline that names the unit behind it.
 func withHealthHeadline(finding checks.Finding, result healthResult) checks.Finding {
-	name := headline.Unit(checks.UnitOfMeshService(result.Target.Name))
+	name := headline.Unit(programs.ByConsulService(result.Target.Name).Unit)
 	reply, _ := result.Data()
 
 	switch {

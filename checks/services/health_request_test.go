@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/meshdef"
 )
 
@@ -230,7 +231,7 @@ func TestHealthRemedySendsConsulsRequest(t *testing.T) {
 func TestHealthRemedyNamesOnlyUnitsThatExist(t *testing.T) {
 	tests := map[string]string{
 		"carbonio-message-dispatcher-http": "journalctl -u carbonio-message-dispatcher ",
-		"carbonio-authz":                   "tail -n 50 " + mailboxLogPath,
+		"carbonio-authz":                   "tail -n 50 " + programs.MailboxLog,
 		"carbonio-of-tomorrow":             "ss -ltnp 'sport = :10000'",
 	}
 

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/platform"
 )
 
@@ -114,11 +115,11 @@ func TestFailedUnitShowsItsErrorInAnyWording(t *testing.T) {
 		_, want, _ := strings.Cut(strings.TrimSpace(output), ": ")
 
 		for _, state := range []string{failedState, stoppedState} {
-			node := brokenNode{component: platform.ComponentMTA, unit: meshAgentUnit, state: state, journal: journalOfRun(0, 0, output)}
+			node := brokenNode{component: platform.ComponentMTA, unit: programs.Consul.Unit, state: state, journal: journalOfRun(0, 0, output)}
 			finding := node.unitFinding(t)
 
 			assert.Equal(t, []string{want}, finding.ErrorLines)
-			assert.Equal(t, []string{meshAgentUnit}, finding.Units)
+			assert.Equal(t, []string{programs.Consul.Unit}, finding.Units)
 			assert.NotContains(t, checkstest.RenderFindings([]checks.Finding{finding}), want)
 			assert.NotRegexp(t, "Find out why|Start ", finding.Remedy.String())
 		}
@@ -139,7 +140,7 @@ func TestHeadlineNamesTheHolderOfAPort(t *testing.T) {
 			unit: "carbonio-postfix", state: failedState, listeners: []checks.Listener{listenerOn("0.0.0.0:25", "master")},
 		},
 		"service-discover on a has failed, and consul is using its port 8300": {
-			unit: meshAgentUnit, state: failedState, listeners: []checks.Listener{listenerOn("0.0.0.0:8300", "consul")},
+			unit: programs.Consul.Unit, state: failedState, listeners: []checks.Listener{listenerOn("0.0.0.0:8300", "consul")},
 			journal: journalOfRun(0, 0, consulError),
 		},
 	} {
@@ -159,7 +160,7 @@ func TestRepairedServiceIsNoRestartLoop(t *testing.T) {
 		40 * time.Second: checks.Fail, // The unit may be between two crashes.
 		90 * time.Second: checks.Fail,
 	} {
-		node := brokenNode{component: platform.ComponentMTA, unit: meshAgentUnit, state: "NRestarts=4"}
+		node := brokenNode{component: platform.ComponentMTA, unit: programs.Consul.Unit, state: "NRestarts=4"}
 		for minute := 0; minute < 8; minute += 2 {
 			node.journal += journalOfRun(minute, uptime, "a[7]: "+tooLongOffline)
 		}
@@ -175,16 +176,16 @@ func TestRepairedServiceIsNoRestartLoop(t *testing.T) {
 	}
 
 	justRestarted := brokenNode{
-		component: platform.ComponentMTA, unit: meshAgentUnit, state: "NRestarts=4\nActiveEnterTimestampMonotonic=121004000",
+		component: platform.ComponentMTA, unit: programs.Consul.Unit, state: "NRestarts=4\nActiveEnterTimestampMonotonic=121004000",
 	}
 	assert.Equal(t, checks.Fail, justRestarted.unitFinding(t).Status)
 
-	unknownHistory := brokenNode{component: platform.ComponentMTA, unit: meshAgentUnit, state: "NRestarts=4"}
+	unknownHistory := brokenNode{component: platform.ComponentMTA, unit: programs.Consul.Unit, state: "NRestarts=4"}
 	assert.Equal(t, checks.Fail, unknownHistory.unitFinding(t).Status)
 }
 
 func TestEarlierErrorDoesNotExplainALaterFailure(t *testing.T) {
-	node := brokenNode{component: platform.ComponentDirectory, unit: ldapUnit, state: failedState}
+	node := brokenNode{component: platform.ComponentDirectory, unit: programs.LDAP.Unit, state: failedState}
 	node.journal = journalOfRun(0, 0, "slapd[7]: olcDbDirectory: value #0: invalid path: Permission denied")
 	assert.True(t, node.finding(t, logsCheck, "Permission denied").ExplainsUnits)
 
@@ -211,7 +212,7 @@ func nginxLog(text string) map[string]string {
 func TestProgramThatHangsUpIsOneProblemWithItsAlert(t *testing.T) {
 	node := brokenNode{
 		component: platform.ComponentProxy,
-		unit:      proxyUnit,
+		unit:      programs.Nginx.Unit,
 		files:     nginxLog("[alert] 9#9: 200 worker_connections are not enough"),
 		hangsUp:   true,
 	}
@@ -228,7 +229,7 @@ func TestProgramThatHangsUpIsOneProblemWithItsAlert(t *testing.T) {
 func TestOnlyNginxItselfReportsAnUnwritableDirectory(t *testing.T) {
 	const denied = `open() "/opt/zextras/data/tmp/nginx/client/0000000021" failed (13: Permission denied)`
 
-	node := brokenNode{component: platform.ComponentProxy, unit: proxyUnit}
+	node := brokenNode{component: platform.ComponentProxy, unit: programs.Nginx.Unit}
 	node.files = nginxLog("[crit] 9#9: *5 " + denied + `, client: 203.0.113.9, request: "POST /ann HTTP/1.1"`)
 	assert.Equal(t, denied, node.finding(t, logsCheck, "/opt/zextras/data/tmp/nginx").Evidence["seen"].String())
 

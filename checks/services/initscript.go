@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/platform"
 )
@@ -15,8 +16,6 @@ import (
 const (
 	zmcontrolPath  = "/opt/zextras/bin/zmcontrol"
 	initScriptPath = "/etc/init.d/carbonio"
-	// initScriptUnit is the unit that systemd generates from the init script.
-	initScriptUnit = "carbonio.service"
 )
 
 // initScriptState records whether Carbonio's init script exists and is linked into a runlevel.
@@ -47,7 +46,7 @@ func observeInitScript(host checks.Host) (initScriptState, error) {
 
 // isInitScriptStarting reports whether the init script is still starting the mail services, or is queued to do so.
 func (d unitsData) isInitScriptStarting() bool {
-	unit, _ := d.findUnit(initScriptUnit)
+	unit, _ := d.findUnit(programs.InitScriptUnit)
 	return unit.Active == "activating" || isWaitingToStart(unit)
 }
 
@@ -60,7 +59,7 @@ func needsInitScript(scope checks.Scope, node string) bool {
 
 // initScriptFaults returns the reasons why the init script would not run at boot, and the commands that fix them.
 func (d unitsData) initScriptFaults() (faults []string, remedy checks.Remedy) {
-	unit, _ := d.findUnit(initScriptUnit)
+	unit, _ := d.findUnit(programs.InitScriptUnit)
 	if unit.File == "enabled" {
 		return nil, nil // The administrator has replaced the init script with a real unit.
 	}
@@ -81,8 +80,8 @@ func (d unitsData) initScriptFaults() (faults []string, remedy checks.Remedy) {
 	}
 
 	if unit.Load == "masked" {
-		faults = append(faults, initScriptUnit+" is masked")
-		remedy = remedy.Then(unmaskRemedy([]string{initScriptUnit}))
+		faults = append(faults, programs.InitScriptUnit+" is masked")
+		remedy = remedy.Then(unmaskRemedy([]string{programs.InitScriptUnit}))
 	}
 	return faults, remedy
 }

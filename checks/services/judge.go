@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/platform"
 )
 
@@ -31,7 +32,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range healthProbe.Results(observations) {
 		finding := nodes.judgeHealth(scope, result)
 		finding = withHealthHeadline(finding, result)
-		unit := checks.UnitOfMeshService(result.Target.Name)
+		unit := programs.ByConsulService(result.Target.Name).Unit
 		if finding.Status == checks.Fail {
 			finding.Units = []string{unit}
 			finding = errorsByNode[result.Vantage].addTo(finding, unit).CausedBy(dataDiskRefs(unit, result.Vantage)...)

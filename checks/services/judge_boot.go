@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -65,8 +66,8 @@ func (n *nodeServices) judgeStartAtBoot(usesInitScript bool) checks.Finding {
 
 // isRunningSystemdDaemon reports whether a long-running unit is active, and systemd is responsible for starting it.
 func (n *nodeServices) isRunningSystemdDaemon(unit systemd.UnitDetails) bool {
-	isStartedByZmcontrol := n.OS.UsesZmcontrol() && serviceForUnit(unit.Name).isMailService()
-	return unit.Active == "active" && unit.Type != "oneshot" && unit.Name != initScriptUnit && !isStartedByZmcontrol
+	isStartedByZmcontrol := programs.ByUnit(unit.Name).IsRunByZmcontrol(n.OS)
+	return unit.Active == "active" && unit.Type != "oneshot" && unit.Name != programs.InitScriptUnit && !isStartedByZmcontrol
 }
 
 // startAtBootRemedy returns the commands that make the units start at boot.
@@ -126,7 +127,7 @@ func (d unitsData) leadsToSystemTarget(name string, maxSteps int) bool {
 // It also returns the masked units on the way. While there is one, enabling either fails or has no effect.
 func (d unitsData) findUnitToEnable(name string) (toEnable string, masked []string) {
 	chain := []string{name}
-	for !slices.Contains(mailTargetUnits, name) {
+	for !slices.Contains(programs.MailTargets, name) {
 		// Units may want each other in a cycle, so none is visited twice.
 		parents := xslices.Filter(d.Units, func(parent systemd.UnitDetails) bool {
 			return !slices.Contains(chain, parent.Name) && d.isWantedBy(name, parent.Name)

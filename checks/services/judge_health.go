@@ -14,9 +14,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -28,24 +28,24 @@ type healthResult = checks.ProbeResult[healthEndpoint, healthReply]
 // unitsByDependencyName maps the name of a dependency, as the health replies of Chats and the mailbox spell it, to its
 // systemd unit.
 var unitsByDependencyName = map[string]string{
-	"MariaDb":                "carbonio-appserver-db",
-	"xmpp_server":            "carbonio-message-dispatcher",
-	"event_dispatcher":       "carbonio-message-broker",
-	"storage_service":        "carbonio-storages",
-	"previewer_service":      "carbonio-preview",
-	"authentication_service": "carbonio-user-management",
-	"profiling_service":      "carbonio-user-management",
-	"videoserver_service":    "carbonio-videoserver",
+	"MariaDb":                programs.MariaDB.Unit,
+	"xmpp_server":            programs.Dispatcher.Unit,
+	"event_dispatcher":       programs.Broker.Unit,
+	"storage_service":        programs.Storages.Unit,
+	"previewer_service":      programs.Preview.Unit,
+	"authentication_service": programs.UserManagement.Unit,
+	"profiling_service":      programs.UserManagement.Unit,
+	"videoserver_service":    programs.VideoServer.Unit,
 }
 
 // optionalComponentsByDependency maps the name of a dependency to the Carbonio component that provides it.
 // It lists only components that a platform may be installed without.
 var optionalComponentsByDependency = map[string]platform.Component{
-	"previewer_service":       platform.ComponentPreview,
-	"carbonio-preview":        platform.ComponentPreview,
-	"videoserver_service":     platform.ComponentVideo,
-	"carbonio-docs-connector": platform.ComponentDocs,
-	"carbonio-docs-editor":    platform.ComponentDocs,
+	"previewer_service":         platform.ComponentPreview,
+	programs.Preview.Unit:       platform.ComponentPreview,
+	"videoserver_service":       platform.ComponentVideo,
+	programs.DocsConnector.Unit: platform.ComponentDocs,
+	programs.DocsEditor.Unit:    platform.ComponentDocs,
 }
 
 // judgeHealth returns a finding on the health that a service reports for itself and for its dependencies.
@@ -68,7 +68,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 		url = "http://" + result.Target.Address + endpoint.Details
 	}
 
-	unit := checks.UnitOfMeshService(service)
+	unit := programs.ByConsulService(service).Unit
 	unitRef := checks.UnitRef(unit, node)
 	inspectService := inspectServiceRemedy(scope, result, url)
 	inspectDependencies := endpoint.requestRemedy("Check the status of the service and of the units that it depends on.", url).
@@ -157,13 +157,13 @@ func mayDependOnRequest(status int) bool {
 
 // isRunBy reports whether the node has the unit that should run the endpoint's service, or zmcontrol runs it instead.
 func (e healthEndpoint) isRunBy(unit string) bool {
-	return !e.LacksUnit || serviceForUnit(unit).isMailService()
+	return !e.LacksUnit || programs.ByUnit(unit).IsMailService()
 }
 
 // inspectServiceRemedy returns the commands that repeat a health request and lead to the service's log.
 func inspectServiceRemedy(scope checks.Scope, result healthResult, url string) checks.Remedy {
 	endpoint := result.Target.Ask
-	unit := checks.UnitOfMeshService(result.Target.Name)
+	unit := programs.ByConsulService(result.Target.Name).Unit
 
 	if !endpoint.isRunBy(unit) {
 		_, port, _ := net.SplitHostPort(result.Target.Address)
@@ -171,25 +171,11 @@ func inspectServiceRemedy(scope checks.Scope, result healthResult, url string) c
 			InspectHere("ss -ltnp 'sport = :%s'\n"+listUnitsCommand, port)
 	}
 	return endpoint.requestRemedy("Query the service's health endpoint, and read the service's log.", url).
-		InspectHere("%s", showLogCommand(scope.Vantage(result.Vantage).OS, unit))
+		InspectHere("%s", programs.ByUnit(unit).LogCommand(scope.Vantage(result.Vantage).OS))
 }
 
 // grepModuleErrorsCommand shows why a module of Carbonio Advanced has not started.
-const grepModuleErrorsCommand = "grep -E 'FATAL|PSQLException' " + mailboxLogPath + " | tail"
-
-// showLogCommand returns the command that prints the end of a service's log.
-// Where zmcontrol starts the mail services, they have no unit and so no journal.
-func showLogCommand(system checks.OS, unit string) shell.Command {
-	switch {
-	case unit == mailboxUnit:
-		return shell.Commandf("tail -n 50 " + mailboxLogPath)
-	case unit == proxyUnit:
-		return shell.Commandf("tail -n 50 " + proxyLogPath)
-	case system.UsesZmcontrol() && serviceForUnit(unit).isMailService():
-		return shell.Commandf("tail -n 50 " + mailLogPath)
-	}
-	return shell.Commandf("journalctl -u %s -n 50", unit)
-}
+const grepModuleErrorsCommand = "grep -E 'FATAL|PSQLException' " + programs.MailboxLog + " | tail"
 
 // judgeUnresponsiveService returns the failure for a service whose health endpoint sent no HTTP response.
 func judgeUnresponsiveService(result healthResult, target string, contact peer.Contact) checks.Finding {
@@ -206,7 +192,7 @@ func judgeUnresponsiveService(result healthResult, target string, contact peer.C
 		timeout := cmp.Or(result.Target.Ask.Timeout, time.Second)
 		finding := healthCheck.Fail(result, target,
 			"%s on %s accepts connections but does not respond to its health check", service, node)
-		if unit := checks.UnitOfMeshService(service); unit != service {
+		if unit := programs.ByConsulService(service).Unit; unit != service {
 			// One program registers several services, and it is the program that hangs.
 			finding = healthCheck.Fail(result, target,
 				"%s accepts connections but does not respond to the health check of %s", unit, target)
@@ -251,7 +237,7 @@ func (nodes servicesByNode) dependencyFailureCauses(client string, dependencies 
 
 		unit, ok := unitsByDependencyName[dependency]
 		if !ok {
-			unit = checks.UnitOfMeshService(dependency)
+			unit = programs.ByConsulService(dependency).Unit
 		}
 		for _, node := range slices.Sorted(maps.Keys(nodes)) {
 			if indexOfUnit(nodes[node].services, unit) >= 0 {

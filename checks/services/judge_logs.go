@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -178,7 +179,7 @@ func (j logJudge) judgeExhaustedResource(result logResult, match logSignatureMat
 	case heapResource:
 		name = "Java heap space"
 		remedy = checks.Fixf("Increase the heap size of %s, or find out what is using its memory.", log.unit)
-		if log.unit == mailboxUnit {
+		if log.unit == programs.Mailbox.Unit {
 			remedy = remedy.InspectHere("%s", fix.AsZextras("zmlocalconfig mailboxd_java_heap_size"))
 		}
 		remedy = remedy.InspectHere("free -m")
@@ -190,7 +191,7 @@ func (j logJudge) judgeExhaustedResource(result logResult, match logSignatureMat
 	case openFilesResource:
 		name = "file descriptors"
 		remedy = unitFileLimitRemedy(log.unit + ".service")
-		if j.scope.Vantage(node).OS.UsesZmcontrol() && isStartedByZmcontrol(log.unit) {
+		if programs.ByUnit(log.unit).IsRunByZmcontrol(j.scope.Vantage(node).OS) {
 			remedy = zextrasFileLimitRemedy
 		}
 	default:

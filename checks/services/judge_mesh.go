@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 )
 
 // judgeMeshRegistration returns a finding for each defined service that is not registered in Consul or lacks its
@@ -38,7 +39,7 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 				service.Name, node).
 				Got("no sidecar").
 				Want("%s-sidecar-proxy", service.Name)
-			finding = headline.Unit(checks.UnitOfMeshService(service.Name)).Mark(finding, "has no Consul sidecar", "has its sidecar again")
+			finding = headline.Unit(programs.ByConsulService(service.Name).Unit).Mark(finding, "has no Consul sidecar", "has its sidecar again")
 			finding.Units = []string{service.Name + "-sidecar"}
 			findings = append(findings, finding)
 		}
@@ -71,5 +72,5 @@ func judgeUnregisteredService(basis checks.Basis, node string, service meshServi
 		finding.Units = []string{service.Name + "-sidecar"}
 		finding.ExplainsUnits = true
 	}
-	return headline.Unit(checks.UnitOfMeshService(service.Name)).Mark(finding, "is not in Consul", "is back in Consul")
+	return headline.Unit(programs.ByConsulService(service.Name).Unit).Mark(finding, "is not in Consul", "is back in Consul")
 }

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -22,7 +23,7 @@ func (n *nodeServices) judgeServiceManager() checks.Finding {
 
 	var targets, enabledTargets, activeServices []string
 	for _, unit := range data.Units {
-		if slices.Contains(mailTargetUnits, unit.Name) {
+		if slices.Contains(programs.MailTargets, unit.Name) {
 			targets = append(targets, unit.Name)
 			if unit.File == "enabled" {
 				enabledTargets = append(enabledTargets, unit.Name)
@@ -30,9 +31,9 @@ func (n *nodeServices) judgeServiceManager() checks.Finding {
 		}
 
 		// A configd that starts the other services in template units may have a unit of its own on every system.
-		mayHaveUnit := data.HasRunTemplates && unit.Name == "carbonio-configd.service"
+		mayHaveUnit := data.HasRunTemplates && unit.Name == programs.Configd.UnitFile()
 		isActive := unit.Active == "active" || unit.Active == "activating"
-		if serviceForUnit(unit.Name).isMailService() && isActive && !mayHaveUnit {
+		if programs.ByUnit(unit.Name).IsMailService() && isActive && !mayHaveUnit {
 			activeServices = append(activeServices, unit.Name)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -67,7 +68,7 @@ func classifyPortFault(scope checks.Scope, result portResult, listeners listener
 	if reply.State == peer.Refused {
 		program = listeners.loopbackOnlyProgram(result)
 	}
-	isOtherProgram := serviceForUnit(unit).isHeldByOtherProgram(occupiedPort{program: program})
+	isOtherProgram := isHeldByOtherProgram(programs.ByUnit(unit), occupiedPort{program: program})
 
 	isShared := reply.State == peer.HungUp || reply.State == peer.AcceptsButSilent || reply.State == peer.Refused && program != ""
 	return portFault{result.Vantage, unit, reply.State}, isShared && unit != "" && !isOtherProgram
@@ -109,11 +110,11 @@ func (f portFault) fail(scope checks.Scope, results []portResult) checks.Finding
 // listenOnNodeAddressRemedy returns the steps that lead to the setting for the addresses on which a unit listens.
 func listenOnNodeAddressRemedy(unit string) checks.Remedy {
 	switch unit {
-	case "carbonio-postfix":
-		return checks.Fixf("Set Postfix's inet_interfaces to all, remove any loopback address from the SMTP services in " +
-			"master.cf, and restart carbonio-postfix. These commands show both.").
+	case programs.Postfix.Unit:
+		return checks.Fixf("Set Postfix's inet_interfaces to all, remove any loopback address from the SMTP services in "+
+			"master.cf, and restart %s. These commands show both.", unit).
 			InspectHere("/opt/zextras/common/sbin/postconf inet_interfaces\n/opt/zextras/common/sbin/postconf -M | grep ' inet '")
-	case ldapUnit:
+	case programs.LDAP.Unit:
 		return checks.Fixf("Make sure that the name in these URLs does not resolve to a loopback address, and restart %s.", unit).
 			InspectHere("%s", fix.AsZextras("zmlocalconfig ldap_bind_url ldap_url"))
 	}
@@ -123,5 +124,5 @@ func listenOnNodeAddressRemedy(unit string) checks.Remedy {
 // correctLoggedErrorRemedy returns the remedy for a running service that does not serve its ports.
 func correctLoggedErrorRemedy(system checks.OS, unit string) checks.Remedy {
 	return checks.Fixf("Look for an error in the log of %s, and correct its cause. If there is none, restart the service.", unit).
-		InspectHere("%s", showLogCommand(system, unit))
+		InspectHere("%s", programs.ByUnit(unit).LogCommand(system))
 }

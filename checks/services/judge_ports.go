@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/platform"
 )
@@ -186,7 +187,7 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 // portFailureCauses returns the findings, mostly about systemd units, that would explain why a port does not respond.
 func portFailureCauses(scope checks.Scope, node string, protocol portProtocol) []checks.FindingRef {
 	if protocol.Service != "" {
-		return []checks.FindingRef{checks.UnitRef(checks.UnitOfMeshService(protocol.Service), node)}
+		return []checks.FindingRef{programs.ByConsulService(protocol.Service).Ref(node)}
 	}
 
 	causes := portOwnerRefs(scope, node, protocol.defaultPort())
@@ -195,8 +196,8 @@ func portFailureCauses(scope checks.Scope, node string, protocol portProtocol) [
 	if chats := scope.Topology.NodesWith(platform.ComponentChats); protocol.Name == xmppProtocol.Name && len(chats) > 0 {
 		dispatcherNode := chats[0].Name
 		causes = append(causes,
-			checks.PingRef(dispatcherNode), checks.UnitRef("carbonio-message-dispatcher", dispatcherNode),
-			checks.UnitRef("carbonio-message-dispatcher-xmpp-sidecar", dispatcherNode), checks.UnitRef("carbonio-proxy-sidecar", node))
+			checks.PingRef(dispatcherNode), programs.Dispatcher.Ref(dispatcherNode),
+			programs.DispatcherXMPPSidecar.Ref(dispatcherNode), programs.ProxySidecar.Ref(node))
 	}
 	return causes
 }
@@ -210,7 +211,7 @@ func findHungServices(observations checks.Observations) hungServices {
 	for result := range healthProbe.Results(observations) {
 		if reply, _ := result.Data(); reply.State == peer.AcceptsButSilent {
 			service, node := result.Target.Name, result.Vantage
-			unit := checks.UnitRef(checks.UnitOfMeshService(service), node)
+			unit := programs.ByConsulService(service).Ref(node)
 			hung[unit] = append(hung[unit], healthCheck.Ref(checks.ServiceTarget(service, node)))
 		}
 	}
@@ -240,7 +241,7 @@ func portOwnerRefs(scope checks.Scope, node string, number int) []checks.Finding
 	var refs []checks.FindingRef
 	for _, port := range scope.Node(node).ListeningPorts(scope.Vantage(node).Release) {
 		if port.Number == number && port.Protocol == "tcp" {
-			refs = checks.PortOwnerRefs(node, port)
+			refs = programs.PortOwnerRefs(node, port)
 		}
 	}
 	return refs

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 )
 
@@ -41,7 +42,7 @@ type knownError struct {
 // MailboxServerBuilder.java in carbonio-mailbox, and mypasswd.sh and certmgr.pl in carbonio-core-utils.
 var knownErrors = []knownError{
 	{
-		unit:    mailboxUnit,
+		unit:    programs.Mailbox.Unit,
 		text:    "Access denied for user 'zextras'",
 		meaning: "MariaDB rejects its password, zimbra_mysql_password",
 		remedy: checks.Fixf("If zimbra_mysql_password was changed in localconfig.xml by mistake, restore it. Otherwise set a new "+
@@ -49,7 +50,7 @@ var knownErrors = []knownError{
 			RunHere("%s", fix.AsZextras(`zmmypasswd "$(openssl rand -hex 16)"`)),
 	},
 	{
-		unit:    mailboxUnit,
+		unit:    programs.Mailbox.Unit,
 		text:    "password was incorrect",
 		meaning: "it cannot open its keystore with mailboxd_keystore_password",
 		remedy: checks.Fixf("Restore mailboxd_keystore_password in localconfig.xml. If that password is lost or the keystore is "+
@@ -75,7 +76,7 @@ func findUnitsWithClosedHealthEndpoint(observations checks.Observations) map[che
 	isClosed := map[checks.FindingRef]bool{}
 	for result := range healthProbe.Results(observations) {
 		if reply, _ := result.Data(); reply.State == peer.Refused {
-			isClosed[checks.UnitRef(checks.UnitOfMeshService(result.Target.Name), result.Vantage)] = true
+			isClosed[programs.ByConsulService(result.Target.Name).Ref(result.Vantage)] = true
 		}
 	}
 	return isClosed
@@ -84,7 +85,7 @@ func findUnitsWithClosedHealthEndpoint(observations checks.Observations) map[che
 // classifyStart corrects the status of a service where systemd's state does not tell how far its start has come.
 func (n *nodeServices) classifyStart(service *serviceStatus, unit systemd.UnitDetails) {
 	if service.problem == problemStarting {
-		failure, hasFailure := n.failures[service.unit]
+		failure, hasFailure := n.failures[service.Unit]
 		switch {
 		case failure.IsRepeated:
 			service.problem = problemRepeatsError
@@ -106,7 +107,7 @@ func (n *nodeServices) classifyStart(service *serviceStatus, unit systemd.UnitDe
 
 	// systemd calls a unit of these types active as soon as its program runs.
 	isActiveEarly := unit.Type == "simple" || unit.Type == "exec"
-	if isActiveEarly && unit.Restarts == 0 && n.refusesHealthRequest[checks.UnitRef(service.unit, n.Node)] {
+	if isActiveEarly && unit.Restarts == 0 && n.refusesHealthRequest[service.Ref(n.Node)] {
 		service.state, service.problem = runStateInTransition, problemStarting
 	} else {
 		service.justStarted = true
@@ -120,25 +121,25 @@ func (n *nodeServices) judgeTransition(service serviceStatus) checks.Finding {
 	if service.problem == problemRepeatsError {
 		advice = ""
 		remedy = checks.Fixf("Find the error in the log of %s. Correct its cause, unless the service gets past it within a minute.",
-			service.unit).
-			InspectHere("%s", showLogCommand(n.OS, service.unit))
+			service.Unit).
+			InspectHere("%s", service.LogCommand(n.OS))
 	}
 
-	finding := unitsCheck.Unknown(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
-		"%s on %s %s%s", service.unit, n.Node, service.problem, advice).
+	finding := unitsCheck.Unknown(n.provenance().AcceptPartial(), checks.ServiceTarget(service.Unit, n.Node),
+		"%s on %s %s%s", service.Unit, n.Node, service.problem, advice).
 		CausedBy(n.blockingServiceRefs(service)...).
 		WithRemedy(remedy)
-	if slices.Contains(unitsThatUseTheHostname, service.unit) {
+	if service.UsesHostname {
 		finding = finding.CausedBy(checks.ServerNameRef(n.Node))
 	}
-	if service.needsMeshAgent() {
-		finding = finding.CausedBy(checks.UnitRef(meshAgentUnit, n.Node))
+	if service.NeedsConsul() {
+		finding = finding.CausedBy(programs.Consul.Ref(n.Node))
 	}
-	if service.unit == mailboxUnit {
-		finding = finding.CausedBy(checks.UnitRef(mariaDBUnit, n.Node), address.LDAP(n.Node))
+	if service.Program == programs.Mailbox {
+		finding = finding.CausedBy(programs.MariaDB.Ref(n.Node), address.LDAP(n.Node))
 	}
 
-	finding.Units = []string{service.unit}
+	finding.Units = []string{service.Unit}
 	finding = service.withHeadline(finding)
 	finding.ErrorLines = service.errorLines.Shown()
 	finding.Marks.Add(mark.InTransition)
@@ -147,11 +148,11 @@ func (n *nodeServices) judgeTransition(service serviceStatus) checks.Finding {
 
 // judgeJustStarted returns the finding that explains Consul's checks of a service, in case they are still critical.
 func (n *nodeServices) judgeJustStarted(service serviceStatus) checks.Finding {
-	finding := unitsCheck.Unknown(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
-		"%s on %s has just started, and has not passed its Consul health checks yet; check again in a minute", service.unit, n.Node).
+	finding := unitsCheck.Unknown(n.provenance().AcceptPartial(), checks.ServiceTarget(service.Unit, n.Node),
+		"%s on %s has just started, and has not passed its Consul health checks yet; check again in a minute", service.Unit, n.Node).
 		WithRemedy(waitRemedy)
 
-	finding.Units = []string{service.unit}
+	finding.Units = []string{service.Unit}
 	finding.Marks.Add(mark.InTransition)
 	finding.Marks.Add(mark.JustStarted)
 	return finding
@@ -164,14 +165,14 @@ func (n *nodeServices) blockingServiceRefs(waiting serviceStatus) []checks.Findi
 	}
 
 	var failing, starting []checks.FindingRef
-	isTarget := path.Ext(waiting.unit) == ".target"
+	isTarget := path.Ext(waiting.Unit) == ".target"
 	for _, other := range n.services {
 		switch {
-		case !isTarget && !waiting.dependsOn(other.unit):
+		case !isTarget && !waiting.DependsOn(other.Program):
 		case other.state == runStateInTransition && other.problem != problemWaiting:
-			starting = append(starting, checks.UnitRef(other.unit, n.Node))
+			starting = append(starting, other.Ref(n.Node))
 		case other.hasFailed() && other.problem != problemFailed: // Nothing waits for a unit that has given up.
-			failing = append(failing, checks.UnitRef(other.unit, n.Node))
+			failing = append(failing, other.Ref(n.Node))
 		}
 	}
 	return append(failing, starting...)

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -29,10 +30,10 @@ func startingMailbox(entry string, attempts int) brokenNode {
 	}
 	return brokenNode{
 		component: platform.ComponentMailstore,
-		unit:      mailboxUnit,
+		unit:      programs.Mailbox.Unit,
 		state:     "ActiveState=activating\nSubState=start",
 		journal:   now.Add(-3*time.Minute).Format(time.RFC3339) + " a systemd[1]: Starting a.service...\n",
-		files:     map[string]string{mailboxLogPath: log.String()},
+		files:     map[string]string{programs.MailboxLog: log.String()},
 	}
 }
 

@@ -8,12 +8,11 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
-
-const ldapUnit = "carbonio-openldap"
 
 // judgeUnits returns a finding for each service that is down or in transition. If there is none, it returns a pass.
 func (n *nodeServices) judgeUnits() []checks.Finding {
@@ -31,7 +30,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 	}
 	for _, service := range down {
 		finding := n.judgeDownService(service)
-		if indexOfUnit(downTogether, service.unit) >= 0 {
+		if indexOfUnit(downTogether, service.Unit) >= 0 {
 			finding = finding.CausedBy(unitsCheck.Ref(n.Node))
 		} else if n.isOutage(service) {
 			finding = finding.AsWaivableOutage()
@@ -39,7 +38,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 
 		// The stop of a minor service is only a warning, but it explains the failure of its port.
 		isStoppedAlone := len(downTogether) == 0 && service.stoppedTarget == "" && !service.hasFailed()
-		finding.ExplainsUnits = finding.ExplainsUnits || service.minor && isStoppedAlone
+		finding.ExplainsUnits = finding.ExplainsUnits || service.IsMinor && isStoppedAlone
 		findings = append(findings, finding)
 	}
 
@@ -49,7 +48,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 
 	for _, service := range running {
 		if service.recoveredFor > 0 {
-			findings = append(findings, withRecoveryHeadline(n.judgeRecoveredService(service), service.unit))
+			findings = append(findings, withRecoveryHeadline(n.judgeRecoveredService(service), service.Unit))
 		}
 	}
 
@@ -62,7 +61,7 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 
 	for _, service := range running {
 		if service.justStarted {
-			findings = append(findings, withJustStartedHeadline(n.judgeJustStarted(service), service.unit))
+			findings = append(findings, withJustStartedHeadline(n.judgeJustStarted(service), service.Unit))
 		}
 	}
 	return findings
@@ -75,10 +74,10 @@ func (n *nodeServices) judgeRecoveredService(service serviceStatus) checks.Findi
 
 	remedy := checks.Fixf("If you have corrected the cause, nothing more is needed, and this warning ends within ten minutes. "+
 		"Otherwise read in the log why the service failed.").
-		InspectHere("journalctl -u %s -n 200", service.unit)
-	return unitsCheck.Warn(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
+		InspectHere("journalctl -u %s -n 200", service.Unit)
+	return unitsCheck.Warn(n.provenance().AcceptPartial(), checks.ServiceTarget(service.Unit, n.Node),
 		"%s on %s has been running again for %s, after systemd restarted it %s",
-		service.unit, n.Node, amount.Age(service.recoveredFor), formatOccurrences(unit.Restarts)).
+		service.Unit, n.Node, amount.Age(service.recoveredFor), formatOccurrences(unit.Restarts)).
 		Got("%s", service.reportedState).
 		Want("a service that runs without failures").
 		WithRemedy(remedy)
@@ -101,12 +100,9 @@ func (n *nodeServices) servicesInNodeWideStop(down, running []serviceStatus) []s
 		return nil
 	}
 	return xslices.Filter(down, func(service serviceStatus) bool {
-		return service.isEssential() || slices.Contains(mailTargetUnits, service.unit)
+		return service.isEssential() || slices.Contains(programs.MailTargets, service.Unit)
 	})
 }
-
-// unitsThatUseTheHostname do not start on a renamed machine, because their configuration or data has the old name.
-var unitsThatUseTheHostname = []string{ldapUnit, "carbonio-nginx", "carbonio-appserver", "carbonio-message-broker"}
 
 // judgeNodeWideStop returns the one failure that explains all the services that are down together.
 func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.Finding {
@@ -115,7 +111,7 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 		format = "no Carbonio services are running on %s (%d units are down)"
 	}
 
-	units := xslices.Map(down, func(service serviceStatus) string { return service.unit })
+	units := xslices.Map(down, func(service serviceStatus) string { return service.Unit })
 	finding := unitsCheck.Fail(n.provenance().AcceptPartial(), n.Node, format, n.Node, len(down)).
 		Got("%s", strings.Join(units, ", ")).
 		Want("all services to be running").
@@ -124,7 +120,7 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 	finding = withNodeWideHeadline(finding, running)
 
 	if failed, ok := n.findFirstFailure(down); ok {
-		finding = finding.WithEvidence("failed", "%s%s", failed.unit, describeHeldPorts(n.heldPorts(failed))).
+		finding = finding.WithEvidence("failed", "%s%s", failed.Unit, describeHeldPorts(n.heldPorts(failed))).
 			WithRemedy(n.startRemedy(failed).Then(n.startAllRemedy(down)))
 		finding.ErrorLines = failed.errorLines.Shown()
 	}
@@ -133,7 +129,7 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 		finding = finding.AsWaivableOutage()
 	}
 	for _, service := range xslices.Filter(down, serviceStatus.mayHaveCrashed) {
-		finding = finding.CausedBy(dataDiskRefs(service.unit, n.Node)...)
+		finding = finding.CausedBy(dataDiskRefs(service.Unit, n.Node)...)
 	}
 	return finding.CausedBy(checks.InstallationRef(n.Node))
 }
@@ -141,8 +137,8 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 // findFirstFailure returns the service that a start of all would fail on first. The others may be down only because
 // they need it, as all of them need LDAP.
 func (n *nodeServices) findFirstFailure(down []serviceStatus) (serviceStatus, bool) {
-	for _, known := range serviceDescriptions {
-		if i := indexOfUnit(down, known.unit); i >= 0 && known.isEssential() && n.wouldFailAgain(down[i]) {
+	for _, known := range programs.All {
+		if i := indexOfUnit(down, known.Unit); i >= 0 && down[i].isEssential() && n.wouldFailAgain(down[i]) {
 			return down[i], true
 		}
 	}
@@ -168,13 +164,13 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	}
 
 	problem := checks.Textf("%s%s", service.problem, details)
-	known, hasKnownError := findKnownError(service.unit, service.errorLines)
+	known, hasKnownError := findKnownError(service.Unit, service.errorLines)
 	if hasKnownError {
 		problem = checks.Textf("cannot start because %s", known.meaning)
 	}
 
-	finding := newFinding(n.provenance().AcceptPartial(), checks.ServiceTarget(service.unit, n.Node),
-		"%s on %s %s", service.unit, n.Node, problem).
+	finding := newFinding(n.provenance().AcceptPartial(), checks.ServiceTarget(service.Unit, n.Node),
+		"%s on %s %s", service.Unit, n.Node, problem).
 		Got("%s", service.reportedState).
 		Want("running").
 		WithRemedy(n.startRemedy(service))
@@ -184,39 +180,39 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	}
 	finding = service.withHeadline(finding)
 	finding = fault.MarkStopped(finding, n.Node, forwardedPorts...)
-	finding.Units = []string{service.unit}
+	finding.Units = []string{service.Unit}
 	finding.ExplainsUnits = len(held) > 0 || hasKnownError
 	finding.ErrorLines = service.errorLines.Shown()
-	if service.impact != "" {
-		finding = finding.WithEvidence("stops", "%s", service.impact)
+	if service.Impact != "" {
+		finding = finding.WithEvidence("stops", "%s", service.Impact)
 	}
 
 	if service.mayHaveCrashed() {
-		finding = n.addCrashEvidence(finding, service).CausedBy(dataDiskRefs(service.unit, n.Node)...)
+		finding = n.addCrashEvidence(finding, service).CausedBy(dataDiskRefs(service.Unit, n.Node)...)
 		finding.MayBeConsequence = len(finding.Needs) > 0
 	}
 
-	if service.mayHaveCrashed() && slices.Contains(unitsThatUseTheHostname, service.unit) {
+	if service.mayHaveCrashed() && service.UsesHostname {
 		finding = finding.CausedBy(checks.ServerNameRef(n.Node))
 	}
 
 	// slapd binds to the address of the node's name, and exits if no interface has it.
-	if service.unit == ldapUnit && service.hasFailed() {
+	if service.Program == programs.LDAP && service.hasFailed() {
 		finding = finding.CausedBy(n.addressCauses...)
 	}
-	if service.requires != "" {
-		finding = finding.CausedBy(checks.UnitRef(service.requires, n.Node))
+	if service.Requires != nil {
+		finding = finding.CausedBy(service.Requires.Ref(n.Node))
 	}
-	if service.unit == mailboxUnit && service.hasFailed() && !finding.ExplainsUnits {
+	if service.Program == programs.Mailbox && service.hasFailed() && !finding.ExplainsUnits {
 		finding = finding.CausedBy(address.LDAP(n.Node))
 	}
 	if service.stoppedTarget != "" {
 		finding = finding.CausedBy(checks.UnitRef(service.stoppedTarget, n.Node))
 	}
-	if service.isSidecar() || service.needsMeshAgent() && service.hasFailed() {
-		finding = finding.CausedBy(checks.UnitRef(meshAgentUnit, n.Node))
+	if service.IsSidecar() || service.NeedsConsul() && service.hasFailed() {
+		finding = finding.CausedBy(programs.Consul.Ref(n.Node))
 	}
-	if service.unit == meshAgentUnit && service.problem == problemRestartLoop {
+	if service.Program == programs.Consul && service.problem == problemRestartLoop {
 		finding = finding.CausedBy(checks.MeshLDAPRef(n.Node))
 	}
 
@@ -240,8 +236,8 @@ func (n *nodeServices) addCrashEvidence(finding checks.Finding, service serviceS
 	}
 
 	// zmcontrol reports the mailbox and MariaDB as one service.
-	if service.unit == mailboxUnit && service.isFromZmcontrol() {
-		return n.storedErrors.addTo(finding, mailboxUnit, mariaDBUnit)
+	if service.Program == programs.Mailbox && service.isFromZmcontrol() {
+		return n.storedErrors.addTo(finding, programs.Mailbox.Unit, programs.MariaDB.Unit)
 	}
-	return n.storedErrors.addTo(finding, service.unit)
+	return n.storedErrors.addTo(finding, service.Unit)
 }

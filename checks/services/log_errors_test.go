@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 )
 
 const (
@@ -26,10 +27,10 @@ func asJournal(text string) string {
 }
 
 func TestOnlyAServicesOwnErrorsCountAsExhaustion(t *testing.T) {
-	mailbox, output := logSource{File: mailboxLogPath}, logSource{File: mailboxOutputPath}
-	mariaDB, nginx := logSource{File: mariaDBLogPath}, logSource{File: "/opt/zextras/log/nginx.log"}
-	postgres, kafka := logSource{File: ubuntuPostgresLogPath}, logSource{Unit: kafkaJournal}
-	consul, slapd := logSource{Unit: meshAgentJournal}, logSource{Unit: slapdJournal}
+	mailbox, output := logSource{File: programs.MailboxLog}, logSource{File: programs.MailboxOutput}
+	mariaDB, nginx := logSource{File: programs.MariaDBLog}, logSource{File: "/opt/zextras/log/nginx.log"}
+	postgres, kafka := logSource{File: ubuntuPostgresLogPath}, logSource{Unit: programs.Kafka.Unit}
+	consul, slapd := logSource{Unit: programs.Consul.Unit}, logSource{Unit: programs.LDAP.Unit}
 
 	for _, test := range []struct {
 		source logSource
@@ -73,7 +74,7 @@ func TestOnlyAServicesOwnErrorsCountAsExhaustion(t *testing.T) {
 
 		{slapd, asJournal(`daemon: accept(7) failed errno=24 (Too many open files)`), openFilesResource},
 		{slapd, asJournal(`conn=1 op=1 SRCH filter="(cn=daemon: failed Too many open files)"`), ""},
-		{logSource{Unit: patroniJournal}, asJournal(`OSError: [Errno 28] No space left on device`), diskSpaceResource},
+		{logSource{Unit: programs.Patroni.Unit}, asJournal(`OSError: [Errno 28] No space left on device`), diskSpaceResource},
 	} {
 		var got resource
 		for _, match := range findExhaustedResources(test.text, test.source) {
@@ -88,8 +89,8 @@ func TestOldErrorsAreNoExhaustion(t *testing.T) {
 	for age, want := range map[time.Duration]int{time.Minute: 1, 2 * time.Hour: 0} {
 		at := time.Now().Add(-age)
 		for name, text := range map[string]string{
-			mailboxOutputPath:            heapError,
-			mailboxLogPath:               at.Format(logTimeLayout) + mailboxWarning[len(logTimeLayout):] + heapError,
+			programs.MailboxOutput:       heapError,
+			programs.MailboxLog:          at.Format(logTimeLayout) + mailboxWarning[len(logTimeLayout):] + heapError,
 			"/opt/zextras/log/nginx.log": at.Format("2006/01/02 15:04:05") + " [crit] 9#0: accept4() failed (24: Too many open files)",
 		} {
 			host := checks.Host{Files: fstest.MapFS{name[1:]: {Data: []byte(text), ModTime: at}}}
@@ -108,9 +109,9 @@ func TestOldErrorsAreNoExhaustion(t *testing.T) {
 func TestErrorBeforeARotationCounts(t *testing.T) {
 	at := time.Now().Add(-5 * time.Minute)
 	failure := &fstest.MapFile{Data: []byte(at.Format(logTimeLayout) + mailboxWarning[len(logTimeLayout):] + heapError), ModTime: at}
-	host := checks.Host{Files: fstest.MapFS{mailboxLogPath[1:] + ".2026-01-01": failure, mailboxLogPath[1:]: {ModTime: time.Now()}}}
+	host := checks.Host{Files: fstest.MapFS{programs.MailboxLog[1:] + ".2026-01-01": failure, programs.MailboxLog[1:]: {ModTime: time.Now()}}}
 
-	matches, err := observeLog(t.Context(), host, checks.Target[logSource]{Ask: logSource{File: mailboxLogPath}})
+	matches, err := observeLog(t.Context(), host, checks.Target[logSource]{Ask: logSource{File: programs.MailboxLog}})
 	require.NoError(t, err)
 	assert.Len(t, matches, 1)
 }

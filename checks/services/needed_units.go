@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 )
 
@@ -34,14 +35,14 @@ func observeEnabledServices(ctx context.Context, host checks.Host, _ targetWitho
 // disables its service, or if it is a sidecar whose service has no mesh definition.
 // A source that could not be read switches nothing off.
 func (n *nodeServices) isSwitchedOff(unit string) bool {
-	service := serviceForUnit(unit)
+	service := programs.ByUnit(unit)
 
-	if meshService, isSidecar := strings.CutSuffix(service.unit, "-sidecar"); isSidecar {
+	if meshService, isSidecar := strings.CutSuffix(service.Unit, "-sidecar"); isSidecar {
 		data, _ := n.units.Data()
 		return n.units.Proof().IsComplete() && !slices.Contains(data.MeshServices, meshService)
 	}
 
 	isEnabled := func(name string) bool { return slices.Contains(n.enabledServices, name) }
-	return len(n.enabledServices) > 0 && len(service.ldapServices) > 0 &&
-		!slices.ContainsFunc(service.ldapServices, isEnabled)
+	return len(n.enabledServices) > 0 && len(service.LDAPServices) > 0 &&
+		!slices.ContainsFunc(service.LDAPServices, isEnabled)
 }

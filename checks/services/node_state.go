@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/haproxy"
 	"carbonio-check/internal/words/amount"
@@ -56,7 +57,7 @@ const recoveryMargin = 3 * time.Second
 
 // serviceStatus is the state of one service on a node, whether systemd or zmcontrol manages it.
 type serviceStatus struct {
-	serviceDescription
+	*programs.Program
 	state serviceRunState
 	// unitFile is the name of the systemd unit with its suffix. It is empty if zmcontrol reported the state.
 	unitFile string
@@ -81,6 +82,9 @@ type serviceStatus struct {
 // isFromZmcontrol reports whether zmcontrol reported the state. The service may then have no systemd unit.
 func (s serviceStatus) isFromZmcontrol() bool { return s.unitFile == "" }
 
+// isEssential reports whether this is a mail service whose loss users notice at once.
+func (s serviceStatus) isEssential() bool { return s.IsMailService() && !s.IsMinor && !s.IsOptional }
+
 // hasFailed reports whether the service ended by itself, once or repeatedly, or is stuck in its start.
 func (s serviceStatus) hasFailed() bool {
 	return s.state == runStateDown &&
@@ -93,7 +97,7 @@ func (s serviceStatus) mayHaveCrashed() bool { return s.hasFailed() || s.isFromZ
 
 // indexOfUnit returns the index of the service with the given unit, or -1.
 func indexOfUnit(services []serviceStatus, unit string) int {
-	return slices.IndexFunc(services, func(service serviceStatus) bool { return service.unit == unit })
+	return slices.IndexFunc(services, func(service serviceStatus) bool { return service.Unit == unit })
 }
 
 type zmcontrolResult = checks.LocalResult[[]zmcontrolService]
@@ -177,7 +181,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 func (nodes servicesByNode) isInTransition(ref checks.FindingRef) bool {
 	for name, node := range nodes {
 		for _, service := range node.services {
-			if service.state == runStateInTransition && checks.UnitRef(service.unit, name) == ref {
+			if service.state == runStateInTransition && service.Ref(name) == ref {
 				return true
 			}
 		}
@@ -198,11 +202,11 @@ func (n *nodeServices) collectServices(scope checks.Scope) {
 	}
 
 	for _, unit := range data.Units {
-		if unit.Name == initScriptUnit {
+		if unit.Name == programs.InitScriptUnit {
 			continue // The init script's unit reflects the last boot, not the current state of the services.
 		}
 
-		isMailUnit := serviceForUnit(unit.Name).isMailService() || slices.Contains(mailTargetUnits, unit.Name)
+		isMailUnit := programs.ByUnit(unit.Name).IsMailService() || slices.Contains(programs.MailTargets, unit.Name)
 		if isMailUnit && n.OS.UsesZmcontrol() {
 			// On this node zmcontrol starts the mail services.
 			// The check services.platform reports any conflict with systemd.
@@ -210,7 +214,7 @@ func (n *nodeServices) collectServices(scope checks.Scope) {
 		}
 
 		service := data.statusOfUnit(unit)
-		failure := n.failures[service.unit]
+		failure := n.failures[service.Unit]
 		service.errorLines = failure.ErrorLines
 		if service.problem == problemRestartLoop && hasLeftRestartLoop(unit, failure) {
 			service.state, service.problem, service.recoveredFor = runStateRunning, "", unit.For
@@ -238,11 +242,11 @@ func (n *nodeServices) mergeZmcontrolServices(listed []zmcontrolService, isBooti
 			service.state, service.problem = runStateInTransition, problemWaiting
 		}
 
-		i := indexOfUnit(n.services, service.unit)
+		i := indexOfUnit(n.services, service.Unit)
 		switch {
 		case i < 0:
 			n.services = append(n.services, service)
-		case service.state == runStateDown && service.unit != meshAgentUnit:
+		case service.state == runStateDown && service.Program != programs.Consul:
 			n.services[i] = service
 		}
 	}
@@ -250,23 +254,23 @@ func (n *nodeServices) mergeZmcontrolServices(listed []zmcontrolService, isBooti
 
 // statusFromZmcontrol returns the status of a service that zmcontrol lists.
 func (n *nodeServices) statusFromZmcontrol(entry zmcontrolService) serviceStatus {
-	info := serviceForZmcontrolName(entry.Name)
+	info := programs.ByZmcontrolName(entry.Name)
 
 	// From 26.3 until 26.6, zmcontrol reports a running memcached as stopped (Carbonio issue CO-3808).
 	isMisreported := entry.Name == "memcached" && !n.Release.Before(platform.Release26_3) &&
 		n.Release.Before(platform.Release26_6)
 	switch {
 	case entry.Running, isMisreported:
-		return serviceStatus{serviceDescription: info, state: runStateRunning}
-	case info.optional:
-		return serviceStatus{serviceDescription: info, state: runStateNotNeeded}
+		return serviceStatus{Program: info, state: runStateRunning}
+	case info.IsOptional:
+		return serviceStatus{Program: info, state: runStateNotNeeded}
 	case entry.Name == advancedName:
-		info.impact = "logins, backups and mail storage"
+		info.Impact = "logins, backups and mail storage"
 		return serviceStatus{
-			serviceDescription: info,
-			state:              runStateDown,
-			problem:            problemAdvancedDown,
-			reportedState:      checks.Textf("%s", entry.Detail),
+			Program:       info,
+			state:         runStateDown,
+			problem:       problemAdvancedDown,
+			reportedState: checks.Textf("%s", entry.Detail),
 		}
 	}
 
@@ -275,12 +279,12 @@ func (n *nodeServices) statusFromZmcontrol(entry zmcontrolService) serviceStatus
 		reported = checks.Textf("%s\n%s", reported, entry.Detail)
 	}
 	return serviceStatus{
-		serviceDescription: info,
-		state:              runStateDown,
-		problem:            problemStopped,
-		reportedState:      reported,
-		onlyWarns:          info.minor,
-		errorLines:         entry.ErrorLines,
+		Program:       info,
+		state:         runStateDown,
+		problem:       problemStopped,
+		reportedState: reported,
+		onlyWarns:     info.IsMinor,
+		errorLines:    entry.ErrorLines,
 	}
 }
 
@@ -305,7 +309,7 @@ func (nodes servicesByNode) findService(unit, node string) (serviceStatus, bool)
 
 // wouldFailAgain reports whether the last run of a service that is down was a failure, so that a start is no fix.
 func (n *nodeServices) wouldFailAgain(service serviceStatus) bool {
-	_, hasFailedLast := n.failures[service.unit]
+	_, hasFailedLast := n.failures[service.Unit]
 	return service.hasFailed() || hasFailedLast || len(service.errorLines) > 0
 }
 
@@ -317,16 +321,16 @@ func (n *nodeServices) servicesInState(state serviceRunState) []serviceStatus {
 // statusOfUnit returns the status of the service behind a systemd unit.
 func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
 	service := serviceStatus{
-		serviceDescription: serviceForUnit(unit.Name),
-		unitFile:           unit.Name,
-		reportedState:      checks.Textf("%s (%s)", unit.Active, unit.Sub),
+		Program:       programs.ByUnit(unit.Name),
+		unitFile:      unit.Name,
+		reportedState: checks.Textf("%s (%s)", unit.Active, unit.Sub),
 	}
 	if unit.Result != "" && unit.Result != "success" {
 		service.reportedState = checks.Textf("%s with the result %q", service.reportedState, unit.Result)
 	}
 
 	isServiceOrTarget := slices.Contains([]string{".service", ".target"}, path.Ext(unit.Name))
-	service.onlyWarns = service.minor || unit.Type == "oneshot" || !isServiceOrTarget
+	service.onlyWarns = service.IsMinor || unit.Type == "oneshot" || !isServiceOrTarget
 
 	service.state, service.problem = d.classifyUnit(unit)
 	if service.problem == problemRestartLoop {
@@ -340,7 +344,7 @@ func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
 
 // classifyUnit returns the state of a unit's service, and its problem if it has one. The order of the cases matters.
 func (d unitsData) classifyUnit(unit systemd.UnitDetails) (serviceRunState, string) {
-	info := serviceForUnit(unit.Name)
+	info := programs.ByUnit(unit.Name)
 
 	switch {
 	case unit.Load == systemd.LoadStateNotFound, unit.Load == "masked" && !d.isServiceRequired(info):
@@ -364,9 +368,9 @@ func (d unitsData) classifyUnit(unit systemd.UnitDetails) (serviceRunState, stri
 	case unit.Active != "inactive":
 		return runStateRunning, ""
 
-	case info.optional, unit.Type == "oneshot", unit.Triggered:
+	case info.IsOptional, unit.Type == "oneshot", unit.Triggered:
 		return runStateNotNeeded, "" // The unit is not meant to run on every node, or not all the time.
-	case unit.Skipped && info.isSidecar():
+	case unit.Skipped && info.IsSidecar():
 		return runStateDown, problemNoMeshToken
 	case d.startsAtBoot(unit.Name):
 		return runStateDown, problemStopped
@@ -378,15 +382,15 @@ func (d unitsData) classifyUnit(unit systemd.UnitDetails) (serviceRunState, stri
 
 // isServiceRequired reports whether the node needs a service even if its unit is disabled. The node needs the mail
 // services, the Consul agent, and each Consul service that its packages define, together with that service's sidecar.
-func (d unitsData) isServiceRequired(service serviceDescription) bool {
+func (d unitsData) isServiceRequired(service *programs.Program) bool {
 	isDefinedInMesh := slices.ContainsFunc(d.MeshServices, func(name string) bool {
-		return service.unit == name || service.unit == name+"-sidecar"
+		return service.Unit == name || service.Unit == name+"-sidecar"
 	})
-	if service.unit == haproxy.Unit {
+	if service.Unit == programs.HAProxy.Unit {
 		// A disabled HAProxy that is configured only for PostgreSQL may have been replaced by another program.
 		return slices.Contains(d.ForwardedPorts, haproxy.LDAPPort)
 	}
-	return service.isMailService() && !service.optional || service.unit == meshAgentUnit || isDefinedInMesh
+	return service.IsMailService() && !service.IsOptional || service == programs.Consul || isDefinedInMesh
 }
 
 // isWaitingToStart reports whether systemd has queued a job for the unit, which is waiting for other units.

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/x/xslices"
@@ -44,23 +45,6 @@ type unitFailure struct {
 // failuresByUnit maps a unit, without its suffix, to its latest failure.
 type failuresByUnit map[string]unitFailure
 
-// errorFilesByUnit lists the files in which services report the errors that do not reach their journals. syslog lines
-// of a process that exits at once often lack their unit in the journal, and zmcontrol starts services without one.
-var errorFilesByUnit = map[string][]errorlines.File{
-	mailboxUnit:           {{Path: mailboxLogPath}, {Path: mailboxOutputPath}},
-	mariaDBUnit:           {{Path: mariaDBLogPath}},
-	proxyUnit:             {{Path: proxyLogPath}},
-	ldapUnit:              {{Path: mailLogPath, Program: "slapd"}},
-	"carbonio-antivirus":  {{Path: "/opt/zextras/log/clamd.log"}},
-	"carbonio-postfix":    {{Path: mailLogPath, Program: "postfix"}},
-	"carbonio-opendkim":   {{Path: mailLogPath, Program: "opendkim"}},
-	"carbonio-mailthreat": {{Path: mailLogPath, Program: "amavis"}},
-}
-
-func errorSourceOfUnit(unit string) errorlines.Source {
-	return errorlines.Source{Unit: unit, Files: errorFilesByUnit[unit]}
-}
-
 // observeFailures returns the latest failure of each service that is not running steadily. That includes a stopped one,
 // which somebody may have stopped because it kept failing.
 func observeFailures(ctx context.Context, host checks.Host, target targetWithoutParams) (failuresByUnit, error) {
@@ -72,10 +56,10 @@ func observeFailures(ctx context.Context, host checks.Host, target targetWithout
 	var failed, others []systemd.UnitDetails
 	for _, unit := range data.Units {
 		switch service := data.statusOfUnit(unit); {
-		case !strings.HasSuffix(unit.Name, ".service"), unit.Name == initScriptUnit:
+		case !strings.HasSuffix(unit.Name, ".service"), unit.Name == programs.InitScriptUnit:
 		case service.hasFailed():
 			failed = append(failed, unit)
-		case service.problem == problemStopped && !service.isSidecar(), service.problem == problemStarting,
+		case service.problem == problemStopped && !service.IsSidecar(), service.problem == problemStarting,
 			service.state == runStateInTransition && unit.Restarts > 0:
 			others = append(others, unit)
 		}
@@ -88,7 +72,7 @@ func observeFailures(ctx context.Context, host checks.Host, target targetWithout
 
 	failures := failuresByUnit{}
 	for _, unit := range units[:min(len(units), maxFailedJournals)] {
-		name := serviceForUnit(unit.Name).unit
+		name := programs.ByUnit(unit.Name).Unit
 		failure, hasFailed := readFailure(ctx, host, unit)
 		failure.PortHolders = findListenersOn(ctx, host, failure.ErrorLines.BusyPorts())
 		if isInRestartLoop(unit) && unit.Active == "active" {
@@ -103,7 +87,7 @@ func observeFailures(ctx context.Context, host checks.Host, target targetWithout
 
 // readFailure returns the errors of a unit, and whether it has any failure to show.
 func readFailure(ctx context.Context, host checks.Host, unit systemd.UnitDetails) (unitFailure, bool) {
-	source := errorSourceOfUnit(serviceForUnit(unit.Name).unit)
+	source := errorlines.SourceOf(programs.ByUnit(unit.Name))
 
 	if isStarting := unit.Active == "activating" && !strings.HasPrefix(unit.Sub, "auto-restart"); isStarting {
 		if lines, duration := errorlines.Repeated(ctx, host, source); len(lines) > 0 {

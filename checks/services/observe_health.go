@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/meshdef"
 )
 
@@ -37,11 +38,11 @@ const (
 
 // detailedHealthPaths maps a Consul service to the URL path at which the service tests and lists its dependencies.
 var detailedHealthPaths = map[string]string{
-	"carbonio-mailbox":          "/service/health",
-	"carbonio-files":            "/health/",
-	"carbonio-tasks":            "/rest/health/",
-	"carbonio-preview":          "/health/",
-	"carbonio-ws-collaboration": "/health",
+	"carbonio-mailbox":    "/service/health",
+	programs.Files.Unit:   "/health/",
+	programs.Tasks.Unit:   "/rest/health/",
+	programs.Preview.Unit: "/health/",
+	programs.Chats.Unit:   "/health",
 }
 
 // chatsRequiredDependencies are the dependencies without which Chats does not work (DependencyType.java).
@@ -62,7 +63,7 @@ type healthEndpoint struct {
 	Timeout time.Duration `json:"timeout,omitempty"`
 	// PrivatePartsFile is the path of the definition, if its request has parts that are not stored here.
 	PrivatePartsFile string `json:"private_parts_file,omitempty"`
-	// LacksUnit is set if the node has no unit with the name that [checks.UnitOfMeshService] returns.
+	// LacksUnit is set if the node has no unit with the name that [programs.ByConsulService] returns.
 	LacksUnit bool `json:"lacks_unit,omitempty"`
 
 	// Definition is never stored, because it may hold secrets.
@@ -118,7 +119,7 @@ func healthTargets(scope checks.Scope, host checks.Host) ([]checks.Target[health
 			Method:           check.Method,
 			DisableRedirects: check.DisableRedirects,
 			Timeout:          check.Timeout,
-			LacksUnit:        lacksUnitFile(host, checks.UnitOfMeshService(service.Name)),
+			LacksUnit:        lacksUnitFile(host, programs.ByConsulService(service.Name).Unit),
 			Definition:       service,
 		}
 		if check.HasPrivateParts() {
@@ -141,7 +142,7 @@ func findDetailedHealthPath(service, consulPath string) string {
 	switch {
 	case consulPath == authLivePath:
 		return authReadyPath
-	case consulPath == quarkusLivePath && service == "carbonio-tasks":
+	case consulPath == quarkusLivePath && service == programs.Tasks.Unit:
 		return quarkusReadyPath
 	}
 	return detailedHealthPaths[service]

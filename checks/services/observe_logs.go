@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/remedy/permissions"
@@ -168,7 +169,7 @@ func readRecentFile(ctx context.Context, host checks.Host, source logSource) (re
 		query.Path += "/"
 	}
 
-	if source.File != pendingSetupsLogDir && source.File != mailboxOutputPath {
+	if source.File != pendingSetupsLogDir && source.File != programs.MailboxOutput {
 		var text strings.Builder
 		coverage, err := logtail.Read(ctx, host.Files, query, func(line logtail.Line) { text.WriteString(line.Text + "\n") })
 		if !errors.Is(err, logtail.ErrUnknownZone) {

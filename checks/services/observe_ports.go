@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/meshdef"
@@ -61,7 +62,7 @@ func (p portProtocol) defaultPort() int { return cmp.Or(p.movedFrom, p.Port) }
 // owner returns the unit that should listen on the port, or "" if that is unknown.
 func (p portProtocol) owner() string {
 	if p.Service != "" {
-		return checks.UnitOfMeshService(p.Service)
+		return programs.ByConsulService(p.Service).Unit
 	}
 	return p.Unit
 }
@@ -140,7 +141,7 @@ var protocolsByPort = map[int]portProtocol{
 // protocolsByMeshService maps the name of a Consul service to the protocol, such as AMQP, in which the probe expects
 // that service to reply. These services need the extra test, because Consul only tests that their port is open.
 var protocolsByMeshService = map[string]portProtocol{
-	"carbonio-message-broker":          amqpProtocol,
+	programs.Broker.Unit:               amqpProtocol,
 	"carbonio-message-dispatcher-xmpp": xmppProtocol,
 }
 
@@ -266,7 +267,7 @@ func observePortAndErrors(ctx context.Context, host checks.Host, target checks.T
 		// The logs must not make the probe miss its deadline.
 		ctx, cancel := checks.WithTimeFraction(ctx, 0.5)
 		defer cancel()
-		reply.ErrorLines = errorlines.RecentFatal(ctx, host, errorSourceOfUnit(unit), fatalLinesPeriod)
+		reply.ErrorLines = errorlines.RecentFatal(ctx, host, errorlines.SourceOf(programs.ByUnit(unit)), fatalLinesPeriod)
 	}
 	return reply, err
 }

@@ -26,6 +26,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/platform"
 )
@@ -552,7 +553,7 @@ func TestObserveLog(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 
-	write(mailboxLogPath,
+	write(programs.MailboxLog,
 		refused(0)+strings.Repeat("x\n", maxLogTailBytes)+refused(3*time.Hour)+refused(2*time.Minute)+
 			"  at java.net\n"+refused(time.Minute))
 
@@ -589,19 +590,19 @@ func TestObserveLog(t *testing.T) {
 		return strings.Join(lines, ", ")
 	}
 
-	require.Equal(t, "2 Connection to 127.78.0.25:20000 refused", observe(logSource{File: mailboxLogPath}))
+	require.Equal(t, "2 Connection to 127.78.0.25:20000 refused", observe(logSource{File: programs.MailboxLog}))
 	require.Equal(t, "1 Setup script failed, keeping it", observe(logSource{File: pendingSetupsLogDir}),
 		"only the last run's log counts")
 	require.Empty(t, observe(logSource{File: ubuntuPostgresLogPath}), "the line is older than an hour")
 	require.Equal(t, "1 has a collation version mismatch", observe(logSource{File: rhelPostgresLogDir}))
 	require.Equal(t, "1 refusing to rejoin cluster because server has been offline",
-		observe(logSource{Unit: meshAgentJournal}))
+		observe(logSource{Unit: programs.Consul.Unit}))
 
 	targets, err := logTargets(checkstest.Scope(checkstest.Node("a", "")), host)
 	require.NoError(t, err)
 	require.Len(t, targets, 7, "four files exist, and three journals are read on every node")
 
 	host.Machine = checkstest.FakeMachine{User: 1000}
-	_, err = observeLog(t.Context(), host, checks.Target[logSource]{Ask: logSource{Unit: meshAgentJournal}})
+	_, err = observeLog(t.Context(), host, checks.Target[logSource]{Ask: logSource{Unit: programs.Consul.Unit}})
 	require.ErrorIs(t, err, fs.ErrPermission)
 }

@@ -14,7 +14,7 @@ import (
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
 	"carbonio-check/checks/systemd"
-	"carbonio-check/internal/read/haproxy"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/internal/x/xslices"
 )
@@ -64,7 +64,7 @@ func observeUnits(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 		return unitsData{}, err
 	}
 	if initScript == initScriptLinked || initScript == initScriptUnlinked {
-		names = append(names, initScriptUnit)
+		names = append(names, programs.InitScriptUnit)
 	}
 
 	names = xslices.SortedUnique(names)
@@ -80,7 +80,7 @@ func observeUnits(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 
 	forwardedPorts := findForwardedPorts(host, meshServices)
 	if len(forwardedPorts) > 0 {
-		names = xslices.SortedUnique(append(names, haproxy.Unit+".service"))
+		names = xslices.SortedUnique(append(names, programs.HAProxy.UnitFile()))
 	}
 
 	units, err := systemd.ShowDetails(ctx, host, names...)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -50,7 +51,7 @@ func observeZmcontrol(ctx context.Context, host checks.Host, _ targetWithoutPara
 	services := parseZmcontrolStatus(output)
 	for i, service := range services {
 		if !service.Running {
-			services[i].ErrorLines = readStoppedServiceErrors(ctx, host, serviceForZmcontrolName(service.Name).unit)
+			services[i].ErrorLines = readStoppedServiceErrors(ctx, host, programs.ByZmcontrolName(service.Name).Unit)
 		}
 	}
 
@@ -68,13 +69,13 @@ func observeZmcontrol(ctx context.Context, host checks.Host, _ targetWithoutPara
 // readStoppedServiceErrors returns the error that a service repeats while zmcontrol starts it, or else its fatal lines.
 // Nothing restarts such a service, so those may be hours old.
 func readStoppedServiceErrors(ctx context.Context, host checks.Host, unit string) errorlines.Lines {
-	files := errorFilesByUnit[unit]
+	files := programs.ByUnit(unit).Logs
 	if lines, _ := errorlines.Repeated(ctx, host, errorlines.Source{Files: files}); len(lines) > 0 {
 		return lines
 	}
 
-	if unit == mailboxUnit { // zmcontrol reports the mailbox and MariaDB as one service.
-		files = slices.Concat(files, errorFilesByUnit[mariaDBUnit])
+	if unit == programs.Mailbox.Unit { // zmcontrol reports the mailbox and MariaDB as one service.
+		files = slices.Concat(files, programs.MariaDB.Logs)
 	}
 	return errorlines.RecentFatal(ctx, host, errorlines.Source{Files: files}, 12*time.Hour)
 }

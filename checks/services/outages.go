@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/platform"
 )
 
@@ -15,13 +16,13 @@ import (
 func findIrreplaceableUnits(scope checks.Scope, node string) []string {
 	var units []string
 	if soleserver.Is(scope, node, platform.ComponentMailstore) {
-		units = append(units, mailboxUnit, mariaDBUnit)
+		units = append(units, programs.Mailbox.Unit, programs.MariaDB.Unit)
 	}
 	if soleserver.Is(scope, node, platform.ComponentMTA) {
-		units = append(units, "carbonio-postfix")
+		units = append(units, programs.Postfix.Unit)
 	}
 	if soleserver.Is(scope, node, platform.ComponentProxy) {
-		units = append(units, "carbonio-nginx")
+		units = append(units, programs.Nginx.Unit)
 	}
 	return units
 }
@@ -29,8 +30,8 @@ func findIrreplaceableUnits(scope checks.Scope, node string) []string {
 // isOutage reports whether users have lost their mail service because the service is down.
 // If the mailbox is down together with its database, that is one outage, which the database's finding reports.
 func (n *nodeServices) isOutage(service serviceStatus) bool {
-	isReportedByDatabase := service.unit == mailboxUnit && n.isDown(mariaDBUnit)
-	return slices.Contains(n.irreplaceableUnits, service.unit) && !isReportedByDatabase
+	isReportedByDatabase := service.Program == programs.Mailbox && n.isDown(programs.MariaDB.Unit)
+	return slices.Contains(n.irreplaceableUnits, service.Unit) && !isReportedByDatabase
 }
 
 func (n *nodeServices) isDown(unit string) bool {
@@ -42,8 +43,8 @@ func (n *nodeServices) isDown(unit string) bool {
 func (nodes servicesByNode) isMailboxOutage(result healthResult) bool {
 	node := nodes[result.Vantage]
 	reply, _ := result.Data()
-	if node == nil || checks.UnitOfMeshService(result.Target.Name) != mailboxUnit || reply.State != peer.Refused {
+	if node == nil || programs.ByConsulService(result.Target.Name).Unit != programs.Mailbox.Unit || reply.State != peer.Refused {
 		return false
 	}
-	return slices.Contains(node.irreplaceableUnits, mailboxUnit) && !node.isDown(mailboxUnit) && !node.isDown(mariaDBUnit)
+	return slices.Contains(node.irreplaceableUnits, programs.Mailbox.Unit) && !node.isDown(programs.Mailbox.Unit) && !node.isDown(programs.MariaDB.Unit)
 }

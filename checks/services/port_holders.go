@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -47,15 +48,15 @@ func (n *nodeServices) occupiedPorts(service serviceStatus) []occupiedPort {
 	unit, _ := data.findUnit(service.unitFile)
 	mayBeRunning := service.problem == problemRestartLoop && !strings.HasPrefix(unit.Sub, "auto-restart")
 
-	ports := n.occupiedPortsByUnit[checks.UnitRef(service.unit, n.Node)]
+	ports := n.occupiedPortsByUnit[service.Ref(n.Node)]
 	switch {
 	case service.problem == problemRepeatsError, service.problem == problemFailedStart:
 		ports = nil // The starting program opens some of its ports early, and reports one that it cannot have.
 	case mayBeRunning, !service.mayHaveCrashed():
-		ports = xslices.Filter(ports, service.isHeldByOtherProgram)
+		ports = xslices.Filter(ports, func(port occupiedPort) bool { return isHeldByOtherProgram(service.Program, port) })
 	}
 
-	for _, holder := range n.failures[service.unit].PortHolders {
+	for _, holder := range n.failures[service.Unit].PortHolders {
 		if !slices.ContainsFunc(ports, func(port occupiedPort) bool { return port.number == holder.Port }) {
 			ports = append(slices.Clip(ports), occupiedPort{holder.Port, holder.Process})
 		}
@@ -67,15 +68,15 @@ func (n *nodeServices) occupiedPorts(service serviceStatus) []occupiedPort {
 // listens there, or the service has reported that the port is in use.
 func (n *nodeServices) heldPorts(service serviceStatus) []occupiedPort {
 	return xslices.Filter(n.occupiedPorts(service), func(port occupiedPort) bool {
-		isReported := slices.ContainsFunc(n.failures[service.unit].PortHolders, func(holder checks.Listener) bool {
+		isReported := slices.ContainsFunc(n.failures[service.Unit].PortHolders, func(holder checks.Listener) bool {
 			return holder.Port == port.number
 		})
-		return isReported && port.program != "" || service.isHeldByOtherProgram(port)
+		return isReported && port.program != "" || isHeldByOtherProgram(service.Program, port)
 	})
 }
 
-func (s serviceDescription) isHeldByOtherProgram(port occupiedPort) bool {
-	return port.program != "" && len(s.programs) > 0 && !slices.Contains(s.programs, port.program)
+func isHeldByOtherProgram(owner *programs.Program, port occupiedPort) bool {
+	return port.program != "" && len(owner.Processes) > 0 && !slices.Contains(owner.Processes, port.program)
 }
 
 // describeHeldPorts returns the end of the message about a service whose ports are held, or "" if none is.
@@ -111,11 +112,11 @@ func describePorts(numbers []int) string {
 func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy {
 	ports := n.heldPorts(service)
 	remedy := checks.Fixf("Stop and disable the program that is using a port of %s, or give that program another port. "+
-		"This shows its process.", service.unit)
+		"This shows its process.", service.Unit)
 	if len(ports) == 0 {
 		ports = n.occupiedPorts(service)
 		remedy = checks.Fixf("The service %s is down, but one of its ports is in use. If another program is using the port, stop that program.",
-			service.unit)
+			service.Unit)
 	}
 	if len(ports) == 0 {
 		return nil

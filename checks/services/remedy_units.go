@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -47,7 +48,7 @@ func (d unitsData) isMasked(name string) bool {
 // startRemedy returns the commands that start a service, with zmcontrol or systemd as the node requires.
 // They are no tasks of the playbook, because a unit that has not failed was stopped by somebody, perhaps on purpose.
 func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
-	unit := service.unit
+	unit := service.Unit
 	data, _ := n.units.Data()
 
 	if service.problem == problemAdvancedDown {
@@ -57,23 +58,23 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 	}
 	if known, isKnown := findKnownError(unit, service.errorLines); isKnown {
 		if service.isFromZmcontrol() {
-			return known.remedy.Then(checks.Fixf("Then restart the mailbox.").RunHere("%s", fix.AsZextras("zmmailboxdctl restart")))
+			return known.remedy.Then(checks.Fixf("Then restart the mailbox.").RunHere("%s", service.Command(n.OS, programs.Restart)))
 		}
 		return known.remedy.Then(restartRemedy(unit))
 	}
-	if service.isFromZmcontrol() && unit != meshAgentUnit {
+	if service.isFromZmcontrol() && unit != programs.Consul.Unit {
 		remedy := n.occupiedPortsRemedy(service)
 		if remedy == nil && n.wouldFailAgain(service) {
 			remedy = checks.Fixf("Find the error in the log of %s, and correct its cause if it is still current.", unit)
 		}
 		remedy = remedy.Then(zmcontrolStartRemedy)
-		if unit == mailboxUnit {
-			remedy = remedy.InspectHere("tail -n 50 " + mailboxLogPath + " " + mariaDBLogPath)
+		if unit == programs.Mailbox.Unit {
+			remedy = remedy.InspectHere("tail -n 50 " + programs.MailboxLog + " " + programs.MariaDBLog)
 		}
 		if data.HasRunTemplates {
 			return remedy.InspectHere("journalctl -u 'carbonio-run-*' -n 50")
 		}
-		return remedy.InspectHere("tail -n 50 " + mailLogPath)
+		return remedy.InspectHere("tail -n 50 " + programs.MailLog)
 	}
 
 	start := fix.StartUnit{Unit: unit}
@@ -101,8 +102,8 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 
 	correct := checks.Fixf("Read the log of %s to see why it failed, and correct the cause.", unit).
 		InspectHere("journalctl -u %s -n 50", unit)
-	for _, file := range errorFilesByUnit[unit] {
-		if file.Program == "" {
+	for _, file := range programs.ByUnit(unit).Logs {
+		if file.Tag == "" {
 			correct = correct.InspectHere("tail -n 50 %s", file.Path)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/janus"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/platform"
@@ -39,8 +40,8 @@ var redundantComponents = []redundantComponent{
 		readSettings: readPostfixSettings,
 		rewriteCommands: safecmd.Chain(
 			safecmd.Backup(postfixConfigPath),
-			fix.AsZextras("/opt/zextras/libexec/configrewrite mta"),
-			shell.Commandf("/opt/zextras/common/sbin/postfix reload")),
+			programs.RewriteCommand(programs.Postfix),
+			programs.Postfix.Reload),
 	},
 	{
 		component:    platform.ComponentProxy,
@@ -50,8 +51,8 @@ var redundantComponents = []redundantComponent{
 		rewriteCommands: safecmd.Chain(
 			safecmd.Backup(nginxConfigPath),
 			fix.AsZextras("%s", safecmd.BackupDirectory(nginxIncludesDir)),
-			fix.AsZextras("/opt/zextras/libexec/configrewrite proxy"),
-			fix.AsZextras("/opt/zextras/common/sbin/nginx -c %s -s reload", nginxConfigPath)),
+			programs.RewriteCommand(programs.Nginx),
+			programs.Nginx.Reload),
 	},
 	{
 		component:    platform.ComponentVideo,

@@ -4,21 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
-)
-
-const (
-	mailboxUnit = "carbonio-appserver"
-	mariaDBUnit = "carbonio-appserver-db"
-	brokerUnit  = "carbonio-message-broker"
-	proxyUnit   = "carbonio-nginx"
-	// postgresService stands for PostgreSQL, whose unit depends on the system and on whether Patroni runs it.
-	postgresService = "postgresql"
-
-	proxyLogPath   = "/opt/zextras/log/nginx.log"
-	mariaDBLogPath = "/opt/zextras/log/mysql_error.log"
-	// mailboxOutputPath receives the standard error of the mailbox's JVM. Its lines have no timestamps.
-	mailboxOutputPath = "/opt/zextras/log/zmmailboxd.out"
 )
 
 // serviceLog is a log in which a service reports its own errors.
@@ -35,23 +22,23 @@ func javaJournal(unit string) serviceLog {
 
 // serviceLogs lists the logs whose format is known.
 var serviceLogs = []serviceLog{
-	{mailboxUnit, logSource{File: mailboxLogPath}, parseJavaLog},
-	{mailboxUnit, logSource{File: mailboxOutputPath}, parseJavaConsole},
-	{mariaDBUnit, logSource{File: mariaDBLogPath}, parseMariaDBLog},
-	{proxyUnit, logSource{File: proxyLogPath}, parseNginxLog},
-	{postgresService, logSource{File: ubuntuPostgresLogPath}, parsePostgresLog},
-	{postgresService, logSource{File: rhelPostgresLogDir}, parsePostgresLog},
-	{patroniJournal, logSource{Unit: patroniJournal}, parsePatroniLog},
-	{ldapUnit, logSource{Unit: slapdJournal}, parseSlapdLog},
-	{meshAgentUnit, logSource{Unit: meshAgentJournal}, parseConsulLog},
-	javaJournal(mailboxUnit),
-	javaJournal(kafkaJournal),
-	javaJournal("carbonio-zookeeper"),
-	javaJournal("carbonio-files"),
-	javaJournal("carbonio-tasks"),
-	javaJournal("carbonio-ws-collaboration"),
-	javaJournal("carbonio-user-management"),
-	javaJournal("carbonio-docs-connector"),
+	{programs.Mailbox.Unit, logSource{File: programs.MailboxLog}, parseJavaLog},
+	{programs.Mailbox.Unit, logSource{File: programs.MailboxOutput}, parseJavaConsole},
+	{programs.MariaDB.Unit, logSource{File: programs.MariaDBLog}, parseMariaDBLog},
+	{programs.Nginx.Unit, logSource{File: programs.NginxLog}, parseNginxLog},
+	{programs.PostgreSQL.Unit, logSource{File: ubuntuPostgresLogPath}, parsePostgresLog},
+	{programs.PostgreSQL.Unit, logSource{File: rhelPostgresLogDir}, parsePostgresLog},
+	{programs.Patroni.Unit, logSource{Unit: programs.Patroni.Unit}, parsePatroniLog},
+	{programs.LDAP.Unit, logSource{Unit: programs.LDAP.Unit}, parseSlapdLog},
+	{programs.Consul.Unit, logSource{Unit: programs.Consul.Unit}, parseConsulLog},
+	javaJournal(programs.Mailbox.Unit),
+	javaJournal(programs.Kafka.Unit),
+	javaJournal(programs.ZooKeeper.Unit),
+	javaJournal(programs.Files.Unit),
+	javaJournal(programs.Tasks.Unit),
+	javaJournal(programs.Chats.Unit),
+	javaJournal(programs.UserManagement.Unit),
+	javaJournal(programs.DocsConnector.Unit),
 }
 
 // findServiceLog returns the entry of serviceLogs for a log, and whether there is one.
@@ -76,7 +63,7 @@ func (l serviceLog) findErrors(text string) []logError {
 	}
 
 	// The time at which this file was modified dates only its last entry.
-	if l.source.File == mailboxOutputPath {
+	if l.source.File == programs.MailboxOutput {
 		lines = keepLastJavaError(lines)
 	}
 	return l.parse(lines)

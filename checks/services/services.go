@@ -12,6 +12,7 @@ package services
 import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/words/amount"
@@ -176,7 +177,7 @@ var unitsCheck = &checks.Check{
 	Sources: []platform.Source{
 		platform.SourceManualSystemdTargets,
 		platform.SourceCoreUtilsRepo.WithDetail("zmcontrol status"),
-		platform.SourceMailboxRepo.WithDetail("carbonio-appserver.service"),
+		platform.SourceMailboxRepo.WithDetail(programs.Mailbox.UnitFile()),
 	},
 	Phases: healthPhaseList,
 	Probes: []checks.AnyProbe{unitsProbe, zmcontrolProbe, enabledServicesProbe, failuresProbe, crashesProbe, storedErrorsProbe},
@@ -305,7 +306,7 @@ var brokerCheck = &checks.Check{
 		"alarm when it is low on disk space, memory or file descriptors, and its port keeps responding. The check is " +
 		"skipped if the broker serves no metrics on port 15692.",
 	Manual:  "curl -s http://" + brokerMetricsAddress + "/metrics | grep ^rabbitmq_alarms",
-	Remedy:  checks.Fixf("Look for the alarm in the broker's log.").InspectHere("journalctl -u " + brokerUnit + " -n 50"),
+	Remedy:  checks.Fixf("Look for the alarm in the broker's log.").InspectHere("journalctl -u %s -n 50", programs.Broker.Unit),
 	Sources: []platform.Source{platform.SourceMessageBrokerRepo.WithDetail("enabled_plugins")},
 	Phases:  healthPhaseList,
 	Probes:  []checks.AnyProbe{brokerProbe},

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
@@ -45,24 +46,18 @@ type logSignature struct {
 }
 
 const (
-	meshAgentJournal      = "service-discover"
-	patroniJournal        = "patroni"
-	kafkaJournal          = "carbonio-kafka"
-	slapdJournal          = "carbonio-openldap"
-	mailboxLogPath        = "/opt/zextras/log/mailbox.log"
 	ubuntuPostgresLogPath = "/var/log/postgresql/postgresql-16-main.log"
 	rhelPostgresLogDir    = "/var/lib/pgsql/16/data/log"
 	pendingSetupsLogDir   = "/var/log/pending-setups"
 	proxyTempDir          = "/opt/zextras/data/tmp/nginx"
-	mailLogPath           = "/var/log/carbonio.log"
 )
 
 // componentsByJournal maps a systemd unit to the components on whose nodes its journal is read.
 // The journal of any other unit is read on every node.
 var componentsByJournal = map[string][]platform.Component{
-	patroniJournal: {platform.ComponentDatabase},
-	kafkaJournal:   {platform.ComponentKafka},
-	slapdJournal:   {platform.ComponentDirectory, platform.ComponentDirectoryReplica},
+	programs.Patroni.Unit: {platform.ComponentDatabase},
+	programs.Kafka.Unit:   {platform.ComponentKafka},
+	programs.LDAP.Unit:    {platform.ComponentDirectory, platform.ComponentDirectoryReplica},
 }
 
 // These messages describe two Kafka faults.
@@ -87,7 +82,7 @@ var (
 		// The start of the key is the setting cluster_formation.consul.lock_prefix.
 		variants: lazyregexp.New(`lacks permission 'key:write' on "[^"]*/startup_lock"`),
 		meaning:  "the message broker cannot start because it has lost its Consul token",
-		stops:    brokerUnit,
+		stops:    programs.Broker.Unit,
 		remedy: checks.Fixf("Create a new token for the broker. The command prompts for the cluster credential password.").
 			RunHere("carbonio-message-broker setup"),
 		source: platform.SourceManualTroubleshooting.WithDetail("RabbitMQ"),
@@ -138,19 +133,19 @@ func (s logSignature) in(log logSource) logSignature {
 // The order matters, because a log line counts only for the first signature that it contains.
 var logSignatures = []logSignature{
 	{
-		log:     logSource{Unit: meshAgentJournal},
+		log:     logSource{Unit: programs.Consul.Unit},
 		pattern: "refusing to rejoin cluster because server has been offline",
 		meaning: "the Consul server was offline for too long and cannot rejoin the cluster automatically",
-		stops:   meshAgentJournal,
+		stops:   programs.Consul.Unit,
 		remedy: checks.Fixf("If the Consul server is still down, rename server_metadata.json, which records when the server last ran. Then start the server.").
 			RunHere("%s", safecmd.Chain(
 				safecmd.MoveAside("/var/lib/service-discover/data/server_metadata.json"),
-				fix.StartUnit{Unit: meshAgentUnit}.Command(),
+				fix.StartUnit{Unit: programs.Consul.Unit}.Command(),
 			)),
 		source: platform.SourceManualTroubleshooting.WithDetail("mesh, rejoin the cluster"),
 	},
 	{
-		log:     logSource{Unit: meshAgentJournal},
+		log:     logSource{Unit: programs.Consul.Unit},
 		pattern: "UDP probes failed, network may be misconfigured",
 		meaning: "a firewall or NAT is blocking port 8301/udp between this node and another",
 		event:   "Consul's UDP port is blocked",
@@ -160,65 +155,65 @@ var logSignatures = []logSignature{
 		blockedPort: firewall.PortRange{Protocol: "udp", First: 8301},
 	},
 	{
-		log:       logSource{Unit: meshAgentJournal},
+		log:       logSource{Unit: programs.Consul.Unit},
 		pattern:   "failed to connect to ldap",
 		needsLDAP: true,
 		meaning:   "the Consul agent cannot start because LDAP is not responding",
-		stops:     meshAgentJournal,
+		stops:     programs.Consul.Unit,
 		remedy: checks.Fixf("Check that each of these LDAP servers responds on port 389.").
 			InspectHere("%s", fix.AsZextras("zmlocalconfig ldap_url")),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
-		log:     logSource{Unit: meshAgentJournal},
+		log:     logSource{Unit: programs.Consul.Unit},
 		pattern: "unable to query ldap: LDAP Result Code 49",
 		meaning: "the Consul agent cannot start because LDAP rejects this node's password",
-		stops:   meshAgentJournal,
+		stops:   programs.Consul.Unit,
 		remedy: checks.Fixf("Compare the checksum of the password on this node with the checksum on the LDAP master.").
 			InspectHere("%s | sha256sum", fix.AsZextras("zmlocalconfig -s zimbra_ldap_password")),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
-		log:     logSource{Unit: meshAgentJournal},
+		log:     logSource{Unit: programs.Consul.Unit},
 		pattern: "server NOT present in ldap",
 		meaning: "the Consul agent cannot start because LDAP does not list this node as a Consul server",
-		stops:   meshAgentJournal,
+		stops:   programs.Consul.Unit,
 		remedy: checks.Fixf("Run the mesh.ldap check, which shows the command to add the node.").
 			InspectHere("carbonio-check mesh.ldap"),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
-		log:     logSource{Unit: meshAgentJournal},
+		log:     logSource{Unit: programs.Consul.Unit},
 		pattern: "agent must NOT be present in ldap",
 		meaning: "the Consul agent cannot start because LDAP incorrectly lists this node as a Consul server",
-		stops:   meshAgentJournal,
+		stops:   programs.Consul.Unit,
 		remedy: checks.Fixf("Run the mesh.ldap check, which shows the command to remove the node.").
 			InspectHere("carbonio-check mesh.ldap"),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	{
-		log:     logSource{Unit: meshAgentJournal},
+		log:     logSource{Unit: programs.Consul.Unit},
 		pattern: "consul execute failed",
 		meaning: "the Consul agent cannot start because it cannot run /usr/bin/consul",
-		stops:   meshAgentJournal,
+		stops:   programs.Consul.Unit,
 		remedy: checks.Fixf("Reinstall the package that provides /usr/bin/consul. This command shows its name.").
 			InspectHere("%s /usr/bin/consul", shell.PerOS(shell.Commandf("dpkg -S"), shell.Commandf("rpm -qf"))),
 		source: platform.SourceServiceDiscoverRepo,
 	},
 	// The mesh agent logs that it has refused the broker's request.
-	lostBrokerTokenSignature.in(logSource{Unit: meshAgentJournal}),
-	lostBrokerTokenSignature.in(logSource{Unit: "carbonio-message-broker"}),
+	lostBrokerTokenSignature.in(logSource{Unit: programs.Consul.Unit}),
+	lostBrokerTokenSignature.in(logSource{Unit: programs.Broker.Unit}),
 	{
-		log:     logSource{Unit: "carbonio-configd"},
+		log:     logSource{Unit: programs.Configd.Unit},
 		pattern: "libbsd.so.0",
 		meaning: "netcat is missing a library, so services that depend on configd cannot start",
-		stops:   "carbonio-configd",
+		stops:   programs.Configd.Unit,
 		remedy: checks.Fixf("Install the missing library, libbsd.").
 			RunHere("%s", shell.PerOS(shell.Commandf("apt-get install -y libbsd0"), shell.Commandf("dnf install -y libbsd"))),
 		source: platform.SourceReleaseNotes.WithDetail("known issues"),
 	},
 	{
-		log:     logSource{File: mailboxLogPath},
+		log:     logSource{File: programs.MailboxLog},
 		pattern: "Connection to 127.78.0.25:20000 refused",
 		meaning: "the mailbox cannot reach its database because the sidecar, HAProxy or PostgreSQL is not responding",
 		event:   "the mailbox lost its database",
@@ -228,7 +223,7 @@ var logSignatures = []logSignature{
 		needsDatabase: true,
 	},
 	{
-		log:     logSource{File: mailboxLogPath},
+		log:     logSource{File: programs.MailboxLog},
 		pattern: "permission denied for database",
 		meaning: "a mailbox module cannot use its database because the database has the wrong owner",
 		event:   "a database has the wrong owner",
@@ -238,19 +233,19 @@ var logSignatures = []logSignature{
 		source: platform.SourceManualTroubleshooting.WithDetail("database"),
 	},
 	{
-		log:         logSource{File: proxyLogPath},
+		log:         logSource{File: programs.NginxLog},
 		pattern:     "worker_connections are not enough",
 		position:    lazyregexp.New(`^\S+ \S+ \[alert\] \d+#\d+: (?:\*\d+ )?(\d+ worker_connections are not enough)`),
 		meaning:     "nginx turns clients away because it has reached its limit of connections",
 		event:       "nginx turns clients away",
-		makesHangUp: proxyUnit,
+		makesHangUp: programs.Nginx.Unit,
 		remedy: checks.Fixf("Check whether a few clients hold most of the connections. If not, raise " +
 			"zimbraReverseProxyWorkerConnections for this server, and restart the proxy. These commands show the clients and the limit.").
 			InspectHere("ss -tnp state established | grep nginx\ngrep -r worker_connections /opt/zextras/conf/nginx.conf /opt/zextras/conf/nginx/includes"),
 		source: platform.SourceProxyRepo.WithDetail("the templates of nginx"),
 	},
 	{
-		log:     logSource{File: proxyLogPath},
+		log:     logSource{File: programs.NginxLog},
 		pattern: proxyTempDir,
 		position: lazyregexp.New(`^\S+ \S+ \[crit\] \d+#\d+: (?:\*\d+ )?` +
 			`((?:open|mkdir)\(\) "` + proxyTempDir + `/[\w/]+" failed \(13: Permission denied\))`),
@@ -277,57 +272,57 @@ var logSignatures = []logSignature{
 		remedy:  pendingSetupsRemedy,
 		source:  platform.SourceManualPendingSetups,
 	},
-	collationSignature.in(logSource{Unit: patroniJournal}),
+	collationSignature.in(logSource{Unit: programs.Patroni.Unit}),
 	collationSignature.in(logSource{File: ubuntuPostgresLogPath}),
 	collationSignature.in(logSource{File: rhelPostgresLogDir}),
 	{
-		log:     logSource{Unit: patroniJournal},
+		log:     logSource{Unit: programs.Patroni.Unit},
 		pattern: "system ID mismatch",
 		meaning: "Patroni cannot start because this node's PostgreSQL data belongs to another cluster",
-		stops:   patroniJournal,
+		stops:   programs.Patroni.Unit,
 		remedy: checks.Fixf("Confirm with patronictl that another node is the leader and has the data. Only then " +
 			"move this node's data directory aside and start Patroni, which copies the data from the leader."),
 		source: platform.SourcePatroniDocs,
 	},
 	{
-		log:           logSource{Unit: kafkaJournal},
+		log:           logSource{Unit: programs.Kafka.Unit},
 		pattern:       "No `meta.properties` found in",
 		meaning:       kafkaUnformattedMessage,
-		stops:         kafkaJournal,
+		stops:         programs.Kafka.Unit,
 		remedy:        findKafkaDataRemedy,
 		needsDataDisk: true,
 		source:        platform.SourceKafkaDocs,
 	},
 	{
-		log:           logSource{Unit: kafkaJournal},
+		log:           logSource{Unit: programs.Kafka.Unit},
 		pattern:       "No readable meta.properties files found",
 		meaning:       kafkaUnformattedMessage,
-		stops:         kafkaJournal,
+		stops:         programs.Kafka.Unit,
 		remedy:        findKafkaDataRemedy,
 		needsDataDisk: true,
 		source:        platform.SourceKafkaDocs,
 	},
 	{
-		log:     logSource{Unit: kafkaJournal},
+		log:     logSource{Unit: programs.Kafka.Unit},
 		pattern: "in meta.properties. The broker is trying to join the wrong cluster",
 		meaning: kafkaWrongClusterMessage,
-		stops:   kafkaJournal,
+		stops:   programs.Kafka.Unit,
 		remedy:  compareClusterIDsRemedy,
 		source:  platform.SourceKafkaDocs,
 	},
 	{
-		log:     logSource{Unit: kafkaJournal},
+		log:     logSource{Unit: programs.Kafka.Unit},
 		pattern: "Invalid cluster.id in",
 		meaning: kafkaWrongClusterMessage,
-		stops:   kafkaJournal,
+		stops:   programs.Kafka.Unit,
 		remedy:  compareClusterIDsRemedy,
 		source:  platform.SourceKafkaDocs,
 	},
 	{
-		log:     logSource{Unit: slapdJournal},
+		log:     logSource{Unit: programs.LDAP.Unit},
 		pattern: "Permission denied",
 		meaning: "the LDAP server was denied access to a file or port, which often happens after a restore as root",
-		stops:   slapdJournal,
+		stops:   programs.LDAP.Unit,
 		remedy: checks.Fixf("List the files that have the wrong owner, and change their owner to zextras:zextras.").
 			InspectHere("find /opt/zextras/data/ldap ! -user zextras -ls"),
 		source: platform.SourceOpenLDAPDocs,

@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -16,8 +17,6 @@ import (
 // A dataLocation describes where a data store keeps its files.
 type dataLocation struct {
 	store checks.DataStore
-	// units are the systemd units that cannot work without the store's files.
-	units []string
 	// homes are the directories that Carbonio's packages and installer use, on Ubuntu and on RHEL.
 	// Every file system that is mounted on or below one of them belongs to the store.
 	homes []string
@@ -33,7 +32,6 @@ type dataLocation struct {
 var dataLocations = []dataLocation{
 	{
 		store:       checks.PostgresData,
-		units:       []string{"postgresql", "patroni"},
 		homes:       []string{"/var/lib/postgresql", "/var/lib/pgsql"},
 		configFiles: "/etc/postgresql/*/*/postgresql.conf",
 		setting:     lazyregexp.New(`(?m)^[ \t]*data_directory[ \t=]+'([^'\n]+)'`),
@@ -46,19 +44,16 @@ var dataLocations = []dataLocation{
 	},
 	{
 		store:    checks.LDAPData,
-		units:    []string{"carbonio-openldap"},
 		homes:    []string{"/opt/zextras/data/ldap"},
 		contents: []string{"mdb/db", "accesslog/db", "config"},
 	},
 	{
 		store:    checks.ConsulData,
-		units:    []string{"service-discover"},
 		homes:    []string{"/var/lib/service-discover"},
 		contents: []string{"data"},
 	},
 	{
 		store:       checks.KafkaData,
-		units:       []string{"carbonio-kafka"},
 		homes:       []string{"/var/lib/queue/kafka"},
 		configFiles: "/opt/kafka/config/server.properties",
 		setting:     lazyregexp.New(`(?m)^[ \t]*(?:metadata\.)?log\.dirs?[ \t]*=(.+)`),
@@ -66,7 +61,6 @@ var dataLocations = []dataLocation{
 	},
 	{
 		store:       checks.ZooKeeperData,
-		units:       []string{"carbonio-zookeeper"},
 		homes:       []string{"/var/lib/queue/zookeeper"},
 		configFiles: "/opt/zookeeper/conf/zoo.cfg",
 		setting:     lazyregexp.New(`(?m)^[ \t]*data(?:Log)?Dir[ \t]*=(.+)`),
@@ -74,7 +68,6 @@ var dataLocations = []dataLocation{
 	},
 	{
 		store:       checks.RabbitMQData,
-		units:       []string{"carbonio-message-broker"},
 		homes:       []string{"/var/lib/carbonio-message-broker"},
 		configFiles: "/etc/carbonio/message-broker/rabbitmq-env.conf",
 		setting:     lazyregexp.New(`(?m)^[ \t]*(?:RABBITMQ_)?MNESIA_(?:BASE|DIR)=["']?([^"'\s]+)`),
@@ -82,18 +75,15 @@ var dataLocations = []dataLocation{
 	},
 	{
 		store:    checks.MariaDBData,
-		units:    []string{"carbonio-appserver-db"},
 		homes:    []string{"/opt/zextras/db"},
 		contents: []string{"data"},
 	},
 	{
 		store: checks.MailboxData,
-		units: []string{"carbonio-appserver"},
 		homes: []string{"/opt/zextras/store", "/opt/zextras/index", "/opt/zextras/redolog"},
 	},
 	{
 		store: checks.MailQueueData,
-		units: []string{"carbonio-postfix"},
 		homes: []string{"/opt/zextras/data/postfix/spool"},
 	},
 }
@@ -241,7 +231,7 @@ func withStoresBelow(failure checks.Finding, point string) checks.Finding {
 	for _, location := range dataLocations {
 		if slices.ContainsFunc(location.homes, func(home string) bool { return isWithin(home, point) }) {
 			failure = failure.WithAliases(checks.DataDiskRef(location.store, failure.Vantage))
-			failure.Units = append(failure.Units, location.units...)
+			failure.Units = append(failure.Units, programs.UnitsWithData(location.store)...)
 			failure.ExplainsUnits = true
 		}
 	}

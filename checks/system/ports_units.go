@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/probe/installation"
 	"carbonio-check/internal/x/xslices"
@@ -98,7 +99,7 @@ func findSocketUnit(list string, socket checks.Listener) string {
 var essentialUnitPrefixes = []string{"ssh", "systemd-", "user@", "openvpn", "wg-quick", "tailscale"}
 
 // parentUnitsByTemplate maps Ubuntu's templates, whose instances cannot be disabled, to the units that start them.
-var parentUnitsByTemplate = map[string]string{"postgresql": "postgresql.service", "postfix": "postfix.service"}
+var parentUnitsByTemplate = map[string]string{"postgresql": programs.PostgreSQL.UnitFile(), "postfix": "postfix.service"}
 
 // stopRemedy returns the remedy that frees the listener's port.
 // It stops the listener's unit only if nothing else would stop with it.

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checklist"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/platform"
 )
 
@@ -36,7 +37,7 @@ var conffilePrompts = []struct {
 			"replace the file with prometheus.yml.dpkg-dist after the upgrade."),
 	},
 	{
-		packageName: "carbonio-message-dispatcher",
+		packageName: programs.Dispatcher.Unit,
 		file:        "/etc/carbonio/message-dispatcher/mongooseim.toml",
 		answer:      checks.Fixf("Answer N to keep the current file, as the upgrade playbook does."),
 	},

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -82,7 +83,7 @@ func judgeLicence(scope checks.Scope, result checks.LocalResult[licenceData]) ch
 	licence, hasData := result.Data()
 	if !hasData {
 		return licenceCheck.UnknownFromProbe(result, target).
-			CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage), checks.AdvancedRef(result.Vantage))
+			CausedBy(programs.Mailbox.Ref(result.Vantage), checks.AdvancedRef(result.Vantage))
 	}
 	exceedsLimit := !licence.MaxRelease.IsZero() && licence.MaxRelease.Before(newRelease)
 

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
@@ -58,7 +59,7 @@ func judgeS3Connectors(scope checks.Scope, result checks.LocalResult[[]s3Connect
 	connectors, hasData := result.Data()
 	if !hasData {
 		return s3ConnectorsCheck.UnknownFromProbe(result, target).
-			CausedBy(checks.UnitRef("carbonio-appserver", result.Vantage), checks.AdvancedRef(result.Vantage))
+			CausedBy(programs.Mailbox.Ref(result.Vantage), checks.AdvancedRef(result.Vantage))
 	}
 
 	var affected []string

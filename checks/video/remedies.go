@@ -3,15 +3,16 @@ package video
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/safecmd"
 )
 
 // restartJanusCommand uses try-restart, which leaves a video server stopped if somebody has stopped it.
-const restartJanusCommand = "systemctl try-restart carbonio-videoserver"
+var restartJanusCommand = shell.Commandf("systemctl try-restart %s", programs.VideoServer.Unit)
 
 var restartJanusRemedy = checks.Fixf("Restart the video server outside peak hours, because a restart ends all active calls.").
-	RunHere(restartJanusCommand)
+	RunHere("%s", restartJanusCommand)
 
 // setValueRemedy returns the remedy that sets a key in janus.jcfg and restarts Janus.
 // The argument current is nil if the key is not set.
@@ -36,7 +37,7 @@ func (a setConfigValue) Command() shell.Command {
 	if !a.isSet {
 		line.Remark = "this replaces the commented line for " + a.key
 	}
-	return safecmd.Chain(safecmd.Backup(janusConfigPath), a.editCommand().ByHand(fixtext.Editing(line)), shell.Commandf(restartJanusCommand))
+	return safecmd.Chain(safecmd.Backup(janusConfigPath), a.editCommand().ByHand(fixtext.Editing(line)), restartJanusCommand)
 }
 
 // Writes implements [checks.FileAction].

@@ -7,6 +7,7 @@ package video
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/janus"
 	"carbonio-check/platform"
 )
@@ -67,7 +68,7 @@ var janusRespondsCheck = &checks.Check{
 	Why:      "Video calls cannot start if Janus, the video server, does not respond. Consul only checks that its port is open.",
 	Manual:   "curl -s http://127.0.0.1:8088/janus/info",
 	Remedy: checks.Fixf("Find out why the video server is not responding.").
-		InspectHere("systemctl status carbonio-videoserver\njournalctl -u carbonio-videoserver -n 50"),
+		InspectHere("systemctl status %s\njournalctl -u %[1]s -n 50", programs.VideoServer.Unit),
 	Sources:    []platform.Source{platform.SourceVideoServerRepo.WithDetail("janus.transport.http.jcfg")},
 	Phases:     healthPhaseList,
 	Components: videoComponents,

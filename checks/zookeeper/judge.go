@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -249,7 +250,7 @@ func (e ensembleState) judgeTransactionLag() checks.Finding {
 
 	switch {
 	case len(problems) > 0:
-		readLogs := cluster.RunOnMembers(checks.Fixf("Read ZooKeeper's log."), diverged, showJournalCommand(zookeeperUnit))
+		readLogs := cluster.RunOnMembers(checks.Fixf("Read ZooKeeper's log."), diverged, showJournalCommand(programs.ZooKeeper.UnitFile()))
 		finding := transactionLagCheck.Fail(e, ensembleTarget, "%s", problems[0])
 		if len(problems) > 1 {
 			finding = transactionLagCheck.Fail(e, ensembleTarget,
@@ -324,7 +325,7 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 			"Kafka on %s is not registered with ZooKeeper", english.List(missingNodes)).
 			Got("registered broker IDs: %s", registered).
 			Want("%s", checks.CountOf(len(idByNode), "broker")).
-			WithRemedy(startUnitRemedy(kafkaUnit, missingNodes...))
+			WithRemedy(startUnitRemedy(programs.Kafka.UnitFile(), missingNodes...))
 		for _, node := range missingNodes {
 			// A Kafka broker registers through the ZooKeeper server on its own node. A missing broker may therefore
 			// mean that either the broker or that ZooKeeper server is down.
@@ -383,6 +384,6 @@ func (e ensembleState) judgeFailureTolerance(summary checks.Cluster) checks.Find
 	finding = finding.
 		Got("%d of %d servers working", len(summary.Able), len(summary.Members)).
 		Want("more than %d working", summary.Needs).
-		WithRemedy(cluster.RunOnMembers(remedy, e.working.No, showStatusCommand(zookeeperUnit)).AsReadOnly())
+		WithRemedy(cluster.RunOnMembers(remedy, e.working.No, showStatusCommand(programs.ZooKeeper.UnitFile())).AsReadOnly())
 	return cluster.CausedByMembers(finding, serverModeCheck, e.working.No).CausedBy(serverModeCheck.Ref(ensembleTarget))
 }

@@ -7,11 +7,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/fault"
-)
-
-const (
-	zookeeperUnit = "carbonio-zookeeper.service"
-	kafkaUnit     = "carbonio-kafka.service"
+	"carbonio-check/internal/model/programs"
 )
 
 func showJournalCommand(unit string) shell.Command {
@@ -26,7 +22,7 @@ func showStatusCommand(unit string) shell.Command {
 // that would start the election again.
 func showElectionRemedy(members ...ensembleMember) checks.Remedy {
 	remedy := checks.Fixf("Check ZooKeeper's log to see why no leader has been elected.")
-	return cluster.RunOnMembers(remedy, members, showJournalCommand(zookeeperUnit)).AsReadOnly()
+	return cluster.RunOnMembers(remedy, members, showJournalCommand(programs.ZooKeeper.UnitFile())).AsReadOnly()
 }
 
 // showMembershipRemedy returns the commands that show which ensemble the servers are configured to join.
@@ -43,10 +39,10 @@ func unreachableServerRemedy(member ensembleMember) checks.Remedy {
 
 	switch member.Contact.State {
 	case peer.Refused:
-		return startUnitRemedy(zookeeperUnit, node).Then(fault.RejectingFirewallAdvice(node, member.Vantage, clientPort))
+		return startUnitRemedy(programs.ZooKeeper.UnitFile(), node).Then(fault.RejectingFirewallAdvice(node, member.Vantage, clientPort))
 	case peer.AcceptsButSilent:
 		return checks.Fixf("Restart the unresponsive ZooKeeper server, and read its log.").
-			RunOn(node, "systemctl restart %s\n%s", zookeeperUnit, showJournalCommand(zookeeperUnit))
+			RunOn(node, "systemctl restart %s\n%s", programs.ZooKeeper.UnitFile(), showJournalCommand(programs.ZooKeeper.UnitFile()))
 	}
 	return serverModeCheck.Remedy.OnNode(node)
 }

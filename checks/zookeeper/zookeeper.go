@@ -8,6 +8,7 @@ package zookeeper
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -57,7 +58,7 @@ var serverModeCheck = &checks.Check{
 	Why: "Kafka cannot recover from a broker failure unless a majority of ZooKeeper servers is working. A server that is " +
 		"down or in standalone mode does not count toward the majority. " + responsetime.Rule,
 	Manual: "echo srvr | nc svc1.example.com 2181\n/opt/zookeeper/bin/zkServer.sh status",
-	Remedy: checks.Fixf("Check ZooKeeper's status and log on that node.").Inspect("%s", showStatusCommand(zookeeperUnit)),
+	Remedy: checks.Fixf("Check ZooKeeper's status and log on that node.").Inspect("%s", showStatusCommand(programs.ZooKeeper.UnitFile())),
 	Sources: []platform.Source{
 		platform.SourceManualHAStatus,
 		platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"),
@@ -76,7 +77,7 @@ var transactionLagCheck = &checks.Check{
 	Manual:   "echo srvr | nc svc1.example.com 2181 | grep Zxid   # on every server",
 	Remedy: checks.Fixf("Read the log of the server that is out of sync. Back up its data directory "+
 		"before you restart it, because it then replaces its data with the leader's.").
-		Inspect("%s", showJournalCommand(zookeeperUnit)),
+		Inspect("%s", showJournalCommand(programs.ZooKeeper.UnitFile())),
 	Sources:    []platform.Source{platform.SourceZooKeeperDocs, platform.SourcePolicy.WithDetail("the maximum lag")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -90,7 +91,7 @@ var registeredBrokersCheck = &checks.Check{
 	Why: "A broker that is not registered is not part of the Kafka cluster and does not replicate any data, even if its port is " +
 		"open.",
 	Manual:     "/opt/zookeeper/bin/zkCli.sh -server 127.0.0.1:2181 ls /brokers/ids",
-	Remedy:     checks.Fixf("Check the status and log of the missing broker.").Inspect("%s", showStatusCommand(kafkaUnit)),
+	Remedy:     checks.Fixf("Check the status and log of the missing broker.").Inspect("%s", showStatusCommand(programs.Kafka.UnitFile())),
 	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
@@ -105,7 +106,7 @@ var failureToleranceCheck = &checks.Check{
 		"majority of its servers to work.",
 	Manual: "echo srvr | nc svc1.example.com 2181 | grep Mode   # on every server",
 	Remedy: checks.Fixf("Find the servers that are down. Do not restart any other server until all servers are running again.").
-		Inspect("systemctl status %s", zookeeperUnit),
+		Inspect("systemctl status %s", programs.ZooKeeper.UnitFile()),
 	Sources:    []platform.Source{platform.SourceHAPlaybookZooKeeper.WithDetail("zoo.cfg"), platform.SourcePolicy},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,

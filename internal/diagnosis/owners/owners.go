@@ -14,12 +14,12 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
 const (
-	mailboxUnit     = "carbonio-appserver"
 	ldapPort        = 389
 	postgresPort    = 5432
 	kafkaPort       = 9092
@@ -118,7 +118,7 @@ func (r *resolver) program(node string, port int) []checks.FindingRef {
 		refs = append(refs, serverRef(node))
 	}
 	if r.isMailbox(node, port) {
-		refs = append(refs, fault.OwnHealthRef("carbonio-mailbox", node))
+		refs = append(refs, fault.OwnHealthRef(programs.Mailbox.ConsulService(), node))
 	}
 	return append(refs, fault.Stopped.OnPort(node, port).Ref(), fault.NotForwarded.OnPort(node, port).Ref(), checks.LocalPortRef(node, port))
 }
@@ -136,11 +136,11 @@ func (r *resolver) unitRefs(node string, number int) []checks.FindingRef {
 	if i < 0 {
 		return nil
 	}
-	return checks.PortOwnerRefs(node, ports[i])
+	return programs.PortOwnerRefs(node, ports[i])
 }
 
 func (r *resolver) isMailbox(node string, port int) bool {
-	return slices.Contains(r.unitRefs(node, port), checks.UnitRef(mailboxUnit, node))
+	return slices.Contains(r.unitRefs(node, port), programs.Mailbox.Ref(node))
 }
 
 // needsOfProgram returns what makes a program fail its clients although it listens. Only the mailbox does so in a way
@@ -151,7 +151,7 @@ func (r *resolver) needsOfProgram(node string, port int) []checks.FindingRef {
 	}
 
 	refs := []checks.FindingRef{
-		checks.UnitRef("carbonio-appserver-db", node),
+		programs.MariaDB.Ref(node),
 		checks.DataDiskRef(checks.MariaDBData, node),
 		checks.DataDiskRef(checks.MailboxData, node),
 	}

@@ -43,7 +43,7 @@ func (j jobOnNode) addEvidence() {
 func (j jobOnNode) wasSeen() bool {
 	e := j.model.evidence
 	return j.hasOpenPort() || e.passed[fault.Ref(checks.ServicesUnitsID, j.node)] ||
-		e.isHealthyInConsul[mark.Instance{Service: j.consulService, Node: j.node}] ||
+		e.isHealthyInConsul[mark.Instance{Service: j.ConsulService(), Node: j.node}] ||
 		j.program == slapd && e.passed[checks.LDAPReachableRef(j.node)]
 }
 
@@ -75,7 +75,7 @@ func (j jobOnNode) addOwnFindings() {
 		ports = nil
 	}
 
-	for _, unit := range e.problems[checks.UnitRef(j.unit, j.node)] {
+	for _, unit := range e.problems[j.Ref(j.node)] {
 		switch {
 		case unit.Status == checks.Unknown:
 			j.doubt(unit, j.name+" is starting or stopping")
@@ -107,8 +107,8 @@ func (j jobOnNode) addOwnFindings() {
 		}
 	}
 
-	if j.data != "" {
-		for _, disk := range e.failures(checks.DataDiskRef(j.data, j.node)) {
+	if j.usesDisk {
+		for _, disk := range e.failures(checks.DataDiskRef(j.Data, j.node)) {
 			j.doubt(disk, "the disk of "+j.name+" is full, missing or broken")
 		}
 	}
@@ -151,7 +151,7 @@ func (j jobOnNode) addFindingsOfOthers() {
 	}
 
 	// The mailbox's health check also tests its database. Those of Postfix and nginx only connect to a port.
-	for _, health := range e.failures(fault.Ref(checkid.MeshServices, checks.ServiceTarget(j.consulService, j.node))) {
+	for _, health := range e.failures(fault.Ref(checkid.MeshServices, checks.ServiceTarget(j.ConsulService(), j.node))) {
 		unhealthy := Fault{Finding: health, Evidence: j.name + " fails its health check in Consul", severity: closed}
 		if fault.Unhealthy.IsShownBy(health) && (!isOpen || j.role.hasOwnUsers) {
 			j.add(unhealthy)

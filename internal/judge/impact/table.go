@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
@@ -53,30 +54,29 @@ var (
 // roles lists the roles in the order in which they explain a service's state.
 var roles = []*Role{ldap, mailstore, loginServer, mta, proxy}
 
-// A program runs as one systemd unit.
+// A program is an entry of the table of programs, with the name by which the service lines explain what it is for.
 type program struct {
-	name, unit string
-	// consulService is the service whose health check in Consul tests the program, if there is one.
-	consulService string
+	*programs.Program
+	name string
 }
 
 var (
-	slapd     = program{name: "LDAP", unit: "carbonio-openldap"}
-	mariaDB   = program{name: "the mailbox database", unit: "carbonio-appserver-db"}
-	mailbox   = program{name: "the mailbox service", unit: "carbonio-appserver", consulService: "carbonio-mailbox"}
-	postfix   = program{name: "Postfix", unit: "carbonio-postfix", consulService: "carbonio-mta"}
-	saslauthd = program{name: "the login service for sending mail", unit: "carbonio-saslauthd"}
-	amavis    = program{name: "amavis", unit: "carbonio-mailthreat"}
-	openDKIM  = program{name: "OpenDKIM", unit: "carbonio-opendkim"}
-	nginx     = program{name: "nginx", unit: "carbonio-nginx", consulService: "carbonio-proxy"}
+	slapd     = program{programs.LDAP, programs.LDAP.Name}
+	mariaDB   = program{programs.MariaDB, "the mailbox database"}
+	mailbox   = program{programs.Mailbox, "the mailbox service"}
+	postfix   = program{programs.Postfix, programs.Postfix.Name}
+	saslauthd = program{programs.Saslauthd, "the login service for sending mail"}
+	amavis    = program{programs.Amavis, programs.Amavis.Name}
+	openDKIM  = program{programs.OpenDKIM, programs.OpenDKIM.Name}
+	nginx     = program{programs.Nginx, programs.Nginx.Name}
 
-	consulAgent    = program{name: "the proxy's Consul agent", unit: "service-discover"}
-	proxySidecar   = program{name: "the proxy's sidecar", unit: "carbonio-proxy-sidecar"}
-	mailboxSidecar = program{name: "the mailbox's sidecar", unit: "carbonio-mailbox-sidecar"}
+	consulAgent    = program{programs.Consul, "the proxy's Consul agent"}
+	proxySidecar   = program{programs.ProxySidecar, "the proxy's sidecar"}
+	mailboxSidecar = program{programs.MailboxSidecar, "the mailbox's sidecar"}
 
 	// Consul's check of a database connector connects to 127.0.0.1:5432, where HAProxy listens (carbonio-files-db:
 	// carbonio-files-db.hcl). The mailbox's connector is not public, and is assumed to do the same.
-	haProxy = program{name: "HAProxy", consulService: "carbonio-mailbox-db"}
+	haProxy = program{&programs.Program{ConsulServices: []string{"carbonio-mailbox-db"}}, programs.HAProxy.Name}
 )
 
 // A job is something that a program does on each member of a role.
@@ -89,8 +89,8 @@ type job struct {
 	callers []caller
 	// provenBy is a service whose own check finds the program's port. If it succeeds, the usual ports do not matter.
 	provenBy userservice.Service
-	// data is what the program keeps on disk, if anything.
-	data checks.DataStore
+	// usesDisk is set if the job needs the disk with the program's data.
+	usesDisk bool
 	// breaks lists the services that fail without the job, and mayAffect those that depend on it only in some cases.
 	breaks, mayAffect services
 	// appliesTo is nil if every platform has the job.
@@ -119,10 +119,10 @@ var ldapCallers = []caller{
 
 // jobs lists what the services need. The ports are those of the manual's port table; see the package platform.
 var jobs = []job{
-	{role: ldap, program: slapd, ports: []int{ldapPort}, callers: ldapCallers, data: checks.LDAPData, breaks: userservice.All},
+	{role: ldap, program: slapd, ports: []int{ldapPort}, callers: ldapCallers, usesDisk: true, breaks: userservice.All},
 
-	{role: mailstore, program: mariaDB, data: checks.MariaDBData, breaks: services{incoming, webmail, clients}},
-	{role: mailstore, program: mailbox, data: checks.MailboxData, mayAffect: services{incoming, webmail, clients}},
+	{role: mailstore, program: mariaDB, usesDisk: true, breaks: services{incoming, webmail, clients}},
+	{role: mailstore, program: mailbox, usesDisk: true, mayAffect: services{incoming, webmail, clients}},
 	{role: mailstore, program: mailbox, ports: []int{7025}, callers: []caller{{mta, services{incoming}}}, breaks: services{incoming}},
 	{role: mailstore, program: mailbox, ports: []int{8080}, callers: []caller{{proxy, services{webmail}}}, breaks: services{webmail}},
 	{role: mailstore, program: mailbox, ports: []int{7143, 7993}, callers: []caller{{proxy, services{clients}}}, breaks: services{clients}},
@@ -136,9 +136,9 @@ var jobs = []job{
 	},
 	{role: loginServer, program: mailbox, ports: []int{7073}, callers: []caller{{mta, services{clients}}}, breaks: services{clients}},
 	// Without any mailstore nobody can log in to send mail, but Postfix still sends what it has, and what applications submit.
-	{role: loginServer, program: mailbox, ports: []int{8080}, data: checks.MailboxData, mayAffect: services{outgoing}},
+	{role: loginServer, program: mailbox, ports: []int{8080}, usesDisk: true, mayAffect: services{outgoing}},
 
-	{role: mta, program: postfix, ports: []int{25}, data: checks.MailQueueData, breaks: services{incoming, outgoing}},
+	{role: mta, program: postfix, ports: []int{25}, usesDisk: true, breaks: services{incoming, outgoing}},
 	{role: mta, program: postfix, ports: []int{587, 465}, breaks: services{clients}},
 	{role: mta, program: saslauthd, breaks: services{clients}},
 	// Only the module mail knows whether Postfix uses a filter, and for which mail.

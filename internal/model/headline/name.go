@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -24,33 +25,6 @@ var (
 	mountPointPattern = lazyregexp.New(`^(/[\w.-]+)+$`)
 )
 
-// familiarUnitNames holds the names by which administrators know the programs of units.
-var familiarUnitNames = map[string]string{
-	"carbonio-antivirus":          "ClamAV",
-	"carbonio-appserver":          "the mailbox",
-	"carbonio-appserver-db":       "MariaDB",
-	"carbonio-files":              "Files",
-	"carbonio-kafka":              "Kafka",
-	"carbonio-mailthreat":         "amavis",
-	"carbonio-memcached":          "memcached",
-	"carbonio-message-broker":     "the message broker",
-	"carbonio-message-dispatcher": "the Chats dispatcher",
-	"carbonio-nginx":              "nginx",
-	"carbonio-opendkim":           "OpenDKIM",
-	"carbonio-openldap":           "LDAP",
-	"carbonio-postfix":            "Postfix",
-	"carbonio-preview":            "Preview",
-	"carbonio-saslauthd":          "saslauthd",
-	"carbonio-tasks":              "Tasks",
-	"carbonio-videoserver":        "the video server",
-	"carbonio-ws-collaboration":   "Chats",
-	"carbonio-zookeeper":          "ZooKeeper",
-	"haproxy":                     "HAProxy",
-	"patroni":                     "Patroni",
-	"postgresql":                  "PostgreSQL",
-	"service-discover":            "Consul",
-}
-
 // maxFullUnitLength is the length of the longest unit name that leaves room for "is stopped" on a phone.
 const maxFullUnitLength = 24
 
@@ -58,9 +32,9 @@ const maxFullUnitLength = 24
 func Unit(unit string) Name {
 	unit, _, _ = strings.Cut(strings.TrimSuffix(unit, ".service"), "@")
 
-	switch {
-	case familiarUnitNames[unit] != "":
-		return Name{familiarUnitNames[unit]}
+	switch name := programs.ByUnit(unit).Name; {
+	case name != unit:
+		return Name{name}
 	case !unitPattern.MatchString(unit):
 		return Name{}
 	case len(unit) > maxFullUnitLength:

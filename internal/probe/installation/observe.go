@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/internal/x/xslices"
 )
@@ -62,7 +63,7 @@ var (
 	// bootstrapResultPatterns show use only if the history records no bootstrap, because a bootstrap creates them too.
 	bootstrapResultPatterns = []string{
 		"/opt/zextras/data/ldap/mdb/db/data.mdb", "/opt/zextras/db/data",
-		"/opt/zextras/log/mailbox.log", "/opt/zextras/log/audit.log", "/opt/zextras/log/nginx.access.log",
+		programs.MailboxLog, "/opt/zextras/log/audit.log", "/opt/zextras/log/nginx.access.log",
 	}
 )
 

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -62,7 +63,12 @@ var portPattern = lazyregexp.New(`(?::|\b[Pp]ort )(\d{2,5})\b`)
 type Source struct {
 	// Unit is the systemd unit, or "" if the program has none.
 	Unit  string
-	Files []File
+	Files []programs.Log
+}
+
+// SourceOf returns the logs of one of Carbonio's programs.
+func SourceOf(program *programs.Program) Source {
+	return Source{Unit: program.Unit, Files: program.Logs}
 }
 
 // OfFailedRun reports whether the latest run of a unit that has ended was a failure, and returns that run's errors.
@@ -93,7 +99,7 @@ func OfRun(ctx context.Context, host checks.Host, source Source, run journal.Run
 
 	lines := rankLines(programLines(run.Entries, since))
 	for _, file := range source.Files {
-		lines = append(lines, rankLines(file.readLines(ctx, host, since))...)
+		lines = append(lines, rankLines(readLines(ctx, host, file, since))...)
 	}
 	return pickMostSevere(ctx, host, append(lines, systemdReason(run)...), minSeverity)
 }
@@ -109,7 +115,7 @@ func RecentFatal(ctx context.Context, host checks.Host, source Source, period ti
 
 	lines := rankLines(programLines(run.Entries, time.Time{}))
 	for _, file := range source.Files {
-		lines = append(lines, rankLines(file.readLines(ctx, host, since))...)
+		lines = append(lines, rankLines(readLines(ctx, host, file, since))...)
 	}
 	return pickMostSevere(ctx, host, lines, severityFatal)
 }
@@ -133,9 +139,9 @@ func latestRun(ctx context.Context, host checks.Host, unit string, period time.D
 
 // Matching returns the last lines of a file that match a pattern, and were written at or after since.
 // It serves for a program that runs, and fails the attempts of its users.
-func Matching(ctx context.Context, host checks.Host, file File, since time.Time, pattern *lazyregexp.Regexp) Lines {
+func Matching(ctx context.Context, host checks.Host, file programs.Log, since time.Time, pattern *lazyregexp.Regexp) Lines {
 	var matching []string
-	for _, line := range rankLines(file.readLines(ctx, host, since.Add(-time.Second))) { // Some logs count in seconds.
+	for _, line := range rankLines(readLines(ctx, host, file, since.Add(-time.Second))) { // Some logs count in seconds.
 		isRoutine := line.severity == severityNone && exceptionPattern.MatchString(line.text)
 		if !isRoutine && pattern.MatchString(line.text) {
 			matching = append(matching, line.text)

@@ -18,6 +18,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/programs"
 )
 
 // hostWithJournal returns a host whose journalctl prints the journal, newest entry first.
@@ -54,7 +55,7 @@ func TestOfFailedRun(t *testing.T) {
 				"log":    {Data: []byte(parts[name+": log"]), ModTime: modified},
 				"syslog": {Data: []byte(parts[name+": syslog"]), ModTime: modified},
 			})
-			source := Source{Unit: "a", Files: []File{{Path: "/log"}, {Path: "/syslog", Program: "postfix"}}}
+			source := Source{Unit: "a", Files: []programs.Log{{Path: "/log"}, {Path: "/syslog", Tag: "postfix"}}}
 
 			lines, hasFailed := OfFailedRun(t.Context(), host, source)
 			want, shouldHaveFailed := parts[name+": want"]
@@ -76,7 +77,7 @@ func TestRecentFatalOmitsOldAndLesserLines(t *testing.T) {
 	host := hostWithJournal("", fstest.MapFS{"log": {Data: []byte(log), ModTime: now}})
 
 	assert.Equal(t, Lines{"[alert] 200 worker_connections are not enough"},
-		RecentFatal(t.Context(), host, Source{Unit: "a", Files: []File{{Path: "/log"}}}, 15*time.Minute))
+		RecentFatal(t.Context(), host, Source{Unit: "a", Files: []programs.Log{{Path: "/log"}}}, 15*time.Minute))
 }
 
 var cleanedLines = map[string]string{
@@ -138,7 +139,7 @@ func FuzzOfFailedRun(f *testing.F) {
 				prefix + "systemd[1]: a.service: Failed with result 'exit-code'.\n"
 			host := hostWithJournal(journal, fstest.MapFS{"log": {Data: []byte(text), ModTime: time.Now()}})
 
-			lines, _ := OfFailedRun(t.Context(), host, Source{Unit: "a", Files: []File{{Path: "/log"}}})
+			lines, _ := OfFailedRun(t.Context(), host, Source{Unit: "a", Files: []programs.Log{{Path: "/log"}}})
 			assert.LessOrEqual(t, len(lines), maxLines)
 			for _, line := range lines {
 				assert.NotContains(t, line, "planted")

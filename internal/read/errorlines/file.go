@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -20,13 +21,6 @@ const (
 	// maxUndatedLines limits the lines that are taken from a file without times, such as the output of a JVM.
 	maxUndatedLines = 100
 )
-
-// A File is the error log of a program.
-type File struct {
-	Path string
-	// Program is the start of the program's syslog tag, if other programs write to the file too.
-	Program string
-}
 
 var (
 	isoTimePattern    = lazyregexp.New(`^\[?(\d{4})[-/](\d\d)[-/](\d\d)[T ]+(\d\d?:\d\d:\d\d)`)
@@ -40,14 +34,14 @@ var (
 )
 
 // readLines returns the program's lines that were written at or after since.
-func (f File) readLines(ctx context.Context, host checks.Host, since time.Time) []string {
-	return xslices.Map(f.readDatedLines(ctx, host, since), func(line datedLine) string { return line.text })
+func readLines(ctx context.Context, host checks.Host, file programs.Log, since time.Time) []string {
+	return xslices.Map(readDatedLines(ctx, host, file, since), func(line datedLine) string { return line.text })
 }
 
 // readDatedLines is like readLines. In a file without times, each line continues an entry of an unknown time.
-func (f File) readDatedLines(ctx context.Context, host checks.Host, since time.Time) []datedLine {
+func readDatedLines(ctx context.Context, host checks.Host, file programs.Log, since time.Time) []datedLine {
 	now := time.Now()
-	log, err := logtail.ReadText(ctx, host.Files, logtail.Query{Path: f.Path, Now: now, Period: now.Sub(since), MaxBytes: maxFileBytes})
+	log, err := logtail.ReadText(ctx, host.Files, logtail.Query{Path: file.Path, Now: now, Period: now.Sub(since), MaxBytes: maxFileBytes})
 
 	// The kernel dates a file by a coarse clock, which lags a little.
 	period := log.Modified.Add(modificationLag).Sub(since)
@@ -56,14 +50,14 @@ func (f File) readDatedLines(ctx context.Context, host checks.Host, since time.T
 	}
 
 	lines := dateLines(keepLastLaunch(keepLastPeriod(strings.Split(log.Content, "\n"), period)), log.Modified)
-	if f.Program == "" {
+	if file.Tag == "" {
 		return lines
 	}
 
 	var own []datedLine
 	for _, line := range lines {
 		prefix := syslogPrefixPattern.FindStringSubmatch(line.text)
-		if prefix != nil && strings.HasPrefix(prefix[1], f.Program) && !postfixToolPattern.MatchString(prefix[1]) {
+		if prefix != nil && strings.HasPrefix(prefix[1], file.Tag) && !postfixToolPattern.MatchString(prefix[1]) {
 			own = append(own, datedLine{text: line.text[len(prefix[0]):], at: line.at})
 		}
 	}

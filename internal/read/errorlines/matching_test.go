@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -22,6 +23,6 @@ func TestMatchingLeavesOutOldAndRoutineExceptions(t *testing.T) {
 		entry(0, "perf - Exception in stats thread", "java.io.IOException: Read-only file system")
 	host := checks.Host{Files: fstest.MapFS{"mailbox.log": {Data: []byte(log), ModTime: now}}, Machine: checkstest.FakeMachine{}}
 
-	lines := Matching(t.Context(), host, File{Path: "/mailbox.log"}, now.Add(-10*time.Minute), lazyregexp.New(`^java\.`))
+	lines := Matching(t.Context(), host, programs.Log{Path: "/mailbox.log"}, now.Add(-10*time.Minute), lazyregexp.New(`^java\.`))
 	assert.Equal(t, Lines{"java.io.IOException: new"}, lines)
 }

@@ -53,7 +53,7 @@ func Repeated(ctx context.Context, host checks.Host, source Source) (Lines, time
 
 	errors := findErrors(datedProgramLines(run.Entries))
 	for _, file := range source.Files {
-		errors = append(errors, findErrors(file.readDatedLines(ctx, host, since))...)
+		errors = append(errors, findErrors(readDatedLines(ctx, host, file, since))...)
 	}
 
 	var keys []string

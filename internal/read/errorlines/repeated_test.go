@@ -7,6 +7,8 @@ import (
 	"testing/fstest"
 	"time"
 
+	"carbonio-check/internal/model/programs"
+
 	"github.com/stretchr/testify/assert"
 )
 
@@ -29,7 +31,7 @@ func repeatedIn(t *testing.T, started int, entry string, ages ...int) (Lines, ti
 	}
 	host := hostWithJournal(ago(started).Format(time.RFC3339)+" mail systemd[1]: Starting a.service...\n",
 		fstest.MapFS{"log": {Data: []byte(log.String()), ModTime: ago(ages[len(ages)-1])}})
-	return Repeated(t.Context(), host, Source{Unit: "a", Files: []File{{Path: "/log"}}})
+	return Repeated(t.Context(), host, Source{Unit: "a", Files: []programs.Log{{Path: "/log"}}})
 }
 
 func TestRepeatedReturnsTheMessageAndTheInnermostCause(t *testing.T) {

@@ -1,8 +1,5 @@
 package haproxy
 
-// Unit is HAProxy's systemd unit, without its suffix.
-const Unit = "haproxy"
-
 // The ports that Carbonio's playbook lets HAProxy forward (install_haproxy, haproxy.cfg).
 const (
 	LDAPPort     = 389

@@ -11,13 +11,14 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/logtail"
 )
 
 const (
 	// Path is the file to which Carbonio's zmsyslogsetup makes rsyslog write, on Ubuntu and RHEL, even if there is a
 	// central log host.
-	Path = "/var/log/carbonio.log"
+	Path = programs.MailLog
 	// MaxBytes limits how much is read from the end of the log, including its rotated files.
 	MaxBytes = 16 << 20
 	// maxWriteDelay is the time within which a syslog daemon writes a line.

@@ -1,0 +1,54 @@
+package programs
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/x/xslices"
+)
+
+// An Action is a verb that both systemctl and the control scripts accept.
+type Action string
+
+// The actions.
+const (
+	Start   Action = "start"
+	Stop    Action = "stop"
+	Restart Action = "restart"
+	Status  Action = "status"
+)
+
+// Command returns the command for an action on a node with the given system. Where zmcontrol runs the program, systemctl
+// would not stop that process, and must not start a second one.
+func (p *Program) Command(system checks.OS, action Action) shell.Command {
+	if p.IsRunByZmcontrol(system) {
+		return fix.AsZextras("%s %s", p.script, string(action))
+	}
+	return shell.Commandf("systemctl %s %s", string(action), p.Unit)
+}
+
+// RestartRemedy returns the step that restarts the program on the probing node, or nil if its unit is unknown.
+func (p *Program) RestartRemedy(system checks.OS) checks.Remedy {
+	if p.Unit == "" {
+		return nil
+	}
+	return checks.Fixf("Restart %s.", p.Name).RunHere("%s", p.Command(system, Restart))
+}
+
+// RewriteCommand returns the command with which configd writes the settings in LDAP to the programs' files. It overwrites
+// manual changes, and reloads nothing.
+func RewriteCommand(programs ...*Program) shell.Command {
+	sections := xslices.Map(programs, func(p *Program) string { return p.configSection })
+	return fix.AsZextras("/opt/zextras/libexec/configrewrite %s", sections)
+}
+
+// LogCommand returns the command that prints the end of the program's log.
+func (p *Program) LogCommand(system checks.OS) shell.Command {
+	switch {
+	case p == Mailbox, p == Nginx:
+		return shell.Commandf("tail -n 50 %s", p.Logs[0].Path)
+	case p.IsRunByZmcontrol(system):
+		return shell.Commandf("tail -n 50 " + MailLog)
+	}
+	return shell.Commandf("journalctl -u %s -n 50", p.Unit)
+}

@@ -1,0 +1,291 @@
+package programs
+
+import (
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/platform"
+)
+
+// The sources are targets.rst in the Carbonio manual, control.pl and configd.cf in carbonio-core-utils, the service registry
+// of carbonio-configd, the units in carbonio-thirds, and postfix_master.cf.in and the FILTER tables in carbonio-mta.
+
+// The log files.
+const (
+	MailLog    = "/var/log/carbonio.log"
+	MailboxLog = "/opt/zextras/log/mailbox.log"
+	MariaDBLog = "/opt/zextras/log/mysql_error.log"
+	NginxLog   = "/opt/zextras/log/nginx.log"
+	ClamAVLog  = "/opt/zextras/log/clamd.log"
+	// MailboxOutput receives the standard error of the mailbox's JVM. Its lines have no timestamps.
+	MailboxOutput = "/opt/zextras/log/zmmailboxd.out"
+)
+
+// InitScriptUnit is the unit that systemd generates from the init script, which runs zmcontrol at the boot of Ubuntu 22.04
+// and RHEL 8.
+const InitScriptUnit = "carbonio.service"
+
+// MailTargets are the systemd targets that group the mail services.
+var MailTargets = []string{
+	"carbonio-directory-server.target",
+	"carbonio-appserver.target",
+	"carbonio-proxy.target",
+	"carbonio-mta.target",
+}
+
+// All lists the programs. A mail service comes after those that it needs.
+var All = []*Program{
+	LDAP, Configd, MariaDB, Mailbox, Nginx, Memcached, Postfix, Amavis, ClamAV, OpenDKIM, Saslauthd, Freshclam, Stats, Milter, Policyd,
+	Consul, PostgreSQL, Patroni, HAProxy, Kafka, ZooKeeper,
+	Broker, Dispatcher, DispatcherAuth, Chats, VideoServer, Files, Tasks, Preview, Storages, UserManagement, Catalog,
+	DocsConnector, DocsEditor,
+	ProxySidecar, MailboxSidecar, DispatcherHTTPSidecar, DispatcherXMPPSidecar,
+}
+
+// The mail services.
+var (
+	LDAP = &Program{
+		Name:           "LDAP",
+		Unit:           "carbonio-openldap",
+		Processes:      []string{"slapd"},
+		LDAPServices:   []string{"directory-server", "ldap"},
+		Components:     []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica},
+		Logs:           []Log{{Path: MailLog, Tag: "slapd"}},
+		Data:           checks.LDAPData,
+		UsesHostname:   true,
+		Impact:         "LDAP on this node, which is needed for logins and for starting services",
+		script:         "ldap",
+		zmcontrolNames: []string{"directory-server", "directory server"},
+	}
+	Configd = &Program{
+		Name:           "carbonio-configd",
+		Unit:           "carbonio-configd",
+		Impact:         "the startup of other services that depend on this service",
+		script:         "zmconfigdctl",
+		zmcontrolNames: []string{"config service", "zmconfigd"},
+	}
+	MariaDB = &Program{
+		Name:         "MariaDB",
+		Unit:         "carbonio-appserver-db",
+		LDAPServices: []string{"mailbox"},
+		Logs:         []Log{{Path: MariaDBLog}},
+		Data:         checks.MariaDBData,
+		Requires:     Configd,
+		Impact:       "access to the mailboxes on this node",
+		script:       "mysql.server",
+	}
+	Mailbox = &Program{
+		Name:      "the mailbox",
+		Unit:      "carbonio-appserver",
+		Processes: []string{"java"},
+		ConsulServices: []string{
+			"carbonio-mailbox", "carbonio-mailbox-admin", "carbonio-mailbox-nslookup", "carbonio-mailbox-internal-api",
+			"carbonio-advanced", "carbonio-auth", "carbonio-address-book", "carbonio-authz", "carbonio-license",
+		},
+		LDAPServices:   []string{"mailbox"},
+		Components:     []platform.Component{platform.ComponentMailstore},
+		Logs:           []Log{{Path: MailboxLog}, {Path: MailboxOutput}},
+		Data:           checks.MailboxData,
+		Requires:       MariaDB,
+		UsesHostname:   true,
+		Impact:         "access to the mailboxes on this node",
+		script:         "zmmailboxdctl",
+		zmcontrolNames: []string{"mailbox", "service webapp"},
+	}
+	Nginx = &Program{
+		Name:           "nginx",
+		Unit:           "carbonio-nginx",
+		Processes:      []string{"nginx"},
+		ConsulServices: []string{"carbonio-proxy", "carbonio-clamav-signature-provider"},
+		LDAPServices:   []string{"proxy"},
+		Components:     []platform.Component{platform.ComponentProxy},
+		Logs:           []Log{{Path: NginxLog}},
+		Requires:       Configd,
+		UsesHostname:   true,
+		Impact:         "webmail, IMAP and POP3 through this node",
+		script:         "zmproxyctl",
+		zmcontrolNames: []string{"proxy"},
+		configSection:  "proxy",
+		// The source is proxyctl.sh in carbonio-core-utils.
+		Reload: fix.AsZextras("/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload"),
+	}
+	Memcached = &Program{
+		Name:           "memcached",
+		Unit:           "carbonio-memcached",
+		Processes:      []string{"memcached"},
+		ConsulServices: []string{"carbonio-memcached"},
+		LDAPServices:   []string{"memcached"},
+		Ports:          []int{11211},
+		Requires:       Configd,
+		IsMinor:        true,
+		script:         "zmmemcachedctl",
+		zmcontrolNames: []string{"memcached"},
+	}
+	Postfix = &Program{
+		Name:           "Postfix",
+		Unit:           "carbonio-postfix",
+		Processes:      []string{"master", "postscreen", "smtpd"},
+		ConsulServices: []string{"carbonio-mta"},
+		LDAPServices:   []string{"mta"},
+		Components:     []platform.Component{platform.ComponentMTA},
+		Logs:           []Log{{Path: MailLog, Tag: "postfix"}},
+		Data:           checks.MailQueueData,
+		Requires:       Configd,
+		Impact:         "mail delivery to and from this node",
+		script:         "zmmtactl",
+		zmcontrolNames: []string{"mta"},
+		configSection:  "mta",
+		Reload:         shell.Commandf("/opt/zextras/common/sbin/postfix reload"),
+	}
+	Amavis = &Program{
+		Name:           "amavis",
+		Unit:           "carbonio-mailthreat",
+		LDAPServices:   []string{"amavis", "antispam", "antivirus"},
+		Ports:          []int{10024, 10026, 10032},
+		Logs:           []Log{{Path: MailLog, Tag: "amavis"}},
+		Requires:       Configd,
+		Impact:         "mail filtering, so mail waits in the queue",
+		script:         "zmamavisdctl",
+		zmcontrolNames: []string{"amavis", "antispam"},
+		configSection:  "amavis",
+	}
+	ClamAV = &Program{
+		Name:           "ClamAV",
+		Unit:           "carbonio-antivirus",
+		Processes:      []string{"clamd"},
+		ConsulServices: []string{"carbonio-clamav"},
+		LDAPServices:   []string{"antivirus"},
+		Ports:          []int{3310},
+		Logs:           []Log{{Path: ClamAVLog}},
+		Requires:       Configd,
+		// amavis passes a message on if no scanner works, unless $virus_scanners_failure_is_fatal is set. Carbonio does not
+		// set it (carbonio-amavis: amavisd.conf.in).
+		Impact:         "virus scanning, so mail is delivered unscanned",
+		script:         "zmclamdctl",
+		zmcontrolNames: []string{"antivirus"},
+	}
+	OpenDKIM = &Program{
+		Name:           "OpenDKIM",
+		Unit:           "carbonio-opendkim",
+		LDAPServices:   []string{"opendkim"},
+		Ports:          []int{8465},
+		Logs:           []Log{{Path: MailLog, Tag: "opendkim"}},
+		Requires:       Configd,
+		Impact:         "the mail that users send, because Postfix defers it until it can be signed",
+		script:         "zmopendkimctl",
+		zmcontrolNames: []string{"opendkim"},
+	}
+	Saslauthd = &Program{
+		Name:           "saslauthd",
+		Unit:           "carbonio-saslauthd",
+		LDAPServices:   []string{"mta"},
+		Requires:       Configd,
+		Impact:         "logins for sending mail",
+		script:         "zmsaslauthdctl",
+		zmcontrolNames: []string{"saslauthd"},
+	}
+	Freshclam = &Program{
+		Name:           "freshclam",
+		Unit:           "carbonio-freshclam",
+		LDAPServices:   []string{"antivirus"},
+		IsMinor:        true,
+		script:         "zmfreshclamctl",
+		zmcontrolNames: []string{"freshclam"},
+	}
+	Stats = &Program{
+		Name:         "carbonio-stats",
+		Unit:         "carbonio-stats",
+		LDAPServices: []string{"stats"},
+		IsMinor:      true,
+		// A single server may run without it.
+		IsOptional:     true,
+		script:         "zmstatctl",
+		zmcontrolNames: []string{"stats"},
+	}
+	Milter = &Program{
+		Name:           "Carbonio's milter",
+		Unit:           "carbonio-milter",
+		Ports:          []int{7026},
+		IsOptional:     true,
+		script:         "zmmilterctl",
+		zmcontrolNames: []string{"milter"},
+	}
+	Policyd = &Program{
+		Name:           "cbpolicyd",
+		Unit:           "carbonio-policyd",
+		LDAPServices:   []string{"cbpolicyd"},
+		Ports:          []int{10031}, // This is the default of zimbraCBPolicydBindPort.
+		IsOptional:     true,
+		script:         "zmcbpolicydctl",
+		zmcontrolNames: []string{"cbpolicyd"},
+	}
+)
+
+// The clusters. systemd starts these and all further programs on every system.
+var (
+	Consul = &Program{
+		Name:           "Consul",
+		Unit:           "service-discover",
+		Components:     []platform.Component{platform.ComponentMesh},
+		Ports:          []int{8301},
+		Data:           checks.ConsulData,
+		Impact:         "connections between the services on this node and other services",
+		zmcontrolNames: []string{"service-discover", "service discover"},
+	}
+	// Findings name PostgreSQL by this unit. The real one depends on the system, and on whether Patroni runs it.
+	PostgreSQL = &Program{Name: "PostgreSQL", Unit: "postgresql", Data: checks.PostgresData}
+	Patroni    = &Program{Name: "Patroni", Unit: "patroni", Data: checks.PostgresData}
+	HAProxy    = &Program{Name: "HAProxy", Unit: "haproxy"}
+	Kafka      = &Program{
+		Name:       "Kafka",
+		Unit:       "carbonio-kafka",
+		Components: []platform.Component{platform.ComponentKafka},
+		Data:       checks.KafkaData,
+	}
+	ZooKeeper = &Program{
+		Name:       "ZooKeeper",
+		Unit:       "carbonio-zookeeper",
+		Components: []platform.Component{platform.ComponentZooKeeper},
+		Data:       checks.ZooKeeperData,
+	}
+)
+
+// The services of the mesh. Unless a program lists others, its only Consul service has the name of its unit.
+var (
+	Broker = &Program{
+		Name: "the message broker",
+		Unit: "carbonio-message-broker",
+		// RabbitMQ registers the second service itself, and serves the metrics of the third.
+		ConsulServices: []string{"carbonio-message-broker", "carbonio-message-broker-clustered", "carbonio-prometheus-rabbit-exporter"},
+		Data:           checks.RabbitMQData,
+		UsesHostname:   true,
+	}
+	Dispatcher = &Program{
+		Name:           "the Chats dispatcher",
+		Unit:           "carbonio-message-dispatcher",
+		ConsulServices: []string{"carbonio-message-dispatcher-http", "carbonio-message-dispatcher-xmpp"},
+	}
+	VideoServer = &Program{
+		Name:       "the video server",
+		Unit:       "carbonio-videoserver",
+		Components: []platform.Component{platform.ComponentVideo},
+	}
+
+	Chats   = &Program{Name: "Chats", Unit: "carbonio-ws-collaboration"}
+	Files   = &Program{Name: "Files", Unit: "carbonio-files"}
+	Tasks   = &Program{Name: "Tasks", Unit: "carbonio-tasks"}
+	Preview = &Program{Name: "Preview", Unit: "carbonio-preview"}
+
+	DispatcherAuth        = namedAfterUnit("carbonio-message-dispatcher-auth")
+	Storages              = namedAfterUnit("carbonio-storages")
+	UserManagement        = namedAfterUnit("carbonio-user-management")
+	Catalog               = namedAfterUnit("carbonio-catalog")
+	DocsConnector         = namedAfterUnit("carbonio-docs-connector")
+	DocsEditor            = namedAfterUnit("carbonio-docs-editor")
+	ProxySidecar          = namedAfterUnit("carbonio-proxy-sidecar")
+	MailboxSidecar        = namedAfterUnit("carbonio-mailbox-sidecar")
+	DispatcherHTTPSidecar = namedAfterUnit("carbonio-message-dispatcher-http-sidecar")
+	DispatcherXMPPSidecar = namedAfterUnit("carbonio-message-dispatcher-xmpp-sidecar")
+)
+
+func namedAfterUnit(unit string) *Program { return &Program{Name: unit, Unit: unit} }
