@@ -66,9 +66,10 @@ func TestTheDiagnosisNamesChecksByDeclaredValues(t *testing.T) {
 // Private copies of a reader drift apart. Each pattern matches a text that a reader cannot do without.
 func TestEachReaderExistsOnce(t *testing.T) {
 	for expression, owner := range map[string]string{
-		`^(/usr/bin/)?journalctl$`: "internal/read/journal",
-		`^/?proc/\S+/mountinfo$`:   "internal/read/procfs",
-		`\^Max open files`:         "internal/read/procfs",
+		`^(/usr/bin/)?journalctl$`:        "internal/read/journal",
+		`^/?proc/\S+/mountinfo$`:          "internal/read/procfs",
+		`^(de)?activating$|^auto-restart`: "internal/read/runstate",
+		`\^Max open files`:                "internal/read/procfs",
 	} {
 		pattern := regexp.MustCompile(expression)
 
@@ -78,7 +79,7 @@ func TestEachReaderExistsOnce(t *testing.T) {
 				readers = append(readers, path.Dir(name))
 			}
 		}
-		assert.Equal(t, []string{owner}, readers, "the packages with a text that matches %s", pattern)
+		assert.Equal(t, []string{owner}, xslices.SortedUnique(readers), "the packages with a text that matches %s", pattern)
 	}
 }
 

@@ -171,7 +171,7 @@ func (j tripJudge) judgeAccount() (_ checks.Finding, isNeeded bool) {
 	case j.IsRefused:
 		return j.judgeRefusal(), true
 	case j.IsFull:
-		remedy := checks.Fixf("Log in to webmail with the test account and delete its mail, or raise its zimbraMailQuota.")
+		remedy := checks.Fixf("Log in to webmail with the test account, and delete its mail.")
 		return roundTripCheck.Warn(j.result, j.user, "the test account's mailbox is full, so no test message was sent").
 			WithRemedy(j.onMailstore(remedy, "%s", fix.AsZextras("carbonio prov gmi %s", j.user))), true
 	case j.Mailbox.Outcome == roundtrip.Failed:

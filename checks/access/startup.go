@@ -3,42 +3,29 @@ package access
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/platform"
 )
 
-const (
-	// initScriptUnit starts all services on Ubuntu 22.04 and RHEL 8, which have no unit for each of them.
-	initScriptUnit = "carbonio"
-	// warmUpTime covers the ten seconds for which nginx avoids a mailbox that was down (zimbraMailProxyReconnectTimeout).
-	warmUpTime = 15 * time.Second
-	// restartLoopThreshold is the number of automatic restarts from which a unit is failing, and not starting.
-	restartLoopThreshold = 3
-)
+// initScriptUnit is the name under which observations store the start of the init script.
+var initScriptUnit = programs.ByUnit(programs.InitScriptUnit).Unit
+
+// warmUpTime covers the ten seconds for which nginx avoids a mailbox that was down (zimbraMailProxyReconnectTimeout).
+const warmUpTime = 15 * time.Second
 
 // observeStartingUnits returns which of nginx, the mailbox and saslauthd are being started or restarted on this node.
 func observeStartingUnits(ctx context.Context, host checks.Host, _ localTarget) ([]string, error) {
-	units, err := systemd.ShowDetails(ctx, host,
-		programs.Nginx.UnitFile(), programs.Mailbox.UnitFile(), programs.Saslauthd.UnitFile(), initScriptUnit+".service")
+	wanted := []*programs.Program{programs.Nginx, programs.Mailbox, programs.Saslauthd}
+	node, err := runstate.Read(ctx, host, wanted...)
 
 	starting := []string{}
-	for _, unit := range units {
-		name := strings.TrimSuffix(unit.Name, ".service")
-		isWarmingUp := name == programs.Mailbox.Unit && unit.Active == "active" && unit.For > 0 && unit.For < warmUpTime
-		isInTransition := unit.Queued || unit.Active == "activating" || unit.Active == "deactivating"
-		isFailing := unit.Restarts >= restartLoopThreshold || strings.HasPrefix(unit.Sub, "auto-restart")
-
-		switch {
-		case isFailing || !isWarmingUp && !isInTransition:
-		case name == initScriptUnit:
-			return []string{programs.Nginx.Unit, programs.Mailbox.Unit, programs.Saslauthd.Unit}, err
-		default:
-			starting = append(starting, name)
+	for _, program := range wanted {
+		if node.StatusOf(program).State == runstate.Starting || program == programs.Mailbox && node.IsWarmingUp(program, warmUpTime) {
+			starting = append(starting, program.Unit)
 		}
 	}
 	return starting, err

@@ -25,7 +25,7 @@ const (
 	licenceCommand    = "carbonio --json core getLicenseInfo"
 	brokersCommand    = "carbonio --json config get global brokers"
 	backupPathCommand = "carbonio --json config get server mail.example.com ZxBackup_DestPath"
-	appserverCommand  = "systemctl show --property=" + systemd.UnitDetailPropertyNames + " carbonio-appserver.service"
+	appserverCommand  = "systemctl show --property=" + systemd.UnitDetailPropertyNames + " carbonio-appserver.service carbonio.service"
 )
 
 var singleServer = checkstest.Scope(checkstest.Node("mail.example.com", "10.0.0.1", platform.ComponentMailstore))

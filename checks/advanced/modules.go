@@ -14,10 +14,10 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
-	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/runstate"
 )
 
 // appserverStartupTime is how long after the start of carbonio-appserver its modules may still be loading.
@@ -192,14 +192,11 @@ func (m moduleState) mayBeNeeded() bool {
 	return m.Licensed != nil && *m.Licensed && (m.InUse == nil || *m.InUse)
 }
 
-// isAppserverStarting reports whether systemd has just started carbonio-appserver, and not after a crash.
-// It returns false where zmcontrol starts the service.
+// isAppserverStarting reports whether the mailbox is starting. Unlike its other clients, the modules also wait for the first
+// minutes of a running mailbox, because it loads them last.
 func isAppserverStarting(ctx context.Context, host checks.Host) bool {
-	units, err := systemd.ShowDetails(ctx, host, programs.Mailbox.UnitFile())
-	if err != nil || units[0].Restarts > 0 {
-		return false
-	}
-	return units[0].Active == "activating" || units[0].For > 0 && units[0].For < appserverStartupTime
+	node, _ := runstate.Read(ctx, host, programs.Mailbox) // If the state is unknown, the failure stands.
+	return node.IsWarmingUp(programs.Mailbox, appserverStartupTime)
 }
 
 // judgeModules returns a finding on whether Carbonio Advanced responds, and one for each module.

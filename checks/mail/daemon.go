@@ -10,21 +10,22 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
-	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/runstate"
 )
 
 // daemonReplyTimeout limits the wait for a reply from a daemon on the same node. It is long enough for a busy daemon.
 const daemonReplyTimeout = 10 * time.Second
 
-// isStarting reports whether systemd is still starting the daemon.
-// The pause before a restart after a crash does not count as starting.
-func isStarting(ctx context.Context, host checks.Host, daemon *programs.Program) bool {
+// isStarting reports whether a daemon is still starting, given the outcome of a conversation with it that has failed.
+func isStarting(ctx context.Context, host checks.Host, daemon *programs.Program, contact peer.Contact) bool {
 	if daemon.Unit == "" {
 		return false
 	}
-	units, err := systemd.Show(ctx, host, daemon.UnitFile())
-	return err == nil && units[0].Active == "activating" && units[0].Sub != "auto-restart"
+
+	node, _ := runstate.Read(ctx, host, daemon) // If the state is unknown, the failure stands.
+	node.IsRefusing[daemon.Unit] = contact.State == peer.Refused
+	return node.StatusOf(daemon).State == runstate.Starting
 }
 
 // dialFunc opens a connection, like [checks.Network.Dial].

@@ -177,7 +177,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case isForMailstore && node.Name == "" && isPlainKey(hop.Name) && !isLoop(h.reason) && !hop.Address.IsLoopback():
 		return unknownMailstoreRemedy(hop.Name, outlook)
 	case h.role == roleMailstore && isFullMailbox(h.deliveryFailure):
-		return quotaRemedy
+		return quotaRemedy(scope.Edition())
 	case h.role == roleMailstore && isLockedMailbox(h.deliveryFailure):
 		return accountStatusRemedy
 	case h.Step == stepLookup && h.role == roleRelay:

@@ -123,8 +123,9 @@ func TestFilters(t *testing.T) {
 	for name, test := range tests {
 		synctest.Test(t, func(t *testing.T) {
 			assert.Equal(t, test.want, statusesOnMTA(t, filtersCheck, checks.Host{
-				Run: func(context.Context, string, ...string) (string, error) {
-					return "Id=a.service\n" + test.unit, nil
+				Files: checkstest.FakeFiles(nil),
+				Run: func(_ context.Context, _ string, args ...string) (string, error) {
+					return "Id=" + args[2] + "\n" + test.unit, nil
 				},
 				Zextras: checkstest.FakeCommands(map[string]string{
 					mainCommand:                    recorded.Output("postconf/filters"),

@@ -80,7 +80,7 @@ func observeLMTP(ctx context.Context, host checks.Host, target targetWithoutPara
 			err = data.offerMessage(ctx, host, other, settings.Server.Name, recipient)
 		}
 	}
-	data.IsStarting = !data.hasSucceeded() && isStarting(ctx, host, programs.Mailbox)
+	data.IsStarting = !data.hasSucceeded() && isStarting(ctx, host, programs.Mailbox, data.Contact)
 
 	// If the probe ran out of time, a silent mailstore did not get its full timeout and must not be blamed.
 	if ctx.Err() != nil {

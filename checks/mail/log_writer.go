@@ -21,6 +21,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/localuser"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/amount"
@@ -141,7 +142,7 @@ func findSyslogDaemon(ctx context.Context, host checks.Host) (syslogDaemon, erro
 func (d syslogDaemon) explain(ctx context.Context, host checks.Host, gap maillog.Gap, path string) logCause {
 	isMissing := d.unit.Load == systemd.LoadStateNotFound
 	isSwitchedOff := d.unit.File == "disabled" || strings.HasPrefix(d.unit.File, "masked") || isMissing && gap.LastLine.IsZero()
-	isStarting := d.unit.Queued || d.unit.Sub == "start" || d.unit.For > 0 && d.unit.For < time.Since(gap.LastActivity)
+	isStarting := runstate.OfUnit(d.unit) == runstate.Starting || d.unit.For > 0 && d.unit.For < time.Since(gap.LastActivity)
 
 	switch {
 	case d.rules.SendsElsewhere, isStarting, d.pid == 0 && isSwitchedOff && gap.IsInJournal:

@@ -67,7 +67,7 @@ func observeAcceptance(ctx context.Context, host checks.Host, target targetWitho
 		}
 	}
 	data.IsKnownAccount = mailbox != "" && data.Refusal != ""
-	data.Starting = data.State == peer.Refused && isStarting(ctx, host, programs.Postfix)
+	data.Starting = data.State == peer.Refused && isStarting(ctx, host, programs.Postfix, data.Contact)
 
 	// If the probe ran out of time, a silent MTA did not get its full timeout and must not be blamed.
 	if ctx.Err() != nil {

@@ -198,7 +198,7 @@ func (f *mailFilter) testConnection(ctx context.Context, host checks.Host) {
 	contact, err := dialAndHandshake(ctx, host.Network.Dial, "tcp", f.Address, handshake)
 	f.Contact = contact
 	f.ProbeErr = checks.ClassifyError(err)
-	f.Starting = contact.State != peer.Open && isStarting(ctx, host, f.daemon())
+	f.Starting = contact.State != peer.Open && isStarting(ctx, host, f.daemon(), contact)
 }
 
 // smtpHandshake reads an SMTP or LMTP greeting and quits without sending a message.

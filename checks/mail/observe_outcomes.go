@@ -20,6 +20,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -356,8 +357,9 @@ func findLastStart(ctx context.Context, host checks.Host, names []string) time.T
 
 	var last time.Time
 	for _, unit := range units {
-		isRestarting := unit.Active == "activating" && unit.Sub != "auto-restart" || unit.Active == "deactivating" && unit.Queued
-		if started := time.Now().Add(-unit.For).UTC(); (unit.For > 0 || isRestarting) && started.After(last) {
+		state := runstate.OfUnit(unit)
+		isRestarting := state == runstate.Starting
+		if started := time.Now().Add(-unit.For).UTC(); (state == runstate.Running && unit.For > 0 || isRestarting) && started.After(last) {
 			last = started
 		}
 	}

@@ -308,7 +308,7 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		"a later success":              {after(errors.times(30), incoming(0, ownStore, accepted).times(1)), "ok works works", nil},
 		"full mailboxes":               {after(store(0, "452 4.2.2 Over quota").times(4), store(0, "552 5.2.2 Over quota").times(5)), "ok works works", nil},
 		"unknown and locked":           {after(store(0, "550 5.1.1 No such user").times(4), store(0, "450 4.2.1 Disabled").times(5)), "ok works works", nil},
-		"many full mailboxes":          {after(store(0, "552 5.2.2 Over quota").times(30)), "fail broken works", []string{"zimbraMailQuota"}},
+		"many full mailboxes":          {after(store(0, "552 5.2.2 Over quota").times(30)), "fail broken works", []string{"quotas of the class of service"}},
 		"many locked mailboxes":        {mailServer{log: locked, domainStatus: "active"}, "fail broken works", []string{"zimbraAccountStatus"}},
 		"a locked tenant":              {mailServer{log: locked, domainStatus: "maintenance"}, "ok not-seen works", nil},
 		"many abandoned ones":          {after(store(0, "552 5.2.2 Over quota").with(func(m *message) { m.to = "old#@example.com" }).times(30)), "ok not-seen works", nil},
@@ -576,4 +576,9 @@ func TestTheFailingFilterIsNamedAndQuoted(t *testing.T) {
 		require.Len(t, finding.ErrorLines, 1)
 		assert.Contains(t, finding.ErrorLines[0], want[1])
 	}
+}
+
+func TestQuotaAdviceFitsTheEdition(t *testing.T) {
+	assert.Contains(t, quotaRemedy(checks.EditionCommunity).String(), "zimbraMailQuota")
+	assert.NotContains(t, quotaRemedy(checks.EditionAdvanced).String(), "zimbraMailQuota")
 }

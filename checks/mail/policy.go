@@ -142,7 +142,7 @@ func (s *policyService) query(ctx context.Context, host checks.Host, queueDir st
 	contact, err := dialAndHandshake(ctx, dial, protocol, address, policyHandshake)
 	s.Contact = contact
 	s.ProbeErr = checks.ClassifyError(err)
-	s.Starting = contact.State != peer.Open && isStarting(ctx, host, s.daemon())
+	s.Starting = contact.State != peer.Open && isStarting(ctx, host, s.daemon(), contact)
 }
 
 // policyTestRequest is what Postfix sends when a local client connects; see SMTPD_POLICY_README.

@@ -100,7 +100,7 @@ func observeUnixSocket(ctx context.Context, host checks.Host, target targetWitho
 		return data, nil
 	}
 
-	data.Starting = isStarting(ctx, host, server.Program)
+	data.Starting = isStarting(ctx, host, server.Program, data.Contact)
 	if server.component == platform.ComponentMTA {
 		tcpContact, err := dialAndHandshake(ctx, host.Network.Dial, "tcp", clamdAddress, clamdHandshake)
 		if err != nil {

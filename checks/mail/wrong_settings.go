@@ -23,15 +23,22 @@ var (
 	ownRelayRemedy = checks.Fixf("Empty zimbraMtaRelayHost, or set it to another server. The relay host is this MTA itself.").
 			InspectHere("%s", showParameters("relayhost"))
 
-	quotaRemedy = checks.Fixf("Check zimbraMailQuota of the class of service, which is in bytes, and the quota of the domain.").
-			InspectHere("%s", fix.AsZextras("carbonio prov gc default zimbraMailQuota"))
-
 	accountStatusRemedy = checks.Fixf("Find out why the accounts are in maintenance (zimbraAccountStatus). Activate them when that reason has ended.").
 				InspectHere("%s", fix.AsZextras("carbonio prov sa zimbraAccountStatus=maintenance"))
 
 	ownNetworkSettingsRemedy = checks.Fixf("Correct the Postfix settings that make its lookups or connections differ from those of other programs.").
 					InspectHere("%s", showParameters("inet_protocols", "smtp_bind_address", "smtp_host_lookup", "smtp_tcp_port"))
 )
+
+// quotaRemedy returns the fix for many full mailboxes. Advanced keeps its quotas elsewhere from 26.6 on (changelog of 26.6,
+// "Unified Quota").
+func quotaRemedy(edition checks.Edition) checks.Remedy {
+	if edition != checks.EditionCommunity {
+		return checks.Fixf("Check the quotas of the class of service and of the domain in the Admin Panel.")
+	}
+	return checks.Fixf("Check zimbraMailQuota of the class of service, which is in bytes, and the quota of the domain.").
+		InspectHere("%s", fix.AsZextras("carbonio prov gc default zimbraMailQuota"))
+}
 
 // requiresTLS reports whether Postfix itself has given up, because its settings demand TLS or a trusted certificate.
 func requiresTLS(reason string) bool {

@@ -69,7 +69,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 		want = "active"
 		remedy = c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, enableAndStart).
 			Then(checks.Fixf("Read Patroni's log.").InspectOn(node, "%s", showJournalCommand))
-		if patroni.Active == "failed" || patroni.Sub == "auto-restart" {
+		if isCrashing(patroni) {
 			remedy = checks.Fixf("Read Patroni's log to see why it failed, and correct the cause.").
 				InspectOn(node, "%s", showJournalCommand).
 				Then(c.startPatroniRemedy(checks.Fixf("Then start Patroni."), node, enableAndStart))

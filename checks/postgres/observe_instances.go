@@ -6,13 +6,13 @@ import (
 	"context"
 	"io/fs"
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -82,7 +82,11 @@ func observeInstances(ctx context.Context, host checks.Host, target parameterles
 // isFailedServerUnit reports whether a unit has failed that should serve PostgreSQL's port.
 func (d instancesData) isFailedServerUnit(unit systemd.Unit) bool {
 	hasOtherPort := slices.ContainsFunc(d.Instances, func(i instance) bool { return i.unit() == unit.Name && i.Port != postgresPort })
-	return !hasOtherPort && (unit.Active == "failed" || strings.HasPrefix(unit.Sub, "auto-restart"))
+	return !hasOtherPort && isCrashing(unit)
+}
+
+func isCrashing(unit systemd.Unit) bool {
+	return runstate.OfUnit(systemd.UnitDetails{Unit: unit}) == runstate.Crashing
 }
 
 // listServerLogs returns the log files of PostgreSQL. On RHEL there is one for each day of the week.

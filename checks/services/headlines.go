@@ -14,6 +14,8 @@ import (
 var shortProblems = map[string]string{
 	problemDisabled:      "is stopped and disabled",
 	problemNoMeshToken:   "has no Consul token",
+	problemRetried:       problemStarting,
+	problemRecovering:    "is recovering from a crash",
 	problemStartingAgain: "is restarting",
 	problemRepeatsError:  "is stuck starting",
 	problemFailedStart:   "fails to start",

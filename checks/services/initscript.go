@@ -44,12 +44,6 @@ func observeInitScript(host checks.Host) (initScriptState, error) {
 	return initScriptLinked, err
 }
 
-// isInitScriptStarting reports whether the init script is still starting the mail services, or is queued to do so.
-func (d unitsData) isInitScriptStarting() bool {
-	unit, _ := d.findUnit(programs.InitScriptUnit)
-	return unit.Active == "activating" || isWaitingToStart(unit)
-}
-
 // needsInitScript reports whether the node has mail services that only the init script starts at boot.
 func needsInitScript(scope checks.Scope, node string) bool {
 	return scope.Vantage(node).OS.UsesZmcontrol() &&

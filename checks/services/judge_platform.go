@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -32,7 +33,7 @@ func (n *nodeServices) judgeServiceManager() checks.Finding {
 
 		// A configd that starts the other services in template units may have a unit of its own on every system.
 		mayHaveUnit := data.HasRunTemplates && unit.Name == programs.Configd.UnitFile()
-		isActive := unit.Active == "active" || unit.Active == "activating"
+		isActive := runstate.OfUnit(unit) != runstate.Stopped && unit.Active != "failed"
 		if programs.ByUnit(unit.Name).IsMailService() && isActive && !mayHaveUnit {
 			activeServices = append(activeServices, unit.Name)
 		}

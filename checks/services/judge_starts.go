@@ -7,25 +7,14 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
-	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
-)
-
-const (
-	// maxRetryPeriod is how long a start may repeat an error before it counts as failed. It may be waiting for another
-	// service that is starting too.
-	maxRetryPeriod = time.Minute
-	// startGracePeriod is how long an active unit may take to listen and to pass its checks, which Consul runs every five
-	// seconds.
-	startGracePeriod = time.Minute
 )
 
 // waitRemedy names no unit, so that all the units that start after a reboot share one entry.
@@ -72,53 +61,40 @@ func findKnownError(unit string, lines errorlines.Lines) (knownError, bool) {
 	return knownError{}, false
 }
 
-func findUnitsWithClosedHealthEndpoint(observations checks.Observations) map[checks.FindingRef]bool {
-	isClosed := map[checks.FindingRef]bool{}
+// findRefusingUnits returns, by node, the units that refuse connections to a health endpoint or to all their ports.
+func findRefusingUnits(observations checks.Observations) map[string]map[string]bool {
+	refusing := map[string]map[string]bool{}
+	set := func(node, unit string, isRefusing bool) {
+		if refusing[node] == nil {
+			refusing[node] = map[string]bool{}
+		}
+		refusing[node][unit] = isRefusing
+	}
+
+	for _, result := range slices.AppendSeq(portResults(observations), meshPortProbe.Results(observations)) {
+		reply, _ := result.Data()
+		unit := result.Target.Ask.owner()
+		if refusesOthers, hasOthers := refusing[result.Vantage][unit]; refusesOthers || !hasOthers {
+			set(result.Vantage, unit, reply.State == peer.Refused)
+		}
+	}
 	for result := range healthProbe.Results(observations) {
 		if reply, _ := result.Data(); reply.State == peer.Refused {
-			isClosed[programs.ByConsulService(result.Target.Name).Ref(result.Vantage)] = true
+			set(result.Vantage, programs.ByConsulService(result.Target.Name).Unit, true)
 		}
 	}
-	return isClosed
-}
-
-// classifyStart corrects the status of a service where systemd's state does not tell how far its start has come.
-func (n *nodeServices) classifyStart(service *serviceStatus, unit systemd.UnitDetails) {
-	if service.problem == problemStarting {
-		failure, hasFailure := n.failures[service.Unit]
-		switch {
-		case failure.IsRepeated:
-			service.problem = problemRepeatsError
-		case failure.StopsStart:
-			service.problem = problemFailedStart
-		case hasFailure:
-			service.problem = problemStartingAgain
-		}
-		if failure.StopsStart {
-			service.state = runStateDown
-		}
-		return
-	}
-
-	isNew := service.state == runStateRunning && unit.For > 0 && unit.For < startGracePeriod && service.recoveredFor == 0
-	if !isNew || path.Ext(unit.Name) != ".service" {
-		return
-	}
-
-	// systemd calls a unit of these types active as soon as its program runs.
-	isActiveEarly := unit.Type == "simple" || unit.Type == "exec"
-	if isActiveEarly && unit.Restarts == 0 && n.refusesHealthRequest[service.Ref(n.Node)] {
-		service.state, service.problem = runStateInTransition, problemStarting
-	} else {
-		service.justStarted = true
-	}
+	return refusing
 }
 
 // judgeTransition returns the unknown finding for a service that is starting, stopping or waiting to start.
 func (n *nodeServices) judgeTransition(service serviceStatus) checks.Finding {
 	advice := "; check again in a few minutes"
 	remedy := waitRemedy
-	if service.problem == problemRepeatsError {
+	switch service.problem {
+	case problemRecovering:
+		remedy = checks.Fixf("Wait, and do not stop MariaDB, because the recovery would begin again. Its log shows the progress.").
+			InspectHere("tail " + programs.MariaDBLog)
+	case problemRepeatsError:
 		advice = ""
 		remedy = checks.Fixf("Find the error in the log of %s. Correct its cause, unless the service gets past it within a minute.",
 			service.Unit).

@@ -84,7 +84,11 @@ func TestEarlierFailureCountsOnlyIfSystemdHasRestartedTheUnit(t *testing.T) {
 	assert.Contains(t, bySystemd.Message.String(), "cannot open its keystore")
 	assert.Equal(t, []string{keystoreError}, bySystemd.ErrorLines)
 
-	node.journal = strings.Replace(node.journal, failedStart, journalOfRun(0, time.Second, "java[7]: FATAL no memory"), 1)
+	currentRun := strings.TrimPrefix(node.journal, failedStart)
+	node.journal = journalOfRun(0, time.Second, "java[7]: FATAL no memory") + currentRun
+	assert.Equal(t, checks.Fail, node.unitFinding(t).Status, "it died as soon as it had started")
+
+	node.journal = journalOfRun(0, time.Minute, "java[7]: FATAL no memory") + currentRun
 	afterCrash := node.unitFinding(t)
 	assert.Equal(t, checks.Unknown, afterCrash.Status)
 	assert.Contains(t, afterCrash.Message.String(), "is starting again after a failure")

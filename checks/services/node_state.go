@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/haproxy"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -39,21 +40,27 @@ const (
 	problemNoMeshToken   = "did not start because it has no Consul token"
 	problemWaiting       = "is waiting to start"
 	problemStarting      = "is still starting"
+	problemRetried       = "is still starting, and waits for a service that it needs"
+	problemRecovering    = "is still starting, because MariaDB is recovering from a crash"
 	problemStartingAgain = "is starting again after a failure"
 	problemRepeatsError  = "has not finished starting, and keeps logging the same error"
 	problemFailedStart   = "has failed to start, and systemd is trying again"
 	problemAdvancedDown  = "is not running, although the mailbox service is"
 )
 
-// A unit is in a restart loop if systemd has restarted it at least restartLoopThreshold times, most recently less than
-// maxRestartLoopUptime ago. Most Carbonio units wait 3 to 15 seconds before a restart.
-const (
-	restartLoopThreshold = 3
-	maxRestartLoopUptime = 10 * time.Minute
-)
-
-// recoveryMargin allows for the journal's whole seconds, and for a failure that takes longer on a busy machine.
-const recoveryMargin = 3 * time.Second
+// problemsByReason holds the phrases for a program that is starting or crashing.
+var problemsByReason = map[runstate.Reason]string{
+	runstate.Ordinary:     problemStarting,
+	runstate.Waiting:      problemWaiting,
+	runstate.Stopping:     "is stopping",
+	runstate.Retried:      problemRetried,
+	runstate.Recovering:   problemRecovering,
+	runstate.AfterFailure: problemStartingAgain,
+	runstate.RepeatsError: problemRepeatsError,
+	runstate.FailedStart:  problemFailedStart,
+	runstate.Failed:       problemFailed,
+	runstate.RestartLoop:  problemRestartLoop,
+}
 
 // serviceStatus is the state of one service on a node, whether systemd or zmcontrol manages it.
 type serviceStatus struct {
@@ -121,8 +128,8 @@ type nodeServices struct {
 	failures            failuresByUnit
 	crashes             crashesByUnit
 	storedErrors        errorsByUnit
-	// refusesHealthRequest holds the units on whose health endpoint nothing listens.
-	refusesHealthRequest map[checks.FindingRef]bool
+	// isRefusing holds the units that do not listen yet, or no longer.
+	isRefusing map[string]bool
 }
 
 // servicesByNode maps the name of each probed node to its state.
@@ -151,7 +158,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 	}
 
 	occupiedPorts := findOccupiedPorts(scope, observations)
-	refusesHealthRequest := findUnitsWithClosedHealthEndpoint(observations)
+	refusingByNode := findRefusingUnits(observations)
 
 	nodes := servicesByNode{}
 	for result := range unitsProbe.Results(observations) {
@@ -167,8 +174,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 			failures:            failuresByNode[result.Vantage],
 			crashes:             crashesByNode[result.Vantage],
 			storedErrors:        errorsByNode[result.Vantage],
-
-			refusesHealthRequest: refusesHealthRequest,
+			isRefusing:          refusingByNode[result.Vantage],
 		}
 		node.collectServices(scope)
 		nodes[result.Vantage] = node
@@ -201,6 +207,11 @@ func (n *nodeServices) collectServices(scope checks.Scope) {
 		})
 	}
 
+	states := runstate.Node{At: n.units.At, Units: data.Units, Histories: map[string]runstate.History{}, IsRefusing: n.isRefusing}
+	for unit, failure := range n.failures {
+		states.Histories[unit] = failure.History
+	}
+
 	for _, unit := range data.Units {
 		if unit.Name == programs.InitScriptUnit {
 			continue // The init script's unit reflects the last boot, not the current state of the services.
@@ -213,13 +224,7 @@ func (n *nodeServices) collectServices(scope checks.Scope) {
 			continue
 		}
 
-		service := data.statusOfUnit(unit)
-		failure := n.failures[service.Unit]
-		service.errorLines = failure.ErrorLines
-		if service.problem == problemRestartLoop && hasLeftRestartLoop(unit, failure) {
-			service.state, service.problem, service.recoveredFor = runStateRunning, "", unit.For
-		}
-		n.classifyStart(&service, unit)
+		service := data.statusOfUnit(unit, states)
 		if service.state != runStateRunning && n.isSwitchedOff(unit.Name) {
 			service.state, service.problem = runStateNotNeeded, ""
 		}
@@ -228,18 +233,19 @@ func (n *nodeServices) collectServices(scope checks.Scope) {
 
 	if n.zmcontrol != nil {
 		listed, _ := n.zmcontrol.Data()
-		n.mergeZmcontrolServices(listed, data.isInitScriptStarting())
+		n.mergeZmcontrolServices(listed, states)
 	}
 }
 
 // mergeZmcontrolServices adds the services that zmcontrol lists to the node's services.
 // If systemd lists a service too, zmcontrol's status replaces systemd's only if zmcontrol reports the service as down.
 // The Consul agent always keeps the status from systemd, because systemd gives more details.
-func (n *nodeServices) mergeZmcontrolServices(listed []zmcontrolService, isBooting bool) {
+func (n *nodeServices) mergeZmcontrolServices(listed []zmcontrolService, states runstate.Node) {
 	for _, entry := range listed {
 		service := n.statusFromZmcontrol(entry)
-		if service.state == runStateDown && isBooting {
-			service.state, service.problem = runStateInTransition, problemWaiting
+		states.Zmcontrol = map[string]bool{service.Unit: service.state != runStateDown}
+		if status := states.StatusOf(service.Program); status.State == runstate.Starting {
+			service.state, service.problem = runStateInTransition, problemsByReason[status.Reason]
 		}
 
 		i := indexOfUnit(n.services, service.Unit)
@@ -319,7 +325,7 @@ func (n *nodeServices) servicesInState(state serviceRunState) []serviceStatus {
 }
 
 // statusOfUnit returns the status of the service behind a systemd unit.
-func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
+func (d unitsData) statusOfUnit(unit systemd.UnitDetails, states runstate.Node) serviceStatus {
 	service := serviceStatus{
 		Program:       programs.ByUnit(unit.Name),
 		unitFile:      unit.Name,
@@ -332,7 +338,13 @@ func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
 	isServiceOrTarget := slices.Contains([]string{".service", ".target"}, path.Ext(unit.Name))
 	service.onlyWarns = service.IsMinor || unit.Type == "oneshot" || !isServiceOrTarget
 
-	service.state, service.problem = d.classifyUnit(unit)
+	status := states.StatusOf(service.Program)
+	service.state, service.problem = d.classifyUnit(unit, status)
+	service.errorLines = states.Histories[service.Unit].ErrorLines
+	service.justStarted = status.Reason == runstate.JustStarted
+	if status.Reason == runstate.LeftLoop {
+		service.recoveredFor = unit.For
+	}
 	if service.problem == problemRestartLoop {
 		service.restartHistory = formatRestartHistory(unit)
 	}
@@ -343,7 +355,7 @@ func (d unitsData) statusOfUnit(unit systemd.UnitDetails) serviceStatus {
 }
 
 // classifyUnit returns the state of a unit's service, and its problem if it has one. The order of the cases matters.
-func (d unitsData) classifyUnit(unit systemd.UnitDetails) (serviceRunState, string) {
+func (d unitsData) classifyUnit(unit systemd.UnitDetails, status runstate.Status) (serviceRunState, string) {
 	info := programs.ByUnit(unit.Name)
 
 	switch {
@@ -351,21 +363,15 @@ func (d unitsData) classifyUnit(unit systemd.UnitDetails) (serviceRunState, stri
 		return runStateNotNeeded, ""
 	case unit.Load == "masked":
 		return runStateDown, problemMasked
-	case isInRestartLoop(unit):
-		return runStateDown, problemRestartLoop
-	case unit.Active == "failed" && !unit.Queued, strings.HasPrefix(unit.Sub, "auto-restart"):
-		return runStateDown, problemFailed
+	case status.State == runstate.Crashing:
+		return runStateDown, problemsByReason[status.Reason]
 
 	case unit.Type == "oneshot" && unit.Triggered && unit.Active != "active":
 		// A service that a timer starts is "activating" for as long as it runs, which is normal.
 		return runStateNotNeeded, ""
-	case isWaitingToStart(unit):
-		return runStateInTransition, problemWaiting
-	case unit.Active == "activating":
-		return runStateInTransition, problemStarting
-	case unit.Active == "deactivating":
-		return runStateInTransition, "is stopping"
-	case unit.Active != "inactive":
+	case status.State == runstate.Starting:
+		return runStateInTransition, problemsByReason[status.Reason]
+	case status.State == runstate.Running:
 		return runStateRunning, ""
 
 	case info.IsOptional, unit.Type == "oneshot", unit.Triggered:
@@ -391,26 +397,6 @@ func (d unitsData) isServiceRequired(service *programs.Program) bool {
 		return slices.Contains(d.ForwardedPorts, haproxy.LDAPPort)
 	}
 	return service.IsMailService() && !service.IsOptional || service == programs.Consul || isDefinedInMesh
-}
-
-// isWaitingToStart reports whether systemd has queued a job for the unit, which is waiting for other units.
-func isWaitingToStart(unit systemd.UnitDetails) bool {
-	return unit.Queued && (unit.Active == "inactive" || unit.Active == "failed")
-}
-
-// isInRestartLoop reports whether systemd keeps restarting the unit, in whichever phase of the loop the unit is now.
-// A manual start resets the number of restarts.
-func isInRestartLoop(unit systemd.UnitDetails) bool {
-	isStarting := unit.Active == "activating"
-	isDying := unit.Active == "deactivating" && unit.Result != "success"
-	startedRecently := unit.Active == "active" && unit.For > 0 && unit.For < maxRestartLoopUptime
-	return unit.Restarts >= restartLoopThreshold && (isStarting || isDying || startedRecently)
-}
-
-// hasLeftRestartLoop reports whether a restarted unit has been active clearly longer than between its failures.
-// systemd keeps counting the restarts if the cause was corrected without a manual restart.
-func hasLeftRestartLoop(unit systemd.UnitDetails, failure unitFailure) bool {
-	return failure.LongestUptime != nil && unit.For > 2*(*failure.LongestUptime)+recoveryMargin
 }
 
 // formatRestartHistory returns the end of the message for a unit in a restart loop: how often the unit restarted and,

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -46,7 +47,7 @@ func findOccupiedPorts(scope checks.Scope, observations checks.Observations) map
 func (n *nodeServices) occupiedPorts(service serviceStatus) []occupiedPort {
 	data, _ := n.units.Data()
 	unit, _ := data.findUnit(service.unitFile)
-	mayBeRunning := service.problem == problemRestartLoop && !strings.HasPrefix(unit.Sub, "auto-restart")
+	mayBeRunning := service.problem == problemRestartLoop && !runstate.AwaitsRestart(unit.Unit)
 
 	ports := n.occupiedPortsByUnit[service.Ref(n.Node)]
 	switch {

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -166,7 +167,7 @@ var unitsCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "Carbonio services are failing", Repair: "the services run again"},
 	Why: "The features that need this service are unavailable. A " +
 		"service that is still starting does not fail the check, because the mailbox takes minutes to start. It " +
-		"fails once its start has repeated the same error for a minute. A " +
+		"fails once its start has repeated the same error for a minute. MariaDB is starting for as long as it recovers from a crash. A " +
 		"service that has stayed up clearly longer than between its failures gets a warning for ten minutes. A " +
 		"service that crashed and that systemd restarted gets a warning for 26 hours, which a scheduled run sends once. A " +
 		"unit is not required if its service is disabled in LDAP, or if it is a sidecar without a Consul service definition. " +
@@ -184,7 +185,9 @@ var unitsCheck = &checks.Check{
 	Limits: []string{
 		limits.Sentence("A service that kept restarting counts as running again once it has been up for twice the "+
 			"longest of its last %s runs, plus %s. Without the journal, it keeps failing for %s.",
-			restartLoopThreshold, recoveryMargin, maxRestartLoopUptime),
+			runstate.LoopThreshold, runstate.Margin, runstate.SteadyUptime),
+		limits.Sentence("A unit that is retried while a service that it needs is starting counts as starting too, for at most %s "+
+			"from its first attempt. Only services on the same node count. Without root, only their first minute does.", runstate.MaxWait),
 		limits.Sentence("Error lines are read for at most %s units. Without them, as with --pseudonymise or without "+
 			"root, each failed unit is a problem of its own.", maxFailedJournals),
 		limits.Sentence("Crashes are read from the newest %s messages of systemd about Carbonio's services, which needs root. "+

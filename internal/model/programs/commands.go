@@ -29,8 +29,11 @@ func (p *Program) Command(system checks.OS, action Action) shell.Command {
 
 // RestartRemedy returns the step that restarts the program on the probing node, or nil if its unit is unknown.
 func (p *Program) RestartRemedy(system checks.OS) checks.Remedy {
-	if p.Unit == "" {
+	switch {
+	case p.Unit == "":
 		return nil
+	case p == MariaDB:
+		return checks.Fixf("If its log shows a crash recovery, wait for that. Otherwise restart %s.", p.Name).RunHere("%s", p.Command(system, Restart))
 	}
 	return checks.Fixf("Restart %s.", p.Name).RunHere("%s", p.Command(system, Restart))
 }

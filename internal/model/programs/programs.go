@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -51,6 +52,8 @@ type Program struct {
 	// Reload makes the running program use its changed files. If it is empty, that takes a restart.
 	Reload shell.Command
 
+	// awaits are the further programs that may make this one fail while they start, if they are on the same node.
+	awaits []*Program
 	// script controls the program where zmcontrol starts the mail services. It is empty if systemd starts it everywhere.
 	script string
 	// zmcontrolNames are the names under which zmcontrol and configd list the program.
@@ -177,4 +180,23 @@ func (p *Program) NeedsConsul() bool { return p == Broker || p.IsSidecar() }
 // DependsOn reports whether the program requires another one, directly or through others.
 func (p *Program) DependsOn(other *Program) bool {
 	return p.Requires != nil && (p.Requires == other || p.Requires.DependsOn(other))
+}
+
+// Needs returns all programs on the same node that may make this one fail while they start, directly or through others.
+func (p *Program) Needs() []*Program {
+	direct := slices.Clone(p.awaits)
+	switch {
+	case p.Requires != nil:
+		direct = append(direct, p.Requires)
+	case p.IsSidecar():
+		direct = append(direct, Consul)
+	case slices.Contains(meshServices, p):
+		direct = append(direct, Consul, ByUnit(p.Unit+sidecarUnitSuffix))
+	}
+
+	needs := direct
+	for _, need := range direct {
+		needs = xslices.AppendMissing(needs, need.Needs()...)
+	}
+	return needs
 }

@@ -1,6 +1,8 @@
 package programs
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
@@ -33,13 +35,17 @@ var MailTargets = []string{
 	"carbonio-mta.target",
 }
 
-// All lists the programs. A mail service comes after those that it needs.
-var All = []*Program{
-	LDAP, Configd, MariaDB, Mailbox, Nginx, Memcached, Postfix, Amavis, ClamAV, OpenDKIM, Saslauthd, Freshclam, Stats, Milter, Policyd,
-	Consul, PostgreSQL, Patroni, HAProxy, Kafka, ZooKeeper,
-	Broker, Dispatcher, DispatcherAuth, Chats, VideoServer, Files, Tasks, Preview, Storages, UserManagement, Catalog,
-	DocsConnector, DocsEditor,
-	ProxySidecar, MailboxSidecar, DispatcherHTTPSidecar, DispatcherXMPPSidecar,
+// All lists the programs. A mail service comes after the one that it requires.
+var All = slices.Concat(
+	[]*Program{LDAP, Configd, MariaDB, Mailbox, Nginx, Memcached, Postfix, Amavis, ClamAV, OpenDKIM, Saslauthd, Freshclam, Stats, Milter, Policyd},
+	[]*Program{Consul, PostgreSQL, Patroni, HAProxy, Kafka, ZooKeeper},
+	meshServices,
+	[]*Program{ProxySidecar, MailboxSidecar, DispatcherHTTPSidecar, DispatcherXMPPSidecar},
+)
+
+// meshServices read their settings from Consul, and reach each other through their sidecars.
+var meshServices = []*Program{
+	Broker, Dispatcher, DispatcherAuth, Chats, VideoServer, Files, Tasks, Preview, Storages, UserManagement, Catalog, DocsConnector, DocsEditor,
 }
 
 // The mail services.
@@ -61,12 +67,14 @@ var (
 		Name:           "carbonio-configd",
 		Unit:           "carbonio-configd",
 		Impact:         "the startup of other services that depend on this service",
+		awaits:         []*Program{LDAP},
 		script:         "zmconfigdctl",
 		zmcontrolNames: []string{"config service", "zmconfigd"},
 	}
 	MariaDB = &Program{
 		Name:         "MariaDB",
 		Unit:         "carbonio-appserver-db",
+		Processes:    []string{"mariadbd", "mysqld"},
 		LDAPServices: []string{"mailbox"},
 		Logs:         []Log{{Path: MariaDBLog}},
 		Data:         checks.MariaDBData,
@@ -132,6 +140,7 @@ var (
 		Data:           checks.MailQueueData,
 		Requires:       Configd,
 		Impact:         "mail delivery to and from this node",
+		awaits:         []*Program{Saslauthd, Milter},
 		script:         "zmmtactl",
 		zmcontrolNames: []string{"mta"},
 		configSection:  "mta",
@@ -189,6 +198,7 @@ var (
 		Unit:           "carbonio-freshclam",
 		LDAPServices:   []string{"antivirus"},
 		IsMinor:        true,
+		awaits:         []*Program{Configd},
 		script:         "zmfreshclamctl",
 		zmcontrolNames: []string{"freshclam"},
 	}
@@ -199,6 +209,7 @@ var (
 		IsMinor:      true,
 		// A single server may run without it.
 		IsOptional:     true,
+		awaits:         []*Program{Configd},
 		script:         "zmstatctl",
 		zmcontrolNames: []string{"stats"},
 	}
@@ -207,6 +218,7 @@ var (
 		Unit:           "carbonio-milter",
 		Ports:          []int{7026},
 		IsOptional:     true,
+		awaits:         []*Program{Configd},
 		script:         "zmmilterctl",
 		zmcontrolNames: []string{"milter"},
 	}
@@ -216,6 +228,7 @@ var (
 		LDAPServices:   []string{"cbpolicyd"},
 		Ports:          []int{10031}, // This is the default of zimbraCBPolicydBindPort.
 		IsOptional:     true,
+		awaits:         []*Program{Configd},
 		script:         "zmcbpolicydctl",
 		zmcontrolNames: []string{"cbpolicyd"},
 	}
@@ -230,6 +243,7 @@ var (
 		Ports:          []int{8301},
 		Data:           checks.ConsulData,
 		Impact:         "connections between the services on this node and other services",
+		awaits:         []*Program{LDAP},
 		zmcontrolNames: []string{"service-discover", "service discover"},
 	}
 	// Findings name PostgreSQL by this unit. The real one depends on the system, and on whether Patroni runs it.
@@ -241,6 +255,7 @@ var (
 		Unit:       "carbonio-kafka",
 		Components: []platform.Component{platform.ComponentKafka},
 		Data:       checks.KafkaData,
+		awaits:     []*Program{ZooKeeper},
 	}
 	ZooKeeper = &Program{
 		Name:       "ZooKeeper",

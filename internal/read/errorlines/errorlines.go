@@ -93,7 +93,7 @@ func LastEndedRun(ctx context.Context, host checks.Host, unit string) journal.Ru
 // OfRun returns the errors of a run that has failed.
 func OfRun(ctx context.Context, host checks.Host, source Source, run journal.Run) Lines {
 	since, minSeverity := run.Began, severityUnmarked
-	if run.Began.IsZero() || !run.Ready.IsZero() && run.Ended.Sub(run.Ready) > maxStartDuration {
+	if run.Began.IsZero() || run.Uptime() > maxStartDuration {
 		since, minSeverity = run.Ended.Add(-lastWordsPeriod), severityFatal
 	}
 

@@ -22,6 +22,16 @@ type Run struct {
 	// Ended is zero if the unit is still running.
 	Ended     time.Time
 	HasFailed bool
+	// IsRetried is set if systemd has restarted the unit by itself after this run.
+	IsRetried bool
+}
+
+// Uptime returns for how long a run that has ended was active.
+func (r Run) Uptime() time.Duration {
+	if r.Ready.IsZero() {
+		return 0
+	}
+	return r.Ended.Sub(r.Ready)
 }
 
 var (
@@ -67,6 +77,8 @@ func (e Excerpt) Runs() []Run {
 		switch {
 		case isReady:
 			run.Ready = entry.At
+		case strings.Contains(event, ": Scheduled restart job"):
+			run.IsRetried = true
 		case !run.Ended.IsZero():
 		case failurePattern.MatchString(event):
 			run.Ended, run.HasFailed = entry.At, true
