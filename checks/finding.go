@@ -176,23 +176,28 @@ func (c *Check) Skip(basis Basis, target, format string, args ...any) Finding {
 func (c *Check) Unknown(basis Basis, target, format string, args ...any) Finding {
 	finding := c.newFinding(basis.Proof(), Unknown, target, format, args...)
 	finding.Message = finding.Message.mapArgs(wordErrorAsClause)
-	finding.ErrorCode = findErrorCode(finding.Message.args)
+
+	quoted := findProbeError(finding.Message.args)
+	finding.ErrorCode = quoted.upgradedCode()
+	if basis := basis.Proof(); quoted.isDelay() || quoted.Code == "" && !basis.complete && basis.err.isDelay() {
+		finding.Marks.Add(mark.TooBusy)
+	}
 	return finding
 }
 
-// findErrorCode returns the code of the first probe error among the arguments of a message, or "" if there is none.
-func findErrorCode(args []any) ErrorCode {
+// findProbeError returns the first probe error among the arguments of a message, or the zero value.
+func findProbeError(args []any) ProbeError {
 	for _, arg := range args {
 		switch arg := arg.(type) {
 		case errorClause:
-			return arg.upgradedCode()
+			return arg.ProbeError
 		case Text:
-			if code := findErrorCode(arg.args); code != "" {
-				return code
+			if found := findProbeError(arg.args); found.Code != "" {
+				return found
 			}
 		}
 	}
-	return ""
+	return ProbeError{}
 }
 
 // UnknownFromProbe returns a finding of status Unknown that quotes the error of the probe behind basis.

@@ -1,6 +1,9 @@
 package checks
 
-import "reflect"
+import (
+	"reflect"
+	"strings"
+)
 
 var probeErrorReflectType = reflect.TypeFor[ProbeError]()
 
@@ -30,4 +33,10 @@ func containsOverloadError(value reflect.Value) bool {
 		}
 	}
 	return false
+}
+
+// isDelay reports whether this machine's timers were late. A lack of descriptors or memory has the same stored code, but
+// another cure.
+func (e ProbeError) isDelay() bool {
+	return e.Code == CodeOverloaded && (e.Words == "" || strings.HasPrefix(e.Words, "delayed by") || strings.HasPrefix(e.Words, "its own timers"))
 }

@@ -90,6 +90,9 @@ func (d describer) ShortName(node string) string { return cmp.Or(d.shortNames[no
 
 // describeHeadline returns the first line of the entry's headline, with up to maxNames names in each list.
 func (d describer) describeHeadline(entry *problemEntry, maxNames int) string {
+	if entry.isTooBusy {
+		return d.summarizeOverload(entry)
+	}
 	return d.describeLine(summarizeLocalFaults(entry.lines)[0], maxNames)
 }
 

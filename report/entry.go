@@ -20,6 +20,8 @@ type problemEntry struct {
 	related []relatedLine // the other problems of the incident
 	// omittedHead is set if the entry shows only a part of its incident, which that head explains.
 	omittedHead *entryLine
+	// isTooBusy is set if the headline stands for all results that an overload has spoiled.
+	isTooBusy bool
 
 	blockedChecks []blockedCheckCount // for each check, how many results were skipped because of this problem
 	consequences  []Result            // the skipped results and the outages that this problem caused
@@ -38,7 +40,7 @@ func newEntries(incidents []incident.Incident, results []Result) []*problemEntry
 }
 
 func newEntry(source incident.Incident, results []Result) *problemEntry {
-	entry := &problemEntry{number: source.Number, status: source.Status}
+	entry := &problemEntry{number: source.Number, status: source.Status, isTooBusy: source.TooBusy && source.Head.Status == checks.Unknown}
 	entry.addProblems(source.All(), results)
 	for _, i := range source.Blocked {
 		entry.consequences = append(entry.consequences, results[i])
@@ -69,7 +71,7 @@ func (e *problemEntry) addProblems(members []incident.Member, results []Result) 
 		result.rootCauses = xslices.Map(member.Causes, func(cause incident.Ref) string { return Ref(cause).String() })
 
 		relation := member.Relation
-		if isHead := i == 0; isHead {
+		if isHead := i == 0; isHead || e.isTooBusy && member.Status == checks.Unknown {
 			relation = incident.Similar
 		}
 		resultsByRelation[relation] = append(resultsByRelation[relation], result)
@@ -165,9 +167,9 @@ func (e *problemEntry) sharedEvidence() map[string]string {
 	return shared
 }
 
-// hasSingleCheck reports whether all lines of the entry belong to the same check.
+// hasSingleCheck reports whether all lines of the entry belong to the same check. An overload is about no check.
 func (e *problemEntry) hasSingleCheck() bool {
-	return xslices.All(e.lines, func(line *entryLine) bool { return line.check == e.lines[0].check })
+	return !e.isTooBusy && xslices.All(e.lines, func(line *entryLine) bool { return line.check == e.lines[0].check })
 }
 
 // withLines returns a copy of the entry that has other lines.

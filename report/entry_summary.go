@@ -3,6 +3,7 @@ package report
 // This file words an entry as one line, for the summaries of the terminal and Markdown.
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -17,6 +18,10 @@ const maxNamesInSummary = 2
 
 // summarizeEntry returns what is wrong and where, and counts the messages that it leaves out.
 func (d describer) summarizeEntry(entry *problemEntry) string {
+	if entry.isTooBusy {
+		return d.summarizeOverload(entry)
+	}
+
 	lines := summarizeLocalFaults(entry.lines)
 	first := lines[0]
 	if entry.status == checks.Unknown && (first.isBareReason() || !entry.hasSingleCheck()) {
@@ -28,6 +33,16 @@ func (d describer) summarizeEntry(entry *problemEntry) string {
 		text += d.witnessSuffix(first, maxNamesInSummary)
 	}
 	return strings.TrimSpace(entry.dangerMark() + " " + text + similarSuffix(len(lines)-1))
+}
+
+// summarizeOverload returns a sentence such as "mbox1 and svc3 were too busy, so 9 checks have no result".
+func (d describer) summarizeOverload(entry *problemEntry) string {
+	vantages := xslices.SortedUnique(xslices.Map(entry.results(), func(result Result) string { return result.Vantage }))
+	nodes := xslices.Map(xslices.Filter(vantages, func(vantage string) bool { return vantage != "" }), d.ShortName)
+	if len(d.run.Vantages) < 2 || len(nodes) == 0 {
+		nodes = []string{cmp.Or(vantages[len(vantages)-1], "a node")}
+	}
+	return listWithAnd(nodes, d.limit(maxNamesInList)) + english.ByCount(len(nodes), " was", " were") + " too busy, so " + describeMissingResults(entry.lines)
 }
 
 // similarSuffix returns the words for the messages that a summary leaves out, or "" if there are none.

@@ -17,6 +17,7 @@ import (
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/probe/timeouts"
 	"carbonio-check/internal/probe/timerdelay"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/secrets/redact"
@@ -181,6 +182,7 @@ type probeAttempt struct {
 	checks.Observation
 	// partlyOverloaded is set if a part of the data is missing because this machine lacked descriptors or memory.
 	partlyOverloaded bool
+	notes            timeouts.Notes
 }
 
 // runPlan runs every probe once, within the concurrency limits. It returns the results in the order of the plan.
@@ -270,12 +272,14 @@ func (o *probeRunner) runProbe(runCtx context.Context, probe scheduledProbe) pro
 	}
 
 	ctx, wasRefused := confine.WatchRefusals(ctx)
+	ctx, recorder := timeouts.Record(ctx)
 	host := o.host // An abandoned probe may outlive this call, and the field changes before a retry.
 	output, err := callWithRecoverAndTimeout(ctx, cleanupTime+probeAbandonDelay, func() (checks.ProbeOutput, error) {
 		return probe.Run(ctx, host)
 	})
 	attempt.Took = time.Since(attempt.At)
 	attempt.Data = output.JSON
+	attempt.notes = recorder.Notes()
 	if err == nil && wasRefused() {
 		err = confine.ErrLeftOut
 	}
@@ -286,7 +290,8 @@ func (o *probeRunner) runProbe(runCtx context.Context, probe scheduledProbe) pro
 	case errors.Is(err, context.DeadlineExceeded) && timeout < probe.timeout(o.options):
 		attempt.Unseen = &checks.ProbeError{Code: checks.CodeRunDeadline}
 	case err != nil:
-		attempt.Unseen = toProbeError(err, timeout)
+		// A limit within the probe may be much shorter than its own.
+		attempt.Unseen = toProbeError(err, min(timeout, max(time.Second, attempt.Took.Round(time.Second))))
 	case len(output.JSON) > MaxObservationBytes:
 		attempt.Data = nil
 		attempt.Unseen = &checks.ProbeError{

@@ -4,11 +4,21 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/probe/timeouts"
+	"carbonio-check/internal/probe/timerdelay"
 )
+
+// This file is the one place that decides whether a timeout is the fault of a server, or of this machine's load.
+//
+// A timeout is unknown if our own timers were late during it, also at a retry. The exception is a local program that has
+// answered on none of its ports, while others did: it may be what causes the load. Each node decides for itself, so a
+// timeout that a node without load has seen too remains that node's failure.
 
 // An overloadSymptom is a reason to suspect that an overload of this machine, and not the probed server, caused a
 // probe's bad result. The values appear in the debug log.
@@ -30,6 +40,9 @@ const maxParallelRetries = 8
 func (o *probeRunner) retryOverloaded(ctx context.Context, plan Plan, attempts []probeAttempt) {
 	slots := make(semaphore, capParallelismByFileLimit(maxParallelRetries, maxDescriptorsPerProbe))
 
+	firstAttempts := slices.Clone(attempts)
+
+	var retried []int
 	var running sync.WaitGroup
 	for i, probe := range plan.probes {
 		sign := o.findOverloadSymptom(probe, attempts[i])
@@ -37,6 +50,7 @@ func (o *probeRunner) retryOverloaded(ctx context.Context, plan Plan, attempts [
 			continue
 		}
 
+		retried = append(retried, i)
 		slots.acquire()
 		running.Go(func() {
 			defer slots.release()
@@ -50,13 +64,34 @@ func (o *probeRunner) retryOverloaded(ctx context.Context, plan Plan, attempts [
 				attempts[i] = o.runProbe(ctx, probe)
 				logAttempt(ctx, attempts[i])
 			}
-
-			if o.mayBeOverloaded(probe, attempts[i]) {
-				o.discardIfTimersWereLate(&attempts[i].Observation)
-			}
 		})
 	}
 	running.Wait()
+
+	isFrozen := findFrozenUnits(slices.Concat(firstAttempts, attempts))
+	for _, i := range retried {
+		showsFrozenUnit := attempts[i].Unseen == nil && isFrozen[attempts[i].notes.Unit]
+		if !showsFrozenUnit && o.mayBeOverloaded(plan.probes[i], attempts[i]) {
+			o.discardIfTimersWereLate(&attempts[i].Observation)
+		}
+	}
+}
+
+// findFrozenUnits returns the local programs that have accepted connections and answered none, unless no program has answered.
+func findFrozenUnits(attempts []probeAttempt) map[string]bool {
+	bestReplies := map[string]timeouts.Reply{}
+	for _, attempt := range attempts {
+		if notes := attempt.notes; notes.Unit != "" {
+			bestReplies[notes.Unit] = max(bestReplies[notes.Unit], notes.Reply)
+		}
+	}
+	hasAnswers := slices.Contains(slices.Collect(maps.Values(bestReplies)), timeouts.Answered)
+
+	isFrozen := map[string]bool{}
+	for unit, reply := range bestReplies {
+		isFrozen[unit] = hasAnswers && reply == timeouts.AcceptedInVain
+	}
+	return isFrozen
 }
 
 // discardIfTimersWereLate marks the observation as spoiled by an overload if this machine's timers fired late during
@@ -94,11 +129,17 @@ func (o *probeRunner) findOverloadSymptom(probe scheduledProbe, attempt probeAtt
 		return overloadNone
 	}
 
+	hasTimedOut := attempt.notes.HasTimedOut || attempt.Unseen != nil && attempt.Unseen.Code == checks.CodeTimeout
+	if hasTimedOut && wereLateDuringTimeout(o.timerDelays, attempt.At, attempt.Took) {
+		return overloadLateTimers
+	}
+
+	// Not every library shows us its timeouts.
 	// A probe counts as slow once it has used two fifths of its time, because one of its connections may time out long
 	// before the probe does. A connection may get only half of the probe's time, to leave time for a second server. A
 	// connection also never gets more than the run's default timeout, so that timeout caps the time used here.
 	timeout := probe.timeout(o.options)
-	if attempt.Took < min(timeout, o.options.Timeout)*2/5 {
+	if attempt.Took < min(timeout, o.options.Timeout, DefaultTimeout)*2/5 {
 		return overloadNone
 	}
 
@@ -109,4 +150,11 @@ func (o *probeRunner) findOverloadSymptom(probe scheduledProbe, attempt probeAtt
 		return overloadLateTimers
 	}
 	return overloadNone
+}
+
+// wereLateDuringTimeout reports whether the timers were late for a tenth of an attempt that has timed out. The limit that
+// it has hit may be only a part of that time, so one long delay is enough too.
+func wereLateDuringTimeout(delays *timerdelay.Monitor, start time.Time, took time.Duration) bool {
+	end := start.Add(took)
+	return delays.Total(start, end) > took/10 || delays.Longest(start, end) > DefaultTimeout/10
 }

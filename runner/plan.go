@@ -232,7 +232,7 @@ func (l *targetListingJob) run(
 	start := time.Now()
 	listTargets()
 
-	if errors.Is(l.err, context.DeadlineExceeded) && timerDelays.Longest(start, time.Now()) > timeout/10 {
+	if errors.Is(l.err, context.DeadlineExceeded) && wereLateDuringTimeout(timerDelays, start, time.Since(start)) {
 		slog.DebugContext(ctx, "listing targets again",
 			"subject", l.subject, "kind", l.probe.Name(), "reason", overloadLateTimers)
 		listTargets()

@@ -21,6 +21,7 @@ import (
 	"syscall"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/probe/timeouts"
 	"carbonio-check/internal/words/errortext"
 )
 
@@ -111,6 +112,7 @@ func ClassifyDialError(ctx context.Context, err error) (Contact, error) {
 	case kernelSendRefusalReason(err) != "":
 		return Contact{State: Unreachable, Words: kernelSendRefusalReason(err)}, nil
 	case isTimeout(err), ctx.Err() != nil:
+		timeouts.Note(ctx)
 		return Contact{State: NoResponse}, nil
 	}
 	return Contact{}, err
@@ -179,6 +181,7 @@ func ClassifyIOError(ctx context.Context, err error) (Contact, error) {
 	case checks.IsResourceExhausted(err):
 		return Contact{}, err
 	case isTimeout(err), ctx.Err() != nil:
+		timeouts.Note(ctx)
 		return Contact{State: AcceptsButSilent}, nil
 	case isClosedByPeer(err):
 		return Contact{State: HungUp}, nil

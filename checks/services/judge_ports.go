@@ -53,6 +53,8 @@ func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.O
 		finding = skipIfPortDisabled(finding, result, disabledByNode[result.Vantage])
 		findings = append(findings, allowForMovedPort(finding, result, results))
 	}
+	findings = withoutSpoiledTimeouts(findings, results)
+
 	for result := range meshPortProbe.Results(observations) {
 		findings = append(findings, nodes.judgePort(scope, result, "", hung))
 	}
@@ -156,7 +158,8 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 		finding = portsCheck.Fail(result, target, "%s (%s) accepts connections but does not respond", target, protocol.Name).
 			Got("no response").
 			CausedBy(causes...).
-			CausedBy(hung.healthRefs(causes)...)
+			CausedBy(hung.healthRefs(causes)...).
+			CausedBy(nodes.startingNeeds(programs.ByUnit(unit), result.Vantage)...)
 	default:
 		finding = portsCheck.Fail(result, target, "%s (%s) %s", target, protocol.Name, contact).
 			Got("%s", contact).

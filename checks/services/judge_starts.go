@@ -15,6 +15,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/x/xslices"
 )
 
 // waitRemedy names no unit, so that all the units that start after a reboot share one entry.
@@ -152,4 +153,10 @@ func (n *nodeServices) blockingServiceRefs(waiting serviceStatus) []checks.Findi
 		}
 	}
 	return append(failing, starting...)
+}
+
+// startingNeeds returns the findings on the starting programs for which a running one may keep its clients waiting.
+func (nodes servicesByNode) startingNeeds(program *programs.Program, node string) []checks.FindingRef {
+	needs := xslices.Map(program.Needs(), func(need *programs.Program) checks.FindingRef { return need.Ref(node) })
+	return xslices.Filter(needs, nodes.isInTransition)
 }

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/probe/timeouts"
 	"carbonio-check/internal/read/meshdef"
 )
 
@@ -148,9 +149,16 @@ func findDetailedHealthPath(service, consulPath string) string {
 	return detailedHealthPaths[service]
 }
 
-// observeHealth requests a service's health and returns the reply. It uses the path that lists the service's
-// dependencies or, if there is no such path, the URL of Consul's health check.
+// observeHealth is like requestHealth, and lets the runner know whether the program has answered.
 func observeHealth(ctx context.Context, host checks.Host, target checks.Target[healthEndpoint]) (healthReply, error) {
+	reply, err := requestHealth(ctx, host, target)
+	timeouts.NoteReply(ctx, programs.ByConsulService(target.Name).Unit, replyOf(reply.Contact))
+	return reply, err
+}
+
+// requestHealth requests a service's health and returns the reply. It uses the path that lists the service's
+// dependencies or, if there is no such path, the URL of Consul's health check.
+func requestHealth(ctx context.Context, host checks.Host, target checks.Target[healthEndpoint]) (healthReply, error) {
 	endpoint := target.Ask
 	for _, secret := range endpoint.Definition.Secrets {
 		host.RegisterSecret(secret)

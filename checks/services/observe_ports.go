@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/movedports"
+	"carbonio-check/internal/probe/timeouts"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/platform"
@@ -76,6 +77,28 @@ type portReply struct {
 	MovedTo int `json:",omitempty"`
 	// MayHaveMoved is set if LDAP can name another port, but could not be read.
 	MayHaveMoved bool `json:",omitempty"`
+	// IsTimeoutNoted is set for a timeout that the runner has compared with its timers. Until 0.6.0 it did not.
+	IsTimeoutNoted bool `json:",omitempty"`
+}
+
+func (r portReply) isCertain() bool {
+	return r.State == peer.Open || r.State == peer.Refused && !r.MayHaveMoved
+}
+
+func hasTimedOut(contact peer.Contact) bool {
+	return contact.State == peer.AcceptsButSilent || contact.State == peer.NoResponse
+}
+
+// replyOf returns what a contact shows about the program behind the port.
+func replyOf(contact peer.Contact) timeouts.Reply {
+	switch contact.State {
+	case peer.Open, peer.WrongProtocol:
+		return timeouts.Answered
+	case peer.AcceptsButSilent:
+		return timeouts.AcceptedInVain
+	default:
+		return timeouts.NotConnected
+	}
 }
 
 const (
@@ -260,7 +283,8 @@ func moveTarget(target checks.Target[portProtocol], port int) checks.Target[port
 // observePortAndErrors returns the reply of a port, and the fatal lines of a server that accepts connections in vain.
 func observePortAndErrors(ctx context.Context, host checks.Host, target checks.Target[portProtocol]) (portReply, error) {
 	contact, err := observePort(ctx, host, target)
-	reply := portReply{Contact: contact}
+	reply := portReply{Contact: contact, IsTimeoutNoted: hasTimedOut(contact)}
+	timeouts.NoteReply(ctx, target.Ask.owner(), replyOf(contact))
 
 	isUnresponsive := slices.Contains([]peer.ContactState{peer.HungUp, peer.AcceptsButSilent, peer.ConnectionBroken}, contact.State)
 	if unit := target.Ask.owner(); isUnresponsive && unit != "" {

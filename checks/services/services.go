@@ -10,7 +10,10 @@
 package services
 
 import (
+	"net/http"
+
 	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/movedports"
@@ -46,6 +49,7 @@ var (
 		Kind:    "units",
 		Targets: checks.ThisNode,
 		Observe: observeUnits,
+		Certain: checks.AlwaysConclusive[unitsData],
 	}
 	zmcontrolProbe = &checks.LocalProbe[[]zmcontrolService]{
 		Kind:    "zmcontrol",
@@ -68,6 +72,7 @@ var (
 		Kind:    "health",
 		Targets: healthTargets,
 		Observe: observeHealth,
+		Certain: func(reply healthReply) bool { return reply.State == peer.Refused || reply.Status == http.StatusOK },
 	}
 	meshRegistrationProbe = &checks.Probe[[]meshServiceDefinition, meshRegistrationData]{
 		Kind:    "catalog",
@@ -88,12 +93,14 @@ var (
 		Timeout: checks.CarbonioCommandTimeout,
 		Targets: portTargets,
 		Observe: observeMovablePort,
+		Certain: portReply.isCertain,
 	}
 	movedPortsProbe = movedports.NewProbe()
 	meshPortProbe   = &checks.Probe[portProtocol, portReply]{
 		Kind:    "meshed-port",
 		Targets: meshPortTargets,
 		Observe: observePortAndErrors,
+		Certain: portReply.isCertain,
 	}
 	packagesProbe = &checks.LocalProbe[packagesData]{
 		Kind:    "packages",
@@ -124,6 +131,7 @@ var (
 		Root:    checks.RootForJournal,
 		Targets: logTargets,
 		Observe: observeLog,
+		Certain: checks.AlwaysConclusive[[]logSignatureMatch],
 	}
 	failuresProbe = &checks.LocalProbe[failuresByUnit]{
 		Kind:     "failures",

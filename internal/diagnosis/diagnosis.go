@@ -64,8 +64,8 @@ type diagnosis struct {
 	graph          *graph.Graph
 	waiverWarnings []checks.Finding
 	wordings       map[*graph.Vertex]*similar.Problem
-	// headsUnits holds the heads of the incidents of units, which no merely similar problem joins.
-	headsUnits map[*graph.Vertex]bool
+	// isSettledHead holds the heads of the incidents of units and of overloads, which no merely similar problem joins.
+	isSettledHead map[*graph.Vertex]bool
 	// drafts are the incidents, waived or not.
 	drafts       []*draft
 	draftsByHead map[*graph.Vertex]*draft

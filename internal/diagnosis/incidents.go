@@ -67,6 +67,7 @@ func (i *draft) listFindings() {
 		}
 	}
 	i.SetProblems(newMember(i.head), members)
+	i.TooBusy = isTooBusy(i.head)
 }
 
 func newMember(v *graph.Vertex) incident.Member {

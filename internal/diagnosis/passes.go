@@ -76,6 +76,8 @@ var passes = []pass{
 	{name: "dependents", run: (*diagnosis).linkDependents, regroups: true},
 	// Before similar, because a shared unit or error says more than a shared wording.
 	{name: "units", run: (*diagnosis).linkUnits, regroups: true},
+	// After units, because a program that hangs is a better reason for a missing result than the load that it causes.
+	{name: "overloads", run: (*diagnosis).linkOverloads, regroups: true},
 	// For the problems that are left.
 	{name: "similar", run: (*diagnosis).linkSimilar, regroups: true},
 	// Once all edges exist.

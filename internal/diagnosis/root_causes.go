@@ -19,7 +19,8 @@ import (
 // A finding depends on the checks that Check.Needs lists for the same target, and on the findings that its judge
 // named with CausedBy. Only a failure can be a cause, and only a failure or an unknown can be a consequence. The
 // exceptions are a unit in transition, and a warning that sets MayBeConsequence, such as "no space left" in a log. An
-// outage, such as a lost quorum, is never hidden: it names its root cause but stays a failure.
+// outage, such as a lost quorum, is not hidden: it names its root cause but stays a failure, unless all
+// its causes are units in transition.
 //
 // Groups. Suppose that the /etc/hosts of svc1 lacks fourteen nodes. The judge returns a finding for each of them,
 // the members, and one group finding about the file. The group becomes the cause of its members, including those
@@ -56,6 +57,9 @@ func (d *diagnosis) linkRootCauses() {
 		// In a dependency cycle, even the root cause has a cause.
 		// The findings of a cycle get no edge, so that they do not all hide each other.
 		if roots[root] == nil {
+			if v.Stopped && root.IsInTransition() && search.hasOnlyTransitions(v) {
+				v.Stopped = false
+			}
 			linkConsequence(v, root, search.groupOf[v] != nil)
 		}
 	}
@@ -188,6 +192,16 @@ func (s causeSearch) followCauses(v *graph.Vertex) *graph.Vertex {
 		}
 		v = next
 	}
+}
+
+// hasOnlyTransitions reports whether all root causes of v are units that are starting or stopping.
+func (s causeSearch) hasOnlyTransitions(v *graph.Vertex) bool {
+	for cause := range s.graph.Explanations(v, v.Dependencies(), anyFailure) {
+		if !s.followCauses(cause).IsInTransition() {
+			return false
+		}
+	}
+	return true
 }
 
 // directCause returns the group of v, or else the first failure on which v depends, or nil.

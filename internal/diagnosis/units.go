@@ -38,7 +38,7 @@ func hasErrorLines(v *graph.Vertex) bool { return len(judged.LastErrorLines(v.Fi
 
 // linkUnits gives the problems of each incident of units an edge to the most specific of them.
 func (d *diagnosis) linkUnits() {
-	d.headsUnits = map[*graph.Vertex]bool{}
+	d.isSettledHead = map[*graph.Vertex]bool{}
 	open, waived := d.independentProblems()
 	for _, group := range slices.Concat(d.groupByUnits(open), d.groupByUnits(waived)) {
 		d.linkToMostSpecific(group)
@@ -47,7 +47,7 @@ func (d *diagnosis) linkUnits() {
 
 func (d *diagnosis) linkToMostSpecific(group []*graph.Vertex) {
 	head := findMostSpecific(group)
-	d.headsUnits[head] = true
+	d.isSettledHead[head] = true
 	headFault, headRemedy := d.wordings[head].Fault(), d.wordings[head].NeutralRemedy().String()
 
 	for _, v := range group {

@@ -60,7 +60,7 @@ func (d *diagnosis) linkSimilar() {
 func (d *diagnosis) independentProblems() (open, waived []*graph.Vertex) {
 	for _, v := range d.listed() {
 		switch {
-		case v.Head() != v, d.headsUnits[v]:
+		case v.Head() != v, d.isSettledHead[v]:
 		case v.IsWaived():
 			waived = append(waived, v)
 		default:

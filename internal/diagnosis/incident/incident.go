@@ -26,6 +26,8 @@ type Incident struct {
 	// Outage is set if the head or a member is an outage. However many are, the incident counts as one.
 	Outage   bool      `json:"outage"`
 	Services []Service `json:"services,omitempty"`
+	// TooBusy is set if the incident holds the results that are missing because their nodes were too busy.
+	TooBusy bool `json:"too_busy,omitempty"`
 }
 
 // A Member is one problem of an incident.

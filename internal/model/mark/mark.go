@@ -33,6 +33,8 @@ const (
 	InTransition Trait = "in transition"
 	// JustStarted marks a transition that is over, except that Consul may not have noticed. It is reported only if so.
 	JustStarted Trait = "just started"
+	// TooBusy marks an unknown result whose probe has timed out while the timers of its node were late.
+	TooBusy Trait = "too busy"
 	// OnlyShowsResult marks the problem of a test that does what a user does. It knows no cause, so any failure that harms
 	// the same service may be that.
 	OnlyShowsResult Trait = "only shows the result"

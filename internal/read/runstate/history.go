@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/journal"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -22,6 +23,9 @@ const (
 	// maxRestartEntries is enough for systemd's messages about all attempts within MaxWait.
 	maxRestartEntries = 2000
 )
+
+// refusedRequestPattern matches what "echo | netcat" may print if nothing listens. netcat can exit before echo has written.
+var refusedRequestPattern = lazyregexp.New(`\becho: (?:I/O error|write error: Broken pipe)$|^Ncat: Connection refused`)
 
 // A History describes the error that a starting unit repeats, or else its latest failures. Observations store it.
 type History struct {
@@ -104,6 +108,7 @@ func ReadHistory(ctx context.Context, host checks.Host, unit systemd.UnitDetails
 	}
 
 	last := errorlines.LastEndedRun(ctx, host, source.Unit)
+	last.Entries = xslices.Filter(last.Entries, func(entry journal.Entry) bool { return !refusedRequestPattern.MatchString(entry.Message()) })
 	if last.HasFailed && !history.IsRepeated {
 		history.ErrorLines = errorlines.OfRun(ctx, host, source, last)
 		history.StopsStart = !last.Began.IsZero() && last.Uptime() <= Margin
