@@ -27,7 +27,7 @@ func (d describer) sentence(line *entryLine, maxNames int) string {
 	place, hasOthers := d.missingPlace(line), len(line.targets) > 1
 	switch {
 	case hasOthers && !line.namesTarget():
-		text += " (" + formatTargetList(line.targets, maxNames) + ")"
+		text += " (" + formatTargetList(withoutNamedNode(line.targets, line.message), maxNames) + ")"
 		hasOthers = false
 	case place != "":
 		text += " (" + place + ")"
@@ -37,6 +37,16 @@ func (d describer) sentence(line *entryLine, maxNames int) string {
 		text += otherTargetsSuffix(line.targets, maxNames)
 	}
 	return text + d.similarNodesSuffix(line, maxNames)
+}
+
+// withoutNamedNode returns only the services of targets such as "carbonio-auth on mbox1", if the message names their one node.
+func withoutNamedNode(targets []string, message string) []string {
+	parsed := xslices.Map(targets, checks.ParseTargetName)
+	isServiceOfNode := func(target checks.TargetName) bool { return target.Service != "" && target.Node == parsed[0].Node }
+	if parsed[0].Node == "" || !mentionsName(message, parsed[0].Node) || !xslices.All(parsed, isServiceOfNode) {
+		return targets
+	}
+	return xslices.Map(parsed, func(target checks.TargetName) string { return target.Service })
 }
 
 // otherTargetsSuffix returns a clause that extends a message about the first target to the others.

@@ -14,12 +14,16 @@ type nodeCertificates struct {
 	scope checks.Scope
 	files []certFilesResult
 	ports []portResult
+	// platformFiles are the files of all nodes.
+	platformFiles []certFilesResult
 }
 
 func groupByNode(scope checks.Scope, observations checks.Observations) map[string]nodeCertificates {
+	platformFiles := slices.Collect(filesProbe.Results(observations))
+
 	nodes := map[string]nodeCertificates{}
 	for _, vantage := range scope.Vantages {
-		nodes[vantage.Node] = nodeCertificates{scope: scope}
+		nodes[vantage.Node] = nodeCertificates{scope: scope, platformFiles: platformFiles}
 	}
 
 	for result := range filesProbe.Results(observations) {

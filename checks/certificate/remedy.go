@@ -4,6 +4,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
@@ -203,6 +204,10 @@ func (c observedCertificate) renewalRemedy(node nodeCertificates) checks.Remedy 
 	}
 
 	if !isCarbonioCA(c.Issuer) {
+		if file, found := c.findRenewal(node); found {
+			return checks.Fixf("Deploy the renewed certificate that %s already has, with its key and chain, by using zmcertmgr. "+
+				"Then restart the services on this node.", file.result.Vantage)
+		}
 		return checks.Fixf("Request a renewed certificate from the CA. Deploy the certificate and its chain with zmcertmgr, " +
 			"then restart the services on this node.")
 	}
@@ -243,4 +248,13 @@ func renewCarbonioCARemedy(scope checks.Scope, commonName string) checks.Remedy 
 			)),
 		checks.Fixf("Then restart Carbonio on one node at a time."),
 	)
+}
+
+// findRenewal returns a file on any node with a later certificate for the same purpose and names, and whether there is one.
+func (c observedCertificate) findRenewal(node nodeCertificates) (deployedFile, bool) {
+	const minGain = 30 * 24 * time.Hour
+
+	return nodeCertificates{files: node.platformFiles}.findFile(func(file deployedFile) bool {
+		return file.isAcceptable() && len(c.Names) > 0 && slices.Equal(file.Leaf.Names, c.Names) && file.Leaf.Until.Sub(c.Until) > minGain
+	}, c.use)
 }

@@ -18,6 +18,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/judge/localserver"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
@@ -195,6 +197,8 @@ const clientToolsNote = "# Run the ldap commands on an LDAP server. Other nodes 
 
 var serversProbeList = []checks.AnyProbe{serversProbe}
 
+var localServerProbe = localserver.NewProbe(programs.LDAP, programs.LDAP.Components...)
+
 var reachableCheck = &checks.Check{
 	ID:       checks.DirectoryReachableID,
 	Title:    "Every LDAP server responds on port 389, with working TLS where that is required",
@@ -213,7 +217,7 @@ var reachableCheck = &checks.Check{
 	},
 	Phases:     healthPhaseOnly,
 	Components: clientComponents,
-	Probes:     serversProbeList,
+	Probes:     []checks.AnyProbe{serversProbe, localServerProbe},
 	Limits: []string{
 		"The check needs port 389, so it fails for a server that listens only for ldaps://.",
 		limits.SlowMembers,
@@ -449,7 +453,7 @@ var replicationLinksCheck = &checks.Check{
 	Sources:    []platform.Source{platform.SourceOpenLDAPDocs.WithDetail("slapd-monitor: olmSyncReplInstance")},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     serversProbeList,
+	Probes:     []checks.AnyProbe{serversProbe, localServerProbe},
 	Needs:      dependsOnReachable,
 }
 

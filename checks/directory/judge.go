@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/amount"
@@ -29,8 +30,10 @@ func judgeDirectory(scope checks.Scope, observations checks.Observations) ([]che
 		}
 	}
 
+	localServers := localserver.ByNode(localServerProbe, observations)
 	states := buildDirectoryStates(scope, observations)
 	for _, state := range states {
+		state.localServers = localServers
 		state.comparedMasters = comparedMasters
 		isServerListComplete = isServerListComplete && state.knowsAllServers
 
@@ -81,7 +84,15 @@ func (d directoryState) judgeAllChecks() ([]checks.Finding, []checks.Cluster) {
 		findings = append(findings, d.judgeDatabaseSpace(server), d.judgeWritable(server))
 	}
 
-	return append(findings, d.judgeReplication()...), clusters
+	return xslices.Map(append(findings, d.judgeReplication()...), d.withErrorLines), clusters
+}
+
+// withErrorLines returns the failure of a server that does not respond or replicate, with the errors that it has logged.
+func (d directoryState) withErrorLines(finding checks.Finding) checks.Finding {
+	if finding.Status == checks.Fail && (finding.Check == reachableCheck || finding.Check == replicationLinksCheck) {
+		finding.ErrorLines = d.localServers[finding.Target].ErrorLines.Shown()
+	}
+	return finding
 }
 
 // judgeReplication returns the findings of the checks that compare the servers with each other.

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
 )
@@ -95,6 +96,9 @@ func (d directoryState) unresponsiveServerRemedy(server *serverState) checks.Rem
 	if contact.State == peer.AcceptsButSilent {
 		return checks.Fixf("Check whether slapd on %s has run out of disk space or file descriptors. Then restart slapd.", server.Name).
 			RunOn(server.Name, "df -h /opt/zextras/data/ldap\n%s\n%s", showLogCommand, d.slapdServiceCommand(server, programs.Restart))
+	}
+	if contact.State == peer.Refused && d.localServers[server.Name].Runs() {
+		return localserver.RefusalRemedy(programs.LDAP, d.scope.Vantage(server.Name), ldapPort)
 	}
 	if contact.State == peer.Refused {
 		// The refusal may come from a firewall, but a start does not disturb a running server.

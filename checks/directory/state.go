@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -27,6 +28,8 @@ type directoryState struct {
 	serversFromAllVantages []*serverState
 	// comparedMasters holds the result of comparing the masters' entries, if any node found a difference.
 	comparedMasters []masterContents
+	// localServers holds what the servers' nodes know about their own slapd.
+	localServers map[string]localserver.Data
 	// separations lists the servers that do not hold the same directory as the others.
 	separations []separation
 }

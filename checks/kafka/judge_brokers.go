@@ -19,8 +19,17 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// judgeBroker checks that a broker responds, has the expected ID and is part of the cluster.
+// judgeBroker returns the finding on a broker. A failure shows the errors that the broker has logged.
 func (c clusterState) judgeBroker(broker brokerState) checks.Finding {
+	finding := c.judgeMembership(broker)
+	if finding.Status == checks.Fail {
+		finding.ErrorLines = c.localBrokers[broker.Node()].ErrorLines.Shown()
+	}
+	return finding
+}
+
+// judgeMembership checks that a broker responds, has the expected ID and is part of the cluster.
+func (c clusterState) judgeMembership(broker brokerState) checks.Finding {
 	node := broker.Node()
 	switch {
 	case broker.Target.Address == "":
@@ -101,7 +110,7 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 			DoOn(node, fix.StartUnit{Unit: programs.Kafka.UnitFile()}).
 			InspectOn(node, "%s", showJournalCommand).
 			Then(fault.RejectingFirewallAdvice(node, c.Vantage, brokerPort)))
-		return c.explainStoppedBroker(finding, node)
+		return c.explainStoppedBroker(finding, broker)
 
 	case len(broker.RequiredSecurity) > 0:
 		return finding.WithRemedy(checks.Fixf("Check the broker's \"listeners\" setting. Port 9092 must use the PLAINTEXT protocol.").

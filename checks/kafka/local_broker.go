@@ -9,9 +9,11 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/judge/localserver"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/x/lazyregexp"
@@ -23,35 +25,30 @@ var localBrokerProbe = &checks.LocalProbe[localBrokerData]{
 	Kind:     "local-broker",
 	Optional: true,
 	Root:     checks.RootForJournal,
-	Targets:  localBrokerTargets,
+	Targets:  localserver.Targets(platform.ComponentKafka),
 	Observe:  observeLocalBroker,
 	Certain:  checks.AlwaysConclusive[localBrokerData],
 }
 
-// localBrokerData describes the last failure of the local broker. It is empty if the broker is running steadily.
+// localBrokerData describes the local broker. Observations of 0.6.0 and earlier lack its state.
 type localBrokerData struct {
-	HasFailed  bool             `json:"has_failed,omitempty"`
-	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	localserver.Data
+	// HasFailed is set if the last run of a broker that does not run was a failure.
+	HasFailed bool `json:"has_failed,omitempty"`
 	// IsLogDirEmpty is set if the broker uses Carbonio's log directory, and that holds neither metadata nor partitions.
 	IsLogDirEmpty bool `json:"is_log_dir_empty,omitempty"`
 }
 
-// localBrokerTargets lists the local node, if that is a broker whose files and programs are accessible.
-func localBrokerTargets(scope checks.Scope, host checks.Host) ([]checks.Target[checks.NoParams], error) {
-	if host.Files == nil || host.Run == nil || !scope.Node(scope.Self().Node).Has(platform.ComponentKafka) {
-		return nil, nil
-	}
-	return checks.ThisNode(scope, host)
-}
-
 func observeLocalBroker(ctx context.Context, host checks.Host, _ checks.Target[checks.NoParams]) (localBrokerData, error) {
-	units, err := systemd.ShowDetails(ctx, host, programs.Kafka.UnitFile())
-	if err != nil || units[0].Active == "active" && units[0].Restarts == 0 {
+	server, err := localserver.Observe(ctx, host, programs.Kafka)
+	if err != nil {
 		return localBrokerData{}, err
 	}
 
-	data := localBrokerData{IsLogDirEmpty: isLogDirEmpty(host)}
-	data.ErrorLines, data.HasFailed = errorlines.OfFailedRun(ctx, host, errorlines.Source{Unit: programs.Kafka.UnitFile()})
+	data := localBrokerData{Data: server, IsLogDirEmpty: isLogDirEmpty(host)}
+	if !server.Runs() {
+		data.ErrorLines, data.HasFailed = errorlines.OfFailedRun(ctx, host, errorlines.Source{Unit: programs.Kafka.UnitFile()})
+	}
 	return data, nil
 }
 
@@ -72,10 +69,10 @@ func isLogDirEmpty(host checks.Host) bool {
 }
 
 // explainStoppedBroker returns the failure of a broker that refuses connections, with what its node knows about it.
-func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) checks.Finding {
-	local := c.localBrokers[node]
+func (c clusterState) explainStoppedBroker(failure checks.Finding, broker brokerState) checks.Finding {
+	node := broker.Node()
+	local, isObserved := c.localBrokers[node]
 	failure.Units = []string{programs.Kafka.Unit}
-	failure.ErrorLines = local.ErrorLines.Shown()
 
 	switch {
 	case local.IsLogDirEmpty && c.mode == modeKRaft && len(c.responding) > len(c.foreign):
@@ -84,10 +81,20 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, node string) 
 		return failure.WithRemedy(c.emptyStorageRemedy(node))
 	case local.IsLogDirEmpty:
 		return failure.WithRemedy(c.emptyStorageRemedy(node))
+	case local.IsNew && len(local.ErrorLines) == 0:
+		return fault.MarkStopped(localserver.ReportStart(brokersCheck, broker, programs.Kafka, node), node, brokerPort, controllerPort)
+	case local.Runs():
+		failure.Message = checks.Textf("Kafka on %s is running, but refuses connections", node)
+		if c.isAlive(broker) == cluster.No {
+			failure.Message = checks.Textf("Kafka on %s is running, but has not joined its cluster", node)
+		}
+		return failure.WithRemedy(localserver.RefusalRemedy(programs.Kafka, c.scope.Vantage(node), brokerPort))
 	case local.HasFailed:
 		return failure.WithRemedy(checks.Fixf("Read Kafka's log to see why it failed, and correct the cause.").
 			InspectOn(node, "%s", showJournalCommand).
-			Then(checks.Fixf("Then start Kafka.").RunOn(node, "%s", fix.StartUnit{Unit: programs.Kafka.UnitFile()}.Command())))
+			Then(checks.Fixf("Then restart Kafka.").RunOn(node, "%s", programs.Kafka.Command(c.scope.Vantage(node).OS, programs.Restart))))
+	case isObserved && local.State == "":
+		return failure.WithRemedy(showStatusRemedy(node))
 	}
 	return failure
 }

@@ -55,7 +55,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 // judgeMesh returns the findings of every check that relies on this node's agent. The argument witnesses holds one view
 // of the mesh from each node whose agent is still connected to the mesh.
 func (s meshState) judgeMesh(witnesses []meshState, servers checks.Cluster) []checks.Finding {
-	agentFinding, unusableReason := s.judgeAgent()
+	agentFinding, unusableReason := s.judgeAgent(witnesses)
+	if agentFinding.Status == checks.Fail {
+		agentFinding.ErrorLines = s.localServers[s.Vantage].ErrorLines.Shown()
+	}
 	if unusableReason != "" {
 		return append([]checks.Finding{agentFinding}, s.findingsWithoutAgent(unusableReason)...)
 	}

@@ -3,11 +3,11 @@ package mesh
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
@@ -24,12 +24,16 @@ var diagnoseRateLimitRemedy = checks.Fixf(
 
 // judgeAgent returns the finding on this node's agent. If the agent's report cannot be used to judge the rest of
 // the mesh, unusableReason explains why.
-func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) {
+func (s meshState) judgeAgent(witnesses []meshState) (finding checks.Finding, unusableReason string) {
 	node := s.Vantage
 	_, ok := s.Data()
 	rateLimitErr, isRateLimited := s.findRequestError(codeRateLimited)
 
 	switch {
+	case s.isStillStarting():
+		finding = localserver.ReportStart(agentCheck, s, programs.Consul, node).CausedBy(ldapServerEntryCheck.Ref(node))
+		return markAgentStopped(finding, node), "the Consul agent is still starting"
+
 	case s.Contact.State == peer.AcceptsButSilent:
 		finding = agentCheck.Fail(s, node, "the Consul agent %s", s.Contact).
 			Got("no response on %s", agentAddress).
@@ -40,14 +44,7 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 		return finding, "the Consul agent is not responding"
 
 	case s.Contact != peer.Contact{}:
-		finding = agentCheck.Fail(s, node,
-			"the Consul agent is not running (nothing is listening on %s)", agentAddress).
-			Got("connection refused").
-			Want("a response").
-			CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node), programs.Consul.Ref(node))
-		finding = headline.Mark(finding, "Consul is not running", "Consul runs again")
-		finding.Units = []string{programs.Consul.Unit}
-		return markAgentStopped(finding, node), "the Consul agent is not running"
+		return s.judgeClosedAgent()
 
 	case !ok:
 		return agentCheck.UnknownFromProbe(s, node), errortext.Clause(s.ProbeError().String())
@@ -71,8 +68,37 @@ func (s meshState) judgeAgent() (finding checks.Finding, unusableReason string) 
 		return s.judgeCutOffAgent(), "the Consul agent is not connected to the cluster"
 	case s.AgentTokenUnknown:
 		return s.judgeUnknownAgentToken(), ""
+	case s.lacksAgentToken(witnesses):
+		return s.judgeMissingAgentToken(), "the Consul agent has no token"
 	}
 	return agentCheck.Pass(s, node, "the Consul agent is responding"), ""
+}
+
+// judgeClosedAgent is judgeAgent for an agent that refuses connections.
+func (s meshState) judgeClosedAgent() (finding checks.Finding, unusableReason string) {
+	node := s.Vantage
+	finding = agentCheck.Fail(s, node,
+		"the Consul agent is not running (nothing is listening on %s)", agentAddress).
+		Got("connection refused").
+		Want("a response").
+		CausedBy(ldapServerEntryCheck.Ref(node), checks.DataDiskRef(checks.ConsulData, node), programs.Consul.Ref(node))
+	finding = headline.Mark(finding, "Consul is not running", "Consul runs again")
+	finding.Units = []string{programs.Consul.Unit}
+	if !s.localServers[node].Runs() {
+		return markAgentStopped(finding, node), "the Consul agent is not running"
+	}
+
+	finding.Message = checks.Textf("the Consul agent is running, but is not listening on %s", agentAddress)
+	finding = headline.Mark(finding, "Consul does not respond", "Consul responds again").
+		WithRemedy(localserver.RefusalRemedy(programs.Consul, s.scope.Vantage(node), agentPort))
+	return markAgentStopped(finding, node), "the Consul agent is not responding"
+}
+
+// isStillStarting reports whether an agent that has only just started does not listen yet, or is the only server and has
+// not elected itself yet.
+func (s meshState) isStillStarting() bool {
+	isOnlyServer := slices.Equal(s.servers, []serverName{serverName(s.Vantage)})
+	return s.localServers[s.Vantage].IsNew && (s.Contact.State == peer.Refused || isOnlyServer && s.isLeaderless())
 }
 
 // looksLikeConsul reports whether any reply is one that only Consul gives. An HTTP error or a redirect proves
@@ -203,28 +229,6 @@ func (s meshState) judgeNodeIDConflict() checks.Finding {
 		s.nodeOfMember(s.nodeIDConflict.Member)).
 		Got("a conflicting node ID").
 		Want("a unique node ID").
-		WithRemedy(remedy)
-}
-
-// judgeUnknownAgentToken returns the failure for an agent whose default token the mesh does not know. The remedy
-// creates a token as Carbonio's setup does, with a policy that is named after the agent's Consul member name. The
-// source is CreateACLToken in pkg/command/common.go of service-discover.
-func (s meshState) judgeUnknownAgentToken() checks.Finding {
-	rolePrefix := "agent-"
-	if s.Target.Ask.Server {
-		rolePrefix = "server-"
-	}
-	policy := cmp.Or(s.preferredMemberOfNode(s.Vantage).Name, rolePrefix+strings.ReplaceAll(s.Vantage, ".", "-"))
-
-	remedy := checks.Fixf("Give the agent a new token. First put the administration token into CONSUL_HTTP_TOKEN, "+
-		"as described for the check mesh.token.").
-		RunHere(`token=$(consul acl token create -policy-name %s | awk '/^SecretID/ {print $2}')
-consul acl set-agent-token default "${token:?}"`, policy)
-
-	return agentCheck.Fail(s, s.Vantage,
-		"Consul does not recognize this agent's default token, so requests that use it are rejected").
-		Got("ACL not found").
-		Want("a token with the policy %s", policy).
 		WithRemedy(remedy)
 }
 

@@ -196,6 +196,10 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 	// If the probing node sees no quorum, it may itself be cut off from a working mesh. Restarting a server that only
 	// seems dead could then break the quorum, so the remedy uses "start" instead of "restart".
 	lacksQuorum := s.isLeaderless() || s.isLeaderUnresponsive() || len(s.classifyVotersByHealth().Yes) < s.quorum()
+	if member.isServer() && lacksQuorum && s.localServers[node].Runs() {
+		return finding.WithRemedy(checks.Fixf("Find out why the Consul server has not joined, although it is running. "+gossipPortsHint).
+			InspectOn(node, "%s", agentLogCommand))
+	}
 	if member.isServer() && lacksQuorum {
 		return finding.WithRemedy(checks.Fixf("Start the Consul server. "+gossipPortsHint).RunOn(node, "%s", startAgentCommand))
 	}

@@ -162,7 +162,7 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		return line
 	})
 	unit := programs.ByConsulService(instance.service).Unit
-	finding := newFinding(s, instance.String(), "a Consul health check for %s is in a %s state", instance, status).
+	finding := newFinding(s, instance.String(), "%s on %s has a Consul health check in a %s state", instance.programName(), instance.node, status).
 		Got("%s", multiline.Join(lines)).
 		Want("passing").
 		CausedBy(membersCheck.Ref(instance.node)).
@@ -191,10 +191,11 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 		// Patroni returns 503 for a few seconds during every failover, so this is only a warning.
 		if strings.Contains(failing[0].Output, ": 503 ") {
 			finding = serviceHealthCheck.Warn(s, instance.String(),
-				"the role of PostgreSQL on %s differs from the one that Patroni registered in Consul for %s", instance.node, instance.service).
+				"PostgreSQL on %s is not working in the role that Patroni registered in Consul for %s", instance.node, instance.service).
 				Got("%s", lines[0]).
 				Want("passing").
 				WithRemedy(finding.Remedy)
+			finding.MayBeConsequence = true
 		}
 		finding = fault.Unhealthy.Of(string(checks.PostgresData), instance.node).Mark(finding).CausedBy(checks.PatroniRefs(instance.node)...)
 	}
@@ -240,6 +241,11 @@ func (i serviceInstance) findUnit() string {
 		return unit
 	}
 	return ""
+}
+
+// programName returns the name of the program that runs the instance, or else that of its service.
+func (i serviceInstance) programName() string {
+	return programs.ByUnit(cmp.Or(i.findUnit(), i.service)).Name
 }
 
 // units returns the value of [checks.Finding.Units] for a finding about the instance.

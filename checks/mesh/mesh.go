@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
@@ -45,6 +46,7 @@ const wholeMeshTargetName = "mesh"
 const (
 	// agentAddress is where the HTTP API of Consul listens on every node.
 	agentAddress = "127.0.0.1:8500"
+	agentPort    = 8500
 	// gossipPort is the port on which all agents exchange membership information.
 	gossipPort = 8301
 	// serverRPCPort is the port on which the Consul servers accept requests from agents.
@@ -136,6 +138,8 @@ var (
 	agentProbeList = []checks.AnyProbe{agentProbe}
 )
 
+var localServerProbe = localserver.NewProbe(programs.Consul)
+
 var agentCheck = &checks.Check{
 	ID:       checks.MeshAgentID,
 	Title:    "The local Consul agent responds and reaches the Consul servers",
@@ -147,7 +151,7 @@ var agentCheck = &checks.Check{
 		RunHere("%s", startAgentCommand),
 	Sources: []platform.Source{platform.SourceManualHAStatus, platform.SourceServiceDiscoverRepo},
 	Phases:  healthPhaseList,
-	Probes:  []checks.AnyProbe{agentProbe, nodeIDProbe},
+	Probes:  []checks.AnyProbe{agentProbe, nodeIDProbe, localServerProbe},
 	Limits: []string{
 		"Only the local agent is queried, so the response times of the Consul servers are not compared.",
 	},

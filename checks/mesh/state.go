@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/platform"
 )
@@ -25,6 +26,8 @@ type meshState struct {
 	replication checks.ProbeResult[agentParams, replicationReport]
 	// nodeIDConflict is the conflict that the probing node's agent has logged, if any.
 	nodeIDConflict nodeIDConflict
+	// localServers holds what each node knows about its own agent.
+	localServers map[string]localserver.Data
 	// enabledServicesByNode holds the values of zimbraServiceEnabled, for the nodes that have read their LDAP entry.
 	enabledServicesByNode map[string][]string
 	// summary combines the reports of all nodes' agents. Every meshState points to the same summary.
@@ -101,6 +104,7 @@ func buildMeshStates(scope checks.Scope, observations checks.Observations) []mes
 	journals := resultsByVantage(memberFailuresProbe, observations)
 	replications := resultsByVantage(replicationProbe, observations)
 	nodeIDConflicts := resultsByVantage(nodeIDProbe, observations)
+	localServers := localserver.ByNode(localServerProbe, observations)
 
 	enabledServicesByNode := map[string][]string{}
 	for result := range ldapProbe.Results(observations) {
@@ -115,6 +119,7 @@ func buildMeshStates(scope checks.Scope, observations checks.Observations) []mes
 		state.replication = replications[result.Vantage]
 		state.nodeIDConflict, _ = nodeIDConflicts[result.Vantage].Data()
 		state.enabledServicesByNode = enabledServicesByNode
+		state.localServers = localServers
 		state.summary = summary
 
 		summary.addAgentReport(state)

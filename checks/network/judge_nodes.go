@@ -305,6 +305,9 @@ func (p measuredPeer) judgeUnansweredPings() checks.Finding {
 	case signs.isAlive():
 		finding = pingCheck.Warn(p, p.name, "%s does not reply to pings, although %s", p.name, signOfLife).
 			WithRemedy(allowPingRemedy().OnNode(p.name))
+		if len(p.Ports) > 0 && signs.respondingPort.protocol != "tcp" { // No setting for pings would block TCP too.
+			finding = finding.WithRemedy(checks.Fixf("Find the firewall rule that drops packets to %s.", p.name))
+		}
 	default:
 		// pathEnd describes where the trace ended. It stays empty if the trace got the same ICMP error as the pings,
 		// because the message then already names that router.

@@ -93,6 +93,10 @@ func (d instancesData) explainDownServer(node string, failure checks.Finding) ch
 		return failure.WithRemedy(checks.Fixf("Set the port of the cluster that holds Carbonio's databases to %d with pg_conftool, "+
 			"and restart that cluster. This lists the clusters.", postgresPort).
 			InspectOn(node, "%s", listInstancesCommand))
+
+	case slices.ContainsFunc(registered, func(i instance) bool { return i.Port == postgresPort && i.State == instanceRunning }):
+		return failure.WithRemedy(checks.Fixf("Read PostgreSQL's log. The server is running, and must listen on 127.0.0.1, port %d.", postgresPort).
+			InspectOn(node, "%s", showServerLogCommand))
 	}
 	return failure
 }

@@ -46,7 +46,7 @@ func (c clusterState) judgeTimeline() checks.Finding {
 
 	if recent := c.recentFailovers(history); len(recent) > 0 {
 		finding := timelineCheck.Warn(c.provenance, clusterTarget,
-			"the PostgreSQL leader has changed %s in the last 24 hours", formatFailoverCount(len(recent), history)).
+			"the PostgreSQL leader has changed %s in the last 24 hours", c.formatFailoverCount(len(recent), history)).
 			Got("%s", describeFailovers(recent[max(0, len(recent)-maxItemsInMessage):])).
 			Want("no change of leader, except for a planned switchover")
 		finding.Marks.Add(mark.Event)
@@ -106,8 +106,20 @@ func (c clusterState) newestTimeline(history []failoverEvent) (timeline int, sou
 
 // recentFailovers returns the failovers within recentFailoverWindow.
 func (c clusterState) recentFailovers(history []failoverEvent) []failoverEvent {
+	var recent []failoverEvent
+	for i, event := range history {
+		// A leader that is promoted again after its own restart begins a new timeline too.
+		isSameLeader := i > 0 && event.newLeader != "" && event.newLeader == history[i-1].newLeader
+		if c.isRecent(event) && !isSameLeader {
+			recent = append(recent, event)
+		}
+	}
+	return recent
+}
+
+func (c clusterState) isRecent(event failoverEvent) bool {
 	now := slices.MaxFunc(c.Members, func(a, b clusterMember) int { return a.At.Compare(b.At) }).At
-	return xslices.Filter(history, func(event failoverEvent) bool { return !event.at.IsZero() && now.Sub(event.at) < recentFailoverWindow })
+	return !event.at.IsZero() && now.Sub(event.at) < recentFailoverWindow
 }
 
 // describeFailovers returns a line for each failover. All but the last count as an amount, so that the finding stays the
@@ -125,10 +137,10 @@ func describeFailovers(events []failoverEvent) checks.Text {
 
 // formatFailoverCount returns the number of recent failovers. The probe records only a limited number of failovers. If
 // that limit was reached and all recorded failovers are recent, the text ends in "or more".
-func formatFailoverCount(recentCount int, history []failoverEvent) checks.Amount {
+func (c clusterState) formatFailoverCount(recentCount int, history []failoverEvent) checks.Amount {
 	dated := xslices.Filter(history, func(event failoverEvent) bool { return !event.at.IsZero() })
 	times := checks.Amount(english.Times(recentCount))
-	if len(history) >= maxRecordedFailovers && recentCount == len(dated) {
+	if len(history) >= maxRecordedFailovers && xslices.All(dated, c.isRecent) {
 		return "at least " + times
 	}
 	return times

@@ -185,13 +185,15 @@ func TestRepairedServiceIsNoRestartLoop(t *testing.T) {
 }
 
 func TestEarlierErrorDoesNotExplainALaterFailure(t *testing.T) {
-	node := brokenNode{component: platform.ComponentDirectory, unit: programs.LDAP.Unit, state: failedState}
-	node.journal = journalOfRun(0, 0, "slapd[7]: olcDbDirectory: value #0: invalid path: Permission denied")
-	assert.True(t, node.finding(t, logsCheck, "Permission denied").ExplainsUnits)
+	const pattern = "consul execute failed"
 
-	node.journal += journalOfRun(1, 0, "slapd[8]: main: TLS init def ctx failed: -1")
-	assert.Equal(t, checks.Skip, node.finding(t, logsCheck, "Permission denied").Status)
-	assert.Equal(t, []string{"main: TLS init def ctx failed: -1"}, node.unitFinding(t).ErrorLines)
+	node := brokenNode{component: platform.ComponentMTA, unit: programs.Consul.Unit, state: failedState}
+	node.journal = journalOfRun(0, 0, "service-discoverd[7]: "+pattern)
+	assert.True(t, node.finding(t, logsCheck, pattern).ExplainsUnits)
+
+	node.journal += journalOfRun(1, 0, "service-discoverd[8]: failed to parse main.json")
+	assert.Equal(t, checks.Skip, node.finding(t, logsCheck, pattern).Status)
+	assert.Equal(t, []string{"failed to parse main.json"}, node.unitFinding(t).ErrorLines)
 }
 
 func TestListeningOnLoopbackIsOneProblem(t *testing.T) {

@@ -68,8 +68,8 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 		url = "http://" + result.Target.Address + endpoint.Details
 	}
 
-	unit := programs.ByConsulService(service).Unit
-	unitRef := checks.UnitRef(unit, node)
+	program := programs.ByConsulService(service)
+	unit, unitRef := program.Unit, program.Ref(node)
 	inspectService := inspectServiceRemedy(scope, result, url)
 	inspectDependencies := endpoint.requestRemedy("Check the status of the service and of the units that it depends on.", url).
 		InspectHere(listUnitsCommand)
@@ -88,7 +88,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 
 	case len(requiredDown) > 0:
 		return healthCheck.Fail(result, target, "%s on %s is not ready because %s",
-			service, node, describeUnavailable(requiredDown)).
+			program.Name, node, describeUnavailable(requiredDown)).
 			Got("%s reported as down", english.List(requiredDown)).
 			Want("all required dependencies to be up").
 			CausedBy(nodes.dependencyFailureCauses(node, requiredDown)...).
@@ -110,7 +110,7 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 
 	case reply.Status == http.StatusTooManyRequests:
 		// carbonio-preview uses HTTP status 429 to report that it works with a dependency missing.
-		return healthCheck.Warn(result, target, "%s on %s is running, but reports that a dependency is unavailable", service, node).
+		return healthCheck.Warn(result, target, "%s on %s is running, but reports that a dependency is unavailable", program.Name, node).
 			Got("%s", status).
 			Want("HTTP 200").
 			WithRemedy(inspectService)
@@ -123,15 +123,16 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 			WithRemedy(inspectService)
 
 	case isErrorStatus:
-		return healthCheck.Fail(result, target, "%s on %s reports that it is unhealthy", service, node).
+		return healthCheck.Fail(result, target, "%s on %s reports that it is unhealthy", program.Name, node).
 			Got("%s", status).
 			Want("HTTP 200").
 			CausedBy(unitRef).
+			CausedBy(databaseRefs(program, node)...).
 			WithRemedy(inspectService)
 
 	case len(optionalDown) > 0:
 		return healthCheck.Warn(result, target,
-			"%s on %s is running, but %s", service, node, describeUnavailable(optionalDown)).
+			"%s on %s is running, but %s", program.Name, node, describeUnavailable(optionalDown)).
 			Got("%s reported as down", english.List(optionalDown)).
 			Want("all dependencies to be up").
 			WithRemedy(inspectDependencies)
@@ -147,6 +148,14 @@ func (nodes servicesByNode) judgeHealth(scope checks.Scope, result healthResult)
 		finding = finding.Got("healthy dependencies: %d", len(up))
 	}
 	return finding
+}
+
+// databaseRefs returns the finding on MariaDB's unit, if the program needs it.
+func databaseRefs(program *programs.Program, node string) []checks.FindingRef {
+	if !program.DependsOn(programs.MariaDB) {
+		return nil
+	}
+	return []checks.FindingRef{programs.MariaDB.Ref(node)}
 }
 
 // mayDependOnRequest reports whether a status may be due to the request's headers or method, or is a redirect that
@@ -179,28 +188,22 @@ const grepModuleErrorsCommand = "grep -E 'FATAL|PSQLException' " + programs.Mail
 
 // judgeUnresponsiveService returns the failure for a service whose health endpoint sent no HTTP response.
 func judgeUnresponsiveService(result healthResult, target string, contact peer.Contact) checks.Finding {
-	service, node := result.Target.Name, result.Vantage
+	name, node := programs.ByConsulService(result.Target.Name).Name, result.Vantage
 
 	switch contact.State {
 	case peer.Refused:
 		return healthCheck.Fail(result, target,
-			"%s on %s failed its health check because nothing is listening on %s", service, node, result.Target.Address).
+			"%s on %s failed its health check because nothing is listening on %s", name, node, result.Target.Address).
 			Got("connection refused").
 			Want("a response")
 	case peer.AcceptsButSilent:
 		// Carbonio's definitions set a timeout of one second, unless the administrator has changed it.
 		timeout := cmp.Or(result.Target.Ask.Timeout, time.Second)
-		finding := healthCheck.Fail(result, target,
-			"%s on %s accepts connections but does not respond to its health check", service, node)
-		if unit := programs.ByConsulService(service).Unit; unit != service {
-			// One program registers several services, and it is the program that hangs.
-			finding = healthCheck.Fail(result, target,
-				"%s accepts connections but does not respond to the health check of %s", unit, target)
-		}
-		return finding.Got("no response").
+		return healthCheck.Fail(result, target, "%s on %s accepts connections but does not respond to its health check", name, node).
+			Got("no response").
 			Want("a response within %s", english.Count(int(math.Ceil(timeout.Seconds())), "second"))
 	}
-	return healthCheck.Fail(result, target, "the health endpoint of %s on %s %s", service, node, contact).
+	return healthCheck.Fail(result, target, "%s on %s failed its health check because it %s", name, node, contact).
 		Got("%s", contact).
 		Want("a response")
 }

@@ -80,6 +80,8 @@ func (j logJudge) judgeLog(result logResult) []checks.Finding {
 	for _, match := range matches {
 		if finding, ok := j.judgeExhaustedResource(result, match); ok {
 			findings = append(findings, finding)
+		} else if match.Pattern == repeatedErrorsPattern {
+			findings = append(findings, judgeRepeatedErrors(result, match))
 		} else if match.Pattern != "" {
 			findings = append(findings, j.judgeSignature(result, match))
 		}
@@ -104,7 +106,7 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 	signature, isKnown := findSignature(result.Target.Ask, match.Pattern)
 	if !isKnown {
 		// An earlier release knew the message, which error lines have replaced.
-		signature = logSignature{meaning: "a service cannot start", stops: result.Target.Ask.Unit, source: platform.SourcePolicy}
+		signature = logSignature{meaning: "a service has met an error", stops: result.Target.Ask.Unit, source: platform.SourcePolicy}
 	}
 
 	service, isObserved := j.nodes.findService(signature.stops, node)
@@ -112,6 +114,10 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 	isOwnJournal := signature.stops == result.Target.Ask.Unit
 	if signature.stops != "" && isOwnJournal && (hasStartedSince || match.LaterFailures > 0) {
 		return logsCheck.Skip(result, match.Pattern, "%s on %s has since been started without this error", signature.stops, node)
+	}
+
+	if !isKnown && service.hasFailed() && len(service.errorLines.Shown()) > 0 {
+		return logsCheck.Skip(result, match.Pattern, "the failure of %s on %s shows its errors", signature.stops, node)
 	}
 
 	finding := logsCheck.Warn(result, match.Pattern,

@@ -25,7 +25,8 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 		return []checks.Finding{finding.CausedBy(checks.MeshAgentRef(node))}
 	case data.Hidden:
 		return []checks.Finding{meshRegistrationCheck.Unknown(result, node,
-			"the Consul agent on %s is hiding some services because the token is not allowed to read them", node)}
+			"the Consul agent on %s is hiding some services because the token is not allowed to read them", node).
+			CausedBy(checks.MeshAgentRef(node))}
 	}
 
 	var findings []checks.Finding

@@ -54,9 +54,14 @@ func (n *nodeServices) judgeServiceManager() checks.Finding {
 			Got("%s disabled in systemd", english.List(targets)).
 			Want("enabled systemd targets").
 			WithRemedy(data.enableTargetsRemedy(targets)).
-			CausedBy(startAtBootCheck.Ref(n.Node))
+			CausedBy(startAtBootCheck.Ref(n.Node), disabledTargetsRef(n.Node))
 	}
 	return serviceManagerCheck.Pass(n.units, n.Node, "systemd starts the mail services on %s", n.Node)
+}
+
+// disabledTargetsRef names the failure of a node whose mail services are all down because their targets are disabled.
+func disabledTargetsRef(node string) checks.FindingRef {
+	return checks.UnitRef("disabled targets", node)
 }
 
 // enableTargetsRemedy returns the command that enables the targets, or that unmasks them if any is masked.

@@ -84,11 +84,12 @@ func indexOfFailure(findings []checks.Finding, result portResult) int {
 // fail returns the group for the ports that have the fault.
 func (f portFault) fail(scope checks.Scope, results []portResult) checks.Finding {
 	basis, target := checks.Combine(results...), checks.ServiceTarget(f.unit, f.node)
+	name := programs.ByUnit(f.unit).Name
 	ports := describePorts(xslices.Map(results, func(result portResult) int { return result.Target.Ask.Port }))
 
 	var group checks.Finding
 	if f.state == peer.Refused {
-		group = portsCheck.Fail(basis, target, "%s on %s listens only on loopback, so other machines cannot connect", f.unit, f.node).
+		group = portsCheck.Fail(basis, target, "%s on %s listens only on loopback, so other machines cannot connect", name, f.node).
 			Got("%s on loopback only", ports).
 			Want("%s on %s", ports, scope.Node(f.node).Address).
 			WithRemedy(listenOnNodeAddressRemedy(f.unit))
@@ -96,7 +97,7 @@ func (f portFault) fail(scope checks.Scope, results []portResult) checks.Finding
 		group.ExplainsUnits = true
 	} else {
 		protocols := xslices.Map(results, func(result portResult) string { return result.Target.Ask.Name })
-		group = portsCheck.Fail(basis, target, "%s on %s %s", f.unit, f.node, peer.Contact{State: f.state}).
+		group = portsCheck.Fail(basis, target, "%s on %s %s", name, f.node, peer.Contact{State: f.state}).
 			Got("no response on %s", ports).
 			Want("a response over %s", english.List(xslices.SortedUnique(protocols))).
 			WithRemedy(correctLoggedErrorRemedy(scope.Vantage(f.node).OS, f.unit))

@@ -3,6 +3,7 @@ package services
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
@@ -129,6 +130,8 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	}
 
 	unit := cmp.Or(protocol.owner(), portOwner(scope, result.Vantage, protocol.defaultPort()))
+	owner := checks.Textf("%s on %s", cmp.Or(programs.ByUnit(unit).Name, "the server"), result.Vantage)
+	port := checks.Textf("port %s (%s)", strconv.Itoa(protocol.Port), protocol.Name)
 
 	var finding checks.Finding
 	remedy := checks.Fixf("Check which program is listening on port %d.", protocol.Port)
@@ -137,31 +140,31 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	}
 	switch contact.State {
 	case peer.Refused:
-		finding = portsCheck.Fail(result, target, "nothing is listening on %s (%s)", target, protocol.Name).
+		finding = portsCheck.Fail(result, target, "%s is not listening on %s", owner, port).
 			Got("a refused connection").
 			CausedBy(causes...).
 			CausedBy(fault.Stopped.OnPort(result.Vantage, protocol.Port).Ref())
 		remedy = checks.Fixf("Look for a failed unit, or a program that is listening on a different address.").
 			InspectHere("systemctl --failed")
 	case peer.WrongProtocol:
-		finding = portsCheck.Fail(result, target, "%s listening on %s does not speak %s",
-			strings.TrimSpace("the program "+program), target, protocol.Name).
+		finding = portsCheck.Fail(result, target, "%s on %s does not speak %s on port %s",
+			strings.TrimSpace("the program "+program), result.Vantage, protocol.Name, strconv.Itoa(protocol.Port)).
 			Got("%s", contact.Words)
 		remedy = checks.Fixf("Check whether another program is using port %d.", protocol.Port)
 
 		if refusal, ok := refusalsByGreeting[protocol.ReplyPrefix]; ok && strings.HasPrefix(contact.Words, refusal.prefix) {
-			finding = portsCheck.Fail(result, target, "%s (%s) turns clients away", target, protocol.Name).Got("%s", contact.Words)
+			finding = portsCheck.Fail(result, target, "%s turns clients away on %s", owner, port).Got("%s", contact.Words)
 			remedy = checks.Fixf("If the server is busy, find the clients that hold its connections, or raise its limit (%s).", refusal.limit).
 				InspectHere("ss -tn 'sport = :%d'", protocol.Port)
 		}
 	case peer.AcceptsButSilent:
-		finding = portsCheck.Fail(result, target, "%s (%s) accepts connections but does not respond", target, protocol.Name).
+		finding = portsCheck.Fail(result, target, "%s accepts connections but does not respond on %s", owner, port).
 			Got("no response").
 			CausedBy(causes...).
 			CausedBy(hung.healthRefs(causes)...).
 			CausedBy(nodes.startingNeeds(programs.ByUnit(unit), result.Vantage)...)
 	default:
-		finding = portsCheck.Fail(result, target, "%s (%s) %s", target, protocol.Name, contact).
+		finding = portsCheck.Fail(result, target, "%s %s on %s", owner, contact, port).
 			Got("%s", contact).
 			CausedBy(causes...).
 			CausedBy(fault.NoCertificate.Of(unit, result.Vantage).Ref())

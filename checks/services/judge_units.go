@@ -117,6 +117,13 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 		Want("all services to be running").
 		WithRemedy(n.startAllRemedy(down))
 	finding.Units = units
+	if data, _ := n.units.Data(); len(data.findDisabledTargets(down)) > 0 {
+		// The same fix starts the minor services.
+		for _, service := range xslices.Filter(n.services, serviceStatus.IsMailService) {
+			finding.Units = xslices.AppendMissing(finding.Units, service.Unit)
+		}
+		finding = finding.WithAliases(disabledTargetsRef(n.Node))
+	}
 	finding = withNodeWideHeadline(finding, running)
 
 	if failed, ok := n.findFirstFailure(down); ok {

@@ -96,6 +96,16 @@ var (
 	mariaDBErrnoPattern = lazyregexp.New(`(?:errno|Errcode|system error number|failed with error):? (\d+)`)
 )
 
+// withoutMariaDBData returns a message without what may be stored data.
+func withoutMariaDBData(message string) string {
+	return mariaDBDataPattern.ReplaceAllStringFunc(message, func(data string) string {
+		if mariaDBFilePattern.MatchString(data) {
+			return data
+		}
+		return "…"
+	})
+}
+
 // parseMariaDBLog returns the shortages in mysql_error.log. Their class is MariaDB's own text, without any data.
 func parseMariaDBLog(lines []string) []logError {
 	resourcesByErrno := map[string]resource{"23": openFilesResource, "24": openFilesResource, "28": diskSpaceResource}
@@ -107,12 +117,7 @@ func parseMariaDBLog(lines []string) []logError {
 			continue
 		}
 
-		text := mariaDBDataPattern.ReplaceAllStringFunc(entry[1], func(data string) string {
-			if mariaDBFilePattern.MatchString(data) {
-				return data
-			}
-			return "…"
-		})
+		text := withoutMariaDBData(entry[1])
 		exhausted := systemErrorResource(strings.TrimPrefix(text, "Error in accept: "))
 		if errno := mariaDBErrnoPattern.FindStringSubmatch(text); errno != nil {
 			exhausted = resourcesByErrno[errno[1]]

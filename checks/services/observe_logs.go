@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/remedy/permissions"
@@ -41,6 +42,8 @@ type logSignatureMatch struct {
 	Pattern  string `json:"pattern"`
 	Count    int    `json:"count"`
 	LastLine string `json:"last"`
+	// ErrorLines replace LastLine for the [repeatedErrorsPattern].
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
 	// LaterStarts and LaterFailures count the runs of a unit that began after the last matching line of its journal.
 	LaterStarts   int `json:"later_starts,omitempty"`
 	LaterFailures int `json:"later_failures,omitempty"`
@@ -118,6 +121,9 @@ func observeLog(ctx context.Context, host checks.Host, target checks.Target[logS
 	}
 
 	matches = append(matches, findExhaustedResources(log.text, source)...)
+	if source.File == programs.MariaDBLog {
+		matches = append(matches, findRepeatedErrors(ctx, host, log.text)...)
+	}
 	if log.isCut {
 		matches = append(matches, logSignatureMatch{Covered: &log.covered})
 	}

@@ -27,11 +27,30 @@ func (n *nodeServices) startAllRemedy(down []serviceStatus) checks.Remedy {
 		return remedy
 	}
 
+	// carbonio.target starts only the targets that are enabled.
+	if targets := data.findDisabledTargets(down); len(targets) > 0 {
+		return checks.Fixf("Enable and start Carbonio's systemd targets, unless they were disabled on purpose.").
+			RunHere("systemctl enable --now %s", targets)
+	}
+
 	// Where zmcontrol starts the mail services, carbonio.target would start them a second time.
 	if data.canStart("carbonio.target") && !n.OS.UsesZmcontrol() {
 		units = xslices.Filter([]string{"service-discover.target", "carbonio.target"}, data.canStart)
 	}
 	return remedy.Then(checks.Fixf("Start Carbonio's units, unless they were stopped on purpose.").RunHere("systemctl start %s", units))
+}
+
+// findDisabledTargets returns the mail targets that must be enabled to start the services, or nil if that is not enough.
+func (d unitsData) findDisabledTargets(down []serviceStatus) []string {
+	var targets []string
+	for _, service := range down {
+		target, masked := d.findUnitToEnable(service.unitFile)
+		if service.problem != problemDisabled || len(masked) > 0 || !slices.Contains(programs.MailTargets, target) {
+			return nil
+		}
+		targets = append(targets, target)
+	}
+	return xslices.SortedUnique(targets)
 }
 
 // canStart reports whether the unit exists and is not masked.

@@ -423,7 +423,7 @@ var logsCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "a service logs a serious error", Repair: "the error is no longer logged"},
 	Why: "Some problems that stop a service appear only in its log. The check looks for known error messages, and for " +
 		"services that have run out of Java heap, disk space or file descriptors. It reads the last hour of each log. " +
-		"Other errors are not reported.",
+		"It also quotes the errors that MariaDB has logged repeatedly since its start. Other errors are not reported.",
 	Manual: "journalctl -u service-discover --since -1h\ntail -n 500 /opt/zextras/log/mailbox.log",
 	Remedy: checks.Fixf("Read the log entries around the error.").
 		InspectHere("journalctl -u service-discover --since -1h"),

@@ -128,7 +128,8 @@ func (s logSignature) in(log logSource) logSignature {
 }
 
 // logSignatures lists the log texts that indicate known faults. A text belongs here only if it brings a fix, or shows a
-// fault that no other check finds, because a failed unit shows its error lines anyway.
+// fault that no other check finds, because a failed unit shows its error lines anyway. A meaning says only what the
+// text proves; a likely cause belongs in the remedy.
 // They come from the troubleshooting pages of the Carbonio manual and from the programs' sources.
 // The order matters, because a log line counts only for the first signature that it contains.
 var logSignatures = []logSignature{
@@ -147,8 +148,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: programs.Consul.Unit},
 		pattern: "UDP probes failed, network may be misconfigured",
-		meaning: "a firewall or NAT is blocking port 8301/udp between this node and another",
-		event:   "Consul's UDP port is blocked",
+		meaning: "Consul got no reply from another node on port 8301/udp, although TCP worked",
+		event:   "Consul gets no UDP replies",
 		remedy: checks.Fixf("Also open port 8301/udp on the node that is named in the log, and check that there is no NAT between the nodes.").
 			InspectHere("journalctl -u service-discover --since -1h | grep 'UDP probes failed'"),
 		source:      platform.SourceConsulDocs,
@@ -206,7 +207,7 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{Unit: programs.Configd.Unit},
 		pattern: "libbsd.so.0",
-		meaning: "netcat is missing a library, so services that depend on configd cannot start",
+		meaning: "configd cannot start because netcat is missing a library",
 		stops:   programs.Configd.Unit,
 		remedy: checks.Fixf("Install the missing library, libbsd.").
 			RunHere("%s", shell.PerOS(shell.Commandf("apt-get install -y libbsd0"), shell.Commandf("dnf install -y libbsd"))),
@@ -215,7 +216,7 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{File: programs.MailboxLog},
 		pattern: "Connection to 127.78.0.25:20000 refused",
-		meaning: "the mailbox cannot reach its database because the sidecar, HAProxy or PostgreSQL is not responding",
+		meaning: "the mailbox could not connect to its database",
 		event:   "the mailbox lost its database",
 		remedy: checks.Fixf("Check the sidecars, HAProxy and PostgreSQL.").
 			InspectHere("systemctl list-units --all 'carbonio-*sidecar*' 'haproxy*' 'postgresql*'"),
@@ -225,8 +226,8 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{File: programs.MailboxLog},
 		pattern: "permission denied for database",
-		meaning: "a mailbox module cannot use its database because the database has the wrong owner",
-		event:   "a database has the wrong owner",
+		meaning: "PostgreSQL denied a mailbox module access to its database",
+		event:   "a module may not use its database",
 		remedy: checks.Fixf("On the database server, list the database owners. Each database must belong to the "+
 			"user with the same name.").
 			Inspect("%s", fix.AsUser("postgres", "psql -l")),
@@ -249,7 +250,7 @@ var logSignatures = []logSignature{
 		pattern: proxyTempDir,
 		position: lazyregexp.New(`^\S+ \S+ \[crit\] \d+#\d+: (?:\*\d+ )?` +
 			`((?:open|mkdir)\(\) "` + proxyTempDir + `/[\w/]+" failed \(13: Permission denied\))`),
-		meaning:   "uploads and large downloads fail because nginx cannot write its temporary files",
+		meaning:   "nginx could not write the temporary file of an upload or a large download",
 		event:     "uploads fail in nginx",
 		remedy:    checks.Fixf("Give nginx's temporary directories back to the user zextras."),
 		closedDir: proxyTempDir,
@@ -267,7 +268,7 @@ var logSignatures = []logSignature{
 	{
 		log:     logSource{File: pendingSetupsLogDir},
 		pattern: "Cannot access to bootstrap token",
-		meaning: "the last run of pending-setups used a wrong cluster credential password",
+		meaning: "the last run of pending-setups could not open the cluster credentials",
 		event:   "a setup script failed",
 		remedy:  pendingSetupsRemedy,
 		source:  platform.SourceManualPendingSetups,
@@ -317,14 +318,5 @@ var logSignatures = []logSignature{
 		stops:   programs.Kafka.Unit,
 		remedy:  compareClusterIDsRemedy,
 		source:  platform.SourceKafkaDocs,
-	},
-	{
-		log:     logSource{Unit: programs.LDAP.Unit},
-		pattern: "Permission denied",
-		meaning: "the LDAP server was denied access to a file or port, which often happens after a restore as root",
-		stops:   programs.LDAP.Unit,
-		remedy: checks.Fixf("List the files that have the wrong owner, and change their owner to zextras:zextras.").
-			InspectHere("find /opt/zextras/data/ldap ! -user zextras -ls"),
-		source: platform.SourceOpenLDAPDocs,
 	},
 }

@@ -25,9 +25,6 @@ var upstreamLogLines = map[logSource][]string{
 		"2026/01/02 10:00:00 [alert] 9#9: 200 worker_connections are not enough",
 		`2026/01/02 10:00:00 [crit] 9#9: *5 open() "/opt/zextras/data/tmp/nginx/client/0000000021" failed (13: Permission denied), client: 203.0.113.9`,
 	},
-	{Unit: "carbonio-openldap"}: {
-		`mdb_db_open: database "" cannot be opened: Permission denied (13). Restore from backup!`,
-	},
 }
 
 // logSamples names the files in fixtures/carbonio that hold lines of each log.

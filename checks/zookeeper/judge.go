@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
@@ -29,6 +30,7 @@ func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]chec
 	var findings []checks.Finding
 	var clusters []checks.Cluster
 
+	localServers := localserver.ByNode(localServerProbe, observations)
 	states := buildEnsembleStates(scope, observations)
 	for _, state := range states {
 		summary := state.toToleranceCluster()
@@ -36,6 +38,10 @@ func judgeEnsemble(scope checks.Scope, observations checks.Observations) ([]chec
 			// Attribute the finding to the probing node being judged, even if some data came from a probe on another
 			// node.
 			finding.Vantage = state.Vantage
+			if local := localServers[finding.Target]; local.Runs() && fault.Stopped.OnPort(finding.Target, clientPort).IsShownBy(&finding) {
+				finding = finding.WithRemedy(localserver.RefusalRemedy(programs.ZooKeeper, scope.Vantage(finding.Target), clientPort))
+				finding.ErrorLines = local.ErrorLines.Shown()
+			}
 			findings = append(findings, finding)
 		}
 		if state.knowsAllServers() {

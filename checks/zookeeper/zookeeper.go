@@ -8,6 +8,7 @@ package zookeeper
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
@@ -51,6 +52,8 @@ var (
 	serverComponents = []platform.Component{platform.ComponentZooKeeper}
 )
 
+var localServerProbe = localserver.NewProbe(programs.ZooKeeper, platform.ComponentZooKeeper)
+
 var serverModeCheck = &checks.Check{
 	ID:       "zookeeper.mode",
 	Title:    "One ZooKeeper server is the leader, and all others are followers",
@@ -65,7 +68,7 @@ var serverModeCheck = &checks.Check{
 	},
 	Phases:     healthPhaseOnly,
 	Components: serverComponents,
-	Probes:     serverProbeList,
+	Probes:     []checks.AnyProbe{serverProbe, localServerProbe},
 	Limits:     []string{limits.SlowMembers},
 }
 

@@ -1,7 +1,8 @@
 // Package errorlines finds the lines in which a program has logged why it failed, whatever their wording.
 //
-// Logs also hold the data of users and strangers. So only the lines of a start and fatal lines are taken (select.go,
-// repeated.go), and they are returned without SQL, requests, mail addresses and the addresses of clients (clean.go). They
+// Logs also hold the data of users and strangers. So only the lines of a start, fatal lines and the errors of servers that
+// no user talks to are taken (select.go, repeated.go).
+// They are returned without SQL, requests, mail addresses and the addresses of clients (clean.go). They
 // have no times and process IDs either, so that programs that fail for the same reason have equal lines.
 package errorlines
 
@@ -111,13 +112,24 @@ func SinceBoot(host checks.Host) time.Duration { return systemd.Uptime(host).Rou
 // RecentFatal returns the fatal lines that a program has logged in the given period. It serves for a program that is
 // running but does not work, and for one whose runs systemd does not know.
 func RecentFatal(ctx context.Context, host checks.Host, source Source, period time.Duration) Lines {
+	return recent(ctx, host, source, period, severityFatal)
+}
+
+// LastError is like RecentFatal, but returns the last error of any level. It is only for a program whose errors do not quote
+// what users send, such as slapd, Kafka or Consul.
+func LastError(ctx context.Context, host checks.Host, source Source, period time.Duration) Lines {
+	lines := recent(ctx, host, source, period, severityError)
+	return lines[max(0, len(lines)-1):]
+}
+
+func recent(ctx context.Context, host checks.Host, source Source, period time.Duration, minSeverity severity) Lines {
 	run, since := latestRun(ctx, host, source.Unit, period)
 
 	lines := rankLines(programLines(run.Entries, time.Time{}))
 	for _, file := range source.Files {
 		lines = append(lines, rankLines(readLines(ctx, host, file, since))...)
 	}
-	return pickMostSevere(ctx, host, lines, severityFatal)
+	return pickMostSevere(ctx, host, lines, minSeverity)
 }
 
 // latestRun returns the part of a unit's latest run that lies in the period, and when that part begins.

@@ -24,7 +24,7 @@ const (
 var (
 	recoveryPattern = lazyregexp.New(`^[\d :-]+\[Note\] (?:InnoDB: )?` +
 		`(?:Starting (?:table )?crash recovery|To recover:|Read redo log up to|Starting (?:a|final) batch|Recovering after a crash)`)
-	readyPattern = lazyregexp.New(`^[\d :-]+\[Note\] \S+ (?:ready for connections|Shutdown complete)`)
+	readyPattern = lazyregexp.New(`^[\d :-]+\[Note\] \S+ ready for connections`)
 	deathPattern = lazyregexp.New(`^[\d :-]+\[ERROR\] (?:Aborting|\S+ got signal)`)
 )
 
@@ -46,7 +46,7 @@ func endsInRecovery(log string) bool {
 		switch {
 		case recoveryPattern.MatchString(line):
 			isRecovering = true
-		case readyPattern.MatchString(line):
+		case EndsMariaDBStart(line):
 			isRecovering, hasDiedRecovering = false, false
 		case deathPattern.MatchString(line):
 			hasDiedRecovering = isRecovering
@@ -54,6 +54,9 @@ func endsInRecovery(log string) bool {
 	}
 	return isRecovering && !hasDiedRecovering
 }
+
+// EndsMariaDBStart reports whether a line of MariaDB's log shows that it has got past the errors of its start.
+func EndsMariaDBStart(line string) bool { return readyPattern.MatchString(line) }
 
 // HasProcess reports whether a process with one of the program's names is running.
 func HasProcess(ctx context.Context, host checks.Host, program *programs.Program) bool {
