@@ -2,6 +2,7 @@ package mesh
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 
 	"carbonio-check/checks"
@@ -98,7 +99,9 @@ func (s meshState) judgeClosedAgent() (finding checks.Finding, unusableReason st
 // not elected itself yet.
 func (s meshState) isStillStarting() bool {
 	isOnlyServer := slices.Equal(s.servers, []serverName{serverName(s.Vantage)})
-	return s.localServers[s.Vantage].IsNew && (s.Contact.State == peer.Refused || isOnlyServer && s.isLeaderless())
+	// Until the election, the server rejects every token.
+	wasElecting := s.isLeaderless() || s.Members.HTTPStatus == http.StatusForbidden && s.Services.succeeded()
+	return s.localServers[s.Vantage].IsNew && (s.Contact.State == peer.Refused || isOnlyServer && wasElecting)
 }
 
 // looksLikeConsul reports whether any reply is one that only Consul gives. An HTTP error or a redirect proves

@@ -40,7 +40,7 @@ func (s meshState) lacksAgentToken(witnesses []meshState) bool {
 }
 
 // deniedAgentPattern matches the error with which the servers refuse an agent's own requests.
-var deniedAgentPattern = lazyregexp.New(`method=(?:Catalog\.Register|Coordinate\.Update) .*Permission denied`)
+var deniedAgentPattern = lazyregexp.New(`Permission denied: .* lacks permission '(?:node|service|intention):`)
 
 // listsNoServiceOn reports whether this agent sees the services of other nodes, but none of the given one.
 func (s meshState) listsNoServiceOn(node string) bool {

@@ -7,6 +7,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
@@ -15,6 +16,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -60,6 +62,43 @@ func findKnownError(unit string, lines errorlines.Lines) (knownError, bool) {
 		}
 	}
 	return knownError{}, false
+}
+
+// runStates returns all that decides the states of the node's programs.
+func (n *nodeServices) runStates() runstate.Node {
+	data, _ := n.units.Data()
+	states := runstate.Node{
+		At:         n.units.At.Add(n.units.Took),
+		Units:      data.Units,
+		Histories:  map[string]runstate.History{},
+		IsRefusing: n.isRefusing,
+	}
+
+	if !n.firstContact.IsZero() {
+		states.ProbedFor = states.At.Sub(n.firstContact)
+	}
+	for unit, failure := range n.failures {
+		states.Histories[unit] = failure.History
+	}
+	return states
+}
+
+// findFirstContacts returns, by node, when the first port or health endpoint was probed.
+func findFirstContacts(observations checks.Observations) map[string]time.Time {
+	first := map[string]time.Time{}
+	add := func(node string, at time.Time) {
+		if first[node].IsZero() || at.Before(first[node]) {
+			first[node] = at
+		}
+	}
+
+	for result := range portProbe.Results(observations) {
+		add(result.Vantage, result.At)
+	}
+	for result := range healthProbe.Results(observations) {
+		add(result.Vantage, result.At)
+	}
+	return first
 }
 
 // findRefusingUnits returns, by node, the units that refuse connections to a health endpoint or to all their ports.

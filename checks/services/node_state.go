@@ -130,6 +130,8 @@ type nodeServices struct {
 	storedErrors        errorsByUnit
 	// isRefusing holds the units that do not listen yet, or no longer.
 	isRefusing map[string]bool
+	// firstContact is when the first of the node's ports was probed. It is zero if none was.
+	firstContact time.Time
 }
 
 // servicesByNode maps the name of each probed node to its state.
@@ -158,6 +160,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 	}
 
 	occupiedPorts := findOccupiedPorts(scope, observations)
+	firstContacts := findFirstContacts(observations)
 	refusingByNode := findRefusingUnits(observations)
 
 	nodes := servicesByNode{}
@@ -175,6 +178,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 			crashes:             crashesByNode[result.Vantage],
 			storedErrors:        errorsByNode[result.Vantage],
 			isRefusing:          refusingByNode[result.Vantage],
+			firstContact:        firstContacts[result.Vantage],
 		}
 		node.collectServices(scope)
 		nodes[result.Vantage] = node
@@ -207,11 +211,7 @@ func (n *nodeServices) collectServices(scope checks.Scope) {
 		})
 	}
 
-	states := runstate.Node{At: n.units.At, Units: data.Units, Histories: map[string]runstate.History{}, IsRefusing: n.isRefusing}
-	for unit, failure := range n.failures {
-		states.Histories[unit] = failure.History
-	}
-
+	states := n.runStates()
 	for _, unit := range data.Units {
 		if unit.Name == programs.InitScriptUnit {
 			continue // The init script's unit reflects the last boot, not the current state of the services.

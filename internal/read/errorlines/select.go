@@ -58,10 +58,12 @@ var (
 	noisePattern = lazyregexp.New(`^WARN +perf - Exception in stats thread`)
 
 	// sessionPattern matches a line about one client's session: PostgreSQL's with a user or a statement, those with which
-	// it turns a client away, nginx's about a TLS handshake, and slapd's about an operation.
+	// it turns a client away, nginx's about a TLS handshake, slapd's about an operation, and Consul's about a
+	// request or a stray packet, such as those of our own probes.
 	sessionPattern = lazyregexp.New(`^\S*@\S* +[A-Z]+:  |^(?:STATEMENT|QUERY|CONTEXT):|^LOG: +(?:statement|execute|duration)|` +
 		`^FATAL: +(?:the database system is|terminating |\w+ authentication failed|no pg_hba|(?:role|database) "|unsupported frontend)|` +
-		`^\[crit\] SSL_(?:do_handshake|read|write|shutdown)|^conn=\d+ `)
+		`^\[crit\] SSL_(?:do_handshake|read|write|shutdown)|^conn=\d+ |` +
+		`^\[ERROR\] agent[\w.]*: (?:Request error|memberlist: UDP packet too short|failed to read byte)`)
 	// epiloguePattern matches the lines in which a program only repeats that it has failed.
 	epiloguePattern = lazyregexp.New(`^Error: \S+/pg_ctl |^pg_ctl: could not start server|^Examine the log output|^Traceback |` +
 		`still could not bind\(\)$|^\[ERROR\] Aborting|` +

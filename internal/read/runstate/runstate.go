@@ -67,7 +67,9 @@ const (
 // A Node holds what is known about the programs of one machine. The keys of its maps are units without ".service".
 type Node struct {
 	// At is when the Units were read.
-	At        time.Time
+	At time.Time
+	// ProbedFor is for how long before that the programs were being probed. One that became active meanwhile was starting.
+	ProbedFor time.Duration
 	Units     []systemd.UnitDetails
 	Histories map[string]History
 	// Zmcontrol holds whether the programs that "zmcontrol status" lists are running.
@@ -174,6 +176,8 @@ func (n Node) statusWhileActive(program *programs.Program) Status {
 		return Status{Crashing, RestartLoop}
 	case crashes > 0 && mayFailAtEachStart && unit.For <= Margin:
 		return Status{Crashing, FailedStart}
+	case crashes == 0 && unit.For < n.ProbedFor:
+		return Status{Starting, Ordinary}
 	case unit.For >= gracePeriod:
 		return Status{Running, Ordinary}
 	case isActiveEarly && crashes == 0 && n.IsRefusing[program.Unit]:

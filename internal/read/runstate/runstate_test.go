@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/checks/systemd"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/xslices"
@@ -149,4 +150,12 @@ func TestRecoveryOfMariaDB(t *testing.T) {
 		Zmcontrol: map[string]bool{programs.Mailbox.Unit: false},
 	}
 	assert.Equal(t, Status{Starting, Recovering}, node.StatusOf(programs.Mailbox))
+}
+
+func TestUnitThatBecameActiveDuringTheProbesWasStarting(t *testing.T) {
+	unit := systemd.UnitDetails{Unit: systemd.Unit{Name: programs.Nginx.UnitFile(), Active: "active"}, For: time.Second}
+
+	for probedFor, want := range map[time.Duration]State{2 * time.Second: Starting, time.Second / 2: Running} {
+		assert.Equal(t, want, Node{Units: []systemd.UnitDetails{unit}, ProbedFor: probedFor}.StatusOf(programs.Nginx).State)
+	}
 }
