@@ -142,7 +142,12 @@ func (p *terminalPage) drawUndecidedChecks(entry *problemEntry) {
 
 	shared := entry.sharedEvidence()
 	for _, line := range entry.lines {
-		p.WriteParagraph(headlineIndent, headlineIndent+2, plainSpan(line.check+"  "+p.listCheckedTargets(line, p.limit(maxNamesInList))))
+		text := p.listCheckedTargets(line, p.limit(maxNamesInList))
+		if entry.isTooBusy { // The heading does not have the line's own words.
+			text += ": " + line.message
+		}
+
+		p.WriteParagraph(headlineIndent, headlineIndent+2, plainSpan(line.check+"  "+text))
 		p.drawRows(headlineIndent+2, allEvidenceRows(evidenceExcept(line.evidence, shared)))
 	}
 }

@@ -357,9 +357,8 @@ func findLastStart(ctx context.Context, host checks.Host, names []string) time.T
 
 	var last time.Time
 	for _, unit := range units {
-		state := runstate.OfUnit(unit)
-		isRestarting := state == runstate.Starting
-		if started := time.Now().Add(-unit.For).UTC(); (state == runstate.Running && unit.For > 0 || isRestarting) && started.After(last) {
+		isRestarting := runstate.OfUnit(unit) == runstate.Starting
+		if started := time.Now().Add(-unit.For).UTC(); (unit.For > 0 || isRestarting) && started.After(last) {
 			last = started
 		}
 	}

@@ -392,7 +392,7 @@ func (d unitsData) isServiceRequired(service *programs.Program) bool {
 	isDefinedInMesh := slices.ContainsFunc(d.MeshServices, func(name string) bool {
 		return service.Unit == name || service.Unit == name+"-sidecar"
 	})
-	if service.Unit == programs.HAProxy.Unit {
+	if service == programs.HAProxy {
 		// A disabled HAProxy that is configured only for PostgreSQL may have been replaced by another program.
 		return slices.Contains(d.ForwardedPorts, haproxy.LDAPPort)
 	}

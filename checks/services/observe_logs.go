@@ -77,11 +77,12 @@ func logTargets(scope checks.Scope, host checks.Host) ([]checks.Target[logSource
 
 	var targets []checks.Target[logSource]
 	for _, source := range distinctLogSources() {
-		if components, ok := componentsByJournal[source.Unit]; ok && !scope.Node(self).Has(components...) {
+		components, hasComponents := componentsByJournal[source.Unit]
+		if hasComponents && !scope.Node(self).Has(components...) {
 			continue
 		}
 		hasSignatures := slices.ContainsFunc(logSignatures, func(s logSignature) bool { return s.log == source })
-		if source.Unit != "" && !hasSignatures && lacksUnitFile(host, source.Unit) {
+		if source.Unit != "" && !hasSignatures && !hasComponents && lacksUnitFile(host, source.Unit) {
 			continue
 		}
 		if source.File != "" {

@@ -15,7 +15,7 @@ import (
 
 // This file joins the problems of one systemd unit, and the units that have logged the same error.
 //
-// Suppose that LDAP's files belong to root. The unit of slapd has failed, and its log has a known message, which is only
+// Suppose that a Consul server was offline for too long. Its unit has failed, and its log has a known message, which is only
 // a warning. Both name the unit, so they are one incident. The warning explains the unit and has the fix, so it is the head.
 
 // A unitKey identifies a unit on a node. Waived problems never share an incident with those that count.

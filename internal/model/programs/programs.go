@@ -39,6 +39,8 @@ type Program struct {
 	Data checks.DataStore
 	// Requires is the program on the same node without which this one cannot run, or nil.
 	Requires *Program
+	// AsksConfigd is set if the unit's ExecStartPre is known to fail until configd listens.
+	AsksConfigd bool
 	// UsesHostname is set if the program does not start on a renamed machine, because its files have the old name.
 	UsesHostname bool
 

@@ -15,9 +15,8 @@ const (
 	MaxWait = 10 * time.Minute
 	// maxGuessedWait replaces MaxWait if the times of the failures are unknown.
 	maxGuessedWait = 2 * time.Minute
-	// These are the lowest and the highest RestartSec of Carbonio's units.
+	// shortestRestartDelay is the lowest RestartSec of Carbonio's units.
 	shortestRestartDelay = 3 * time.Second
-	longestRestartDelay  = 15 * time.Second
 )
 
 // countCrashes returns how many of the unit's restarts were crashes, and whether its latest failure was only a wait.
@@ -70,9 +69,11 @@ func (n Node) mayHaveWaited(program *programs.Program) bool {
 		return false
 	}
 
-	// A unit that waits has failed again and again since the other one's start.
-	warmUp := min(gracePeriod, time.Duration(max(1, unit.Restarts))*longestRestartDelay)
 	return slices.ContainsFunc(program.Needs(), func(need *programs.Program) bool {
+		warmUp := Margin
+		if need == programs.Consul || need == programs.Configd && program.AsksConfigd {
+			warmUp = gracePeriod
+		}
 		return n.wasStarting(need, n.At.Add(-unit.For), warmUp)
 	})
 }
