@@ -134,7 +134,8 @@ func (o *probeRunner) findOverloadSymptom(probe scheduledProbe, attempt probeAtt
 		return overloadLateTimers
 	}
 
-	// Not every library shows us its timeouts.
+	// Not every library shows us its timeouts, so a slow probe is in doubt too.
+	//
 	// A probe counts as slow once it has used two fifths of its time, because one of its connections may time out long
 	// before the probe does. A connection may get only half of the probe's time, to leave time for a second server. A
 	// connection also never gets more than the run's default timeout, so that timeout caps the time used here.

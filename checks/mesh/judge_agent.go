@@ -75,7 +75,7 @@ func (s meshState) judgeAgent(witnesses []meshState) (finding checks.Finding, un
 	return agentCheck.Pass(s, node, "the Consul agent is responding"), ""
 }
 
-// judgeClosedAgent is judgeAgent for an agent that refuses connections.
+// judgeClosedAgent returns the failure of an agent that refuses connections, and why the other checks cannot use it.
 func (s meshState) judgeClosedAgent() (finding checks.Finding, unusableReason string) {
 	node := s.Vantage
 	finding = agentCheck.Fail(s, node,

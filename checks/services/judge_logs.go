@@ -105,12 +105,7 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 	node := result.Vantage
 	signature, isKnown := findSignature(result.Target.Ask, match.Pattern)
 	if !isKnown {
-		// An earlier release knew the message, which error lines have replaced.
-		signature = logSignature{meaning: "a service has met an error", stops: result.Target.Ask.Unit, source: platform.SourcePolicy}
-		if unit := signature.stops; unit != "" {
-			signature.meaning = programs.ByUnit(unit).Name + " has met an error"
-			signature.remedy = checks.Fixf("Read the log entries around the error.").InspectHere("journalctl -u %s --since -1h", unit)
-		}
+		signature = retiredSignature(result.Target.Ask)
 	}
 
 	service, isObserved := j.nodes.findService(signature.stops, node)

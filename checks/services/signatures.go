@@ -56,8 +56,8 @@ const (
 // The journal of any other unit is read on every node.
 var componentsByJournal = map[string][]platform.Component{
 	programs.Patroni.Unit: {platform.ComponentDatabase},
-	programs.Kafka.Unit:   {platform.ComponentKafka},
-	programs.LDAP.Unit:    {platform.ComponentDirectory, platform.ComponentDirectoryReplica},
+	programs.Kafka.Unit:   programs.Kafka.Components,
+	programs.LDAP.Unit:    programs.LDAP.Components,
 }
 
 // These messages describe two Kafka faults.
@@ -119,6 +119,16 @@ func findSignature(log logSource, pattern string) (logSignature, bool) {
 		return logSignature{}, false
 	}
 	return logSignatures[i], true
+}
+
+// retiredSignature returns the stand-in for a text that an earlier release has stored, and that error lines have replaced.
+func retiredSignature(log logSource) logSignature {
+	signature := logSignature{meaning: "a service has met an error", stops: log.Unit, source: platform.SourcePolicy}
+	if log.Unit != "" {
+		signature.meaning = programs.ByUnit(log.Unit).Name + " has met an error"
+		signature.remedy = checks.Fixf("Read the log entries around the error.").InspectHere("journalctl -u %s --since -1h", log.Unit)
+	}
+	return signature
 }
 
 // in returns the signature for the given log.

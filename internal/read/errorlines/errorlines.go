@@ -1,9 +1,9 @@
 // Package errorlines finds the lines in which a program has logged why it failed, whatever their wording.
 //
 // Logs also hold the data of users and strangers. So only the lines of a start, fatal lines and the errors of servers that
-// no user talks to are taken (select.go, repeated.go).
-// They are returned without SQL, requests, mail addresses and the addresses of clients (clean.go). They
-// have no times and process IDs either, so that programs that fail for the same reason have equal lines.
+// no user talks to are taken (select.go, repeated.go). They are returned without SQL, requests, mail addresses and the
+// addresses of clients (clean.go). They have no times and process IDs either, so that programs that fail for the same
+// reason have equal lines.
 package errorlines
 
 import (
