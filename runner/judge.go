@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/redundancy"
+	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -44,6 +45,11 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	}
 	c.run.Scope.Identities = identities
 
+	outputs := c.runJudges()
+	if outages.IsSelectedBy(run.Asked.requested) {
+		skipHarmlessProblems(c.run.Scope, outputs)
+	}
+
 	result := diagnosis.Diagnose(diagnosis.Run{
 		Collector: c,
 		Suite:     suite,
@@ -51,7 +57,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 		Selection: c.run.Asked,
 		Started:   run.Run.Started,
 		Facts:     facts,
-		Outputs:   c.runJudges(),
+		Outputs:   outputs,
 	})
 
 	return Judgement{
@@ -151,7 +157,7 @@ func (c *findingCollector) runJudge(module *checks.Module) (output judged.Output
 	}()
 	observations := checks.NewObservations(c.observationsBySubject[module.Name])
 	output.Findings, output.Clusters = module.Judge(c.scopeFor(module), observations)
-	c.skipLeftOut(module, output.Findings)
+	skipLeftOut(output.Findings)
 	return output
 }
 

@@ -1,51 +1,58 @@
 package runner
 
-// This file judges what a confined host has refused; see the package confine.
+// This file judges what a run of "outages" leaves to a full one; see the packages confine and outages.
 
 import (
-	"slices"
-
 	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/diagnosis/owners"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
-	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/probe/confine"
 )
 
-// skipLeftOut turns each finding that a refusal has left undecided into a skip. That includes the warnings of a check
-// that lacks a required probe, because the missing data may show them to be failures.
-func (c *findingCollector) skipLeftOut(module *checks.Module, findings []checks.Finding) {
-	type probeOnNode struct{ kind, vantage string }
-	isLeftOut := map[probeOnNode]bool{}
-	for _, observation := range c.observationsBySubject[module.Name] {
-		if observation.Unseen != nil && observation.Unseen.Code == confine.CodeLeftOut {
-			isLeftOut[probeOnNode{observation.Kind, observation.Vantage}] = true
-		}
-	}
-
-	lacksProbe := func(finding checks.Finding) bool {
-		return finding.Check != nil && slices.ContainsFunc(finding.Check.Probes, func(probe checks.AnyProbe) bool {
-			return probe.Needed() && isLeftOut[probeOnNode{probe.Name(), finding.Vantage}]
-		})
-	}
-
+// skipLeftOut turns each finding that a refusal has left undecided into a skip. A warning or a failure stands, because the
+// rest of the probe's data shows it.
+func skipLeftOut(findings []checks.Finding) {
 	for i, finding := range findings {
-		isUnknown := finding.Status == checks.Unknown && finding.ErrorCode == confine.CodeLeftOut
-		if isUnknown || finding.Status == checks.Warn && lacksProbe(finding) {
+		if finding.Status == checks.Unknown && finding.ErrorCode == confine.CodeLeftOut {
 			findings[i] = asLeftOut(finding)
 		}
 	}
 }
 
+// skipHarmlessProblems turns the problems of some checks into skips, unless they affect a service or explain another problem.
+func skipHarmlessProblems(scope checks.Scope, outputs []judged.Output) {
+	owners.Resolve(scope, outputs)
+
+	isProblem := func(finding *checks.Finding) bool {
+		return finding.Status != checks.Pass && finding.Status != checks.Skip
+	}
+	isHarmless := func(finding *checks.Finding) bool {
+		return outages.ReportsOnlyHarm(finding.Check.ID) && len(finding.Effects) == 0
+	}
+
+	isPossibleCause := map[checks.FindingRef]bool{}
+	for finding := range judged.Findings(outputs) {
+		if isProblem(finding) && !isHarmless(finding) {
+			for _, cause := range finding.Needs {
+				isPossibleCause[cause] = true
+			}
+		}
+	}
+
+	for finding := range judged.Findings(outputs) {
+		isCause := finding.Status == checks.Fail && isPossibleCause[fault.RefOf(finding)]
+		if isProblem(finding) && isHarmless(finding) && !isCause {
+			*finding = asLeftOut(*finding)
+		}
+	}
+}
+
 // asLeftOut returns the skip that stands for a finding. It keeps what a full run has found there from counting as fixed.
-// Of the finding's effects, only the successes remain.
 func asLeftOut(finding checks.Finding) checks.Finding {
 	skip := finding.Check.Skip(checks.Unobserved(finding.Vantage), finding.Target, "%s", confine.ErrLeftOut)
 	skip.Marks.Add(mark.SawNothing)
-
-	for _, effect := range finding.Effects {
-		if effect.State == userservice.Works {
-			skip = skip.Shows(effect)
-		}
-	}
-	return skip
+	return skip.Shows(finding.Effects...)
 }

@@ -11,7 +11,7 @@ import (
 	"carbonio-check/internal/probe/confine"
 )
 
-func TestOnlyAFailureSurvivesAnIgnoredRefusal(t *testing.T) {
+func TestAProblemSurvivesAnIgnoredRefusal(t *testing.T) {
 	host := confine.Commands(checks.Host{Zextras: func(context.Context, string, ...string) (string, error) { return "", nil }})
 	probe := newProbe(1, func(ctx context.Context, _ fakeTarget) (any, error) {
 		_, _ = host.Zextras(ctx, "zmcontrol", "status")
@@ -33,5 +33,5 @@ func TestOnlyAFailureSurvivesAnIgnoredRefusal(t *testing.T) {
 		statuses[finding.Target] = finding.Status
 		assert.Equal(t, finding.Status == checks.Skip, finding.Marks.Has(mark.SawNothing), finding.Target)
 	}
-	assert.Equal(t, map[string]checks.Status{"pass": checks.Skip, "warn": checks.Skip, "fail": checks.Fail, "": checks.Skip}, statuses)
+	assert.Equal(t, map[string]checks.Status{"pass": checks.Skip, "warn": checks.Warn, "fail": checks.Fail, "": checks.Skip}, statuses)
 }

@@ -151,13 +151,16 @@ var webmailCheck = &checks.Check{
 	Headline: checks.Headline{Problem: "webmail requests fail", Repair: "webmail works again"},
 	Why: "Webmail works only if browsers can load its pages and the proxy can reach a mailstore. The check " +
 		"requests the login page, the web client and a path of the mailbox from the proxy's own address, and follows no " +
-		"redirect. It is skipped behind single sign-on, required client certificates or a rule of nginx, and while the " +
+		"redirect. It then requests what those pages load first, such as the service catalog. There, a server error or a " +
+		"missing file warns, and webmail is broken if that service's unit or Consul shows a fault too. " +
+		"The check is skipped behind single sign-on, required client certificates or a rule of nginx, and while the " +
 		"mailbox is starting. It also requests the login page by the public name. There, an expired certificate fails, " +
 		"and a server error or a certificate from a staging CA warns. If access.clients runs too, and finds in the logs that " +
 		"only web logins or webmail's requests have failed, this check reports them.",
 	Manual: "curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + webpage.Login + "\n" +
 		"curl -skI --connect-to ::PROXY: -b " + sessionCookie + " https://PUBLIC_NAME" + webpage.Client + "\n" +
 		"curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + mailboxPath + "\n" +
+		"curl -ski --connect-to ::PROXY: https://PUBLIC_NAME" + webpage.Catalog.Path + "\n" +
 		"curl -I https://PUBLIC_NAME" + webpage.Login,
 	Remedy:     checks.Fixf("Look for the reason in nginx's error log.").InspectHere("tail -n 20 %s", programs.NginxLog),
 	Sources:    []platform.Source{platform.SourceProxyRepo, platform.SourceMailboxRepo},
@@ -167,6 +170,7 @@ var webmailCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{webmailProbe, publicProbe, startupProbe},
 	Limits: []string{
 		"The check does not log in, loads no page's scripts, and tests only the public name of the global configuration.",
+		"The pages' first requests were read in the vendor's sources, and have never met a real server. Their content is not read.",
 		limits.Sentence("The proxy resolves the public name as any program does, so /etc/hosts comes before DNS. It tries "+
 			"at most %s addresses, and waits %s. No response, or another device's page, is no problem, because many "+
 			"routers do not loop back.", maxPublicAddresses, publicTimeout),
@@ -265,7 +269,7 @@ var roundTripCheck = &checks.Check{
 		"webmail, IMAP and submission. It sends the account a message from webmail, one through submission and one to port " +
 		"25, waits for them, and removes them. A failed step fails, and so does the loss of all messages. Late mail warns, and so does an account whose first " +
 		"login is refused. Single sign-on, a second factor, a protocol that is switched off and a refusal by policy on port " +
-		"25 are skipped. See docs/test-account.md.",
+		"25 are skipped. With outage_logins, \"outages --changes\" makes the logins too, but sends nothing. See docs/test-account.md.",
 	Manual: "curl --url imaps://PUBLIC_NAME/INBOX --user ACCOUNT\n" +
 		"printf 'Subject: test\\n\\ntest\\n' | curl --ssl-reqd --url smtp://PUBLIC_NAME:587 --user ACCOUNT " +
 		"--mail-from ACCOUNT --mail-rcpt ACCOUNT --upload-file -",

@@ -52,6 +52,8 @@ func (j tripJudge) judgeAttempt(attempt roundtrip.Attempt) checks.Finding {
 			Shows(way.service.NotSeen("the mailbox is still starting; run the check again").AtFirstHand())
 	case hasLoginFailed:
 		return j.failForLogin(attempt)
+	case j.OnlyLogsIn && (attempt.Way == roundtrip.Port25 || attempt.Send.Outcome == roundtrip.Failed):
+		return j.leaveToFullRun(target).Shows(j.listEffects(attempt)...)
 	case attempt.Send.Outcome == roundtrip.Failed:
 		return j.failForSending(attempt)
 	case gap != "":
@@ -66,6 +68,8 @@ func (j tripJudge) judgeAttempt(attempt roundtrip.Attempt) checks.Finding {
 	switch {
 	case attempt.Way == roundtrip.IMAP:
 		finding = roundTripCheck.Pass(j.result, target, "the test account logged in to IMAP, and opened its inbox")
+	case j.OnlyLogsIn:
+		finding = roundTripCheck.Pass(j.result, target, "the test account logged in to %s", attempt.Way)
 	case attempt.Message.Folder != imapclient.Inbox:
 		finding = roundTripCheck.Pass(j.result, target, "the test account's message %s arrived in %s", way.origin, attempt.Message.Folder)
 	default:
@@ -109,6 +113,12 @@ func (j tripJudge) describeGap(attempt roundtrip.Attempt) string {
 
 	case attempt.Way != roundtrip.Port25 && !hasLoggedIn(attempt):
 		return "the test account has not logged in to " + way
+	case attempt.FailedPath != "":
+		return "the test account's request for " + attempt.FailedPath + " failed; try it in a browser"
+	case j.OnlyLogsIn && attempt.Send.Outcome == roundtrip.Failed:
+		return "the test account's last message " + ways[attempt.Way].origin + " was not accepted; run carbonio-check access"
+	case j.OnlyLogsIn:
+		return ""
 	case hasArrived(attempt) && j.result.At.Sub(attempt.Send.At) > maxMessageAge:
 		return "the test account's last message is old, and no new one could be sent"
 	case attempt.Way == roundtrip.IMAP, hasArrived(attempt):
@@ -133,11 +143,18 @@ func (j tripJudge) describeUnproven(way roundtrip.Way) string {
 
 // listEffects returns what an attempt shows that has not failed. A success cancels no failure of another user.
 func (j tripJudge) listEffects(attempt roundtrip.Attempt) []userservice.Effect {
+	if j.isHeldBack() {
+		return nil
+	}
+
 	way, gap := ways[attempt.Way], j.describeGap(attempt)
 	evidence, needed := "the test account logged in and sent a message", roundtrip.Webmail
 	if way.service == userservice.MailClients {
 		gap = cmp.Or(gap, j.describeUnproven(roundtrip.IMAP), j.describeUnproven(roundtrip.Submission))
 		evidence, needed = "the test account used IMAP and submission", roundtrip.Submission
+	}
+	if j.OnlyLogsIn {
+		evidence = "the test account logged in"
 	}
 
 	var effects []userservice.Effect
@@ -152,7 +169,7 @@ func (j tripJudge) listEffects(attempt roundtrip.Attempt) []userservice.Effect {
 		effects = append(effects, works.Through(way.component, attempt.Node))
 	}
 
-	if hasArrived(attempt) {
+	if hasArrived(attempt) && !j.OnlyLogsIn {
 		effects = append(effects,
 			userservice.IncomingMail.NotSeen("test mail arrives, but mail from the Internet was not tested"),
 			userservice.OutgoingMail.NotSeen("test mail stays inside, so mail to the Internet was not tested"),
@@ -164,7 +181,7 @@ func (j tripJudge) listEffects(attempt roundtrip.Attempt) []userservice.Effect {
 // describeLimits returns what a success through a way does not show, as the end of a service's line.
 func (j tripJudge) describeLimits(way roundtrip.Way) string {
 	var limits string
-	if i := slices.IndexFunc(j.attemptsOf(way), hasArrived); i >= 0 {
+	if i := slices.IndexFunc(j.attemptsOf(way), hasArrived); i >= 0 && !j.OnlyLogsIn {
 		if age := j.result.At.Sub(j.attemptsOf(way)[i].Send.At); age > 0 {
 			limits += " (last message " + amount.Age(age).String() + " ago)"
 		}

@@ -277,6 +277,9 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 
 		effect := s.service().Degraded("the last %ss failed", s.noun())
 		effect.State = s.state
+		if j.mayBeOutage(s, result.At) {
+			effect.IfConfirmed = effect.Evidence
+		}
 		effects = append(effects, effect.Through(s.Component, s.node))
 		causes = append(causes, j.listCauses(s)...)
 	}
@@ -324,6 +327,13 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 	finding.ErrorLines = worst.ErrorLines.Shown()
 	finding.MayBeConsequence = finding.Status == checks.Warn
 	return finding
+}
+
+// mayBeOutage reports whether a short streak shows that everybody fails, once its cause is found. With several mailstores, a
+// proxy's last users may just have had the same one.
+func (j loginsJudge) mayBeOutage(s loginStreak, now time.Time) bool {
+	isOfOneMailstore := s.Component == platform.ComponentMailstore || len(listMailstores(j.scope)) == 1
+	return s.state == userservice.Degraded && isOfOneMailstore && !s.MayBeGuesses && !s.mayBeRepaired && !s.Failed.IsStale(now)
 }
 
 // listCauses returns the findings that may explain a streak, from the log's own program to what the mailbox needs.

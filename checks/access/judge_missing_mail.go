@@ -18,11 +18,13 @@ import (
 	"carbonio-check/platform"
 )
 
+const testMailTarget = "test mail"
+
 // judgeMissingMail returns one finding for all messages that have not arrived. If others have, the fault lies on their own
 // ways. Late mail only warns, but a platform that loses each message on several ways has failed.
 func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 	const evidence = "a test message has not arrived"
-	target, first := j.qualify("test mail"), late[0]
+	target, first := j.qualify(testMailTarget), late[0]
 	nodes := xslices.Map(late, func(attempt roundtrip.Attempt) string { return string(attempt.Way) + " on " + attempt.Node })
 
 	subject := target
@@ -36,12 +38,15 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 
 	var finding checks.Finding
 	switch {
-	// Only webmail shows that the account's quota is not the reason.
-	case first.Message.IsLost && !isPartial && len(late) > 1 && slices.ContainsFunc(j.attemptsOf(roundtrip.Webmail), hasLoggedIn):
+	case j.isAllMailLost():
 		finding = roundTripCheck.Fail(j.result, target, "all %s was accepted and then lost; it is in no queue, and has not arrived", subject)
 		finding = headline.Mark(finding, "test mail was accepted and then lost", "test mail arrives again")
 		const loss = "test mail is accepted and then lost"
-		effects = []userservice.Effect{j.atMailstore(userservice.IncomingMail.Broken(loss)), userservice.MailClients.MayBeAffectedBy(loss)}
+		effects = []userservice.Effect{
+			j.atMailstore(userservice.IncomingMail.Broken(loss)),
+			userservice.Webmail.MayBeAffectedBy(loss),
+			userservice.MailClients.MayBeAffectedBy(loss),
+		}
 	case first.Message.IsLost:
 		finding = roundTripCheck.Warn(j.result, target, "%s was accepted, but is in no queue, and has not arrived", subject)
 	case first.Message.Deferral != "":
@@ -70,6 +75,14 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 
 	finding = finding.WithEvidence("sent through", "%s", english.ListUpTo(nodes, maxListed)).WithRemedy(remedy).Shows(effects...)
 	return j.withAge(asResult(finding), first.Send, roundtrip.SendInterval)
+}
+
+// isAllMailLost reports whether the platform has lost each of several messages. Only a login to webmail shows that the
+// account's quota is not the reason.
+func (j tripJudge) isAllMailLost() bool {
+	late := xslices.Filter(j.Attempts, roundtrip.Attempt.IsLate)
+	return len(late) > 1 && late[0].Message.IsLost && !slices.ContainsFunc(j.Attempts, hasArrived) &&
+		slices.ContainsFunc(j.attemptsOf(roundtrip.Webmail), hasLoggedIn)
 }
 
 // listMTAsOf returns the MTAs that may have the attempts' messages. Webmail's may have gone to any.

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
@@ -61,7 +62,21 @@ func judgePublicName(scope checks.Scope, observations checks.Observations) []che
 		j.ownCertificates = append(j.ownCertificates, data.Login.Certificate)
 		j.isStarting = j.isStarting || slices.Contains(starting[result.Vantage], programs.Nginx.Unit)
 	}
-	return []checks.Finding{j.judge()}
+	return []checks.Finding{j.markCertificate(j.judge())}
+}
+
+// markCertificate returns the finding with whether a balancer ends TLS before the proxies, if the login page was reached.
+func (j publicJudge) markCertificate(finding checks.Finding) checks.Finding {
+	pages := xslices.Filter(j.responses, func(r publicResponse) bool { return r.IsLoginPage })
+	known := xslices.Filter(j.ownCertificates, func(own certificate) bool { return !own.Until.IsZero() })
+
+	switch {
+	case slices.ContainsFunc(pages, func(r publicResponse) bool { return j.isOwn(r.Certificate) }):
+		finding.Marks.Add(mark.ServesOwnCertificate)
+	case len(pages) > 0 && len(known) >= len(j.scope.Topology.NodesWith(platform.ComponentProxy)):
+		finding.Marks.Add(mark.ServesOtherCertificate)
+	}
+	return finding
 }
 
 func (j publicJudge) judge() checks.Finding {

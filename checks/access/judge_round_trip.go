@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 // A tripJudge judges the round trip of one account.
@@ -72,17 +73,18 @@ func (judges tripJudges) judge() []checks.Finding {
 }
 
 // describeUnprovenWebmail returns why no account has shown that webmail works, or "" if one has, or none has tried.
-// A page that loads without a login then proves too little. A message that is late has left webmail, and has its own warning.
+// A page that loads without a login then proves too little. A message that is late, or lost with all others, has left
+// webmail, and has its own finding.
 func (judges tripJudges) describeUnprovenWebmail() string {
 	var reason string
 	for _, j := range judges {
-		if len(j.attemptsOf(roundtrip.Webmail)) == 0 || !j.result.Proof().IsComplete() {
+		if len(j.attemptsOf(roundtrip.Webmail)) == 0 || !j.result.Proof().IsComplete() || j.isHeldBack() {
 			continue
 		}
 
 		reason = j.describeUnproven(roundtrip.Webmail)
 		hasLeft := func(attempt roundtrip.Attempt) bool {
-			return hasLoggedIn(attempt) && attempt.IsLate() && !attempt.Message.IsLost
+			return hasLoggedIn(attempt) && attempt.IsLate() && (!attempt.Message.IsLost || j.isAllMailLost())
 		}
 		if reason == "" || slices.ContainsFunc(j.attemptsOf(roundtrip.Webmail), hasLeft) {
 			return ""
@@ -105,10 +107,23 @@ func (j tripJudge) judge() []checks.Finding {
 	if finding, isNeeded := j.judgeAccount(); isNeeded {
 		findings = append(findings, finding)
 	}
-	if late := xslices.Filter(j.Attempts, roundtrip.Attempt.IsLate); len(late) > 0 {
+	switch late := xslices.Filter(j.Attempts, roundtrip.Attempt.IsLate); {
+	case j.OnlyLogsIn:
+		findings = append(findings, j.leaveToFullRun(j.qualify(testMailTarget)))
+	case len(late) > 0:
 		findings = append(findings, j.judgeMissingMail(late))
 	}
 	return findings
+}
+
+// isHeldBack reports whether this run has not logged in, because the account was refused before. That shows nothing about now.
+func (j tripJudge) isHeldBack() bool { return j.IsRefused && j.Refusal().Login.At.Before(j.result.At) }
+
+// leaveToFullRun returns the skip for what only messages can show. It keeps a full run's problem from counting as fixed.
+func (j tripJudge) leaveToFullRun(target string) checks.Finding {
+	finding := roundTripCheck.Skip(j.result, target, "only a full run sends test mail")
+	finding.Marks.Add(mark.SawNothing)
+	return finding
 }
 
 func (j tripJudge) attemptsOf(way roundtrip.Way) []roundtrip.Attempt {
@@ -170,6 +185,8 @@ func (j tripJudge) judgeAccount() (_ checks.Finding, isNeeded bool) {
 	switch {
 	case j.IsRefused:
 		return j.judgeRefusal(), true
+	case j.OnlyLogsIn:
+		return j.leaveToFullRun(j.user), true
 	case j.IsFull:
 		remedy := checks.Fixf("Log in to webmail with the test account, and delete its mail.")
 		return roundTripCheck.Warn(j.result, j.user, "the test account's mailbox is full, so no test message was sent").
@@ -196,6 +213,10 @@ func (j tripJudge) judgeRefusal() checks.Finding {
 	switch {
 	case j.LDAPError != nil:
 		finding = roundTripCheck.Unknown(j.result, j.user, "the test account's login was refused, perhaps because %s", *j.LDAPError)
+	case j.describeLoginFault() != "" && domain.Name == "" && !j.isHeldBack():
+		finding = roundTripCheck.Skip(j.result, j.user, "the test account's login was refused while %s", j.describeLoginFault())
+		finding.Marks.Add(mark.SawNothing)
+		return finding
 	case domain.isTemporary() && j.isDomainWarnedOf():
 		return roundTripCheck.Skip(j.result, j.user, "the domain %s has the status %s", domain.Name, domain.Status)
 	case domain.Name != "":
@@ -216,10 +237,26 @@ func (j tripJudge) judgeRefusal() checks.Finding {
 	for _, node := range xslices.SortedUnique(append(j.mailstores(), j.result.Vantage)) {
 		finding = finding.CausedBy(address.LDAP(node))
 	}
-	if refusal.Way != roundtrip.Webmail {
-		finding = finding.CausedBy(j.listLoginCauses(refusal)...)
+	return j.withAge(finding.CausedBy(j.listLoginCauses(refusal)...), refusal.Login, roundtrip.RetryInterval)
+}
+
+// describeLoginFault returns what may have refused the right password, and is no failure of another check, or "". Scheduled
+// runs must not hold the account back for it.
+func (j tripJudge) describeLoginFault() string {
+	failsOthers := func(s loginStreak) bool {
+		return s.Component == platform.ComponentMailstore && slices.Contains(j.mailstores(), s.node) &&
+			s.state != userservice.NotSeen && !s.AreRefusals && !s.Failed.IsStale(j.result.At)
 	}
-	return j.withAge(finding, refusal.Login, roundtrip.RetryInterval)
+
+	switch {
+	case j.UnsteadyProgram != "":
+		return j.UnsteadyProgram + " was starting"
+	case j.isMailboxStarting:
+		return "the mailbox was starting"
+	case slices.ContainsFunc(j.logins.streaks, failsOthers):
+		return "the logins of other users failed with server errors"
+	}
+	return ""
 }
 
 // isDomainWarnedOf reports whether access.domains has a warning of its own for the account's domain.

@@ -83,6 +83,12 @@ func (j webmailJudge) judge() checks.Finding {
 		return j.skip(checks.Textf("users log in through single sign-on"))
 	}
 
+	for _, request := range webpage.Requests {
+		if response := j.data.FirstRequests[request.Path]; response.lacksAnswerTo(request) {
+			return j.judgeFirstRequest(request, response)
+		}
+	}
+
 	effect := j.through(userservice.Webmail.Works(j.result.At, "the login page and the mailbox respond"))
 	if j.doubt != "" {
 		effect = userservice.Webmail.NotSeen("%s", j.doubt)

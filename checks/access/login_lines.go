@@ -188,7 +188,8 @@ func parseScriptLine(text string) attempt {
 }
 
 // parseRequestLine returns the request of a user for a script, or to the mailbox, in a line of nginx's access log.
-// Pages load without a mailbox, and webmail works without the services below /services/, so their requests show nothing.
+// Pages load without a mailbox, so their requests show nothing. Of the services below /services/, webmail needs only the
+// catalog, which a probe requests.
 func parseRequestLine(text string) attempt {
 	if !strings.Contains(text, "/service/") {
 		if strings.Contains(text, ".js") {

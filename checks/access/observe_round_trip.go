@@ -16,6 +16,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/model/webpage"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/roundtrip"
@@ -53,6 +55,10 @@ type tripData struct {
 	HasOutsideDirectory bool `json:",omitempty"`
 	// LDAPError is set if LDAP did not respond to this node.
 	LDAPError *checks.ProbeError `json:",omitempty"`
+	// UnsteadyProgram is set if the login was refused while this node's LDAP or mailbox was starting, or had just started.
+	UnsteadyProgram string `json:",omitempty"`
+	// OnlyLogsIn is set under "outages". The messages in the attempts are then those of the last full run.
+	OnlyLogsIn bool `json:",omitempty"`
 }
 
 func tripTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[tripParams], error) {
@@ -83,6 +89,8 @@ func observeRoundTrip(ctx context.Context, host checks.Host, target checks.Targe
 	}
 
 	data, settings := describeAccount(ctx, host, scope, params.User)
+	data.OnlyLogsIn = confine.IsConfined(host)
+
 	publicName, _ := scope.Topology.WebmailHostname()
 	plan := roundtrip.Plan{
 		User:                 params.User,
@@ -90,6 +98,8 @@ func observeRoundTrip(ctx context.Context, host checks.Host, target checks.Targe
 		Self:                 scope.Self().Node,
 		PublicName:           publicName,
 		Edition:              scope.Edition(),
+		FirstRequests:        webpage.FirstRequests(scope.Release, scope.Edition()),
+		OnlyLogsIn:           data.OnlyLogsIn,
 		HasSeveralMailstores: len(scope.Topology.NodesWith(platform.ComponentMailstore)) > 1,
 		HasSeveralMTAs:       len(scope.Topology.NodesWith(platform.ComponentMTA)) > 1,
 		Mailstores:           listMailstoreAddresses(scope),
@@ -106,6 +116,9 @@ func observeRoundTrip(ctx context.Context, host checks.Host, target checks.Targe
 	}
 
 	data.Data, err = roundtrip.Run(ctx, host, plan)
+	if data.IsRefused {
+		data.UnsteadyProgram = findUnsteadyLoginProgram(ctx, host, scope.Node(plan.Self))
+	}
 	return data, err
 }
 
@@ -163,9 +176,9 @@ func describeAccount(ctx context.Context, host checks.Host, scope checks.Scope, 
 
 	ctx, cancel := context.WithTimeout(ctx, settingsTimeout)
 	defer cancel()
-	settings, err := provisioning.Read(ctx, host)
+	settings, err := provisioning.Read(confine.ForOptionalStep(ctx), host)
 	if err != nil {
-		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) {
+		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, confine.ErrLeftOut) {
 			data.LDAPError = dial.OptionalError(err)
 		}
 		return data, &provisioning.Snapshot{}

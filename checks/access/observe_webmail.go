@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,7 +42,8 @@ type webmailParams struct {
 	PublicName string
 	Address    netip.Addr `json:",omitzero"`
 
-	mailstores []netip.Addr
+	mailstores    []netip.Addr
+	firstRequests []webpage.Request
 }
 
 type webmailData struct {
@@ -56,12 +59,15 @@ type webmailData struct {
 	// Client and Mailbox are zero if the request for the login page got no response.
 	Client  webResponse `json:",omitzero"`
 	Mailbox webResponse `json:",omitzero"`
+	// FirstRequests holds the responses to what the pages request first, by path.
+	FirstRequests map[string]webResponse `json:",omitempty"`
 	// HasOutsideLogin is set if the start page sends browsers to another login page than Carbonio's.
 	HasOutsideLogin bool `json:",omitempty"`
 }
 
 func (d webmailData) isCertain() bool {
-	return !hasTimedOut(d.Login.Contact) && !hasTimedOut(d.Client.Contact) && !hasTimedOut(d.Mailbox.Contact)
+	responses := slices.AppendSeq([]webResponse{d.Login, d.Client, d.Mailbox}, maps.Values(d.FirstRequests))
+	return !slices.ContainsFunc(responses, func(response webResponse) bool { return hasTimedOut(response.Contact) })
 }
 
 // A webResponse is the result of one request.
@@ -85,7 +91,12 @@ func webmailTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[webmailP
 		return nil, nil
 	}
 
-	params := webmailParams{PublicName: publicNameOf(scope, node), Address: node.Address, mailstores: listMailstoreAddresses(scope)}
+	params := webmailParams{
+		PublicName:    publicNameOf(scope, node),
+		Address:       node.Address,
+		mailstores:    listMailstoreAddresses(scope),
+		firstRequests: webpage.FirstRequests(scope.Release, scope.Edition()),
+	}
 	return []checks.Target[webmailParams]{{Name: node.Name, Node: node.Name, Ask: params}}, nil
 }
 
@@ -99,7 +110,8 @@ func listMailstoreAddresses(scope checks.Scope) []netip.Addr {
 	return xslices.Map(scope.Topology.NodesWith(platform.ComponentMailstore), func(node platform.Node) netip.Addr { return node.Address })
 }
 
-// observeWebmail requests the login page, the web client, a path of the mailbox and the start page from the local nginx.
+// observeWebmail requests the login page, the web client, a path of the mailbox, what the pages request first, and the
+// start page from the local nginx.
 func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[webmailParams]) (webmailData, error) {
 	own, err := listOwnAddresses(host, target.Ask.Address)
 	if err != nil {
@@ -132,6 +144,12 @@ func observeWebmail(ctx context.Context, host checks.Host, target checks.Target[
 	}
 	if data.Mailbox, err = site.get(ctx, mailboxPath, mailboxTimeout); err != nil {
 		return data, err
+	}
+
+	if data.Mailbox.Status == http.StatusOK {
+		if data.FirstRequests, err = site.getAll(ctx, target.Ask.firstRequests); err != nil {
+			return data, err
+		}
 	}
 
 	start, err := site.get(ctx, webpage.Start, replyTimeout)
@@ -180,6 +198,18 @@ func (w website) get(ctx context.Context, path string, timeout time.Duration) (w
 	response.IsRestricted = strings.Contains(logged.ofRequest, "access forbidden by rule") ||
 		logged.ofRequest == "" && w.config.hasRuleFor(w.server, path, status)
 	return response, nil
+}
+
+func (w website) getAll(ctx context.Context, requests []webpage.Request) (map[string]webResponse, error) {
+	responses := map[string]webResponse{}
+	for _, request := range requests {
+		response, err := w.get(ctx, request.Path, replyTimeout)
+		if err != nil {
+			return nil, err
+		}
+		responses[request.Path] = response
+	}
+	return responses, nil
 }
 
 // exchange sends the request, and records the status and the target of a redirect. It does not read the body.

@@ -29,6 +29,7 @@ import (
 	"carbonio-check/fixtures/provisioningtest"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/x/xslices"
@@ -62,6 +63,8 @@ type tripLab struct {
 	// route returns where a message goes, and after how long. The folder 0 loses it.
 	route func(message string) (fakemail.Folder, time.Duration)
 	queue string
+	// isConfined makes it a run of "outages".
+	isConfined bool
 
 	mutex sync.Mutex
 	// events lists the logins, the accepted messages and the SOAP requests.
@@ -233,7 +236,11 @@ func (l *tripLab) host() checks.Host {
 		Machine: checkstest.FakeMachine{},
 		Secret:  func(platform.SecretRef) (string, error) { return tripPassword, nil },
 	}
-	return provisioningtest.Serve(host, nodeName, l.ldap)
+	host = provisioningtest.Serve(host, nodeName, l.ldap)
+	if l.isConfined {
+		return confine.Network(host, l.scope)
+	}
+	return host
 }
 
 // A tripReport holds the findings of a round trip.

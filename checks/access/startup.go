@@ -31,6 +31,22 @@ func observeStartingUnits(ctx context.Context, host checks.Host, _ localTarget) 
 	return starting, err
 }
 
+// findUnsteadyLoginProgram returns the name of a program on this node that verifies passwords, and is starting or has just started.
+// It returns "" if there is none, or if systemd does not know.
+func findUnsteadyLoginProgram(ctx context.Context, host checks.Host, self platform.Node) string {
+	wanted := []*programs.Program{programs.LDAP, programs.Mailbox}
+	node, _ := runstate.Read(ctx, host, wanted...)
+
+	for _, program := range wanted {
+		// A program that zmcontrol runs counts as stopped, so other checks must find a stop.
+		state := node.StatusOf(program).State
+		if self.Has(program.Components...) && (state == runstate.Starting || state == runstate.Crashing || node.IsWarmingUp(program, warmUpTime)) {
+			return program.Name
+		}
+	}
+	return ""
+}
+
 // startingUnits maps a node to its units that are starting.
 type startingUnits map[string][]string
 

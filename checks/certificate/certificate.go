@@ -125,7 +125,7 @@ var keyCheck = &checks.Check{
 }
 
 var chainCheck = &checks.Check{
-	ID:       "certificate.chain",
+	ID:       checkid.CertificateChain,
 	Title:    "Each certificate chain is complete and in the correct order",
 	Headline: checks.Headline{Problem: "a certificate chain is broken", Repair: "the certificate chain is fixed"},
 	Why: "If the chain is incomplete or ends at a test CA, browsers, phones or mail servers refuse to connect. Clients store only " +
@@ -146,11 +146,11 @@ var chainCheck = &checks.Check{
 }
 
 var hostnamesCheck = &checks.Check{
-	ID:       "certificate.names",
+	ID:       checkid.CertificateNames,
 	Title:    "The certificate is valid for the public webmail hostname",
 	Headline: checks.Headline{Problem: "certificate lacks a host name", Repair: "certificate now has the name"},
 	Why: "If the certificate does not cover the hostname, browsers show a warning and mobile apps refuse to " +
-		"connect.",
+		"connect. If no public name is configured, the check warns of a certificate that fits no node, domain or virtual host.",
 	Manual: "openssl s_client -connect proxy1.example.com:443 -servername mail.example.com < /dev/null | openssl x509 -noout -ext subjectAltName",
 	Remedy: checks.Fixf("Request a certificate for the public hostname from your CA." + newKeyWarning),
 	Sources: []platform.Source{

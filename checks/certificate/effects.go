@@ -1,99 +1,145 @@
 package certificate
 
-// This file says what a certificate that clients reject means for the people who use the platform.
-
 import (
 	"slices"
 
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
 
-// effectsOfExpiredFile returns the effects of the certificate in a file, or nil unless it has expired.
-func (n nodeCertificates) effectsOfExpiredFile(file certFilesResult) []userservice.Effect {
-	if data, _ := file.Data(); !file.At.After(data.Leaf.Until) {
-		return nil
+// This file says what a certificate that clients reject means for the people who use the platform. The diagnosis withdraws the
+// effects if a balancer ends TLS before the proxy.
+
+// A flaw is a reason for which clients reject a certificate. Its value is the state of a service whose users all get it.
+type flaw = userservice.State
+
+const (
+	flawExpired flaw = userservice.Broken
+	// flawIncomplete is a missing issuer or name. Some clients have cached the issuer, or use another name.
+	flawIncomplete flaw = userservice.Degraded
+	// flawDistrusted proves no harm, because the users' programs may accept the certificate.
+	flawDistrusted flaw = userservice.NotSeen
+)
+
+// isHomeMade reports whether no client accepts the certificate by itself, so that its users have made an exception.
+func (c leafCertificate) isHomeMade() bool { return c.Issuer == c.Subject || isCarbonioCA(c.Issuer) }
+
+// withEffectsOfExpiry returns the finding on a file's validity, with its effects outside the validity period.
+func (n nodeCertificates) withEffectsOfExpiry(finding checks.Finding, file certFilesResult) checks.Finding {
+	switch data, _ := file.Data(); {
+	case file.At.After(data.Leaf.Until):
+		return n.withEffectsOfFile(finding, file, flawExpired, "has expired")
+	case file.At.Before(data.Leaf.From):
+		return n.withEffectsOfFile(finding, file, flawDistrusted, "is not valid yet") // This node's clock may be behind.
 	}
-	return n.effectsOfFile(file, flawExpired, "the certificate "+file.Target.Name+" has expired")
+	return finding
 }
 
-// effectsOfStagingFile returns the effects of a test certificate. Certbot's own file has none, because the services
+// withEffectsOfStrength returns the finding on a file's keys and signatures, with its effects if they are weak.
+func (n nodeCertificates) withEffectsOfStrength(finding checks.Finding, file certFilesResult) checks.Finding {
+	if finding.Status != checks.Fail {
+		return finding
+	}
+	return n.withEffectsOfFile(finding, file, flawDistrusted, "is too weak for current clients")
+}
+
+// withEffectsOfChain returns the finding on a file's chain with its effects. Certbot's own file has none, because the services
 // present copies of it.
-func (n nodeCertificates) effectsOfStagingFile(file certFilesResult) []userservice.Effect {
-	if file.Target.Ask.Use == purposeCertbot {
-		return nil
+func (n nodeCertificates) withEffectsOfChain(finding checks.Finding, file certFilesResult) checks.Finding {
+	switch data, _ := file.Data(); {
+	case file.Target.Ask.Use == purposeCertbot:
+	case data.Leaf.isFromStagingCA():
+		return n.withEffectsOfFile(finding, file, flawDistrusted, "is from a staging CA")
+	case finding.Status == checks.Fail && data.MissingIssuer != "" && data.Detour == nil && !data.Leaf.isHomeMade():
+		return n.withEffectsOfFile(finding, file, flawIncomplete, "lacks its issuer")
 	}
-	return n.effectsOfFile(file, flawDistrusted, "the certificate "+file.Target.Name+" is from a staging CA")
+	return finding
 }
 
-// effectsOfFile returns the effects of a file's flaw. A service's own file has none until it is loaded.
-func (n nodeCertificates) effectsOfFile(file certFilesResult, flaw certificateFlaw, evidence string) []userservice.Effect {
+// withEffectsOfFile returns the finding with the effects of a file's flaw. A service's own file has none until it is loaded.
+func (n nodeCertificates) withEffectsOfFile(finding checks.Finding, file certFilesResult, state flaw, fault string) checks.Finding {
 	use := file.Target.Ask.Use
 	if hasPortOf(n.stalePorts(), use) {
-		return nil
+		return finding
 	}
 
-	rejected := rejectedCertificate{use: use, flaw: flaw, node: file.Vantage, isTheOnlyOne: n.hasOneCertificate()}
-	return append(rejected.effectOn(userservice.Webmail, evidence), rejected.effectOn(userservice.MailClients, evidence)...)
+	switch data, _ := file.Data(); {
+	case n.isWhatUsersGet(*data.Leaf, use):
+	case use == purposeProxy, use == purposeMTA:
+		state = userservice.NotSeen
+	case state == userservice.Broken:
+		state = userservice.Degraded // It is the certificate of one domain.
+	}
+	return withRejection(finding, use, state, "the certificate "+file.Target.Name+" "+fault, userservice.Webmail, userservice.MailClients)
 }
 
-// effectsOfStalePort returns the effects of the old certificate that a port presents, or nil if clients accept it.
-func (n nodeCertificates) effectsOfStalePort(port stalePort) []userservice.Effect {
+// withEffectsOfNames returns the problem of the names in the certificate that the proxy presents, with its effects.
+func withEffectsOfNames(finding checks.Finding, port portResult) checks.Finding {
+	state, evidence := flawIncomplete, "the certificate is not valid for "+port.Target.Ask.Name
+	if finding.Status == checks.Warn {
+		state = flawDistrusted
+	}
+
+	if data, _ := port.Data(); data.Leaf.isHomeMade() {
+		return finding
+	}
+	return withRejection(finding, purposeProxy, state, evidence, userservice.Webmail, userservice.MailClients)
+}
+
+// withEffectsOfStalePort returns the finding with the effects of the old certificate that a port presents, if clients reject it.
+func (n nodeCertificates) withEffectsOfStalePort(finding checks.Finding, port stalePort) checks.Finding {
 	service, isPublic := userservice.OnPublicPort(port.Target.Ask.Number)
-	if !isPublic || port.describeFault() == "" {
-		return nil
+	if !isPublic || service == userservice.IncomingMail || port.describeFault() == "" {
+		return finding
 	}
 
-	rejected := rejectedCertificate{use: port.Target.Ask.Use, flaw: flawDistrusted, node: port.Vantage, isTheOnlyOne: n.hasOneCertificate()}
-	if port.At.After(port.presented.Until) {
-		rejected.flaw = flawExpired
-		return rejected.effectOn(service, "clients get an expired certificate")
+	use := port.Target.Ask.Use
+	if port.At.After(port.presented.Until) && n.isWhatUsersGet(port.presented, use) {
+		return withRejection(finding, use, flawExpired, "clients get an expired certificate", service)
 	}
-	return rejected.effectOn(service, "clients get a certificate that "+port.describeFault())
+	return withRejection(finding, use, flawDistrusted, "clients get a certificate that "+port.describeFault(), service)
 }
 
-// hasOneCertificate reports whether all users get the proxy's default certificate, and not that of their domain or of a
-// load balancer.
-func (n nodeCertificates) hasOneCertificate() bool {
-	return n.scope.IsSingleServer() && !slices.ContainsFunc(n.files, func(file certFilesResult) bool {
+// isWhatUsersGet reports whether a certificate is the one for the public name, or the proxy's only one. That of Postfix counts
+// unless it is home-made, because an exception in a mail client covers any flaw.
+func (n nodeCertificates) isWhatUsersGet(leaf leafCertificate, use certPurpose) bool {
+	if use == purposeMTA {
+		return !leaf.isHomeMade()
+	}
+
+	publicName, _ := n.scope.Topology.WebmailHostname()
+	return !n.hasDomainCertificates() || slices.ContainsFunc(n.ports, func(port portResult) bool {
+		data, _ := port.Data()
+		return port.Target.Ask.Name == publicName && data.Leaf != nil && data.Leaf.Fingerprint == leaf.Fingerprint
+	})
+}
+
+func (n nodeCertificates) hasDomainCertificates() bool {
+	return slices.ContainsFunc(n.files, func(file certFilesResult) bool {
 		return file.Target.Ask.Use == purposeMailDomain || file.Target.Ask.Use == purposeCertbot
 	})
 }
 
-// A certificateFlaw is the kind of reason for which clients reject a certificate.
-type certificateFlaw int
-
-const (
-	flawExpired certificateFlaw = iota
-	// flawDistrusted proves no outage, because users may have accepted the certificate's CA or name.
-	flawDistrusted
-)
-
-type rejectedCertificate struct {
-	use          certPurpose
-	flaw         certificateFlaw
-	node         string
-	isTheOnlyOne bool
-}
-
-// effectOn returns the effect of the certificate on a service, or nil if it has none.
-func (c rejectedCertificate) effectOn(service userservice.Service, evidence string) []userservice.Effect {
-	var effect userservice.Effect
-	role := platform.ComponentProxy
-
-	switch {
-	case c.use == purposeMTA && service == userservice.MailClients:
-		// Other mail servers accept any certificate, and users may have chosen to trust it.
-		effect = service.MayBeAffectedBy("%s", evidence)
-		role = platform.ComponentMTA
-	case c.use.presentingService() != purposeProxy:
-		return nil
-	case c.flaw == flawExpired && c.use != purposeProxy:
-		effect = service.Degraded("%s", evidence)
-	case c.flaw == flawExpired && c.isTheOnlyOne:
-		effect = service.Broken("%s", evidence)
-	default:
-		effect = service.MayBeAffectedBy("%s", evidence)
+// withRejection returns the finding with a state for those of the services whose users get a certificate of that use.
+func withRejection(finding checks.Finding, use certPurpose, state flaw, evidence string, services ...userservice.Service) checks.Finding {
+	if state == userservice.NotSeen {
+		evidence = userservice.AsDoubt(evidence)
 	}
-	return []userservice.Effect{effect.Through(role, c.node)}
+
+	isOfProxy := use.presentingService() == purposeProxy
+	if isOfProxy {
+		finding.Marks.Add(mark.OfProxyCertificate)
+	}
+
+	for _, service := range services {
+		switch effect := (userservice.Effect{Service: service, State: state, Evidence: evidence}); {
+		case isOfProxy:
+			finding = finding.Shows(effect.Through(platform.ComponentProxy, finding.Vantage))
+		case use == purposeMTA && service == userservice.MailClients:
+			finding = finding.Shows(effect.Through(platform.ComponentMTA, finding.Vantage))
+		}
+	}
+	return finding
 }

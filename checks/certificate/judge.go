@@ -114,15 +114,17 @@ func (n nodeCertificates) judgeFiles(result certFilesResult, issuers map[string]
 		case data.Leaf == nil:
 			findings = append(findings, check.Unknown(result, certFile, "%s cannot be read", certFile))
 		case check == expiryCheck:
-			findings = append(findings, judgeFileExpiry(n, result, data, issuers).Shows(n.effectsOfExpiredFile(result)...))
+			findings = append(findings, n.withEffectsOfExpiry(judgeFileExpiry(n, result, data, issuers), result))
 		case check == strengthCheck:
-			findings = append(findings, judgeStrength(result, data))
+			findings = append(findings, n.withEffectsOfStrength(judgeStrength(result, data), result))
 		case check == keyCheck:
 			findings = append(findings, judgeKey(result, data))
-		case check == chainCheck && data.Leaf.isFromStagingCA():
-			findings = append(findings, n.reportStagingCA(result, data).CausedBy(data.mismatchRefs(certFile)...))
 		case check == chainCheck:
-			findings = append(findings, judgeChain(result, data).CausedBy(data.mismatchRefs(certFile)...))
+			finding := judgeChain(result, data)
+			if data.Leaf.isFromStagingCA() {
+				finding = n.reportStagingCA(result, data)
+			}
+			findings = append(findings, n.withEffectsOfChain(finding, result).CausedBy(data.mismatchRefs(certFile)...))
 		case check == hostnamesCheck:
 			findings = append(findings, judgeHostnames(n.scope, result, certFile, data.Leaf).CausedBy(data.mismatchRefs(certFile)...))
 		}
@@ -261,8 +263,7 @@ func (n nodeCertificates) reportStagingCA(result certFilesResult, data certFiles
 	}
 	return report(result, certFile, "clients will not trust %s, because it is a test certificate from a staging CA", certFile).
 		WithEvidence("issuer", "%s", leaf.Issuer).
-		WithRemedy(remedy).
-		Shows(n.effectsOfStagingFile(result)...)
+		WithRemedy(remedy)
 }
 
 // judgeHostnames judges whether the certificate is valid for the webmail's public name.
@@ -320,7 +321,7 @@ func (n nodeCertificates) judgePort(result portResult) []checks.Finding {
 	data, ok := result.Data()
 
 	var findings []checks.Finding
-	if params.Number == 443 {
+	if params.Number == httpsPort {
 		findings = n.judgePublicName(result, data.Leaf)
 	}
 

@@ -145,8 +145,8 @@ func (n nodeCertificates) judgeServedCertificate(result portResult, presented le
 
 	finding := servedCertificateCheck.Fail(result, socket, "%s presents a certificate that is no longer deployed", socket).
 		Got("valid until %s", formatDate(presented.NotAfter)).
-		Want("%s", expected).
-		Shows(n.effectsOfStalePort(port)...)
+		Want("%s", expected)
+	finding = n.withEffectsOfStalePort(finding, port)
 	if fault := port.describeFault(); fault != "" {
 		finding = finding.WithEvidence("old certificate", "%s", fault)
 	}
@@ -178,6 +178,12 @@ func (p stalePort) describeFault() string {
 func (n nodeCertificates) judgePublicName(result portResult, presented *leafCertificate) []checks.Finding {
 	publicName := result.Target.Ask.Name
 	finding := judgeHostnames(n.scope, result, result.Target.Name, presented)
+	if finding.Status == checks.Skip && presented != nil && n.fitsNoName(result, *presented) {
+		finding = warnOfForeignNames(result, *presented)
+	}
+	if finding.Status == checks.Fail || finding.Status == checks.Warn {
+		finding = withEffectsOfNames(finding, result)
+	}
 
 	port, isStale := n.asStale(result)
 	if isStale && n.losesPublicName(port) {

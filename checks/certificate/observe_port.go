@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/textproto"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -34,6 +35,8 @@ type portData struct {
 	Leaf  *leafCertificate `json:"leaf,omitempty"`
 	// MovedTo is the port that was probed in place of the target's, because LDAP names it.
 	MovedTo int `json:",omitempty"`
+	// MayFitOtherName is set if webmail's certificate lacks the requested name, but LDAP has another of its names or cannot be read.
+	MayFitOtherName bool `json:",omitempty"`
 }
 
 // portResults returns the results of portProbe, each named after the port that was really probed.
@@ -49,6 +52,8 @@ func portResults(observations checks.Observations) []portResult {
 }
 
 func formatHostPort(node string, port int) string { return net.JoinHostPort(node, strconv.Itoa(port)) }
+
+const httpsPort = 443
 
 var errNoTLS = errors.New("no TLS is offered")
 
@@ -73,6 +78,10 @@ func observePort(ctx context.Context, host checks.Host, target checks.Target[por
 
 	data, err := fetchCertificate(ctx, host, target)
 	data.MovedTo = moved[target.Ask.Number]
+	if target.Ask.Number == httpsPort && data.Leaf != nil && data.Leaf.Misnamed {
+		names, ldapErr := listNamesInLDAP(ldapCtx, host)
+		data.MayFitOtherName = ldapErr != nil || slices.ContainsFunc(names, data.Leaf.covers)
+	}
 	return data, err
 }
 

@@ -119,6 +119,7 @@ func (p *paragraph) addAttempts(label string, attempts mark.Attempts) {
 func (p *paragraph) addEffect(effect userservice.Effect) {
 	p.add("effect", string(effect.Service), string(effect.State), effect.Evidence, string(effect.Role), effect.Node,
 		textIf(effect.TurnsClientsAway, "turns clients away"),
+		textIf(effect.IfConfirmed != "", "if confirmed: "+effect.IfConfirmed),
 		textIf(effect.IsFirstHand, "first hand"),
 		textIf(!effect.At.IsZero(), effect.At.UTC().Format(time.RFC3339)))
 }

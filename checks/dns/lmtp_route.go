@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -162,6 +163,7 @@ func (r *lmtpRoute) testPublicAddress(ctx context.Context, host checks.Host, pri
 		return
 	}
 
+	confine.Admit(host, r.Mailstore, r.Address)
 	r.Public = greetLMTP(ctx, host, r.Address)
 	if r.Public.State != peer.Open {
 		r.Private = greetLMTP(ctx, host, private)

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/probe/timerdelay"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 // maxQuestionsPerServer limits the initial questions to one server, because there are only 65,536 query IDs.
@@ -32,7 +33,9 @@ func resolverTargets(scope checks.Scope, host checks.Host) ([]checks.Target[[]dn
 
 	questions := initialQuestions(plannedMailSetup(scope), listInterfaceAddresses(host))
 	if confine.IsConfined(host) {
-		questions = sampleQuestions(questions)
+		// Postfix looks up the mailstores for each delivery.
+		ofMailstores := xslices.Filter(questions, func(q dnsQuestion) bool { return scope.Node(q.Name).Has(platform.ComponentMailstore) })
+		questions = xslices.AppendMissing(sampleQuestions(questions), ofMailstores...)
 	}
 
 	var targets []checks.Target[[]dnsQuestion]

@@ -3,6 +3,7 @@ package mail
 // This file says what the failures on each route mean: the sentence, the causes, the effects and the fix.
 
 import (
+	"net/netip"
 	"slices"
 
 	"carbonio-check/checks"
@@ -147,6 +148,10 @@ func (j trafficJudge) describeStoppedMail(failures failureStreak) mailProblem {
 		remedy:  failures.stoppedMailRemedy().OnNode(j.mta),
 		effects: services.brokenAt(j.mta, "a filter or a rule stops all mail"),
 	}
+	// The port at which mail is signed admits only mynetworks (carbonio-mta: postfix_master.cf.in).
+	if failures.failingHop().isFromSigningPort() && j.failsForMynetworks(ipv4Loopback) {
+		problem.causes = []checks.FindingRef{openRelayCheck.Ref(j.mta)}
+	}
 	if failures.IsHeld {
 		problem.key = holdQueueName
 		problem.text = checks.Textf("Postfix has put the last %s %s on hold", checks.CountOf(failures.Subjects, "message"), origin)
@@ -172,10 +177,20 @@ func (j trafficJudge) describeRefusedOwnMail(failures failureStreak) mailProblem
 	problem.causes = []checks.FindingRef{ldapLookupsCheck.Ref(j.mta)}
 	if len(j.current.mynetworks.Networks) > 0 && j.current.mynetworks.includesClient(client) == cluster.No {
 		problem.text = checks.Textf("%s, which is not in mynetworks", problem.text)
-		problem.remedy = trustAddressRemedy(j.mta, client, j.current.mynetworks.Networks)
+		problem.remedy = trustAddressRemedy(j.scope.Node(j.mta), client, j.current.mynetworks)
 		problem.faults = []fault.Fault{fault.DistrustsOwnNode.On(j.mta)}
 	}
+	if j.failsForMynetworks(client) {
+		// That check says what it means for webmail. Mail clients may still send.
+		problem.causes = append(problem.causes, openRelayCheck.Ref(j.mta))
+		problem.effects = outgoingMail.degraded("webmail cannot send")
+	}
 	return problem
+}
+
+// failsForMynetworks reports whether mail.relay fails because mynetworks lacks a client.
+func (j trafficJudge) failsForMynetworks(client netip.Addr) bool {
+	return slices.Contains(j.current.mynetworks.findRefusedPaths(j.webmail).clients(), client)
 }
 
 func (j trafficJudge) describeInternetFailure(failures failureStreak) mailProblem {

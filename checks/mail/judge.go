@@ -2,7 +2,6 @@ package mail
 
 import (
 	"carbonio-check/checks"
-	"carbonio-check/checks/peer"
 )
 
 // judge returns the findings of all mail checks.
@@ -10,11 +9,12 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	var findings []checks.Finding
 	refusalCauses := findRefusalCauses(observations)
 	statesByMTA := findCurrentStates(observations)
+	webmail := findWebmailPaths(scope, observations)
 
 	trafficByMTA := map[string]trafficJudge{}
 	for result := range trafficProbe.Results(observations) {
 		mta := result.Target.Name
-		trafficByMTA[mta] = newTrafficJudge(scope, result, statesByMTA[mta], refusalCauses(mta))
+		trafficByMTA[mta] = newTrafficJudge(scope, result, statesByMTA[mta], refusalCauses(mta), webmail.through(mta))
 	}
 
 	queuesByMTA := map[string]queueVerdict{}
@@ -32,13 +32,14 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		lookupsFail[result.Target.Name] = data.hasFault() && scope.IsSelected(ldapLookupsCheck.ID)
 	}
 
-	hasGreetingMTA := false
 	for result := range acceptanceProbe.Results(observations) {
-		data, _ := result.Data()
-		hasGreetingMTA = hasGreetingMTA || data.State == peer.Open
-
 		mta := result.Target.Name
-		findings = append(findings, judgeAcceptance(result, refusalCauses(mta), lookupsFail[mta], trafficByMTA[mta].refusalsOfOutsiders()))
+		finding := judgeAcceptance(result, refusalCauses(mta), lookupsFail[mta], trafficByMTA[mta].refusalsOfOutsiders())
+		// The mailbox leaves an MTA to which it cannot connect.
+		if data, _ := result.Data(); data.Command != commandConnect {
+			finding = webmail.addRefusal(finding)
+		}
+		findings = append(findings, finding)
 	}
 	trafficStart := len(findings)
 	for result := range trafficProbe.Results(observations) {
@@ -54,10 +55,10 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgePolicyServices(scope, result)...)
 	}
 	for result := range ldapLookupProbe.Results(observations) {
-		findings = append(findings, judgeLDAPLookup(scope, result))
+		findings = append(findings, webmail.addRefusal(judgeLDAPLookup(scope, result)))
 	}
 	for result := range filtersProbe.Results(observations) {
-		findings = append(findings, judgeFilters(scope, result)...)
+		findings = append(findings, judgeFilters(scope, result, webmail)...)
 	}
 	for result := range contentFilterProbe.Results(observations) {
 		findings = append(findings, judgeContentFilter(result)...)
@@ -69,7 +70,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeLMTP(result))
 	}
 	for result := range webmailSMTPProbe.Results(observations) {
-		findings = append(findings, judgeWebmailSMTP(scope, result, hasGreetingMTA)...)
+		findings = append(findings, judgeWebmailSMTP(scope, result)...)
 	}
 	for result := range unixSocketProbe.Results(observations) {
 		findings = append(findings, judgeUnixSocket(scope, result))
@@ -85,5 +86,6 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 	explainMissingEvidence(findings[trafficStart:trafficEnd], findings, trafficByMTA)
 
-	return append(findings, judgeOpenRelays(scope, observations, statesByMTA)...), nil
+	findings = append(findings, judgeOpenRelays(scope, observations, statesByMTA, webmail)...)
+	return webmail.addOutages(findings), nil
 }

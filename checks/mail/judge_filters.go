@@ -7,10 +7,11 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/programs"
 )
 
 // judgeFilters returns a finding for each filter that Postfix uses on an MTA.
-func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter]) []checks.Finding {
+func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], webmail webmailPaths) []checks.Finding {
 	node := result.Target.Name
 	filters, ok := result.Data()
 	if !ok {
@@ -37,6 +38,9 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter]) [
 		}
 
 		switch {
+		case finding.Status == checks.Fail && !filter.Optional && filter.daemon() == programs.Milter:
+			// Postfix consults it in each session, while the other filters get mail that it has accepted.
+			finding = webmail.addRefusal(finding.Shows(allSessions.refusedAt(node, filter.daemon().Name+" does not respond")...))
 		case finding.Status == checks.Fail && !filter.Optional:
 			finding = finding.Shows(services.brokenAt(node, filter.daemon().Name+" does not respond")...)
 		case finding.Status == checks.Warn:

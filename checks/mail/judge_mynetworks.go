@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xnetip"
@@ -28,8 +29,10 @@ const (
 // gatewayExclusion is the name in [mark.Attempts] for keeping the default gateway from relaying.
 const gatewayExclusion = "gateway excluded"
 
-// judgeTrustedClients returns a warning if mynetworks trusts strangers or lacks the MTA itself, and otherwise a skip.
-func judgeTrustedClients(scope checks.Scope, basis checks.LocalResult[mynetworksData], mta string, data mynetworksData) checks.Finding {
+// judgeTrustedClients returns a failure if mynetworks lacks the address from which webmail sends, a warning if it trusts
+// strangers or lacks the MTA itself, and otherwise a skip.
+func judgeTrustedClients(scope checks.Scope, basis checks.LocalResult[mynetworksData], data mynetworksData, webmail webmailPaths) checks.Finding {
+	mta := basis.Target.Name
 	platformAddresses := slices.Concat(data.OwnAddresses,
 		xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address }))
 	shared, foreign := data.classifyPublicEntries(platformAddresses)
@@ -38,6 +41,14 @@ func judgeTrustedClients(scope checks.Scope, basis checks.LocalResult[mynetworks
 	var advice checks.Remedy
 	corrected := data.Networks
 
+	newFinding := openRelayCheck.Warn
+	refused := data.findRefusedPaths(webmail)
+	if len(refused) > 0 {
+		newFinding = openRelayCheck.Fail
+		problems = append(problems, checks.Textf("Postfix on %s refuses mail from webmail because mynetworks does not include %s",
+			mta, refused[0].client))
+		advice = checks.Fixf("Add %s to mynetworks, because webmail sends from that address.", refused[0].client)
+	}
 	if len(shared) > 0 {
 		problems = append(problems, checks.Textf(
 			"%s relays mail for every machine in the public %s %s, not just for the Carbonio nodes",
@@ -55,21 +66,25 @@ func judgeTrustedClients(scope checks.Scope, basis checks.LocalResult[mynetworks
 		corrected = slices.Concat([]string{"!" + formatSingleAddress(data.Gateway)}, corrected)
 	}
 	address, isMissing := data.findUntrustedOwnAddress(scope.Node(mta))
-	if isMissing {
+	if isMissing && !slices.Contains(refused.clients(), address) {
 		problems = append(problems, checks.Textf(
 			"mynetworks does not include %s (%s), so programs connecting from that address cannot send mail to other domains",
 			address, mta))
 		advice = advice.Then(checks.Fixf("Add the node's address to mynetworks. If the address has changed, remove the old one."))
-		corrected = slices.Concat([]string{formatSingleAddress(address)}, corrected)
 	}
+	corrected = slices.Concat(data.listMissingEntries(scope.Node(mta), refused.clients()...), corrected)
 
 	finding := openRelayCheck.Skip(basis, mta, "the open relay test for %s must run on a machine outside mynetworks", mta)
 	if len(problems) > 0 {
-		finding = withOtherProblems(openRelayCheck.Warn(basis, mta, "%s", problems[0]), problems[1:]).
+		finding = withOtherProblems(newFinding(basis, mta, "%s", problems[0]), problems[1:]).
 			Want("only the platform's own nodes").
 			WithRemedy(advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected)).Or(advice))
 	}
-	if isMissing && len(problems) == 1 {
+	if len(refused) > 0 {
+		finding = finding.Shows(webmailRefusedAt(mta)).Shows(outgoingMail.notSeenAt(mta, "webmail cannot send")...)
+		finding = headline.Mark(finding, "webmail cannot send mail", "webmail can send mail again")
+		finding.Marks.Add(mark.WasWarning)
+	} else if isMissing && len(problems) == 1 {
 		finding = finding.CausedBy(fault.DistrustsOwnNode.On(mta).Ref())
 		finding.MayBeConsequence = true
 	}
@@ -86,6 +101,28 @@ func judgeTrustedClients(scope checks.Scope, basis checks.LocalResult[mynetworks
 		finding = finding.WithEvidence("not nodes", "%s", strings.Join(foreign, " "))
 	}
 	return finding
+}
+
+// findRefusedPaths returns the paths whose client mynetworks certainly lacks. Another node may connect from an address that the
+// topology does not have, so only the log can show that.
+func (d mynetworksData) findRefusedPaths(webmail webmailPaths) webmailPaths {
+	return xslices.Filter(webmail, func(path webmailPath) bool {
+		isKnown := path.client.IsLoopback() || slices.Contains(d.OwnAddresses, path.client)
+		return isKnown && len(d.Networks) > 0 && d.includesClient(path.client) == cluster.No
+	})
+}
+
+// listMissingEntries returns the entries for the refused clients, and for the MTA itself if mynetworks lacks it. Each fix
+// replaces the whole list, so it must not leave out what another one adds.
+func (d mynetworksData) listMissingEntries(mta platform.Node, refused ...netip.Addr) []string {
+	missing := xslices.AppendMissing([]netip.Addr{}, refused...)
+	if address, isMissing := d.findUntrustedOwnAddress(mta); isMissing {
+		missing = xslices.AppendMissing(missing, address)
+	}
+	if len(missing) > 0 && d.includesClient(ipv4Loopback) == cluster.No {
+		missing = xslices.AppendMissing([]netip.Addr{ipv4Loopback}, missing...)
+	}
+	return xslices.Map(missing, formatSingleAddress)
 }
 
 // classifyPublicEntries returns the public entries of mynetworks that trust more than the platform's addresses.
@@ -165,8 +202,10 @@ func narrowEntries(entries, shared []string, platformAddresses []netip.Addr) []s
 	return narrowed
 }
 
+var ipv4Loopback = netip.MustParseAddr("127.0.0.1")
+
 // loopbackAddresses are the addresses from which amavis and the node's own programs submit mail.
-var loopbackAddresses = []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.IPv6Loopback()}
+var loopbackAddresses = []netip.Addr{ipv4Loopback, netip.IPv6Loopback()}
 
 // findUntrustedOwnAddress returns the node's address if mynetworks certainly lacks it.
 //

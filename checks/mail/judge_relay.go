@@ -32,10 +32,12 @@ const mynetworksReading = "mynetworks"
 // judgeOpenRelays returns findings on whether each MTA lets outsiders relay mail. It judges Postfix's list of trusted
 // networks (mynetworks), and the tests in which other nodes tried to relay through the MTA.
 // A test is conclusive only if it came from outside mynetworks, because an MTA relays for those networks by design.
-func judgeOpenRelays(scope checks.Scope, observations checks.Observations, statesByMTA map[string]currentState) []checks.Finding {
+func judgeOpenRelays(
+	scope checks.Scope, observations checks.Observations, statesByMTA map[string]currentState, webmail webmailPaths,
+) []checks.Finding {
 	var findings []checks.Finding
 	for result := range mynetworksProbe.Results(observations) {
-		findings = append(findings, judgeMynetworks(scope, result))
+		findings = append(findings, judgeMynetworks(scope, result, webmail.through(result.Target.Name)))
 	}
 
 	for result := range openRelayProbe.Results(observations) {
@@ -44,9 +46,9 @@ func judgeOpenRelays(scope checks.Scope, observations checks.Observations, state
 	return findings
 }
 
-// judgeMynetworks returns a failure if Postfix's mynetworks is invalid, or lets outsiders relay mail.
+// judgeMynetworks returns a failure if Postfix's mynetworks is invalid, lets outsiders relay mail, or keeps webmail out.
 // It never returns a pass, because other Postfix parameters can open the relay too.
-func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksData]) checks.Finding {
+func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksData], webmail webmailPaths) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
@@ -71,8 +73,12 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 		return headline.Mark(finding, "Postfix defers all incoming mail", "Postfix accepts incoming mail again")
 	}
 	if !slices.ContainsFunc(data.Networks, networkIncludesOutsiders) {
-		finding := judgeTrustedClients(scope, result, mta, data)
-		finding.Marks.AddSuccesses(reading)
+		finding := judgeTrustedClients(scope, result, data, webmail)
+		if finding.Status == checks.Fail {
+			finding.Marks.AddFailures(reading)
+		} else {
+			finding.Marks.AddSuccesses(reading)
+		}
 		return finding
 	}
 

@@ -56,6 +56,8 @@ func (j trafficJudge) grade(failures failureStreak) userservice.State {
 	switch {
 	case failures.isAboutFewDomains():
 		return userservice.NotSeen
+	case j.isHopGone(failures):
+		return userservice.Broken
 	case failures.Route == routeProvider:
 		return j.gradeProvider(failures)
 	case failures.Route == routeInternet:
@@ -67,6 +69,22 @@ func (j trafficJudge) grade(failures failureStreak) userservice.State {
 	}
 	return state
 }
+
+// isHopGone reports whether this run has confirmed that the only next hop of a direction does not exist. That needs no
+// further victims, unless the user has set their number.
+func (j trafficJudge) isHopGone(failures failureStreak) bool {
+	if streak.FailedAttempts.Given(j.scope) || streak.FailedPeople.Given(j.scope) || bouncedRecipientsSetting.Given(j.scope) {
+		return false
+	}
+
+	if failures.Route == routeRelay {
+		return failures.IsNameUnknown || failures.Retest.State == peer.Refused
+	}
+	return failures.IsOfSystemAccount && findNode(j.scope, failures.Hop).Name == "" && !j.otherRoutesWork(failures)
+}
+
+// isOnlyOfStrangers reports whether the streak may consist of dead domains, because neither a test nor a witness confirms it.
+func (s failureStreak) isOnlyOfStrangers() bool { return s.Route == routeInternet && s.IsRetestLeftOut }
 
 // gradeByOwnLimit returns the state of a route that has a setting of its own. If the user has set it, only it can fail.
 func gradeByOwnLimit(scope checks.Scope, limit *checks.Setting[int], count int, state userservice.State) userservice.State {
@@ -168,7 +186,8 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 			problem.text, amount.Age(j.now.Sub(failures.Last)), quoteReason(failures.Typical()))
 	default:
 		problem.text = checks.Textf("%s (%s)", problem.text, quoteReason(failures.Typical()))
-		if state == userservice.Broken && !j.mayWait(failures) && !j.affectsOnlySomeDomains(failures) {
+		problem.mayBeOutage = !j.mayWait(failures) && !j.affectsOnlySomeDomains(failures) && !failures.isOnlyOfStrangers()
+		if state == userservice.Broken && problem.mayBeOutage {
 			problem.status = checks.Fail
 		}
 	}
@@ -177,7 +196,7 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 		problem.remedy = problem.remedy.Then(failures.afterFixRemedy().OnNode(j.mta))
 	}
 	if problem.status != checks.Fail {
-		problem.effects = xslices.Map(problem.effects, func(effect userservice.Effect) userservice.Effect { return j.weaken(effect, problem) })
+		problem.effects = xslices.Map(problem.effects, func(effect userservice.Effect) userservice.Effect { return j.weaken(effect, problem, failures) })
 	}
 	return problem
 }
@@ -213,14 +232,21 @@ func (j trafficJudge) failsByCounts(failures failureStreak) bool {
 }
 
 // weaken returns what a problem that is no failure shows in place of an outage.
-func (j trafficJudge) weaken(effect userservice.Effect, problem mailProblem) userservice.Effect {
+func (j trafficJudge) weaken(effect userservice.Effect, problem mailProblem, failures failureStreak) userservice.Effect {
 	switch {
 	case effect.State != userservice.Broken:
 		return effect
 	case problem.status == checks.Skip:
 		return effect.Service.NotSeen("the latest attempts failed, and a restart has followed").Through(platform.ComponentMTA, j.mta)
+	case failures.IsRetestLeftOut:
+		return effect.Service.NotSeen("the latest attempts failed; run carbonio-check mail").Through(platform.ComponentMTA, j.mta)
 	}
-	return effect.Service.Degraded("the latest attempts failed").Through(platform.ComponentMTA, j.mta)
+
+	weakened := effect.Service.Degraded("the latest attempts failed").Through(platform.ComponentMTA, j.mta)
+	if problem.mayBeOutage {
+		weakened.IfConfirmed = effect.Evidence
+	}
+	return weakened
 }
 
 func (j trafficJudge) gracePeriod() time.Duration {

@@ -34,10 +34,11 @@ type trafficJudge struct {
 	current currentState
 	// refusalCauses are the other mail findings that would explain why clients are refused.
 	refusalCauses []checks.FindingRef
+	webmail       webmailPaths
 }
 
 func newTrafficJudge(
-	scope checks.Scope, result trafficResult, current currentState, refusalCauses []checks.FindingRef,
+	scope checks.Scope, result trafficResult, current currentState, refusalCauses []checks.FindingRef, webmail webmailPaths,
 ) trafficJudge {
 	data, _ := result.Data()
 	judge := trafficJudge{
@@ -47,6 +48,7 @@ func newTrafficJudge(
 		now:           result.At,
 		current:       current,
 		refusalCauses: refusalCauses,
+		webmail:       webmail,
 	}
 	if data.Latest != nil {
 		judge.streaks = data.Latest.Streaks

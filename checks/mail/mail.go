@@ -540,7 +540,7 @@ var mailstoreCheck = &checks.Check{
 }
 
 var unixSocketsCheck = &checks.Check{
-	ID:       "mail.sockets",
+	ID:       checkid.MailSockets,
 	Title:    "ClamAV and MariaDB respond on their Unix sockets",
 	Headline: checks.Headline{Problem: "a mail service's socket is dead", Repair: "the mail sockets respond again"},
 	Why: "Local programs, such as Carbonio's database tools, connect through these Unix sockets and fail without them. " +
@@ -580,13 +580,14 @@ var antivirusCheck = &checks.Check{
 }
 
 var openRelayCheck = &checks.Check{
-	ID:       "mail.relay",
+	ID:       checkid.MailRelay,
 	Title:    "No MTA is an open relay",
 	Headline: checks.Headline{Problem: "Postfix's relay rules are unsafe", Repair: "Postfix's relay rules are safe now"},
 	Why: "A wrong relay setting either lets spammers send mail through your server or blocks all incoming mail. " +
 		"Spammers find an open relay within hours, and other servers then block the platform's addresses. " +
 		"An invalid entry in mynetworks makes Postfix defer all mail from outside. " +
-		"The check warns if mynetworks lacks the MTA's own address, or has a public range with room for more than the nodes. " +
+		"If mail.mailstore runs too, the check fails if mynetworks lacks the address from which webmail sends. " +
+		"It warns if mynetworks lacks the MTA's own address, or has a public range with room for more than the nodes. " +
 		"Single addresses and IPv6 networks up to /64 are only listed. It also warns if the default gateway is in mynetworks " +
 		"and the mail log shows that mail from outside arrives from that address.",
 	Manual: "# on a machine whose address is not in mynetworks: the reply to RCPT must be \"Relay access denied\"\n" +

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/runstate"
@@ -65,11 +66,12 @@ func summarizeTrace(ctx context.Context, host checks.Host, trace *mailTrace, now
 		sorter.summarize(routeSubmission, keepConfirmed(sorter.failuresOf(routeSubmission))),
 		sorter.summarize(routeStoppedOut, stoppedOut),
 		sorter.summarize(routeStoppedIn, stoppedIn),
-		sorter.internetStreak(ctx, host.Network),
+		sorter.internetStreak(ctx, host),
 		sorter.providerStreaks())
 	for i := range others {
 		others[i].examineFailedTable(ctx, host)
 		others[i].findFilterRestart(ctx, host)
+		others[i].examineUnknownMailstore(ctx, host)
 	}
 	tests.Wait()
 
@@ -219,17 +221,17 @@ func dropUnconfirmedBounces(failures []failedAttempt, exists func(recipient stri
 
 // internetStreak returns the failures on the way to other organizations. A failed lookup or connection counts if a test
 // of a large provider fails in the same way, or if it has its witnesses.
-func (s *outcomeSorter) internetStreak(ctx context.Context, network checks.Network) []failureStreak {
+func (s *outcomeSorter) internetStreak(ctx context.Context, host checks.Host) []failureStreak {
 	failures := s.failuresOf(routeInternet)
 	isWorthTesting := s.relayHost == "" && (countDistinct(failures, failedAttempt.provider) >= minProvidersForOutage ||
 		countDistinct(failures, func(a failedAttempt) string { return domainOf(a.recipient) }) >= minDomainsForGeneralFault)
 
-	isResolverBroken := sync.OnceValue(func() bool { return isWorthTesting && failsToResolveMailProvider(ctx, network) })
+	isResolverBroken := sync.OnceValue(func() bool { return isWorthTesting && failsToResolveMailProvider(ctx, host.Network) })
 	dialProvider := sync.OnceValue(func() peer.Contact {
 		if !isWorthTesting {
 			return peer.Contact{}
 		}
-		return dialMailProvider(ctx, network)
+		return dialMailProvider(ctx, host.Network)
 	})
 
 	for i, attempt := range failures {
@@ -244,10 +246,26 @@ func (s *outcomeSorter) internetStreak(ctx context.Context, network checks.Netwo
 		}
 	}
 
-	failures = keepConfirmed(failures)
+	confirmed := keepConfirmed(failures)
+	if len(confirmed) == 0 && isWorthTesting && confine.IsConfined(host) {
+		return s.untestedStreak(failures)
+	}
+
+	failures = confirmed
 	streaks := s.summarize(routeInternet, failures)
 	if len(streaks) > 0 && failures[len(failures)-1].quorum > 0 && !streaks[0].IsBounce {
 		streaks[0].Retest = dialProvider()
+	}
+	return streaks
+}
+
+// untestedStreak returns the deferrals that a test of a large provider could have confirmed.
+func (s *outcomeSorter) untestedStreak(failures []failedAttempt) []failureStreak {
+	streaks := s.summarize(routeInternet, xslices.Filter(failures, func(attempt failedAttempt) bool {
+		return attempt.reachedNoServer() && attempt.status == statusDeferred
+	}))
+	for i := range streaks {
+		streaks[i].IsRetestLeftOut = true
 	}
 	return streaks
 }
@@ -289,11 +307,7 @@ func (s failureStreak) isOfStoppedMail() bool {
 // examineServer records when the failed server was restarted, whether it sends a greeting again, when its
 // store was changed, and what it has logged.
 func (s *failureStreak) examineServer(ctx context.Context, host checks.Host) {
-	if s.Hop.Address.IsValid() && s.Hop.Port != 0 && s.lacksGreeting(s.Reason) {
-		// The error is ignored, because a test without a result shows no repair.
-		address := netip.AddrPortFrom(s.Hop.Address, uint16(s.Hop.Port)) //nolint:gosec // A port has 16 bits.
-		s.Retest, _ = dialAndHandshake(ctx, host.Network.Dial, "tcp", address.String(), smtpHandshake)
-	}
+	s.retest(ctx, host)
 
 	ownAddresses, _ := listOwnAddresses(host) // The probe has listed them before.
 	if s.Hop.Address.IsLoopback() || slices.Contains(ownAddresses, s.Hop.Address) {

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/probe/confine"
 )
 
 // mynetworksData holds the expanded Postfix parameter mynetworks.
@@ -103,6 +104,10 @@ const openRelayTestRecipient = "postmaster@example.net"
 
 // observeOpenRelay returns whether an MTA accepts a foreign recipient. It resets the transaction and never sends DATA.
 func observeOpenRelay(ctx context.Context, host checks.Host, target targetWithoutParams) (openRelayAttempt, error) {
+	// Each attempt leaves a refusal in the MTA's log.
+	if confine.IsConfined(host) {
+		return openRelayAttempt{}, confine.ErrLeftOut
+	}
 	if target.Address == "" {
 		return openRelayAttempt{}, checks.ErrNoAddress
 	}

@@ -100,6 +100,13 @@ type failureStreak struct {
 	Store storeChange `json:"store,omitzero"`
 	// Retest is the outcome of a new connection to a hop that gave Postfix no greeting, or to a large provider.
 	Retest peer.Contact `json:"retest,omitzero"`
+	// IsNameUnknown is set if DNS still does not know the relay host.
+	IsNameUnknown bool `json:",omitempty"`
+	// IsRetestLeftOut is set if only a host outside the site could confirm the failures, and the run may contact none.
+	IsRetestLeftOut bool `json:",omitempty"`
+	// IsOfSystemAccount is set if a mailstore's name did not resolve, and Postfix's tables still give it for an account that the
+	// installer has created. That is no mistake in one user's entry.
+	IsOfSystemAccount bool `json:",omitempty"`
 }
 
 // failedAttempt is an attempt with its parsed reason.

@@ -35,6 +35,8 @@ type mailProblem struct {
 	isUrgent bool
 	// mayBeRepaired is set if something has changed since the last failure, and no attempt has shown the result.
 	mayBeRepaired bool
+	// mayBeOutage is set if nothing but the number of its failures can keep the problem from being an outage.
+	mayBeOutage bool
 }
 
 func (p mailProblem) isFailure() bool { return p.status == checks.Fail }

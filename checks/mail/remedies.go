@@ -43,10 +43,10 @@ func brokenResolverCauses(mta string) []checks.FindingRef {
 }
 
 // trustAddressRemedy returns the command that adds the address of a node to mynetworks.
-func trustAddressRemedy(mta string, address netip.Addr, networks []string) checks.Remedy {
+func trustAddressRemedy(mta platform.Node, address netip.Addr, current mynetworksData) checks.Remedy {
 	advice := checks.Fixf("Add the node's address to mynetworks. If the address has changed, remove the old one.")
-	corrected := slices.Concat([]string{formatSingleAddress(address)}, networks)
-	return advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected)).Or(advice)
+	corrected := slices.Concat(current.listMissingEntries(mta, address), current.Networks)
+	return advice.RunOn(mta.Name, "%s", setMynetworksCommand(mta.Name, corrected)).Or(advice)
 }
 
 // setMynetworksCommand returns the commands that replace an MTA's list of trusted networks in LDAP. They first append

@@ -156,8 +156,8 @@ func (s smtpServer) describeFailure(port int) checks.Text {
 }
 
 // judgeWebmailSMTP returns a finding for each route of a mailstore.
-func judgeWebmailSMTP(scope checks.Scope, result checks.LocalResult[[]smtpRoute], hasGreetingMTA bool) []checks.Finding {
-	judge := smtpRouteJudge{scope: scope, basis: result, mailstore: result.Target.Name, hasGreetingMTA: hasGreetingMTA}
+func judgeWebmailSMTP(scope checks.Scope, result checks.LocalResult[[]smtpRoute]) []checks.Finding {
+	judge := smtpRouteJudge{scope: scope, basis: result, mailstore: result.Target.Name}
 	routes, ok := result.Data()
 
 	switch {
@@ -179,8 +179,6 @@ type smtpRouteJudge struct {
 	scope     checks.Scope
 	basis     checks.Basis
 	mailstore string
-	// hasGreetingMTA is set if any MTA has responded on its own port 25.
-	hasGreetingMTA bool
 }
 
 func (j smtpRouteJudge) target() string {
@@ -214,8 +212,6 @@ func (j smtpRouteJudge) judge(isOnlyRoute bool) checks.Finding {
 		finding = mailstoreCheck.Warn(j.basis, j.target(), "%s has lost one of its SMTP servers, because %s", webmail, reason)
 		finding = headline.Mark(finding, "webmail lost an SMTP server", "webmail has its SMTP servers again")
 		finding.MayBeConsequence = true
-	case leadsToPostfix && !j.hasGreetingMTA:
-		// The model of the platform says what the loss of the MTAs does, and counts it as one of outgoing mail.
 	case leadsToPostfix && isOnlyRoute:
 		finding = finding.Shows(webmailBrokenAt(j.mailstore, "webmail cannot send mail"))
 	case isOnlyRoute:

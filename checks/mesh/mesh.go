@@ -268,6 +268,7 @@ var autopilotCheck = &checks.Check{
 
 var serviceHealthCheck = &checks.Check{
 	ID:       checkid.MeshServices,
+	Consults: []string{checks.MeshLDAPID}, // LDAP shows whether the virus scanner is switched off.
 	Title:    "No Consul health check is critical",
 	Headline: checks.Headline{Problem: "a Consul health check fails", Repair: "the Consul check passes again"},
 	Why:      "Consul sends no traffic to a service that fails a health check or is in maintenance mode, even if the service is running.",

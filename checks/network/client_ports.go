@@ -46,8 +46,8 @@ func clientServicesOf(scope checks.Scope, name string) []clientService {
 }
 
 type clientPortsParams struct {
-	// ReadsIPTables asks for the kernel's rules too. It is set only before the installation, because the scheduled runs
-	// of an installed node may not read them, and would disagree with a run by hand.
+	// ReadsIPTables is set if the kernel's rules are judged too. That is so only before the installation, because the scheduled
+	// runs of an installed node may not read them, and would disagree with a run by hand. Later they are only named.
 	ReadsIPTables bool `json:",omitempty"`
 }
 
@@ -82,7 +82,7 @@ func clientPortsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[clie
 func observeClientPorts(ctx context.Context, host checks.Host, target checks.Target[clientPortsParams]) (clientPortsData, error) {
 	state, err := firewall.Read(ctx, host)
 	data := clientPortsData{Firewall: state, NFTables: firewall.FindDroppingTables(ctx, host, state.Program)}
-	if err == nil && target.Ask.ReadsIPTables {
+	if err == nil && (target.Ask.ReadsIPTables || state.Program == firewall.None) {
 		data.IPTables = firewall.ReadIPTables(ctx, host)
 	}
 	if err != nil || !state.HasRules() {
@@ -121,7 +121,7 @@ func judgeClientPorts(scope checks.Scope, result clientPortsResult, moved movedp
 		data.Listening = allClientPorts()
 	}
 	finding := judgeFirewallRules(scope, result, data)
-	if finding.Status != checks.Warn && data.IPTables.HasRules() {
+	if finding.Status != checks.Warn && data.IPTables.HasRules() && !isInstalled {
 		isOnlyFirewall := data.Firewall.Program == firewall.None
 		data.Firewall = data.IPTables
 		inKernel := judgeFirewallRules(scope, result, data)
@@ -132,6 +132,8 @@ func judgeClientPorts(scope checks.Scope, result clientPortsResult, moved movedp
 
 	if !isInstalled {
 		finding.Effects = nil
+	} else if data.IPTables.HasRules() {
+		finding.Marks.SetOmission(mark.Omission{Name: "iptables rules", Reason: "the chain INPUT refuses what it does not list"})
 	}
 	return data.withUncheckedNFTables(finding, clientServicesOf(scope, target))
 }
@@ -175,10 +177,10 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 	case program == firewall.None:
 		return firewallCheck.Skip(result, target, "neither ufw nor firewalld is active")
 	case data.Firewall.ExceededRuleLimit > 0:
-		return firewallCheck.Skip(result, target, "%s has more than %d rules, which is too many to check",
-			program, data.Firewall.ExceededRuleLimit)
+		return asUnread(firewallCheck.Skip(result, target, "%s has more than %d rules, which is too many to check",
+			program, data.Firewall.ExceededRuleLimit))
 	case !data.Firewall.HasRules():
-		return firewallCheck.Skip(result, target, "%s is enabled, but its active rules are unknown", program)
+		return asUnread(firewallCheck.Skip(result, target, "%s is enabled, but its active rules are unknown", program))
 	}
 
 	nodes := xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
@@ -223,8 +225,8 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 		}
 		return finding
 	case len(uncertain) > 0:
-		return firewallCheck.Skip(result, target,
-			"the %s rules for %s could not be interpreted", program, formatPortRanges(uncertain))
+		return asUnread(firewallCheck.Skip(result, target,
+			"the %s rules for %s could not be interpreted", program, formatPortRanges(uncertain)))
 	case len(restricted) > 0:
 		return firewallCheck.Skip(result, target,
 			"%s has rules that restrict access to %s, and the check assumes that this is intentional", program, formatPortRanges(restricted))
@@ -233,6 +235,12 @@ func judgeFirewallRules(scope checks.Scope, result clientPortsResult, data clien
 	}
 	return firewallCheck.Pass(result, target,
 		"%s on %s allows connections to %s from outside the platform", program, target, listPortRanges(open))
+}
+
+// asUnread returns the skip for rules that were not understood, which the report names below its verdict.
+func asUnread(skip checks.Finding) checks.Finding {
+	skip.Marks.SetOmission(mark.Omission{Name: "firewall rules", Reason: skip.Message.String()})
+	return skip
 }
 
 // widestAccess returns the enabled port of a service to which outside machines have the widest access, and that access.

@@ -205,12 +205,14 @@ func mountsWithin(mounts []activeMount, dir string) []activeMount {
 	return xslices.Filter(mounts, func(mount activeMount) bool { return isWithin(mount.Point, dir) })
 }
 
+func asMounts(filesystems []filesystemResult) []activeMount {
+	return xslices.Map(filesystems, func(result filesystemResult) activeMount { return activeMount{Point: result.Target.Name} })
+}
+
 // inferStores returns the data stores that a default installation has on a mount point, given all file systems of the
 // node. It serves observations of 0.3.0 and earlier, which do not record the stores.
 func inferStores(point string, filesystems []filesystemResult) []checks.DataStore {
-	mounts := xslices.Map(filesystems, func(result filesystemResult) activeMount {
-		return activeMount{Point: result.Target.Name}
-	})
+	mounts := asMounts(filesystems)
 
 	var stores []checks.DataStore
 	for _, location := range dataLocations {

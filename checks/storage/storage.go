@@ -65,7 +65,13 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		filesystemsByNode[result.Vantage] = append(filesystemsByNode[result.Vantage], result)
 	}
 	for result := range filesystemProbe.Results(observations) {
-		findings = append(findings, judgeUsage(scope, result, storesOn(result, filesystemsByNode[result.Vantage]))...)
+		ofNode := filesystemsByNode[result.Vantage]
+		for _, finding := range judgeUsage(scope, result, storesOn(result, ofNode)) {
+			if holdsCurrentStore(scope, result, ofNode) {
+				finding = withEffectsOfFullStore(finding, result)
+			}
+			findings = append(findings, finding)
+		}
 	}
 
 	for result := range mountLayoutProbe.Results(observations) {

@@ -31,6 +31,7 @@ func (fixedCollector) CombineRemedies([]checks.Finding) []checks.Finding { retur
 func (fixedCollector) IsReported(checks.Finding) bool                    { return true }
 func (fixedCollector) IsSkipped(string) bool                             { return false }
 func (fixedCollector) IsAll() bool                                       { return true }
+func (fixedCollector) RequestedNames() []string                          { return nil }
 func (fixedCollector) Has(string) bool                                   { return true }
 
 // newDiagnosis returns the diagnosis of an installed platform with two MTAs, proxies and mailstores, before the first

@@ -116,6 +116,7 @@ func (d *diagnosis) modelPlatform() {
 		clusters = append(clusters, output.Clusters...)
 	}
 
+	availability.AllowForBalancer(d.Scope, judged.Findings(d.Outputs))
 	model := impact.New(d.Scope, judged.Findings(d.Outputs), clusters)
 	d.worstEffects = availability.Assess(model, judged.Findings(d.Outputs))
 	impact.Input.Set(&d.Scope.Inputs, model.WithVisibility(func(failure *checks.Finding) bool {

@@ -31,9 +31,11 @@ func (d *diagnosis) explainResults() {
 
 		result.Needs = slices.Concat(result.Needs, causes)
 
-		// A warning, such as of late mail, can only guess which service is affected. Its cause knows.
-		if result.Status == checks.Warn && len(causes) > 0 {
-			result.Effects = nil
+		// A warning, such as of late mail, can only guess which service is affected. So can a doubt. Its cause knows.
+		if len(causes) > 0 {
+			result.Effects = xslices.Filter(result.Effects, func(effect userservice.Effect) bool {
+				return result.Status != checks.Warn && effect.State != userservice.NotSeen
+			})
 		}
 	}
 }

@@ -38,7 +38,8 @@ var waiverExceptions = map[mark.Trait]exception{
 	// Earlier releases asked for the larger minimum, so there are waivers for sizes that now pass.
 	mark.MeetsSmallerMinimum: keepsWaiver,
 
-	// Releases up to 0.5.0 only warned of a single server's disk, however small it was.
+	// Releases up to 0.5.0 only warned of a single server's disk, however small it was, and up to 0.6.0 of a
+	// mynetworks without the node.
 	mark.WasWarning: countsAsWarning,
 }
 

@@ -22,7 +22,7 @@ type configEdit struct {
 	Path shell.Command
 	// Flags make a run read the setting.
 	Flags shell.Command
-	// IsComplete is set if the round trip has all accounts already.
+	// IsComplete is set if the round trip and "outages" use all accounts already.
 	IsComplete bool
 
 	Setting          string
@@ -56,7 +56,7 @@ func planConfigEdit(suite checks.Suite, paths []string, systemFile, server strin
 
 	edit := configEdit{
 		Path:       shell.Commandf("%s", file.Path),
-		IsComplete: hasAll(current, accounts),
+		IsComplete: hasAll(current, accounts) && current.OutageLogins,
 		Setting:    formatSetting(server, accounts),
 		UsesCRLF:   strings.Contains(file.Raw, "\r\n"),
 	}
@@ -138,6 +138,7 @@ func formatSetting(server string, accounts []account) string {
 		"  user: " + accounts[0].Address,
 		"  password: {file: " + accounts[0].PasswordFile + "}",
 		"  round_trip: true",
+		"  outage_logins: true",
 	}
 	if len(accounts) > 1 {
 		lines = append(lines, "  more_accounts:")

@@ -3,11 +3,13 @@ package observe
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/machine"
 	"carbonio-check/runner"
@@ -38,6 +40,10 @@ const scopeProgressLabel = "the names and addresses of the nodes"
 func NewObserver(ctx context.Context, env app.Env, opts Options, names []string) (*Observer, error) {
 	if err := opts.Validate(); err != nil {
 		return nil, err
+	}
+	// Only a run that remembers a refused password may log in every few minutes.
+	if opts.OnlyOutages && opts.RoundTrips != nil {
+		names = append(slices.Clip(names), checkid.AccessRoundTrip)
 	}
 	selection, err := SelectChecks(env.Suite, names, opts.Skip)
 	if err != nil {

@@ -4,30 +4,11 @@ import (
 	"errors"
 	"slices"
 
-	"carbonio-check/checks"
-	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/outages"
 )
 
 // OutagesKeyword is the name that selects the checks for a run every few minutes.
 const OutagesKeyword = "outages"
-
-// outageChecks find what keeps users from their mail, and its causes, so that a problem has the same head as under "all".
-var outageChecks = []string{
-	checks.ServicesUnitsID, checks.ServicesPortsID, checkid.ServicesHealth,
-
-	checkid.MailAccepts, checkid.MailLookups, checkid.MailFilters, checkid.MailQueue,
-	"mail.traffic", "mail.policy", "mail.mailstore", "mail.sockets",
-	checkid.AccessWebmail, checkid.AccessClients, checkid.AccessDomains,
-
-	checks.DirectoryReachableID, checks.DirectoryPasswordsID, checkid.PostgresHAProxy,
-	// Consul shows whether another node can take over.
-	checks.MeshAgentID, checkid.MeshServices,
-
-	checks.CertificateExpiryID, "certificate.served", checkid.CertificateKey, checkid.CertificatePEM,
-	checks.StorageSpaceID, "storage.inodes", checkid.StorageErrors, checkid.StorageDisks, checkid.StorageOptMount,
-	checks.DNSResolversID, checks.NetworkGatewayID, checkid.NetworkFirewall,
-	checks.SystemInstallationID, checkid.SystemHostname, "hosts.self",
-}
 
 var (
 	errOutagesNotAlone = errors.New(
@@ -44,5 +25,5 @@ func ExpandOutages(opts Options, names []string) (Options, []string) {
 	}
 
 	opts.OnlyOutages = true
-	return opts, slices.Clone(outageChecks)
+	return opts, outages.Checks()
 }

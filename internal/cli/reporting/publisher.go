@@ -107,20 +107,24 @@ func withoutErrorLines(node runner.Node) runner.Node {
 	return node
 }
 
-// beginRoundTrips returns what earlier runs have done with the test accounts, or nil unless this run has --changes and a
-// round trip. [Publisher.Publish] stores it again.
+// beginRoundTrips returns what earlier runs have done with the test accounts, or nil unless this run has --changes and
+// uses them. [Publisher.Publish] stores it again.
 func (p *Publisher) beginRoundTrips(configPaths []string) *tripstate.State {
-	if !p.opts.ChangesOnly || p.opts.isOutagesRun() {
+	if !p.opts.ChangesOnly {
 		return nil
 	}
 
 	loaded, err := config.Load(p.env.Suite, configPaths...)
-	logins := testaccount.Setting.Value(loaded.Scope()).RoundTripLogins()
-	if err != nil || len(logins) == 0 {
+	setting := testaccount.Setting.Value(loaded.Scope())
+	if err != nil || !setting.RoundTrip || p.opts.isOutagesRun() && !setting.OutageLogins {
 		return nil // The run itself reports an error in the configuration.
 	}
 
-	if p.roundTrips, err = tripstate.Begin(p.opts.StateDir, logins, loaded.ReadSecret); err != nil {
+	begin := tripstate.Begin
+	if p.opts.isOutagesRun() {
+		begin = tripstate.BeginLogins
+	}
+	if p.roundTrips, err = begin(p.opts.StateDir, setting.RoundTripLogins(), loaded.ReadSecret); err != nil {
 		p.env.Warn(err.Error())
 	}
 	return p.roundTrips

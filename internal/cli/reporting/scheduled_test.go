@@ -30,7 +30,7 @@ func TestAnOutageIsToldWithItsFix(t *testing.T) {
 		result := s.daily(postfixStopped.withDiskAt(92))
 		require.Equal(t, []string{postfixDown + " (and 1 more)"}, result.subjects())
 		assert.Contains(t, result.mails[0].body, "\n  systemctl start carbonio-postfix\n")
-		assert.Equal(t, []string{postfixDown + " (and 1 more)\nBroken: incoming mail, outgoing mail and mail clients.\n" +
+		assert.Equal(t, []string{postfixDown + " (and 1 more)\nBroken: incoming mail, outgoing mail, webmail and mail clients.\n" +
 			"- WARNING mail.example.com: the root disk is 92% full"}, result.posts)
 
 		result = s.daily(healthy.withDiskAt(92))

@@ -25,8 +25,9 @@ const fileName = "round-trips.json"
 
 // A State belongs to one scheduled run, which holds the lock of the state directory. A nil State records nothing.
 type State struct {
-	dir      string
-	accounts map[string]*account
+	dir        string
+	accounts   map[string]*account
+	onlyLogsIn bool
 }
 
 type account struct {
@@ -41,23 +42,14 @@ type account struct {
 // Begin returns the state of the accounts, which is usable even with an error. It marks the run as unfinished, so that the
 // next one holds back if this one is killed. If it cannot, this one does, or a full disk would let every run send.
 func Begin(dir string, logins []testaccount.Login, readSecret func(platform.SecretRef) (string, error)) (*State, error) {
-	stored, readErr := read(dir)
+	state, readErr := load(dir, logins, readSecret)
 
-	state := &State{dir: dir, accounts: map[string]*account{}}
 	marked := map[string]*account{}
-	for _, login := range logins {
-		current := stored[login.User]
-		password, _ := readSecret(login.Password) // The probe reports an error.
-		if hash := sha256.Sum256([]byte(password)); [2]byte(hash[:]) != current.Checksum {
-			current.Checksum = [2]byte(hash[:])
-			current.RefusedAt = time.Time{}
-		}
-
-		state.accounts[login.User] = new(current)
+	for user, current := range state.accounts {
+		marked[user] = new(*current)
 		if current.IsSendingDue() {
-			current.UnfinishedAt = time.Now().UTC()
+			marked[user].UnfinishedAt = time.Now().UTC()
 		}
-		marked[login.User] = &current
 	}
 
 	if err := statefile.Write(dir, fileName, marked); err != nil {
@@ -65,6 +57,35 @@ func Begin(dir string, logins []testaccount.Login, readSecret func(platform.Secr
 		return state, fmt.Errorf("no test message is sent, because %s cannot be written: %w", fileName, err)
 	}
 	return state, readErr
+}
+
+// BeginLogins is like [Begin] for a run that sends no message. It returns no state if it could not store a refusal, because a
+// wrong password would then be tried every few minutes.
+func BeginLogins(dir string, logins []testaccount.Login, readSecret func(platform.SecretRef) (string, error)) (*State, error) {
+	state, readErr := load(dir, logins, readSecret)
+	state.onlyLogsIn = true
+
+	if err := statefile.Write(dir, fileName, state.accounts); err != nil {
+		return nil, fmt.Errorf("the test account does not log in, because %s cannot be written: %w", fileName, err)
+	}
+	return state, readErr
+}
+
+// load returns the stored state of the accounts, which is usable even with an error.
+func load(dir string, logins []testaccount.Login, readSecret func(platform.SecretRef) (string, error)) (*State, error) {
+	stored, err := read(dir)
+
+	state := &State{dir: dir, accounts: map[string]*account{}}
+	for _, login := range logins {
+		current := stored[login.User]
+		password, _ := readSecret(login.Password) // The probe reports an error.
+		if hash := sha256.Sum256([]byte(password)); [2]byte(hash[:]) != current.Checksum {
+			current.Checksum = [2]byte(hash[:])
+			current.RefusedAt = time.Time{}
+		}
+		state.accounts[login.User] = &current
+	}
+	return state, err
 }
 
 // Records returns the record of each account.
@@ -105,7 +126,7 @@ func (s *State) Note(nodes ...runner.Node) {
 // AllowResending lets the next round trip send at once if a message was refused or late. Otherwise that failure would
 // stand for an hour, and a second look could only repeat it.
 func (s *State) AllowResending() {
-	if s == nil {
+	if s == nil || s.onlyLogsIn {
 		return
 	}
 

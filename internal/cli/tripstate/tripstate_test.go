@@ -106,3 +106,26 @@ func TestADamagedFileIsStartedAnew(t *testing.T) {
 	assert.True(t, state.Records()[user].IsSendingDue())
 	begin(t, dir, "")
 }
+
+func TestARunThatOnlyLogsInDoesNotChangeWhenMessagesAreDue(t *testing.T) {
+	dir := t.TempDir()
+	beginLogins := func(dir string) (*State, error) {
+		return BeginLogins(dir, []testaccount.Login{{User: user}}, func(platform.SecretRef) (string, error) { return "", nil })
+	}
+
+	_, err := beginLogins(dir)
+	require.NoError(t, err)
+	full := begin(t, dir, "")
+	assert.True(t, full.Records()[user].IsSendingDue(), "even if it was killed")
+
+	full.Note(observed(t, roundtrip.Data{SentAt: time.Now(), Attempts: []roundtrip.Attempt{{Send: roundtrip.Step{Outcome: roundtrip.Failed}}}}, nil))
+	require.NoError(t, full.Finish(reportWith(checks.Fail)))
+	state, err := beginLogins(dir)
+	require.NoError(t, err)
+	state.AllowResending()
+	assert.False(t, state.Records()[user].IsSendingDue())
+
+	state, err = beginLogins(filepath.Join(dir, fileName))
+	assert.ErrorContains(t, err, "does not log in")
+	assert.Nil(t, state)
+}

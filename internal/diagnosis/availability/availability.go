@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/platform"
 )
@@ -39,19 +40,22 @@ type Status struct {
 type Selection interface {
 	IsAll() bool
 	Has(checkID string) bool
+	RequestedNames() []string
 }
 
-// Conclude returns the state of each service, or nil before the installation. A run of only some checks returns the
-// services about which its findings say something. The argument worst is the result of [Assess].
+// Conclude returns the state of each service, or nil before the installation. A run of only some checks, other than
+// "outages", returns the services about which its findings say something. The argument worst is the result of [Assess].
 func Conclude(scope checks.Scope, g *graph.Graph, selection Selection, worst map[userservice.Service]userservice.Effect) []Status {
 	if !IsInstalled(scope) {
 		return nil
 	}
 
+	showsAll := selection.IsAll() || outages.IsSelectedBy(selection.RequestedNames())
+
 	var statuses []Status
 	for _, service := range userservice.All {
 		evidence := collectEvidence(service, g)
-		if !selection.IsAll() && evidence.isEmpty() {
+		if !showsAll && evidence.isEmpty() {
 			continue
 		}
 

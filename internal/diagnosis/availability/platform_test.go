@@ -66,7 +66,7 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"a spare is off": {healthy().SwitchOff("edge2"), "works works works works", ""},
 		"the last MTA is stopped": {
-			healthy().Stop(postfix, "edge1").SwitchOff("edge2"), "broken broken works broken", "Postfix is down on edge1, and no other MTA takes over",
+			healthy().Stop(postfix, "edge1").SwitchOff("edge2"), "broken broken not-seen broken", "Postfix is down on edge1, and no other MTA takes over",
 		},
 		"nobody leaves a port that is open": {
 			healthy().Add(hungPort), "users users works works", "the users of edge1 are affected because Postfix does not respond on port 25",

@@ -116,15 +116,15 @@ func stoppedClusters(clusters []checks.Cluster, gone []string) ClusterOutage {
 // harmsOfClusters returns a doubt for each stopped cluster that the web login needs.
 func (m Model) harmsOfClusters(outage ClusterOutage) []Harm {
 	var harms []Harm
-	for _, subject := range clustersOfAdvancedLogin {
-		name := cluster.DisplayName(subject)
-		if !slices.Contains(outage.All(), name) || !mayBeAdvanced(m.scope) {
+	for _, needed := range clustersOfWebLogin {
+		name := cluster.DisplayName(needed.subject)
+		if !slices.Contains(outage.All(), name) || !needed.appliesTo(m.scope) {
 			continue
 		}
 
 		harm := Harm{Service: webmail, Extent: Doubt}
 		for _, failure := range m.evidence.outages {
-			if checkid.SubjectOf(failure.Check.ID) == subject {
+			if checkid.SubjectOf(failure.Check.ID) == needed.subject {
 				harm.Faults = append(harm.Faults, Fault{Finding: failure, Evidence: userservice.AsDoubt(name + " has stopped")})
 			}
 		}

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/x/xslices"
 )
 
 // addJudgedEffects adds what the judges have said about single members.
@@ -21,11 +22,30 @@ func (m *Model) addJudgedEffects() {
 			if effect.State == userservice.Works {
 				l.byNode[effect.Node].wasSeen = true
 			}
+			for _, cause := range m.evidence.confirmationsOf(effect, finding) {
+				l.addFault(Fault{Finding: cause, Node: effect.Node, Evidence: effect.IfConfirmed, isProven: true, severity: failing})
+			}
 			if severity := severityOf(effect, finding); severity != faultless {
 				l.addFault(Fault{Finding: finding, Node: effect.Node, Evidence: effect.Evidence, isProven: true, severity: severity})
 			}
 		}
 	}
+}
+
+// confirmationsOf returns the failures that explain why every attempt fails. It leaves out one whose own judge has said what it
+// means for the service, such as that only the users of one domain are affected.
+func (e *evidence) confirmationsOf(effect userservice.Effect, symptom *checks.Finding) []*checks.Finding {
+	if effect.IfConfirmed == "" {
+		return nil
+	}
+
+	isAboutService := func(own userservice.Effect) bool {
+		return own.Service == effect.Service && own.State != userservice.NotSeen
+	}
+	return xslices.Filter(slices.Concat(xslices.Map(symptom.Needs, e.failures)...), func(cause *checks.Finding) bool {
+		isOthersConnection := cause.Peer != "" && cause.Vantage != symptom.Vantage
+		return !isOthersConnection && !slices.ContainsFunc(cause.Effects, isAboutService)
+	})
 }
 
 func severityOf(effect userservice.Effect, finding *checks.Finding) severity {

@@ -107,6 +107,11 @@ func (j jobOnNode) addOwnFindings() {
 		}
 	}
 
+	socket := fault.Ref(checkid.MailSockets, checks.ServiceTarget(j.Program.Name, j.node))
+	for _, failure := range slices.Concat(e.failures(socket), e.failures(fault.OwnHealthRef(j.ConsulService(), j.node))) {
+		j.doubt(failure, j.name+" fails a test")
+	}
+
 	if j.usesDisk {
 		for _, disk := range e.failures(checks.DataDiskRef(j.Data, j.node)) {
 			j.doubt(disk, "the disk of "+j.name+" is full, missing or broken")

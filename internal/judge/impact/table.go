@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/model/webpage"
 	"carbonio-check/platform"
 )
 
@@ -71,6 +72,9 @@ var (
 	nginx     = program{programs.Nginx, programs.Nginx.Name}
 
 	consulAgent    = program{programs.Consul, "the proxy's Consul agent"}
+	catalog        = program{programs.Catalog, "the service catalog"}
+	catalogSidecar = program{programs.SidecarOf(webpage.Catalog.ConsulService), "the service catalog's sidecar"}
+	loginSidecar   = program{programs.SidecarOf(webpage.LoginVersions.ConsulService), "the sidecar for web logins"}
 	proxySidecar   = program{programs.ProxySidecar, "the proxy's sidecar"}
 	mailboxSidecar = program{programs.MailboxSidecar, "the mailbox's sidecar"}
 
@@ -98,6 +102,12 @@ type job struct {
 }
 
 func mayBeAdvanced(scope checks.Scope) bool { return scope.Edition() != checks.EditionCommunity }
+
+func needsCatalog(scope checks.Scope) bool {
+	return webpage.Catalog.IsMadeOn(scope.Release, scope.Edition())
+}
+
+func logsInThroughMesh(scope checks.Scope) bool { return needsCatalog(scope) || mayBeAdvanced(scope) }
 
 func isHA(scope checks.Scope) bool { return scope.Scenario() == checks.HA }
 
@@ -138,7 +148,8 @@ var jobs = []job{
 	// Without any mailstore nobody can log in to send mail, but Postfix still sends what it has, and what applications submit.
 	{role: loginServer, program: mailbox, ports: []int{8080}, usesDisk: true, mayAffect: services{outgoing}},
 
-	{role: mta, program: postfix, ports: []int{25}, usesDisk: true, breaks: services{incoming, outgoing}},
+	// Only the module mail knows whether webmail sends through Postfix.
+	{role: mta, program: postfix, ports: []int{25}, usesDisk: true, breaks: services{incoming, outgoing}, mayAffect: services{webmail}},
 	{role: mta, program: postfix, ports: []int{587, 465}, breaks: services{clients}},
 	{role: mta, program: saslauthd, breaks: services{clients}},
 	// Only the module mail knows whether Postfix uses a filter, and for which mail.
@@ -148,11 +159,13 @@ var jobs = []job{
 	{role: proxy, program: nginx, ports: []int{443}, provenBy: webmail, breaks: services{webmail}},
 	{role: proxy, program: nginx, ports: []int{993, 143}, breaks: services{clients}},
 
-	// The login page is a file, but /zx/login, /zx/auth and /services go through the service mesh (carbonio-proxy:
-	// nginx.conf.web.https.default.template, carbonio-proxy.hcl). The Community Edition logs in without them
-	// (carbonio-login-ui: zimbra-form.jsx), and a sidecar keeps its last routes, so no fault of the mesh proves an outage.
+	// The login page is a file, but its first requests go through the service mesh; see the package webpage. A sidecar keeps
+	// its last routes, and another proxy's catalog may answer, so a fault of the mesh is an outage only if such a request fails.
 	{role: proxy, program: proxySidecar, mayAffect: services{webmail}},
-	{role: proxy, program: consulAgent, mayAffect: services{webmail}, appliesTo: mayBeAdvanced},
+	{role: proxy, program: consulAgent, mayAffect: services{webmail}, appliesTo: logsInThroughMesh},
+	{role: proxy, program: catalog, mayAffect: services{webmail}, appliesTo: needsCatalog},
+	{role: proxy, program: catalogSidecar, mayAffect: services{webmail}, appliesTo: needsCatalog},
+	{role: loginServer, program: loginSidecar, mayAffect: services{webmail}, appliesTo: mayBeAdvanced},
 	{role: mailstore, program: mailboxSidecar, mayAffect: services{webmail}},
 }
 
@@ -207,6 +220,12 @@ var needs = []need{
 	},
 }
 
-// clustersOfAdvancedLogin lists the subjects of the clusters without which Advanced's web login may fail. It goes through
-// the mesh, to a module that keeps its data in PostgreSQL (carbonio-mailbox: carbonio-mailbox.hcl, upstream mailbox-db).
-var clustersOfAdvancedLogin = []string{"mesh", "postgres"}
+// clustersOfWebLogin lists the clusters without which the web login may fail. That of Advanced goes to a module that keeps its
+// data in PostgreSQL (carbonio-mailbox: carbonio-mailbox.hcl, upstream mailbox-db).
+var clustersOfWebLogin = []struct {
+	subject   string
+	appliesTo func(checks.Scope) bool
+}{
+	{"mesh", logsInThroughMesh},
+	{"postgres", mayBeAdvanced},
+}

@@ -279,16 +279,21 @@ func (s *lossSimulation) isCutFromAll(server *member) bool {
 }
 
 // harmsOfSenders returns the harms to outgoing mail for the users who can send neither from webmail nor from a mail client.
-// If all users depend on one node, the jobs decide, because the server may still send for applications.
+// If all users depend on one node, that is only a doubt, because the server may still send for applications.
 func harmsOfSenders(harms []Harm) []Harm {
 	ofSubmission := xslices.Filter(harms, func(harm Harm) bool {
 		return harm.Service == clients && harm.Extent >= ItsUsers && (harm.Role == mta || harm.Role == loginServer)
 	})
 	ofWebmail := xslices.Filter(harms, func(harm Harm) bool {
-		return harm.Service == webmail && harm.Extent >= ItsUsers && harm.Members > 1 && harm.Role != ldap
+		return harm.Service == webmail && harm.Extent >= ItsUsers && harm.Role != ldap
 	})
 	if len(ofSubmission) == 0 || len(ofWebmail) == 0 {
 		return nil
+	}
+
+	ofWebmail = xslices.Filter(ofWebmail, func(harm Harm) bool { return harm.Members > 1 })
+	if len(ofWebmail) == 0 {
+		return xslices.Map(ofSubmission, asDoubtOfSenders)
 	}
 
 	// The way that fails for fewer users says who cannot send.
@@ -302,6 +307,15 @@ func harmsOfSenders(harms []Harm) []Harm {
 		narrower[i].Service = outgoing
 	}
 	return narrower
+}
+
+func asDoubtOfSenders(harm Harm) Harm {
+	harm.Service, harm.Extent = outgoing, Doubt
+	harm.Faults = xslices.Map(harm.Faults, func(fault Fault) Fault {
+		fault.Evidence = userservice.AsDoubt(fault.Evidence)
+		return fault
+	})
+	return harm
 }
 
 // appendDoubts appends a harm for the doubts about a member, if there are any.

@@ -26,13 +26,15 @@ const maxAccounts = 50
 var Setting = &checks.Setting[Mailbox]{
 	Key: "mailbox",
 	Doc: "The test account, which the command test-account creates. With round_trip, each run of access.roundtrip logs in " +
-		"with it, and sends messages to it. more_accounts lists one account for each further mailstore. Only --mail-flow " +
+		"with it, and sends messages to it. With outage_logins too, each run of \"outages --changes\" logs in with it, and " +
+		"sends nothing. more_accounts lists one account for each further mailstore. Only --mail-flow " +
 		"uses server, which must offer IMAP with TLS. The test messages are deleted after they arrive. Other messages " +
 		"are not changed.",
 	Sample: `server: mail.example.com        # port 993, or HOST:PORT, or imaps://HOST
 user: carbonio-check@example.com
 password: {file: /root/mailbox.password}
 round_trip: true
+outage_logins: true
 more_accounts:
   - user: carbonio-check-mbox2@example.com
     password: {file: /root/mailbox-mbox2.password}`,
@@ -48,6 +50,7 @@ type Mailbox struct {
 	Password platform.SecretRef `yaml:"password" json:"password"`
 
 	RoundTrip    bool    `yaml:"round_trip" json:"round_trip,omitempty"`
+	OutageLogins bool    `yaml:"outage_logins" json:"outage_logins,omitempty"`
 	MoreAccounts []Login `yaml:"more_accounts" json:"more_accounts,omitempty"`
 }
 
@@ -98,6 +101,8 @@ func (m Mailbox) validate() error {
 	switch {
 	case len(m.MoreAccounts) >= maxAccounts:
 		return fielderr.Wrap("more_accounts", fmt.Errorf("expected fewer than %d accounts", maxAccounts))
+	case m.OutageLogins && !m.RoundTrip:
+		return fielderr.Wrap("outage_logins", errors.New("expected round_trip: true beside it"))
 	case m.Account() == (Account{}) && !m.RoundTrip && len(m.MoreAccounts) == 0:
 		return nil
 	}

@@ -29,6 +29,11 @@ const (
 	DeferredOutgoingMail Trait = "has deferred outgoing mail"
 	// TakesConnections marks the failure of a port that is open, so that a balancer goes on sending clients to it.
 	TakesConnections Trait = "takes connections"
+	// OfProxyCertificate marks a problem whose effects hold only if users get the proxy's own certificate.
+	OfProxyCertificate Trait = "of the proxy's certificate"
+	// ServesOwnCertificate and ServesOtherCertificate mark a request to the public name, by whose certificate it got.
+	ServesOwnCertificate   Trait = "serves the proxy's certificate"
+	ServesOtherCertificate Trait = "serves another certificate"
 	// InTransition marks the unknown state of a unit that is starting or stopping. It explains failures as if it were one.
 	InTransition Trait = "in transition"
 	// JustStarted marks a transition that is over, except that Consul may not have noticed. It is reported only if so.

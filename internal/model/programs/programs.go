@@ -100,7 +100,7 @@ func ByConsulService(service string) *Program {
 		return Consul
 	}
 	if name, isSidecar := strings.CutSuffix(service, sidecarServiceSuffix); isSidecar {
-		return ByUnit(name + sidecarUnitSuffix)
+		return SidecarOf(name)
 	}
 
 	if program := find(func(p *Program) bool { return slices.Contains(p.ConsulServices, service) }); program != nil {
@@ -108,6 +108,9 @@ func ByConsulService(service string) *Program {
 	}
 	return ByUnit(service)
 }
+
+// SidecarOf returns the proxy through which a service uses the mesh.
+func SidecarOf(service string) *Program { return ByUnit(service + sidecarUnitSuffix) }
 
 // ByZmcontrolName returns the program that zmcontrol lists under a name. One that the table lacks keeps that name.
 func ByZmcontrolName(name string) *Program {
@@ -193,7 +196,7 @@ func (p *Program) Needs() []*Program {
 	case p.IsSidecar():
 		direct = append(direct, Consul)
 	case slices.Contains(meshServices, p):
-		direct = append(direct, Consul, ByUnit(p.Unit+sidecarUnitSuffix))
+		direct = append(direct, Consul, SidecarOf(p.Unit))
 	}
 
 	needs := direct

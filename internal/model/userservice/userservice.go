@@ -72,6 +72,9 @@ type Effect struct {
 	Node string
 	// TurnsClientsAway is set if the node refuses the service in a way that makes its clients try another node.
 	TurnsClientsAway bool
+	// IfConfirmed is set if every attempt through the node has failed, but that alone proves too little. If one of the finding's
+	// possible causes has failed too, the service is broken there, and this is the evidence.
+	IfConfirmed string
 	// Impact is set by the diagnosis if the state is Degraded.
 	Impact Impact
 }
@@ -114,6 +117,14 @@ func (e Effect) AtFirstHand() Effect {
 // MayBeAffectedBy returns the effect of a problem that does not prove a fault of the service, but rules out Works.
 func (s Service) MayBeAffectedBy(format string, args ...any) Effect {
 	return s.NotSeen("%s", AsDoubt(fmt.Sprintf(format, args...)))
+}
+
+// InDoubt returns the effect of a problem as that of [Service.MayBeAffectedBy].
+func (e Effect) InDoubt() Effect {
+	if e.State.IsWorseThan(NotSeen) {
+		e.State, e.Evidence = NotSeen, AsDoubt(e.Evidence)
+	}
+	return e
 }
 
 // AsDoubt returns the evidence of [Service.MayBeAffectedBy] for a problem.

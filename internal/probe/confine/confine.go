@@ -1,8 +1,8 @@
 // Package confine keeps the probes of a frequent run from starting a JVM and from contacting a host outside the site.
 //
 // A confined [checks.Host] refuses whatever is not known to be harmless, with [ErrLeftOut]. So the limits also hold for
-// a probe that is added later, or that starts a JVM only after a fault. The runner records the refusal as the probe's
-// error, and reports what it leaves undecided as skipped.
+// a probe that is added later, or that starts a JVM only after a fault. The runner records the refusal beside the probe's
+// data, and reports what it leaves undecided as skipped.
 package confine
 
 import (
@@ -35,6 +35,12 @@ type refusalsKey struct{}
 func WatchRefusals(ctx context.Context) (_ context.Context, wasRefused func() bool) {
 	var refused atomic.Bool
 	return context.WithValue(ctx, refusalsKey{}, &refused), refused.Load
+}
+
+// ForOptionalStep returns a context under which a refusal leaves the probe's data complete.
+func ForOptionalStep(ctx context.Context) context.Context {
+	ctx, _ = WatchRefusals(ctx)
+	return ctx
 }
 
 // refuse records a refusal for [WatchRefusals], and returns [ErrLeftOut].

@@ -19,6 +19,7 @@ const dnsPort = "53"
 // A siteNetwork looks up only the names of the platform. It reaches their addresses, private ones, and DNS resolvers.
 type siteNetwork struct {
 	network checks.Network
+	starts  *startWatcher
 	// names holds the allowed names in lower case.
 	names map[string]bool
 	// addresses has the known addresses of the nodes as its keys. Each lookup adds to them.
@@ -27,7 +28,7 @@ type siteNetwork struct {
 
 // Network returns the host with a network that is limited to the platform in the scope, and to its site.
 func Network(host checks.Host, scope checks.Scope) checks.Host {
-	site := &siteNetwork{network: host.Network, names: map[string]bool{"localhost": true}}
+	site := &siteNetwork{network: host.Network, starts: &startWatcher{host: host}, names: map[string]bool{"localhost": true}}
 	for _, node := range scope.Topology.Nodes {
 		site.names[strings.ToLower(node.Name)] = true
 		site.names[strings.ToLower(platform.ShortHostname(node.Name))] = true
@@ -55,6 +56,14 @@ func IsConfined(host checks.Host) bool {
 	return isConfined
 }
 
+// Admit lets a confined host reach an address that DNS has given for a name, if that is a node's. Behind NAT, it is the
+// site's own public address.
+func Admit(host checks.Host, name string, address netip.Addr) {
+	if site, isConfined := host.Network.(*siteNetwork); isConfined && site.names[strings.ToLower(name)] {
+		site.addresses.Store(address.Unmap(), nil)
+	}
+}
+
 func (n *siteNetwork) allowsAddress(address netip.Addr) bool {
 	_, isOfNode := n.addresses.Load(address.Unmap())
 	return isOfNode || !xnetip.IsPublic(address.Unmap())
@@ -75,7 +84,12 @@ func (n *siteNetwork) Dial(ctx context.Context, network, address string) (net.Co
 	if network != "unix" && port != dnsPort && !n.allowsHost(host) {
 		return nil, refuse(ctx)
 	}
-	return n.network.Dial(ctx, network, address)
+
+	conn, err := n.network.Dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return n.starts.watch(ctx, conn), nil
 }
 
 func (n *siteNetwork) Lookup(ctx context.Context, name string) ([]netip.Addr, error) {

@@ -65,14 +65,15 @@ var (
 // The attributes of a domain. It inherits the last ones from the global configuration. It may also have an
 // [SMTPHostname] and an [SMTPPort], which it does not inherit.
 const (
-	DomainName    Attribute = "zimbraDomainName"
-	DomainType    Attribute = "zimbraDomainType"
-	MailStatus    Attribute = "zimbraMailStatus"
-	AuthMech      Attribute = "zimbraAuthMech"
-	AuthLdapURL   Attribute = "zimbraAuthLdapURL"
-	DKIMDomain    Attribute = "DKIMDomain"
-	DKIMSelector  Attribute = "DKIMSelector"
-	DKIMPublicKey Attribute = "DKIMPublicKey"
+	DomainName      Attribute = "zimbraDomainName"
+	DomainType      Attribute = "zimbraDomainType"
+	VirtualHostname Attribute = "zimbraVirtualHostname"
+	MailStatus      Attribute = "zimbraMailStatus"
+	AuthMech        Attribute = "zimbraAuthMech"
+	AuthLdapURL     Attribute = "zimbraAuthLdapURL"
+	DKIMDomain      Attribute = "DKIMDomain"
+	DKIMSelector    Attribute = "DKIMSelector"
+	DKIMPublicKey   Attribute = "DKIMPublicKey"
 
 	AuthFallbackToLocal   Attribute = "zimbraAuthFallbackToLocal"
 	DomainStatus          Attribute = "zimbraDomainStatus"
@@ -84,6 +85,7 @@ const (
 var (
 	ownDomainAttributes = []Attribute{
 		DomainName, DomainType, MailStatus, AuthMech, AuthLdapURL, DKIMDomain, DKIMSelector, DKIMPublicKey, SMTPHostname, SMTPPort,
+		VirtualHostname,
 	}
 	inheritedDomainAttributes = []Attribute{AuthFallbackToLocal, DomainStatus, PublicServiceHostname, PublicServicePort, PublicServiceProtocol}
 )

@@ -51,6 +51,8 @@ type Attempt struct {
 	Port int `json:"Port,omitempty"`
 
 	Login Step `json:"Login,omitzero"`
+	// FailedPath is a request of webmail's pages that has failed, although the login has not.
+	FailedPath string `json:"FailedPath,omitempty"`
 	// Send and Message may be those of an earlier scheduled run.
 	Send    Step    `json:"Send,omitzero"`
 	Message Message `json:"Message,omitzero"`

@@ -18,6 +18,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/dial"
 )
 
@@ -40,6 +41,8 @@ type Plan struct {
 	// PublicName is the name under which users know the platform. It may be empty.
 	PublicName string
 	Edition    checks.Edition
+	// FirstRequests are those that a browser makes before it shows a page.
+	FirstRequests []webpage.Request
 	// With several mailstores or MTAs, nginx or the mailbox may have to fail over.
 	HasSeveralMailstores, HasSeveralMTAs bool
 	// Mailstores has the addresses of all of them. If all are frozen, webmail does not get its full time.
@@ -49,6 +52,8 @@ type Plan struct {
 
 	// Routes are tried in their order.
 	Routes []Route
+	// OnlyLogsIn is set if no message is sent, searched or removed.
+	OnlyLogsIn bool
 	// Schedule is nil unless the run is scheduled.
 	Schedule *Record
 	// ListQueue returns the account's messages in this node's queue. It is nil if the node is no MTA.
@@ -123,7 +128,7 @@ func Run(ctx context.Context, host checks.Host, plan Plan) (Data, error) {
 	t.data.SentAt = t.earlier.SentAt
 
 	t.logIn(ctx)
-	if mailbox := t.chooseMailbox(); mailbox != nil {
+	if mailbox := t.chooseMailbox(); mailbox != nil && !plan.OnlyLogsIn {
 		t.data.Mailbox = t.describe(t.Self, t.exchangeMessages(ctx, mailbox))
 	}
 
@@ -186,6 +191,9 @@ func (t *trip) openSession(leg *leg) {
 		if err == nil {
 			leg.session = session
 			t.isPasswordAccepted = true
+		}
+		if web, isWeb := session.(*webSession); isWeb {
+			leg.FailedPath = web.failedPath
 		}
 		if !isUnavailable {
 			return

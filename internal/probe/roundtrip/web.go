@@ -31,8 +31,7 @@ const (
 	// HTTPReplyPrefix starts a reply that has only a status, which is mostly that of nginx.
 	HTTPReplyPrefix = "HTTP "
 
-	advancedVersionsPath = "/zx/login/supported"
-	advancedLoginPath    = "/zx/auth/v2/login"
+	advancedLoginPath = "/zx/auth/v2/login"
 
 	maxWebResponseBytes = 4 << 20
 )
@@ -44,6 +43,8 @@ type webSession struct {
 	token, csrfToken string
 	// isBroken is set if a request got no response.
 	isBroken bool
+	// failedPath is the first request of the pages that has failed.
+	failedPath string
 }
 
 // openWebmail loads the login page, logs in, and opens the account.
@@ -57,10 +58,12 @@ func (t *trip) openWebmail(s server) (session, error) {
 		return nil, err
 	}
 
+	web.failedPath = web.makeFirstRequests()
+
 	isAdvanced, err := web.hasAdvancedLogin()
 	switch {
 	case err != nil:
-		return nil, during("the request for "+advancedVersionsPath, err)
+		return nil, during("the request for "+webpage.LoginVersions.Path, err)
 	case isAdvanced:
 		err = web.logInToAdvanced()
 	default:
@@ -94,13 +97,27 @@ func (w *webSession) loadLoginPage() error {
 	return page.asError()
 }
 
+// makeFirstRequests returns the path of the first that fails, or "". The login is tried all the same, because no real server
+// has confirmed these paths.
+func (w *webSession) makeFirstRequests() string {
+	for _, request := range w.FirstRequests {
+		if request == webpage.LoginVersions {
+			continue // The login itself needs that answer.
+		}
+		if response, err := w.exchange(request.Path, nil, nil); err != nil || request.IsFault(response.status) {
+			return request.Path
+		}
+	}
+	return ""
+}
+
 // hasAdvancedLogin reports whether the login page would use the login of Advanced.
 func (w *webSession) hasAdvancedLogin() (bool, error) {
 	if w.Edition == checks.EditionCommunity {
 		return false, nil
 	}
 
-	response, err := w.exchange(advancedVersionsPath, nil, nil)
+	response, err := w.exchange(webpage.LoginVersions.Path, nil, nil)
 	if err == nil && w.Edition == checks.EditionAdvanced && response.status >= http.StatusInternalServerError {
 		err = response.asError()
 	}

@@ -11,14 +11,27 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
+const mailboxHTTPPort = 8080
+
 // mailboxRequests are the simplest requests to a mailbox, by port. Neither needs its database or LDAP, and each is served
 // by threads of its own: Jetty's, and those of the LMTP server, which greets first.
-var mailboxRequests = map[uint16]string{8080: "OPTIONS * HTTP/1.0\r\n\r\n", 7025: "QUIT\r\n"}
+var mailboxRequests = map[uint16]string{mailboxHTTPPort: "OPTIONS * HTTP/1.0\r\n\r\n", 7025: "QUIT\r\n"}
+
+// An impatientNetwork does not wait for a local server that is starting or stopping; see the package confine.
+type impatientNetwork interface {
+	IsInTransition(ctx context.Context, server netip.AddrPort) bool
+}
 
 // OfMailboxes returns the test that the mailboxes at all the addresses are frozen. The kernel accepts a connection for such
 // a mailbox, but no port responds. One that is slow, has moved its ports, or is behind a firewall is not silent.
+// A confined run does not wait for the only mailbox while that is starting, either.
 func OfMailboxes(network checks.Network, addresses ...netip.Addr) Test {
 	return func(ctx context.Context, patience time.Duration) bool {
+		impatient, isImpatient := network.(impatientNetwork)
+		if isImpatient && len(addresses) == 1 && impatient.IsInTransition(ctx, netip.AddrPortFrom(addresses[0], mailboxHTTPPort)) {
+			return true
+		}
+
 		ctx, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
 

@@ -112,7 +112,7 @@ func (n Node) StatusOf(program *programs.Program) Status {
 		return Status{Crashing, Failed}
 	case hasNoProcess:
 		return Status{Stopped, Ordinary}
-	case unit.Active == "activating", unit.Active == "deactivating":
+	case IsInTransition(unit):
 		return n.statusInTransition(program)
 	}
 	return n.statusWhileActive(program)
@@ -184,6 +184,11 @@ func (n Node) statusWhileActive(program *programs.Program) Status {
 		return Status{Starting, Ordinary}
 	}
 	return Status{Running, JustStarted}
+}
+
+// IsInTransition reports whether systemd is starting or stopping a unit, with whatever prospect.
+func IsInTransition(unit systemd.UnitDetails) bool {
+	return unit.Active == "activating" || unit.Active == "deactivating"
 }
 
 // AwaitsRestart reports whether a unit has ended by itself, and systemd is pausing before the next attempt.

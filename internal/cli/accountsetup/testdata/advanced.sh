@@ -66,6 +66,7 @@ setting='mailbox:
   user: carbonio-check-mail@example.com
   password: {file: /etc/carbonio-check/carbonio-check-mail@example.com.password}
   round_trip: true
+  outage_logins: true
   more_accounts:
     - user: carbonio-check-mbox2@example.com
       password: {file: /etc/carbonio-check/carbonio-check-mbox2@example.com.password}'

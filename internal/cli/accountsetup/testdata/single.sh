@@ -55,7 +55,8 @@ mailbox:
   server: webmail.example.com
   user: carbonio-check@example.com
   password: {file: /etc/carbonio-check/carbonio-check@example.com.password}
-  round_trip: true'
+  round_trip: true
+  outage_logins: true'
 content() { [[ ! -e $config ]] || cat "$config"; }
 
 if [[ $(content | tr -d '\r\0') == *"$setting"* ]]; then

@@ -1,0 +1,44 @@
+// Package outages lists the checks that the name "outages" selects. They find what keeps users from their mail, and its
+// causes, so that a problem has the same head as under "all".
+package outages
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/x/xslices"
+)
+
+// coreChecks report all of their problems. Stored runs are recognized by this list, so it must not grow.
+var coreChecks = []string{
+	checks.ServicesUnitsID, checks.ServicesPortsID, checkid.ServicesHealth,
+
+	checkid.MailAccepts, checkid.MailLookups, checkid.MailFilters, checkid.MailQueue,
+	"mail.traffic", "mail.policy", "mail.mailstore", checkid.MailSockets,
+	checkid.AccessWebmail, checkid.AccessClients, checkid.AccessDomains,
+
+	checks.DirectoryReachableID, checks.DirectoryPasswordsID, checkid.PostgresHAProxy,
+	// Consul shows whether another node can take over.
+	checks.MeshAgentID, checkid.MeshServices,
+
+	checks.CertificateExpiryID, "certificate.served", checkid.CertificateKey, checkid.CertificatePEM,
+	checks.StorageSpaceID, "storage.inodes", checkid.StorageErrors, checkid.StorageDisks, checkid.StorageOptMount,
+	checks.DNSResolversID, checks.NetworkGatewayID, checkid.NetworkFirewall,
+	checks.SystemInstallationID, checkid.SystemHostname, "hosts.self",
+}
+
+// furtherChecks also find much that no user notices, which is left to a full run.
+var furtherChecks = []string{checkid.CertificateChain, checkid.CertificateNames, checks.DNSForwardID, checkid.MailRelay, checks.PostgresServerID}
+
+// Checks returns the IDs of the checks.
+func Checks() []string { return slices.Concat(coreChecks, furtherChecks) }
+
+// IsSelectedBy reports whether the names that a run was given are those of "outages".
+func IsSelectedBy(names []string) bool {
+	return xslices.All(coreChecks, func(id string) bool { return slices.Contains(names, id) })
+}
+
+// ReportsOnlyHarm reports whether "outages" leaves out those problems of a check that neither affect a service nor
+// explain another problem.
+func ReportsOnlyHarm(checkID string) bool { return slices.Contains(furtherChecks, checkID) }
