@@ -123,7 +123,7 @@ test-real: ## test against real servers; needs root on Debian or Ubuntu, and ins
 	$(GO) test -tags real -count=1 -parallel 4 -timeout 180m -run '$(RUN)' ./fixtures/real/...
 
 test-long: RUN := ^TestLong
-test-long: ## test real clusters under load and 10,000 simulated networks; needs root and an hour or two
+test-long: ## run the drills, real clusters under load and 10,000 simulated networks; needs root and an hour or two
 	$(GO) test -tags 'real long' -count=1 -parallel 1 -timeout 180m -v -run '$(RUN)' ./checks/network ./fixtures/real/...
 
 lint: ## run golangci-lint, compare the Go API with that of the releases, and build for macOS
