@@ -101,8 +101,6 @@ func (m Mailbox) validate() error {
 	switch {
 	case len(m.MoreAccounts) >= maxAccounts:
 		return fielderr.Wrap("more_accounts", fmt.Errorf("expected fewer than %d accounts", maxAccounts))
-	case m.OutageLogins && !m.RoundTrip:
-		return fielderr.Wrap("outage_logins", errors.New("expected round_trip: true beside it"))
 	case m.Account() == (Account{}) && !m.RoundTrip && len(m.MoreAccounts) == 0:
 		return nil
 	}

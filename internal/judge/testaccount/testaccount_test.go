@@ -34,7 +34,6 @@ func TestValidation(t *testing.T) {
 		{Mailbox{Server: "mail.example.com", User: "a@example.com> b@c", Password: secret}, "user: expected an email address"},
 		{Mailbox{User: "a@example.com", Password: secret}, "server: "},
 		{Mailbox{Server: "mail.example.com", User: "a@example.com"}, "password: "},
-		{Mailbox{OutageLogins: true}, "outage_logins: expected round_trip: true beside it"},
 		{Mailbox{RoundTrip: true}, "user: expected an email address"},
 		{withMore(Login{User: "b@example.com"}), "more_accounts: password: "},
 		{withMore(Login{User: "A@example.com", Password: secret}), "more_accounts: A@example.com is listed twice"},
