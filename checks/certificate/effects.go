@@ -39,7 +39,7 @@ func (n nodeCertificates) withEffectsOfExpiry(finding checks.Finding, file certF
 
 // withEffectsOfStrength returns the finding on a file's keys and signatures, with its effects if they are weak.
 func (n nodeCertificates) withEffectsOfStrength(finding checks.Finding, file certFilesResult) checks.Finding {
-	if finding.Status != checks.Fail {
+	if finding.Status != checks.Fail || file.Target.Ask.Use == purposeCertbot {
 		return finding
 	}
 	return n.withEffectsOfFile(finding, file, flawDistrusted, "is too weak for current clients")
