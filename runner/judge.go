@@ -12,7 +12,6 @@ import (
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/redundancy"
-	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -45,11 +44,6 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 	}
 	c.run.Scope.Identities = identities
 
-	outputs := c.runJudges()
-	if outages.IsSelectedBy(run.Asked.requested) {
-		skipHarmlessProblems(c.run.Scope, outputs)
-	}
-
 	result := diagnosis.Diagnose(diagnosis.Run{
 		Collector: c,
 		Suite:     suite,
@@ -57,7 +51,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 		Selection: c.run.Asked,
 		Started:   run.Run.Started,
 		Facts:     facts,
-		Outputs:   outputs,
+		Outputs:   c.runJudges(),
 	})
 
 	return Judgement{

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/judge/soleserver"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/x/xslices"
 )
@@ -152,7 +153,7 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 			return check.Skip(basis, "", "%s", observation.Unseen)
 		}
 		if observation.Unseen.Code == confine.CodeLeftOut {
-			return asLeftOut(check.UnknownFromProbe(basis, ""))
+			return outages.LeaveToFullRun(check.UnknownFromProbe(basis, ""))
 		}
 		return check.CouldNotCheck(basis, "", "%s", observation.Unseen).WithAnswerSample(observation.Unseen.Sample)
 	}

@@ -27,6 +27,8 @@ type pass struct {
 var passes = []pass{
 	// First, because all other passes read the possible causes.
 	{name: "addresses", run: func(d *diagnosis) { owners.Resolve(d.Scope, d.Outputs) }},
+	// Before anything is concluded from a problem that the run will not report.
+	{name: "harmless", run: (*diagnosis).skipHarmlessProblems},
 	// Before any pass reads the units' states.
 	{name: "starts", run: (*diagnosis).dropCompletedStarts},
 	// After starts, because a start that is over explains nothing.

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -42,3 +43,13 @@ func IsSelectedBy(names []string) bool {
 // ReportsOnlyHarm reports whether "outages" leaves out those problems of a check that neither affect a service nor
 // explain another problem.
 func ReportsOnlyHarm(checkID string) bool { return slices.Contains(furtherChecks, checkID) }
+
+// LeftOutReason is the message of whatever "outages" leaves to a full run.
+const LeftOutReason = "only a full run checks this"
+
+// LeaveToFullRun returns the skip that stands for a finding. It keeps what a full run has found there from counting as fixed.
+func LeaveToFullRun(finding checks.Finding) checks.Finding {
+	skip := finding.Check.Skip(checks.Unobserved(finding.Vantage), finding.Target, LeftOutReason)
+	skip.Marks.Add(mark.SawNothing)
+	return skip.Shows(finding.Effects...)
+}

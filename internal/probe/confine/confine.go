@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/outages"
 )
 
 // CodeLeftOut is the code with which observations store [ErrLeftOut].
@@ -23,7 +24,7 @@ var ErrLeftOut error = leftOutError{}
 
 type leftOutError struct{}
 
-func (leftOutError) Error() string { return "only a full run checks this" }
+func (leftOutError) Error() string { return outages.LeftOutReason }
 
 // ProbeErrorCode lets [checks.ClassifyError] keep the kind of the error.
 func (leftOutError) ProbeErrorCode() checks.ErrorCode { return CodeLeftOut }
