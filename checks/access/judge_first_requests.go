@@ -37,11 +37,6 @@ func (j webmailJudge) judgeFirstRequest(request webpage.Request, response webRes
 	finding.ErrorLines = response.ErrorLines.Shown()
 
 	evidence := request.Page + " cannot load " + request.Path
-	if len(j.scope.Topology.NodesWith(platform.ComponentProxy)) > 1 {
-		// A balancer keeps sending users to this proxy, so another one does not remove the doubt.
-		finding = finding.Shows(userservice.Webmail.NotSeen("on %s, %s; try it in a browser", j.node, evidence))
-	}
-
 	effect := j.through(userservice.Webmail.NotSeen("%s; try it in a browser", evidence))
 	if request.Server != nil {
 		effect.IfConfirmed = evidence

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -115,8 +116,10 @@ func (v probingNode) judgeExternalNames(scope checks.Scope, responds checks.Find
 	case responds.Status != checks.Pass:
 		responds = responds.CausedBy(checks.ExternalNamesRef(v.Vantage))
 	case consequence != "" && !xslices.All(first.Failures, isDeliberateDenial):
+		// A message that has left before the fault says nothing about the next one.
+		doubt := userservice.OutgoingMail.MayBeAffectedBy("DNS does not resolve outside names").Through(platform.ComponentMTA, v.Vantage)
 		// This warning is shown only if the group is dropped, as in a run without network.outbound.
-		responds = describe(resolversCheck.Warn, v.Vantage, consequence).InGroup(group)
+		responds = describe(resolversCheck.Warn, v.Vantage, consequence).InGroup(group).Shows(doubt)
 	default:
 		responds.Message = checks.Textf("%s, but external names do not resolve", responds.Message)
 	}

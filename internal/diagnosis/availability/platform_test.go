@@ -29,6 +29,8 @@ func TestServicesOfAPlatform(t *testing.T) {
 	stuckMail := func(mta string) checks.Finding {
 		return finding(checks.Fail, fault.Ref(checkid.MailFilters, mta), mta).Shows(incoming.Broken("mail is stuck").Through(platform.ComponentMTA, mta))
 	}
+	doubtfulPage := finding(checks.Warn, fault.Ref(checkid.AccessWebmail, "edge1"), "edge1").
+		Shows(webmail.NotSeen("a file is missing").Through(platform.ComponentProxy, "edge1"))
 	healthyInConsul := finding(checks.Pass, fault.Ref(checkid.MeshServices, "mesh"), "edge1")
 	healthyInConsul.Marks.SetLayout(mark.Layout{HealthyInstances: []mark.Instance{{Service: "carbonio-proxy", Node: "edge2"}}})
 	unhealthyMailbox := fault.Unhealthy.Of(mailbox, "mbox2").
@@ -70,6 +72,9 @@ func TestServicesOfAPlatform(t *testing.T) {
 		},
 		"nobody leaves a port that is open": {
 			healthy().Add(hungPort), "users users works works", "the users of edge1 are affected because Postfix does not respond on port 25",
+		},
+		"another proxy removes no doubt about the first one": {
+			healthy().Add(doubtfulPage), "works works not-seen works", "on edge1, a file is missing",
 		},
 		"the only MX is stopped": {
 			healthy().SetMX("edge1").Stop(postfix, "edge1"), "broken redundancy works redundancy", "Postfix is down on edge1, and no other MTA takes over",

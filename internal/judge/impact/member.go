@@ -50,6 +50,8 @@ type Fault struct {
 // IsPartial reports whether the fault concerns only some of the member's clients.
 func (f Fault) IsPartial() bool { return f.severity == impaired }
 
+func (f Fault) isProvenDoubt() bool { return f.isProven && f.severity == doubtful }
+
 // A member is a node in one lane. It is up if it was seen and has no fault, and unseen if neither is known.
 type member struct {
 	node    string

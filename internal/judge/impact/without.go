@@ -201,7 +201,9 @@ func (s *lossSimulation) weighAnyMember(l *lane) []Harm {
 			harms = append(harms, harm)
 		}
 
-		if areAllInDoubt && !m.isUnused {
+		// No other member helps the users who come to one whose own check has found a problem.
+		keepsItsUsers := l.role.facesUsers && s.hasClients(place{m, l}) && slices.ContainsFunc(m.faults, Fault.isProvenDoubt)
+		if areAllInDoubt && !m.isUnused || keepsItsUsers {
 			harms = appendDoubts(harms, place{m, l})
 		}
 	}
