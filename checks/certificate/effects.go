@@ -12,15 +12,13 @@ import (
 // This file says what a certificate that clients reject means for the people who use the platform. The diagnosis withdraws the
 // effects if a balancer ends TLS before the proxy.
 
-// A flaw is a reason for which clients reject a certificate. Its value is the state of a service whose users all get it.
-type flaw = userservice.State
-
+// The reasons for which clients reject a certificate. Each is the state of a service whose users all get it.
 const (
-	flawExpired flaw = userservice.Broken
+	flawExpired = userservice.Broken
 	// flawIncomplete is a missing issuer or name. Some clients have cached the issuer, or use another name.
-	flawIncomplete flaw = userservice.Degraded
+	flawIncomplete = userservice.Degraded
 	// flawDistrusted proves no harm, because the users' programs may accept the certificate.
-	flawDistrusted flaw = userservice.NotSeen
+	flawDistrusted = userservice.NotSeen
 )
 
 // isHomeMade reports whether no client accepts the certificate by itself, so that its users have made an exception.
@@ -59,7 +57,7 @@ func (n nodeCertificates) withEffectsOfChain(finding checks.Finding, file certFi
 }
 
 // withEffectsOfFile returns the finding with the effects of a file's flaw. A service's own file has none until it is loaded.
-func (n nodeCertificates) withEffectsOfFile(finding checks.Finding, file certFilesResult, state flaw, fault string) checks.Finding {
+func (n nodeCertificates) withEffectsOfFile(finding checks.Finding, file certFilesResult, state userservice.State, fault string) checks.Finding {
 	use := file.Target.Ask.Use
 	if hasPortOf(n.stalePorts(), use) {
 		return finding
@@ -123,14 +121,16 @@ func (n nodeCertificates) hasDomainCertificates() bool {
 }
 
 // withRejection returns the finding with a state for those of the services whose users get a certificate of that use.
-func withRejection(finding checks.Finding, use certPurpose, state flaw, evidence string, services ...userservice.Service) checks.Finding {
+func withRejection(
+	finding checks.Finding, use certPurpose, state userservice.State, evidence string, services ...userservice.Service,
+) checks.Finding {
 	if state == userservice.NotSeen {
 		evidence = userservice.AsDoubt(evidence)
 	}
 
 	isOfProxy := use.presentingService() == purposeProxy
-	if isOfProxy {
-		finding.Marks.Add(mark.OfProxyCertificate)
+	if isOfProxy || use == purposeMTA {
+		finding.Marks.Add(mark.OfServedCertificate)
 	}
 
 	for _, service := range services {

@@ -13,7 +13,7 @@ import (
 // balancerSetting is the key with which a user says that the platform has a load balancer.
 const balancerSetting = "loadbalancer"
 
-// AllowForBalancer modifies the findings on the proxies' certificates, which no user gets behind a balancer that ends TLS. Only a
+// AllowForBalancer modifies the findings on the nodes' certificates, which no user gets behind a balancer that ends TLS. Only a
 // request to the public name can tell. Without one, their effects stand unless the platform is likely to have a balancer.
 func AllowForBalancer(scope checks.Scope, findings iter.Seq[*checks.Finding]) {
 	var isOwnServed, isOtherServed bool
@@ -27,7 +27,7 @@ func AllowForBalancer(scope checks.Scope, findings iter.Seq[*checks.Finding]) {
 
 	for finding := range findings {
 		switch {
-		case !finding.Marks.Has(mark.OfProxyCertificate), isOwnServed:
+		case !finding.Marks.Has(mark.OfServedCertificate), isOwnServed:
 		case isOtherServed:
 			// Many a reverse proxy has only webmail, so mail clients may still get a certificate that all of them refuse.
 			finding.Effects = xslices.Map(xslices.Filter(finding.Effects, func(effect userservice.Effect) bool {

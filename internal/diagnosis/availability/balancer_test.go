@@ -31,7 +31,7 @@ func TestAnExpiredCertificateCountsOnlyIfUsersGetIt(t *testing.T) {
 			newFinding(checks.Fail, otherRef, webmail.Broken("expired"), clients.Broken("expired")),
 			newFinding(checks.Pass, otherRef),
 		}
-		findings[0].Marks.Add(mark.OfProxyCertificate)
+		findings[0].Marks.Add(mark.OfServedCertificate)
 		findings[1].Marks.Add(test.public)
 		AllowForBalancer(test.scope, xslices.Pointers(findings))
 

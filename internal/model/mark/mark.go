@@ -27,10 +27,12 @@ const (
 	OfOriginatingFilter Trait = "of the originating filter"
 	// DeferredOutgoingMail marks the queue of an MTA that has deferred mail for the Internet, and has sent none since.
 	DeferredOutgoingMail Trait = "has deferred outgoing mail"
+	// RefusesWebmail marks a failure because of which an MTA refuses the mail of webmail.
+	RefusesWebmail Trait = "refuses mail from webmail"
 	// TakesConnections marks the failure of a port that is open, so that a balancer goes on sending clients to it.
 	TakesConnections Trait = "takes connections"
-	// OfProxyCertificate marks a problem whose effects hold only if users get the proxy's own certificate.
-	OfProxyCertificate Trait = "of the proxy's certificate"
+	// OfServedCertificate marks a problem whose effects hold only if users get the node's own certificate.
+	OfServedCertificate Trait = "of a served certificate"
 	// ServesOwnCertificate and ServesOtherCertificate mark a request to the public name, by whose certificate it got.
 	ServesOwnCertificate   Trait = "serves the proxy's certificate"
 	ServesOtherCertificate Trait = "serves another certificate"
