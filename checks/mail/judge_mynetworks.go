@@ -81,7 +81,7 @@ func judgeTrustedClients(scope checks.Scope, basis checks.LocalResult[mynetworks
 			WithRemedy(advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected)).Or(advice))
 	}
 	if len(refused) > 0 {
-		finding = finding.Shows(webmailRefusedAt(mta)).Shows(outgoingMail.notSeenAt(mta, "webmail cannot send")...)
+		finding = asRefusalOfWebmail(finding).Shows(outgoingMail.notSeenAt(mta, "webmail cannot send")...)
 		finding = headline.Mark(finding, "webmail cannot send mail", "webmail can send mail again")
 		finding.Marks.Add(mark.WasWarning)
 	} else if isMissing && len(problems) == 1 {

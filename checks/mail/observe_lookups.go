@@ -278,12 +278,7 @@ func (c tableClient) lacksOwner(ctx context.Context, parameters map[string]strin
 		return false
 	}
 
-	var owners string
-	keepOutput := func(ctx context.Context, name string, args ...string) (_ string, err error) {
-		owners, err = c.runPostmap(ctx, name, args...)
-		return owners, err
-	}
-	_, err := queryTable(ctx, keepOutput, account, tables[0])
+	owners, _, err := lookUpInTable(ctx, c.runPostmap, account, tables[0])
 	return err == nil && !slices.Contains(splitPostfixList(strings.ToLower(owners)), strings.ToLower(account))
 }
 

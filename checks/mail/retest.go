@@ -55,7 +55,7 @@ func findMailstoreOfSystemAccount(ctx context.Context, host checks.Host) string 
 
 	parameters, _ := carbonio.PostfixParameters(ctx, host, transportParameter)
 	for _, table := range splitPostfixList(parameters[transportParameter]) {
-		if transport, err := host.Zextras(ctx, postmapPath, "-q", account, strings.TrimPrefix(table, "proxy:")); err == nil {
+		if transport, found, _ := lookUpInTable(ctx, host.Zextras, account, table); found {
 			name, _, _ := strings.Cut(strings.TrimPrefix(transport, "lmtp:"), ":")
 			return name
 		}

@@ -18,22 +18,28 @@ var errQueryFailed = errors.New("the query of a Postfix table failed")
 
 // queryTable reports whether a table, such as "ldap:/opt/zextras/conf/ldap-vmd.cf", has the key.
 func queryTable(ctx context.Context, run checks.Command, key, table string) (found bool, err error) {
+	_, found, err = lookUpInTable(ctx, run, key, table)
+	return found, err
+}
+
+// lookUpInTable is like [queryTable], and returns the key's value too.
+func lookUpInTable(ctx context.Context, run checks.Command, key, table string) (value string, found bool, err error) {
 	// Only Postfix's own daemons may use its proxy service.
-	_, err = run(ctx, postmapPath, "-q", key, strings.TrimPrefix(table, "proxy:"))
+	value, err = run(ctx, postmapPath, "-q", key, strings.TrimPrefix(table, "proxy:"))
 	exit, exited := errors.AsType[*checks.ExitError](err)
 	if !exited || exit.Code != 1 {
-		return err == nil, err
+		return value, err == nil, err
 	}
 
 	// postmap exits with 1 both for "not found" and for an error, so only its stderr tells them apart.
 	if strings.Contains(exit.Stderr, ": query error") {
-		return false, errQueryFailed
+		return "", false, errQueryFailed
 	}
 	onlyWarnings := strings.Contains(exit.Stderr, "postmap: ") && !strings.Contains(exit.Stderr, "fatal: ")
 	if exit.Stderr == "" || onlyWarnings {
-		return false, nil
+		return "", false, nil
 	}
-	return false, err
+	return "", false, err
 }
 
 // indexFileOf returns the file that postmap builds for a table such as "hash:/path", if the table has such a file.

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -59,9 +60,10 @@ func (p webmailPaths) clients() []netip.Addr {
 	return xslices.Map(p, func(path webmailPath) netip.Addr { return path.client })
 }
 
-// webmailRefusedAt returns the effect of one MTA that refuses the mail of webmail.
-func webmailRefusedAt(mta string) userservice.Effect {
-	return userservice.Webmail.Degraded("Postfix on %s refuses mail from webmail", mta)
+// asRefusalOfWebmail returns the failure of an MTA that refuses the mail of webmail, with its effect while another MTA is left.
+func asRefusalOfWebmail(finding checks.Finding) checks.Finding {
+	finding.Marks.Add(mark.RefusesWebmail)
+	return finding.Shows(userservice.Webmail.Degraded("Postfix on %s refuses mail from webmail", finding.Vantage))
 }
 
 // addRefusal returns the failure of an MTA with its effect on webmail, if that MTA takes no mail from users.
@@ -73,7 +75,7 @@ func (p webmailPaths) addRefusal(finding checks.Finding) checks.Finding {
 	switch mta := finding.Vantage; {
 	case !slices.ContainsFunc(finding.Effects, stopsUsers):
 	case len(p.through(mta)) > 0:
-		return finding.Shows(webmailRefusedAt(mta))
+		return asRefusalOfWebmail(finding)
 	case len(p) == 0:
 		// No mailstore has shown where it sends.
 		return finding.Shows(userservice.Webmail.MayBeAffectedBy("Postfix refuses mail").Through(platform.ComponentMTA, mta))
@@ -83,9 +85,7 @@ func (p webmailPaths) addRefusal(finding checks.Finding) checks.Finding {
 
 // addOutages returns the findings, whose refusals break webmail on each mailstore that has no other MTA left.
 func (p webmailPaths) addOutages(findings []checks.Finding) []checks.Finding {
-	showsRefusal := func(finding checks.Finding) bool {
-		return slices.Contains(finding.Effects, webmailRefusedAt(finding.Vantage))
-	}
+	showsRefusal := func(finding checks.Finding) bool { return finding.Marks.Has(mark.RefusesWebmail) }
 	refusing := xslices.Map(xslices.Filter(findings, showsRefusal), func(finding checks.Finding) string { return finding.Vantage })
 	isClosed := func(path webmailPath) bool {
 		return path.isOnlyOne && len(cluster.Difference(path.mtas, refusing)) == 0
