@@ -21,6 +21,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/growth"
 	"carbonio-check/internal/words/limits"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -66,12 +67,11 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 	for result := range filesystemProbe.Results(observations) {
 		ofNode := filesystemsByNode[result.Vantage]
-		for _, finding := range judgeUsage(scope, result, storesOn(result, ofNode)) {
-			if holdsCurrentStore(scope, result, ofNode) {
-				finding = withEffectsOfFullStore(finding, result)
-			}
-			findings = append(findings, finding)
+		usage := judgeUsage(scope, result, storesOn(result, ofNode))
+		if holdsCurrentStore(scope, result, ofNode) {
+			usage = xslices.Map(usage, func(finding checks.Finding) checks.Finding { return withEffectsOfFullStore(finding, result) })
 		}
+		findings = append(findings, usage...)
 	}
 
 	for result := range mountLayoutProbe.Results(observations) {
