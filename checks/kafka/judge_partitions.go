@@ -146,7 +146,8 @@ func (c clusterState) addOutOfSyncBrokers(finding checks.Finding, unhealthy []pa
 // addPartitionCauses returns the finding with its causes added: the brokers that are down, and the partition leaders
 // that advertise a wrong address. If these do not explain every unhealthy partition, it returns the finding unchanged.
 func (c clusterState) addPartitionCauses(finding checks.Finding, unhealthy []partitionState) checks.Finding {
-	lostNodes := cluster.NodeNames(c.lost)
+	// The other brokers may still list one as alive that has just stopped responding.
+	lostNodes := cluster.NodeNames(slices.Concat(c.lost, xslices.Filter(c.Members, brokerState.isDown)))
 	wrongEndpoints := c.wrongEndpointFailures()
 
 	var lostReplicas, unreachableLeaders []string
@@ -168,7 +169,7 @@ func (c clusterState) addPartitionCauses(finding checks.Finding, unhealthy []par
 	}
 
 	finding = cluster.CausedByMembers(finding, advertisedAddressCheck, brokersOnNodes(c.responding, unreachableLeaders))
-	return cluster.CausedByMembers(finding, brokersCheck, brokersOnNodes(c.lost, lostReplicas))
+	return cluster.CausedByMembers(finding, brokersCheck, brokersOnNodes(c.Members, lostReplicas))
 }
 
 // addOfflineLogDirs returns the finding with the offline log directories of the brokers, and a remedy that inspects
