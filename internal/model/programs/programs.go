@@ -159,10 +159,15 @@ func (p *Program) Ref(node string) checks.FindingRef { return checks.UnitRef(p.U
 
 // ConsulService returns the program's main service in the mesh, or "".
 func (p *Program) ConsulService() string {
-	if len(p.ConsulServices) == 0 {
-		return ""
+	switch {
+	case len(p.ConsulServices) > 0:
+		return p.ConsulServices[0]
+	case p.IsSidecar():
+		return strings.TrimSuffix(p.Unit, sidecarUnitSuffix) + sidecarServiceSuffix
+	case slices.Contains(meshServices, p):
+		return p.Unit
 	}
-	return p.ConsulServices[0]
+	return ""
 }
 
 // IsListed reports whether the table has the program.
