@@ -45,7 +45,7 @@ func TestPlanSaysWhatStops(t *testing.T) {
 		},
 		"the spare cannot reach LDAP": {
 			healthy().Mark(fault.Stopped.OnPort("edge2", 389)),
-			[]string{second + balance + "edge2", first + ", incoming mail, outgoing mail, mail clients" + balance + "edge1"},
+			[]string{second + balance + "edge2", first + ", incoming mail, outgoing mail, mail clients, possibly webmail" + balance + "edge1"},
 		},
 		"the spare was not seen": {
 			healthy().Hide("edge2"),

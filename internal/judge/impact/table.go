@@ -122,7 +122,7 @@ const ldapPort = 389
 // ldapCallers lists who queries LDAP for each message or login (carbonio-mta: postfix_main.cf; carbonio-mailbox:
 // LdapProvisioning.java). A running nginx does not; it gets its routes from a mailstore.
 var ldapCallers = []caller{
-	{mta, services{incoming, outgoing, clients}},
+	{mta, userservice.All},
 	{mailstore, services{incoming, webmail, clients}},
 	{loginServer, services{clients}},
 }
