@@ -10,8 +10,11 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/impact"
 	"carbonio-check/internal/judge/impact/impacttest"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/platform"
 )
 
 // concludeOn returns the findings for a platform whose only cluster is Consul, on a node of its own.
@@ -29,6 +32,8 @@ func TestPlanSaysWhatStops(t *testing.T) {
 		balance       = "; assumes that a balancer takes the users off "
 	)
 	healthy := impacttest.New
+	refusal := impacttest.Finding(checks.Fail, fault.Ref(checkid.MailAccepts, "edge2"), "edge2").
+		Shows(userservice.Webmail.MayBeAffectedBy("Postfix refuses mail").Through(platform.ComponentMTA, "edge2"))
 
 	for name, test := range map[string]struct {
 		platform *impacttest.Platform
@@ -46,6 +51,9 @@ func TestPlanSaysWhatStops(t *testing.T) {
 		"the spare cannot reach LDAP": {
 			healthy().Mark(fault.Stopped.OnPort("edge2", 389)),
 			[]string{second + balance + "edge2", first + ", incoming mail, outgoing mail, mail clients, possibly webmail" + balance + "edge1"},
+		},
+		"the spare's own check has a doubt": {
+			healthy().Add(refusal), []string{first + ", possibly webmail" + balance + "edge1", second + balance + "edge2"},
 		},
 		"the spare was not seen": {
 			healthy().Hide("edge2"),

@@ -58,7 +58,7 @@ func (i Impact) Stops() Stops {
 				stops.Partly = appendOnce(stops.Partly, service.Title()+" through "+harm.Node)
 			case harm.Extent == UnseenSpare:
 				stops.WithUnseenSpare = appendOnce(stops.WithUnseenSpare, service.Title())
-			case harm.Extent == Doubt && !harm.hasOwnUsers():
+			case harm.Extent == Doubt && !harm.isOnlyForItsUsers:
 				stops.Possibly = appendOnce(stops.Possibly, service.Title())
 			case harm.AssumesBalancer && len(harm.Faults) == 0:
 				stops.balanced[harm.Node] = true

@@ -54,6 +54,8 @@ type Harm struct {
 
 	// isCutOff is set if the member runs, but has no server left on one of its routes.
 	isCutOff bool
+	// isOnlyForItsUsers is set if a doubt does not concern the users of the other members.
+	isOnlyForItsUsers bool
 }
 
 // IsProven reports whether a check of the program itself has found one of the faults. Otherwise they are inferred from
@@ -204,7 +206,7 @@ func (s *lossSimulation) weighAnyMember(l *lane) []Harm {
 		// No other member helps the users who come to one whose own check has found a problem.
 		keepsItsUsers := l.role.facesUsers && s.hasClients(place{m, l}) && slices.ContainsFunc(m.faults, Fault.isProvenDoubt)
 		if areAllInDoubt && !m.isUnused || keepsItsUsers {
-			harms = appendDoubts(harms, place{m, l})
+			harms = appendDoubts(harms, place{m, l}, !areAllInDoubt)
 		}
 	}
 	return harms
@@ -258,7 +260,7 @@ func (s *lossSimulation) weighOwnUsers(l *lane) []Harm {
 			harms = append(harms, harm)
 		}
 		if !m.isUnused {
-			harms = appendDoubts(harms, place{m, l})
+			harms = appendDoubts(harms, place{m, l}, true)
 		}
 	}
 	return harms
@@ -321,10 +323,18 @@ func asDoubtOfSenders(harm Harm) Harm {
 }
 
 // appendDoubts appends a harm for the doubts about a member, if there are any.
-func appendDoubts(harms []Harm, p place) []Harm {
+func appendDoubts(harms []Harm, p place, isOnlyForItsUsers bool) []Harm {
 	doubts := xslices.Filter(p.faults, func(fault Fault) bool { return fault.severity == doubtful })
 	if len(doubts) == 0 {
 		return harms
 	}
-	return append(harms, Harm{Service: p.lane.service, Extent: Doubt, Role: p.lane.role, Node: p.node, Members: len(p.lane.members), Faults: doubts})
+	return append(harms, Harm{
+		Service:           p.lane.service,
+		Extent:            Doubt,
+		Role:              p.lane.role,
+		Node:              p.node,
+		Members:           len(p.lane.members),
+		Faults:            doubts,
+		isOnlyForItsUsers: isOnlyForItsUsers,
+	})
 }
