@@ -48,6 +48,7 @@ var allowedImports = map[string][]string{
 	"internal/read":          {"platform", "checks", "internal/model/programs", "internal/secrets"},
 	"internal/remedy":        {"platform", "checks", "internal/model"},
 	"internal/secrets":       {"platform", "checks", "internal/read/errorlines"},
+	"internal/traffic":       {"platform", "checks", "internal/model", "internal/judge", "internal/read", "internal/secrets"},
 	"internal/model":         {"platform", "checks"},
 	"internal/words":         nil,
 	"internal/x":             nil,
@@ -59,6 +60,7 @@ var helpers = []string{"internal/words", "internal/x"}
 // forSubjects is what a module may use. It lacks the diagnosis, which rewrites the modules' findings.
 var forSubjects = []string{
 	"platform", "checks", "internal/model", "internal/judge", "internal/probe", "internal/read", "internal/remedy", "internal/secrets",
+	"internal/traffic",
 }
 
 var everyPackage = []string{

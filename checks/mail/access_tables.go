@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -61,6 +62,6 @@ func parseFilterActions(table string) []mailFilter {
 	}
 
 	return slices.DeleteFunc(filters, func(filter mailFilter) bool {
-		return slices.Contains(submissionPorts, filter.port()) && !isLoopbackEndpoint(filter.Address)
+		return slices.Contains(delivery.SubmissionPorts, filter.port()) && !isLoopbackEndpoint(filter.Address)
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"unique"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 // deliveryHistory is what the mail log shows about recent deliveries. The zero value means that there is no log.
@@ -18,7 +19,7 @@ type deliveryHistory struct {
 	// mailstoreRoute holds the last delivery to any mailstore, and the last deferral that named no server.
 	mailstoreRoute hopActivity
 	// hopByDeferredID holds the server that last deferred each message.
-	hopByDeferredID      map[string]nextHop
+	hopByDeferredID      map[string]delivery.Hop
 	lastDeliveryAnywhere time.Time
 	// lastRelease is when the administrator last released or requeued messages, which keep their old arrival time.
 	lastRelease time.Time
@@ -35,7 +36,7 @@ type hopActivity struct {
 // readDeliveryHistory returns the recent deliveries of the local MTA. A log that cannot be read counts as missing,
 // because the queue can be judged without it.
 func readDeliveryHistory(ctx context.Context, host checks.Host) deliveryHistory {
-	history := deliveryHistory{activity: map[string]hopActivity{}, hopByDeferredID: map[string]nextHop{}}
+	history := deliveryHistory{activity: map[string]hopActivity{}, hopByDeferredID: map[string]delivery.Hop{}}
 	coverage, err := readMailLog(ctx, host, time.Now(), history.add)
 	if err == nil {
 		history.coverage = coverage
@@ -88,7 +89,7 @@ func (h *deliveryHistory) add(line logLine) {
 		}
 	} else {
 		if hop.Name == "" {
-			hop = parseDeliveryFailure(attempt.reason).Hop
+			hop = delivery.ParseFailure(attempt.reason).Hop
 		}
 		if hop.Name == "" {
 			h.mailstoreRoute.LastDeferral = at
@@ -100,7 +101,7 @@ func (h *deliveryHistory) add(line logLine) {
 		return
 	}
 
-	for _, key := range []string{hop.endpoint(), hop.Name} {
+	for _, key := range []string{hop.Endpoint(), hop.Name} {
 		activity := h.activity[key]
 		if attempt.status == statusSent {
 			activity.LastDelivery = at
@@ -113,17 +114,17 @@ func (h *deliveryHistory) add(line logLine) {
 }
 
 // activityFor returns the activity of the hop for which mail with the given failure waits.
-func (h *deliveryHistory) activityFor(failure deliveryFailure) hopActivity {
+func (h *deliveryHistory) activityFor(failure delivery.Failure) hopActivity {
 	if failure.IsForMailstore {
 		return h.mailstoreRoute
 	}
-	return h.activity[failure.Hop.endpoint()]
+	return h.activity[failure.Hop.Endpoint()]
 }
 
 // withLoggedHop returns the failure with the details of its hop that only the log shows. The port tells apart the
 // services on one host, of which one may work while another does not.
-func (h *deliveryHistory) withLoggedHop(failure deliveryFailure, queueID string) deliveryFailure {
-	if failure.Hop.Port != 0 || failure.Step == stepLookup || failure.Step == stepTransport {
+func (h *deliveryHistory) withLoggedHop(failure delivery.Failure, queueID string) delivery.Failure {
+	if failure.Hop.Port != 0 || failure.Step == delivery.StepLookup || failure.Step == delivery.StepTransport {
 		return failure
 	}
 

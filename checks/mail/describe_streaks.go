@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -65,7 +66,7 @@ func (s failureStreak) failingHop() failingHop {
 		routeHosted:     roleMailstoreRoute,
 		routeTransport:  rolePostfix,
 	}
-	return failingHop{deliveryFailure: s.deliveryFailure, role: roles[s.Route], reason: s.Reason, isBounce: s.IsBounce}
+	return failingHop{Failure: s.Failure, role: roles[s.Route], reason: s.Reason, isBounce: s.IsBounce}
 }
 
 // effectsOfStreak returns what it means for users if one of the platform's own routes is broken.
@@ -113,7 +114,7 @@ func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem
 // causesOfRefusal returns the findings that would explain why Postfix refuses mail.
 func (j trafficJudge) causesOfRefusal(failures failureStreak) []checks.FindingRef {
 	causes := append(slices.Clone(j.refusalCauses), acceptanceCheck.Ref(j.mta))
-	if findRestriction(failures.Reason).needsDNS {
+	if delivery.IsByDNSRule(failures.Reason) {
 		causes = append(causes, brokenResolverCauses(j.mta)...)
 	}
 	return causes
@@ -139,7 +140,7 @@ func (j trafficJudge) describeStoppedMail(failures failureStreak) mailProblem {
 
 	culprit := "Postfix"
 	if failures.Hop.Port != 0 {
-		culprit = failingHop{deliveryFailure: failures.deliveryFailure, role: roleFilter}.name()
+		culprit = failingHop{Failure: failures.Failure, role: roleFilter}.name()
 	}
 
 	problem := mailProblem{
@@ -169,7 +170,7 @@ func (j trafficJudge) describeRefusedOwnMail(failures failureStreak) mailProblem
 		effects: outgoingMail.brokenAt(j.mta, "Postfix refuses mail from webmail"),
 	}
 
-	if !isRefusedAsStranger(failures.Reason) {
+	if !delivery.IsRefusedAsStranger(failures.Reason) {
 		return problem
 	}
 
@@ -211,26 +212,26 @@ func (j trafficJudge) describeInternetFailure(failures failureStreak) mailProble
 		problem.remedy = ownNetworkSettingsRemedy.OnNode(j.mta)
 	case requiresTLS(failures.Reason):
 		problem.remedy = tlsRemedy(roleOutside).OnNode(j.mta)
-	case failures.Step == stepLookup:
+	case failures.Step == delivery.StepLookup:
 		problem.remedy = brokenResolverRemedy.OnNode(j.mta)
 		problem.causes = brokenResolverCauses(j.mta)
-	case failures.Reply.Code == 0 && failures.lacksGreeting(failures.Reason):
+	case failures.Reply.Code == 0 && failures.LacksGreeting(failures.Reason):
 		problem.remedy = blockedPort25Remedy
 		problem.causes = []checks.FindingRef{checks.OutboundSMTPRef(), checks.DefaultRouteRef(j.mta)}
-	case isLoop(failures.Reason):
+	case delivery.IsLoop(failures.Reason):
 		problem.remedy = loopRemedy.OnNode(j.mta)
 	}
 	return problem
 }
 
 func (j trafficJudge) describeRefusingProvider(failures failureStreak) mailProblem {
-	text := checks.Textf("the mail servers of %s refused the last %s", failures.Hop.provider(), checks.CountOf(failures.Subjects, "message"))
-	if failures.Domain != "" && failures.Domain != failures.Hop.provider() {
+	text := checks.Textf("the mail servers of %s refused the last %s", failures.Hop.Provider(), checks.CountOf(failures.Subjects, "message"))
+	if failures.Domain != "" && failures.Domain != failures.Hop.Provider() {
 		text = checks.Textf("%s for %s", text, failures.Domain)
 	}
 
 	return mailProblem{
-		key:     failures.Hop.provider(),
+		key:     failures.Hop.Provider(),
 		text:    text,
 		remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, failures.Reason),
 		effects: outgoingMail.degraded("one provider refuses mail"),

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xnetip"
 )
 
@@ -21,7 +22,7 @@ const (
 
 // failingHop is a mailstore, filter, relay host or Postfix transport that accepts no mail.
 type failingHop struct {
-	deliveryFailure
+	delivery.Failure
 	role     hopRole
 	reason   string
 	isBounce bool
@@ -30,9 +31,9 @@ type failingHop struct {
 // name returns the hop as messages name it, such as "the mailstore mbox1.example.com:7025".
 func (h failingHop) name() string {
 	if h.isOpenDKIM() {
-		return "OpenDKIM, behind " + h.Hop.endpoint() + ","
+		return "OpenDKIM, behind " + h.Hop.Endpoint() + ","
 	}
-	return strings.TrimSpace(string(h.role) + " " + h.Hop.endpoint())
+	return strings.TrimSpace(string(h.role) + " " + h.Hop.Endpoint())
 }
 
 // isFromSigningPort reports whether the failure is that of the port at which mail is signed. amavis passes its reply on.
@@ -48,18 +49,18 @@ func (h failingHop) isOpenDKIM() bool {
 // key returns the key of the hop's problem.
 func (h failingHop) key() string {
 	switch {
-	case h.role == roleMailstore && h.Step == stepLookup:
+	case h.role == roleMailstore && h.Step == delivery.StepLookup:
 		return string(roleMailstoreRoute)
 	case h.role == roleRelay, h.role == roleMailstoreRoute, h.role == rolePostfix:
 		return string(h.role)
 	}
-	return h.Hop.endpoint()
+	return h.Hop.Endpoint()
 }
 
 // isAtPublicAddress reports whether Postfix connects to a public address of a mailstore that has a private one.
 func (h failingHop) isAtPublicAddress(scope checks.Scope) bool {
 	own := findNode(scope, h.Hop).Address
-	return h.role == roleMailstore && h.Step == stepConnect && xnetip.IsPublic(h.Hop.Address) && own.IsValid() && !xnetip.IsPublic(own)
+	return h.role == roleMailstore && h.Step == delivery.StepConnect && xnetip.IsPublic(h.Hop.Address) && own.IsValid() && !xnetip.IsPublic(own)
 }
 
 // faults returns the faults by which other findings name the hop's failure as their cause.
@@ -92,7 +93,7 @@ func (h failingHop) effects(scope checks.Scope, mta string, failingMailstores in
 func (h failingHop) causes(scope checks.Scope, mta string) []checks.FindingRef {
 	causes := h.connectionCauses(scope, mta)
 	node := findNode(scope, h.Hop).Name
-	if h.Step == stepLookup {
+	if h.Step == delivery.StepLookup {
 		causes = append(causes, checks.ResolversRef(mta))
 		if node != "" {
 			causes = append(causes, checks.DNSForwardRef(node))
@@ -104,7 +105,7 @@ func (h failingHop) causes(scope checks.Scope, mta string) []checks.FindingRef {
 		if node != "" {
 			causes = append(causes, address.Program(node, lmtpPort), ldapLookupsCheck.Ref(mta), mailstoreCheck.Ref(lmtpTarget(node)))
 		}
-		if node != "" && h.Step != stepConnect {
+		if node != "" && h.Step != delivery.StepConnect {
 			causes = append(causes, mailstoreCheck.Ref(storeTarget(node)))
 		}
 	case roleRelay:
@@ -124,7 +125,7 @@ func (h failingHop) causes(scope checks.Scope, mta string) []checks.FindingRef {
 // connectionCauses returns the findings that would explain why Postfix cannot connect to a node or a filter.
 func (h failingHop) connectionCauses(scope checks.Scope, mta string) []checks.FindingRef {
 	hop := h.Hop
-	if h.Step != stepConnect {
+	if h.Step != delivery.StepConnect {
 		return nil
 	}
 	if node := findNode(scope, hop).Name; node != "" {
@@ -135,7 +136,7 @@ func (h failingHop) connectionCauses(scope checks.Scope, mta string) []checks.Fi
 		return causes
 	}
 	if hop.Address.IsLoopback() {
-		return []checks.FindingRef{filtersCheck.Ref(checks.ServiceTarget(hop.endpoint(), mta))}
+		return []checks.FindingRef{filtersCheck.Ref(checks.ServiceTarget(hop.Endpoint(), mta))}
 	}
 	return nil
 }
@@ -172,19 +173,19 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	switch node := findNode(scope, hop); {
 	case requiresTLS(h.reason):
 		return tlsRemedy(h.role)
-	case h.role == roleRelay && (node.Name == mta || isLoop(h.reason)):
+	case h.role == roleRelay && (node.Name == mta || delivery.IsLoop(h.reason)):
 		return ownRelayRemedy
-	case isForMailstore && node.Name == "" && isPlainKey(hop.Name) && !isLoop(h.reason) && !hop.Address.IsLoopback():
+	case isForMailstore && node.Name == "" && isPlainKey(hop.Name) && !delivery.IsLoop(h.reason) && !hop.Address.IsLoopback():
 		return unknownMailstoreRemedy(hop.Name, outlook)
-	case h.role == roleMailstore && isFullMailbox(h.deliveryFailure):
+	case h.role == roleMailstore && delivery.IsFullMailbox(h.Failure):
 		return quotaRemedy(scope.Edition())
-	case h.role == roleMailstore && isLockedMailbox(h.deliveryFailure):
+	case h.role == roleMailstore && delivery.IsLockedMailbox(h.Failure):
 		return accountStatusRemedy
-	case h.Step == stepLookup && h.role == roleRelay:
+	case h.Step == delivery.StepLookup && h.role == roleRelay:
 		return checks.Fixf("Correct the name %s in zimbraMtaRelayHost, or make it resolve in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
-	case h.Step == stepLookup:
+	case h.Step == delivery.StepLookup:
 		return checks.Fixf("Make sure that the name %s resolves in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
-	case isLoop(h.reason):
+	case delivery.IsLoop(h.reason):
 		return loopRemedy
 	case h.isAtPublicAddress(scope):
 		return checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and use this command to make Postfix read that file. "+
@@ -195,15 +196,15 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	switch h.role {
 	case roleMailstore:
 		remedy := checks.Fixf("Find the error in the mailbox log on %s, and correct its cause. %s", hop.Name, outlook)
-		if h.Step == stepConnect {
-			remedy = checks.Fixf("Make sure that the mailstore %s runs, and that no firewall blocks its port. %s", hop.endpoint(), outlook)
+		if h.Step == delivery.StepConnect {
+			remedy = checks.Fixf("Make sure that the mailstore %s runs, and that no firewall blocks its port. %s", hop.Endpoint(), outlook)
 		}
 		if node := findNode(scope, hop).Name; node != "" {
 			return remedy.InspectOn(node, mailboxErrorsCommand)
 		}
 		return remedy
 	case roleFilter:
-		if filterOnPort(hop.Port) == otherFilter && hop.Port != dkimPort && h.Step == stepConnect {
+		if filterOnPort(hop.Port) == otherFilter && hop.Port != dkimPort && h.Step == delivery.StepConnect {
 			return checks.Fixf("Start the filter on port %d, or correct the setting that sends mail there. %s", hop.Port, outlook).
 				InspectHere("%s", showParameters("content_filter", "transport_maps"))
 		}
@@ -213,7 +214,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case roleRelay:
 		advice := checks.Fixf("Compare the relay host's name and port (zimbraMtaRelayHost) and its credentials with the values that its operator gave you. "+
 			"If they match, report the error to the operator. %s", outlook)
-		if loginRequiredPattern.MatchString(h.reason) {
+		if delivery.WantsLogin(h.reason) {
 			advice = checks.Fixf("Make Postfix log in to the relay host, with the user and password that its operator gave you "+
 				"(zimbraMtaSmtpSaslAuthEnable and zimbraMtaSmtpSaslPasswordMaps). %s", outlook)
 		}
@@ -224,5 +225,5 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 				showParameters("defer_transports", "default_transport", "virtual_transport", "transport_maps", "content_filter"), programs.MailLog)
 	case roleInternal, roleOutside:
 	}
-	return checks.Fixf("Find the error in the log of the server %s, and correct its cause. %s", hop.endpoint(), outlook)
+	return checks.Fixf("Find the error in the log of the server %s, and correct its cause. %s", hop.Endpoint(), outlook)
 }

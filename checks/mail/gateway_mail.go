@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xnetip"
 )
 
@@ -51,7 +52,7 @@ func listSendersByDomain(ctx context.Context, host checks.Host, client netip.Add
 	// The error is ignored, because mail.traffic reports a log that cannot be read.
 	_, _ = readMailLog(ctx, host, time.Now(), func(line logLine) {
 		if line.service == "smtpd" && strings.HasPrefix(line.text, "client=") {
-			isFromClient[line.queueID] = findHop(line.text).Address == client && !strings.Contains(line.text, ", sasl_")
+			isFromClient[line.queueID] = delivery.FindHop(line.text).Address == client && !strings.Contains(line.text, ", sasl_")
 		}
 
 		sender, _, hasSender := cutAddressField(line.text, "from")
@@ -61,7 +62,7 @@ func listSendersByDomain(ctx context.Context, host checks.Host, client netip.Add
 		delete(isFromClient, line.queueID)
 
 		sender = strings.ToLower(sender)
-		domain := domainOf(sender)
+		domain := delivery.DomainOf(sender)
 		if !strings.Contains(sender, "@") || !isPlainKey(domain) {
 			return
 		}

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -31,11 +32,11 @@ type unroutedMail struct {
 	domains *textRanking
 	groups  *frequentMap[unroutedKey, *deferralGroup]
 	// forgotten holds the messages of rare sets of domains, which count as not hosted.
-	forgotten map[deliveryFailure]*groupCounter
+	forgotten map[delivery.Failure]*groupCounter
 }
 
 type unroutedKey struct {
-	failure deliveryFailure
+	failure delivery.Failure
 	domains string // domains is a sorted list, separated by spaces.
 }
 
@@ -50,14 +51,14 @@ func newUnroutedMail(history deliveryHistory) *unroutedMail {
 		history:   history,
 		domains:   newTextRanking(maxQueriedDomains),
 		groups:    newFrequentMap[unroutedKey, *deferralGroup](maxCountedGroups),
-		forgotten: map[deliveryFailure]*groupCounter{},
+		forgotten: map[delivery.Failure]*groupCounter{},
 	}
 	mail.groups.onForget = func(key unroutedKey, group *deferralGroup) { mail.addByRoute(mail.forgotten, key, group, nil) }
 	return mail
 }
 
 // add counts a message for those of its recipients who have the failure.
-func (u *unroutedMail) add(message postqueue.Message, failure deliveryFailure, recipients unroutedRecipients) {
+func (u *unroutedMail) add(message postqueue.Message, failure delivery.Failure, recipients unroutedRecipients) {
 	for _, domain := range recipients.domains {
 		u.domains.add(domain, message.ArrivalTime())
 	}
@@ -67,7 +68,7 @@ func (u *unroutedMail) add(message postqueue.Message, failure deliveryFailure, r
 
 	group := u.groups.get(key)
 	if group == nil {
-		group = &deferralGroup{Example: normalizeDeferralReason(recipients.reason)}
+		group = &deferralGroup{Example: delivery.NormalizeReason(recipients.reason)}
 	}
 	group.waitingMail = group.withMessage(message.ArrivalTime(), u.history.mailstoreRoute.LastDelivery)
 	u.groups.put(key, group)
@@ -101,9 +102,9 @@ func (u *unroutedMail) finish(hostedDomains []string) []deferralGroup {
 
 // addByRoute adds the messages for a set of domains to the counter of hosted mail, to that of other mail, or to both.
 func (u *unroutedMail) addByRoute(
-	counters map[deliveryFailure]*groupCounter, key unroutedKey, group *deferralGroup, hostedDomains []string,
+	counters map[delivery.Failure]*groupCounter, key unroutedKey, group *deferralGroup, hostedDomains []string,
 ) {
-	domainsByRoute := map[deliveryFailure][]string{}
+	domainsByRoute := map[delivery.Failure][]string{}
 	for domain := range strings.SplitSeq(key.domains, " ") {
 		failure := key.failure
 		failure.IsForMailstore = slices.Contains(hostedDomains, domain)
@@ -128,9 +129,4 @@ func (u *unroutedMail) addByRoute(
 			counter.addDomain(domain)
 		}
 	}
-}
-
-// domainOf returns the domain of an email address, in lower case.
-func domainOf(address string) string {
-	return strings.ToLower(address[strings.LastIndexByte(address, '@')+1:])
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/errortext"
 )
@@ -57,7 +58,7 @@ func judgeAcceptance(
 			Got("%s in reply to %s", data.Refusal, data.Command).
 			Want("250 Ok").
 			AsOutage()
-		if refusals.FailedTable != "" && refusals.Reloaded.IsZero() && parseReplyCode(refusals.Reason) == parseReplyCode(data.Refusal) {
+		if refusals.FailedTable != "" && refusals.Reloaded.IsZero() && delivery.ParseReplyCode(refusals.Reason) == delivery.ParseReplyCode(data.Refusal) {
 			finding = finding.WithEvidence("unreadable table", "%s", refusals.FailedTable).
 				WithRemedy(refusals.refusalRemedy(mta, programs.MailLog))
 		}
@@ -89,19 +90,19 @@ func judgeAcceptance(
 // isUnknownRecipient reports whether Postfix's reply means that its tables lack the recipient, or the recipient's domain.
 func isUnknownRecipient(reply string) bool {
 	return strings.Contains(reply, "User unknown") || strings.Contains(reply, "Relay access denied") ||
-		parseReplyCode(reply).Status == "5.1.1"
+		delivery.ParseReplyCode(reply).Status == "5.1.1"
 }
 
 // isServerFault reports whether an SMTP reply means that the server cannot take mail from anybody.
 // Refusals by policy, rate limits, greylisting and a full mailbox do not. Neither does the "450 4.3.2" with which
 // postscreen sends a new client away once.
 func isServerFault(reply string) bool {
-	code := parseReplyCode(reply)
-	if code.hasSubject(subjectPolicy) || code.hasSubject(subjectMailbox) || isGreylisting(reply) {
+	code := delivery.ParseReplyCode(reply)
+	if code.HasSubject(delivery.SubjectPolicy) || code.HasSubject(delivery.SubjectMailbox) || delivery.IsGreylisting(reply) {
 		return false
 	}
-	return code.Code == replyServiceUnavailable || code.Code == replyInsufficientStorage ||
-		code.Code == replyLocalError && code.hasSubject(subjectMailSystem)
+	return code.Code == delivery.ReplyServiceUnavailable || code.Code == delivery.ReplyInsufficientStorage ||
+		code.Code == delivery.ReplyLocalError && code.HasSubject(delivery.SubjectMailSystem)
 }
 
 // findRefusalCauses returns, for each MTA, the findings that would explain why it turns mail away.

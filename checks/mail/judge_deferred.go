@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -152,8 +153,8 @@ func (q queueJudge) effectsOfOutgoingOutage(evidence string) []userservice.Effec
 func (q queueData) hasOnlyPort25Failures() bool {
 	return q.Relay == "" && len(q.Reasons) == maxReportedDeferralReasons &&
 		xslices.All(q.Reasons, func(reason deferralReason) bool {
-			failure := parseDeliveryFailure(reason.Text)
-			return failure.Step == stepConnect && failure.Hop.Port == smtpPort && xnetip.IsPublic(failure.Hop.Address)
+			failure := delivery.ParseFailure(reason.Text)
+			return failure.Step == delivery.StepConnect && failure.Hop.Port == smtpPort && xnetip.IsPublic(failure.Hop.Address)
 		})
 }
 
@@ -178,7 +179,7 @@ func (q queueData) isPort25Blocked() bool {
 // An old observation has no such lookup. There, all known reasons of a long queue must be failed lookups.
 func (q queueJudge) isResolverBroken() bool {
 	lookups := xslices.Filter(q.progress.Groups, func(group deferralGroup) bool {
-		return group.Step == stepLookup && q.roleOf(group) == roleOutside
+		return group.Step == delivery.StepLookup && q.roleOf(group) == roleOutside
 	})
 	if len(lookups) < minDomainsForGeneralFault {
 		return false
@@ -203,9 +204,6 @@ const (
 	roleMailstoreRoute hopRole = "the Postfix transport to the mailstore"
 )
 
-// submissionPorts are the ports on which the servers of other organizations take mail.
-var submissionPorts = []int{smtpPort, 465, 587}
-
 // roleOf returns the role of the server that has deferred a group of messages.
 func (q queueJudge) roleOf(group deferralGroup) hopRole {
 	hop := group.Hop
@@ -215,7 +213,7 @@ func (q queueJudge) roleOf(group deferralGroup) hopRole {
 	switch {
 	case group.IsForMailstore:
 		return roleMailstoreRoute
-	case group.Step == stepTransport:
+	case group.Step == delivery.StepTransport:
 		return rolePostfix
 	case hop.Port == lmtpPort:
 		return roleMailstore
@@ -223,21 +221,21 @@ func (q queueJudge) roleOf(group deferralGroup) hopRole {
 		return roleFilter
 	case hop.Port == 0 && node.Has(platform.ComponentMailstore):
 		return roleMailstore
-	case hop.isRelayHost(q.Relay), strings.HasPrefix(group.Example, "SASL authentication failed"):
+	case hop.IsRelayHost(q.Relay), strings.HasPrefix(group.Example, "SASL authentication failed"):
 		return roleRelay
 	case hop.Port == smtpPort:
 		// Any domain can point its MX record at a loopback address, a private address or one of our nodes.
 		return roleOutside
 	case hop.Address.IsLoopback():
 		return roleFilter
-	case node.Name != "", hop.Address.IsPrivate() && hop.Port != 0 && !slices.Contains(submissionPorts, hop.Port):
+	case node.Name != "", hop.Address.IsPrivate() && hop.Port != 0 && !slices.Contains(delivery.SubmissionPorts, hop.Port):
 		return roleInternal
 	}
 	return roleOutside
 }
 
 // findNode returns the platform node with the hop's name or address, or the zero value if there is none.
-func findNode(scope checks.Scope, hop nextHop) platform.Node {
+func findNode(scope checks.Scope, hop delivery.Hop) platform.Node {
 	for _, node := range scope.Topology.Nodes {
 		if strings.EqualFold(node.Name, hop.Name) || hop.Address.IsValid() && node.Address == hop.Address {
 			return node
@@ -250,14 +248,14 @@ func findNode(scope checks.Scope, hop nextHop) platform.Node {
 // or of a few domains behind the relay host.
 func (q queueJudge) blamesOwnHop(group deferralGroup) bool {
 	role := q.roleOf(group)
-	if role == roleOutside || group.isAboutMailbox() {
+	if role == roleOutside || group.IsAboutMailbox() {
 		return false
 	}
-	if role != roleRelay || group.affectsWholeHop() {
+	if role != roleRelay || group.AffectsWholeHop() {
 		return true
 	}
 
-	isStorageError := group.Step == stepMessage && group.Reply.hasSubject(subjectMailSystem)
+	isStorageError := group.Step == delivery.StepMessage && group.Reply.HasSubject(delivery.SubjectMailSystem)
 	return isStorageError || group.Domains >= minDomainsForGeneralFault
 }
 
@@ -282,7 +280,7 @@ func (g deferralGroup) hopKey() string {
 	if g.IsForMailstore {
 		return string(roleMailstoreRoute)
 	}
-	return g.Hop.endpoint()
+	return g.Hop.Endpoint()
 }
 
 // findStalledHops returns a problem for each of the platform's own hops for which old mail is waiting.
@@ -326,7 +324,7 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 	switch {
 	case logged.mayBeRepaired:
 		return mailProblem{}, false
-	case isStalled, hasManyFailures && !hop.mayBeRestart(hop.reason):
+	case isStalled, hasManyFailures && !hop.MayBeRestart(hop.reason):
 		problem.status = checks.Fail
 		problem.text = checks.Textf("%s is not accepting mail, and %s (%s)",
 			hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
@@ -361,7 +359,7 @@ func (q queueJudge) gradeUnloggedDeferrals(waiting deferralGroup) userservice.St
 
 	// The log does not tell the deferrals of other domains apart if they name no server.
 	mayBeLogged := waiting.hopKey() == "" && q.progress.Log.Path != "" || !waiting.LastDeferral.Before(since.Oldest)
-	if q.Progress == nil || mayBeLogged || isGreylisting(waiting.Example) {
+	if q.Progress == nil || mayBeLogged || delivery.IsGreylisting(waiting.Example) {
 		return userservice.NotSeen
 	}
 
@@ -378,7 +376,7 @@ func (q queueJudge) isHopStalled(hop deferralGroup, groups []deferralGroup) bool
 	}
 
 	hasLastingFault := slices.ContainsFunc(groups, func(group deferralGroup) bool {
-		return group.affectsWholeHop() && q.isOverdue(group.SinceDelivery)
+		return group.AffectsWholeHop() && q.isOverdue(group.SinceDelivery)
 	})
 	return q.logCovers(stalled) || hasLastingFault || q.hasMany(stalled)
 }
@@ -395,13 +393,13 @@ func (q queueJudge) describeWaiting(group deferralGroup) checks.Text {
 
 // failingHop returns the hop for which a group of messages waits.
 func (q queueJudge) failingHop(group deferralGroup) failingHop {
-	return failingHop{deliveryFailure: group.deliveryFailure, role: q.roleOf(group), reason: group.Example}
+	return failingHop{Failure: group.Failure, role: q.roleOf(group), reason: group.Example}
 }
 
 // findThrottlingProviders returns a warning if other organizations keep deferring much mail with the same status code.
 func (q queueJudge) findThrottlingProviders() []mailProblem {
 	groups := mergeGroups(xslices.Filter(q.progress.Groups, q.mayBeThrottling), func(group deferralGroup) string {
-		return group.Hop.provider() + " " + group.Reply.String()
+		return group.Hop.Provider() + " " + group.Reply.String()
 	})
 	groups = xslices.Filter(groups, func(group deferralGroup) bool {
 		return q.isOverdue(group.All) && q.estimatedCount(group.All) >= throttledMessagesSetting.Value(q.scope)
@@ -410,11 +408,11 @@ func (q queueJudge) findThrottlingProviders() []mailProblem {
 
 	return xslices.Map(groups[:min(len(groups), maxListedProviders)], func(group deferralGroup) mailProblem {
 		return mailProblem{
-			key:     group.Hop.provider(),
+			key:     group.Hop.Provider(),
 			status:  checks.Warn,
 			effects: outgoingMail.degraded("one provider defers mail"),
 			text: checks.Textf("the servers for %s are deferring mail with status %s, and %s",
-				group.Hop.provider(), group.Reply, q.describeWaiting(group)),
+				group.Hop.Provider(), group.Reply, q.describeWaiting(group)),
 			remedy: checks.Fixf("Follow the advice in the provider's reply, and check that no account is sending spam. "+
 				"Do not flush the queue, because that prolongs throttling.").
 				InspectHere("grep status=deferred %s | tail", programs.MailLog),
@@ -424,13 +422,13 @@ func (q queueJudge) findThrottlingProviders() []mailProblem {
 
 // mayBeThrottling reports whether a group was deferred by another organization's server because of who sent it.
 func (q queueJudge) mayBeThrottling(group deferralGroup) bool {
-	if group.Reply.Code == 0 || group.isAboutMailbox() || isGreylisting(group.Example) {
+	if group.Reply.Code == 0 || group.IsAboutMailbox() || delivery.IsGreylisting(group.Example) {
 		return false
 	}
 
 	if q.roleOf(group) == roleRelay {
 		// A relay that delivers other mail only has a problem with one domain.
-		return !q.blamesOwnHop(group) && group.Reply.hasSubject(subjectPolicy) && group.LastDelivery.IsZero()
+		return !q.blamesOwnHop(group) && group.Reply.HasSubject(delivery.SubjectPolicy) && group.LastDelivery.IsZero()
 	}
 	return q.roleOf(group) == roleOutside
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -47,7 +48,7 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 // grade returns the state that a streak shows by itself, or NotSeen if it is not worth a warning.
 func (j trafficJudge) grade(failures failureStreak) userservice.State {
 	counts := failures.Streak
-	if failures.affectsWholeHop() && failures.Route != routeInternet && failures.Route != routeProvider {
+	if failures.AffectsWholeHop() && failures.Route != routeInternet && failures.Route != routeProvider {
 		// Each retry shows anew that the server takes no message at all.
 		counts.Subjects = counts.Attempts
 	}
@@ -156,8 +157,8 @@ func (j trafficJudge) wouldBreak(failures failureStreak, service userservice.Ser
 
 // isAboutFewDomains reports whether a relay host only passes on that it cannot reach the recipients' domains.
 func (s failureStreak) isAboutFewDomains() bool {
-	return (s.Route == routeRelay || s.Route == routeOtherRelay) && s.Step == stepRecipient &&
-		s.Reply.hasSubject(subjectRouting) && s.Domains < minDomainsForGeneralFault
+	return (s.Route == routeRelay || s.Route == routeOtherRelay) && s.Step == delivery.StepRecipient &&
+		s.Reply.HasSubject(delivery.SubjectRouting) && s.Domains < minDomainsForGeneralFault
 }
 
 // judgeStreak returns the problem of one streak. Its status is Skip during a grace period that the user has set.
@@ -256,14 +257,14 @@ func (j trafficJudge) gracePeriod() time.Duration {
 // findRestart returns the time of a restart that may have ended the fault, if no attempt has failed since.
 // The failures of a server that was still starting do not count. One that has accepted mail since has finished starting.
 func (j trafficJudge) findRestart(failures failureStreak) (at time.Time, found bool) {
-	wasStarting := failures.mayBeRestart(failures.Reason) && failures.Last.Sub(failures.Restarted) < j.gracePeriod() &&
+	wasStarting := failures.MayBeRestart(failures.Reason) && failures.Last.Sub(failures.Restarted) < j.gracePeriod() &&
 		!failures.LastSuccess.After(failures.Restarted)
 	if !failures.Restarted.IsZero() && (failures.Restarted.After(failures.Last) || wasStarting) {
 		at = failures.Restarted
 	}
 
 	// Postfix's configuration does not change how a mailstore or a filter handles a message that it has received.
-	isServersOwnError := (failures.Route == routeMailstore || failures.Route == routeFilter) && failures.Step == stepMessage
+	isServersOwnError := (failures.Route == routeMailstore || failures.Route == routeFilter) && failures.Step == delivery.StepMessage
 	if failures.Reloaded.After(at) && !isServersOwnError {
 		at = failures.Reloaded
 	}
@@ -279,7 +280,7 @@ func (j trafficJudge) mayWait(failures failureStreak) bool {
 
 	// This node cannot see that a mailstore on another one is being restarted.
 	node := findNode(j.scope, failures.Hop).Name
-	if failures.Route == routeMailstore && node != "" && node != j.mta && failures.mayBeRestart(failures.Reason) && age < j.gracePeriod() {
+	if failures.Route == routeMailstore && node != "" && node != j.mta && failures.MayBeRestart(failures.Reason) && age < j.gracePeriod() {
 		return true
 	}
 	return isWaitingAllowed(j.scope) && age <= time.Duration(stalledAgeSetting.Value(j.scope))

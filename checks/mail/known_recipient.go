@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 // knownRecipient is a local domain that receives mail according to LDAP, and an enabled system account in it.
@@ -33,7 +34,7 @@ func findKnownRecipient(ctx context.Context, host checks.Host) (knownRecipient, 
 	}
 
 	if accounts := listSystemAccounts(settings, isLocalMailDomain); len(accounts) > 0 {
-		return knownRecipient{domain: domainOf(accounts[0].Address), account: accounts[0].Address}, nil
+		return knownRecipient{domain: delivery.DomainOf(accounts[0].Address), account: accounts[0].Address}, nil
 	}
 	if i := slices.IndexFunc(settings.Domains, isLocalMailDomain); i >= 0 {
 		return knownRecipient{domain: settings.Domains[i].Name}, nil
@@ -44,7 +45,7 @@ func findKnownRecipient(ctx context.Context, host checks.Host) (knownRecipient, 
 // listSystemAccounts returns the enabled system accounts whose domain is suitable, starting with the virus quarantine.
 func listSystemAccounts(settings *provisioning.Snapshot, isSuitable func(provisioning.Domain) bool) []provisioning.Account {
 	return slices.DeleteFunc(slices.Clone(settings.SystemAccounts), func(account provisioning.Account) bool {
-		domain, exists := settings.Domain(domainOf(account.Address))
+		domain, exists := settings.Domain(delivery.DomainOf(account.Address))
 		return !exists || !isSuitable(domain) || !isPlainKey(account.Address)
 	})
 }

@@ -22,6 +22,7 @@ import (
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/platform"
 )
@@ -127,7 +128,7 @@ func (d *lmtpData) offerMessage(ctx context.Context, host checks.Host, server ne
 	handshake := func(ctx context.Context, conn net.Conn) (contact peer.Contact, err error) {
 		d.Command, err = sendLMTPEnvelope(conn, hostname, recipient, requiresTLS == "1" || requiresTLS == "true")
 		contact, d.Refusal, err = classifySMTPError(ctx, err)
-		d.Refusal = removeAddresses(d.Refusal)
+		d.Refusal = delivery.RemoveAddresses(d.Refusal)
 		return contact, err
 	}
 
@@ -187,7 +188,7 @@ func judgeLMTP(result checks.LocalResult[lmtpData]) checks.Finding {
 	target := lmtpTarget(node)
 	data, ok := result.Data()
 	port := strconv.Itoa(data.Port)
-	reply := parseReplyCode(data.Refusal)
+	reply := delivery.ParseReplyCode(data.Refusal)
 
 	var finding checks.Finding
 	switch {
@@ -203,7 +204,7 @@ func judgeLMTP(result checks.LocalResult[lmtpData]) checks.Finding {
 		finding.Units = []string{programs.Mailbox.Unit}
 	case data.Command == commandRcpt && reply.Status == statusNoSuchMailstore:
 		return mailstoreCheck.Skip(result, target, "the system account that was tested belongs to a mailstore that no longer exists")
-	case data.Command == commandRcpt && reply.hasSubject(subjectMailbox):
+	case data.Command == commandRcpt && reply.HasSubject(delivery.SubjectMailbox):
 		// The mailbox gives this reply for an account in maintenance, and for any error in looking the account up.
 		finding = mailstoreCheck.Warn(result, target, "the mailstore %s defers mail for an account that is active in LDAP (%s)",
 			node, errortext.Quote(data.Refusal)).

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 // logLine is one line that Postfix has logged.
@@ -86,7 +87,7 @@ type deliveryAttempt struct {
 	recipient string
 	// originalRecipient is the address that the sender gave, if an alias or a list has replaced it.
 	originalRecipient string
-	hop               nextHop // hop is the zero value if Postfix reached no server.
+	hop               delivery.Hop // hop is the zero value if Postfix reached no server.
 	status            string
 	reason            string
 	delay             time.Duration // delay is the age of the message.
@@ -115,7 +116,7 @@ func (l logLine) deliveryAttempt() (deliveryAttempt, bool) {
 	attempt := deliveryAttempt{
 		recipient:         recipient,
 		originalRecipient: originalRecipient,
-		hop:               findHop(relay),
+		hop:               delivery.FindHop(relay),
 		status:            status,
 		reason:            strings.TrimSuffix(reason, ")"),
 		delay:             parseDelay(fields),

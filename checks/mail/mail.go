@@ -24,6 +24,7 @@ import (
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/internal/x/xslices"
@@ -66,8 +67,8 @@ var allChecks = []*checks.Check{
 
 // These are the ports of Postfix, the mailstore and ClamAV, and the paths of Carbonio's Postfix.
 const (
-	smtpPort     = 25
-	lmtpPort     = 7025
+	smtpPort     = delivery.SMTPPort
+	lmtpPort     = delivery.LMTPPort
 	clamdPort    = 3310
 	clamdAddress = "127.0.0.1:3310"
 	spoolDir     = "/opt/zextras/data/postfix/spool"

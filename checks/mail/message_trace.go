@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -121,7 +122,7 @@ type tracedAttempt struct {
 
 // isRepeatedFromMemory reports whether Postfix only repeated an earlier failure of the same server, without trying it.
 func (a *tracedAttempt) isRepeatedFromMemory() bool {
-	return strings.HasPrefix(a.reason, suspendedPrefix)
+	return strings.HasPrefix(a.reason, delivery.SuspendedPrefix)
 }
 
 // mailTrace holds the delivery attempts in the log, each with its message.
@@ -214,7 +215,7 @@ func (t *mailTrace) addAttempt(line logLine, attempt deliveryAttempt, message *t
 	t.attempts = append(t.attempts, added)
 
 	// Postfix logs the client of the new message before the filter can reply.
-	if attempt.status == statusSent && attempt.hop.mayBeFilter() {
+	if attempt.status == statusSent && attempt.hop.MayBeFilter() {
 		if match := reinjectedIDPattern.FindStringSubmatch(attempt.reason); match != nil {
 			if child := t.messages[match[1]]; child != nil && child != message {
 				message.adopt(child)
@@ -231,7 +232,7 @@ func (t *mailTrace) linkByEnvelope() {
 
 	handovers := map[envelope]*tracedAttempt{}
 	for _, attempt := range t.attempts {
-		if attempt.status == statusSent && attempt.hop.mayBeFilter() && attempt.message.isQueued &&
+		if attempt.status == statusSent && attempt.hop.MayBeFilter() && attempt.message.isQueued &&
 			!strings.Contains(attempt.reason, "queued as ") {
 			handovers[envelope{attempt.message.sender, attempt.recipient}] = attempt
 		}

@@ -21,6 +21,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 // logged returns a line that a Postfix service wrote on the MTA some time ago.
@@ -303,7 +304,7 @@ func FuzzPostfixTexts(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		_, _ = observeTraffic(t.Context(), mtaWithTraffic(text, 0), checks.Target[trafficParams]{})
 		splitRefusal(text)
-		parseDeliveryFailure(text).Hop.provider()
+		delivery.ParseFailure(text).Hop.Provider()
 		parsePolicyServices(map[string]string{smtpdRestrictionParameters[0]: text})
 	})
 }
@@ -370,7 +371,7 @@ func TestFixForADominantSenderCountsSenders(t *testing.T) {
 }
 
 func TestShortenedReasonEndsWithAnEllipsis(t *testing.T) {
-	whole := strings.Repeat("x", maxDeferralReasonBytes)
-	assert.Equal(t, whole, normalizeDeferralReason(whole))
-	assert.Equal(t, whole+"…", normalizeDeferralReason(whole+"y"))
+	whole := strings.Repeat("x", delivery.MaxReasonBytes)
+	assert.Equal(t, whole, delivery.NormalizeReason(whole))
+	assert.Equal(t, whole+"…", delivery.NormalizeReason(whole+"y"))
 }

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -180,7 +181,7 @@ func offerMessage(ctx context.Context, host checks.Host, address netip.Addr, mai
 
 	data.Command, err = sendAndResetEnvelope(conn, hostname, mailbox)
 	data.Contact, data.Refusal, err = classifySMTPError(ctx, err)
-	data.Refusal = removeAddresses(data.Refusal)
+	data.Refusal = delivery.RemoveAddresses(data.Refusal)
 	return data, err
 }
 

@@ -2,6 +2,7 @@ package mail
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -16,6 +17,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -41,12 +43,7 @@ var otherFilter = &programs.Program{Name: "the filter"}
 
 // filterOnPort returns the mail filter of Carbonio that listens on a TCP port, or otherFilter.
 func filterOnPort(port int) *programs.Program {
-	for _, filter := range []*programs.Program{programs.Amavis, programs.OpenDKIM, programs.Milter} {
-		if slices.Contains(filter.Ports, port) {
-			return filter
-		}
-	}
-	return otherFilter
+	return cmp.Or(delivery.FilterOnPort(port), otherFilter)
 }
 
 // daemon returns the program that listens on the filter's port.

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/read/localuser"
 	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -258,7 +259,7 @@ func (c tableClient) lookUpRecipient(
 		case err != nil:
 			// postmap may repeat the key, which must not be shown.
 			data.LookupErr = checks.ClassifyError(err)
-			data.LookupErr.Words = removeAddresses(data.LookupErr.Words)
+			data.LookupErr.Words = delivery.RemoveAddresses(data.LookupErr.Words)
 		case found:
 			data.FoundIn = append(data.FoundIn, lookup.parameter)
 		case isCertain:

@@ -22,6 +22,7 @@ import (
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/runstate"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -132,13 +133,13 @@ func newHostedDomainCache(ctx context.Context, host checks.Host, trace *mailTrac
 	for _, attempt := range trace.attempts {
 		switch {
 		case attempt.status == statusSent && attempt.hop.Port == lmtpPort:
-			known[domainOf(attempt.recipient)] = true
+			known[delivery.DomainOf(attempt.recipient)] = true
 		case attempt.status == statusRefused && attempt.message.isFromNode():
-			failing.add(domainOf(attempt.message.sender), attempt.at)
+			failing.add(delivery.DomainOf(attempt.message.sender), attempt.at)
 		case attempt.status != statusDeferred && attempt.status != statusBounced:
-		case isLoop(attempt.reason),
-			attempt.service != "smtp" && !parseDeliveryFailure(attempt.reason).Hop.Address.IsValid():
-			failing.add(domainOf(attempt.recipient), attempt.at)
+		case delivery.IsLoop(attempt.reason),
+			attempt.service != "smtp" && !delivery.ParseFailure(attempt.reason).Hop.Address.IsValid():
+			failing.add(delivery.DomainOf(attempt.recipient), attempt.at)
 		}
 	}
 
@@ -163,21 +164,21 @@ func (c hostedDomainCache) isHosted(domain string) bool {
 // A trusted machine counts as a gateway if it has passed on the mail of another organization's sender.
 func findLastIncoming(ctx context.Context, host checks.Host, deliveries []*tracedAttempt) time.Time {
 	var queried []string
-	for _, delivery := range slices.Backward(deliveries) {
-		original := delivery.message.original()
+	for _, stored := range slices.Backward(deliveries) {
+		original := stored.message.original()
 		if original.client == outsideClient {
-			return delivery.at.UTC()
+			return stored.at.UTC()
 		}
 
-		domain := domainOf(original.sender)
-		if original.client != trustedClient || !mayBeOtherOrganization(domain, domainOf(delivery.recipient)) ||
+		domain := delivery.DomainOf(original.sender)
+		if original.client != trustedClient || !mayBeOtherOrganization(domain, delivery.DomainOf(stored.recipient)) ||
 			slices.Contains(queried, domain) || len(queried) == maxQueriedDomains {
 			continue
 		}
 		queried = append(queried, domain)
 
 		if isHosted, err := isHostedDomain(ctx, host, domain); err == nil && !isHosted {
-			return delivery.at.UTC()
+			return stored.at.UTC()
 		}
 	}
 	return time.Time{}
@@ -211,7 +212,7 @@ func newRecipientLookup(ctx context.Context, host checks.Host) func(recipient st
 func dropUnconfirmedBounces(failures []failedAttempt, exists func(recipient string) bool) []failedAttempt {
 	var kept []failedAttempt
 	for _, attempt := range slices.Backward(failures) {
-		if attempt.status != statusBounced || isLoop(attempt.reason) || exists(attempt.recipient) {
+		if attempt.status != statusBounced || delivery.IsLoop(attempt.reason) || exists(attempt.recipient) {
 			kept = append(kept, attempt)
 		}
 	}
@@ -224,7 +225,7 @@ func dropUnconfirmedBounces(failures []failedAttempt, exists func(recipient stri
 func (s *outcomeSorter) internetStreak(ctx context.Context, host checks.Host) []failureStreak {
 	failures := s.failuresOf(routeInternet)
 	isWorthTesting := s.relayHost == "" && (countDistinct(failures, failedAttempt.provider) >= minProvidersForOutage ||
-		countDistinct(failures, func(a failedAttempt) string { return domainOf(a.recipient) }) >= minDomainsForGeneralFault)
+		countDistinct(failures, func(a failedAttempt) string { return delivery.DomainOf(a.recipient) }) >= minDomainsForGeneralFault)
 
 	isResolverBroken := sync.OnceValue(func() bool { return isWorthTesting && failsToResolveMailProvider(ctx, host.Network) })
 	dialProvider := sync.OnceValue(func() peer.Contact {
@@ -237,7 +238,7 @@ func (s *outcomeSorter) internetStreak(ctx context.Context, host checks.Host) []
 	for i, attempt := range failures {
 		switch {
 		case !attempt.reachedNoServer():
-		case attempt.failure.Step == stepLookup:
+		case attempt.failure.Step == delivery.StepLookup:
 			if attempt.status == statusDeferred && isResolverBroken() {
 				failures[i].doubt = doubt{}
 			}
@@ -313,7 +314,7 @@ func (s *failureStreak) examineServer(ctx context.Context, host checks.Host) {
 	if s.Hop.Address.IsLoopback() || slices.Contains(ownAddresses, s.Hop.Address) {
 		s.Restarted = findLastStart(ctx, host, s.units())
 		s.ErrorLines = s.readOwnErrors(ctx, host)
-		if s.Route == routeMailstore && s.Step == stepMessage && s.Reply.Code != 0 {
+		if s.Route == routeMailstore && s.Step == delivery.StepMessage && s.Reply.Code != 0 {
 			s.Store = findStoreChange(host)
 		}
 	}

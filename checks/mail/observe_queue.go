@@ -19,6 +19,7 @@ import (
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/platform"
 )
 
@@ -94,7 +95,7 @@ type queueProgress struct {
 
 // deferralGroup counts the messages that one server has deferred at the same step and with the same code.
 type deferralGroup struct {
-	deliveryFailure
+	delivery.Failure
 	hopActivity
 	waitingMail
 	// Domains is the number of different recipient domains, up to maxCountedDomains.
@@ -210,7 +211,7 @@ func countQueuedMessages(ctx context.Context, host checks.Host) (queueData, erro
 // hasLookupFailures reports whether any mail is deferred because a name could not be resolved.
 func (q queueData) hasLookupFailures() bool {
 	return q.Progress != nil &&
-		slices.ContainsFunc(q.Progress.Groups, func(group deferralGroup) bool { return group.Step == stepLookup })
+		slices.ContainsFunc(q.Progress.Groups, func(group deferralGroup) bool { return group.Step == delivery.StepLookup })
 }
 
 // failsToResolveMailProvider reports whether the resolver gives an error or no answer for a large provider's name.

@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -104,14 +105,14 @@ func (l *addresseeList) add(line logLine) {
 
 	for _, attempt := range l.trace.attempts {
 		if attempt.hop.Port == lmtpPort {
-			l.hosted[domainOf(attempt.recipient)] = true
+			l.hosted[delivery.DomainOf(attempt.recipient)] = true
 		}
 
 		isDelivery := attempt.status == statusSent || attempt.status == statusDeferred || attempt.status == statusBounced
 		if isDelivery && attempt.message.isFromUser() {
 			// The members of a list, and the address to which a colleague forwards, are not the account's choice.
 			address := strings.ToLower(cmp.Or(attempt.originalRecipient, attempt.recipient))
-			l.addressees = append(l.addressees, addressee{attempt.message, maphash.String(l.seed, address), unique.Make(domainOf(address))})
+			l.addressees = append(l.addressees, addressee{attempt.message, maphash.String(l.seed, address), unique.Make(delivery.DomainOf(address))})
 		}
 	}
 
@@ -130,7 +131,7 @@ func (l *addresseeList) groupByAccount(defaultDomain string) map[string][]addres
 		}
 
 		// The mailbox may keep the sender of a message that it redirects.
-		isOwnWriting := message.parent == nil && (message.login != "" || l.hosted[domainOf(message.sender)])
+		isOwnWriting := message.parent == nil && (message.login != "" || l.hosted[delivery.DomainOf(message.sender)])
 		if isOwnWriting && !l.hosted[recipient.domain.Value()] {
 			byAccount[account] = append(byAccount[account], recipient)
 		}

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -66,8 +67,8 @@ type failureStreak struct {
 	RouteKey string `json:"route_key,omitempty"`
 	// Streak.Last leaves out the failures that Postfix repeats without trying the server again.
 	streak.Streak
-	// deliveryFailure and IsBounce describe the last failure. For routeOwnMail, the hop is the refused client.
-	deliveryFailure
+	// delivery.Failure and IsBounce describe the last failure. For routeOwnMail, the hop is the refused client.
+	delivery.Failure
 	// IsBounce is set if the mail does not wait in the queue for another attempt.
 	IsBounce bool `json:"is_bounce,omitempty"`
 	// IsHeld is set if a rule has put it on hold.
@@ -112,7 +113,7 @@ type failureStreak struct {
 // failedAttempt is an attempt with its parsed reason.
 type failedAttempt struct {
 	*tracedAttempt
-	failure deliveryFailure
+	failure delivery.Failure
 	route   route
 	// position is the index of the attempt in the trace.
 	position int
@@ -144,7 +145,7 @@ func (a failedAttempt) subject() string {
 // isLost reports whether the message will not be tried again. A user who is refused still has it.
 func (a failedAttempt) isLost() bool {
 	if a.status == statusRefused {
-		return a.message.isIncoming() && parseReplyCode(a.reason).Code >= replyPermanent
+		return a.message.isIncoming() && delivery.ParseReplyCode(a.reason).Code >= delivery.ReplyPermanent
 	}
 	return a.status == statusBounced || a.status == statusDiscarded || a.status == statusSent
 }
@@ -152,9 +153,9 @@ func (a failedAttempt) isLost() bool {
 // provider returns the organization that the attempt was meant for.
 func (a failedAttempt) provider() string {
 	if a.failure.Hop.Name == "" {
-		return nextHop{Name: domainOf(a.recipient)}.provider()
+		return delivery.Hop{Name: delivery.DomainOf(a.recipient)}.Provider()
 	}
-	return a.failure.Hop.provider()
+	return a.failure.Hop.Provider()
 }
 
 // failuresOf returns the failures on all routes of a kind, in the order of the log.
@@ -227,7 +228,7 @@ func (s *outcomeSorter) providerStreaks() []failureStreak {
 
 func longestStreaks(streaks []failureStreak, limit int) []failureStreak {
 	slices.SortFunc(streaks, func(a, b failureStreak) int {
-		return cmp.Or(b.Subjects-a.Subjects, cmp.Compare(a.Hop.endpoint(), b.Hop.endpoint()))
+		return cmp.Or(b.Subjects-a.Subjects, cmp.Compare(a.Hop.Endpoint(), b.Hop.Endpoint()))
 	})
 	return streaks[:min(len(streaks), limit)]
 }
@@ -275,9 +276,9 @@ func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []fa
 		}
 	}
 
-	delivery := s.lastDeliveryBeside(kind, last)
-	if delivery >= 0 && s.trace.attempts[delivery].reloads > failures[len(failures)-1].reloads && s.mayBeReplaced(kind, last) {
-		s.replaced[last.route] = delivery
+	beside := s.lastDeliveryBeside(kind, last)
+	if beside >= 0 && s.trace.attempts[beside].reloads > failures[len(failures)-1].reloads && s.mayBeReplaced(kind, last) {
+		s.replaced[last.route] = beside
 		return nil
 	}
 
@@ -285,17 +286,17 @@ func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []fa
 		Route:            kind,
 		RouteKey:         last.route.key(),
 		Streak:           s.count(failures, last),
-		deliveryFailure:  last.failure,
+		Failure:          last.failure,
 		IsBounce:         last.status != statusDeferred,
 		IsHeld:           last.status == statusHeld,
-		Domains:          countDistinct(failures, func(a failedAttempt) string { return domainOf(a.recipient) }),
+		Domains:          countDistinct(failures, func(a failedAttempt) string { return delivery.DomainOf(a.recipient) }),
 		Providers:        countDistinct(failures, failedAttempt.provider),
 		Clients:          countDistinct(failures, func(a failedAttempt) netip.Addr { return a.message.original().address }),
-		SinceAnyDelivery: len(xslices.Filter(failures, func(a failedAttempt) bool { return a.position > delivery })),
+		SinceAnyDelivery: len(xslices.Filter(failures, func(a failedAttempt) bool { return a.position > beside })),
 		FailedTable:      last.table,
 		IsReleased:       !s.trace.lastRelease.Before(last.at),
 	}
-	if domain := domainOf(last.recipient); summary.Domains == 1 && isPlainKey(domain) && (kind == routeProvider || kind == routeHosted) {
+	if domain := delivery.DomainOf(last.recipient); summary.Domains == 1 && isPlainKey(domain) && (kind == routeProvider || kind == routeHosted) {
 		summary.Domain = domain
 	}
 	if kind == routeOwnMail {
@@ -333,7 +334,7 @@ func (s *outcomeSorter) count(failures []failedAttempt, last failedAttempt) stre
 			At:      attempt.at,
 			Subject: attempt.subject(),
 			Person:  cmp.Or(attempt.recipient, attempt.message.user()),
-			Reason:  normalizeDeferralReason(attempt.reason),
+			Reason:  delivery.NormalizeReason(attempt.reason),
 		}
 		if attempt.isLost() {
 			failure.LostBy = attempt.user()
@@ -342,7 +343,7 @@ func (s *outcomeSorter) count(failures []failedAttempt, last failedAttempt) stre
 	}))
 
 	counts.Last = last.at.UTC()
-	counts.Reason = normalizeDeferralReason(s.redact(last.reason))
+	counts.Reason = delivery.NormalizeReason(s.redact(last.reason))
 	counts.CommonReason = s.redact(counts.CommonReason)
 	return counts
 }

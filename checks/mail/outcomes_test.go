@@ -30,6 +30,7 @@ import (
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/platform"
 )
 
@@ -290,7 +291,7 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 
 	errors := store(20*time.Minute, "451 4.0.0 Try again")
 	down := incoming(4*time.Minute, "none", refused).times(12)
-	suspended := incoming(0, "none", strings.Replace(refused, "(", "("+suspendedPrefix, 1)).with(func(m *message) { m.by = "error" })
+	suspended := incoming(0, "none", strings.Replace(refused, "(", "("+delivery.SuspendedPrefix, 1)).with(func(m *message) { m.by = "error" })
 	poison := errors.with(func(m *message) { m.id = "P#" })
 	toLocalUser := func(m *message) { m.to = "u12@example.com" }
 	locked := normalMorning() + incoming(0, ownStore, replied(ownStore, "450 4.2.1 Mailbox disabled", "RCPT TO")).times(12)

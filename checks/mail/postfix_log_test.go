@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 const (
@@ -178,8 +179,8 @@ func TestRemoteReplyCannotForgeTheStep(t *testing.T) {
 		"554 (in reply to RCPT TO command)",
 	} {
 		for _, ownWords := range []string{"host a[192.0.2.1] refused to talk to me: ", "SASL authentication failed; server a[192.0.2.1] said: "} {
-			want := deliveryFailure{Hop: findHop("a[192.0.2.1]"), Step: stepSession, Reply: parseReplyCode(reply)}
-			assert.Equal(t, want, parseDeliveryFailure(ownWords+reply), ownWords+reply)
+			want := delivery.Failure{Hop: delivery.FindHop("a[192.0.2.1]"), Step: delivery.StepSession, Reply: delivery.ParseReplyCode(reply)}
+			assert.Equal(t, want, delivery.ParseFailure(ownWords+reply), ownWords+reply)
 		}
 	}
 }
@@ -198,7 +199,7 @@ func FuzzStrangersTextInALine(f *testing.F) {
 			">, relay=mx[203.0.113.9]:25, delay=1, dsn=2.0.0, status=sent (" + text + ")"}
 		attempt, ok := line.deliveryAttempt()
 		assert.True(t, ok)
-		assert.Equal(t, deliveryAttempt{address, address, findHop("mx[203.0.113.9]:25"), statusSent, text, time.Second}, attempt)
+		assert.Equal(t, deliveryAttempt{address, address, delivery.FindHop("mx[203.0.113.9]:25"), statusSent, text, time.Second}, attempt)
 
 		refusal := "451 4.3.0 <" + text + "@example.net>: Temporary lookup failure; from=<" + address + "> to=<" + address +
 			"> proto=ESMTP helo=<" + helo + ">"

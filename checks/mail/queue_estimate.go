@@ -6,6 +6,7 @@ package mail
 import (
 	"fmt"
 
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -20,12 +21,12 @@ func (q queueData) estimateProgress() queueProgress {
 	groups := xslices.Map(q.Reasons, func(reason deferralReason) deferralGroup {
 		tally := messageTally{Messages: reason.Messages, Oldest: reason.Oldest}
 		return deferralGroup{
-			deliveryFailure: parseDeliveryFailure(reason.Text),
-			waitingMail:     waitingMail{All: tally, SinceDelivery: tally},
-			Example:         reason.Text,
+			Failure:     delivery.ParseFailure(reason.Text),
+			waitingMail: waitingMail{All: tally, SinceDelivery: tally},
+			Example:     reason.Text,
 		}
 	})
-	progress.Groups = mergeGroups(groups, func(group deferralGroup) string { return fmt.Sprint(group.deliveryFailure) })
+	progress.Groups = mergeGroups(groups, func(group deferralGroup) string { return fmt.Sprint(group.Failure) })
 	return progress
 }
 

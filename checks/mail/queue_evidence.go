@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -28,9 +29,9 @@ func (q queueJudge) hasWaitingMail(service userservice.Service, success time.Tim
 		isOfService := func(effect userservice.Effect) bool { return effect.Service == service }
 
 		switch {
-		case !group.SinceDelivery.Oldest.After(success), group.isAboutMailbox(), isGreylisting(group.Example):
+		case !group.SinceDelivery.Oldest.After(success), group.IsAboutMailbox(), delivery.IsGreylisting(group.Example):
 		case q.roleOf(group) == roleOutside:
-			providers = append(providers, group.Hop.provider())
+			providers = append(providers, group.Hop.Provider())
 		case q.blamesOwnHop(group) && slices.ContainsFunc(q.failingHop(group).effects(q.scope, q.mta, 1), isOfService):
 			return true
 		}

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 // listQueue calls visit for each queued message. After an error, the messages so far are only a part of the queue.
@@ -17,7 +18,7 @@ func listQueue(ctx context.Context, host checks.Host, visit func(postqueue.Messa
 
 	err := postqueue.List(ctx, host, visit)
 	if unreadable, ok := errors.AsType[*postqueue.LineError](err); ok {
-		return fmt.Errorf("%w: %s", err, checks.TruncateErrorDetail(removeAddresses(unreadable.Line)))
+		return fmt.Errorf("%w: %s", err, checks.TruncateErrorDetail(delivery.RemoveAddresses(unreadable.Line)))
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 // countListing returns the counts in the output of "postqueue -j".
@@ -33,7 +34,7 @@ func TestRemoveAddresses(t *testing.T) {
 		`for <"a b>"@example.com>: full`:    "for <…>: full",
 		"a@b@c d@e":                         "… …",
 	} {
-		assert.Equal(t, want, removeAddresses(text))
+		assert.Equal(t, want, delivery.RemoveAddresses(text))
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 const (
@@ -22,12 +23,7 @@ const (
 	maxCountedGroups = 5000
 	// maxCountedDomains is the number at which a group stops counting the domains of its recipients.
 	maxCountedDomains = 10
-
-	maxDeferralReasonBytes = 300
 )
-
-// suspendedPrefix is what Postfix puts before a reason when it reuses an earlier failure instead of trying again.
-const suspendedPrefix = "delivery temporarily suspended: "
 
 // A hopKind says how likely a next hop is to be one of the platform's own. The groups of each kind are counted apart and
 // reported in this order, so that the many servers on the Internet cannot displace those of the platform.
@@ -40,9 +36,9 @@ const (
 	hopKindCount
 )
 
-func (f deliveryFailure) hopKind() hopKind {
+func hopKindOf(f delivery.Failure) hopKind {
 	switch {
-	case f.Hop.Port == smtpPort, f.Step == stepLookup:
+	case f.Hop.Port == smtpPort, f.Step == delivery.StepLookup:
 		return internetHop
 	case f.Hop.Port == 0 && f.Hop.Address.IsGlobalUnicast() && !f.Hop.Address.IsPrivate():
 		return unclearHop
@@ -59,12 +55,12 @@ type groupCounter struct {
 	lastMessage int
 }
 
-func newGroupCounter(failure deliveryFailure, example string, history deliveryHistory) *groupCounter {
+func newGroupCounter(failure delivery.Failure, example string, history deliveryHistory) *groupCounter {
 	// The failure's texts are parts of a reason, which may be long.
 	failure.Hop.Name = strings.Clone(failure.Hop.Name)
 	failure.Reply.Status = strings.Clone(failure.Reply.Status)
 
-	group := deferralGroup{deliveryFailure: failure, hopActivity: history.activityFor(failure), Example: example}
+	group := deferralGroup{Failure: failure, hopActivity: history.activityFor(failure), Example: example}
 	return &groupCounter{deferralGroup: group}
 }
 
@@ -85,7 +81,7 @@ type queueCounter struct {
 	queues   map[string]messageTally
 	untried  map[string]waitingMail
 	reasons  *textRanking
-	groups   [hopKindCount]*frequentMap[deliveryFailure, *groupCounter]
+	groups   [hopKindCount]*frequentMap[delivery.Failure, *groupCounter]
 	unrouted *unroutedMail
 
 	heldSenders    *textRanking
@@ -103,7 +99,7 @@ func newQueueCounter(history deliveryHistory) *queueCounter {
 		waitingSenders: newTextRanking(1),
 	}
 	for kind := range counter.groups {
-		counter.groups[kind] = newFrequentMap[deliveryFailure, *groupCounter](maxCountedGroups)
+		counter.groups[kind] = newFrequentMap[delivery.Failure, *groupCounter](maxCountedGroups)
 	}
 	return counter
 }
@@ -139,23 +135,23 @@ func addSender(message postqueue.Message, rankings ...*textRanking) {
 // addDeferred counts the message once in the group of each different failure among its recipients.
 func (c *queueCounter) addDeferred(message postqueue.Message) {
 	var reason string
-	var failure deliveryFailure
-	unrouted := map[deliveryFailure]unroutedRecipients{}
+	var failure delivery.Failure
+	unrouted := map[delivery.Failure]unroutedRecipients{}
 
 	for _, recipient := range message.Recipients {
 		if recipient.Reason == "" {
 			continue
 		}
 		if reason == "" {
-			c.reasons.add(normalizeDeferralReason(recipient.Reason), message.ArrivalTime())
+			c.reasons.add(delivery.NormalizeReason(recipient.Reason), message.ArrivalTime())
 		}
 		// Postfix repeats a reason for each recipient of one delivery.
 		if recipient.Reason != reason {
 			reason = recipient.Reason
-			failure = c.history.withLoggedHop(parseDeliveryFailure(reason), message.ID)
+			failure = c.history.withLoggedHop(delivery.ParseFailure(reason), message.ID)
 		}
 
-		domain := domainOf(recipient.Address)
+		domain := delivery.DomainOf(recipient.Address)
 		if failure.Hop.Name == "" {
 			earlier := unrouted[failure]
 			unrouted[failure] = unroutedRecipients{domains: append(earlier.domains, domain), reason: cmp.Or(earlier.reason, reason)}
@@ -170,17 +166,17 @@ func (c *queueCounter) addDeferred(message postqueue.Message) {
 }
 
 // addToGroup counts the message in the group of a failure, unless it is there already, and returns the group.
-func (c *queueCounter) addToGroup(message postqueue.Message, failure deliveryFailure, reason string) *groupCounter {
-	groups := c.groups[failure.hopKind()]
+func (c *queueCounter) addToGroup(message postqueue.Message, failure delivery.Failure, reason string) *groupCounter {
+	groups := c.groups[hopKindOf(failure)]
 	group := groups.get(failure)
 	if group == nil {
-		group = newGroupCounter(failure, normalizeDeferralReason(reason), c.history)
+		group = newGroupCounter(failure, delivery.NormalizeReason(reason), c.history)
 	}
 
 	if number := c.queues[deferredQueueName].Messages; group.lastMessage != number {
 		group.lastMessage = number
 		group.waitingMail = group.withMessage(message.ArrivalTime(), group.LastDelivery)
-		groups.put(group.deliveryFailure, group)
+		groups.put(group.Failure, group)
 	}
 	return group
 }
@@ -225,45 +221,10 @@ func (c *queueCounter) sortedGroups(hostedDomains []string) []deferralGroup {
 
 	slices.SortFunc(groups, func(a, b deferralGroup) int {
 		return cmp.Or(
-			cmp.Compare(a.hopKind(), b.hopKind()),
+			cmp.Compare(hopKindOf(a.Failure), hopKindOf(b.Failure)),
 			b.All.Messages-a.All.Messages,
 			cmp.Compare(a.Example, b.Example),
 			cmp.Compare(a.hopKey(), b.hopKey()))
 	})
 	return groups
-}
-
-// removeAddresses returns the text with an ellipsis in place of each email address.
-// It runs for every queued message, for which a regular expression is too slow.
-func removeAddresses(text string) string {
-	const delimiters = " \t\r\n\f<>()"
-
-	var result strings.Builder
-	for {
-		before, after, found := strings.Cut(text, "@")
-		if !found {
-			return result.String() + text
-		}
-
-		start := strings.LastIndexAny(before, delimiters) + 1
-		if quoted, isQuoted := strings.CutSuffix(before, `"`); isQuoted && strings.Contains(quoted, `"`) {
-			start = min(start, strings.LastIndexByte(quoted, '"'))
-		}
-		end := strings.IndexAny(after, delimiters)
-		if end < 0 {
-			end = len(after)
-		}
-
-		result.WriteString(before[:start] + "…")
-		text = after[end:]
-	}
-}
-
-// normalizeDeferralReason returns a reason without email addresses and suspendedPrefix, which differ between messages.
-func normalizeDeferralReason(reason string) string {
-	reason = removeAddresses(strings.TrimPrefix(reason, suspendedPrefix))
-	if len(reason) > maxDeferralReasonBytes {
-		reason = reason[:maxDeferralReasonBytes] + "…"
-	}
-	return strings.ToValidUTF8(reason, "")
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -23,7 +24,7 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 	}
 
 	// A filter passes the refusal of a message on, so that it counts for the filter.
-	if attempt.isProbe() || !isFault && isHarmlessForAnyone(attempt.reason) || slices.Contains(reinjectionListeners, message.listener) {
+	if attempt.isProbe() || !isFault && delivery.IsHarmlessForAnyone(attempt.reason) || slices.Contains(reinjectionListeners, message.listener) {
 		return
 	}
 
@@ -35,15 +36,15 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 	case slices.Contains(submissionListeners, message.listener):
 		// Everybody is refused there before a login.
 		return
-	case message.isIncoming() && (isFault || !isHarmlessForStrangers(attempt.reason)):
+	case message.isIncoming() && (isFault || !delivery.IsHarmlessForStrangers(attempt.reason)):
 		history = s.historyOf(routeFromOutside, originOf(message))
-		isKnown := s.known.sources[message.source()] && (!isContentVerdict(attempt.reason) || s.known.recipients[message.sender])
+		isKnown := s.known.sources[message.source()] && (!delivery.IsContentVerdict(attempt.reason) || s.known.recipients[message.sender])
 		attempt = attempt.unless(minWitnesses, message.source(), isKnown)
-	case message.isFromNode() && (isFault || s.isHosted(domainOf(message.sender))):
+	case message.isFromNode() && (isFault || s.isHosted(delivery.DomainOf(message.sender))):
 		// Behind a proxy, strangers who try to relay have the address of a node too.
 		history = s.historyOf(routeOwnMail, s.direction(attempt.recipient))
 		attempt = attempt.unless(minUserWitnesses, message.user(), true)
-		isFault = isFault || isRefusedAsStranger(attempt.reason)
+		isFault = isFault || delivery.IsRefusedAsStranger(attempt.reason)
 	default:
 		return
 	}
@@ -56,15 +57,15 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 
 // isOwnError reports whether Postfix has refused a message for an error of its own.
 func (s *outcomeSorter) isOwnError(attempt failedAttempt) bool {
-	if isTooBig(attempt.reason) {
+	if delivery.IsTooBig(attempt.reason) {
 		return s.isSizeLimitTiny()
 	}
 
 	// An address that LDAP cannot take as a key makes a lookup fail on a healthy server too.
 	isOdd := strings.ContainsFunc(attempt.message.sender+attempt.recipient, func(r rune) bool { return r > '~' || r == '?' })
-	isError := isLocalError(attempt.reason) ||
+	isError := delivery.IsLocalError(attempt.reason) ||
 		attempt.status == statusUnqueued && strings.Contains(attempt.reason, " map lookup problem ")
-	return isError && !isOdd && !isGreylisting(attempt.reason)
+	return isError && !isOdd && !delivery.IsGreylisting(attempt.reason)
 }
 
 // isProbe reports whether a refusal may be that of one of our own tests. None of them sends DATA. That of mail.accepts
@@ -74,7 +75,7 @@ func (a failedAttempt) isProbe() bool {
 	switch {
 	case sender == "" && a.recipient == openRelayTestRecipient:
 		return true
-	case a.message.client == outsideClient, a.message.client == loggedInClient, isTooBig(a.reason):
+	case a.message.client == outsideClient, a.message.client == loggedInClient, delivery.IsTooBig(a.reason):
 		return false
 	case a.recipient == "":
 		return !a.message.sentData
@@ -89,7 +90,7 @@ const (
 )
 
 func (s *outcomeSorter) direction(recipient string) string {
-	if recipient == "" || s.isHosted(domainOf(recipient)) {
+	if recipient == "" || s.isHosted(delivery.DomainOf(recipient)) {
 		return directionLocal
 	}
 	return directionOut
@@ -103,11 +104,11 @@ func (s *outcomeSorter) addStoppedMessage(attempt failedAttempt) {
 	case original.isIncoming():
 		// The first wave of a spam campaign often gets through, so its sender is a witness only if a user has written to it.
 		sender := original.senderAtSource()
-		isKnown := s.known.senders[sender] && (!isSpamVerdict(attempt.reason) || s.known.recipients[original.sender])
+		isKnown := s.known.senders[sender] && (!delivery.IsSpamVerdict(attempt.reason) || s.known.recipients[original.sender])
 		s.historyOf(routeStoppedIn, "").fail(attempt.unless(minWitnesses, sender, isKnown))
 	case original.isFromUser():
 		// One user may really send such mail, and a rule of Postfix may be meant for one sender or recipient.
-		if isContentVerdict(attempt.reason) || attempt.hop.Port == 0 {
+		if delivery.IsContentVerdict(attempt.reason) || attempt.hop.Port == 0 {
 			attempt = attempt.unless(minUserWitnesses, original.user(), true)
 		}
 		s.historyOf(routeStoppedOut, "").fail(attempt)
@@ -131,7 +132,7 @@ func (s *outcomeSorter) confirmRefusalsOfOutsiders(exists func(recipient string)
 		// unless the rule is an access table, with which administrators block those who have just sent spam.
 		areSeveral := countDistinct(alike, func(attempt failedAttempt) string { return attempt.message.source() }) >= minWitnesses
 		for _, attempt := range alike {
-			if areSeveral && attempt.reloads > s.reloadsAtLastArrival && !isByAccessTable(attempt.reason) {
+			if areSeveral && attempt.reloads > s.reloadsAtLastArrival && !delivery.IsByAccessTable(attempt.reason) {
 				attempt.quorum = min(attempt.quorum, 1)
 			}
 			failures = append(failures, attempt)
@@ -153,11 +154,11 @@ func isAimedRule(alike []failedAttempt) bool {
 	switch reason := alike[0].reason; {
 	case len(alike) == 1:
 		// One refusal does not show at whom a rule aims, so only Postfix's own wordings are taken for such rules.
-		return isByAccessTable(reason) || findRestriction(reason).needsDNS
+		return delivery.IsByAccessTable(reason) || delivery.IsByDNSRule(reason)
 	case strings.Contains(reason, "Recipient address rejected"):
 		return countDistinct(alike, func(attempt failedAttempt) string { return attempt.recipient }) == 1
 	case strings.Contains(reason, "Sender address rejected"):
-		return countDistinct(alike, func(attempt failedAttempt) string { return domainOf(attempt.message.sender) }) == 1
+		return countDistinct(alike, func(attempt failedAttempt) string { return delivery.DomainOf(attempt.message.sender) }) == 1
 	}
 	return false
 }

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -80,7 +81,7 @@ var (
 // refusedByProviderRemedy returns the fix that fits the reply with which another organization has refused mail.
 func refusedByProviderRemedy(mta, logPath, reason string) checks.Remedy {
 	advice := checks.Fixf("Follow the advice in the other server's reply, and check that no account is sending spam.")
-	switch words := wordsOfReply(reason); {
+	switch words := delivery.WordsOfReply(reason); {
 	case heloPattern.MatchString(words):
 		advice = checks.Fixf("Set zimbraMtaSmtpHeloName (smtp_helo_name) to this MTA's full name in public DNS.")
 	case reverseDNSPattern.MatchString(words):
@@ -90,7 +91,7 @@ func refusedByProviderRemedy(mta, logPath, reason string) checks.Remedy {
 	case blocklistPattern.MatchString(words):
 		advice = checks.Fixf("Check that no account is sending spam. Then ask the blocklist or the provider in the reply " +
 			"to remove this MTA's address.")
-	case loginRequiredPattern.MatchString(words):
+	case delivery.WantsLogin(words):
 		advice = checks.Fixf("If this server is your relay host, make Postfix log in to it. Otherwise, report the reply to its operator.")
 	}
 	return advice.InspectOn(mta, "grep -E 'status=(bounced|deferred)' %s | tail", logArgument(logPath))

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/probe/confine"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 // This file tries a hop again at which the mail log shows failures. That can confirm the fault, or show its repair.
@@ -17,7 +18,7 @@ import (
 func (s *failureStreak) retest(ctx context.Context, host checks.Host) {
 	var err error
 	switch {
-	case s.Hop.Address.IsValid() && s.Hop.Port != 0 && s.lacksGreeting(s.Reason):
+	case s.Hop.Address.IsValid() && s.Hop.Port != 0 && s.LacksGreeting(s.Reason):
 		confine.Admit(host, s.Hop.Name, s.Hop.Address)
 		address := netip.AddrPortFrom(s.Hop.Address, uint16(s.Hop.Port)) //nolint:gosec // A port has 16 bits.
 		s.Retest, err = dialAndHandshake(ctx, host.Network.Dial, "tcp", address.String(), smtpHandshake)
@@ -42,7 +43,7 @@ func (s *failureStreak) examineUnknownMailstore(ctx context.Context, host checks
 
 // isOfUnknownName reports whether DNS has denied the hop's name. Postfix adds "try again" if it got no answer.
 func (s failureStreak) isOfUnknownName() bool {
-	return s.Step == stepLookup && isPlainKey(s.Hop.Name) && !strings.Contains(s.Reason, "try again")
+	return s.Step == delivery.StepLookup && isPlainKey(s.Hop.Name) && !strings.Contains(s.Reason, "try again")
 }
 
 // findMailstoreOfSystemAccount returns the host in the transport, "lmtp:HOST:PORT", of an account that the installer has

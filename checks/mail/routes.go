@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/secrets"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 // maxGreylistingDelay is how long a greylisting server defers a message.
@@ -112,7 +113,7 @@ func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relay
 		case attempt.status == statusRefused, attempt.status == statusUnqueued && !attempt.message.isQueued:
 			sorter.addRefusal(failedAttempt{tracedAttempt: attempt, position: position})
 		case attempt.status == statusDiscarded, attempt.status == statusHeld, attempt.wasSwallowed():
-			sorter.addStoppedMessage(failedAttempt{tracedAttempt: attempt, position: position, failure: deliveryFailure{Hop: attempt.hop}})
+			sorter.addStoppedMessage(failedAttempt{tracedAttempt: attempt, position: position, failure: delivery.Failure{Hop: attempt.hop}})
 		case attempt.status == statusSent:
 			sorter.addSuccess(position, attempt)
 		case attempt.status == statusDeferred, attempt.status == statusBounced:
@@ -140,13 +141,13 @@ func hasLeftHoldQueue(host checks.Host, message *tracedMessage) bool {
 // wasSwallowed reports whether Postfix has logged a delivery, although the message has gone nowhere.
 // A filter marks that with the status 2.7.x, and amavis otherwise quotes the queue ID under which it hands the message back.
 func (a *tracedAttempt) wasSwallowed() bool {
-	if a.status != statusSent || !a.hop.mayBeFilter() {
+	if a.status != statusSent || !a.hop.MayBeFilter() {
 		return a.status == statusSent && a.service == "discard"
 	}
 
 	isAmavis := filterOnPort(a.hop.Port) == programs.Amavis && a.hop.Address.IsLoopback()
 	hasVanished := !a.message.hasChild && !strings.Contains(a.reason, "queued as ")
-	return parseReplyCode(a.reason).hasSubject(subjectPolicy) || isAmavis && hasVanished
+	return delivery.ParseReplyCode(a.reason).HasSubject(delivery.SubjectPolicy) || isAmavis && hasVanished
 }
 
 // These tell apart the refusals of outside clients and of gateways. Mail from a gateway does not show that others get in.
@@ -223,20 +224,20 @@ func (h *routeHistory) noteUser(message *tracedMessage) {
 }
 
 // routeTo returns the route to a server, which the given Postfix service has contacted.
-func (s *outcomeSorter) routeTo(hop nextHop, service string) route {
+func (s *outcomeSorter) routeTo(hop delivery.Hop, service string) route {
 	isFilterPort := filterOnPort(hop.Port) != otherFilter
 
 	switch {
 	case hop.Port == lmtpPort, service == "lmtp" && !hop.Address.IsLoopback() && !isFilterPort:
-		return route{routeMailstore, hop.endpoint()}
-	case hop.isRelayHost(s.relayHost) && !isFilterPort:
+		return route{routeMailstore, hop.Endpoint()}
+	case hop.IsRelayHost(s.relayHost) && !isFilterPort:
 		return route{routeRelay, ""}
 	case hop.Port == smtpPort, hop.Port == 0:
 		return route{routeInternet, ""}
-	case hop.mayBeFilter():
-		return route{routeFilter, hop.endpoint()}
+	case hop.MayBeFilter():
+		return route{routeFilter, hop.Endpoint()}
 	}
-	return route{routeOtherRelay, hop.endpoint()}
+	return route{routeOtherRelay, hop.Endpoint()}
 }
 
 func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
@@ -244,7 +245,7 @@ func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
 		return
 	}
 	taken := s.routeTo(attempt.hop, attempt.service)
-	domain := domainOf(attempt.recipient)
+	domain := delivery.DomainOf(attempt.recipient)
 
 	// Another MTA of the platform does not show that mail can leave.
 	server := s.trace.classifyClient(attempt.hop.Address)
@@ -267,7 +268,7 @@ func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
 		clear(s.postponed)
 		s.historyOf(routeInternet, "").succeed(position)
 		s.historyOf(routeTransport, "").succeed(position)
-		s.historyOf(routeProvider, attempt.hop.provider()).succeed(position)
+		s.historyOf(routeProvider, attempt.hop.Provider()).succeed(position)
 		delete(s.refusedByDomain, domain)
 
 		// Mail for a hosted domain may be meant for another server, during a migration for example.
@@ -280,9 +281,9 @@ func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
 }
 
 func (s *outcomeSorter) parseFailure(position int, attempt *tracedAttempt) failedAttempt {
-	failure := parseDeliveryFailure(attempt.reason)
-	if name, found := cutUnresolvedName(attempt.reason); found {
-		failure = deliveryFailure{Hop: nextHop{Name: name}, Step: stepLookup}
+	failure := delivery.ParseFailure(attempt.reason)
+	if name, found := delivery.CutUnresolvedName(attempt.reason); found {
+		failure = delivery.Failure{Hop: delivery.Hop{Name: name}, Step: delivery.StepLookup}
 	}
 	if attempt.hop.Name != "" {
 		failure.Hop = attempt.hop
@@ -304,12 +305,12 @@ func (s *outcomeSorter) addFailure(attempt failedAttempt) {
 	unlessSeveralKnown := attempt.unless(minWitnesses, attempt.recipient, s.known.recipients[attempt.recipient])
 
 	switch {
-	case !failure.Hop.Address.IsValid(), isLoop(attempt.reason):
+	case !failure.Hop.Address.IsValid(), delivery.IsLoop(attempt.reason):
 		s.addUnrouted(attempt)
-	case (isFullMailbox(failure) || isLockedMailbox(failure)) && s.routeTo(failure.Hop, attempt.service).kind == routeMailstore:
+	case (delivery.IsFullMailbox(failure) || delivery.IsLockedMailbox(failure)) && s.routeTo(failure.Hop, attempt.service).kind == routeMailstore:
 		s.addServerFailure(unlessSeveralKnown)
-	case concernsOneRecipientOrMessage(failure, attempt.reason):
-	case mayBeUnknownRecipient(failure, attempt.reason):
+	case delivery.ConcernsOneRecipientOrMessage(failure, attempt.reason):
+	case delivery.MayBeUnknownRecipient(failure, attempt.reason):
 		s.addServerFailure(unlessSeveralKnown)
 	default:
 		s.addServerFailure(attempt)
@@ -324,21 +325,21 @@ func (h *routeHistory) fail(attempt failedAttempt) {
 // addUnrouted counts a failure for which Postfix has contacted no server.
 func (s *outcomeSorter) addUnrouted(attempt failedAttempt) {
 	failure := attempt.failure
-	domain := domainOf(attempt.recipient)
-	isOutsideLookup := failure.Step == stepLookup && attempt.service == "smtp"
+	domain := delivery.DomainOf(attempt.recipient)
+	isOutsideLookup := failure.Step == delivery.StepLookup && attempt.service == "smtp"
 
 	switch {
-	case failure.Step == stepLookup && failure.Hop.isRelayHost(s.relayHost) && attempt.service != "lmtp":
+	case failure.Step == delivery.StepLookup && failure.Hop.IsRelayHost(s.relayHost) && attempt.service != "lmtp":
 		s.historyOf(routeRelay, "").fail(attempt)
 	case !isOutsideLookup && s.isHosted(domain):
 		s.historyOf(routeHosted, domain).fail(attempt)
-	case isLoop(attempt.reason) && s.relayHost != "" && strings.Contains(attempt.reason, s.relayHost):
+	case delivery.IsLoop(attempt.reason) && s.relayHost != "" && strings.Contains(attempt.reason, s.relayHost):
 		s.historyOf(routeRelay, "").fail(attempt)
-	case isLoop(attempt.reason), failure.Step == stepLookup:
+	case delivery.IsLoop(attempt.reason), failure.Step == delivery.StepLookup:
 		s.addOutsideFailure(attempt)
-	case isTransportFailure(attempt.reason):
+	case delivery.IsTransportFailure(attempt.reason):
 		s.historyOf(routeTransport, "").fail(attempt)
-	case attempt.message.original().isFromUser() && !concernsOneRecipientOrMessage(failure, attempt.reason):
+	case attempt.message.original().isFromUser() && !delivery.ConcernsOneRecipientOrMessage(failure, attempt.reason):
 		// A domain may be blocked on purpose.
 		s.historyOf(routeTransport, "").fail(attempt.unless(minWitnesses, domain, true))
 	}
@@ -356,13 +357,13 @@ func (s *outcomeSorter) addServerFailure(attempt failedAttempt) {
 	history := s.historyOf(taken.kind, taken.name)
 	isRelay := taken.kind == routeRelay || taken.kind == routeOtherRelay
 	switch {
-	case taken.kind == routeFilter && attempt.status == statusBounced && failure.Step == stepMessage &&
-		(failure.Reply.hasSubject(subjectPolicy) || failure.Reply.hasSubject(subjectContent)):
+	case taken.kind == routeFilter && attempt.status == statusBounced && failure.Step == delivery.StepMessage &&
+		(failure.Reply.HasSubject(delivery.SubjectPolicy) || failure.Reply.HasSubject(delivery.SubjectContent)):
 		// A filter that rejects spam or a malformed message works.
 		history.succeed(attempt.position)
 		s.addStoppedMessage(attempt)
-	case isRelay && failure.Reply.Code != 0 && (attempt.isNotOurMail() || isGreylisting(attempt.reason)):
-	case !failure.affectsWholeHop() && s.firstFailures[attempt.message] < history.lastSuccess:
+	case isRelay && failure.Reply.Code != 0 && (attempt.isNotOurMail() || delivery.IsGreylisting(attempt.reason)):
+	case !failure.AffectsWholeHop() && s.firstFailures[attempt.message] < history.lastSuccess:
 		// The server has accepted other mail since it first deferred this message, so the message is at fault.
 	default:
 		history.fail(attempt)
@@ -371,7 +372,7 @@ func (s *outcomeSorter) addServerFailure(attempt failedAttempt) {
 }
 
 func (a failedAttempt) reachedNoServer() bool {
-	return a.failure.Step == stepLookup || a.failure.Reply.Code == 0 && a.failure.lacksGreeting(a.reason)
+	return a.failure.Step == delivery.StepLookup || a.failure.Reply.Code == 0 && a.failure.LacksGreeting(a.reason)
 }
 
 // isNotOurMail reports whether the message is a bounce, or forwarded from outside. Other servers refuse much of that
@@ -382,15 +383,15 @@ func (a failedAttempt) isNotOurMail() bool {
 
 // addOutsideFailure counts a failure on the way to another organization, if the message is new and the platform's own.
 func (s *outcomeSorter) addOutsideFailure(attempt failedAttempt) {
-	if attempt.isNotOurMail() || attempt.delay > trafficWindow || isGreylisting(attempt.reason) {
+	if attempt.isNotOurMail() || attempt.delay > trafficWindow || delivery.IsGreylisting(attempt.reason) {
 		return
 	}
-	if attempt.delay < maxGreylistingDelay && mayBeGreylisting(attempt.failure, attempt.reason) {
+	if attempt.delay < maxGreylistingDelay && delivery.MayBeGreylisting(attempt.failure, attempt.reason) {
 		s.postponed[attempt.message] = true
 		return
 	}
 
-	domain := domainOf(attempt.recipient)
+	domain := delivery.DomainOf(attempt.recipient)
 	if attempt.reachedNoServer() {
 		// Every MTA has such failures for dead and mistyped domains.
 		attempt = attempt.unless(minWitnesses, domain, s.known.domains[domain])

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -32,7 +33,7 @@ type smtpSession struct {
 
 // sessionOf returns the session that a line with the client's address belongs to.
 func (t *mailTrace) sessionOf(line logLine) *smtpSession {
-	address := findHop(line.text).Address
+	address := delivery.FindHop(line.text).Address
 	if session := t.sessions[line.pid]; session == nil || session.address != address || strings.HasPrefix(line.text, "connect from ") {
 		t.sessions[line.pid] = &smtpSession{address: address}
 	}
@@ -101,7 +102,7 @@ const deniedByPostscreen = "the client is in postscreen's access list"
 
 // addDeniedClient records a client that postscreen keeps from smtpd. Its other refusals are for bots and for new clients.
 func (t *mailTrace) addDeniedClient(line logLine) {
-	address := findHop(line.text).Address
+	address := delivery.FindHop(line.text).Address
 	message := &tracedMessage{client: t.classifyClient(address), address: address}
 	t.addUnqueued(line, message, deliveryAttempt{status: statusRefused, reason: deniedByPostscreen})
 }

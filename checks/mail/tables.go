@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 const postmapPath = "/opt/zextras/common/sbin/postmap"
@@ -77,7 +78,7 @@ func queryParameters(ctx context.Context, host checks.Host, key string, names ..
 
 // isInHostedDomain reports whether Postfix is known to receive the mail for the domain of an address.
 func isInHostedDomain(ctx context.Context, host checks.Host, address string) bool {
-	found, _ := isHostedDomain(ctx, host, domainOf(address))
+	found, _ := isHostedDomain(ctx, host, delivery.DomainOf(address))
 	return found
 }
 

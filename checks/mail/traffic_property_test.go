@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 // An office writes the mail log of a small server, in the forms of the logs in testdata/logs.
@@ -91,7 +92,7 @@ func (o *office) filter(mail envelope, result string) {
 	o.attempt(mail, "m", "smtp", "127.0.0.1[127.0.0.1]:10024", result)
 }
 
-func providerOf(mail envelope) string { return "mx." + domainOf(mail.to) + "[192.0.2.200]:25" }
+func providerOf(mail envelope) string { return "mx." + delivery.DomainOf(mail.to) + "[192.0.2.200]:25" }
 
 // newOffice returns a log in which every user and every partner has sent and received mail.
 func newOffice(seed uint64) *office {
@@ -172,8 +173,8 @@ var officeNoise = []func(o *office){
 		mail := fromWebmail(o.next())
 		mail.to = fmt.Sprintf("r@dead%d.test", o.next())
 		o.attempt(mail, "m", "smtp", "none", o.pick("deferred (connect to "+providerOf(mail)+": Connection timed out)",
-			"bounced (Host or domain name not found. Name service error for name="+domainOf(mail.to)+" type=A: Host not found)",
-			"bounced (Domain "+domainOf(mail.to)+" does not accept mail (nullMX))", "bounced (bad address syntax)"))
+			"bounced (Host or domain name not found. Name service error for name="+delivery.DomainOf(mail.to)+" type=A: Host not found)",
+			"bounced (Domain "+delivery.DomainOf(mail.to)+" does not accept mail (nullMX))", "bounced (bad address syntax)"))
 	},
 	func(o *office) {
 		mail := fromMailClient(o.next())

@@ -23,6 +23,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -241,7 +242,7 @@ func (j smtpRouteJudge) nodeOf(server smtpServer) platform.Node {
 		return j.scope.Node(j.mailstore)
 	}
 	ip, _ := netip.ParseAddr(server.Host) // A name has no address here.
-	return findNode(j.scope, nextHop{Name: server.Host, Address: ip})
+	return findNode(j.scope, delivery.Hop{Name: server.Host, Address: ip})
 }
 
 // causes returns the findings that would explain the failure of a server. A port that no program owns has none.

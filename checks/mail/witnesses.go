@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -35,7 +36,7 @@ func (a failedAttempt) unless(quorum int, name string, isKnown bool) failedAttem
 	return a
 }
 
-func (a failedAttempt) gist() string { return streak.Gist(normalizeDeferralReason(a.reason)) }
+func (a failedAttempt) gist() string { return streak.Gist(delivery.NormalizeReason(a.reason)) }
 
 // keepConfirmed returns the failures without those that lack their witnesses. Once those are found, strangers who have
 // failed for the same reason count too.
@@ -57,14 +58,16 @@ func keepConfirmed(failures []failedAttempt) []failedAttempt {
 // of them. A tenant may be locked on purpose, which access.domains judges.
 func (s *outcomeSorter) dropFewClosedMailboxes(failures []failedAttempt) []failedAttempt {
 	isClosed := func(attempt failedAttempt) bool {
-		return isFullMailbox(attempt.failure) || isLockedMailbox(attempt.failure)
+		return delivery.IsFullMailbox(attempt.failure) || delivery.IsLockedMailbox(attempt.failure)
 	}
 	areMany := func() bool {
 		return countDistinct(xslices.Filter(failures, isClosed), func(a failedAttempt) string { return a.recipient }) >= streak.MinClosedAccounts
 	}
 
 	if areMany() {
-		failures = xslices.Filter(failures, func(a failedAttempt) bool { return !isLockedMailbox(a.failure) || s.isActive(domainOf(a.recipient)) })
+		failures = xslices.Filter(failures, func(a failedAttempt) bool {
+			return !delivery.IsLockedMailbox(a.failure) || s.isActive(delivery.DomainOf(a.recipient))
+		})
 	}
 	if areMany() {
 		return failures
@@ -92,5 +95,5 @@ func (k acquaintances) addDelivery(attempt *tracedAttempt) {
 		k.senders[original.senderAtSource()] = true
 	}
 	k.recipients[attempt.recipient] = true
-	k.domains[domainOf(attempt.recipient)] = true
+	k.domains[delivery.DomainOf(attempt.recipient)] = true
 }

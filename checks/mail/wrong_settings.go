@@ -13,6 +13,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/traffic/delivery"
 )
 
 func showParameters(names ...string) shell.Command {
@@ -71,25 +72,21 @@ func unknownMailstoreRemedy(name, outlook string) checks.Remedy {
 }
 
 // A restriction is a rule of Postfix, with the words of its refusal and its name in a fix.
-type restriction struct {
-	words, name string
-	// needsDNS is set if the rule refuses every client while the resolver fails.
-	needsDNS bool
-}
+type restriction struct{ words, name string }
 
 // restrictions is sorted from the most specific words to the least.
 var restrictions = []restriction{
-	{"cannot find your reverse hostname", "the rule reject_unknown_reverse_client_hostname", true},
-	{"cannot find your hostname", "the rule reject_unknown_client_hostname", true},
-	{"Helo command rejected: Host not found", "the rule reject_unknown_helo_hostname", true},
-	{"Sender address rejected: Domain not found", "the rule reject_unknown_sender_domain", true},
-	{"Helo command rejected: need fully", "the rule reject_non_fqdn_helo_hostname", false},
-	{"Sender address rejected: not owned by", "the rule reject_sender_login_mismatch, or its table smtpd_sender_login_maps", false},
-	{"Client host rejected", "the rule about clients, such as one in smtpd_client_restrictions", false},
-	{"Helo command rejected", "the rule about HELO names, such as one in smtpd_helo_restrictions", false},
-	{"Sender address rejected", "the rule about senders, such as one in smtpd_sender_restrictions", false},
-	{"Recipient address rejected", "the rule in smtpd_recipient_restrictions or smtpd_relay_restrictions, or its policy service", false},
-	{"Relay access denied", "smtpd_relay_restrictions, which needs permit_sasl_authenticated", false},
+	{"cannot find your reverse hostname", "the rule reject_unknown_reverse_client_hostname"},
+	{"cannot find your hostname", "the rule reject_unknown_client_hostname"},
+	{"Helo command rejected: Host not found", "the rule reject_unknown_helo_hostname"},
+	{"Sender address rejected: Domain not found", "the rule reject_unknown_sender_domain"},
+	{"Helo command rejected: need fully", "the rule reject_non_fqdn_helo_hostname"},
+	{"Sender address rejected: not owned by", "the rule reject_sender_login_mismatch, or its table smtpd_sender_login_maps"},
+	{"Client host rejected", "the rule about clients, such as one in smtpd_client_restrictions"},
+	{"Helo command rejected", "the rule about HELO names, such as one in smtpd_helo_restrictions"},
+	{"Sender address rejected", "the rule about senders, such as one in smtpd_sender_restrictions"},
+	{"Recipient address rejected", "the rule in smtpd_recipient_restrictions or smtpd_relay_restrictions, or its policy service"},
+	{"Relay access denied", "smtpd_relay_restrictions, which needs permit_sasl_authenticated"},
 }
 
 // findRestriction returns the rule that has given a reply, or one that stands for any other.
@@ -117,10 +114,10 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 	case s.TableParameter != "" && !strings.HasPrefix(s.FailedTable, "ldap:"):
 		return checks.Fixf("Repair the table %s or start its server, or remove it from %s.", s.FailedTable, s.TableParameter).
 			InspectOn(mta, showRefusals, log)
-	case isTooBig(reason):
+	case delivery.IsTooBig(reason):
 		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit), which is below 1 MB. Its unit is bytes.").
 			InspectOn(mta, "%s", showParameters("message_size_limit"))
-	case isByContentRule(reason):
+	case delivery.IsByContentRule(reason):
 		return contentRuleRemedy.OnNode(mta)
 	case reason == deniedByPostscreen:
 		return checks.Fixf("Remove the entry that covers ordinary senders from the table in postscreen_access_list.").
@@ -129,13 +126,13 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 		return checks.Fixf("Check Postfix's certificate, and that zimbraMtaTlsSecurityLevel (smtpd_tls_security_level) is may. "+
 			"Postfix logs no refusal if it demands TLS, or if a session breaks off.").
 			InspectOn(mta, "%s\n"+showRefusals, showParameters("smtpd_tls_security_level"), log)
-	case isLocalError(reason), s.FailedTable != "":
+	case delivery.IsLocalError(reason), s.FailedTable != "":
 		return showLog
 	}
 
 	culprit := findRestriction(reason)
 	advice := checks.Fixf("Correct or remove %s. Most such rules come from zimbraMtaRestriction.", culprit.name)
-	if culprit.needsDNS {
+	if delivery.IsByDNSRule(reason) {
 		advice = checks.Fixf("Check this node's DNS resolver. If it works, remove %s. It is usually set in zimbraMtaRestriction.", culprit.name)
 	}
 	return advice.InspectOn(mta, "%s | grep -E '_(restrictions|milters) ='", fix.AsZextras("%s -n", carbonio.PostconfPath))
@@ -144,15 +141,13 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 var contentRuleRemedy = checks.Fixf("Correct the rule in header_checks (zimbraMtaHeaderChecks) or body_checks that matches ordinary mail.").
 	InspectHere("%s", showParameters("header_checks", "body_checks"))
 
-func isByContentRule(reason string) bool { return strings.HasSuffix(reason, "_checks matched") }
-
 // stoppedMailRemedy returns the fix for mail that a filter or a rule discards, rejects or holds.
 func (s failureStreak) stoppedMailRemedy() checks.Remedy {
 	reason := s.Typical()
 
 	advice := checks.Fixf("Correct the rule of the filter that stops ordinary mail.")
 	switch {
-	case isByContentRule(reason):
+	case delivery.IsByContentRule(reason):
 		return contentRuleRemedy
 	case s.Hop.Port == 0:
 		return checks.Fixf("Correct the access table, transport or milter that stops ordinary mail.").
@@ -161,7 +156,7 @@ func (s failureStreak) stoppedMailRemedy() checks.Remedy {
 		advice = checks.Fixf("If these messages have no virus, update ClamAV's signatures, or remove or ignore the one in the reply.")
 	case strings.Contains(reason, " - BANNED"):
 		advice = checks.Fixf("Correct the list of banned attachments (zimbraMtaBlockedExtension), if it matches ordinary mail.")
-	case isSpamVerdict(reason):
+	case delivery.IsSpamVerdict(reason):
 		advice = checks.Fixf("If these messages are no spam, correct zimbraSpamKillPercent, or the SpamAssassin rule that scores them.")
 	case strings.Contains(reason, "Rejected by next-hop MTA"):
 		advice = checks.Fixf("Correct the Postfix rule or the milter that refuses the mail when the filter hands it back.")
