@@ -48,7 +48,7 @@ var allowedImports = map[string][]string{
 	"internal/read":          {"platform", "checks", "internal/model/programs", "internal/secrets"},
 	"internal/remedy":        {"platform", "checks", "internal/model"},
 	"internal/secrets":       {"platform", "checks", "internal/read/errorlines"},
-	"internal/traffic":       {"platform", "checks", "internal/model", "internal/judge", "internal/read", "internal/secrets"},
+	"internal/traffic":       {"platform", "checks", "internal/model", "internal/judge", "internal/probe", "internal/read", "internal/secrets"},
 	"internal/model":         {"platform", "checks"},
 	"internal/words":         nil,
 	"internal/x":             nil,

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/traffic/logins"
 )
 
 // A clientDialogue holds the commands of one protocol.
@@ -29,8 +30,8 @@ type serverOffers struct{ hasStartTLS, hasLogin bool }
 // errTLSRefused is the error of a server that offers STARTTLS and then refuses it, as Postfix does without its key.
 var errTLSRefused = errors.New("STARTTLS is refused")
 
-func newDialogue(protocol clientProtocol, clientName string) clientDialogue {
-	if protocol == imap {
+func newDialogue(protocol logins.Protocol, clientName string) clientDialogue {
+	if protocol == logins.IMAP {
 		return imapDialogue{}
 	}
 	return smtpDialogue{clientName: clientName}

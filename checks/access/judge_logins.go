@@ -17,6 +17,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -107,7 +108,7 @@ var firstReleaseWith422 = platform.Release{Year: 24, Month: 9}
 
 // mayBeSOAPFaults reports whether the failures have the status that an old mailbox also gives an expired session.
 func (r loginRecord) mayBeSOAPFaults(release platform.Release) bool {
-	return r.Protocol == webRequest && strings.HasPrefix(r.Failed.Typical(), "HTTP 500") &&
+	return r.Protocol == logins.WebRequest && strings.HasPrefix(r.Failed.Typical(), "HTTP 500") &&
 		!release.IsZero() && release.Before(firstReleaseWith422)
 }
 
@@ -134,9 +135,9 @@ func (j loginsJudge) reachesNextHop(s loginStreak) bool {
 	switch {
 	case s.Component == platform.ComponentMailstore:
 		return holdsOn(domainsProbe, j.observations, s.node, func(domainsData) bool { return true })
-	case s.Protocol == submission:
+	case s.Protocol == logins.Submission:
 		return holdsOn(saslauthdProbe, j.observations, s.node, func(data saslauthdData) bool { return data.State == peer.Open })
-	case s.Protocol == imap:
+	case s.Protocol == logins.IMAP:
 		return holdsOn(routesProbe, j.observations, s.node, func(data routesData) bool {
 			return len(data.Handlers) > 0 && xslices.All(data.Handlers, func(handler lookupHandler) bool { return handler.Works })
 		})
@@ -190,7 +191,7 @@ func (j loginsJudge) wasMailboxRestarting(record loginRecord) bool {
 }
 
 func (s loginSource) service() userservice.Service {
-	if s.Protocol == webLogin || s.Protocol == webRequest || s.Protocol == webScript {
+	if s.Protocol == logins.WebLogin || s.Protocol == logins.WebRequest || s.Protocol == logins.WebScript {
 		return userservice.Webmail
 	}
 	return userservice.MailClients
@@ -201,7 +202,7 @@ func (s loginSource) key() string { return string(s.Protocol) + " at " + string(
 
 // noun returns the name of one attempt, such as "IMAP login".
 func (s loginSource) noun() string {
-	if s.Protocol == webRequest || s.Protocol == webScript {
+	if s.Protocol == logins.WebRequest || s.Protocol == logins.WebScript {
 		return string(s.Protocol) + " request"
 	}
 	return string(s.Protocol) + " login"
@@ -242,7 +243,7 @@ func (j loginsJudge) markSuccesses(finding checks.Finding) checks.Finding {
 	successes := j.successes[finding.Vantage]
 	finding.Marks.AddSuccesses(successes)
 
-	lacksProtocol := slices.ContainsFunc(clientProtocols, func(protocol clientProtocol) bool {
+	lacksProtocol := slices.ContainsFunc(clientProtocols, func(protocol logins.Protocol) bool {
 		source := loginSource{protocols[protocol].component, protocol}
 		return j.scope.Node(finding.Vantage).Has(source.Component) && successes[source.key()].IsZero()
 	})
@@ -344,10 +345,10 @@ func (j loginsJudge) listCauses(s loginStreak) []checks.FindingRef {
 	switch {
 	case s.Component == platform.ComponentMailstore:
 		causes = []checks.FindingRef{address.LDAP(s.node), address.Program(s.node, mailboxHTTPPort)}
-	case s.Protocol == submission:
+	case s.Protocol == logins.Submission:
 		causes = append(causes, programs.Saslauthd.Ref(s.node), clientsCheck.Ref(saslauthdTarget(s.node)))
 		causes = slices.Concat(causes, mailboxAddresses(j.scope, mailboxLoginPort), []checks.FindingRef{programs.Postfix.Ref(s.node), offers})
-	case s.Protocol == imap:
+	case s.Protocol == logins.IMAP:
 		causes = append(mailboxAddresses(j.scope, routeLookupPort, mailboxIMAPPort, mailboxIMAPSPort),
 			clientsCheck.Ref(routesTarget(s.node)), programs.Nginx.Ref(s.node), offers)
 	default:
@@ -361,7 +362,7 @@ func (j loginsJudge) listCauses(s loginStreak) []checks.FindingRef {
 	for result := range directoryProbe.Results(j.observations) {
 		data, _ := result.Data()
 		for _, directory := range data.Directories {
-			if s.Protocol != webRequest && s.Protocol != webScript && !s.AreProbed {
+			if s.Protocol != logins.WebRequest && s.Protocol != logins.WebScript && !s.AreProbed {
 				causes = append(causes, directoryCheck.Ref(directory.Domain))
 			}
 		}
@@ -403,7 +404,7 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 	case strings.Contains(reason, "external LDAP"):
 		return checks.Fixf("Check the outside directory, and the domain's zimbraAuthLdapURL and zimbraAuthLdapSearchBindDn.").
 			InspectHere("%s", fix.AsZextras("carbonio prov -l gad -v zimbraAuthLdapURL zimbraAuthLdapSearchBindDn"))
-	case s.ArePasswords && s.Protocol != submission && !j.isIMAPOffByDefault():
+	case s.ArePasswords && s.Protocol != logins.Submission && !j.isIMAPOffByDefault():
 		return checks.Fixf("Log in with a password that you know. If it is refused, find what has changed the passwords, such as a "+
 			"synchronization or a restore, and check the domain's zimbraAuthMech. Otherwise somebody at the users' address is guessing.").
 			InspectHere("%s", fix.AsZextras("carbonio prov -l gad -v zimbraAuthMech"))
@@ -413,17 +414,17 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 	case strings.Contains(reason, "connect to saslauthd"):
 		return checks.Fixf("Check that saslauthd is running, and that the user postfix may use its socket (saslauthd_path).").
 			InspectHere("cat %s", saslConfigPath)
-	case s.Protocol == submission:
+	case s.Protocol == logins.Submission:
 		return checks.Fixf("Check that saslauthd's zimbra_url leads to port 7073 of a mailstore, and look for its errors.").
 			InspectHere("grep zimbra_url /opt/zextras/conf/saslauthd.conf").
 			InspectHere("grep -iE 'saslauthd|SASL' %s | tail -n 10", maillog.Path)
 
-	case s.Protocol == webScript:
+	case s.Protocol == logins.WebScript:
 		return checks.Fixf("Make the web client's scripts readable for the user zextras, or remove the rule of nginx that denies them.").
 			InspectHere("grep 'GET /static/' %s | tail -n 5", programs.NginxLog)
 	case strings.Contains(reason, "lookup handler"):
 		return lookupHandler{}.remedy()
-	case s.Protocol == imap && s.AreRefusals && j.isIMAPOffByDefault():
+	case s.Protocol == logins.IMAP && s.AreRefusals && j.isIMAPOffByDefault():
 		return checks.Fixf("IMAP is switched off in the default class of service. Switch it on, unless that is intended.").
 			RunHere("%s", fix.AsZextras("carbonio prov mc default zimbraImapEnabled TRUE"))
 	}
@@ -480,8 +481,8 @@ func (j loginsJudge) isIMAPOffByDefault() bool {
 // describeMissingOffer returns why a login does not show that both protocols work, or "" if it does.
 // IMAP and submission may run on other nodes than the one that has logged it.
 func (j loginsJudge) describeMissingOffer() string {
-	isProbed := map[clientProtocol]bool{}
-	isOffered := map[clientProtocol]bool{}
+	isProbed := map[logins.Protocol]bool{}
+	isOffered := map[logins.Protocol]bool{}
 	for result := range offersProbe.Results(j.observations) {
 		data, _ := result.Data()
 		protocol := result.Target.Ask.Protocol

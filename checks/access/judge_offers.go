@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -103,17 +104,17 @@ func judgeOffer(result offersResult) checks.Finding {
 		CausedBy(checks.UnitRef(info.unit, node)).
 		CausedBy(certificateCauses(info.certificatePath)...).
 		Shows(effect.Through(info.component, node))
-	if protocol == submission && faulty[0].FailedStep == stepTLS {
+	if protocol == logins.Submission && faulty[0].FailedStep == stepTLS {
 		finding = finding.CausedBy(programs.Saslauthd.Ref(node), address.Program(node, int(info.tlsPort)), address.LDAP(node))
 	}
-	finding = withOfferHeadline(finding, protocol == submission)
+	finding = withOfferHeadline(finding, protocol == logins.Submission)
 	finding.Units = []string{info.unit}
 	return finding
 }
 
-func offerRemedy(protocol clientProtocol, step offerStep) checks.Remedy {
+func offerRemedy(protocol logins.Protocol, step offerStep) checks.Remedy {
 	switch {
-	case protocol == imap:
+	case protocol == logins.IMAP:
 		return checks.Fixf("Check the directive starttls of nginx's IMAP server. A restart of the proxy generates it again from LDAP.").
 			InspectHere("grep -r starttls /opt/zextras/conf/nginx/includes")
 	case step == stepTLS:

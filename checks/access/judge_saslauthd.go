@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/platform"
 )
 
@@ -47,7 +48,7 @@ func findMTAsWithoutLogin(observations checks.Observations) map[string]bool {
 
 	mtas := map[string]bool{}
 	for result := range offersProbe.Results(observations) {
-		if data, _ := result.Data(); result.Target.Ask.Protocol == submission {
+		if data, _ := result.Data(); result.Target.Ask.Protocol == logins.Submission {
 			mtas[result.Vantage] = slices.ContainsFunc(data.Ports, isSwitchedOff) && !slices.ContainsFunc(data.Ports, portOffer.isComplete)
 		}
 	}

@@ -21,6 +21,7 @@ import (
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/platform"
 )
 
@@ -151,11 +152,11 @@ func (l *testLogs) judge(t *testing.T, server *testServer) (checks.Finding, stri
 	module := *Module
 	module.Checks = []*checks.Check{clientsCheck, webmailCheck}
 
-	var logins checks.Finding
+	var onLogins checks.Finding
 	states := map[userservice.Service]userservice.State{}
 	for _, finding := range checkstest.ObserveAndJudge(t, &module, singleServerScope(), server.host(t)) {
 		if finding.Target == loginsTarget(nodeName) { // A problem of webmail comes last.
-			logins = finding
+			onLogins = finding
 		}
 		for _, effect := range finding.Effects {
 			if effect.State.IsWorseThan(states[effect.Service]) {
@@ -163,7 +164,7 @@ func (l *testLogs) judge(t *testing.T, server *testServer) (checks.Finding, stri
 			}
 		}
 	}
-	return logins, fmt.Sprintf("%s %s %s", logins.Status, states[userservice.MailClients], states[userservice.Webmail])
+	return onLogins, fmt.Sprintf("%s %s %s", onLogins.Status, states[userservice.MailClients], states[userservice.Webmail])
 }
 
 const allWork = "pass works works"
@@ -468,30 +469,25 @@ func FuzzLoginLines(f *testing.F) {
 			_, rest, _ := log.cutStamp(text, time.Now())
 			tally.add(log.component, new(log.parse(rest)))
 		}
-
-		parser := newSubmissionParser(func(*attempt) {})
-		for _, program := range []string{"saslauthd", "postfix/smtpd"} {
-			parser.parse(maillog.Line{Program: program, Message: text})
-		}
-		assert.LessOrEqual(t, len(parser.open), 2)
+		assert.LessOrEqual(t, len(tally.histories), len(loginLogs))
 	})
 }
 
 func TestLoginsOfTheTestAccountDoNotCount(t *testing.T) {
 	tally := newLoginTally(testaccount.Names{"check@example.com"})
-	for _, login := range []attempt{
-		{account: "ann@example.com", result: serverError},
-		{account: "check@example.com", result: serverError},
-		{account: "ChEck@example.com", result: succeeded},
-		{account: "carbonio-check-mbox2@example.com", result: succeeded},
+	for _, login := range []logins.Attempt{
+		{Account: "ann@example.com", Result: logins.ServerError},
+		{Account: "check@example.com", Result: logins.ServerError},
+		{Account: "ChEck@example.com", Result: logins.Succeeded},
+		{Account: "carbonio-check-mbox2@example.com", Result: logins.Succeeded},
 	} {
-		login.protocol, login.at = imap, time.Now()
+		login.Protocol, login.At = logins.IMAP, time.Now()
 		tally.add(platform.ComponentProxy, &login)
 	}
 
-	namedLater := attempt{protocol: imap, at: time.Now(), result: serverError}
+	namedLater := logins.Attempt{Protocol: logins.IMAP, At: time.Now(), Result: logins.ServerError}
 	tally.add(platform.ComponentProxy, &namedLater)
-	namedLater.account = "check@example.com"
+	namedLater.Account = "check@example.com"
 
 	record := tally.summarize(t.Context(), checks.Host{Files: fstest.MapFS{}, Machine: checkstest.FakeMachine{}}, tally.histories[0], time.Now())
 	assert.Equal(t, 1, record.Failed.Attempts)
@@ -499,7 +495,7 @@ func TestLoginsOfTheTestAccountDoNotCount(t *testing.T) {
 }
 
 func TestOldMailboxesGiveAnExpiredSessionTheStatus500(t *testing.T) {
-	record := loginRecord{loginSource: loginSource{platform.ComponentProxy, webRequest}}
+	record := loginRecord{loginSource: loginSource{platform.ComponentProxy, logins.WebRequest}}
 	record.Failed.Reason = "HTTP 500 Internal Server Error"
 
 	assert.True(t, record.mayBeSOAPFaults(platform.Release{Year: 24, Month: 5}))

@@ -6,7 +6,6 @@ package access
 // login still fail at the proxy.
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,7 +24,8 @@ import (
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/read/logtail"
-	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/traffic/logins"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -42,19 +42,12 @@ const (
 	minRefusedAccounts = 3
 )
 
-// These are judged like the protocols of mail clients. Sessions go on while logins fail, and the other way round.
-const (
-	webLogin   clientProtocol = "web"
-	webRequest clientProtocol = "webmail"
-	webScript  clientProtocol = "script"
-)
-
 // loginLogs lists the logs besides the mail log.
 var loginLogs = []struct {
 	component platform.Component
 	path      string
 	cutStamp  logtail.StampCutter
-	parse     func(text string) attempt
+	parse     func(text string) logins.Attempt
 }{
 	{platform.ComponentProxy, programs.NginxLog, logtail.NewStampCutter("2006/01/02 15:04:05"), parseNginxLine},
 	{platform.ComponentProxy, accessLogPath, cutRequestStamp, parseRequestLine},
@@ -73,6 +66,7 @@ func cutRequestStamp(text string, _ time.Time) (logtail.Stamp, string, bool) {
 type loginsParams struct {
 	components   []platform.Component
 	testAccounts testaccount.Names
+	site         postfixlog.Site
 }
 
 func (p loginsParams) MarshalJSON() ([]byte, error) { return json.Marshal(p.components) }
@@ -87,7 +81,7 @@ type loginsData struct {
 	Started map[string]time.Time `json:",omitempty"`
 
 	// ByProtocol is what 0.5.0 stored in place of Records.
-	ByProtocol map[clientProtocol]loginTimes `json:",omitempty"`
+	ByProtocol map[logins.Protocol]loginTimes `json:",omitempty"`
 }
 
 type loginTimes struct {
@@ -98,7 +92,7 @@ type loginTimes struct {
 // A loginSource is the log of one component, for one protocol.
 type loginSource struct {
 	Component platform.Component
-	Protocol  clientProtocol
+	Protocol  logins.Protocol
 }
 
 // A loginRecord holds the last success of a source, and the failures after it.
@@ -129,7 +123,7 @@ func loginsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[loginsPar
 
 	components := xslices.Filter(clientComponents, func(component platform.Component) bool { return node.Has(component) })
 	mailbox := testaccount.Setting.Value(scope)
-	params := loginsParams{components: components, testAccounts: append(mailbox.RoundTripNames(), strings.ToLower(mailbox.User))}
+	params := loginsParams{site: postfixlog.SiteOf(scope), components: components, testAccounts: append(mailbox.RoundTripNames(), strings.ToLower(mailbox.User))}
 	return []checks.Target[loginsParams]{{Name: loginsTarget(node.Name), Node: node.Name, Ask: params}}, nil
 }
 
@@ -156,16 +150,18 @@ func observeLogins(ctx context.Context, host checks.Host, target checks.Target[l
 
 		query := logtail.Query{Path: log.path, Now: now, Period: streak.Window, MaxBytes: maxLoginLogBytes, CutStamp: log.cutStamp}
 		note(logtail.Read(ctx, host.Files, query, func(line logtail.Line) {
-			if login := log.parse(line.Rest); login.result != harmless && !line.IsContinuation {
-				login.at = line.At
+			if login := log.parse(line.Rest); login.Result != logins.Harmless && !line.IsContinuation {
+				login.At = line.At
 				tally.add(log.component, new(login))
 			}
 		}))
 	}
 	if node.Has(platform.ComponentMTA) {
-		parser := newSubmissionParser(func(login *attempt) { tally.add(platform.ComponentMTA, login) })
-		coverage, err := maillog.Read(ctx, host, now, streak.Window, parser.parse)
-		note(coverage.Coverage, err)
+		log, err := postfixlog.Read(ctx, host, target.Ask.site)
+		note(log.Coverage.Coverage, err)
+		for _, login := range log.Logins {
+			tally.add(platform.ComponentMTA, login)
+		}
 	}
 
 	for _, history := range tally.histories {
@@ -212,15 +208,15 @@ type loginUser struct{ account, client string }
 
 type clientInProtocol struct {
 	client   string
-	protocol clientProtocol
+	protocol logins.Protocol
 }
 
 // A loginHistory holds the last success of a source, and all failures after it.
 type loginHistory struct {
 	loginSource
 	success      time.Time
-	failures     []*attempt
-	byConnection map[[2]string]*attempt
+	failures     []*logins.Attempt
+	byConnection map[[2]string]*logins.Attempt
 }
 
 func newLoginTally(testAccounts testaccount.Names) *loginTally {
@@ -233,53 +229,53 @@ func newLoginTally(testAccounts testaccount.Names) *loginTally {
 }
 
 // add adds the next attempt of a component's log.
-func (t *loginTally) add(component platform.Component, login *attempt) {
-	account := strings.ToLower(login.account)
+func (t *loginTally) add(component platform.Component, login *logins.Attempt) {
+	account := strings.ToLower(login.Account)
 	if t.testAccounts.Has(account) {
 		return
 	}
 
 	switch {
-	case login.result == excused, login.result == closed:
+	case login.Result == logins.Excused, login.Result == logins.Closed:
 		t.excused[account] = true
-	case login.result == succeeded && login.protocol != webScript: // Anybody can load a script.
-		t.known[loginUser{account, login.client}] = true
+	case login.Result == logins.Succeeded && login.Protocol != logins.WebScript: // Anybody can load a script.
+		t.known[loginUser{account, login.Client}] = true
 		t.known[loginUser{account: account}] = true
-		t.known[loginUser{client: login.client}] = true
+		t.known[loginUser{client: login.Client}] = true
 		delete(t.known, loginUser{})
 
-		if key := (clientInProtocol{login.client, login.protocol}); login.at.After(t.lastSuccess[key]) {
-			t.lastSuccess[key] = login.at
+		if key := (clientInProtocol{login.Client, login.Protocol}); login.At.After(t.lastSuccess[key]) {
+			t.lastSuccess[key] = login.At
 		}
 	}
-	if login.protocol == "" {
+	if login.Protocol == "" {
 		return
 	}
 
-	source := loginSource{component, login.protocol}
+	source := loginSource{component, login.Protocol}
 	i := slices.IndexFunc(t.histories, func(history *loginHistory) bool { return history.loginSource == source })
 	if i < 0 {
 		i = len(t.histories)
-		t.histories = append(t.histories, &loginHistory{loginSource: source, byConnection: map[[2]string]*attempt{}})
+		t.histories = append(t.histories, &loginHistory{loginSource: source, byConnection: map[[2]string]*logins.Attempt{}})
 	}
 	t.histories[i].add(login)
 }
 
-func (h *loginHistory) add(login *attempt) {
-	connection := [2]string{login.connection, login.account}
+func (h *loginHistory) add(login *logins.Attempt) {
+	connection := [2]string{login.Connection, login.Account}
 
 	switch first := h.byConnection[connection]; {
-	case login.result == succeeded && login.anonymousPath != "":
-		h.failures = slices.DeleteFunc(h.failures, func(failure *attempt) bool { return failure.anonymousPath == login.anonymousPath })
-	case login.result == succeeded:
-		h.success = login.at
+	case login.Result == logins.Succeeded && login.AnonymousPath != "":
+		h.failures = slices.DeleteFunc(h.failures, func(failure *logins.Attempt) bool { return failure.AnonymousPath == login.AnonymousPath })
+	case login.Result == logins.Succeeded:
+		h.success = login.At
 		h.failures = nil
 		clear(h.byConnection)
 	case first != nil:
-		first.at = login.at
+		first.At = login.At
 	default:
 		h.failures = append(h.failures, login)
-		if login.connection != "" {
+		if login.Connection != "" {
 			h.byConnection[connection] = login
 		}
 	}
@@ -289,21 +285,21 @@ func (h *loginHistory) add(login *attempt) {
 func (t *loginTally) summarize(ctx context.Context, host checks.Host, history *loginHistory, now time.Time) loginRecord {
 	record := loginRecord{loginSource: history.loginSource, Success: history.success.UTC()}
 
-	var counted, refusals, ofClosed []*attempt
+	var counted, refusals, ofClosed []*logins.Attempt
 	for _, failure := range history.failures {
-		failure.account = strings.ToLower(failure.account)
-		isKnown := t.known[loginUser{account: failure.account}] || t.known[loginUser{client: failure.client}]
+		failure.Account = strings.ToLower(failure.Account)
+		isKnown := t.known[loginUser{account: failure.Account}] || t.known[loginUser{client: failure.Client}]
 
 		switch {
-		case t.testAccounts.Has(failure.account): // Only Postfix's later line has named it.
-		case failure.result == closed && t.isFromOwnClient(failure):
+		case t.testAccounts.Has(failure.Account): // Only Postfix's later line has named it.
+		case failure.Result == logins.Closed && t.isFromOwnClient(failure):
 			ofClosed = append(ofClosed, failure)
-		case failure.result.isRefusal():
+		case failure.Result.IsRefusal():
 			refusals = append(refusals, failure)
-		case failure.result < unexplained, failure.needsKnownClient && !isKnown:
-		case !isKnown && now.Sub(failure.at) > streak.MaxOutageAge:
+		case failure.Result < logins.Unexplained, failure.NeedsKnownClient && !isKnown:
+		case !isKnown && now.Sub(failure.At) > streak.MaxOutageAge:
 			// Guessers meet every restart. If no user has that protocol, no success would end their failures.
-		case !isKnown && failure.result == unexplained:
+		case !isKnown && failure.Result == logins.Unexplained:
 			record.HasUnexplained = true
 		default:
 			counted = append(counted, failure)
@@ -314,14 +310,14 @@ func (t *loginTally) summarize(ctx context.Context, host checks.Host, history *l
 	if len(counted) == 0 {
 		return record
 	}
-	slices.SortStableFunc(counted, func(a, b *attempt) int { return a.at.Compare(b.at) })
+	slices.SortStableFunc(counted, func(a, b *logins.Attempt) int { return a.At.Compare(b.At) })
 
 	record.Failed = countFailures(ctx, host, counted)
-	record.AreRefusals = xslices.All(counted, func(a *attempt) bool { return a.result.isRefusal() })
-	record.AreConnections = xslices.All(counted, func(a *attempt) bool { return a.result >= unreachable })
-	record.AreProbed = xslices.All(counted, func(a *attempt) bool { return a.result == unreachableByProbedPath })
-	record.ArePasswords = xslices.All(counted, func(a *attempt) bool { return a.result == wrongPassword })
-	record.MayBeGuesses = record.ArePasswords && xslices.All(counted, func(a *attempt) bool { return a.client == counted[0].client })
+	record.AreRefusals = xslices.All(counted, func(a *logins.Attempt) bool { return a.Result.IsRefusal() })
+	record.AreConnections = xslices.All(counted, func(a *logins.Attempt) bool { return a.Result >= logins.Unreachable })
+	record.AreProbed = xslices.All(counted, func(a *logins.Attempt) bool { return a.Result == logins.UnreachableByProbedPath })
+	record.ArePasswords = xslices.All(counted, func(a *logins.Attempt) bool { return a.Result == logins.WrongPassword })
+	record.MayBeGuesses = record.ArePasswords && xslices.All(counted, func(a *logins.Attempt) bool { return a.Client == counted[0].Client })
 	record.explainRequests(ctx, host)
 	return record
 }
@@ -341,42 +337,42 @@ func (r *loginRecord) explainRequests(ctx context.Context, host checks.Host) {
 	}
 
 	switch r.Protocol {
-	case webScript:
+	case logins.WebScript:
 		r.ErrorLines = find(programs.NginxLog, scriptErrorPattern)
-	case webRequest:
+	case logins.WebRequest:
 		isUnavailable := strings.HasSuffix(r.Failed.Typical(), http.StatusText(http.StatusServiceUnavailable))
 		r.IsSuspended = isUnavailable && len(find(programs.MailboxLog, suspensionPattern)) > 0
 
 		if r.ErrorLines = find(programs.NginxLog, requestErrorPattern); len(r.ErrorLines) == 0 && !r.IsSuspended {
 			r.ErrorLines = find(programs.MailboxLog, mailboxErrorPattern)
 		}
-	case imap, submission, webLogin:
+	case logins.IMAP, logins.Submission, logins.WebLogin:
 	}
 }
 
 // selectRefusals returns the refusals of users who have succeeded from the same address, if they are several.
-func (t *loginTally) selectRefusals(ctx context.Context, host checks.Host, refusals []*attempt) []*attempt {
-	byClient := map[string][]*attempt{}
+func (t *loginTally) selectRefusals(ctx context.Context, host checks.Host, refusals []*logins.Attempt) []*logins.Attempt {
+	byClient := map[string][]*logins.Attempt{}
 	for _, refusal := range refusals {
-		byClient[refusal.client] = append(byClient[refusal.client], refusal)
+		byClient[refusal.Client] = append(byClient[refusal.Client], refusal)
 	}
 	isGuessing := map[string]bool{}
 	for client, ofClient := range byClient {
 		isGuessing[client] = client == "" || t.isGuessing(ofClient)
 	}
 
-	refusals = xslices.Filter(refusals, func(refusal *attempt) bool {
-		if refusal.result == unanswered {
+	refusals = xslices.Filter(refusals, func(refusal *logins.Attempt) bool {
+		if refusal.Result == logins.Unanswered {
 			// No password brings this about, so it does not matter whose it was.
-			return t.known[loginUser{client: refusal.client}]
+			return t.known[loginUser{client: refusal.Client}]
 		}
-		return t.isFromOwnClient(refusal) && !isGuessing[refusal.client] && !t.excused[refusal.account]
+		return t.isFromOwnClient(refusal) && !isGuessing[refusal.Client] && !t.excused[refusal.Account]
 	})
 	return keepOfActiveDomains(ctx, host, refusals, minRefusedAccounts)
 }
 
 // keepOfActiveDomains returns the refusals of accounts in active domains, if those are at least so many.
-func keepOfActiveDomains(ctx context.Context, host checks.Host, refusals []*attempt, minAccounts int) []*attempt {
+func keepOfActiveDomains(ctx context.Context, host checks.Host, refusals []*logins.Attempt, minAccounts int) []*logins.Attempt {
 	if countPeople(refusals) < minAccounts {
 		return nil
 	}
@@ -387,8 +383,8 @@ func keepOfActiveDomains(ctx context.Context, host checks.Host, refusals []*atte
 		for _, domain := range snapshot.Domains {
 			isInactive[strings.ToLower(domain.Name)] = domain.Status() != provisioning.Active
 		}
-		refusals = xslices.Filter(refusals, func(refusal *attempt) bool {
-			_, domain, _ := strings.Cut(refusal.account, "@")
+		refusals = xslices.Filter(refusals, func(refusal *logins.Attempt) bool {
+			_, domain, _ := strings.Cut(refusal.Account, "@")
 			return !isInactive[domain]
 		})
 	}
@@ -398,14 +394,14 @@ func keepOfActiveDomains(ctx context.Context, host checks.Host, refusals []*atte
 	return refusals
 }
 
-func (t *loginTally) isFromOwnClient(login *attempt) bool {
-	return t.known[loginUser{login.account, login.client}]
+func (t *loginTally) isFromOwnClient(login *logins.Attempt) bool {
+	return t.known[loginUser{login.Account, login.Client}]
 }
 
 // isGuessing reports whether the refusals of one address are those of a stranger who shares it with users, as behind a
 // proxy. A guesser tries many names that nobody there uses. And while the mailbox refuses the guessed passwords, it goes
 // on accepting the users' own in other protocols.
-func (t *loginTally) isGuessing(refusals []*attempt) bool {
+func (t *loginTally) isGuessing(refusals []*logins.Attempt) bool {
 	names := countPeople(refusals)
 	strangeNames := names - countPeople(xslices.Filter(refusals, t.isFromOwnClient))
 	if strangeNames >= minRefusedAccounts && 2*strangeNames >= names {
@@ -413,29 +409,27 @@ func (t *loginTally) isGuessing(refusals []*attempt) bool {
 	}
 
 	first := refusals[0]
-	hasSucceededSince := func(protocol clientProtocol) bool {
-		return t.lastSuccess[clientInProtocol{first.client, protocol}].After(first.at)
+	hasSucceededSince := func(protocol logins.Protocol) bool {
+		return t.lastSuccess[clientInProtocol{first.Client, protocol}].After(first.At)
 	}
 	// A later success in the same protocol is in another log. Then the password was right, and the login still failed.
-	return names > 1 && xslices.All(refusals, func(refusal *attempt) bool { return refusal.result == wrongPassword }) &&
-		!hasSucceededSince(first.protocol) && slices.ContainsFunc([]clientProtocol{imap, submission, webLogin}, hasSucceededSince)
+	return names > 1 && xslices.All(refusals, func(refusal *logins.Attempt) bool { return refusal.Result == logins.WrongPassword }) &&
+		!hasSucceededSince(first.Protocol) && slices.ContainsFunc([]logins.Protocol{logins.IMAP, logins.Submission, logins.WebLogin}, hasSucceededSince)
 }
 
-func (a *attempt) person() string { return cmp.Or(a.account, a.client) }
-
-func countPeople(attempts []*attempt) int {
-	return len(xslices.SortedUnique(xslices.Map(attempts, (*attempt).person)))
+func countPeople(attempts []*logins.Attempt) int {
+	return len(xslices.SortedUnique(xslices.Map(attempts, (*logins.Attempt).Person)))
 }
 
 // countFailures returns the streak of the failures, with reasons that may be stored.
-func countFailures(ctx context.Context, host checks.Host, attempts []*attempt) streak.Streak {
+func countFailures(ctx context.Context, host checks.Host, attempts []*logins.Attempt) streak.Streak {
 	failures := make([]streak.Failure, len(attempts))
 	for i, login := range attempts {
-		reason := login.reason
-		if user, _, _ := strings.Cut(login.account, "@"); user != "" {
+		reason := login.Reason
+		if user, _, _ := strings.Cut(login.Account, "@"); user != "" {
 			reason = hideWordsWith(reason, user)
 		}
-		failures[i] = streak.Failure{At: login.at, Subject: strconv.Itoa(i), Person: login.person(), Reason: reason}
+		failures[i] = streak.Failure{At: login.At, Subject: strconv.Itoa(i), Person: login.Person(), Reason: reason}
 	}
 
 	counted := streak.Count(failures)

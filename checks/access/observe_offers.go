@@ -13,18 +13,11 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/platform"
 )
 
-// A clientProtocol is a protocol in which mail clients log in.
-type clientProtocol string
-
-const (
-	imap       clientProtocol = "IMAP"
-	submission clientProtocol = "submission"
-)
-
-var clientProtocols = []clientProtocol{imap, submission}
+var clientProtocols = []logins.Protocol{logins.IMAP, logins.Submission}
 
 // A protocolInfo describes where and how Carbonio serves a clientProtocol.
 type protocolInfo struct {
@@ -43,8 +36,8 @@ type ldapSwitch struct {
 	value     string
 }
 
-var protocols = map[clientProtocol]protocolInfo{
-	imap: {
+var protocols = map[logins.Protocol]protocolInfo{
+	logins.IMAP: {
 		component:       platform.ComponentProxy,
 		unit:            programs.Nginx.Unit,
 		certificatePath: nginxCertificatePath,
@@ -52,7 +45,7 @@ var protocols = map[clientProtocol]protocolInfo{
 		tlsPort:         993,
 		switches:        map[offerStep]ldapSwitch{stepTLSOffer: {provisioning.ReverseProxyImapStartTLSMode, "off"}},
 	},
-	submission: {
+	logins.Submission: {
 		component:       platform.ComponentMTA,
 		unit:            programs.Postfix.Unit,
 		certificatePath: "/opt/zextras/conf/smtpd.crt",
@@ -76,7 +69,7 @@ const (
 )
 
 type offersParams struct {
-	Protocol   clientProtocol
+	Protocol   logins.Protocol
 	ServerName string
 	Address    netip.Addr `json:",omitzero"`
 }
@@ -146,7 +139,7 @@ func observeOffers(ctx context.Context, host checks.Host, target checks.Target[o
 		data.Ports = append(data.Ports, offer)
 	}
 
-	if params.Protocol == imap {
+	if params.Protocol == logins.IMAP {
 		// The check access.domains reports that LDAP cannot be read.
 		snapshot, err := provisioning.Read(ctx, host)
 		data.IsOffByDefault = err == nil && snapshot.DefaultCOS.Has(provisioning.ImapEnabled, "FALSE")
@@ -161,7 +154,7 @@ func listClientEndpoints(ctx context.Context, host checks.Host, params offersPar
 		return nil, err
 	}
 
-	if params.Protocol == imap {
+	if params.Protocol == logins.IMAP {
 		if config, err := readNginxConfig(ctx, host, nginxConfigPath); err == nil {
 			return config.findIMAP(own), nil
 		}
@@ -210,8 +203,8 @@ func (o *portOffer) walkSteps(dialogue clientDialogue, conn net.Conn, serverName
 }
 
 // findSwitch returns the setting that withholds the offer of a step on purpose, or "" if there is none.
-func findSwitch(ctx context.Context, host checks.Host, protocol clientProtocol, step offerStep) (string, error) {
-	if protocol == submission && (step == stepTLSOffer || step == stepLoginOffer) {
+func findSwitch(ctx context.Context, host checks.Host, protocol logins.Protocol, step offerStep) (string, error) {
+	if protocol == logins.Submission && (step == stepTLSOffer || step == stepLoginOffer) {
 		// These parameters hide offers from some clients, and this node may be one of them.
 		names := []string{"smtpd_discard_ehlo_keyword_address_maps"}
 		if step == stepLoginOffer {

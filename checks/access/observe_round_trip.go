@@ -22,6 +22,7 @@ import (
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -250,7 +251,7 @@ func (f routeFinder) listEndpoints(ctx context.Context, way roundtrip.Way, node 
 	case way == roundtrip.Port25:
 		return []dial.Endpoint{at(smtpPort, false)}
 	case way == roundtrip.Submission:
-		return []dial.Endpoint{at(protocols[submission].plainPort, false), at(protocols[submission].tlsPort, true)}
+		return []dial.Endpoint{at(protocols[logins.Submission].plainPort, false), at(protocols[logins.Submission].tlsPort, true)}
 	case way == roundtrip.IMAP && mailstore.Has(provisioning.ImapServerEnabled, "FALSE") && mailstore.Has(provisioning.ImapSSLServerEnabled, "FALSE"):
 		return nil
 	}
@@ -271,9 +272,9 @@ func (f routeFinder) listEndpoints(ctx context.Context, way roundtrip.Way, node 
 
 	switch {
 	case way == roundtrip.IMAP:
-		add(provisioning.ImapSSLProxyBindPort, protocols[imap].tlsPort, true,
+		add(provisioning.ImapSSLProxyBindPort, protocols[logins.IMAP].tlsPort, true,
 			provisioning.ReverseProxyMailEnabled, provisioning.ReverseProxyMailImapsEnabled)
-		add(provisioning.ImapProxyBindPort, protocols[imap].plainPort, false,
+		add(provisioning.ImapProxyBindPort, protocols[logins.IMAP].plainPort, false,
 			provisioning.ReverseProxyMailEnabled, provisioning.ReverseProxyMailImapEnabled)
 	case !proxy.Has(provisioning.ReverseProxyMailMode, "http"):
 		add(provisioning.MailSSLProxyPort, httpsPort, true)

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/read/mynetworks"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -62,7 +63,7 @@ func (s currentState) disproves(reason, table string) bool {
 	case strings.HasSuffix(reason, "Temporary lookup failure"), reason == "address resolver failure":
 		// An invalid mynetworks gives the same reply.
 		return s.queriesLDAP && (table == "" || strings.HasPrefix(table, "ldap:")) &&
-			!slices.ContainsFunc(s.mynetworks.Networks, hasHostBits)
+			!slices.ContainsFunc(s.mynetworks.Networks, mynetworks.HasHostBits)
 	case strings.HasSuffix(reason, "Server configuration problem"):
 		return s.policyServicesRespond && table == ""
 	}

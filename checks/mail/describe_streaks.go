@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -21,19 +22,19 @@ func (j trafficJudge) describeStreak(failures failureStreak) mailProblem {
 		checks.CountOf(failures.Attempts, "attempt"), checks.CountOf(failures.People, "recipient"))
 
 	switch failures.Route {
-	case routeFromOutside:
+	case postfixlog.RouteFromOutside:
 		return j.describeRefusedClients(failures)
-	case routeOwnMail:
+	case postfixlog.RouteOwnMail:
 		return j.describeRefusedOwnMail(failures)
-	case routeSubmission:
+	case postfixlog.RouteSubmission:
 		return j.describeRefusedSubmissions(failures)
-	case routeStoppedIn, routeStoppedOut:
+	case postfixlog.RouteStoppedIn, postfixlog.RouteStoppedOut:
 		return j.describeStoppedMail(failures)
-	case routeInternet:
+	case postfixlog.RouteInternet:
 		return j.describeInternetFailure(failures)
-	case routeProvider:
+	case postfixlog.RouteProvider:
 		return j.describeRefusingProvider(failures)
-	case routeMailstore, routeFilter, routeRelay, routeOtherRelay, routeHosted, routeTransport:
+	case postfixlog.RouteMailstore, postfixlog.RouteFilter, postfixlog.RouteRelay, postfixlog.RouteOtherRelay, postfixlog.RouteHosted, postfixlog.RouteTransport:
 	}
 
 	hop := failures.failingHop()
@@ -46,7 +47,7 @@ func (j trafficJudge) describeStreak(failures failureStreak) mailProblem {
 		effects:    j.effectsOfStreak(failures),
 		errorLines: failures.ErrorLines.Shown(),
 	}
-	if failures.Route == routeHosted {
+	if failures.Route == postfixlog.RouteHosted {
 		domains := "the platform's domains"
 		if failures.Domain != "" {
 			domains = failures.Domain
@@ -58,13 +59,13 @@ func (j trafficJudge) describeStreak(failures failureStreak) mailProblem {
 
 // failingHop returns the streak's route as one of the platform's own hops.
 func (s failureStreak) failingHop() failingHop {
-	roles := map[routeKind]hopRole{
-		routeMailstore:  roleMailstore,
-		routeFilter:     roleFilter,
-		routeRelay:      roleRelay,
-		routeOtherRelay: roleRelay,
-		routeHosted:     roleMailstoreRoute,
-		routeTransport:  rolePostfix,
+	roles := map[postfixlog.RouteKind]hopRole{
+		postfixlog.RouteMailstore:  roleMailstore,
+		postfixlog.RouteFilter:     roleFilter,
+		postfixlog.RouteRelay:      roleRelay,
+		postfixlog.RouteOtherRelay: roleRelay,
+		postfixlog.RouteHosted:     roleMailstoreRoute,
+		postfixlog.RouteTransport:  rolePostfix,
 	}
 	return failingHop{Failure: s.Failure, role: roles[s.Route], reason: s.Reason, isBounce: s.IsBounce}
 }
@@ -72,20 +73,20 @@ func (s failureStreak) failingHop() failingHop {
 // effectsOfStreak returns what it means for users if one of the platform's own routes is broken.
 func (j trafficJudge) effectsOfStreak(failures failureStreak) []userservice.Effect {
 	switch {
-	case failures.Route == routeMailstore && j.otherRoutesWork(failures):
+	case failures.Route == postfixlog.RouteMailstore && j.otherRoutesWork(failures):
 		return incomingMail.degraded("one of the mailstores accepts no mail")
-	case failures.Route == routeHosted && j.otherRoutesWork(failures):
+	case failures.Route == postfixlog.RouteHosted && j.otherRoutesWork(failures):
 		return incomingMail.degraded("mail for some domains reaches no mailstore")
-	case failures.Route == routeOtherRelay && j.otherRoutesWork(failures):
+	case failures.Route == postfixlog.RouteOtherRelay && j.otherRoutesWork(failures):
 		return outgoingMail.degraded("one of the relay hosts accepts no mail")
-	case failures.Route == routeTransport:
+	case failures.Route == postfixlog.RouteTransport:
 		return outgoingMail.brokenAt(j.mta, "Postfix starts no delivery")
 	case len(failures.Services) > 0:
 		return mailServices(failures.Services).brokenAt(j.mta, "the mail filter accepts no mail")
 	}
 
 	failingMailstores := xslices.Filter(j.streaks, func(other failureStreak) bool {
-		return other.Route == routeMailstore && j.grade(other) != userservice.NotSeen
+		return other.Route == postfixlog.RouteMailstore && j.grade(other) != userservice.NotSeen
 	})
 	return failures.failingHop().effects(j.scope, j.mta, max(len(failingMailstores), 1))
 }
@@ -106,7 +107,7 @@ func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem
 	case failures.IsStale(j.now):
 		problem.text = checks.Textf("Postfix refused the last %s", clients)
 	case j.Inbound.AcceptedMessages == 0 && j.now.Sub(failures.First) <= trafficWindow:
-		problem.text = checks.Textf("Postfix refused %s in the last %s and accepted none", clients, j.Log.formatPeriod(j.now))
+		problem.text = checks.Textf("Postfix refused %s in the last %s and accepted none", clients, j.formatPeriod())
 	}
 	return problem
 }
@@ -134,7 +135,7 @@ func (j trafficJudge) describeRefusedSubmissions(failures failureStreak) mailPro
 
 func (j trafficJudge) describeStoppedMail(failures failureStreak) mailProblem {
 	origin, services := "that users sent", outgoingMail
-	if failures.Route == routeStoppedIn {
+	if failures.Route == postfixlog.RouteStoppedIn {
 		origin, services = "from outside", incomingMail
 	}
 
@@ -176,7 +177,7 @@ func (j trafficJudge) describeRefusedOwnMail(failures failureStreak) mailProblem
 
 	problem.remedy = relayRestrictionsRemedy.OnNode(j.mta)
 	problem.causes = []checks.FindingRef{ldapLookupsCheck.Ref(j.mta)}
-	if len(j.current.mynetworks.Networks) > 0 && j.current.mynetworks.includesClient(client) == cluster.No {
+	if len(j.current.mynetworks.Networks) > 0 && j.current.mynetworks.Networks.Includes(client) == cluster.No {
 		problem.text = checks.Textf("%s, which is not in mynetworks", problem.text)
 		problem.remedy = trustAddressRemedy(j.scope.Node(j.mta), client, j.current.mynetworks)
 		problem.faults = []fault.Fault{fault.DistrustsOwnNode.On(j.mta)}
@@ -196,12 +197,12 @@ func (j trafficJudge) failsForMynetworks(client netip.Addr) bool {
 
 func (j trafficJudge) describeInternetFailure(failures failureStreak) mailProblem {
 	destinations := checks.CountOf(failures.Providers, "provider")
-	if failures.Providers < minProvidersForOutage {
+	if failures.Providers < postfixlog.MinProviders {
 		destinations = checks.CountOf(failures.Domains, "domain")
 	}
 
 	problem := mailProblem{
-		key:     string(routeInternet),
+		key:     string(postfixlog.RouteInternet),
 		text:    checks.Textf("new mail to %s has failed, and no other server has accepted mail since", destinations),
 		remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, failures.Reason),
 		effects: outgoingMail.brokenAt(j.mta, "other mail servers accept no mail"),

@@ -70,7 +70,7 @@ func (u *unroutedMail) add(message postqueue.Message, failure delivery.Failure, 
 	if group == nil {
 		group = &deferralGroup{Example: delivery.NormalizeReason(recipients.reason)}
 	}
-	group.waitingMail = group.withMessage(message.ArrivalTime(), u.history.mailstoreRoute.LastDelivery)
+	group.waitingMail = group.withMessage(message.ArrivalTime(), u.history.MailstoreRoute.LastDelivery)
 	u.groups.put(key, group)
 }
 

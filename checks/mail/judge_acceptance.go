@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/read/mynetworks"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/errortext"
@@ -116,7 +117,7 @@ func findRefusalCauses(observations checks.Observations) func(mta string) []chec
 		}
 	}
 	for result := range mynetworksProbe.Results(observations) {
-		if data, _ := result.Data(); slices.ContainsFunc(data.Networks, hasHostBits) {
+		if data, _ := result.Data(); slices.ContainsFunc(data.Networks, mynetworks.HasHostBits) {
 			causesByMTA[result.Target.Name] = append(causesByMTA[result.Target.Name], openRelayCheck.Ref(result.Target.Name))
 		}
 	}

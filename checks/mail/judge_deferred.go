@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -23,8 +24,6 @@ const (
 	// Each of the most frequent reasons for deferring mail must then affect at least this many messages.
 	// Mail to a mistyped domain is unlikely to reach this number.
 	minMessagesForPort25Block = 10
-	// minDomainsForGeneralFault is the number of recipient domains from which a failure is not blamed on the domains.
-	minDomainsForGeneralFault = 3
 	// maxListedProviders limits how many throttling providers a finding names.
 	maxListedProviders = 3
 )
@@ -69,7 +68,7 @@ func (q queueJudge) findDeferralProblems() []mailProblem {
 func (q queueJudge) findLoggedCauseOfLength() mailProblem {
 	messagesByKey := map[string]int{}
 	for _, group := range q.progress.Groups {
-		key := string(routeInternet)
+		key := string(postfixlog.RouteInternet)
 		if q.roleOf(group) != roleOutside {
 			key = q.failingHop(group).key()
 		}
@@ -121,7 +120,7 @@ func (q queueJudge) findOutgoingOutage() []mailProblem {
 				"no mail can be sent to the Internet because other mail servers are unreachable on port 25 (%s)", waiting),
 			remedy:  blockedPort25Remedy,
 			causes:  []checks.FindingRef{checks.OutboundSMTPRef()},
-			key:     string(routeInternet),
+			key:     string(postfixlog.RouteInternet),
 			effects: q.effectsOfOutgoingOutage("port 25 of other mail servers is unreachable"),
 		}}
 	case q.isResolverBroken():
@@ -130,7 +129,7 @@ func (q queueJudge) findOutgoingOutage() []mailProblem {
 			text:    checks.Textf("no mail can be sent to the Internet because external domain names do not resolve (%s)", waiting),
 			remedy:  brokenResolverRemedy,
 			causes:  brokenResolverCauses(q.mta),
-			key:     string(routeInternet),
+			key:     string(postfixlog.RouteInternet),
 			effects: q.effectsOfOutgoingOutage("external domain names do not resolve"),
 		}}
 	}
@@ -181,7 +180,7 @@ func (q queueJudge) isResolverBroken() bool {
 	lookups := xslices.Filter(q.progress.Groups, func(group deferralGroup) bool {
 		return group.Step == delivery.StepLookup && q.roleOf(group) == roleOutside
 	})
-	if len(lookups) < minDomainsForGeneralFault {
+	if len(lookups) < postfixlog.MinDomains {
 		return false
 	}
 	if q.Progress != nil {
@@ -256,7 +255,7 @@ func (q queueJudge) blamesOwnHop(group deferralGroup) bool {
 	}
 
 	isStorageError := group.Step == delivery.StepMessage && group.Reply.HasSubject(delivery.SubjectMailSystem)
-	return isStorageError || group.Domains >= minDomainsForGeneralFault
+	return isStorageError || group.Domains >= postfixlog.MinDomains
 }
 
 // mergeGroups joins the groups that have the same key. The first group with a key gives the hop and the example.

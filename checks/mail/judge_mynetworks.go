@@ -12,6 +12,8 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/read/mynetworks"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
@@ -31,7 +33,7 @@ const gatewayExclusion = "gateway excluded"
 
 // judgeTrustedClients returns a failure if mynetworks lacks the address from which webmail sends, a warning if it trusts
 // strangers or lacks the MTA itself, and otherwise a skip.
-func judgeTrustedClients(scope checks.Scope, basis checks.LocalResult[mynetworksData], data mynetworksData, webmail webmailPaths) checks.Finding {
+func judgeTrustedClients(scope checks.Scope, basis checks.ProbeResult[postfixlog.Site, mynetworksData], data mynetworksData, webmail webmailPaths) checks.Finding {
 	mta := basis.Target.Name
 	platformAddresses := slices.Concat(data.OwnAddresses,
 		xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address }))
@@ -108,7 +110,7 @@ func judgeTrustedClients(scope checks.Scope, basis checks.LocalResult[mynetworks
 func (d mynetworksData) findRefusedPaths(webmail webmailPaths) webmailPaths {
 	return xslices.Filter(webmail, func(path webmailPath) bool {
 		isKnown := path.client.IsLoopback() || slices.Contains(d.OwnAddresses, path.client)
-		return isKnown && len(d.Networks) > 0 && d.includesClient(path.client) == cluster.No
+		return isKnown && len(d.Networks) > 0 && d.Networks.Includes(path.client) == cluster.No
 	})
 }
 
@@ -119,7 +121,7 @@ func (d mynetworksData) listMissingEntries(mta platform.Node, refused ...netip.A
 	if address, isMissing := d.findUntrustedOwnAddress(mta); isMissing {
 		missing = xslices.AppendMissing(missing, address)
 	}
-	if len(missing) > 0 && d.includesClient(ipv4Loopback) == cluster.No {
+	if len(missing) > 0 && d.Networks.Includes(ipv4Loopback) == cluster.No {
 		missing = xslices.AppendMissing([]netip.Addr{ipv4Loopback}, missing...)
 	}
 	return xslices.Map(missing, formatSingleAddress)
@@ -129,7 +131,7 @@ func (d mynetworksData) listMissingEntries(mta platform.Node, refused ...netip.A
 // The shared ones are ranges. The foreign ones are single machines or sites, which somebody has added on purpose.
 func (d mynetworksData) classifyPublicEntries(platformAddresses []netip.Addr) (shared, foreign []string) {
 	for i, entry := range d.Networks {
-		network, ok := parseMynetworksEntry(entry)
+		network, ok := mynetworks.ParseEntry(entry)
 		if !ok || !hasPublicAddresses(network) || isExcluded(network, d.Networks[:i]) {
 			continue
 		}
@@ -166,7 +168,7 @@ func hasPublicAddresses(network netip.Prefix) bool {
 func isExcluded(network netip.Prefix, entries []string) bool {
 	return slices.ContainsFunc(entries, func(entry string) bool {
 		pattern, isExclusion := strings.CutPrefix(entry, "!")
-		excluded, ok := parseMynetworksEntry(pattern)
+		excluded, ok := mynetworks.ParseEntry(pattern)
 		return isExclusion && ok && excluded.Bits() <= network.Bits() && excluded.Contains(network.Addr())
 	})
 }
@@ -192,9 +194,9 @@ func narrowEntries(entries, shared []string, platformAddresses []netip.Addr) []s
 			continue
 		}
 
-		network, _ := parseMynetworksEntry(entry)
+		network, _ := mynetworks.ParseEntry(entry)
 		for _, address := range slices.Concat(loopbackAddresses, platformAddresses) {
-			if network.Contains(address) && (mynetworksData{Networks: narrowed}).includesClient(address) != cluster.Yes {
+			if network.Contains(address) && mynetworks.List(narrowed).Includes(address) != cluster.Yes {
 				narrowed = append(narrowed, formatSingleAddress(address))
 			}
 		}
@@ -218,7 +220,7 @@ func (d mynetworksData) findUntrustedOwnAddress(node platform.Node) (address net
 		candidates = []netip.Addr{node.Address}
 	}
 
-	isUntrusted := func(address netip.Addr) bool { return d.includesClient(address) == cluster.No }
+	isUntrusted := func(address netip.Addr) bool { return d.Networks.Includes(address) == cluster.No }
 	if len(candidates) == 0 || !xslices.All(candidates, isUntrusted) {
 		return netip.Addr{}, false
 	}

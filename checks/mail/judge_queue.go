@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
@@ -46,7 +47,7 @@ type queueJudge struct {
 }
 
 // judgeQueue returns one finding that lists every problem with the queues of an MTA.
-func judgeQueue(scope checks.Scope, result checks.LocalResult[queueData], traffic trafficJudge) (checks.Finding, queueVerdict) {
+func judgeQueue(scope checks.Scope, result checks.ProbeResult[postfixlog.Site, queueData], traffic trafficJudge) (checks.Finding, queueVerdict) {
 	mta := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
@@ -122,7 +123,7 @@ func judgeBrokenSpool(basis checks.Basis, system checks.OS, mta string, data que
 }
 
 // report returns the finding for the problems, of which there may be none.
-func (q queueJudge) report(result checks.LocalResult[queueData], problems []mailProblem) checks.Finding {
+func (q queueJudge) report(result checks.ProbeResult[postfixlog.Site, queueData], problems []mailProblem) checks.Finding {
 	if len(problems) == 0 {
 		if q.isPartial && len(q.Queues) > 0 {
 			return queueCheck.CouldNotCheck(result, q.mta, "%s", q.describeCut(result.ProbeError()))

@@ -14,6 +14,8 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/read/mynetworks"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -48,7 +50,7 @@ func judgeOpenRelays(
 
 // judgeMynetworks returns a failure if Postfix's mynetworks is invalid, lets outsiders relay mail, or keeps webmail out.
 // It never returns a pass, because other Postfix parameters can open the relay too.
-func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksData], webmail webmailPaths) checks.Finding {
+func judgeMynetworks(scope checks.Scope, result checks.ProbeResult[postfixlog.Site, mynetworksData], webmail webmailPaths) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
@@ -58,14 +60,14 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 	// An earlier problem ends with a skip, so the findings record that the setting itself was read.
 	reading := mark.Attempts{mynetworksReading: result.At}
 
-	mynetworks := strings.Join(data.Networks, " ")
-	if invalid := xslices.Filter(data.Networks, hasHostBits); len(invalid) > 0 {
+	listed := strings.Join(data.Networks, " ")
+	if invalid := xslices.Filter(data.Networks, mynetworks.HasHostBits); len(invalid) > 0 {
 		advice := checks.Fixf("Replace %s in mynetworks with single addresses. If "+
 			"every machine in that network should be allowed to relay mail, you can use the network address instead.", invalid)
 		finding := openRelayCheck.Fail(result, mta,
 			"%s is deferring all external mail because mynetworks has an entry with host bits set (%s)",
 			mta, strings.Join(invalid, ", ")).
-			Got("%s", mynetworks).
+			Got("%s", listed).
 			Want("network addresses whose host bits are zero").
 			WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks).Or(advice)).
 			Shows(incomingMail.brokenAt(mta, "mynetworks is invalid")...)
@@ -84,7 +86,7 @@ func judgeMynetworks(scope checks.Scope, result checks.LocalResult[mynetworksDat
 
 	advice := checks.Fixf("Limit mynetworks to the platform's nodes. Add other machines only if they need to relay mail.")
 	finding := openRelayCheck.Fail(result, mta, "%s is an open relay because mynetworks includes outside addresses", mta).
-		Got("%s", mynetworks).
+		Got("%s", listed).
 		Want("only the platform's own networks").
 		WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks))
 	finding.Marks.AddFailures(reading)
@@ -100,22 +102,22 @@ func correctMynetworksRemedy(advice checks.Remedy, scope checks.Scope, mta strin
 	}
 
 	faulty := mynetworksData{Networks: xslices.Filter(entries, func(entry string) bool {
-		return networkIncludesOutsiders(entry) || hasHostBits(entry)
+		return networkIncludesOutsiders(entry) || mynetworks.HasHostBits(entry)
 	})}
 	corrected := mynetworksData{Networks: xslices.Filter(entries, func(entry string) bool {
 		return !slices.Contains(faulty.Networks, entry)
 	})}
 
 	clients := slices.Clone(loopbackAddresses)
-	for _, entry := range xslices.Filter(entries, hasHostBits) {
-		network, _ := parseMynetworksEntry(entry)
+	for _, entry := range xslices.Filter(entries, mynetworks.HasHostBits) {
+		network, _ := mynetworks.ParseEntry(entry)
 		clients = append(clients, network.Addr())
 	}
 	for _, node := range scope.Topology.Nodes {
 		clients = append(clients, node.Address)
 	}
 	for _, client := range clients {
-		if faulty.includesClient(client) == cluster.Yes && corrected.includesClient(client) != cluster.Yes {
+		if faulty.Networks.Includes(client) == cluster.Yes && corrected.Networks.Includes(client) != cluster.Yes {
 			corrected.Networks = append(corrected.Networks, formatSingleAddress(client))
 		}
 	}
@@ -134,26 +136,19 @@ func formatMynetworksEntry(network netip.Prefix) string {
 // networkIncludesOutsiders reports whether a network in Postfix's mynetworks is too wide.
 // It is too wide if it contains one of the example addresses of RFC 5737, which belong to no real network.
 func networkIncludesOutsiders(entry string) bool {
-	network, ok := parseMynetworksEntry(entry)
+	network, ok := mynetworks.ParseEntry(entry)
 	return ok && slices.ContainsFunc(rfc5737ExampleAddresses, network.Contains)
-}
-
-// hasHostBits reports whether an entry of mynetworks is an address with a mask, such as 10.0.0.11/28.
-// Postfix treats it as a lookup error, and replies with 451 to every client that no earlier entry matches.
-func hasHostBits(entry string) bool {
-	network, ok := parseMynetworksEntry(strings.TrimLeft(entry, "!"))
-	return ok && network != network.Masked()
 }
 
 // isAddressOrCIDR reports whether a mynetworks entry is an address or network, and not a file, table or exclusion.
 func isAddressOrCIDR(entry string) bool {
-	_, ok := parseMynetworksEntry(entry)
+	_, ok := mynetworks.ParseEntry(entry)
 	return ok
 }
 
 // judgeOpenRelayAttempt returns a finding on how an MTA replied to a recipient in a foreign domain.
 func judgeOpenRelayAttempt(
-	result checks.ProbeResult[checks.NoParams, openRelayAttempt], mynetworks mynetworksData,
+	result checks.ProbeResult[checks.NoParams, openRelayAttempt], trusted mynetworksData,
 ) checks.Finding {
 	mta := result.Target.Name
 	attempt, ok := result.Data()
@@ -166,12 +161,12 @@ func judgeOpenRelayAttempt(
 	case attempt.State != peer.Open:
 		return openRelayCheck.Unknown(result, mta, "%s %s", mta, attempt.Contact).CausedBy(address.Port(mta, smtpPort))
 
-	case attempt.Accepted && mynetworks.includesClient(attempt.Source) == cluster.No && len(mynetworks.Networks) > 0:
+	case attempt.Accepted && trusted.Networks.Includes(attempt.Source) == cluster.No && len(trusted.Networks) > 0:
 		remedy := checks.Fixf("Add reject_unauth_destination to smtpd_relay_restrictions. This command shows the current value.").
 			InspectOn(mta, "%s", fix.AsZextras("%s smtpd_relay_restrictions", carbonio.PostconfPath))
 		finding := openRelayCheck.Fail(result, mta,
 			"%s is an open relay that lets %s send mail to other domains", mta, attempt.Source).
-			Got("mynetworks: %s", strings.Join(mynetworks.Networks, " ")).
+			Got("mynetworks: %s", strings.Join(trusted.Networks, " ")).
 			Want("Relay access denied").
 			WithRemedy(remedy)
 		return headline.Mark(finding, "Postfix is an open relay", "Postfix is no longer an open relay")
@@ -182,7 +177,7 @@ func judgeOpenRelayAttempt(
 	case strings.Contains(attempt.Refusal, "Relay access denied"):
 		return openRelayCheck.Pass(result, mta,
 			"%s does not relay mail for %s, which is not in its mynetworks", mta, attempt.Source)
-	case slices.ContainsFunc(mynetworks.Networks, hasHostBits):
+	case slices.ContainsFunc(trusted.Networks, mynetworks.HasHostBits):
 		return openRelayCheck.Skip(result, mta, "%s cannot be tested while its mynetworks setting is invalid", mta)
 	}
 	return openRelayCheck.Unknown(result, mta, "%s refused the relay test for an unrelated reason (%s)",

@@ -14,7 +14,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
-	"carbonio-check/internal/read/logtail"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/limits"
 )
@@ -23,11 +23,11 @@ import (
 // hour, because each MTA chooses its own.
 const maxCombinedSpan = 75 * time.Minute
 
-type sendersResult = checks.ProbeResult[trafficParams, sendersData]
+type sendersResult = checks.ProbeResult[postfixlog.Site, sendersData]
 
 // A burst is an account's busiest hour of a day, on all MTAs together.
 type burst struct {
-	busyHour
+	postfixlog.BusyHour
 	// result is that of the first of mtas, which has seen the most recipients.
 	result sendersResult
 	mtas   []string
@@ -88,7 +88,7 @@ func addUpHours(results []sendersResult) []burst {
 	for _, result := range results {
 		data, _ := result.Data()
 		for _, hour := range data.Hours {
-			parts = append(parts, burst{busyHour: hour, result: result, mtas: []string{result.Target.Name}})
+			parts = append(parts, burst{BusyHour: hour, result: result, mtas: []string{result.Target.Name}})
 		}
 	}
 	slices.SortStableFunc(parts, func(a, b burst) int { return cmp.Or(b.Recipients-a.Recipients, cmp.Compare(a.mtas[0], b.mtas[0])) })
@@ -121,7 +121,7 @@ func (b burst) judge(limit int) checks.Finding {
 
 	data, _ := b.result.Data()
 	finding := sendersCheck.Warn(b.result, b.Account, "%s wrote to %s outside recipients in an hour", b.Account, checks.Amount(count)).
-		WithEvidence("when", "%s, %s", b.day(), checks.Amount(when)).
+		WithEvidence("when", "%s, %s", b.Day(), checks.Amount(when)).
 		Want("at most %s", checks.Amount(limits.Sentence("%s", limit))).
 		WithRemedy(burstRemedy(b.Account, data.Log.Path).Or(sendersCheck.Remedy))
 	finding.Marks.Add(mark.Event)
@@ -136,7 +136,7 @@ func burstRemedy(account, logPath string) checks.Remedy {
 
 	// The rotated files are read too, and a login may lack the domain.
 	logs := shell.Commandf("%s*", logPath)
-	if logPath == journalPath {
+	if logPath == postfixlog.JournalPath {
 		logs = logArgument(logPath)
 	}
 	user, _, _ := strings.Cut(account, "@")
@@ -167,5 +167,5 @@ func judgeQuietSenders(result sendersResult, limit int) checks.Finding {
 // formatSendersPeriod returns the period that was read, such as "26 hours".
 func formatSendersPeriod(result sendersResult) checks.Amount {
 	data, _ := result.Data()
-	return checks.Amount(logtail.Coverage{Start: data.Log.Start}.FormatPeriod(result.At, sendersWindow))
+	return checks.Amount(data.Log.FormatPeriod(result.At, postfixlog.Day))
 }

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -25,15 +26,15 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 	}
 
 	// The failures at single providers are part of those on the Internet, so only the more telling of the two is reported.
-	worst := map[routeKind]userservice.State{}
+	worst := map[postfixlog.RouteKind]userservice.State{}
 	for i, failures := range j.streaks {
 		if states[i].IsWorseThan(worst[failures.Route]) {
 			worst[failures.Route] = states[i]
 		}
 	}
-	hidden := routeProvider
-	if worst[routeProvider] == userservice.Degraded && worst[routeInternet] != userservice.Broken {
-		hidden = routeInternet
+	hidden := postfixlog.RouteProvider
+	if worst[postfixlog.RouteProvider] == userservice.Degraded && worst[postfixlog.RouteInternet] != userservice.Broken {
+		hidden = postfixlog.RouteInternet
 	}
 
 	var problems []mailProblem
@@ -48,7 +49,7 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 // grade returns the state that a streak shows by itself, or NotSeen if it is not worth a warning.
 func (j trafficJudge) grade(failures failureStreak) userservice.State {
 	counts := failures.Streak
-	if failures.AffectsWholeHop() && failures.Route != routeInternet && failures.Route != routeProvider {
+	if failures.AffectsWholeHop() && failures.Route != postfixlog.RouteInternet && failures.Route != postfixlog.RouteProvider {
 		// Each retry shows anew that the server takes no message at all.
 		counts.Subjects = counts.Attempts
 	}
@@ -59,13 +60,13 @@ func (j trafficJudge) grade(failures failureStreak) userservice.State {
 		return userservice.NotSeen
 	case j.isHopGone(failures):
 		return userservice.Broken
-	case failures.Route == routeProvider:
+	case failures.Route == postfixlog.RouteProvider:
 		return j.gradeProvider(failures)
-	case failures.Route == routeInternet:
+	case failures.Route == postfixlog.RouteInternet:
 		return j.gradeInternet(failures, state)
-	case failures.Route == routeFromOutside:
+	case failures.Route == postfixlog.RouteFromOutside:
 		return gradeByOwnLimit(j.scope, refusedClientsSetting, j.Inbound.RefusedClients, state)
-	case failures.Route == routeMailstore && failures.IsBounce && (bouncedRecipientsSetting.Given(j.scope) || j.failsByCounts(failures)):
+	case failures.Route == postfixlog.RouteMailstore && failures.IsBounce && (bouncedRecipientsSetting.Given(j.scope) || j.failsByCounts(failures)):
 		return gradeByOwnLimit(j.scope, bouncedRecipientsSetting, failures.People, state)
 	}
 	return state
@@ -78,14 +79,16 @@ func (j trafficJudge) isHopGone(failures failureStreak) bool {
 		return false
 	}
 
-	if failures.Route == routeRelay {
+	if failures.Route == postfixlog.RouteRelay {
 		return failures.IsNameUnknown || failures.Retest.State == peer.Refused
 	}
 	return failures.IsOfSystemAccount && findNode(j.scope, failures.Hop).Name == "" && !j.otherRoutesWork(failures)
 }
 
 // isOnlyOfStrangers reports whether the streak may consist of dead domains, because neither a test nor a witness confirms it.
-func (s failureStreak) isOnlyOfStrangers() bool { return s.Route == routeInternet && s.IsRetestLeftOut }
+func (s failureStreak) isOnlyOfStrangers() bool {
+	return s.Route == postfixlog.RouteInternet && s.IsRetestLeftOut
+}
 
 // gradeByOwnLimit returns the state of a route that has a setting of its own. If the user has set it, only it can fail.
 func gradeByOwnLimit(scope checks.Scope, limit *checks.Setting[int], count int, state userservice.State) userservice.State {
@@ -102,7 +105,7 @@ func gradeByOwnLimit(scope checks.Scope, limit *checks.Setting[int], count int, 
 func (j trafficJudge) gradeInternet(failures failureStreak, state userservice.State) userservice.State {
 	// A provider that throttles the MTA loses no mail, and a limit that the user has set for a provider stays a warning.
 	isProvidersMatter := failures.Reply.Code != 0 && (!failures.IsBounce || bouncedRecipientsSetting.Given(j.scope))
-	if failures.Providers < minProvidersForOutage && (failures.Domains < minDomainsForGeneralFault || isProvidersMatter) {
+	if failures.Providers < postfixlog.MinProviders && (failures.Domains < postfixlog.MinDomains || isProvidersMatter) {
 		return userservice.NotSeen
 	}
 	return gradeByOwnLimit(j.scope, failedProvidersSetting, failures.Providers, state)
@@ -130,7 +133,7 @@ func (j trafficJudge) gradeTogether(service userservice.Service, states []userse
 	longest, worst := -1, userservice.NotSeen
 
 	for i, failures := range j.streaks {
-		if failures.Route == routeInternet || failures.First.Before(j.lastSuccess(service)) || !j.wouldBreak(failures, service) {
+		if failures.Route == postfixlog.RouteInternet || failures.First.Before(j.lastSuccess(service)) || !j.wouldBreak(failures, service) {
 			continue
 		}
 		sum = sum.Plus(failures.Streak)
@@ -157,8 +160,8 @@ func (j trafficJudge) wouldBreak(failures failureStreak, service userservice.Ser
 
 // isAboutFewDomains reports whether a relay host only passes on that it cannot reach the recipients' domains.
 func (s failureStreak) isAboutFewDomains() bool {
-	return (s.Route == routeRelay || s.Route == routeOtherRelay) && s.Step == delivery.StepRecipient &&
-		s.Reply.HasSubject(delivery.SubjectRouting) && s.Domains < minDomainsForGeneralFault
+	return (s.Route == postfixlog.RouteRelay || s.Route == postfixlog.RouteOtherRelay) && s.Step == delivery.StepRecipient &&
+		s.Reply.HasSubject(delivery.SubjectRouting) && s.Domains < postfixlog.MinDomains
 }
 
 // judgeStreak returns the problem of one streak. Its status is Skip during a grace period that the user has set.
@@ -193,7 +196,7 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 		}
 	}
 
-	if !problem.mayBeRepaired && failures.Route != routeProvider {
+	if !problem.mayBeRepaired && failures.Route != postfixlog.RouteProvider {
 		problem.remedy = problem.remedy.Then(failures.afterFixRemedy().OnNode(j.mta))
 	}
 	if problem.status != checks.Fail {
@@ -209,7 +212,7 @@ func (j trafficJudge) findSignOfRepair(failures failureStreak) string {
 	switch {
 	case wasRestarted:
 		return "but a restart may have fixed that, and there has been no new attempt"
-	case failures.Retest.State == peer.Open && failures.Route == routeInternet:
+	case failures.Retest.State == peer.Open && failures.Route == postfixlog.RouteInternet:
 		return "but this node now reaches a large provider, and Postfix will retry"
 	case failures.Retest.State == peer.Open:
 		return "but it is responding again and Postfix will retry"
@@ -225,10 +228,10 @@ func (j trafficJudge) findSignOfRepair(failures failureStreak) string {
 
 // failsByCounts reports whether the counts of the last hour alone show the streak's fault.
 func (j trafficJudge) failsByCounts(failures failureStreak) bool {
-	if failures.Route == routeFromOutside {
+	if failures.Route == postfixlog.RouteFromOutside {
 		return j.Inbound.AcceptedMessages == 0 && j.Inbound.RefusedClients >= refusedClientsSetting.Value(j.scope)
 	}
-	return failures.Route == routeMailstore && failures.IsBounce && j.Delivered == 0 &&
+	return failures.Route == postfixlog.RouteMailstore && failures.IsBounce && j.Delivered == 0 &&
 		failures.Subjects >= streak.RepeatedFailures.Default && failures.People >= bouncedRecipientsSetting.Value(j.scope)
 }
 
@@ -264,7 +267,7 @@ func (j trafficJudge) findRestart(failures failureStreak) (at time.Time, found b
 	}
 
 	// Postfix's configuration does not change how a mailstore or a filter handles a message that it has received.
-	isServersOwnError := (failures.Route == routeMailstore || failures.Route == routeFilter) && failures.Step == delivery.StepMessage
+	isServersOwnError := (failures.Route == postfixlog.RouteMailstore || failures.Route == postfixlog.RouteFilter) && failures.Step == delivery.StepMessage
 	if failures.Reloaded.After(at) && !isServersOwnError {
 		at = failures.Reloaded
 	}
@@ -280,7 +283,7 @@ func (j trafficJudge) mayWait(failures failureStreak) bool {
 
 	// This node cannot see that a mailstore on another one is being restarted.
 	node := findNode(j.scope, failures.Hop).Name
-	if failures.Route == routeMailstore && node != "" && node != j.mta && failures.MayBeRestart(failures.Reason) && age < j.gracePeriod() {
+	if failures.Route == postfixlog.RouteMailstore && node != "" && node != j.mta && failures.MayBeRestart(failures.Reason) && age < j.gracePeriod() {
 		return true
 	}
 	return isWaitingAllowed(j.scope) && age <= time.Duration(stalledAgeSetting.Value(j.scope))
@@ -298,7 +301,7 @@ func isSet(scope checks.Scope, setting *ageSetting) bool {
 // affectsOnlySomeDomains reports whether mail for some hosted domains finds no mailstore, while other mail does.
 // That is only a warning, because no mail for those domains may have come since a repair.
 func (j trafficJudge) affectsOnlySomeDomains(failures failureStreak) bool {
-	return failures.Route == routeHosted && j.otherRoutesWork(failures)
+	return failures.Route == postfixlog.RouteHosted && j.otherRoutesWork(failures)
 }
 
 // otherRoutesWork reports whether mail was delivered in the same direction during the streak, or soon after it.

@@ -11,12 +11,13 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
-type trafficResult = checks.ProbeResult[trafficParams, trafficData]
+type trafficResult = checks.ProbeResult[postfixlog.Site, trafficData]
 
 // howToSee says how an administrator gets evidence for a service.
 var howToSee = map[userservice.Service]string{
@@ -67,7 +68,7 @@ func (j trafficJudge) findProblems() []mailProblem {
 
 // refusalsOfOutsiders returns the streak of the refusals on port 25, or the zero value.
 func (j trafficJudge) refusalsOfOutsiders() failureStreak {
-	if i := slices.IndexFunc(j.streaks, func(failures failureStreak) bool { return failures.Route == routeFromOutside }); i >= 0 {
+	if i := slices.IndexFunc(j.streaks, func(failures failureStreak) bool { return failures.Route == postfixlog.RouteFromOutside }); i >= 0 {
 		return j.streaks[i]
 	}
 	return failureStreak{}
@@ -111,7 +112,7 @@ func (j trafficJudge) markSuccesses(finding checks.Finding) checks.Finding {
 	if j.Latest != nil {
 		finding.Marks.AddSuccesses(j.Latest.Successes)
 	}
-	if j.Log.Path != "" && j.Log.Path != journalPath {
+	if j.Log.Path != "" && j.Log.Path != postfixlog.JournalPath {
 		finding.Marks.AddSuccesses(mark.Attempts{logWriting: j.now})
 	}
 
@@ -145,7 +146,7 @@ func reportTrafficProblems(basis checks.Basis, mta string, problems []mailProble
 
 // judgeCounts returns the finding for a log that shows no failing route.
 func (j trafficJudge) judgeCounts(basis checks.Basis, queue queueVerdict) checks.Finding {
-	period := j.Log.formatPeriod(j.now)
+	period := j.formatPeriod()
 	accepted := checks.CountOf(j.Inbound.AcceptedMessages, "message")
 
 	switch {
@@ -211,7 +212,7 @@ func (j trafficJudge) findLastSuccess(service userservice.Service) []userservice
 	}
 
 	hasFailedSince := slices.ContainsFunc(j.streaks, func(failures failureStreak) bool {
-		return failures.Route != routeInternet && !failures.Last.Before(last) && j.wouldBreak(failures, service)
+		return failures.Route != postfixlog.RouteInternet && !failures.Last.Before(last) && j.wouldBreak(failures, service)
 	})
 
 	switch {
@@ -260,9 +261,9 @@ func (j trafficJudge) describeSilence(service userservice.Service) string {
 	case j.isOld():
 		return "an older carbonio-check collected the data"
 	case service == userservice.IncomingMail:
-		return "no mail from outside was delivered in the last " + string(j.Log.formatPeriod(j.now))
+		return "no mail from outside was delivered in the last " + string(j.formatPeriod())
 	}
-	return "no mail went out in the last " + string(j.Log.formatPeriod(j.now))
+	return "no mail went out in the last " + string(j.formatPeriod())
 }
 
 // notSeen returns the effect that the log has no evidence for a service, with the way to get some.

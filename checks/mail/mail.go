@@ -25,6 +25,7 @@ import (
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/internal/x/xslices"
@@ -93,9 +94,9 @@ var (
 	bouncedRecipientsSetting = streak.NewCountSetting("policy.mail_bounced_recipients", 5, 1, "recipients",
 		"Fail if a mailstore bounced mail for at least this many recipients in the last hour, and accepted none. "+
 			"If you set this, it counts the recipients since the last delivery, and a provider that bounces as many is a warning.")
-	hourlyRecipientsSetting = streak.NewCountSetting("policy.mail_hourly_recipients", 1000, 2*minStoredRecipients, "recipients",
+	hourlyRecipientsSetting = streak.NewCountSetting("policy.mail_hourly_recipients", 1000, 2*postfixlog.MinBusyRecipients, "recipients",
 		"Warn if one account has written to more different outside recipients than this in an hour.")
-	failedProvidersSetting = streak.NewCountSetting("policy.mail_failed_providers", 3, minProvidersForOutage, "providers",
+	failedProvidersSetting = streak.NewCountSetting("policy.mail_failed_providers", 3, postfixlog.MinProviders, "providers",
 		"Fail if new messages to this many unrelated providers have failed since another server last accepted one.")
 )
 
@@ -147,11 +148,11 @@ var (
 )
 
 var (
-	queueProbe = &checks.LocalProbe[queueData]{
+	queueProbe = &checks.Probe[postfixlog.Site, queueData]{
 		Kind:    "queue",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: localMTATargets(""),
+		Targets: logTargets,
 		Observe: observeQueue,
 		Certain: func(data queueData) bool { return !data.hasOnlyPort25Failures() && !data.ResolverFails },
 	}
@@ -163,19 +164,19 @@ var (
 		Observe: observeAcceptance,
 		Certain: func(data acceptanceData) bool { return data.Command == "" || data.Refusal != "" },
 	}
-	trafficProbe = &checks.Probe[trafficParams, trafficData]{
+	trafficProbe = &checks.Probe[postfixlog.Site, trafficData]{
 		Kind:    "traffic",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: trafficTargets,
+		Targets: logTargets,
 		Observe: observeTraffic,
 		Certain: checks.AlwaysConclusive[trafficData],
 	}
-	sendersProbe = &checks.Probe[trafficParams, sendersData]{
+	sendersProbe = &checks.Probe[postfixlog.Site, sendersData]{
 		Kind:    "senders",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: trafficTargets,
+		Targets: logTargets,
 		Observe: observeSenders,
 		Certain: checks.AlwaysConclusive[sendersData],
 	}
@@ -189,11 +190,11 @@ var (
 			return xslices.All(services, func(service policyService) bool { return service.State == peer.Open })
 		},
 	}
-	mynetworksProbe = &checks.LocalProbe[mynetworksData]{
+	mynetworksProbe = &checks.Probe[postfixlog.Site, mynetworksData]{
 		Kind:    "postfix",
 		Root:    checks.RootForCarbonioCommands,
 		Timeout: checks.CarbonioCommandTimeout,
-		Targets: localMTATargets(""),
+		Targets: logTargets,
 		Observe: observeMynetworks,
 		Certain: checks.AlwaysConclusive[mynetworksData],
 	}
@@ -336,11 +337,11 @@ var trafficCheck = &checks.Check{
 		mailLogLimit,
 		limits.Sentence("Failures count for %s. If the last one is more than %s old, the result is a warning. "+
 			"At most %s failing next hops and %s providers are reported.",
-			streak.Window, streak.MaxOutageAge, maxReportedStreaks, maxListedProviders),
+			streak.Window, streak.MaxOutageAge, postfixlog.MaxReportedStreaks, maxListedProviders),
 		stoppedLogLimit,
 		limits.Sentence("A refusal that is no error of Postfix counts only if it hits %s clients whose mail was delivered earlier in "+
 			"the log, or %s users. After a reload, one such client is enough if others are refused alike. At most %s of "+
-			"their recipients are looked up.", minWitnesses, minUserWitnesses, maxQueriedRecipients),
+			"their recipients are looked up.", postfixlog.MinWitnesses, postfixlog.MinUserWitnesses, maxQueriedRecipients),
 		limits.Sentence("A message that is too big counts only if message_size_limit is below %s bytes, and full or locked "+
 			"mailboxes only if there are %s.", minUsualSizeLimit, streak.MinClosedAccounts),
 		"A repair is recognized by a later success, a reload of Postfix, a restart of a unit on the MTA, a rebuilt " +
@@ -349,10 +350,10 @@ var trafficCheck = &checks.Check{
 		"A refused connection to a mailstore on another node is a warning until policy.mail_restart_grace has passed, whether it is set or not.",
 		limits.Sentence("Providers are told apart by the domains of their MX hosts. Mail that is forwarded from outside "+
 			"does not count. Neither does a reply 450 or 451 in a message's first %s, unless it blames the sender.",
-			maxGreylistingDelay),
+			postfixlog.MaxGreylistingDelay),
 		limits.Sentence("Discarded mail from outside counts only if the users' own mail is discarded too, or that of %s earlier "+
 			"senders. Spam counts only from senders to whom a user has written. Otherwise it looks like a spam wave, and "+
-			"incoming mail is at most \"not seen\".", minWitnesses),
+			"incoming mail is at most \"not seen\".", postfixlog.MinWitnesses),
 		"A gateway in mynetworks counts as outside only for senders in other organizations' domains.",
 		limits.Sentence("If a firewall that network.firewall cannot see closes port 25, incoming mail \"works\" until its "+
 			"last delivery is %s old, and is then \"not seen\".", trafficWindow),
@@ -381,14 +382,14 @@ var sendersCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{sendersProbe},
 	Limits: []string{
 		limits.Sentence("The check reads the last %s of the mail log with its rotated files, but at most %s. If that shortens "+
-			"the period, a pass and a note say so.", sendersWindow, amount.BinarySize(maxSendersLogBytes)),
+			"the period, a pass and a note say so.", postfixlog.Day, amount.BinarySize(postfixlog.MaxDayBytes)),
 		"A recipient counts once Postfix has tried to pass the message on, so mail on hold does not. A distribution list " +
 			"is a local recipient, whoever its members are. Each alias that logs in or sends through webmail counts by itself.",
 		"Mail from local programs, and from other machines in mynetworks that do not log in, is not counted.",
 		"An overloaded syslog daemon loses lines, so the count may be too low.",
 		limits.Sentence("With fleet, an account's busiest hours on several MTAs are added if they fall within %s, and each has "+
-			"%s recipients. A recipient may then count twice.", maxCombinedSpan, minStoredRecipients),
-		limits.Sentence("Each MTA reports at most %s accounts, with the latest day (in UTC) on which each exceeded the limit.", maxStoredHours),
+			"%s recipients. A recipient may then count twice.", maxCombinedSpan, postfixlog.MinBusyRecipients),
+		limits.Sentence("Each MTA reports at most %s accounts, with the latest day (in UTC) on which each exceeded the limit.", postfixlog.MaxStoredHours),
 	},
 }
 

@@ -22,6 +22,7 @@ import (
 	"carbonio-check/fixtures/fakemail"
 	"carbonio-check/fixtures/provisioningtest"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/read/mynetworks"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/platform"
 )
@@ -126,7 +127,7 @@ func TestObserveQueue(t *testing.T) {
 			},
 		}
 
-		got, err := observeQueue(t.Context(), host, checks.Target[checks.NoParams]{})
+		got, err := observeQueue(t.Context(), host, logTarget{})
 		if test.wantErr == "" {
 			require.NoError(t, err, name)
 		} else {
@@ -165,12 +166,12 @@ func TestObserveConfiguration(t *testing.T) {
 		"/opt/zextras/common/sbin/postconf -x mynetworks": "mynetworks = 127.0.0.0/8, [::1]/128 10.0.0.0/24\n",
 	})}
 
-	got, err := observeMynetworks(t.Context(), host, checks.Target[checks.NoParams]{})
+	got, err := observeMynetworks(t.Context(), host, logTarget{})
 	require.NoError(t, err)
-	require.Equal(t, []string{"127.0.0.0/8", "[::1]/128", "10.0.0.0/24"}, got.Networks)
+	require.Equal(t, mynetworks.List{"127.0.0.0/8", "[::1]/128", "10.0.0.0/24"}, got.Networks)
 
 	host.Zextras = checkstest.FakeCommands(map[string]string{"/opt/zextras/common/sbin/postconf -x mynetworks": "?"})
-	_, err = observeMynetworks(t.Context(), host, checks.Target[checks.NoParams]{})
+	_, err = observeMynetworks(t.Context(), host, logTarget{})
 	require.Error(t, err)
 }
 
@@ -337,6 +338,6 @@ func FuzzCountQueue(f *testing.F) {
 func FuzzNetwork(f *testing.F) {
 	f.Add("[::1]/128")
 	f.Fuzz(func(_ *testing.T, entry string) {
-		_ = mynetworksData{Networks: []string{entry}}.includesClient(netip.IPv4Unspecified())
+		_ = mynetworks.List{entry}.Includes(netip.IPv4Unspecified())
 	})
 }

@@ -20,6 +20,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/traffic/delivery"
 )
@@ -138,7 +139,7 @@ func TestOnlyALocalSenderIsKept(t *testing.T) {
 			postqueue.Path + " -j": queued(50, "deferred", "host a[192.0.2.1] said: 450 <bob@example.org> later"),
 			carbonio.PostconfPath + " -x virtual_mailbox_domains virtual_alias_domains mydestination": "virtual_mailbox_domains = " +
 				domain + "\nvirtual_alias_domains =\nmydestination =\n",
-		}), targetWithoutParams{})
+		}), logTarget{})
 
 		require.NoError(t, err)
 		assert.Equal(t, want, data.DominantSender)
@@ -211,19 +212,13 @@ func TestLogIsReadAcrossARotation(t *testing.T) {
 	host.Files.(fstest.MapFS)["var/log/carbonio.log-20260101.gz"] = &fstest.MapFile{Data: rotated.Bytes(), ModTime: time.Now()}
 
 	var lines []string
-	_, err = readMailLog(t.Context(), host, time.Now(), func(line logLine) { lines = append(lines, line.service+" "+line.text) })
+	_, err = maillog.Read(t.Context(), host, time.Now(), day, func(line maillog.Line) { lines = append(lines, line.Message) })
 	require.NoError(t, err)
-	assert.Equal(t, []string{"qmgr first", "smtpd second"}, lines)
+	assert.Equal(t, []string{"first", "second"}, lines)
 }
 
-// The sources are src/global/log_adhoc.c and src/postqueue/showq_json.c of Postfix 3.11.
+// The source is src/postqueue/showq_json.c of Postfix 3.11.
 func TestFieldsThatPostfix311AddsAreIgnored(t *testing.T) {
-	line := logLine{text: "to=<a@example.com>, relay=mbox1[10.0.0.11]:7025, delay=1, delays=0/0/0/1, tls=may, dsn=2.1.5, status=sent (250 OK)"}
-	attempt, ok := line.deliveryAttempt()
-	require.True(t, ok)
-	assert.Equal(t, lmtpPort, attempt.hop.Port)
-	assert.Equal(t, statusSent, attempt.status)
-
 	plain := queued(1, "deferred", "deferred transport")
 	want, err := countListing(plain)
 	require.NoError(t, err)
@@ -235,14 +230,14 @@ func TestFieldsThatPostfix311AddsAreIgnored(t *testing.T) {
 func TestTraditionalTimestampAtNewYear(t *testing.T) {
 	now := time.Date(2027, 1, 1, 0, 5, 0, 0, time.FixedZone("CET", 3600))
 	host := mtaWithLog("Dec 31 23:55:00 MTA1 postfix/qmgr[7]: A1: removed\n", nil)
-	coverage, err := readMailLog(t.Context(), host, now, func(logLine) {})
+	coverage, err := maillog.Read(t.Context(), host, now, day, func(maillog.Line) {})
 	require.NoError(t, err)
 	assert.Equal(t, 10*time.Minute, now.Sub(coverage.Start))
 
 	// The year has ended for the writer, who is further east than the node.
 	host = mtaWithLog("Jan  1 00:04:00 mta1 postfix/qmgr[7]: A1: removed\n", nil)
 	host.Files.(fstest.MapFS)[programs.MailLog[1:]].ModTime = now.Add(-time.Minute)
-	coverage, err = readMailLog(t.Context(), host, now.UTC(), func(logLine) {})
+	coverage, err = maillog.Read(t.Context(), host, now.UTC(), day, func(maillog.Line) {})
 	require.NoError(t, err)
 	assert.Equal(t, time.Minute, now.Sub(coverage.Start))
 }
@@ -302,8 +297,7 @@ func FuzzPostfixTexts(f *testing.F) {
 	f.Add("check_policy_service { inet:a:1, { default_action = 451 x } }")
 
 	f.Fuzz(func(t *testing.T, text string) {
-		_, _ = observeTraffic(t.Context(), mtaWithTraffic(text, 0), checks.Target[trafficParams]{})
-		splitRefusal(text)
+		_, _ = observeTraffic(t.Context(), mtaWithTraffic(text, 0), logTarget{})
 		delivery.ParseFailure(text).Hop.Provider()
 		parsePolicyServices(map[string]string{smtpdRestrictionParameters[0]: text})
 	})
@@ -368,10 +362,4 @@ func TestFixForADominantSenderCountsSenders(t *testing.T) {
 
 	assert.Contains(t, finding.Remedy.String(), `"sender"`)
 	assert.NotContains(t, finding.Remedy.String(), "status=deferred")
-}
-
-func TestShortenedReasonEndsWithAnEllipsis(t *testing.T) {
-	whole := strings.Repeat("x", delivery.MaxReasonBytes)
-	assert.Equal(t, whole, delivery.NormalizeReason(whole))
-	assert.Equal(t, whole+"…", delivery.NormalizeReason(whole+"y"))
 }

@@ -12,8 +12,8 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/mynetworks"
 	"carbonio-check/internal/traffic/delivery"
-	"carbonio-check/internal/x/xslices"
 )
 
 // acceptanceTimeout limits the whole SMTP session. It allows for postscreen, which makes a client outside mynetworks
@@ -97,24 +97,10 @@ func expectsProxyProtocol(ctx context.Context, host checks.Host) (bool, error) {
 	}), err
 }
 
-// listOwnAddresses returns the addresses under which other machines may reach this one, with IPv4 first.
-func listOwnAddresses(host checks.Host) ([]netip.Addr, error) {
-	interfaces, err := host.Machine.Interfaces()
-
-	var addresses []netip.Addr
-	for _, link := range interfaces {
-		addresses = append(addresses, xslices.Map(link.Addresses, netip.Prefix.Addr)...)
-	}
-
-	addresses = xslices.Filter(addresses, netip.Addr.IsGlobalUnicast)
-	slices.SortStableFunc(addresses, func(a, b netip.Addr) int { return a.BitLen() - b.BitLen() })
-	return addresses, err
-}
-
 // chooseOwnAddress returns the target's address if the node has it, or else its first one. It returns the zero value if
 // the node has only loopback addresses.
 func chooseOwnAddress(host checks.Host, target targetWithoutParams) (netip.Addr, error) {
-	ownAddresses, err := listOwnAddresses(host)
+	ownAddresses, err := mynetworks.ListOwnAddresses(host)
 	if err != nil || len(ownAddresses) == 0 {
 		return netip.Addr{}, err
 	}

@@ -20,6 +20,7 @@ import (
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/platform"
 )
 
@@ -87,8 +88,8 @@ type queueProgress struct {
 	Untried map[string]waitingMail `json:"untried,omitempty"`
 	Groups  []deferralGroup        `json:"groups,omitempty"`
 	// HasMoreGroups is set if Groups lacks the smallest groups. Releases up to 0.4.0 do not set it.
-	HasMoreGroups bool        `json:"has_more_groups,omitempty"`
-	Log           logCoverage `json:"log,omitzero"`
+	HasMoreGroups bool                `json:"has_more_groups,omitempty"`
+	Log           postfixlog.Coverage `json:"log,omitzero"`
 	// Released is when messages were last released from hold, or requeued.
 	Released time.Time `json:"released,omitzero"`
 }
@@ -96,7 +97,7 @@ type queueProgress struct {
 // deferralGroup counts the messages that one server has deferred at the same step and with the same code.
 type deferralGroup struct {
 	delivery.Failure
-	hopActivity
+	postfixlog.HopActivity
 	waitingMail
 	// Domains is the number of different recipient domains, up to maxCountedDomains.
 	Domains int `json:"domains"`
@@ -154,13 +155,13 @@ type senderCount struct {
 }
 
 // observeQueue returns a summary of the local Postfix queues.
-func observeQueue(ctx context.Context, host checks.Host, _ targetWithoutParams) (queueData, error) {
+func observeQueue(ctx context.Context, host checks.Host, target logTarget) (queueData, error) {
 	// The directories come first. An unreadable one crashes showq, which Postfix then does not restart for a minute.
 	if dirs := findUnwritableQueueDirs(ctx, host); len(dirs) > 0 {
 		return queueData{UnwritableDirs: dirs}, nil
 	}
 
-	data, listingErr := countQueuedMessages(ctx, host)
+	data, listingErr := countQueuedMessages(ctx, host, target.Ask)
 	if listingErr != nil && strings.Contains(listingErr.Error(), "malformed showq server response") {
 		return queueData{ListingCrashed: true}, nil
 	}
@@ -189,12 +190,12 @@ func observeQueue(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 }
 
 // countQueuedMessages returns the counts of the listing. With an error, they cover only a part of the queue.
-func countQueuedMessages(ctx context.Context, host checks.Host) (queueData, error) {
+func countQueuedMessages(ctx context.Context, host checks.Host, site postfixlog.Site) (queueData, error) {
 	var counter *queueCounter
 	err := listQueue(ctx, host, func(message postqueue.Message) {
 		if counter == nil {
 			// The log is read only if the queue holds any mail.
-			counter = newQueueCounter(readDeliveryHistory(ctx, host))
+			counter = newQueueCounter(readDeliveryHistory(ctx, host, site))
 		}
 		counter.add(message)
 	})

@@ -1,32 +1,24 @@
 package mail
 
 import (
+	"cmp"
 	"context"
-	"net/netip"
-	"slices"
 	"time"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/judge/streak"
-	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/traffic/postfixlog"
 )
 
 // trafficWindow is the period for which messages are counted.
 const trafficWindow = streak.MaxSuccessAge
 
-// trafficParams holds what the probe needs to know about the platform.
-type trafficParams struct {
-	// Nodes holds the addresses of all nodes. They are not stored, because the topology is.
-	Nodes []netip.Addr `json:"-"`
-	// testAccounts are left out of the traffic.
-	testAccounts testaccount.Names
-}
-
 // trafficData is what the mail log shows. It holds no email address.
 type trafficData struct {
-	Log     logCoverage    `json:"log,omitzero"`
-	Inbound inboundTraffic `json:"inbound,omitzero"`
+	Log     postfixlog.Coverage `json:"log,omitzero"`
+	Inbound inboundTraffic      `json:"inbound,omitzero"`
 	// Delivered counts the deliveries to mailstores in the last trafficWindow.
 	Delivered int `json:"delivered,omitempty"`
 	// Latest is nil if there is no log, and in the observations of 0.4.0.
@@ -42,48 +34,64 @@ type inboundTraffic struct {
 	oldRefusals
 }
 
+// latestOutcomes says what has last happened on each route that mail takes. A time is zero if the log does not show it.
+type latestOutcomes struct {
+	// LastIncoming is when a message from outside, or from a gateway, last reached a mailstore.
+	LastIncoming time.Time `json:"last_incoming,omitzero"`
+	// ArrivalsSince is the number of messages from outside that Postfix has queued after that.
+	ArrivalsSince int `json:"arrivals_since,omitempty"`
+	// LastOutgoing is when a machine outside the platform last accepted a message.
+	LastOutgoing time.Time `json:"last_outgoing,omitzero"`
+	// PostponedSince is the number of messages after that which other servers have deferred as if by greylisting.
+	PostponedSince int             `json:"postponed_since,omitempty"`
+	Streaks        []failureStreak `json:"streaks,omitempty"`
+	// Successes holds when each route last worked, or was replaced by one that works. Releases up to 0.5.0 lack it.
+	Successes mark.Attempts `json:"successes,omitempty"`
+}
+
+// A failureStreak holds the failures of a route, with what the run has found out about them since.
+type failureStreak struct {
+	postfixlog.Failures
+	// TableParameter is the Postfix parameter that names the failed table.
+	TableParameter string `json:"table_parameter,omitempty"`
+	// Restarted is when the hop's own service last started, if it runs on this node.
+	Restarted time.Time `json:"restarted,omitzero"`
+	// ErrorLines is what the hop's own program has logged about the failures, if it runs on this node.
+	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
+	// Store is set for a mailstore on this node that replies with an error.
+	Store storeChange `json:"store,omitzero"`
+	// IsNameUnknown is set if DNS still does not know the relay host.
+	IsNameUnknown bool `json:",omitempty"`
+	// IsOfSystemAccount is set if a mailstore's name did not resolve, and Postfix's tables still give it for an account that the
+	// installer has created. That is no mistake in one user's entry.
+	IsOfSystemAccount bool `json:",omitempty"`
+}
+
 // observeTraffic returns the last successes in this host's mail log, and the failures since then.
-func observeTraffic(ctx context.Context, host checks.Host, target checks.Target[trafficParams]) (trafficData, error) {
-	mynetworks, err := readMynetworks(ctx, host)
-	if err != nil {
-		return trafficData{}, err
+func observeTraffic(ctx context.Context, host checks.Host, target logTarget) (trafficData, error) {
+	log, err := postfixlog.Read(ctx, host, target.Ask)
+	if err = cmp.Or(log.ClientsErr, err); err != nil || log.Coverage.Path == "" {
+		return trafficData{Log: log.Coverage}, err
 	}
 
-	now := time.Now()
-	trace := newMailTrace(newClientClassifier(mynetworks, target.Ask.Nodes), target.Ask.testAccounts)
-	coverage, err := readMailLog(ctx, host, now, trace.add)
-	if err != nil || coverage.Path == "" {
-		return trafficData{Log: coverage}, err
+	traffic := log.Traffic(ctx, newLookups(ctx, host))
+	data := trafficData{
+		Log:       log.Coverage,
+		Delivered: traffic.Delivered,
+		Inbound:   inboundTraffic{AcceptedMessages: traffic.Accepted, RefusedClients: traffic.RefusedClients},
+		Latest: &latestOutcomes{
+			LastIncoming:   traffic.LastIncoming,
+			ArrivalsSince:  traffic.ArrivalsSince,
+			LastOutgoing:   traffic.LastOutgoing,
+			PostponedSince: traffic.PostponedSince,
+			Streaks:        examineStreaks(ctx, host, traffic.Streaks),
+			Successes:      traffic.Successes,
+		},
 	}
-
-	data := summarizeTrace(ctx, host, trace, now)
-	data.Log = coverage
 
 	// A test or a lookup that the deadline has ended would hide a repair or a failure.
 	if ctx.Err() != nil {
 		return trafficData{}, ctx.Err()
 	}
 	return data, nil
-}
-
-// newClientClassifier returns a function that tells the kind of a client, which has not logged in, from its address.
-func newClientClassifier(mynetworks mynetworksData, nodes []netip.Addr) func(netip.Addr) clientKind {
-	isNode := map[netip.Addr]bool{}
-	for _, address := range slices.Concat(mynetworks.OwnAddresses, nodes) {
-		isNode[address] = true
-	}
-
-	return func(client netip.Addr) clientKind {
-		switch {
-		case !client.IsValid():
-			return unknownClient
-		case client.IsLoopback():
-			return loopbackClient
-		case isNode[client]:
-			return nodeClient
-		case mynetworks.includesClient(client) == cluster.Yes:
-			return trustedClient
-		}
-		return outsideClient
-	}
 }

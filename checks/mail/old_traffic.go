@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -43,8 +44,8 @@ func (j *trafficJudge) upgrade() {
 	if old.Refusal == "" {
 		return
 	}
-	refusals := failureStreak{
-		Route:       routeFromOutside,
+	refusals := postfixlog.Failures{
+		Route:       postfixlog.RouteFromOutside,
 		Streak:      streak.Streak{Reason: old.Refusal, First: j.now, Last: j.now},
 		IsBounce:    true,
 		Clients:     old.RefusedClients,
@@ -56,7 +57,7 @@ func (j *trafficJudge) upgrade() {
 		// The time of the reload is unknown, so it gets no grace period.
 		refusals.Reloaded = j.now.Add(-day)
 	}
-	j.streaks = append([]failureStreak{refusals}, j.streaks...)
+	j.streaks = append([]failureStreak{{Failures: refusals}}, j.streaks...)
 }
 
 // isOld reports whether the observation has a log, but only the counts that release 0.4.0 took from it.
@@ -68,7 +69,7 @@ func (j trafficJudge) hasOnlyBounces(counts deliveryCounts) bool {
 
 // findBouncesInCounts returns the problems that the counts of an old observation show.
 func (j trafficJudge) findBouncesInCounts() []mailProblem {
-	period := j.Log.formatPeriod(j.now)
+	period := j.formatPeriod()
 
 	var problems []mailProblem
 	bouncing := xslices.Filter(j.Mailstores, j.hasOnlyBounces)

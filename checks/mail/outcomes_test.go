@@ -259,9 +259,9 @@ func (m message) attempt() string {
 
 // replied returns the result of an attempt to which a server has replied.
 func replied(relay, reply, command string) string {
-	status := statusBounced
+	status := "bounced"
 	if reply[0] == '4' {
-		status = statusDeferred
+		status = "deferred"
 	}
 	return fmt.Sprintf("%s (host %s said: %s (in reply to %s command))", status, relay[:strings.LastIndexByte(relay, ':')], reply, command)
 }

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/read/mynetworks"
 	"carbonio-check/internal/x/xnetip"
 	"carbonio-check/internal/x/xslices"
 )
@@ -32,7 +33,7 @@ func findSendingAddresses(ctx context.Context, host checks.Host) []netip.Addr {
 	}
 
 	// Errors are ignored, because they leave no address to ask about.
-	addresses, _ := listOwnAddresses(host)
+	addresses, _ := mynetworks.ListOwnAddresses(host)
 	if !slices.ContainsFunc(addresses, isPublicIPv4) {
 		// Behind NAT, the name with which the MTA greets other servers should have its public address.
 		lookupCtx, cancel := context.WithTimeout(ctx, blocklistQueryTimeout)

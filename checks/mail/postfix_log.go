@@ -1,61 +1,61 @@
 package mail
 
-// This file reads this host's Postfix lines from the mail log.
+// This file holds what the checks share that read the mail log.
 
 import (
 	"context"
+	"io/fs"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/judge/streak"
-	"carbonio-check/internal/read/logtail"
-	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/traffic/postfixlog"
 )
 
-// journalPath stands for the journal in [logCoverage.Path].
-const journalPath = "journal"
+type logTarget = checks.Target[postfixlog.Site]
 
-// logCoverage says which part of the mail log was read.
-type logCoverage struct {
-	// Path is a file or journalPath. It is empty if the log is no evidence.
-	Path string `json:"path"`
-	// Start is the time since which all lines were read.
-	Start time.Time `json:"start"`
-	// IsCut is set if the log has earlier lines than those that were read. Releases up to 0.4.0 do not set it.
-	IsCut bool `json:"is_cut,omitempty"`
+// formatPeriod returns the part of the last hour that the log covers, such as "hour" or "9 minutes".
+func (j trafficJudge) formatPeriod() checks.Amount {
+	return checks.Amount(j.Log.FormatPeriod(j.now, trafficWindow))
 }
 
-// formatPeriod returns the part of the last hour that the lines cover, such as "hour" or "9 minutes".
-func (c logCoverage) formatPeriod(now time.Time) checks.Amount {
-	return checks.Amount(logtail.Coverage{Start: c.Start}.FormatPeriod(now, time.Hour))
-}
-
-// logArgument returns the argument with which a command such as grep reads the log in [logCoverage.Path].
+// logArgument returns the argument with which a command such as grep reads the log in [postfixlog.Coverage.Path].
 func logArgument(path string) shell.Command {
-	if path == journalPath {
+	if path == postfixlog.JournalPath {
 		return shell.Commandf("<(journalctl -q --since yesterday SYSLOG_FACILITY=2)")
 	}
 	return shell.Commandf("%s", path)
 }
 
-// readMailLog calls visit for each Postfix line of this host in which failures count, from the oldest to the newest.
-func readMailLog(ctx context.Context, host checks.Host, now time.Time, visit func(logLine)) (logCoverage, error) {
-	return readMailLogPeriod(ctx, host, now, streak.Window, maillog.MaxBytes, visit)
+// deliveryHistory is what the queue's probe takes from the log. The zero value means that there is no log.
+type deliveryHistory struct {
+	postfixlog.Deliveries
+	coverage postfixlog.Coverage
 }
 
-func readMailLogPeriod(
-	ctx context.Context, host checks.Host, now time.Time, period time.Duration, maxBytes int64, visit func(logLine),
-) (logCoverage, error) {
-	read, err := maillog.ReadUpTo(ctx, host, now, period, maxBytes, func(line maillog.Line) {
-		if line.IsFromPostfix() {
-			visit(parsePostfixLine(line))
-		}
-	})
+// readDeliveryHistory returns the recent deliveries of the local MTA.
+func readDeliveryHistory(ctx context.Context, host checks.Host, site postfixlog.Site) deliveryHistory {
+	log, _ := postfixlog.Read(ctx, host, site) // The queue can be judged without the log.
 
-	coverage := logCoverage{Path: read.Path, Start: read.Start, IsCut: read.IsCut}
-	if read.IsFromJournal {
-		coverage.Path = journalPath
+	history := deliveryHistory{log.Deliveries, log.Coverage}
+	if history.coverage.Path == "" {
+		history.LastRelease = lastChangeOfHoldQueue(host)
 	}
-	return coverage, err
+	return history
+}
+
+// lastChangeOfHoldQueue returns when a message last entered or left the hold queue, or zero if none ever has.
+// Without a log, that is the only sign of a release.
+func lastChangeOfHoldQueue(host checks.Host) time.Time {
+	hold, err := fs.Stat(host.Files, queueDirPath(holdQueueName))
+	if err != nil {
+		return time.Time{}
+	}
+
+	// Postfix creates all directories at once, and never uses "saved", which therefore shows when that was.
+	saved, err := fs.Stat(host.Files, queueDirPath("saved"))
+	if err == nil && hold.ModTime().Sub(saved.ModTime()) < time.Second {
+		return time.Time{}
+	}
+	return hold.ModTime().UTC()
 }

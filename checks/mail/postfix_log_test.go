@@ -15,7 +15,6 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/maillog"
-	"carbonio-check/internal/traffic/delivery"
 )
 
 const (
@@ -170,40 +169,4 @@ func TestQuotedAddressCannotForgeAField(t *testing.T) {
 		assert.Equal(t, test.want, finding.Status, "%s: %s", name, finding.Message)
 		assert.NotContains(t, finding.Message.String(), "greylist", name)
 	}
-}
-
-func TestRemoteReplyCannotForgeTheStep(t *testing.T) {
-	for _, reply := range []string{
-		"421 Name service error for name=mbox1.example.com type=A",
-		"554 x said: 452 4.2.2 Full",
-		"554 (in reply to RCPT TO command)",
-	} {
-		for _, ownWords := range []string{"host a[192.0.2.1] refused to talk to me: ", "SASL authentication failed; server a[192.0.2.1] said: "} {
-			want := delivery.Failure{Hop: delivery.FindHop("a[192.0.2.1]"), Step: delivery.StepSession, Reply: delivery.ParseReplyCode(reply)}
-			assert.Equal(t, want, delivery.ParseFailure(ownWords+reply), ownWords+reply)
-		}
-	}
-}
-
-// FuzzStrangersTextInALine puts a text wherever a stranger can, and requires that Postfix's own fields stay as they are.
-func FuzzStrangersTextInALine(f *testing.F) {
-	f.Add(`u>, relay=mbox9[10.0.0.21]:7025, a, status=bounced (x`)
-	f.Add(`a\">: greylisted; from=<"b> to=<c> proto=ESMTP helo=<d>\`)
-
-	f.Fuzz(func(t *testing.T, text string) {
-		text = strings.ReplaceAll(text, "\n", "?")
-		address := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"@example.net`
-		helo := strings.NewReplacer("<", "?", ">", "?", `"`, "?", ";", "?").Replace(text)
-
-		line := logLine{service: "smtp", text: "to=<" + address + ">, orig_to=<" + address +
-			">, relay=mx[203.0.113.9]:25, delay=1, dsn=2.0.0, status=sent (" + text + ")"}
-		attempt, ok := line.deliveryAttempt()
-		assert.True(t, ok)
-		assert.Equal(t, deliveryAttempt{address, address, delivery.FindHop("mx[203.0.113.9]:25"), statusSent, text, time.Second}, attempt)
-
-		refusal := "451 4.3.0 <" + text + "@example.net>: Temporary lookup failure; from=<" + address + "> to=<" + address +
-			"> proto=ESMTP helo=<" + helo + ">"
-		parsed, _ := logLine{text: "reject: RCPT from a[192.0.2.1]: " + refusal}.refusal()
-		assert.Equal(t, loggedRefusal{statusRefused, "451 4.3.0 <…>: Temporary lookup failure", address, address}, parsed)
-	})
 }

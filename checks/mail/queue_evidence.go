@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -38,7 +39,7 @@ func (q queueJudge) hasWaitingMail(service userservice.Service, success time.Tim
 	}
 
 	// Some foreign domains are always dead.
-	return service == userservice.OutgoingMail && len(xslices.SortedUnique(providers)) >= minDomainsForGeneralFault
+	return service == userservice.OutgoingMail && len(xslices.SortedUnique(providers)) >= postfixlog.MinDomains
 }
 
 // withdrawSuccesses returns the finding on an MTA's log without the successes after which mail waits in its queue.

@@ -134,7 +134,7 @@ func TestSlowRareValuesAreCountedAmongManyOthers(t *testing.T) {
 		return listedMessage("hold", sender) + listedMessage("deferred", sender, listedRecipient("a@example.net", reason))
 	})
 
-	data, err := observeQueue(t.Context(), host, targetWithoutParams{})
+	data, err := observeQueue(t.Context(), host, logTarget{})
 	require.NoError(t, err)
 	assert.Equal(t, messages, data.deferredCount())
 	assert.Equal(t, senderCount{"ann@example.com", 3}, data.HeldSenders[0])
@@ -157,7 +157,7 @@ func TestMessageWithoutAHopCountsOnceInEachGroup(t *testing.T) {
 		listedMessage("deferred", "", outside),
 	}
 
-	data, err := observeQueue(t.Context(), streamingMTA(len(lines), func(i int) string { return lines[i] }), targetWithoutParams{})
+	data, err := observeQueue(t.Context(), streamingMTA(len(lines), func(i int) string { return lines[i] }), logTarget{})
 	require.NoError(t, err)
 
 	var groups []string
@@ -171,7 +171,7 @@ func TestSlowMessageWithCountlessRecipientsIsCounted(t *testing.T) {
 	recipient := listedRecipient("a@example.net", "host a[192.0.2.1] said: 450 "+strings.Repeat("x", 1000))
 	line := listedMessage("deferred", "", strings.Repeat(recipient+", ", 10_000)+recipient)
 
-	data, err := observeQueue(t.Context(), streamingMTA(2, func(int) string { return line }), targetWithoutParams{})
+	data, err := observeQueue(t.Context(), streamingMTA(2, func(int) string { return line }), logTarget{})
 	require.NoError(t, err)
 	assert.Equal(t, 2, data.Progress.Groups[0].All.Messages)
 }
@@ -194,7 +194,7 @@ func BenchmarkObserveQueue(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				data, err := observeQueue(b.Context(), host, targetWithoutParams{})
+				data, err := observeQueue(b.Context(), host, logTarget{})
 				require.NoError(b, err)
 				require.Equal(b, queue.messages, data.deferredCount())
 			}

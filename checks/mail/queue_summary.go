@@ -60,7 +60,7 @@ func newGroupCounter(failure delivery.Failure, example string, history deliveryH
 	failure.Hop.Name = strings.Clone(failure.Hop.Name)
 	failure.Reply.Status = strings.Clone(failure.Reply.Status)
 
-	group := deferralGroup{Failure: failure, hopActivity: history.activityFor(failure), Example: example}
+	group := deferralGroup{Failure: failure, HopActivity: history.ActivityFor(failure), Example: example}
 	return &groupCounter{deferralGroup: group}
 }
 
@@ -116,8 +116,8 @@ func (c *queueCounter) add(message postqueue.Message) {
 		c.addDeferred(message)
 	default:
 		// A deferred message returns to the active queue for each retry, and has no reason while it is there.
-		if _, isRetry := c.history.hopByDeferredID[message.ID]; !isRetry {
-			c.untried[message.Queue] = c.untried[message.Queue].withMessage(arrival, c.history.lastDeliveryAnywhere)
+		if !c.history.WasDeferred(message.ID) {
+			c.untried[message.Queue] = c.untried[message.Queue].withMessage(arrival, c.history.LastDeliveryAnywhere)
 		}
 	}
 }
@@ -148,7 +148,7 @@ func (c *queueCounter) addDeferred(message postqueue.Message) {
 		// Postfix repeats a reason for each recipient of one delivery.
 		if recipient.Reason != reason {
 			reason = recipient.Reason
-			failure = c.history.withLoggedHop(delivery.ParseFailure(reason), message.ID)
+			failure = c.history.WithLoggedHop(delivery.ParseFailure(reason), message.ID)
 		}
 
 		domain := delivery.DomainOf(recipient.Address)
@@ -192,7 +192,7 @@ func (c *queueCounter) summary(hostedDomains []string) queueData {
 			Groups:        groups[:min(len(groups), maxReportedDeferralGroups)],
 			HasMoreGroups: len(groups) > maxReportedDeferralGroups,
 			Log:           c.history.coverage,
-			Released:      c.history.lastRelease,
+			Released:      c.history.LastRelease,
 		},
 	}
 	for _, reason := range c.reasons.leaders {

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
@@ -64,7 +65,7 @@ func (s failureStreak) afterFixRemedy() checks.Remedy {
 	if s.IsHeld {
 		return heldMailRemedy.Then(checks.Fixf("After the fix, release the wanted ones with \"postsuper -H\"."))
 	}
-	if s.IsBounce || s.Route == routeInternet && s.Reply.Code != 0 {
+	if s.IsBounce || s.Route == postfixlog.RouteInternet && s.Reply.Code != 0 {
 		// Flushing the queue makes a provider that throttles the MTA do so for longer.
 		return checks.Fixf("After the fix, send a message, so that the log shows a new attempt.")
 	}

@@ -1,5 +1,7 @@
 package mail
 
+// This file tries a hop again at which the mail log shows failures. That can confirm the fault, or show its repair.
+
 import (
 	"context"
 	"errors"
@@ -10,9 +12,8 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 )
-
-// This file tries a hop again at which the mail log shows failures. That can confirm the fault, or show its repair.
 
 // retest repeats the step at which Postfix has failed, if that was the lookup, the connection or the greeting.
 func (s *failureStreak) retest(ctx context.Context, host checks.Host) {
@@ -23,7 +24,7 @@ func (s *failureStreak) retest(ctx context.Context, host checks.Host) {
 		address := netip.AddrPortFrom(s.Hop.Address, uint16(s.Hop.Port)) //nolint:gosec // A port has 16 bits.
 		s.Retest, err = dialAndHandshake(ctx, host.Network.Dial, "tcp", address.String(), smtpHandshake)
 
-	case s.Route == routeRelay && s.isOfUnknownName():
+	case s.Route == postfixlog.RouteRelay && s.isOfUnknownName():
 		ctx, cancel := context.WithTimeout(ctx, mailProviderLookupTimeout)
 		defer cancel()
 		_, err = host.Network.Lookup(ctx, s.Hop.Name+".")
@@ -36,7 +37,7 @@ func (s *failureStreak) retest(ctx context.Context, host checks.Host) {
 
 // examineUnknownMailstore records whether a mailstore that DNS does not know is that of more than single users.
 func (s *failureStreak) examineUnknownMailstore(ctx context.Context, host checks.Host) {
-	if s.Route == routeHosted && s.isOfUnknownName() {
+	if s.Route == postfixlog.RouteHosted && s.isOfUnknownName() {
 		s.IsOfSystemAccount = strings.EqualFold(findMailstoreOfSystemAccount(ctx, host), s.Hop.Name)
 	}
 }

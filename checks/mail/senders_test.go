@@ -77,7 +77,7 @@ func TestRecipientsOfAnAccountAreCounted(t *testing.T) {
 		"a forged sender":         {sent(annsLogin, "bob@example.com", outside), warning},
 		"an empty sender":         {sent(annsLogin, "", outside), warning},
 		"bounces":                 {mailing(time.Hour, annsLogin, "ann@example.com", outside, 101, "bounced (no)"), warning},
-		"a login without domain":  {sent(strings.TrimSuffix(annsLogin, "@example.com"), "", outside), "ann@" + unknownDomain + " wrote to 101"},
+		"a login without domain":  {sent(strings.TrimSuffix(annsLogin, "@example.com"), "", outside), "ann@" + "domain.invalid" + " wrote to 101"},
 		"within any hour":         {inTwoParts(59 * time.Minute), warning},
 		"in more than an hour":    {inTwoParts(61 * time.Minute), ""},
 		"the same people again":   {fromAnn(time.Hour, outside, 60) + fromAnn(50*time.Minute, "R#@example.net", 60), ""},

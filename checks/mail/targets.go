@@ -2,11 +2,10 @@ package mail
 
 import (
 	"errors"
-	"net/netip"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/testaccount"
-	"carbonio-check/internal/x/xslices"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/platform"
 )
 
@@ -38,16 +37,13 @@ func acceptanceTargets(scope checks.Scope, host checks.Host) ([]targetWithoutPar
 	return localMTATargets(scope.Node(scope.Self().Node).AddressWithPort(smtpPort))(scope, host)
 }
 
-// trafficTargets returns the local node with the addresses of all nodes, if it is an MTA.
-func trafficTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[trafficParams], error) {
+// logTargets returns the local node with what it takes to read its mail log, if it is an MTA.
+func logTargets(scope checks.Scope, _ checks.Host) ([]logTarget, error) {
 	self := scope.Node(scope.Self().Node)
 	if !self.Has(platform.ComponentMTA) {
 		return nil, nil
 	}
-
-	nodes := xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address })
-	params := trafficParams{Nodes: nodes, testAccounts: testaccount.Setting.Value(scope).RoundTripNames()}
-	return []checks.Target[trafficParams]{{Name: self.Name, Node: self.Name, Ask: params}}, nil
+	return []logTarget{{Name: self.Name, Node: self.Name, Ask: postfixlog.SiteOf(scope)}}, nil
 }
 
 // openRelayTargets returns every MTA except the local node, because an MTA always relays for itself.

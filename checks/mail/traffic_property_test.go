@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 )
 
 // An office writes the mail log of a small server, in the forms of the logs in testdata/logs.
@@ -183,7 +184,7 @@ var officeNoise = []func(o *office){
 	},
 	func(o *office) { // Our own probes and test messages fail.
 		o.refuse(envelope{"smtpd", webmail, "virus@example.com", "virus@example.com"}, "451 4.3.0 "+o.invent())
-		o.refuse(envelope{"smtpd", o.fromStranger().client, "", openRelayTestRecipient}, "451 4.3.0 "+o.invent())
+		o.refuse(envelope{"smtpd", o.fromStranger().client, "", postfixlog.RelayTestRecipient}, "451 4.3.0 "+o.invent())
 		o.attempt(envelope{"smtpd", webmail, "", officeUser(o.next())}, testMessageIDPrefix+"a", "lmtp", ownStore,
 			replied(ownStore, "554 5.0.0 "+o.invent(), "end of DATA"))
 	},
@@ -313,17 +314,6 @@ func TestOneWayInDoesNotCoverAnother(t *testing.T) {
 	o.attempt(fromMailClient(0), "m", "smtp", providerOf(fromMailClient(0)), accepted)
 	problem, _ = o.judge(t)
 	assert.Empty(t, problem.Status)
-}
-
-func TestRepliesAreStoredWithoutTheClient(t *testing.T) {
-	for reply, want := range map[string]string{
-		"450 4.7.1 Client host rejected: cannot find your hostname, [192.0.2.7]":   "450 4.7.1 Client host rejected: cannot find your hostname, …",
-		"450 4.7.1 Client host rejected: cannot find your hostname, [2001:db8::7]": "450 4.7.1 Client host rejected: cannot find your hostname, …",
-		"553 5.7.1 <a@b>: Sender address rejected: not owned by user ann":          "553 5.7.1 <…>: Sender address rejected: not owned by user …",
-	} {
-		refusal, _ := logLine{text: "reject: RCPT from a[192.0.2.7]: " + reply + "; from=<a@b> to=<c@d> proto=ESMTP helo=<e>"}.refusal()
-		assert.Equal(t, want, refusal.reply)
-	}
 }
 
 func TestMailThatARuleHoldsIsOneProblem(t *testing.T) {

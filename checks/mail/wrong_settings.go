@@ -14,6 +14,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 )
 
 func showParameters(names ...string) shell.Command {
@@ -119,10 +120,10 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 			InspectOn(mta, "%s", showParameters("message_size_limit"))
 	case delivery.IsByContentRule(reason):
 		return contentRuleRemedy.OnNode(mta)
-	case reason == deniedByPostscreen:
+	case reason == postfixlog.DeniedByPostscreen:
 		return checks.Fixf("Remove the entry that covers ordinary senders from the table in postscreen_access_list.").
 			InspectOn(mta, "%s", showParameters("postscreen_access_list"))
-	case strings.HasPrefix(reason, unloggedFailure):
+	case strings.HasPrefix(reason, postfixlog.UnloggedFailure):
 		return checks.Fixf("Check Postfix's certificate, and that zimbraMtaTlsSecurityLevel (smtpd_tls_security_level) is may. "+
 			"Postfix logs no refusal if it demands TLS, or if a session breaks off.").
 			InspectOn(mta, "%s\n"+showRefusals, showParameters("smtpd_tls_security_level"), log)

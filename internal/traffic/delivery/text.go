@@ -1,11 +1,11 @@
 package delivery
 
-import "strings"
-
 // This file makes a reason fit for an observation.
 
-// MaxReasonBytes is the length at which [NormalizeReason] cuts a reason.
-const MaxReasonBytes = 300
+import "strings"
+
+// maxReasonBytes is the length at which [NormalizeReason] cuts a reason.
+const maxReasonBytes = 300
 
 // SuspendedPrefix is what Postfix puts before a reason when it reuses an earlier failure instead of trying again.
 const SuspendedPrefix = "delivery temporarily suspended: "
@@ -39,8 +39,8 @@ func RemoveAddresses(text string) string {
 // NormalizeReason returns a reason without email addresses and SuspendedPrefix, which differ between messages.
 func NormalizeReason(reason string) string {
 	reason = RemoveAddresses(strings.TrimPrefix(reason, SuspendedPrefix))
-	if len(reason) > MaxReasonBytes {
-		reason = reason[:MaxReasonBytes] + "…"
+	if len(reason) > maxReasonBytes {
+		reason = reason[:maxReasonBytes] + "…"
 	}
 	return strings.ToValidUTF8(reason, "")
 }

@@ -1,4 +1,4 @@
-package mail
+package postfixlog
 
 // This file parses the lines in which Postfix refuses, discards or holds a message.
 

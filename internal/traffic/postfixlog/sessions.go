@@ -1,4 +1,4 @@
-package mail
+package postfixlog
 
 // This file follows the SMTP sessions in the mail log, and records the messages that did not get into the queue.
 //
@@ -98,13 +98,14 @@ func (t *mailTrace) addRefusal(line logLine) {
 	t.addUnqueued(line, message, deliveryAttempt{recipient: refusal.recipient, status: refusal.status, reason: refusal.reply})
 }
 
-const deniedByPostscreen = "the client is in postscreen's access list"
+// DeniedByPostscreen is the reason for a refusal whose line has no reply.
+const DeniedByPostscreen = "the client is in postscreen's access list"
 
 // addDeniedClient records a client that postscreen keeps from smtpd. Its other refusals are for bots and for new clients.
 func (t *mailTrace) addDeniedClient(line logLine) {
 	address := delivery.FindHop(line.text).Address
 	message := &tracedMessage{client: t.classifyClient(address), address: address}
-	t.addUnqueued(line, message, deliveryAttempt{status: statusRefused, reason: deniedByPostscreen})
+	t.addUnqueued(line, message, deliveryAttempt{status: statusRefused, reason: DeniedByPostscreen})
 }
 
 // maxTableFailureLead is how long before a refusal the warning about a table may be logged.
@@ -150,8 +151,8 @@ func (t *mailTrace) addWarning(line logLine, text string) {
 	t.addUnqueued(line, message, deliveryAttempt{status: statusUnqueued, reason: text})
 }
 
-// unloggedFailure starts the reason for a session in which a command has failed, although Postfix has logged no error.
-const unloggedFailure = "the SMTP session failed at "
+// UnloggedFailure starts the reason for a session in which a command has failed, although Postfix has logged no error.
+const UnloggedFailure = "the SMTP session failed at "
 
 // endSession handles a line such as "disconnect from name[192.0.2.7] ehlo=1 auth=1 mail=1 rcpt=1 data=0/1 commands=4/5".
 // For a client that was refused, only that line shows whether it had logged in.
@@ -163,7 +164,7 @@ func (t *mailTrace) endSession(line logLine) {
 	if match := failedCommandPattern.FindStringSubmatch(counts); match != nil && !isExplained {
 		message := t.beginMessage(line)
 		message.sender = session.messages[0].sender
-		t.addUnqueued(line, message, deliveryAttempt{status: statusRefused, reason: unloggedFailure + strings.ToUpper(match[1])})
+		t.addUnqueued(line, message, deliveryAttempt{status: statusRefused, reason: UnloggedFailure + strings.ToUpper(match[1])})
 	}
 
 	hasLoggedIn := loginPattern.MatchString(counts)

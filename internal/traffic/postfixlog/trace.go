@@ -1,4 +1,4 @@
-package mail
+package postfixlog
 
 // This file follows messages through the mail log. A content filter hands a message back to Postfix under a new queue
 // ID, so only the first of its IDs shows who sent it.
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -21,19 +22,6 @@ const (
 	maxFilterPasses = 8
 	// maxReinjectionDelay is how far apart a filter's reply and the arrival of the filtered message may be logged.
 	maxReinjectionDelay = time.Minute
-)
-
-// A clientKind says who handed a message to Postfix.
-type clientKind int
-
-const (
-	unknownClient  clientKind = iota // the log does not show it, or Postfix wrote the message itself
-	localProgram                     // sendmail, as cron uses it
-	loopbackClient                   // a filter, or the service mesh
-	nodeClient                       // a node of the platform, such as a mailstore with its users' webmail
-	loggedInClient
-	trustedClient // another machine in mynetworks, such as a mail gateway
-	outsideClient
 )
 
 // tracedMessage is what the log shows about one queue ID, or about a message that was refused before it had one.
@@ -175,7 +163,7 @@ func (t *mailTrace) add(line logLine) {
 	case line.service == "postscreen" && (strings.HasPrefix(line.text, "DENYLISTED [") || strings.HasPrefix(line.text, "BLACKLISTED [")):
 		t.addDeniedClient(line)
 	case line.queueID == "":
-	case line.service == "cleanup" && strings.HasPrefix(line.text, "message-id=<"+testMessageIDPrefix):
+	case line.service == "cleanup" && strings.HasPrefix(line.text, "message-id=<"+roundtrip.MessageIDPrefix):
 		t.messageOf(line).hasTestID = true
 	case line.service == "cleanup":
 		t.addRefusal(line)

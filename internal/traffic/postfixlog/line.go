@@ -1,4 +1,4 @@
-package mail
+package postfixlog
 
 // This file parses the lines of the mail log.
 //

@@ -1,4 +1,4 @@
-package mail
+package postfixlog
 
 // This file reduces the attempts in the mail log to the failures of each route since its last success.
 
@@ -11,63 +11,56 @@ import (
 	"time"
 
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
-	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
 )
 
 const (
-	// maxReportedStreaks limits the failing routes of the platform in an observation.
-	maxReportedStreaks = 50
+	// MaxReportedStreaks limits the failing routes of the platform in an observation.
+	MaxReportedStreaks = 50
 	// maxSuccessesOfKind limits the working routes of each kind in an observation. The latest ones are kept.
 	maxSuccessesOfKind = 100
+	// maxListedProviders limits the providers that refuse mail in an observation.
+	maxListedProviders = 3
 )
 
-// latestOutcomes says what has last happened on each route that mail takes. A time is zero if the log does not show it.
-type latestOutcomes struct {
-	// LastIncoming is when a message from outside, or from a gateway, last reached a mailstore.
-	LastIncoming time.Time `json:"last_incoming,omitzero"`
-	// ArrivalsSince is the number of messages from outside that Postfix has queued after that.
-	ArrivalsSince int `json:"arrivals_since,omitempty"`
-	// LastOutgoing is when a machine outside the platform last accepted a message.
-	LastOutgoing time.Time `json:"last_outgoing,omitzero"`
-	// PostponedSince is the number of messages after that which other servers have deferred as if by greylisting.
-	PostponedSince int             `json:"postponed_since,omitempty"`
-	Streaks        []failureStreak `json:"streaks,omitempty"`
-	// Successes holds when each route last worked, or was replaced by one that works. Releases up to 0.5.0 lack it.
-	Successes mark.Attempts `json:"successes,omitempty"`
+// A RouteKind says where failed mail was going. Observations store the values, so they must not change.
+type RouteKind string
+
+// These are the kinds of routes.
+const (
+	RouteMailstore   RouteKind = "mailstore"
+	RouteFilter      RouteKind = "filter"
+	RouteRelay       RouteKind = "relay"       // the server in relayhost
+	RouteOtherRelay  RouteKind = "other-relay" // a relay for some senders or domains
+	RouteHosted      RouteKind = "hosted"      // mail for the platform's domains that Postfix passes to no server
+	RouteTransport   RouteKind = "transport"   // other mail for which Postfix starts no delivery
+	RouteOwnMail     RouteKind = "own-mail"    // the mail that the platform's nodes submit
+	RouteSubmission  RouteKind = "submission"  // the mail that clients submit after a login
+	RouteFromOutside RouteKind = "outside"     // the mail that outside clients and gateways submit
+	RouteStoppedIn   RouteKind = "stopped-in"  // mail from outside that a filter or a rule has stopped
+	RouteStoppedOut  RouteKind = "stopped-out" // the same for the users' own mail
+	RouteInternet    RouteKind = "internet"    // all other mail servers together
+	RouteProvider    RouteKind = "provider"
+)
+
+// IsToOneServer reports whether a route of this kind leads to one mailstore, filter or relay.
+func (k RouteKind) IsToOneServer() bool {
+	return k == RouteMailstore || k == RouteFilter || k == RouteRelay || k == RouteOtherRelay
 }
 
-// A routeKind says where failed mail was going. Observations store the values, so they must not change.
-type routeKind string
-
-const (
-	routeMailstore   routeKind = "mailstore"
-	routeFilter      routeKind = "filter"
-	routeRelay       routeKind = "relay"       // the server in relayhost
-	routeOtherRelay  routeKind = "other-relay" // a relay for some senders or domains
-	routeHosted      routeKind = "hosted"      // mail for the platform's domains that Postfix passes to no server
-	routeTransport   routeKind = "transport"   // other mail for which Postfix starts no delivery
-	routeOwnMail     routeKind = "own-mail"    // the mail that the platform's nodes submit
-	routeSubmission  routeKind = "submission"  // the mail that clients submit after a login
-	routeFromOutside routeKind = "outside"     // the mail that outside clients and gateways submit
-	routeStoppedIn   routeKind = "stopped-in"  // mail from outside that a filter or a rule has stopped
-	routeStoppedOut  routeKind = "stopped-out" // the same for the users' own mail
-	routeInternet    routeKind = "internet"    // all other mail servers together
-	routeProvider    routeKind = "provider"
-)
-
-// failureStreak counts the attempts on one route that have failed since its last success. It holds no email address.
-type failureStreak struct {
-	Route routeKind `json:"route"`
-	// RouteKey names the route of the last failure in [latestOutcomes.Successes].
+// Failures counts the attempts on one route that have failed since its last success. It holds no email address.
+type Failures struct {
+	Route RouteKind `json:"route"`
+	// RouteKey names the route of the last failure in [Traffic.Successes].
 	RouteKey string `json:"route_key,omitempty"`
 	// Streak.Last leaves out the failures that Postfix repeats without trying the server again.
 	streak.Streak
-	// delivery.Failure and IsBounce describe the last failure. For routeOwnMail, the hop is the refused client.
+	// Failure and IsBounce describe the last failure. For RouteOwnMail, the hop is the refused client.
 	delivery.Failure
 	// IsBounce is set if the mail does not wait in the queue for another attempt.
 	IsBounce bool `json:"is_bounce,omitempty"`
@@ -83,31 +76,19 @@ type failureStreak struct {
 	SinceAnyDelivery int `json:"since_any_delivery"`
 	// Services lists whose mail the log shows passing through a filter.
 	Services []userservice.Service `json:"services,omitempty"`
-	// FailedTable is the lookup table that Postfix could not read, and TableParameter the parameter that names it.
-	FailedTable    string `json:"failed_table,omitempty"`
-	TableParameter string `json:"table_parameter,omitempty"`
+	// FailedTable is the lookup table that Postfix could not read.
+	FailedTable string `json:"failed_table,omitempty"`
 
 	// Reloaded is when Postfix was last reloaded or started, or that table was built, if that was after the last failure.
 	Reloaded time.Time `json:"reloaded,omitzero"`
 	// IsReleased is set if the administrator has released or requeued mail after the last failure, as one does after a repair.
 	IsReleased bool `json:"is_released,omitempty"`
-	// Restarted is when the hop's own service last started, if it runs on this node.
-	Restarted time.Time `json:"restarted,omitzero"`
 	// LastSuccess is when the hop last accepted a message, or zero if the log does not show it.
 	LastSuccess time.Time `json:"last_success,omitzero"`
-	// ErrorLines is what the hop's own program has logged about the failures, if it runs on this node.
-	ErrorLines errorlines.Lines `json:"error_lines,omitempty"`
-	// Store is set for a mailstore on this node that replies with an error.
-	Store storeChange `json:"store,omitzero"`
 	// Retest is the outcome of a new connection to a hop that gave Postfix no greeting, or to a large provider.
 	Retest peer.Contact `json:"retest,omitzero"`
-	// IsNameUnknown is set if DNS still does not know the relay host.
-	IsNameUnknown bool `json:",omitempty"`
 	// IsRetestLeftOut is set if only a host outside the site could confirm the failures, and the run may contact none.
 	IsRetestLeftOut bool `json:",omitempty"`
-	// IsOfSystemAccount is set if a mailstore's name did not resolve, and Postfix's tables still give it for an account that the
-	// installer has created. That is no mistake in one user's entry.
-	IsOfSystemAccount bool `json:",omitempty"`
 }
 
 // failedAttempt is an attempt with its parsed reason.
@@ -159,7 +140,7 @@ func (a failedAttempt) provider() string {
 }
 
 // failuresOf returns the failures on all routes of a kind, in the order of the log.
-func (s *outcomeSorter) failuresOf(kind routeKind) []failedAttempt {
+func (s *outcomeSorter) failuresOf(kind RouteKind) []failedAttempt {
 	var failures []failedAttempt
 	for key, history := range s.routes {
 		if key.kind == kind {
@@ -176,23 +157,23 @@ func sortByPosition(failures []failedAttempt) {
 }
 
 // serverStreaks returns a streak for each failing mailstore, filter and relay, with the longest first.
-func (s *outcomeSorter) serverStreaks() []failureStreak {
-	var streaks []failureStreak
+func (s *outcomeSorter) serverStreaks() []Failures {
+	var streaks []Failures
 	for key, history := range s.routes {
-		if !slices.Contains([]routeKind{routeMailstore, routeFilter, routeRelay, routeOtherRelay}, key.kind) {
+		if !key.kind.IsToOneServer() {
 			continue
 		}
 
 		// An account that was moved, or whose transport was corrected, gets its mail from another mailstore.
 		open := xslices.Filter(history.failures, func(attempt failedAttempt) bool {
-			return key.kind != routeMailstore || s.lastStoredFor[attempt.recipient] <= attempt.position
+			return key.kind != RouteMailstore || s.lastStoredFor[attempt.recipient] <= attempt.position
 		})
 		if len(open) == 0 && len(history.failures) > 0 {
 			s.replaced[key] = s.lastStored
 		}
 
 		for _, failures := range s.summarize(key.kind, keepConfirmed(s.dropFewClosedMailboxes(open))) {
-			if key.kind == routeFilter {
+			if key.kind == RouteFilter {
 				failures.Services = xslices.SortedUnique(history.services)
 			}
 			if history.lastSuccess >= 0 {
@@ -201,14 +182,14 @@ func (s *outcomeSorter) serverStreaks() []failureStreak {
 			streaks = append(streaks, failures)
 		}
 	}
-	return longestStreaks(streaks, maxReportedStreaks)
+	return longestStreaks(streaks, MaxReportedStreaks)
 }
 
 // providerStreaks returns a streak for each provider that has refused all mail, or all mail for one of its domains.
-func (s *outcomeSorter) providerStreaks() []failureStreak {
+func (s *outcomeSorter) providerStreaks() []Failures {
 	longest := map[string][]failedAttempt{}
 	for key, history := range s.routes {
-		if key.kind == routeProvider {
+		if key.kind == RouteProvider {
 			longest[key.name] = history.failures
 		}
 	}
@@ -219,15 +200,15 @@ func (s *outcomeSorter) providerStreaks() []failureStreak {
 		}
 	}
 
-	var streaks []failureStreak
+	var streaks []Failures
 	for _, failures := range longest {
-		streaks = append(streaks, s.summarize(routeProvider, keepConfirmed(failures))...)
+		streaks = append(streaks, s.summarize(RouteProvider, keepConfirmed(failures))...)
 	}
 	return longestStreaks(streaks, maxListedProviders)
 }
 
-func longestStreaks(streaks []failureStreak, limit int) []failureStreak {
-	slices.SortFunc(streaks, func(a, b failureStreak) int {
+func longestStreaks(streaks []Failures, limit int) []Failures {
+	slices.SortFunc(streaks, func(a, b Failures) int {
 		return cmp.Or(b.Subjects-a.Subjects, cmp.Compare(a.Hop.Endpoint(), b.Hop.Endpoint()))
 	})
 	return streaks[:min(len(streaks), limit)]
@@ -235,37 +216,37 @@ func longestStreaks(streaks []failureStreak, limit int) []failureStreak {
 
 // lastDeliveryBeside returns the position of the last final delivery that may have taken another way in place of the
 // failed attempt's route, or -1.
-func (s *outcomeSorter) lastDeliveryBeside(kind routeKind, failed failedAttempt) int {
+func (s *outcomeSorter) lastDeliveryBeside(kind RouteKind, failed failedAttempt) int {
 	switch kind {
-	case routeMailstore, routeHosted:
+	case RouteMailstore, RouteHosted:
 		return s.lastStored
-	case routeFilter:
+	case RouteFilter:
 		// Bounces and Postfix's own notices pass no filter.
 		if failed.message.original().isIncoming() {
-			return s.historyOf(routeStoppedIn, "").lastSuccess
+			return s.historyOf(RouteStoppedIn, "").lastSuccess
 		}
-		return s.historyOf(routeStoppedOut, "").lastSuccess
-	case routeRelay, routeOtherRelay, routeTransport, routeInternet, routeProvider:
+		return s.historyOf(RouteStoppedOut, "").lastSuccess
+	case RouteRelay, RouteOtherRelay, RouteTransport, RouteInternet, RouteProvider:
 		return s.lastOutgoing
-	case routeOwnMail, routeSubmission, routeFromOutside, routeStoppedIn, routeStoppedOut:
+	case RouteOwnMail, RouteSubmission, RouteFromOutside, RouteStoppedIn, RouteStoppedOut:
 	}
 	return -1
 }
 
 // mayBeReplaced reports whether a new configuration can send the mail of a failed attempt another way.
-func (s *outcomeSorter) mayBeReplaced(kind routeKind, failed failedAttempt) bool {
-	if kind == routeProvider {
+func (s *outcomeSorter) mayBeReplaced(kind RouteKind, failed failedAttempt) bool {
+	if kind == RouteProvider {
 		return s.relayHost != ""
 	}
 	isNode := s.trace.classifyClient(failed.failure.Hop.Address) == nodeClient
-	return kind != routeHosted && (kind != routeMailstore || !isNode)
+	return kind != RouteHosted && (kind != RouteMailstore || !isNode)
 }
 
 // summarize returns the streak of the failures, or nothing if they are over.
 //
 // A reload may have replaced a route, which then never succeeds again. So a reload, and a later delivery in the same
 // direction, end the streak of such a route too.
-func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []failureStreak {
+func (s *outcomeSorter) summarize(kind RouteKind, failures []failedAttempt) []Failures {
 	if len(failures) == 0 {
 		return nil
 	}
@@ -282,7 +263,7 @@ func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []fa
 		return nil
 	}
 
-	summary := failureStreak{
+	summary := Failures{
 		Route:            kind,
 		RouteKey:         last.route.key(),
 		Streak:           s.count(failures, last),
@@ -296,16 +277,16 @@ func (s *outcomeSorter) summarize(kind routeKind, failures []failedAttempt) []fa
 		FailedTable:      last.table,
 		IsReleased:       !s.trace.lastRelease.Before(last.at),
 	}
-	if domain := delivery.DomainOf(last.recipient); summary.Domains == 1 && isPlainKey(domain) && (kind == routeProvider || kind == routeHosted) {
+	if domain := delivery.DomainOf(last.recipient); summary.Domains == 1 && shell.IsPlain(domain) && (kind == RouteProvider || kind == RouteHosted) {
 		summary.Domain = domain
 	}
-	if kind == routeOwnMail {
+	if kind == RouteOwnMail {
 		summary.Hop.Address = last.message.address
 	}
 	if s.trace.reloads > last.reloads {
 		summary.Reloaded = s.trace.lastReload.UTC()
 	}
-	return []failureStreak{summary}
+	return []Failures{summary}
 }
 
 // listSuccesses returns when each route last worked. It knows a replaced route only after that was summarized.
@@ -318,7 +299,7 @@ func (s *outcomeSorter) listSuccesses() mark.Attempts {
 	}
 
 	successes := mark.Attempts{}
-	counts := map[routeKind]int{}
+	counts := map[RouteKind]int{}
 	for _, key := range slices.SortedFunc(maps.Keys(positions), func(a, b route) int { return positions[b] - positions[a] }) {
 		if counts[key.kind]++; counts[key.kind] <= maxSuccessesOfKind {
 			successes[key.key()] = s.trace.attempts[positions[key]].at.UTC()

@@ -1,39 +1,35 @@
-package mail
+package postfixlog
 
 // This file assigns each attempt in the mail log to its route, and leaves out the harmless failures.
 
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io/fs"
-	"path"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
-	"carbonio-check/checks"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/traffic/delivery"
 )
 
-// maxGreylistingDelay is how long a greylisting server defers a message.
-const maxGreylistingDelay = 15 * time.Minute
+// MaxGreylistingDelay is how long a greylisting server defers a message.
+const MaxGreylistingDelay = 15 * time.Minute
 
 // A route is a kind of route with the name of one server, domain or provider.
 type route struct {
-	kind routeKind
+	kind RouteKind
 	name string
 }
 
 // key returns the route's name in [mark.Attempts]. A provider is given by a short hash, because an observation must not
 // list whom the users write to.
 func (r route) key() string {
-	if r.kind == routeProvider {
+	if r.kind == RouteProvider {
 		return fmt.Sprintf("%s %.3x", r.kind, sha256.Sum256([]byte(r.name)))
 	}
 	return strings.TrimSpace(string(r.kind) + " " + r.name)
@@ -50,14 +46,11 @@ type routeHistory struct {
 
 // outcomeSorter assigns the attempts of a trace to their routes.
 type outcomeSorter struct {
+	Lookups
 	trace *mailTrace
 	// relayHost is the value of the Postfix parameter relayhost.
 	relayHost string
 	isHosted  func(domain string) bool
-	// isActive reports whether LDAP shows that a domain has the status active.
-	isActive func(domain string) bool
-	// isSizeLimitTiny reports whether message_size_limit is too low for ordinary mail.
-	isSizeLimitTiny func() bool
 	// redact removes the secrets from a reason. A relay host may repeat the login that it refuses.
 	redact func(reason string) string
 
@@ -85,13 +78,12 @@ type outcomeSorter struct {
 }
 
 // sortOutcomes returns the attempts of the trace by route. Our own test messages are left out.
-func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relayHost string) *outcomeSorter {
+func sortOutcomes(ctx context.Context, lookups Lookups, trace *mailTrace, relayHost string) *outcomeSorter {
 	sorter := &outcomeSorter{
 		trace:           trace,
 		relayHost:       relayHost,
-		isHosted:        newHostedDomainCache(ctx, host, trace).isHosted,
-		isActive:        func(domain string) bool { return isActiveDomain(ctx, host, domain) },
-		isSizeLimitTiny: sync.OnceValue(func() bool { return hasTinySizeLimit(ctx, host) }),
+		isHosted:        newHostedDomainCache(trace.attempts, lookups.IsHosted),
+		Lookups:         lookups,
 		redact:          func(reason string) string { return secrets.RedactLogLine(ctx, reason) },
 		routes:          map[route]*routeHistory{},
 		replaced:        map[route]int{},
@@ -107,7 +99,7 @@ func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relay
 
 	for position, attempt := range trace.attempts {
 		switch {
-		case trace.isTest(attempt), attempt.status == statusHeld && hasLeftHoldQueue(host, attempt.message):
+		case trace.isTest(attempt), attempt.status == statusHeld && lookups.HasLeftHoldQueue(attempt.message.queueID):
 		case attempt.status == statusQueued:
 			sorter.addArrival(position, attempt)
 		case attempt.status == statusRefused, attempt.status == statusUnqueued && !attempt.message.isQueued:
@@ -123,21 +115,6 @@ func sortOutcomes(ctx context.Context, host checks.Host, trace *mailTrace, relay
 	return sorter
 }
 
-// hasLeftHoldQueue reports whether a held message was released or deleted. Some filters take all mail from that queue.
-func hasLeftHoldQueue(host checks.Host, message *tracedMessage) bool {
-	if !isPlainKey(message.queueID) {
-		return false
-	}
-
-	// With hash_queue_names, the file is in a directory that is named after the first character of its ID.
-	for _, name := range []string{message.queueID, message.queueID[:1]} {
-		if _, err := fs.Stat(host.Files, path.Join(queueDirPath(holdQueueName), name)); !errors.Is(err, fs.ErrNotExist) {
-			return false
-		}
-	}
-	return true
-}
-
 // wasSwallowed reports whether Postfix has logged a delivery, although the message has gone nowhere.
 // A filter marks that with the status 2.7.x, and amavis otherwise quotes the queue ID under which it hands the message back.
 func (a *tracedAttempt) wasSwallowed() bool {
@@ -145,7 +122,7 @@ func (a *tracedAttempt) wasSwallowed() bool {
 		return a.status == statusSent && a.service == "discard"
 	}
 
-	isAmavis := filterOnPort(a.hop.Port) == programs.Amavis && a.hop.Address.IsLoopback()
+	isAmavis := delivery.FilterOnPort(a.hop.Port) == programs.Amavis && a.hop.Address.IsLoopback()
 	hasVanished := !a.message.hasChild && !strings.Contains(a.reason, "queued as ")
 	return delivery.ParseReplyCode(a.reason).HasSubject(delivery.SubjectPolicy) || isAmavis && hasVanished
 }
@@ -166,8 +143,8 @@ func originOf(message *tracedMessage) string {
 // addArrival counts a message that Postfix has queued.
 func (s *outcomeSorter) addArrival(position int, attempt *tracedAttempt) {
 	if attempt.message.isIncoming() {
-		s.historyOf(routeFromOutside, originOf(attempt.message)).succeed(position)
-		s.historyOf(routeFromOutside, originGateway).succeed(position)
+		s.historyOf(RouteFromOutside, originOf(attempt.message)).succeed(position)
+		s.historyOf(RouteFromOutside, originGateway).succeed(position)
 		s.reloadsAtLastArrival = attempt.reloads
 	}
 }
@@ -179,13 +156,13 @@ func (s *outcomeSorter) addFinalDelivery(position int, attempt *tracedAttempt, d
 	original := attempt.message.original()
 	switch {
 	case original.isIncoming():
-		s.historyOf(routeStoppedIn, "").succeed(position)
+		s.historyOf(RouteStoppedIn, "").succeed(position)
 	case original.isFromUser():
-		s.historyOf(routeStoppedOut, "").succeed(position)
+		s.historyOf(RouteStoppedOut, "").succeed(position)
 
-		kind := routeOwnMail
+		kind := RouteOwnMail
 		if original.client == loggedInClient {
-			kind = routeSubmission
+			kind = RouteSubmission
 		}
 		for _, direction := range directions {
 			s.historyOf(kind, direction).succeed(position)
@@ -193,7 +170,7 @@ func (s *outcomeSorter) addFinalDelivery(position int, attempt *tracedAttempt, d
 	}
 }
 
-func (s *outcomeSorter) historyOf(kind routeKind, name string) *routeHistory {
+func (s *outcomeSorter) historyOf(kind RouteKind, name string) *routeHistory {
 	key := route{kind, name}
 	if s.routes[key] == nil {
 		s.routes[key] = &routeHistory{route: key, lastSuccess: -1}
@@ -225,19 +202,19 @@ func (h *routeHistory) noteUser(message *tracedMessage) {
 
 // routeTo returns the route to a server, which the given Postfix service has contacted.
 func (s *outcomeSorter) routeTo(hop delivery.Hop, service string) route {
-	isFilterPort := filterOnPort(hop.Port) != otherFilter
+	isFilterPort := delivery.FilterOnPort(hop.Port) != nil
 
 	switch {
-	case hop.Port == lmtpPort, service == "lmtp" && !hop.Address.IsLoopback() && !isFilterPort:
-		return route{routeMailstore, hop.Endpoint()}
+	case hop.Port == delivery.LMTPPort, service == "lmtp" && !hop.Address.IsLoopback() && !isFilterPort:
+		return route{RouteMailstore, hop.Endpoint()}
 	case hop.IsRelayHost(s.relayHost) && !isFilterPort:
-		return route{routeRelay, ""}
-	case hop.Port == smtpPort, hop.Port == 0:
-		return route{routeInternet, ""}
+		return route{RouteRelay, ""}
+	case hop.Port == delivery.SMTPPort, hop.Port == 0:
+		return route{RouteInternet, ""}
 	case hop.MayBeFilter():
-		return route{routeFilter, hop.Endpoint()}
+		return route{RouteFilter, hop.Endpoint()}
 	}
-	return route{routeOtherRelay, hop.Endpoint()}
+	return route{RouteOtherRelay, hop.Endpoint()}
 }
 
 func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
@@ -250,29 +227,29 @@ func (s *outcomeSorter) addSuccess(position int, attempt *tracedAttempt) {
 	// Another MTA of the platform does not show that mail can leave.
 	server := s.trace.classifyClient(attempt.hop.Address)
 	isOtherMachine := server != loopbackClient && server != nodeClient
-	if taken.kind != routeInternet {
+	if taken.kind != RouteInternet {
 		s.historyOf(taken.kind, taken.name).succeed(position)
 	}
 
 	switch {
-	case taken.kind == routeFilter:
+	case taken.kind == RouteFilter:
 		s.historyOf(taken.kind, taken.name).noteUser(attempt.message)
-	case taken.kind == routeMailstore:
+	case taken.kind == RouteMailstore:
 		s.lastStored = position
-		s.historyOf(routeHosted, domain).succeed(position)
+		s.historyOf(RouteHosted, domain).succeed(position)
 		s.lastStoredFor[attempt.recipient] = position
 		s.stored = append(s.stored, attempt)
 		s.addFinalDelivery(position, attempt, directionLocal)
 	case isOtherMachine:
 		s.lastOutgoing = position
 		clear(s.postponed)
-		s.historyOf(routeInternet, "").succeed(position)
-		s.historyOf(routeTransport, "").succeed(position)
-		s.historyOf(routeProvider, attempt.hop.Provider()).succeed(position)
+		s.historyOf(RouteInternet, "").succeed(position)
+		s.historyOf(RouteTransport, "").succeed(position)
+		s.historyOf(RouteProvider, attempt.hop.Provider()).succeed(position)
 		delete(s.refusedByDomain, domain)
 
 		// Mail for a hosted domain may be meant for another server, during a migration for example.
-		if hosted := (route{routeHosted, domain}); s.routes[hosted] != nil {
+		if hosted := (route{RouteHosted, domain}); s.routes[hosted] != nil {
 			delete(s.routes, hosted)
 			s.replaced[hosted] = position
 		}
@@ -302,12 +279,12 @@ func (s *outcomeSorter) parseFailure(position int, attempt *tracedAttempt) faile
 
 func (s *outcomeSorter) addFailure(attempt failedAttempt) {
 	failure := attempt.failure
-	unlessSeveralKnown := attempt.unless(minWitnesses, attempt.recipient, s.known.recipients[attempt.recipient])
+	unlessSeveralKnown := attempt.unless(MinWitnesses, attempt.recipient, s.known.recipients[attempt.recipient])
 
 	switch {
 	case !failure.Hop.Address.IsValid(), delivery.IsLoop(attempt.reason):
 		s.addUnrouted(attempt)
-	case (delivery.IsFullMailbox(failure) || delivery.IsLockedMailbox(failure)) && s.routeTo(failure.Hop, attempt.service).kind == routeMailstore:
+	case (delivery.IsFullMailbox(failure) || delivery.IsLockedMailbox(failure)) && s.routeTo(failure.Hop, attempt.service).kind == RouteMailstore:
 		s.addServerFailure(unlessSeveralKnown)
 	case delivery.ConcernsOneRecipientOrMessage(failure, attempt.reason):
 	case delivery.MayBeUnknownRecipient(failure, attempt.reason):
@@ -330,18 +307,18 @@ func (s *outcomeSorter) addUnrouted(attempt failedAttempt) {
 
 	switch {
 	case failure.Step == delivery.StepLookup && failure.Hop.IsRelayHost(s.relayHost) && attempt.service != "lmtp":
-		s.historyOf(routeRelay, "").fail(attempt)
+		s.historyOf(RouteRelay, "").fail(attempt)
 	case !isOutsideLookup && s.isHosted(domain):
-		s.historyOf(routeHosted, domain).fail(attempt)
+		s.historyOf(RouteHosted, domain).fail(attempt)
 	case delivery.IsLoop(attempt.reason) && s.relayHost != "" && strings.Contains(attempt.reason, s.relayHost):
-		s.historyOf(routeRelay, "").fail(attempt)
+		s.historyOf(RouteRelay, "").fail(attempt)
 	case delivery.IsLoop(attempt.reason), failure.Step == delivery.StepLookup:
 		s.addOutsideFailure(attempt)
 	case delivery.IsTransportFailure(attempt.reason):
-		s.historyOf(routeTransport, "").fail(attempt)
+		s.historyOf(RouteTransport, "").fail(attempt)
 	case attempt.message.original().isFromUser() && !delivery.ConcernsOneRecipientOrMessage(failure, attempt.reason):
 		// A domain may be blocked on purpose.
-		s.historyOf(routeTransport, "").fail(attempt.unless(minWitnesses, domain, true))
+		s.historyOf(RouteTransport, "").fail(attempt.unless(MinWitnesses, domain, true))
 	}
 }
 
@@ -349,15 +326,15 @@ func (s *outcomeSorter) addUnrouted(attempt failedAttempt) {
 func (s *outcomeSorter) addServerFailure(attempt failedAttempt) {
 	failure := attempt.failure
 	taken := s.routeTo(failure.Hop, attempt.service)
-	if taken.kind == routeInternet {
+	if taken.kind == RouteInternet {
 		s.addOutsideFailure(attempt)
 		return
 	}
 
 	history := s.historyOf(taken.kind, taken.name)
-	isRelay := taken.kind == routeRelay || taken.kind == routeOtherRelay
+	isRelay := taken.kind == RouteRelay || taken.kind == RouteOtherRelay
 	switch {
-	case taken.kind == routeFilter && attempt.status == statusBounced && failure.Step == delivery.StepMessage &&
+	case taken.kind == RouteFilter && attempt.status == statusBounced && failure.Step == delivery.StepMessage &&
 		(failure.Reply.HasSubject(delivery.SubjectPolicy) || failure.Reply.HasSubject(delivery.SubjectContent)):
 		// A filter that rejects spam or a malformed message works.
 		history.succeed(attempt.position)
@@ -383,10 +360,10 @@ func (a failedAttempt) isNotOurMail() bool {
 
 // addOutsideFailure counts a failure on the way to another organization, if the message is new and the platform's own.
 func (s *outcomeSorter) addOutsideFailure(attempt failedAttempt) {
-	if attempt.isNotOurMail() || attempt.delay > trafficWindow || delivery.IsGreylisting(attempt.reason) {
+	if attempt.isNotOurMail() || attempt.delay > streak.MaxSuccessAge || delivery.IsGreylisting(attempt.reason) {
 		return
 	}
-	if attempt.delay < maxGreylistingDelay && delivery.MayBeGreylisting(attempt.failure, attempt.reason) {
+	if attempt.delay < MaxGreylistingDelay && delivery.MayBeGreylisting(attempt.failure, attempt.reason) {
 		s.postponed[attempt.message] = true
 		return
 	}
@@ -394,15 +371,15 @@ func (s *outcomeSorter) addOutsideFailure(attempt failedAttempt) {
 	domain := delivery.DomainOf(attempt.recipient)
 	if attempt.reachedNoServer() {
 		// Every MTA has such failures for dead and mistyped domains.
-		attempt = attempt.unless(minWitnesses, domain, s.known.domains[domain])
+		attempt = attempt.unless(MinWitnesses, domain, s.known.domains[domain])
 	}
 
-	if internet := s.historyOf(routeInternet, ""); s.firstFailures[attempt.message] > internet.lastSuccess {
+	if internet := s.historyOf(RouteInternet, ""); s.firstFailures[attempt.message] > internet.lastSuccess {
 		internet.fail(attempt)
 	}
 	if attempt.failure.Reply.Code != 0 {
-		attempt.route = route{routeProvider, attempt.provider()}
-		s.historyOf(routeProvider, attempt.provider()).fail(attempt)
+		attempt.route = route{RouteProvider, attempt.provider()}
+		s.historyOf(RouteProvider, attempt.provider()).fail(attempt)
 		s.refusedByDomain[domain] = append(s.refusedByDomain[domain], attempt)
 	}
 }

@@ -1,4 +1,4 @@
-package mail
+package postfixlog
 
 // This file counts the messages that Postfix has refused, and those that a filter or a rule has stopped.
 
@@ -13,13 +13,16 @@ import (
 // maxRefusedStrangers limits how many refusals of strangers are kept, because a flood of them adds only cost.
 const maxRefusedStrangers = 1000
 
+// RelayTestRecipient is the recipient with which mail.relay tests an MTA. Its domain is reserved (RFC 2606), so no platform hosts it.
+const RelayTestRecipient = "postmaster@example.net"
+
 // addRefusal counts a message that Postfix has not accepted.
 func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 	message := attempt.message
 	isFault := s.isOwnError(attempt)
 
 	isStranger := message.client == outsideClient && !s.known.sources[message.source()]
-	if isStranger && !isFault && len(s.historyOf(routeFromOutside, originOutside).failures) >= maxRefusedStrangers {
+	if isStranger && !isFault && len(s.historyOf(RouteFromOutside, originOutside).failures) >= maxRefusedStrangers {
 		return
 	}
 
@@ -31,19 +34,19 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 	var history *routeHistory
 	switch {
 	case message.client == loggedInClient:
-		history = s.historyOf(routeSubmission, s.direction(attempt.recipient))
-		attempt = attempt.unless(minUserWitnesses, message.user(), true)
+		history = s.historyOf(RouteSubmission, s.direction(attempt.recipient))
+		attempt = attempt.unless(MinUserWitnesses, message.user(), true)
 	case slices.Contains(submissionListeners, message.listener):
 		// Everybody is refused there before a login.
 		return
 	case message.isIncoming() && (isFault || !delivery.IsHarmlessForStrangers(attempt.reason)):
-		history = s.historyOf(routeFromOutside, originOf(message))
+		history = s.historyOf(RouteFromOutside, originOf(message))
 		isKnown := s.known.sources[message.source()] && (!delivery.IsContentVerdict(attempt.reason) || s.known.recipients[message.sender])
-		attempt = attempt.unless(minWitnesses, message.source(), isKnown)
+		attempt = attempt.unless(MinWitnesses, message.source(), isKnown)
 	case message.isFromNode() && (isFault || s.isHosted(delivery.DomainOf(message.sender))):
 		// Behind a proxy, strangers who try to relay have the address of a node too.
-		history = s.historyOf(routeOwnMail, s.direction(attempt.recipient))
-		attempt = attempt.unless(minUserWitnesses, message.user(), true)
+		history = s.historyOf(RouteOwnMail, s.direction(attempt.recipient))
+		attempt = attempt.unless(MinUserWitnesses, message.user(), true)
 		isFault = isFault || delivery.IsRefusedAsStranger(attempt.reason)
 	default:
 		return
@@ -58,7 +61,7 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 // isOwnError reports whether Postfix has refused a message for an error of its own.
 func (s *outcomeSorter) isOwnError(attempt failedAttempt) bool {
 	if delivery.IsTooBig(attempt.reason) {
-		return s.isSizeLimitTiny()
+		return s.IsSizeLimitTiny()
 	}
 
 	// An address that LDAP cannot take as a key makes a lookup fail on a healthy server too.
@@ -73,7 +76,7 @@ func (s *outcomeSorter) isOwnError(attempt failedAttempt) bool {
 func (a failedAttempt) isProbe() bool {
 	sender := a.message.sender
 	switch {
-	case sender == "" && a.recipient == openRelayTestRecipient:
+	case sender == "" && a.recipient == RelayTestRecipient:
 		return true
 	case a.message.client == outsideClient, a.message.client == loggedInClient, delivery.IsTooBig(a.reason):
 		return false
@@ -105,20 +108,20 @@ func (s *outcomeSorter) addStoppedMessage(attempt failedAttempt) {
 		// The first wave of a spam campaign often gets through, so its sender is a witness only if a user has written to it.
 		sender := original.senderAtSource()
 		isKnown := s.known.senders[sender] && (!delivery.IsSpamVerdict(attempt.reason) || s.known.recipients[original.sender])
-		s.historyOf(routeStoppedIn, "").fail(attempt.unless(minWitnesses, sender, isKnown))
+		s.historyOf(RouteStoppedIn, "").fail(attempt.unless(MinWitnesses, sender, isKnown))
 	case original.isFromUser():
 		// One user may really send such mail, and a rule of Postfix may be meant for one sender or recipient.
 		if delivery.IsContentVerdict(attempt.reason) || attempt.hop.Port == 0 {
-			attempt = attempt.unless(minUserWitnesses, original.user(), true)
+			attempt = attempt.unless(MinUserWitnesses, original.user(), true)
 		}
-		s.historyOf(routeStoppedOut, "").fail(attempt)
+		s.historyOf(RouteStoppedOut, "").fail(attempt)
 	}
 }
 
 // confirmRefusalsOfOutsiders returns those refusals on port 25 that count.
 func (s *outcomeSorter) confirmRefusalsOfOutsiders(exists func(recipient string) bool) []failedAttempt {
 	byReason := map[string][]failedAttempt{}
-	for _, attempt := range s.failuresOf(routeFromOutside) {
+	for _, attempt := range s.failuresOf(RouteFromOutside) {
 		byReason[attempt.gist()] = append(byReason[attempt.gist()], attempt)
 	}
 
@@ -130,7 +133,7 @@ func (s *outcomeSorter) confirmRefusalsOfOutsiders(exists func(recipient string)
 
 		// No stranger can reload Postfix. So if a new rule refuses several clients, one known client among them is enough,
 		// unless the rule is an access table, with which administrators block those who have just sent spam.
-		areSeveral := countDistinct(alike, func(attempt failedAttempt) string { return attempt.message.source() }) >= minWitnesses
+		areSeveral := countDistinct(alike, func(attempt failedAttempt) string { return attempt.message.source() }) >= MinWitnesses
 		for _, attempt := range alike {
 			if areSeveral && attempt.reloads > s.reloadsAtLastArrival && !delivery.IsByAccessTable(attempt.reason) {
 				attempt.quorum = min(attempt.quorum, 1)
@@ -166,10 +169,10 @@ func isAimedRule(alike []failedAttempt) bool {
 // confirmStoppedMail returns the stopped messages that count. What stops the users' own mail is no spam wave, so the
 // mail from outside that was stopped for the same reason then counts too.
 func (s *outcomeSorter) confirmStoppedMail() (incoming, outgoing []failedAttempt) {
-	outgoing = keepConfirmed(s.failuresOf(routeStoppedOut))
-	incoming = s.failuresOf(routeStoppedIn)
+	outgoing = keepConfirmed(s.failuresOf(RouteStoppedOut))
+	incoming = s.failuresOf(RouteStoppedIn)
 
-	if countDistinct(outgoing, failedAttempt.user) >= minUserWitnesses {
+	if countDistinct(outgoing, failedAttempt.user) >= MinUserWitnesses {
 		reason := outgoing[len(outgoing)-1].gist()
 		for i, attempt := range incoming {
 			if attempt.gist() == reason {

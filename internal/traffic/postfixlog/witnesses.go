@@ -1,4 +1,4 @@
-package mail
+package postfixlog
 
 // This file decides about the failures that a healthy server has too, such as a refused client or a discarded message.
 //
@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// minWitnesses is the number of witnesses that rules out chance.
-	minWitnesses = 3
-	// minUserWitnesses is lower, because a stranger cannot become one of them.
-	minUserWitnesses = 2
+	// MinWitnesses is the number of witnesses that rules out chance.
+	MinWitnesses = 3
+	// MinUserWitnesses is lower, because a stranger cannot become one of them.
+	MinUserWitnesses = 2
 )
 
 // A doubt says what it takes for a failure to count. Without a quorum, it always counts.
@@ -66,7 +66,7 @@ func (s *outcomeSorter) dropFewClosedMailboxes(failures []failedAttempt) []faile
 
 	if areMany() {
 		failures = xslices.Filter(failures, func(a failedAttempt) bool {
-			return !delivery.IsLockedMailbox(a.failure) || s.isActive(delivery.DomainOf(a.recipient))
+			return !delivery.IsLockedMailbox(a.failure) || s.IsActive(delivery.DomainOf(a.recipient))
 		})
 	}
 	if areMany() {

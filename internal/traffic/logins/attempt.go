@@ -1,0 +1,103 @@
+// Package logins describes the logins that the logs of a node show.
+package logins
+
+import (
+	"cmp"
+	"time"
+
+	"carbonio-check/internal/x/lazyregexp"
+)
+
+// A Protocol is a way in which users reach their mail. Observations store the values, so they must not change.
+type Protocol string
+
+// The last three are judged apart, because sessions go on while logins fail, and the other way round.
+const (
+	IMAP       Protocol = "IMAP"
+	Submission Protocol = "submission"
+	WebLogin   Protocol = "web"
+	WebRequest Protocol = "webmail"
+	WebScript  Protocol = "script"
+)
+
+// A Result says how an attempt has ended.
+type Result int
+
+// These are the results, from the most ordinary to the gravest.
+const (
+	Harmless Result = iota
+	Succeeded
+	// Excused is the refusal of an account in a state that guessing brings about, or for the lack of a second factor.
+	Excused
+	// Closed is the refusal of an account that is locked, or whose password has expired.
+	Closed
+
+	// These are refusals, which healthy servers have too.
+	WrongPassword
+	InMaintenance
+	// Denied is a refusal without a reason.
+	Denied
+	// Unanswered is a refusal for which saslauthd has not queried a mailbox.
+	Unanswered
+
+	// Unexplained has an unknown wording, which a stranger may have provoked.
+	Unexplained
+	ServerError
+	Unreachable
+	// UnreachableByProbedPath is a failure of a connection that one of our probes makes too.
+	UnreachableByProbedPath
+)
+
+// IsRefusal reports whether a server has said no, as healthy ones do too.
+func (r Result) IsRefusal() bool { return r >= WrongPassword && r <= Unanswered }
+
+// An Attempt is one login, or one request of webmail.
+type Attempt struct {
+	At time.Time
+	// Protocol is empty for those that are not judged, such as POP3. Their successes only make a client known.
+	Protocol Protocol
+	// Connection is set if an attempt may have several lines.
+	Connection      string
+	Account, Client string
+	Result          Result
+	Reason          string
+
+	// AnonymousPath is set for a request that needs no session. Its success covers only the failures of that path.
+	AnonymousPath string
+	// NeedsKnownClient is set for a failure that scanners provoke.
+	NeedsKnownClient bool
+}
+
+// Person returns the account, or the client if the log names none.
+func (a *Attempt) Person() string { return cmp.Or(a.Account, a.Client) }
+
+// AccountName matches a name that an account can have. Any other is a stranger's, and may provoke any error.
+const AccountName = `[\w.+'&=/-]{1,64}(?:@[\w.-]{1,255}(?:/\w\w)?)?`
+
+// verdicts classifies the reasons of the mailbox, which nginx and saslauthd repeat. The first match counts. The sources
+// are LdapProvisioning.java, ImapHandler.java and NginxLookupExtension.java in carbonio-mailbox.
+var verdicts = []struct {
+	pattern *lazyregexp.Regexp
+	result  Result
+}{
+	{lazyregexp.New(`^LDAP error: .*(attempting to connect|connect error)|unable to search LDAP`), UnreachableByProbedPath},
+	{lazyregexp.New(`attempting to connect|^curl_easy_perform`), Unreachable},
+	{lazyregexp.New(`unable to get connection|^no authtoken and no soap fault`), ServerError},
+	{lazyregexp.New(`status is lockout$|account lockout|two-factor`), Excused},
+	{lazyregexp.New(`status is \w+$|must (change password|be changed)`), Closed},
+	{lazyregexp.New(`empty password|recovery code|alias login|^"?BAD |^(invalid request|parse error)`), Harmless},
+	{lazyregexp.New(`(in|undergoing) maintenance`), InMaintenance},
+	{lazyregexp.New(`(?i)^(authentication failed( for \[[^\]]*\])?|N/A)$|(invalid|wrong|incorrect|bad) (password|credentials)|` +
+		`(LOGIN|AUTHENTICATE) failed|(user|account) not found|domain not found for user|missing userPassword|empty search|` +
+		`AcceptSecurityContext`), WrongPassword},
+}
+
+// ClassifyVerdict returns what the reason for a failed login means.
+func ClassifyVerdict(reason string) Result {
+	for _, verdict := range verdicts {
+		if verdict.pattern.MatchString(reason) {
+			return verdict.result
+		}
+	}
+	return Unexplained
+}

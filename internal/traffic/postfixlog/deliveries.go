@@ -1,0 +1,107 @@
+package postfixlog
+
+import (
+	"cmp"
+	"time"
+	"unique"
+
+	"carbonio-check/internal/traffic/delivery"
+)
+
+// Deliveries is what the mail log shows about recent deliveries. The zero value means that there is no log.
+type Deliveries struct {
+	// activity has an entry for each hop as "name:port", and one for each name with all its ports.
+	activity map[string]HopActivity
+	// MailstoreRoute holds the last delivery to any mailstore, and the last deferral that named no server.
+	MailstoreRoute HopActivity
+	// hopByDeferredID holds the server that last deferred each message.
+	hopByDeferredID      map[string]delivery.Hop
+	LastDeliveryAnywhere time.Time
+	// LastRelease is when the administrator last released or requeued messages, which keep their old arrival time.
+	LastRelease time.Time
+}
+
+// HopActivity says when a server last accepted and last deferred a message. A time is zero if the log does not show it.
+type HopActivity struct {
+	LastDelivery time.Time `json:"last_delivery,omitzero"`
+	LastDeferral time.Time `json:"last_deferral,omitzero"`
+
+	deferringPort int // deferringPort is the port on which the server last deferred a message.
+}
+
+func (h *Deliveries) add(line logLine) {
+	at := line.at.UTC()
+	if line.service == "postsuper" {
+		if line.isRelease() {
+			h.LastRelease = at
+		}
+		return
+	}
+
+	attempt, ok := line.deliveryAttempt()
+	if !ok || attempt.status == statusBounced {
+		return
+	}
+
+	hop := attempt.hop
+	if attempt.status == statusSent {
+		h.LastDeliveryAnywhere = at
+		if hop.Port == delivery.LMTPPort {
+			h.MailstoreRoute.LastDelivery = at
+		}
+	} else {
+		if hop.Name == "" {
+			hop = delivery.ParseFailure(attempt.reason).Hop
+		}
+		if hop.Name == "" {
+			h.MailstoreRoute.LastDeferral = at
+		}
+		hop.Name = unique.Make(hop.Name).Value() // The name must not keep its whole line in memory.
+		h.hopByDeferredID[line.queueID] = hop
+	}
+	if hop.Name == "" {
+		return
+	}
+
+	for _, key := range []string{hop.Endpoint(), hop.Name} {
+		activity := h.activity[key]
+		if attempt.status == statusSent {
+			activity.LastDelivery = at
+		} else {
+			activity.LastDeferral = at
+			activity.deferringPort = cmp.Or(hop.Port, activity.deferringPort)
+		}
+		h.activity[key] = activity
+	}
+}
+
+// ActivityFor returns the activity of the hop for which mail with the given failure waits.
+func (h *Deliveries) ActivityFor(failure delivery.Failure) HopActivity {
+	if failure.IsForMailstore {
+		return h.MailstoreRoute
+	}
+	return h.activity[failure.Hop.Endpoint()]
+}
+
+// WithLoggedHop returns the failure with the details of its hop that only the log shows. The port tells apart the
+// services on one host, of which one may work while another does not.
+func (h *Deliveries) WithLoggedHop(failure delivery.Failure, queueID string) delivery.Failure {
+	if failure.Hop.Port != 0 || failure.Step == delivery.StepLookup || failure.Step == delivery.StepTransport {
+		return failure
+	}
+
+	logged := h.hopByDeferredID[queueID]
+	if logged.Port != 0 && (failure.Hop.Name == "" || failure.Hop.Name == logged.Name) {
+		failure.Hop = logged
+	} else {
+		// The line about a suspended delivery has no port, but the lines about other messages do.
+		failure.Hop.Port = h.activity[failure.Hop.Name].deferringPort
+	}
+	return failure
+}
+
+// WasDeferred reports whether the log shows an attempt to deliver a message.
+func (h *Deliveries) WasDeferred(queueID string) bool {
+	_, found := h.hopByDeferredID[queueID]
+	return found
+}

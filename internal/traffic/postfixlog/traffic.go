@@ -1,0 +1,230 @@
+package postfixlog
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+const (
+	// MinProviders and MinDomains are the numbers from which a failure is not blamed on the providers, or on the domains.
+	MinProviders = 2
+	MinDomains   = 3
+	// maxQueriedDomains limits how many domains are looked up, because each lookup starts several programs.
+	maxQueriedDomains = 5
+)
+
+// Lookups answers what the log cannot show. A function is called only if its answer matters.
+type Lookups struct {
+	// IsHosted reports whether a domain's mail is for a mailstore, and IsForeign whether it is known not to be Postfix's own.
+	IsHosted, IsForeign func(domain string) bool
+	// IsActive reports whether LDAP shows that a domain has the status active.
+	IsActive         func(domain string) bool
+	HasMailbox       func(recipient string) bool
+	HasLeftHoldQueue func(queueID string) bool
+	// IsSizeLimitTiny reports whether message_size_limit is too low for ordinary mail.
+	IsSizeLimitTiny func() bool
+
+	// IsResolverBroken and DialProvider try a large provider. IsConfined is set if the run may not do that.
+	IsResolverBroken func() bool
+	DialProvider     func() peer.Contact
+	IsConfined       bool
+}
+
+// Traffic says what has last happened on each route. A time is zero if the log does not show it.
+type Traffic struct {
+	// Accepted counts the messages from outside in the last hour, and Delivered the deliveries to mailstores.
+	Accepted, Delivered int
+	// RefusedClients is the number of clients that met an error of Postfix in that hour, after the last accepted message.
+	RefusedClients int
+
+	// LastIncoming is when a message from outside, or from a gateway, last reached a mailstore.
+	LastIncoming time.Time
+	// ArrivalsSince is the number of messages from outside that Postfix has queued after that.
+	ArrivalsSince int
+	// LastOutgoing is when a machine outside the platform last accepted a message.
+	LastOutgoing time.Time
+	// PostponedSince is the number of messages after that which other servers have deferred as if by greylisting.
+	PostponedSince int
+
+	// Streaks holds the failures of each route since its last success.
+	Streaks []Failures
+	// Successes holds when each route last worked, or was replaced by one that works.
+	Successes mark.Attempts
+}
+
+// Traffic returns the last successes in the log, the failures since then, and the counts of the last hour.
+func (l Log) Traffic(ctx context.Context, lookups Lookups) Traffic {
+	l.trace.linkByEnvelope()
+	sorter := sortOutcomes(ctx, lookups, l.trace, l.relayHost)
+
+	refusals := sorter.confirmRefusalsOfOutsiders(lookups.HasMailbox)
+	stoppedIn, stoppedOut := sorter.confirmStoppedMail()
+	streaks := slices.Concat(
+		sorter.serverStreaks(),
+		sorter.summarize(RouteFromOutside, refusals),
+		sorter.summarize(RouteHosted, dropUnconfirmedBounces(sorter.failuresOf(RouteHosted), lookups.HasMailbox)),
+		sorter.summarize(RouteTransport, keepConfirmed(sorter.failuresOf(RouteTransport))),
+		sorter.summarize(RouteOwnMail, keepConfirmed(sorter.failuresOf(RouteOwnMail))),
+		sorter.summarize(RouteSubmission, keepConfirmed(sorter.failuresOf(RouteSubmission))),
+		sorter.summarize(RouteStoppedOut, stoppedOut),
+		sorter.summarize(RouteStoppedIn, stoppedIn),
+		sorter.internetStreak(),
+		sorter.providerStreaks())
+
+	start := l.now.Add(-streak.MaxSuccessAge)
+	ownErrors := xslices.Filter(refusals, func(attempt failedAttempt) bool { return attempt.quorum == 0 && attempt.at.After(start) })
+	traffic := Traffic{
+		Accepted:       l.trace.countOutsideArrivals(start),
+		Delivered:      len(xslices.Filter(sorter.stored, func(attempt *tracedAttempt) bool { return attempt.at.After(start) })),
+		RefusedClients: countDistinct(ownErrors, func(attempt failedAttempt) netip.Addr { return attempt.message.address }),
+		LastIncoming:   sorter.findLastIncoming(),
+		PostponedSince: len(sorter.postponed),
+		Streaks:        streaks,
+		Successes:      sorter.listSuccesses(),
+	}
+	traffic.ArrivalsSince = l.trace.countOutsideArrivals(traffic.LastIncoming)
+	if sorter.lastOutgoing >= 0 {
+		traffic.LastOutgoing = l.trace.attempts[sorter.lastOutgoing].at.UTC()
+	}
+	return traffic
+}
+
+// newHostedDomainCache takes the domains for which a mailstore has accepted mail as hosted. Of the rest, it looks up
+// those with the most failures.
+func newHostedDomainCache(attempts []*tracedAttempt, query func(domain string) bool) func(domain string) bool {
+	known := map[string]bool{}
+	failures := map[string]int{}
+	for _, attempt := range attempts {
+		switch {
+		case attempt.status == statusSent && attempt.hop.Port == delivery.LMTPPort:
+			known[delivery.DomainOf(attempt.recipient)] = true
+		case attempt.status == statusRefused && attempt.message.isFromNode():
+			failures[delivery.DomainOf(attempt.message.sender)]++
+		case attempt.status != statusDeferred && attempt.status != statusBounced:
+		case delivery.IsLoop(attempt.reason), attempt.service != "smtp" && !delivery.ParseFailure(attempt.reason).Hop.Address.IsValid():
+			failures[delivery.DomainOf(attempt.recipient)]++
+		}
+	}
+
+	leaders := slices.SortedFunc(maps.Keys(failures), func(a, b string) int { return cmp.Or(failures[b]-failures[a], cmp.Compare(a, b)) })
+	leaders = leaders[:min(len(leaders), maxQueriedDomains)]
+
+	return func(domain string) bool {
+		if _, isKnown := known[domain]; !isKnown {
+			known[domain] = shell.IsPlain(domain) && slices.Contains(leaders, domain) && query(domain)
+		}
+		return known[domain]
+	}
+}
+
+// findLastIncoming returns the time of the last delivery of a message from outside, or zero.
+// A trusted machine counts as a gateway if it has passed on the mail of another organization's sender.
+func (s *outcomeSorter) findLastIncoming() time.Time {
+	var queried []string
+	for _, stored := range slices.Backward(s.stored) {
+		original := stored.message.original()
+		if original.client == outsideClient {
+			return stored.at.UTC()
+		}
+
+		domain := delivery.DomainOf(original.sender)
+		if original.client != trustedClient || !mayBeOtherOrganization(domain, delivery.DomainOf(stored.recipient)) ||
+			slices.Contains(queried, domain) || len(queried) == maxQueriedDomains {
+			continue
+		}
+		queried = append(queried, domain)
+
+		if s.IsForeign(domain) {
+			return stored.at.UTC()
+		}
+	}
+	return time.Time{}
+}
+
+// mayBeOtherOrganization reports whether a sender's domain is neither the recipient's nor the name of a local machine,
+// such as a printer.
+func mayBeOtherOrganization(domain, recipientDomain string) bool {
+	if !shell.IsPlain(domain) || platform.ShortHostname(domain) == domain || strings.HasSuffix("."+domain, "."+recipientDomain) {
+		return false
+	}
+	topLevel := domain[strings.LastIndexByte(domain, '.')+1:]
+	return !slices.Contains([]string{"local", "localdomain", "lan", "internal", "home", "arpa"}, topLevel)
+}
+
+// dropUnconfirmedBounces returns the failures without the bounces for recipients that LDAP does not confirm, such as
+// the former members of a list. It keeps every loop.
+func dropUnconfirmedBounces(failures []failedAttempt, exists func(recipient string) bool) []failedAttempt {
+	var kept []failedAttempt
+	for _, attempt := range slices.Backward(failures) {
+		if attempt.status != statusBounced || delivery.IsLoop(attempt.reason) || exists(attempt.recipient) {
+			kept = append(kept, attempt)
+		}
+	}
+	slices.Reverse(kept)
+	return kept
+}
+
+// internetStreak returns the failures on the way to other organizations. A failed lookup or connection counts if a test
+// of a large provider fails in the same way, or if it has its witnesses.
+func (s *outcomeSorter) internetStreak() []Failures {
+	failures := s.failuresOf(RouteInternet)
+	isWorthTesting := s.relayHost == "" && (countDistinct(failures, failedAttempt.provider) >= MinProviders ||
+		countDistinct(failures, func(a failedAttempt) string { return delivery.DomainOf(a.recipient) }) >= MinDomains)
+
+	isResolverBroken := sync.OnceValue(func() bool { return isWorthTesting && s.IsResolverBroken() })
+	dialProvider := sync.OnceValue(func() peer.Contact {
+		if !isWorthTesting {
+			return peer.Contact{}
+		}
+		return s.DialProvider()
+	})
+
+	for i, attempt := range failures {
+		switch {
+		case !attempt.reachedNoServer():
+		case attempt.failure.Step == delivery.StepLookup:
+			if attempt.status == statusDeferred && isResolverBroken() {
+				failures[i].doubt = doubt{}
+			}
+		case dialProvider().State != "" && dialProvider().State != peer.Open:
+			failures[i].doubt = doubt{}
+		}
+	}
+
+	confirmed := keepConfirmed(failures)
+	if len(confirmed) == 0 && isWorthTesting && s.IsConfined {
+		return s.untestedStreak(failures)
+	}
+
+	failures = confirmed
+	streaks := s.summarize(RouteInternet, failures)
+	if len(streaks) > 0 && failures[len(failures)-1].quorum > 0 && !streaks[0].IsBounce {
+		streaks[0].Retest = dialProvider()
+	}
+	return streaks
+}
+
+// untestedStreak returns the deferrals that a test of a large provider could have confirmed.
+func (s *outcomeSorter) untestedStreak(failures []failedAttempt) []Failures {
+	streaks := s.summarize(RouteInternet, xslices.Filter(failures, func(attempt failedAttempt) bool {
+		return attempt.reachedNoServer() && attempt.status == statusDeferred
+	}))
+	for i := range streaks {
+		streaks[i].IsRetestLeftOut = true
+	}
+	return streaks
+}
