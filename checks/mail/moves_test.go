@@ -212,7 +212,7 @@ func TestLogIsReadAcrossARotation(t *testing.T) {
 	host.Files.(fstest.MapFS)["var/log/carbonio.log-20260101.gz"] = &fstest.MapFile{Data: rotated.Bytes(), ModTime: time.Now()}
 
 	var lines []string
-	_, err = maillog.Read(t.Context(), host, time.Now(), day, func(line maillog.Line) { lines = append(lines, line.Message) })
+	_, err = maillog.Read(t.Context(), host, time.Now(), day, maillog.MaxBytes, func(line maillog.Line) { lines = append(lines, line.Message) })
 	require.NoError(t, err)
 	assert.Equal(t, []string{"first", "second"}, lines)
 }
@@ -230,14 +230,14 @@ func TestFieldsThatPostfix311AddsAreIgnored(t *testing.T) {
 func TestTraditionalTimestampAtNewYear(t *testing.T) {
 	now := time.Date(2027, 1, 1, 0, 5, 0, 0, time.FixedZone("CET", 3600))
 	host := mtaWithLog("Dec 31 23:55:00 MTA1 postfix/qmgr[7]: A1: removed\n", nil)
-	coverage, err := maillog.Read(t.Context(), host, now, day, func(maillog.Line) {})
+	coverage, err := maillog.Read(t.Context(), host, now, day, maillog.MaxBytes, func(maillog.Line) {})
 	require.NoError(t, err)
 	assert.Equal(t, 10*time.Minute, now.Sub(coverage.Start))
 
 	// The year has ended for the writer, who is further east than the node.
 	host = mtaWithLog("Jan  1 00:04:00 mta1 postfix/qmgr[7]: A1: removed\n", nil)
 	host.Files.(fstest.MapFS)[programs.MailLog[1:]].ModTime = now.Add(-time.Minute)
-	coverage, err = maillog.Read(t.Context(), host, now.UTC(), day, func(maillog.Line) {})
+	coverage, err = maillog.Read(t.Context(), host, now.UTC(), day, maillog.MaxBytes, func(maillog.Line) {})
 	require.NoError(t, err)
 	assert.Equal(t, time.Minute, now.Sub(coverage.Start))
 }

@@ -14,6 +14,9 @@ import (
 	"carbonio-check/internal/words/amount"
 )
 
+// EndBytes is the size of a log's end that usually shows its writer and its zone.
+const EndBytes = 1 << 20
+
 // maxLineLead is how far in the future a line may be and still count. A log grows while a probe runs.
 const maxLineLead = 2 * time.Minute
 
@@ -69,17 +72,16 @@ func (c Coverage) FormatPeriod(now time.Time, period time.Duration) string {
 // Read calls visit for each line of the period, from the oldest to the newest.
 // If the log has no file, the error matches fs.ErrNotExist.
 func Read(ctx context.Context, files fs.FS, query Query, visit func(Line)) (Coverage, error) {
-	log, err := OpenPeriod(ctx, files, query)
+	log, err := OpenEnd(ctx, files, query, EndBytes)
 	if err != nil {
 		return Coverage{}, err
 	}
 	defer log.Close()
 
-	coverage, err := log.Date(ctx, func(string) bool { return true })
-	if err != nil {
+	if _, err := log.Date(ctx, func(string) bool { return true }); err != nil {
 		return Coverage{}, err
 	}
-	return coverage, log.Scan(ctx, visit)
+	return log.Scan(ctx, visit)
 }
 
 // A Text is the end of a log.
@@ -93,7 +95,7 @@ type Text struct {
 // ReadText returns the current file, and the rotated files that were written in the period. It serves logs whose lines
 // cannot all be dated, and ignores [Query.CutStamp].
 func ReadText(ctx context.Context, files fs.FS, query Query) (Text, error) {
-	log, err := OpenPeriod(ctx, files, query)
+	log, err := OpenEnd(ctx, files, query, query.MaxBytes)
 	if err != nil {
 		return Text{}, err
 	}
@@ -113,10 +115,14 @@ func ReadText(ctx context.Context, files fs.FS, query Query) (Text, error) {
 	return text, nil
 }
 
-// A Log holds the files with the lines of a period. They are read several times, so that the lines need not be held in
-// memory. Most callers need only [Read].
+// A Log holds the end of a log, which is examined first, because it shows the writer and the zone. The lines before it are
+// read only once, by [Log.Scan]. Most callers need only [Read].
 type Log struct {
 	query Query
+	files fs.FS
+	// older holds the rotated files before the tails, from the newest to the oldest.
+	older  []rotatedFile
+	opened int
 	// tails is sorted from the oldest file to the newest.
 	tails []*Tail
 	// isWhole is set if the tails are known to reach back to the start of the period, and isCut if some text is left out.
@@ -125,6 +131,8 @@ type Log struct {
 	isOwn func(rest string) bool
 	// times holds the time of each of the writer's lines that has a stamp.
 	times []time.Time
+	// first is the first of those lines that is not from the future.
+	first datedStamp
 }
 
 // Close closes the files.
@@ -177,13 +185,16 @@ func (l *Log) Date(ctx context.Context, isOwn func(rest string) bool) (Coverage,
 	if len(l.times) > 0 && latest(l.times).IsZero() {
 		return Coverage{}, fmt.Errorf("the time zone of %s is unknown because %w", l.query.Path, ErrUnknownZone)
 	}
-	return l.findCoverage(), nil
+	if i := slices.IndexFunc(l.times, l.isPast); i >= 0 {
+		l.first = datedStamp{stamps[i], l.times[i]}
+	}
+	return l.findCoverage(l.first.at), nil
 }
 
-func (l *Log) findCoverage() Coverage {
+func (l *Log) findCoverage(firstLine time.Time) Coverage {
 	start := l.query.Now
-	if first := slices.IndexFunc(l.times, l.isPast); first >= 0 {
-		start = l.times[first]
+	if !firstLine.IsZero() {
+		start = firstLine
 	} else if !l.isCut && l.Modified().Before(start) {
 		start = l.Modified()
 	}
@@ -196,8 +207,18 @@ func (l *Log) findCoverage() Coverage {
 
 func (l *Log) isPast(at time.Time) bool { return !at.IsZero() && at.Sub(l.query.Now) <= maxLineLead }
 
-// Scan calls visit for each line of the period that [Log.Date] has dated, from the oldest to the newest.
-func (l *Log) Scan(ctx context.Context, visit func(Line)) error {
+// Scan calls visit for each of the writer's lines in the period, from the oldest to the newest. It follows [Log.Date], and may
+// be called once.
+func (l *Log) Scan(ctx context.Context, visit func(Line)) (Coverage, error) {
+	coverage := l.findCoverage(l.first.at)
+	if coverage.IsCut {
+		coverage = l.findCoverage(l.scanEarlier(ctx, visit))
+	}
+	return coverage, l.ScanEnd(ctx, visit)
+}
+
+// ScanEnd is like [Log.Scan] for only the end of the log, and may be repeated.
+func (l *Log) ScanEnd(ctx context.Context, visit func(Line)) error {
 	times, since := l.times, l.query.since()
 	var at time.Time
 

@@ -20,6 +20,9 @@ const (
 	maxRotatedFiles = 100
 	// maxUnpackTime limits the time for opening the rotated files. A compressed one must be unpacked to reach its end.
 	maxUnpackTime = 5 * time.Second
+	// A compressed file is left out if its text exceeds both alwaysUnpackedBytes, and so many times [Query.MaxBytes].
+	unpackedPerByteRead = 2
+	alwaysUnpackedBytes = 64 << 20
 )
 
 // rotatedSuffixPattern captures the number or the date, and the compressor's extension, in the name of a rotated file.
@@ -34,10 +37,11 @@ type rotatedFile struct {
 	modified  time.Time
 }
 
-// OpenPeriod opens the files that may have lines of the period. The caller must close the log.
+// OpenEnd opens the last endBytes of the files that may have lines of the period. The caller must close the log.
 // A rotated file that cannot be read only shortens the period.
-func OpenPeriod(ctx context.Context, files fs.FS, query Query) (*Log, error) {
-	log := &Log{query: query}
+func OpenEnd(ctx context.Context, files fs.FS, query Query, endBytes int64) (*Log, error) {
+	log := &Log{query: query, files: files}
+	endBytes = min(endBytes, query.MaxBytes)
 
 	var rotated []rotatedFile
 	if dir, isDir := strings.CutSuffix(query.Path, "/"); !isDir {
@@ -47,7 +51,7 @@ func OpenPeriod(ctx context.Context, files fs.FS, query Query) (*Log, error) {
 	}
 
 	// The file is missing for a moment during a rotation, and with "nocreate" until the next line is written.
-	current, err := Open(ctx, files, query.Path, query.MaxBytes)
+	current, err := Open(ctx, files, query.Path, endBytes)
 	switch {
 	case err == nil:
 		log.prepend(current)
@@ -55,7 +59,8 @@ func OpenPeriod(ctx context.Context, files fs.FS, query Query) (*Log, error) {
 		return nil, err
 	}
 
-	log.openRotatedFiles(ctx, files, rotated)
+	log.older = rotated
+	log.openRotatedFiles(ctx, endBytes)
 	if len(log.tails) == 0 {
 		return nil, err
 	}
@@ -64,11 +69,17 @@ func OpenPeriod(ctx context.Context, files fs.FS, query Query) (*Log, error) {
 
 func (l *Log) prepend(tail *Tail) {
 	l.tails = slices.Insert(l.tails, 0, tail)
-	l.query.MaxBytes -= tail.Size()
 	l.isCut = tail.IsCut
 }
 
-func (l *Log) openRotatedFiles(ctx context.Context, files fs.FS, rotated []rotatedFile) {
+func (l *Log) endSize() (size int64) {
+	for _, tail := range l.tails {
+		size += tail.Size()
+	}
+	return size
+}
+
+func (l *Log) openRotatedFiles(ctx context.Context, endBytes int64) {
 	timeout := maxUnpackTime
 	if deadline, ok := ctx.Deadline(); ok {
 		timeout = min(timeout, time.Until(deadline)/3)
@@ -76,22 +87,41 @@ func (l *Log) openRotatedFiles(ctx context.Context, files fs.FS, rotated []rotat
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
-	for i, file := range rotated {
-		if l.isCut {
-			return
-		}
-		if l.query.Period == 0 || file.modified.Before(l.query.since()) {
-			l.isWhole = true
+	for !l.isCut {
+		older, found := l.openOlder()
+		if !found {
 			return
 		}
 
-		l.isCut = true
-		if i < maxRotatedFiles && (file.extension == "" || file.extension == ".gz") {
-			if tail, err := Open(ctx, files, file.path, l.query.MaxBytes); err == nil {
-				l.prepend(tail)
-			}
+		tail, err := newTail(ctx, older.file, older.info, endBytes-l.endSize())
+		if err != nil {
+			l.isCut = true
+			return
+		}
+		l.prepend(tail)
+	}
+}
+
+// openOlder opens the next rotated file that may have lines of the period. If there is none, it records why.
+func (l *Log) openOlder() (_ span, found bool) {
+	if len(l.older) == 0 {
+		return span{}, false
+	}
+	file := l.older[0]
+	l.older = l.older[1:]
+
+	if l.query.Period == 0 || file.modified.Before(l.query.since()) {
+		l.isWhole = true
+		return span{}, false
+	}
+
+	if l.opened++; l.opened <= maxRotatedFiles && (file.extension == "" || file.extension == ".gz") {
+		if whole, err := openSpan(l.files, file.path, max(unpackedPerByteRead*l.query.MaxBytes, alwaysUnpackedBytes)); err == nil {
+			return whole, true
 		}
 	}
+	l.isCut = true
+	return span{}, false
 }
 
 // listRotatedFiles returns the rotated files of a log, from the newest to the oldest.

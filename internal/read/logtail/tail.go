@@ -34,31 +34,28 @@ type Tail struct {
 	IsCut bool
 
 	content *io.SectionReader
-	file    fs.File
+	// before is the rest of the file.
+	before span
 }
 
 // Open returns the lines in the last maxBytes of a file, which the caller must close.
 // A file whose name ends in ".gz" is unpacked. Logs are quoted, so another user's link is followed only to a file that
 // this user can read.
 func Open(ctx context.Context, files fs.FS, path string, maxBytes int64) (*Tail, error) {
-	// The type is tested first, because opening a pipe would block.
-	name := strings.TrimPrefix(path, "/")
-	info, err := fs.Stat(files, name)
+	file, info, err := openRegular(files, path)
 	if err != nil {
 		return nil, err
 	}
-	if !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("/%s is %w", name, ErrNotRegular)
-	}
+	return newTail(ctx, file, info, maxBytes)
+}
 
-	file, err := safepath.Open(files, name)
-	if err != nil {
-		return nil, err
-	}
-	tail := &Tail{Modified: info.ModTime(), file: file}
+// newTail closes the file after an error.
+func newTail(ctx context.Context, file fs.File, info fs.FileInfo, maxBytes int64) (_ *Tail, err error) {
+	tail := &Tail{Modified: info.ModTime(), before: span{file: file, info: info}}
 
 	// One more byte shows whether the limit falls at the beginning of a line.
-	tail.content, err = lastBytes(ctx, file, info, maxBytes+1)
+	var total int64
+	tail.content, total, err = lastBytes(ctx, file, info, maxBytes+1)
 	if err == nil && tail.content.Size() > maxBytes {
 		tail.IsCut = true
 		tail.content, err = withoutFirstLine(tail.content)
@@ -67,11 +64,27 @@ func Open(ctx context.Context, files fs.FS, path string, maxBytes int64) (*Tail,
 		file.Close()
 		return nil, err
 	}
+	tail.before.end = total - tail.Size()
 	return tail, nil
 }
 
+func openRegular(files fs.FS, path string) (fs.File, fs.FileInfo, error) {
+	// The type is tested first, because opening a pipe would block.
+	name := strings.TrimPrefix(path, "/")
+	info, err := fs.Stat(files, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, nil, fmt.Errorf("/%s is %w", name, ErrNotRegular)
+	}
+
+	file, err := safepath.Open(files, name)
+	return file, info, err
+}
+
 // Close closes the file.
-func (t *Tail) Close() { t.file.Close() }
+func (t *Tail) Close() { t.before.file.Close() }
 
 // Size returns the length of the tail in bytes.
 func (t *Tail) Size() int64 { return t.content.Size() }
@@ -84,8 +97,12 @@ func (t *Tail) Text() (string, error) {
 
 // Scan calls visit for each line, from the oldest to the newest. It holds only one line in memory, and may be repeated.
 func (t *Tail) Scan(ctx context.Context, visit func(line string)) error {
-	reader := bufio.NewReaderSize(io.NewSectionReader(t.content, 0, t.Size()), MaxLineBytes)
-	isContinuation := false
+	return scanLines(ctx, io.NewSectionReader(t.content, 0, t.Size()), false, visit)
+}
+
+// scanLines calls visit for each line. isContinuation is set if the text starts within a line.
+func scanLines(ctx context.Context, text io.Reader, isContinuation bool, visit func(line string)) error {
+	reader := bufio.NewReaderSize(text, MaxLineBytes)
 
 	for ctx.Err() == nil {
 		line, isTooLong, err := reader.ReadLine()
@@ -104,12 +121,12 @@ func (t *Tail) Scan(ctx context.Context, visit func(line string)) error {
 	return ctx.Err()
 }
 
-// lastBytes returns up to size bytes from the end of a file's content.
-func lastBytes(ctx context.Context, file fs.File, info fs.FileInfo, size int64) (*io.SectionReader, error) {
-	if strings.HasSuffix(info.Name(), ".gz") {
+// lastBytes returns up to size bytes from the end of a file's content, and the length of all of it.
+func lastBytes(ctx context.Context, file fs.File, info fs.FileInfo, size int64) (*io.SectionReader, int64, error) {
+	if isPacked(info) {
 		unpacked, err := gzip.NewReader(file)
 		if err != nil {
-			return nil, err
+			return nil, 0, err
 		}
 		return readLastBytes(ctx, unpacked, int(size))
 	}
@@ -119,11 +136,11 @@ func lastBytes(ctx context.Context, file fs.File, info fs.FileInfo, size int64) 
 		return readLastBytes(ctx, file, int(size))
 	}
 	size = min(size, info.Size())
-	return io.NewSectionReader(readerAt, info.Size()-size, size), nil
+	return io.NewSectionReader(readerAt, info.Size()-size, size), info.Size(), nil
 }
 
-// readLastBytes reads a stream to its end, and returns up to size of its last bytes.
-func readLastBytes(ctx context.Context, stream io.Reader, size int) (*io.SectionReader, error) {
+// readLastBytes reads a stream to its end, and returns up to size of its last bytes, and its length.
+func readLastBytes(ctx context.Context, stream io.Reader, size int) (*io.SectionReader, int64, error) {
 	const chunkBytes = 1 << 20
 
 	// The chunks before the last size bytes are dropped as a whole, so that no byte is copied more than once.
@@ -131,7 +148,7 @@ func readLastBytes(ctx context.Context, stream io.Reader, size int) (*io.Section
 	var spare []byte
 	for read := 0; read < maxSkippedBytes; {
 		if ctx.Err() != nil {
-			return nil, ctx.Err()
+			return nil, 0, ctx.Err()
 		}
 
 		chunk := bytes.NewBuffer(spare[:0])
@@ -143,16 +160,16 @@ func readLastBytes(ctx context.Context, stream io.Reader, size int) (*io.Section
 		case errors.Is(err, io.EOF):
 			kept := bytes.Join(chunks, nil)
 			kept = kept[max(0, len(kept)-size):]
-			return io.NewSectionReader(bytes.NewReader(kept), 0, int64(len(kept))), nil
+			return io.NewSectionReader(bytes.NewReader(kept), 0, int64(len(kept))), int64(read), nil
 		case err != nil:
-			return nil, err
+			return nil, 0, err
 		case (len(chunks)-1)*chunkBytes >= size:
 			spare, chunks = chunks[0], chunks[1:]
 		default:
 			spare = nil
 		}
 	}
-	return nil, fmt.Errorf("the log is larger than %d bytes, and cannot be read from its end", maxSkippedBytes)
+	return nil, 0, fmt.Errorf("the log is larger than %d bytes, and cannot be read from its end", maxSkippedBytes)
 }
 
 // withoutFirstLine returns the content after its first newline. The rest of a line must not pass for a line, because

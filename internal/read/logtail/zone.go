@@ -107,6 +107,32 @@ func (c Clock) Date(stamps []Stamp) []time.Time {
 	return times
 }
 
+// A datedStamp is a stamp with the instant that [Clock.Date] has found for it.
+type datedStamp struct {
+	Stamp
+	at time.Time
+}
+
+// dateEarlier returns the instant of a stamp that comes before d in the log, if the writer has kept its zone.
+func (d datedStamp) dateEarlier(stamp Stamp, local *time.Location) time.Time {
+	if stamp.HasZone {
+		return stamp.Time
+	}
+
+	offset := d.Time.Sub(d.at)
+	if d.HasZone {
+		offset = offsetOf(d.Time)
+	}
+	if offset == offsetOf(d.at.In(local)) {
+		offset = offsetOf(stamp.Time.Add(-offset).In(local)) // The node's summer time may have begun or ended.
+	}
+
+	if at := stamp.Time.Add(-offset); at.Before(d.at) {
+		return at
+	}
+	return d.at
+}
+
 // findOffset returns the offset from UTC of the writer's last stamp without a zone.
 func (c Clock) findOffset(wall time.Time) (offset time.Duration, isKnown bool) {
 	local := c.localOffset(wall.Add(-c.localOffset(wall)))

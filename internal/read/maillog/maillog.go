@@ -19,7 +19,7 @@ const (
 	// Path is the file to which Carbonio's zmsyslogsetup makes rsyslog write, on Ubuntu and RHEL, even if there is a
 	// central log host.
 	Path = programs.MailLog
-	// MaxBytes limits how much is read from the end of the log, including its rotated files.
+	// MaxBytes is the size of the log's end, with its rotated files, in which this host's last Postfix line must be.
 	MaxBytes = 16 << 20
 	// maxWriteDelay is the time within which a syslog daemon writes a line.
 	maxWriteDelay = 2 * time.Second
@@ -42,16 +42,11 @@ func (c Coverage) HasLines() bool { return c.Path != "" || c.IsFromJournal }
 
 // Read calls visit for this host's lines of the period before now, from the oldest to the newest.
 // It reads the file in which Postfix's lines go on longest, and then the journal if they go on there.
-func Read(ctx context.Context, host checks.Host, now time.Time, period time.Duration, visit func(Line)) (Coverage, error) {
-	return ReadUpTo(ctx, host, now, period, MaxBytes, visit)
-}
-
-// ReadUpTo is like [Read], with another limit than MaxBytes.
-func ReadUpTo(ctx context.Context, host checks.Host, now time.Time, period time.Duration, maxBytes int64, visit func(Line)) (Coverage, error) {
+func Read(ctx context.Context, host checks.Host, now time.Time, period time.Duration, maxBytes int64, visit func(Line)) (Coverage, error) {
 	file, err := openLatestFile(ctx, host, Paths, logtail.Query{Now: now, Period: period, MaxBytes: maxBytes})
 	defer file.close()
 
-	gap := file.findGap(ctx, host, now, period)
+	gap := file.findGap(ctx, host, now, min(period, gapPeriod))
 	if gap.isOverdue && gap.IsInJournal {
 		if lines, isCut := readJournalSince(ctx, host, file.last, now, period); len(lines) > 0 {
 			return file.scanWithJournal(ctx, lines, isCut, visit)
@@ -64,7 +59,9 @@ func ReadUpTo(ctx context.Context, host checks.Host, now time.Time, period time.
 	case gap.isOverdue:
 		return Coverage{}, nil
 	}
-	return file.coverage, file.scan(ctx, visit)
+
+	file.coverage.Coverage, err = file.log.Scan(ctx, parsing(visit))
+	return file.coverage, err
 }
 
 // scanWithJournal calls visit for the file's lines, and then for the later ones from the journal. If those are cut, it
@@ -72,10 +69,10 @@ func ReadUpTo(ctx context.Context, host checks.Host, now time.Time, period time.
 func (f logFile) scanWithJournal(ctx context.Context, later []Line, isCut bool, visit func(Line)) (Coverage, error) {
 	covered := logtail.Coverage{Start: later[0].At.UTC(), IsCut: isCut}
 	if f.coverage.HasLines() && !isCut {
-		if err := f.scan(ctx, visit); err != nil {
+		var err error
+		if covered, err = f.log.Scan(ctx, parsing(visit)); err != nil {
 			return Coverage{}, err
 		}
-		covered = f.coverage.Coverage
 	}
 
 	for _, line := range later {
@@ -128,7 +125,18 @@ func openLatestFile(ctx context.Context, host checks.Host, paths []string, query
 
 // openFile returns a file that the caller must close, also after an error.
 func openFile(ctx context.Context, host checks.Host, query logtail.Query) (logFile, error) {
-	log, err := logtail.OpenPeriod(ctx, host.Files, query)
+	file, err := openEnd(ctx, host, query, logtail.EndBytes)
+	if err != nil || !file.last.At.IsZero() || !file.coverage.IsCut {
+		return file, err
+	}
+
+	// Other programs, or other hosts, have written all the last lines.
+	file.close()
+	return openEnd(ctx, host, query, MaxBytes)
+}
+
+func openEnd(ctx context.Context, host checks.Host, query logtail.Query, endBytes int64) (logFile, error) {
+	log, err := logtail.OpenEnd(ctx, host.Files, query, endBytes)
 	if err != nil {
 		return logFile{}, err
 	}
@@ -147,12 +155,12 @@ func openFile(ctx context.Context, host checks.Host, query logtail.Query) (logFi
 	}
 
 	var lastOfAny time.Time
-	err = file.scan(ctx, func(line Line) {
+	err = log.ScanEnd(ctx, parsing(func(line Line) {
 		lastOfAny = line.At
 		if line.IsFromPostfix() && !line.At.Before(file.last.At) {
 			file.last = line
 		}
-	})
+	}))
 
 	switch {
 	case IsDiskFull(ctx, host):
@@ -174,12 +182,13 @@ func IsDiskFull(ctx context.Context, host checks.Host) bool {
 	return err == nil && usage.Total > 0 && (usage.Free < minFreeBytes || usage.Inodes > 0 && usage.InodesFree == 0)
 }
 
-func (f logFile) scan(ctx context.Context, visit func(Line)) error {
-	return f.log.Scan(ctx, func(line logtail.Line) {
+// parsing returns a function that parses a line of a file, and passes it to visit.
+func parsing(visit func(Line)) func(logtail.Line) {
+	return func(line logtail.Line) {
 		if !line.IsContinuation {
 			parseLine(line.At, line.Rest).expand(visit)
 		}
-	})
+	}
 }
 
 func (f logFile) close() {

@@ -65,7 +65,7 @@ func TestLinesComeFromWhereTheyGoOn(t *testing.T) {
 		}
 
 		var lines []string
-		coverage, err := Read(t.Context(), host, now, 24*time.Hour, func(line Line) { lines = append(lines, line.Message) })
+		coverage, err := Read(t.Context(), host, now, 24*time.Hour, MaxBytes, func(line Line) { lines = append(lines, line.Message) })
 		require.NoError(t, err, name)
 		if coverage.IsFromJournal {
 			coverage.Path = "journal"
@@ -82,7 +82,7 @@ func TestFailedWriteIsNoEdit(t *testing.T) {
 		Run:     func(context.Context, string, ...string) (string, error) { return logged("1h")[0], nil },
 	}
 
-	coverage, err := Read(t.Context(), host, now, 24*time.Hour, func(Line) {})
+	coverage, err := Read(t.Context(), host, now, 24*time.Hour, MaxBytes, func(Line) {})
 	require.NoError(t, err)
 	assert.True(t, coverage.IsFromJournal)
 }

@@ -86,7 +86,7 @@ func read(ctx context.Context, host checks.Host, site Site, period time.Duration
 	}
 
 	parser := newSubmissionParser(func(login *logins.Attempt) { log.Logins = append(log.Logins, login) })
-	covered, err := maillog.ReadUpTo(ctx, host, log.now, period, maxBytes, func(logged maillog.Line) {
+	covered, err := maillog.Read(ctx, host, log.now, period, maxBytes, func(logged maillog.Line) {
 		parser.parse(logged)
 		if logged.IsFromPostfix() {
 			line := parsePostfixLine(logged)

@@ -1,0 +1,68 @@
+package logtail
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const lineBytes = 100
+
+// linesBetween returns a file with a line of lineBytes for each second, which names its age in seconds.
+func linesBetween(end time.Time, oldest, newest int) *fstest.MapFile {
+	file := &fstest.MapFile{}
+	for age := oldest; age > newest; age-- {
+		file.ModTime = end.Add(-time.Duration(age) * time.Second)
+		file.Data = fmt.Appendf(file.Data, "%s %79d\n", file.ModTime.Format(time.DateTime), age)
+	}
+	return file
+}
+
+func TestLinesBeforeTheEndAreReadOnceAndInOrder(t *testing.T) {
+	// The summer time has begun four hours ago.
+	end := time.Date(2026, time.March, 29, 7, 0, 0, 0, loadZone(t, "Europe/Rome"))
+	lines := func(oldest, newest int) *fstest.MapFile { return linesBetween(end, oldest, newest) }
+
+	damaged := packed(lines(30_000, 20_000))
+	clear(damaged.Data[10:40])
+	huge := packed(lines(30_000, 20_000))
+	huge.Data[len(huge.Data)-1] = 0xff
+
+	for name, test := range map[string]struct {
+		files          fstest.MapFS
+		maxLines, want int
+		isCut          bool
+	}{
+		"one file":              {fstest.MapFS{"log": lines(30_000, 0)}, 99_000, 30_000, false},
+		"another zone":          {fstest.MapFS{"log": linesBetween(end.UTC(), 30_000, 0)}, 99_000, 30_000, false},
+		"older than the period": {fstest.MapFS{"log": lines(40_000, 0)}, 38_000, 36_000, false},
+		"over the limit":        {fstest.MapFS{"log": lines(30_000, 0)}, 25_000, 25_000, true},
+		"just rotated":          {fstest.MapFS{"log": lines(9, 0), "log.1.gz": packed(lines(30_000, 9))}, 99_000, 30_000, false},
+		"three files": {
+			fstest.MapFS{"log": lines(15_000, 0), "log.1": lines(20_000, 15_000), "log.2.gz": packed(lines(30_000, 20_000))}, 99_000, 30_000, false,
+		},
+		"cut in a packed file": {fstest.MapFS{"log": lines(20_000, 0), "log.1.gz": packed(lines(30_000, 20_000))}, 25_000, 25_000, true},
+		"damaged":              {fstest.MapFS{"log": lines(20_000, 0), "log.1.gz": damaged}, 99_000, 20_000, true},
+		"too large to unpack":  {fstest.MapFS{"log": lines(20_000, 0), "log.1.gz": huge}, 99_000, 20_000, true},
+	} {
+		query := Query{Path: "/log", Now: end, Period: 10 * time.Hour, MaxBytes: int64(test.maxLines * lineBytes), CutStamp: NewStampCutter(time.DateTime)}
+
+		next, wrong := test.want, 0
+		coverage, err := Read(t.Context(), test.files, query, func(line Line) {
+			if strings.TrimSpace(line.Rest) != strconv.Itoa(next) || end.Sub(line.At) != time.Duration(next)*time.Second {
+				wrong++
+			}
+			next--
+		})
+		require.NoError(t, err, name)
+		assert.Zero(t, next, name)
+		assert.Zero(t, wrong, name)
+		assert.Equal(t, Coverage{end.Add(-time.Duration(test.want) * time.Second).UTC(), test.isCut}, coverage, name)
+	}
+}
