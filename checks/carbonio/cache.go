@@ -10,14 +10,15 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/probe/httpproxy"
 	"carbonio-check/internal/read/journal"
 )
 
 // queryPrograms are those with which probes only read a state, and which several probes run with the same arguments.
-var queryPrograms = []string{"systemctl", journal.Program, PostconfPath}
+var queryPrograms = []string{"systemctl", PostconfPath}
 
 // WithAnswerCache returns a host that runs each carbonio command only once, because each run starts a JVM.
-// Use a new cache for each run of carbonio-check.
+// The same holds for each query of the journal, and of the proxy settings. Use a new cache for each run of carbonio-check.
 //
 // Other programs are not cached, because a probe may wait for a change. But a query of systemd or of Postfix's settings
 // that is still running also serves the next caller of the same command.
@@ -34,11 +35,12 @@ func shareAnswers(run checks.Command) checks.Command {
 
 	var answers sync.Map
 	return func(ctx context.Context, name string, args ...string) (string, error) {
-		if name != commandName && !slices.Contains(queryPrograms, name) {
+		isRunOnce := name == commandName || name == journal.Program || httpproxy.IsSettingsQuery(args)
+		if !isRunOnce && !slices.Contains(queryPrograms, name) {
 			return run(ctx, name, args...)
 		}
 
-		entry, _ := answers.LoadOrStore(name+"\x00"+strings.Join(args, "\x00"), &cachedAnswer{lock: make(chan struct{}, 1)})
+		entry, _ := answers.LoadOrStore(name+"\x00"+strings.Join(args, "\x00"), &cachedAnswer{lock: make(chan struct{}, 1), isRunOnce: isRunOnce})
 		answer, _ := entry.(*cachedAnswer)
 		return answer.load(ctx, name, func() (string, error) { return run(ctx, name, args...) })
 	}
@@ -46,7 +48,8 @@ func shareAnswers(run checks.Command) checks.Command {
 
 // A cachedAnswer holds the result of one command, once it has run to its end.
 type cachedAnswer struct {
-	// lock guards the other fields. It is a channel, so that a caller can stop waiting when its context ends.
+	isRunOnce bool
+	// lock guards the following fields. It is a channel, so that a caller can stop waiting when its context ends.
 	lock chan struct{}
 
 	isKnown bool
@@ -66,7 +69,7 @@ func (c *cachedAnswer) load(ctx context.Context, name string, run func() (string
 		return "", fmt.Errorf("%s was waiting for another check to finish the same command: %w", name, ctx.Err())
 	}
 
-	if isFresh := name == commandName || c.endedAt.After(askedAt); !c.isKnown || !isFresh {
+	if isFresh := c.isRunOnce || c.endedAt.After(askedAt); !c.isKnown || !isFresh {
 		c.output, c.err = run()
 		c.endedAt = time.Now()
 		_, hasExited := errors.AsType[*checks.ExitError](c.err)

@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/probe/httpproxy"
+	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/x/xtime"
 )
 
@@ -70,4 +72,24 @@ func TestTimeoutIsNotCached(t *testing.T) {
 		_, err = Run(t.Context(), host, "a")
 		require.NoError(t, err)
 	})
+}
+
+func TestTheJournalAndTheProxySettingsAreReadOnce(t *testing.T) {
+	runs := 0
+	host := WithAnswerCache(checks.Host{Run: func(context.Context, string, ...string) (string, error) {
+		runs++
+		return "", nil
+	}})
+
+	for range 2 {
+		journal.Read(t.Context(), host, journal.Query{Unit: "a"})
+		httpproxy.ReadEnvironment(t.Context(), host)
+		httpproxy.RunWithVariables(t.Context(), host, "sh", "-c", httpproxy.AptSettingsScript)
+	}
+	assert.Equal(t, 3, runs)
+
+	for range 2 {
+		httpproxy.RunWithVariables(t.Context(), host, "curl")
+	}
+	assert.Equal(t, 5, runs)
 }

@@ -375,7 +375,7 @@ func (s aptSettings) maxReleaseFileSize() int64 {
 }
 
 // AptSettingsScript prints apt's options and the environment, each as "NAME=VALUE".
-const AptSettingsScript = `apt-config dump --format '%f=%v%n' Acquire; env`
+const AptSettingsScript = httpproxy.AptSettingsScript
 
 func (m aptManager) readSettings(ctx context.Context) (aptSettings, error) {
 	output, err := httpproxy.RunWithVariables(ctx, m.host, "sh", "-c", AptSettingsScript)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/url"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -21,7 +22,19 @@ exec "$@" 2>&1`
 // RunWithVariables runs a program with the proxy variables, and returns its standard output and its standard error
 // together.
 func RunWithVariables(ctx context.Context, host checks.Host, command ...string) (string, error) {
-	return host.Run(ctx, "sh", append([]string{"-c", WithVariablesScript, "sh"}, command...)...)
+	return host.Run(ctx, "sh", shellArguments(command...)...)
+}
+
+// AptSettingsScript prints apt's options and the environment, each as "NAME=VALUE".
+const AptSettingsScript = `apt-config dump --format '%f=%v%n' Acquire; env`
+
+// IsSettingsQuery reports whether the arguments of a shell are those with which [RunWithVariables] only prints the settings.
+func IsSettingsQuery(args []string) bool {
+	return slices.Equal(args, shellArguments("env")) || slices.Equal(args, shellArguments("sh", "-c", AptSettingsScript))
+}
+
+func shellArguments(command ...string) []string {
+	return append([]string{"-c", WithVariablesScript, "sh"}, command...)
 }
 
 // EnvironmentSource is the [Proxy.Source] of a proxy from a variable.
