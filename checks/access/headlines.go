@@ -18,7 +18,7 @@ func withOfferHeadline(finding checks.Finding, isSubmission bool) checks.Finding
 // withHeadline returns the finding on the streak with a headline that says whose logins fail.
 func (s loginStreak) withHeadline(finding checks.Finding) checks.Finding {
 	switch {
-	case s.service() == userservice.Webmail:
+	case s.Service() == userservice.Webmail:
 		return headline.Mark(finding, "webmail logins or requests fail", "webmail works again")
 	case s.Component == platform.ComponentMTA:
 		return headline.Mark(finding, "logins for sending mail fail", "logins for sending mail work again")

@@ -61,7 +61,7 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 
 		for _, record := range listRecords(result) {
 			if !record.Success.IsZero() {
-				successes[record.key()] = record.Success
+				successes[record.Key()] = record.Success
 			}
 			if record.mayBeSOAPFaults(scope.Vantage(result.Vantage).Release) {
 				continue
@@ -75,7 +75,7 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 			isReachable := record.AreProbed && j.reachesNextHop(failed)
 			isOver := isStale && (isReachable || j.wasMailboxRestarting(record))
 			if isOver {
-				successes[record.key()] = result.At
+				successes[record.Key()] = result.At
 			}
 			if (record.Failed.Attempts == 0 || isOver) && !record.HasUnexplained {
 				continue
@@ -112,6 +112,11 @@ func (r loginRecord) mayBeSOAPFaults(release platform.Release) bool {
 		!release.IsZero() && release.Before(firstReleaseWith422)
 }
 
+// frontOf returns the log of the component to which the clients of a protocol connect.
+func frontOf(protocol logins.Protocol) logins.Source {
+	return logins.Source{Component: protocols[protocol].component, Protocol: protocol}
+}
+
 // listRecords returns the records of a node, also from an observation of 0.5.0.
 func listRecords(result loginsResult) []loginRecord {
 	data, _ := result.Data()
@@ -119,7 +124,7 @@ func listRecords(result loginsResult) []loginRecord {
 
 	for _, protocol := range clientProtocols {
 		times := data.ByProtocol[protocol]
-		record := loginRecord{loginSource: loginSource{protocols[protocol].component, protocol}, Success: times.Success}
+		record := loginRecord{Record: logins.Record{Source: frontOf(protocol), Success: times.Success}}
 		if !times.ServerError.IsZero() && !times.ServerError.Before(times.Success) {
 			count := max(times.RecentErrors, 1)
 			record.Failed = streak.Streak{First: times.ServerError, Last: times.ServerError, Attempts: count, Subjects: count}
@@ -190,29 +195,11 @@ func (j loginsJudge) wasMailboxRestarting(record loginRecord) bool {
 	return false
 }
 
-func (s loginSource) service() userservice.Service {
-	if s.Protocol == logins.WebLogin || s.Protocol == logins.WebRequest || s.Protocol == logins.WebScript {
-		return userservice.Webmail
-	}
-	return userservice.MailClients
-}
-
-// key returns the source's name in [mark.Attempts].
-func (s loginSource) key() string { return string(s.Protocol) + " at " + string(s.Component) }
-
-// noun returns the name of one attempt, such as "IMAP login".
-func (s loginSource) noun() string {
-	if s.Protocol == logins.WebRequest || s.Protocol == logins.WebScript {
-		return string(s.Protocol) + " request"
-	}
-	return string(s.Protocol) + " login"
-}
-
 // describeFewFailures returns why a success does not show that a service works, or "" if no such failures have followed.
 func (j loginsJudge) describeFewFailures(service userservice.Service) string {
 	for _, s := range j.streaks {
-		if s.service() == service && s.state == userservice.NotSeen {
-			return "the last " + s.noun() + " failed; log in, and run the check again"
+		if s.Service() == service && s.state == userservice.NotSeen {
+			return "the last " + s.Noun() + " failed; log in, and run the check again"
 		}
 	}
 	return ""
@@ -225,7 +212,7 @@ func (j loginsJudge) judge() []checks.Finding {
 	var findings []checks.Finding
 	for result := range loginsProbe.Results(j.observations) {
 		streaks := xslices.Filter(j.streaks, func(s loginStreak) bool { return s.node == result.Vantage && s.state != userservice.NotSeen })
-		if slices.ContainsFunc(streaks, func(s loginStreak) bool { return s.service() == userservice.MailClients }) {
+		if slices.ContainsFunc(streaks, func(s loginStreak) bool { return s.Service() == userservice.MailClients }) {
 			findings = append(findings, j.markSuccesses(j.judgeStreaks(clientsCheck, result, streaks)))
 			continue
 		}
@@ -244,8 +231,8 @@ func (j loginsJudge) markSuccesses(finding checks.Finding) checks.Finding {
 	finding.Marks.AddSuccesses(successes)
 
 	lacksProtocol := slices.ContainsFunc(clientProtocols, func(protocol logins.Protocol) bool {
-		source := loginSource{protocols[protocol].component, protocol}
-		return j.scope.Node(finding.Vantage).Has(source.Component) && successes[source.key()].IsZero()
+		source := frontOf(protocol)
+		return j.scope.Node(finding.Vantage).Has(source.Component) && successes[source.Key()].IsZero()
 	})
 	if finding.Status == checks.Skip || finding.Status == checks.Pass && lacksProtocol {
 		finding.Marks.Add(mark.SawNothing)
@@ -271,12 +258,12 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 	var effects []userservice.Effect
 	var causes []checks.FindingRef
 	for _, s := range streaks {
-		if !slices.Contains(nouns, s.noun()) {
-			nouns = append(nouns, s.noun())
-			counts = append(counts, checks.Textf("%s", checks.CountOf(s.Failed.Attempts, s.noun())))
+		if !slices.Contains(nouns, s.Noun()) {
+			nouns = append(nouns, s.Noun())
+			counts = append(counts, checks.Textf("%s", checks.CountOf(s.Failed.Attempts, s.Noun())))
 		}
 
-		effect := s.service().Degraded("the last %ss failed", s.noun())
+		effect := s.Service().Degraded("the last %ss failed", s.Noun())
 		effect.State = s.state
 		if j.mayBeOutage(s, result.At) {
 			effect.IfConfirmed = effect.Evidence
@@ -304,7 +291,7 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 		reason = checks.Textf("%s, as if the passwords of %s were wrong", reason, checks.CountOf(worst.Failed.People, "account"))
 	}
 	if len(counts) > 1 {
-		failed = checks.Textf("%s failed, the %ss", failed, worst.noun())
+		failed = checks.Textf("%s failed, the %ss", failed, worst.Noun())
 	} else {
 		failed = checks.Textf("%s failed", failed)
 	}
@@ -323,7 +310,7 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 	}
 	finding = worst.withHeadline(finding)
 	for _, s := range streaks {
-		finding.Marks.AddFailures(mark.Attempts{s.key(): s.Failed.Last})
+		finding.Marks.AddFailures(mark.Attempts{s.Key(): s.Failed.Last})
 	}
 	finding.ErrorLines = worst.ErrorLines.Shown()
 	finding.MayBeConsequence = finding.Status == checks.Warn
@@ -369,7 +356,7 @@ func (j loginsJudge) listCauses(s loginStreak) []checks.FindingRef {
 	}
 	for _, other := range j.streaks {
 		isBehind := other.Component == platform.ComponentMailstore && s.Component != other.Component
-		if isBehind && other.node != s.node && other.service() == s.service() {
+		if isBehind && other.node != s.node && other.Service() == s.Service() {
 			causes = append(causes, clientsCheck.Ref(loginsTarget(other.node)), webmailCheck.Ref(loginsTarget(other.node)))
 		}
 	}
@@ -445,7 +432,7 @@ func (j loginsJudge) judgeLastLogin(result loginsResult, doubt string) checks.Fi
 
 	var last loginRecord
 	for _, record := range listRecords(result) {
-		if record.service() == userservice.MailClients && record.Success.After(last.Success) {
+		if record.Service() == userservice.MailClients && record.Success.After(last.Success) {
 			last = record
 		}
 	}
@@ -454,7 +441,7 @@ func (j loginsJudge) judgeLastLogin(result loginsResult, doubt string) checks.Fi
 	period := data.Coverage.FormatPeriod(result.At, streak.MaxSuccessAge)
 
 	finding := clientsCheck.Pass(result, target, "a mail client has logged in within the last hour")
-	effect := userservice.MailClients.Works(last.Success, "last %s %s ago", last.noun(), amount.Age(age))
+	effect := userservice.MailClients.Works(last.Success, "last %s %s ago", last.Noun(), amount.Age(age))
 	switch {
 	case age > streak.MaxSuccessAge:
 		finding = clientsCheck.Skip(result, target, "the logs show no login of a mail client in the last %s", period)

@@ -37,6 +37,8 @@ const (
 	noToken     = "no authtoken and no soap fault text in document"
 )
 
+type loginUser struct{ account, client string }
+
 var alice = loginUser{"alice@example.com", office}
 
 func inOffice(i int) loginUser { return loginUser{fmt.Sprintf("user%d@example.com", i), office} }
@@ -216,6 +218,12 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 			atHome, 12, func(l *testLogs, i int) {
 				l.next().write(auditLogPath, "2006-01-02 15:04:05,000", "mailbox/audit-no-ldap", atHome(i))
 			}, "fail works broken", "attempting to connect",
+		},
+		"only Postfix's later line names the test account": {
+			atHome, 12, func(l *testLogs, _ int) {
+				l.syslog("postfix/smtps/smtpd[7]: warning: SASL authentication failure: cannot connect to saslauthd server: Permission denied").
+					postfix(loginUser{testaccount.NamePrefix + "@example.com", office}, "generic failure")
+			}, allWork, "",
 		},
 		"the mailbox accepts the password, and refuses the session": {
 			inOffice, 3, func(l *testLogs, i int) {
@@ -464,38 +472,18 @@ func FuzzLoginLines(f *testing.F) {
 	}
 
 	f.Fuzz(func(t *testing.T, text string) {
-		tally := newLoginTally(nil)
+		tally := logins.NewTally(logins.Options{}, time.Time{})
 		for _, log := range loginLogs {
 			_, rest, _ := log.cutStamp(text, time.Now())
-			tally.add(log.component, new(log.parse(rest)))
+			tally.Add(log.component, log.parse(rest))
 		}
-		assert.LessOrEqual(t, len(tally.histories), len(loginLogs))
+		assert.LessOrEqual(t, len(tally.Records(t.Context(), checks.Host{Files: fstest.MapFS{}, Machine: checkstest.FakeMachine{}})), len(loginLogs))
 	})
 }
 
-func TestLoginsOfTheTestAccountDoNotCount(t *testing.T) {
-	tally := newLoginTally(testaccount.Names{"check@example.com"})
-	for _, login := range []logins.Attempt{
-		{Account: "ann@example.com", Result: logins.ServerError},
-		{Account: "check@example.com", Result: logins.ServerError},
-		{Account: "ChEck@example.com", Result: logins.Succeeded},
-		{Account: "carbonio-check-mbox2@example.com", Result: logins.Succeeded},
-	} {
-		login.Protocol, login.At = logins.IMAP, time.Now()
-		tally.add(platform.ComponentProxy, &login)
-	}
-
-	namedLater := logins.Attempt{Protocol: logins.IMAP, At: time.Now(), Result: logins.ServerError}
-	tally.add(platform.ComponentProxy, &namedLater)
-	namedLater.Account = "check@example.com"
-
-	record := tally.summarize(t.Context(), checks.Host{Files: fstest.MapFS{}, Machine: checkstest.FakeMachine{}}, tally.histories[0], time.Now())
-	assert.Equal(t, 1, record.Failed.Attempts)
-	assert.Zero(t, record.Success)
-}
-
 func TestOldMailboxesGiveAnExpiredSessionTheStatus500(t *testing.T) {
-	record := loginRecord{loginSource: loginSource{platform.ComponentProxy, logins.WebRequest}}
+	record := loginRecord{}
+	record.Protocol = logins.WebRequest
 	record.Failed.Reason = "HTTP 500 Internal Server Error"
 
 	assert.True(t, record.mayBeSOAPFaults(platform.Release{Year: 24, Month: 5}))

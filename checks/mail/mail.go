@@ -366,7 +366,7 @@ var trafficCheck = &checks.Check{
 }
 
 var sendersCheck = &checks.Check{
-	ID:       "mail.senders",
+	ID:       checkid.MailSenders,
 	Title:    "No account has written to unusually many outside recipients",
 	Headline: checks.Headline{Problem: "an account sends mass mail", Repair: "the mass mailing has stopped"},
 	Why: "Spam that is sent with a stolen password puts the server on blocklists within hours. " +

@@ -28,3 +28,8 @@ func NewCountSetting(key string, limit, lowest int, things, doc string) *checks.
 		Within:  checks.Between(lowest, 10_000_000),
 	}
 }
+
+// HighestThreshold returns the number of failures that it takes to reach each of the thresholds.
+func HighestThreshold(scope checks.Scope) int {
+	return max(RepeatedFailures.Value(scope), FailedAttempts.Value(scope), FailedPeople.Value(scope))
+}

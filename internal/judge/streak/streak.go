@@ -22,6 +22,8 @@ const (
 	// MaxOutageAge is the age of the last failure up to which a streak can be an outage. Postfix retries each deferred
 	// message within that time, and a mail client connects far more often.
 	MaxOutageAge = 2 * time.Hour
+	// KeptFailures limits how many failures of one kind a probe keeps, unless a threshold needs more.
+	KeptFailures = 1000
 	// MinLostMessages is the number of lost messages that are an outage. It is low, because they will not be retried.
 	MinLostMessages = 5
 	// MinClosedAccounts is the number of full, locked or expired accounts from which a setting is suspect. A few are normal.

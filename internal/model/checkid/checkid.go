@@ -35,6 +35,7 @@ const (
 	MailLookups        = "mail.lookups"
 	MailQueue          = "mail.queue"
 	MailRelay          = "mail.relay"
+	MailSenders        = "mail.senders"
 	MailSockets        = "mail.sockets"
 	MeshServices       = "mesh.services"
 	NetworkFirewall    = "network.firewall"

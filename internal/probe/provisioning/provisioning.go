@@ -11,11 +11,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"sync"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/probe/ldapclient"
+	"carbonio-check/internal/probe/shared"
 )
 
 const (
@@ -34,56 +34,17 @@ const (
 
 type readingKey struct{}
 
-// A sharedReading is started by the first probe that needs it. It has its own deadline, so that a probe with little time
-// cannot end it for the others.
-type sharedReading struct {
-	start func(checks.Host)
-	// done is closed once snapshot and err are set.
-	done     chan struct{}
-	snapshot *Snapshot
-	err      error
-}
-
 // Share returns a context under which all calls of [Read] share one reading. The caller must call stop after its probes.
 func Share(ctx context.Context) (_ context.Context, stop context.CancelFunc) {
 	lifetime, stop := context.WithCancel(ctx)
-	reading := &sharedReading{done: make(chan struct{})}
-
-	var started sync.Once
-	reading.start = func(host checks.Host) { started.Do(func() { go reading.run(lifetime, host) }) }
-
-	return context.WithValue(ctx, readingKey{}, reading), stop
-}
-
-func (r *sharedReading) run(ctx context.Context, host checks.Host) {
-	defer close(r.done)
-	defer func() {
-		// The runner recovers only from a panic in a probe's own goroutine.
-		if value := recover(); value != nil {
-			r.err = errors.New(checks.DefectMessage("panic: %v", value))
-		}
-	}()
-
-	ctx, cancel := context.WithTimeout(ctx, checks.CarbonioCommandTimeout)
-	defer cancel()
-	r.snapshot, r.err = read(ctx, host)
+	return context.WithValue(ctx, readingKey{}, shared.New[*Snapshot](lifetime)), stop
 }
 
 // Read returns the settings of the installation. A probe that needs them must have [checks.CarbonioCommandTimeout], in
 // case prov runs. On a node without Carbonio, the error matches fs.ErrNotExist.
 func Read(ctx context.Context, host checks.Host) (*Snapshot, error) {
-	reading, isShared := ctx.Value(readingKey{}).(*sharedReading)
-	if !isShared {
-		return read(ctx, host)
-	}
-
-	reading.start(host)
-	select {
-	case <-reading.done:
-		return reading.snapshot, reading.err
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
+	reading, _ := ctx.Value(readingKey{}).(*shared.Reading[*Snapshot])
+	return reading.Get(ctx, func(ctx context.Context) (*Snapshot, error) { return read(ctx, host) })
 }
 
 func read(ctx context.Context, host checks.Host) (*Snapshot, error) {

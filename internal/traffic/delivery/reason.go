@@ -132,8 +132,14 @@ func ParseReplyCode(reply string) ReplyCode {
 }
 
 // HasSubject reports whether the enhanced status code has a subject, such as [SubjectPolicy].
-func (c ReplyCode) HasSubject(subject string) bool {
-	return len(c.Status) > 2 && strings.HasPrefix(c.Status[2:], subject+".")
+func (c ReplyCode) HasSubject(subject string) bool { return c.Subject() == subject }
+
+// Subject returns the subject of the enhanced status code, or "" if it has none that is assigned.
+func (c ReplyCode) Subject() string {
+	if len(c.Status) < len("4.3.0") || c.Status[3] != '.' {
+		return ""
+	}
+	return c.Status[2:3]
 }
 
 // String returns the codes as in a reply: "421 4.7.28".

@@ -5,7 +5,9 @@ import (
 	"cmp"
 	"time"
 
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/platform"
 )
 
 // A Protocol is a way in which users reach their mail. Observations store the values, so they must not change.
@@ -19,6 +21,31 @@ const (
 	WebRequest Protocol = "webmail"
 	WebScript  Protocol = "script"
 )
+
+// A Source is the log of one component, for one protocol.
+type Source struct {
+	Component platform.Component
+	Protocol  Protocol
+}
+
+// Service returns the service that needs the protocol.
+func (s Source) Service() userservice.Service {
+	if s.Protocol == WebLogin || s.Protocol == WebRequest || s.Protocol == WebScript {
+		return userservice.Webmail
+	}
+	return userservice.MailClients
+}
+
+// Key returns the source's name in [mark.Attempts].
+func (s Source) Key() string { return string(s.Protocol) + " at " + string(s.Component) }
+
+// Noun returns the name of one attempt, such as "IMAP login".
+func (s Source) Noun() string {
+	if s.Protocol == WebRequest || s.Protocol == WebScript {
+		return string(s.Protocol) + " request"
+	}
+	return string(s.Protocol) + " login"
+}
 
 // A Result says how an attempt has ended.
 type Result int
@@ -66,6 +93,9 @@ type Attempt struct {
 	AnonymousPath string
 	// NeedsKnownClient is set for a failure that scanners provoke.
 	NeedsKnownClient bool
+
+	// These place a failure among the attempts, and among the successes, of its source.
+	position, successesBefore int
 }
 
 // Person returns the account, or the client if the log names none.

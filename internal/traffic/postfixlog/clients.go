@@ -5,10 +5,14 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/read/mynetworks"
+	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/x/recent"
 )
 
 // A clientKind says who handed a message to Postfix.
@@ -61,4 +65,28 @@ func readOwnNetworks(ctx context.Context, host checks.Host) (mynetworks.List, []
 	}
 	addresses, err := mynetworks.ListOwnAddresses(host)
 	return trusted, addresses, err
+}
+
+// maxTrustedSenders limits the senders that are kept for each client in mynetworks.
+const maxTrustedSenders = 200
+
+// trustedSenders holds the latest senders for whom each client in mynetworks has handed in mail without a login.
+type trustedSenders map[netip.Addr][]string
+
+func (t trustedSenders) add(attempt *tracedAttempt) {
+	message := attempt.message
+	if attempt.status == statusQueued && message.client == trustedClient && !slices.Contains(t[message.address], message.sender) {
+		t[message.address] = recent.Append(t[message.address], message.sender, maxTrustedSenders)
+	}
+}
+
+// CountSendersByDomain returns at least how many senders of each domain a client in mynetworks has passed on.
+func (l Log) CountSendersByDomain(client netip.Addr) map[string]int {
+	counts := map[string]int{}
+	for _, sender := range l.trustedSenders[client] {
+		if domain := delivery.DomainOf(sender); strings.Contains(sender, "@") && shell.IsPlain(domain) {
+			counts[domain]++
+		}
+	}
+	return counts
 }

@@ -2,10 +2,12 @@ package postfixlog
 
 import (
 	"cmp"
+	"strings"
 	"time"
 	"unique"
 
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/x/recent"
 )
 
 // Deliveries is what the mail log shows about recent deliveries. The zero value means that there is no log.
@@ -15,7 +17,7 @@ type Deliveries struct {
 	// MailstoreRoute holds the last delivery to any mailstore, and the last deferral that named no server.
 	MailstoreRoute HopActivity
 	// hopByDeferredID holds the server that last deferred each message.
-	hopByDeferredID      map[string]delivery.Hop
+	hopByDeferredID      recent.Map[string, delivery.Hop]
 	LastDeliveryAnywhere time.Time
 	// LastRelease is when the administrator last released or requeued messages, which keep their old arrival time.
 	LastRelease time.Time
@@ -29,20 +31,19 @@ type HopActivity struct {
 	deferringPort int // deferringPort is the port on which the server last deferred a message.
 }
 
-func (h *Deliveries) add(line logLine) {
-	at := line.at.UTC()
-	if line.service == "postsuper" {
-		if line.isRelease() {
-			h.LastRelease = at
-		}
+// maxDeferredMessages limits the messages whose last server is remembered.
+const maxDeferredMessages = 100_000
+
+func newDeliveries() Deliveries {
+	return Deliveries{activity: map[string]HopActivity{}, hopByDeferredID: recent.Map[string, delivery.Hop]{Limit: maxDeferredMessages}}
+}
+
+func (h *Deliveries) add(attempt *tracedAttempt) {
+	if attempt.status != statusSent && attempt.status != statusDeferred {
 		return
 	}
 
-	attempt, ok := line.deliveryAttempt()
-	if !ok || attempt.status == statusBounced {
-		return
-	}
-
+	at := attempt.at.UTC()
 	hop := attempt.hop
 	if attempt.status == statusSent {
 		h.LastDeliveryAnywhere = at
@@ -57,7 +58,7 @@ func (h *Deliveries) add(line logLine) {
 			h.MailstoreRoute.LastDeferral = at
 		}
 		hop.Name = unique.Make(hop.Name).Value() // The name must not keep its whole line in memory.
-		h.hopByDeferredID[line.queueID] = hop
+		h.hopByDeferredID.Put(attempt.queueID, hop)
 	}
 	if hop.Name == "" {
 		return
@@ -71,7 +72,7 @@ func (h *Deliveries) add(line logLine) {
 			activity.LastDeferral = at
 			activity.deferringPort = cmp.Or(hop.Port, activity.deferringPort)
 		}
-		h.activity[key] = activity
+		h.activity[strings.Clone(key)] = activity
 	}
 }
 
@@ -90,7 +91,7 @@ func (h *Deliveries) WithLoggedHop(failure delivery.Failure, queueID string) del
 		return failure
 	}
 
-	logged := h.hopByDeferredID[queueID]
+	logged, _ := h.hopByDeferredID.Get(queueID)
 	if logged.Port != 0 && (failure.Hop.Name == "" || failure.Hop.Name == logged.Name) {
 		failure.Hop = logged
 	} else {
@@ -102,6 +103,6 @@ func (h *Deliveries) WithLoggedHop(failure delivery.Failure, queueID string) del
 
 // WasDeferred reports whether the log shows an attempt to deliver a message.
 func (h *Deliveries) WasDeferred(queueID string) bool {
-	_, found := h.hopByDeferredID[queueID]
+	_, found := h.hopByDeferredID.Get(queueID)
 	return found
 }

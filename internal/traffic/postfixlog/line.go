@@ -6,7 +6,6 @@ package postfixlog
 // read at the place where Postfix writes it.
 
 import (
-	"slices"
 	"strings"
 	"time"
 
@@ -121,7 +120,7 @@ func (l logLine) deliveryAttempt() (deliveryAttempt, bool) {
 		reason:            strings.TrimSuffix(reason, ")"),
 		delay:             parseDelay(fields),
 	}
-	return attempt, slices.Contains([]string{statusSent, statusDeferred, statusBounced}, status)
+	return attempt, attempt.isDelivery()
 }
 
 // parseDelay returns the duration in a field such as ", delay=0.25", or zero.

@@ -34,7 +34,9 @@ const (
 
 // A submissionParser joins the two lines of a failed login. saslauthd logs the reason, and then Postfix logs the client.
 type submissionParser struct {
-	add func(*logins.Attempt)
+	visit func(logins.Attempt)
+	// heldBack holds the newest logins, which a later line may complete.
+	heldBack []*logins.Attempt
 	// open holds the failures that Postfix has not logged yet.
 	open []*logins.Attempt
 	// hasSaslauthdLines is set once the log is known to get the lines of saslauthd.
@@ -45,8 +47,20 @@ type submissionParser struct {
 	hasFailed map[string]bool
 }
 
-func newSubmissionParser(add func(*logins.Attempt)) *submissionParser {
-	return &submissionParser{add: add, wrongPasswords: map[string]int{}, hasFailed: map[string]bool{}}
+func newSubmissionParser(visit func(logins.Attempt)) *submissionParser {
+	return &submissionParser{visit: visit, wrongPasswords: map[string]int{}, hasFailed: map[string]bool{}}
+}
+
+func (p *submissionParser) add(login *logins.Attempt) {
+	p.heldBack = append(p.heldBack, login)
+	p.release(lookahead)
+}
+
+// release passes on the logins that are held back, except for the newest ones.
+func (p *submissionParser) release(except int) {
+	for ; len(p.heldBack) > except; p.heldBack = p.heldBack[1:] {
+		p.visit(*p.heldBack[0])
+	}
 }
 
 func (p *submissionParser) parse(line maillog.Line) {

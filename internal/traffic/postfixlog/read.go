@@ -4,17 +4,16 @@ package postfixlog
 import (
 	"context"
 	"net/netip"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/judge/testaccount"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/probe/shared"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/read/maillog"
-	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -22,14 +21,19 @@ import (
 
 const (
 	// Day covers the time since the last daily run, which starts after a random delay, and the hour before it.
-	Day         = 26 * time.Hour
-	MaxDayBytes = 64 << 20
+	Day = 26 * time.Hour
+	// MaxDayBytes holds that period of a server with 2,000 users.
+	MaxDayBytes = 384 << 20
 )
 
-// A Site holds what the analysis needs to know about the platform. Observations store nothing of it.
+// A Site holds what the analysis needs to know about the platform and the run. Observations store nothing of it.
 type Site struct {
 	nodes        []netip.Addr
 	testAccounts testaccount.Names
+	logins       logins.Options
+	keptFailures int
+	// needsDay is set if a check of the run calls [ReadDay] in any case.
+	needsDay bool
 }
 
 // SiteOf returns the site of a run.
@@ -37,6 +41,9 @@ func SiteOf(scope checks.Scope) Site {
 	return Site{
 		nodes:        xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address }),
 		testAccounts: testaccount.Setting.Value(scope).RoundTripNames(),
+		logins:       logins.OptionsOf(scope),
+		keptFailures: streak.HighestThreshold(scope),
+		needsDay:     scope.IsSelected(checkid.MailSenders),
 	}
 }
 
@@ -50,75 +57,106 @@ type Coverage struct {
 	logtail.Coverage
 }
 
-// A Log is what one pass has taken from the mail log.
+// A Log is what one pass has taken from the mail log. Several probes may use it at once.
 type Log struct {
 	Coverage   Coverage
 	Deliveries Deliveries
-	Logins     []*logins.Attempt
+	// Logins holds those for submission.
+	Logins *logins.Tally
 	// ClientsErr is set if it is unknown which clients Postfix trusts. Only Deliveries and Logins are reliable then.
 	ClientsErr error
 
-	now       time.Time
-	relayHost string
-	trace     *mailTrace
+	lastLine       time.Time
+	trace          *mailTrace
+	ledger         *ledger
+	addressees     addresseeList
+	trustedSenders trustedSenders
 }
 
-// Read returns the analysis of the log's end.
+// A depth says how far back the log is read.
+type depth struct {
+	period   time.Duration
+	maxBytes int64
+}
+
+var (
+	lastLines = depth{streak.Window, maillog.MaxBytes}
+	wholeDay  = depth{Day, MaxDayBytes}
+)
+
+// Read returns the analysis of the log's last [maillog.MaxBytes], or of the whole day if the run needs that anyway.
 func Read(ctx context.Context, host checks.Host, site Site) (Log, error) {
-	return read(ctx, host, site, streak.Window, maillog.MaxBytes)
+	if !site.needsDay {
+		return readOnce(ctx, host, site, lastLines)
+	}
+
+	log, err := ReadDay(ctx, host, site)
+	if time.Since(log.lastLine) > lastLines.period {
+		log.Coverage.Path = ""
+	}
+	return log, err
 }
 
-// ReadDay is like [Read], but reads further back.
+// ReadDay returns the analysis of the last [Day].
 func ReadDay(ctx context.Context, host checks.Host, site Site) (Log, error) {
-	return read(ctx, host, site, Day, MaxDayBytes)
+	return readOnce(ctx, host, site, wholeDay)
 }
 
-func read(ctx context.Context, host checks.Host, site Site, period time.Duration, maxBytes int64) (Log, error) {
+type passesKey struct{}
+
+// Share returns a context under which all probes share one pass over the log. The caller must call stop after them.
+func Share(ctx context.Context) (_ context.Context, stop context.CancelFunc) {
+	lifetime, stop := context.WithCancel(ctx)
+	passes := map[depth]*shared.Reading[Log]{lastLines: shared.New[Log](lifetime), wholeDay: shared.New[Log](lifetime)}
+	return context.WithValue(ctx, passesKey{}, passes), stop
+}
+
+func readOnce(ctx context.Context, host checks.Host, site Site, reach depth) (Log, error) {
+	passes, _ := ctx.Value(passesKey{}).(map[depth]*shared.Reading[Log])
+	return passes[reach].Get(ctx, func(ctx context.Context) (Log, error) { return read(ctx, host, site, reach) })
+}
+
+func read(ctx context.Context, host checks.Host, site Site, reach depth) (Log, error) {
 	classifyClient, clientsErr := newClientClassifier(ctx, host, site.nodes)
-	log := Log{
-		Deliveries: Deliveries{activity: map[string]HopActivity{}, hopByDeferredID: map[string]delivery.Hop{}},
-		ClientsErr: clientsErr,
-		now:        time.Now(),
-		trace:      newMailTrace(classifyClient, site.testAccounts),
-	}
-	if parameter, value, _ := carbonio.RelayHost(host); parameter == "relayhost" {
-		log.relayHost = value
+	parameter, relayHost, _ := carbonio.RelayHost(host) // If main.cf cannot be read, clientsErr says so.
+	if parameter != "relayhost" {
+		relayHost = ""
 	}
 
-	parser := newSubmissionParser(func(login *logins.Attempt) { log.Logins = append(log.Logins, login) })
-	covered, err := maillog.Read(ctx, host, log.now, period, maxBytes, func(logged maillog.Line) {
-		parser.parse(logged)
-		if logged.IsFromPostfix() {
-			line := parsePostfixLine(logged)
-			log.trace.add(line)
-			log.Deliveries.add(line)
+	now := time.Now()
+	log := Log{
+		Deliveries:     newDeliveries(),
+		Logins:         logins.NewTally(site.logins, now),
+		ClientsErr:     clientsErr,
+		ledger:         newLedger(site, now, relayHost, classifyClient),
+		addressees:     addresseeList{byAuthor: map[author][]addressee{}, hosted: nameSet{}},
+		trustedSenders: trustedSenders{},
+	}
+	log.trace = newMailTrace(classifyClient, func(attempt *tracedAttempt) {
+		log.ledger.add(attempt)
+		log.Deliveries.add(attempt)
+		log.addressees.add(attempt)
+		log.trustedSenders.add(attempt)
+	})
+	submissions := newSubmissionParser(func(login logins.Attempt) { log.Logins.Add(platform.ComponentMTA, login) })
+
+	covered, err := maillog.Read(ctx, host, now, reach.period, reach.maxBytes, func(line maillog.Line) {
+		submissions.parse(line)
+		if line.IsFromPostfix() {
+			log.lastLine = line.At
+			log.trace.add(parsePostfixLine(line))
 		}
 	})
 	if err != nil {
 		return Log{}, err
 	}
+	submissions.release(0)
+	log.trace.release(0)
 
+	log.Deliveries.LastRelease = log.trace.lastRelease.UTC()
 	log.Coverage = Coverage{covered.Path, covered.Coverage}
 	if covered.IsFromJournal {
 		log.Coverage.Path = JournalPath
 	}
 	return log, nil
-}
-
-// CountSendersByDomain counts the senders of the messages that a client in mynetworks has handed in without a login.
-func (l Log) CountSendersByDomain(client netip.Addr) map[string]int {
-	var senders []string
-	for _, attempt := range l.trace.attempts {
-		if message := attempt.message; message.isQueued && message.address == client && message.client != loggedInClient {
-			senders = append(senders, message.sender)
-		}
-	}
-
-	counts := map[string]int{}
-	for _, sender := range xslices.SortedUnique(senders) {
-		if domain := delivery.DomainOf(sender); strings.Contains(sender, "@") && shell.IsPlain(domain) {
-			counts[domain]++
-		}
-	}
-	return counts
 }

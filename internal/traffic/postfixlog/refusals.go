@@ -10,9 +10,6 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// maxRefusedStrangers limits how many refusals of strangers are kept, because a flood of them adds only cost.
-const maxRefusedStrangers = 1000
-
 // RelayTestRecipient is the recipient with which mail.relay tests an MTA. Its domain is reserved (RFC 2606), so no platform hosts it.
 const RelayTestRecipient = "postmaster@example.net"
 
@@ -21,31 +18,26 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 	message := attempt.message
 	isFault := s.isOwnError(attempt)
 
-	isStranger := message.client == outsideClient && !s.known.sources[message.source()]
-	if isStranger && !isFault && len(s.historyOf(RouteFromOutside, originOutside).failures) >= maxRefusedStrangers {
-		return
-	}
-
 	// A filter passes the refusal of a message on, so that it counts for the filter.
 	if attempt.isProbe() || !isFault && delivery.IsHarmlessForAnyone(attempt.reason) || slices.Contains(reinjectionListeners, message.listener) {
 		return
 	}
 
-	var history *routeHistory
+	var taken route
 	switch {
 	case message.client == loggedInClient:
-		history = s.historyOf(RouteSubmission, s.direction(attempt.recipient))
+		taken = route{RouteSubmission, s.direction(attempt.recipient)}
 		attempt = attempt.unless(MinUserWitnesses, message.user(), true)
 	case slices.Contains(submissionListeners, message.listener):
 		// Everybody is refused there before a login.
 		return
 	case message.isIncoming() && (isFault || !delivery.IsHarmlessForStrangers(attempt.reason)):
-		history = s.historyOf(RouteFromOutside, originOf(message))
-		isKnown := s.known.sources[message.source()] && (!delivery.IsContentVerdict(attempt.reason) || s.known.recipients[message.sender])
+		taken = route{RouteFromOutside, originOf(message)}
+		isKnown := s.known.sources.has(message.source()) && (!delivery.IsContentVerdict(attempt.reason) || s.known.recipients.has(message.sender))
 		attempt = attempt.unless(MinWitnesses, message.source(), isKnown)
 	case message.isFromNode() && (isFault || s.isHosted(delivery.DomainOf(message.sender))):
 		// Behind a proxy, strangers who try to relay have the address of a node too.
-		history = s.historyOf(RouteOwnMail, s.direction(attempt.recipient))
+		taken = route{RouteOwnMail, s.direction(attempt.recipient)}
 		attempt = attempt.unless(MinUserWitnesses, message.user(), true)
 		isFault = isFault || delivery.IsRefusedAsStranger(attempt.reason)
 	default:
@@ -55,7 +47,7 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 	if isFault {
 		attempt.quorum = 0
 	}
-	history.fail(attempt)
+	s.fail(taken, attempt)
 }
 
 // isOwnError reports whether Postfix has refused a message for an error of its own.
@@ -86,12 +78,6 @@ func (a failedAttempt) isProbe() bool {
 	return sender == a.recipient || sender == "" && a.message.isFromNode()
 }
 
-// These tell apart the refusals of mail for the platform and for others, because a rule may hit only one of the two.
-const (
-	directionLocal = "local"
-	directionOut   = "out"
-)
-
 func (s *outcomeSorter) direction(recipient string) string {
 	if recipient == "" || s.isHosted(delivery.DomainOf(recipient)) {
 		return directionLocal
@@ -107,14 +93,14 @@ func (s *outcomeSorter) addStoppedMessage(attempt failedAttempt) {
 	case original.isIncoming():
 		// The first wave of a spam campaign often gets through, so its sender is a witness only if a user has written to it.
 		sender := original.senderAtSource()
-		isKnown := s.known.senders[sender] && (!delivery.IsSpamVerdict(attempt.reason) || s.known.recipients[original.sender])
-		s.historyOf(RouteStoppedIn, "").fail(attempt.unless(MinWitnesses, sender, isKnown))
+		isKnown := s.known.senders.has(sender) && (!delivery.IsSpamVerdict(attempt.reason) || s.known.recipients.has(original.sender))
+		s.fail(route{kind: RouteStoppedIn}, attempt.unless(MinWitnesses, sender, isKnown))
 	case original.isFromUser():
 		// One user may really send such mail, and a rule of Postfix may be meant for one sender or recipient.
 		if delivery.IsContentVerdict(attempt.reason) || attempt.hop.Port == 0 {
 			attempt = attempt.unless(MinUserWitnesses, original.user(), true)
 		}
-		s.historyOf(RouteStoppedOut, "").fail(attempt)
+		s.fail(route{kind: RouteStoppedOut}, attempt)
 	}
 }
 
@@ -135,7 +121,7 @@ func (s *outcomeSorter) confirmRefusalsOfOutsiders(exists func(recipient string)
 		// unless the rule is an access table, with which administrators block those who have just sent spam.
 		areSeveral := countDistinct(alike, func(attempt failedAttempt) string { return attempt.message.source() }) >= MinWitnesses
 		for _, attempt := range alike {
-			if areSeveral && attempt.reloads > s.reloadsAtLastArrival && !delivery.IsByAccessTable(attempt.reason) {
+			if areSeveral && attempt.reloads > s.lastArrival.reloads && !delivery.IsByAccessTable(attempt.reason) {
 				attempt.quorum = min(attempt.quorum, 1)
 			}
 			failures = append(failures, attempt)
@@ -146,7 +132,7 @@ func (s *outcomeSorter) confirmRefusalsOfOutsiders(exists func(recipient string)
 	// The lookups are limited, so the recipients of the witnesses come first.
 	failures = keepConfirmed(failures)
 	isReal := func(attempt failedAttempt) bool {
-		return attempt.quorum == 0 || attempt.recipient == "" || s.known.recipients[attempt.recipient] || exists(attempt.recipient)
+		return attempt.quorum == 0 || attempt.recipient == "" || s.known.recipients.has(attempt.recipient) || exists(attempt.recipient)
 	}
 	failures = xslices.Filter(failures, func(attempt failedAttempt) bool { return attempt.witness == "" || isReal(attempt) })
 	return keepConfirmed(xslices.Filter(failures, isReal))

@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/recent"
 )
 
 // These are the values of syslog_name in Carbonio's master.cf (postfix_master.cf.in in carbonio-mta).
@@ -34,17 +35,20 @@ type smtpSession struct {
 // sessionOf returns the session that a line with the client's address belongs to.
 func (t *mailTrace) sessionOf(line logLine) *smtpSession {
 	address := delivery.FindHop(line.text).Address
-	if session := t.sessions[line.pid]; session == nil || session.address != address || strings.HasPrefix(line.text, "connect from ") {
-		t.sessions[line.pid] = &smtpSession{address: address}
+
+	session, isOpen := t.sessions.Get(line.pid)
+	if !isOpen || session.address != address || strings.HasPrefix(line.text, "connect from ") {
+		session = &smtpSession{address: address}
+		t.sessions.Put(line.pid, session)
 	}
-	return t.sessions[line.pid]
+	return session
 }
 
 // beginMessage returns a new message of the line's session.
 func (t *mailTrace) beginMessage(line logLine) *tracedMessage {
 	session := t.sessionOf(line)
 	message := &tracedMessage{client: t.classifyClient(session.address), address: session.address, listener: line.listener, arrival: line.at}
-	session.messages = append(session.messages, message)
+	session.messages = recent.Append(session.messages, message, lookahead)
 	return message
 }
 
@@ -67,12 +71,12 @@ func (t *mailTrace) addSessionLine(line logLine) {
 		}
 		if line.queueID != noQueueID {
 			message.queueID = line.queueID
-			t.messages[line.queueID] = message
+			t.open.Put(line.queueID, message)
 		}
-	case strings.HasPrefix(line.text, "proxy-accept: ") && t.sessions[line.pid] != nil:
+	case strings.HasPrefix(line.text, "proxy-accept: "):
 		// With smtpd_proxy_filter, a filter takes the message before it gets a queue ID.
-		if messages := t.sessions[line.pid].messages; len(messages) > 0 {
-			t.addAttempt(line, deliveryAttempt{status: statusQueued}, messages[len(messages)-1])
+		if session, isOpen := t.sessions.Get(line.pid); isOpen && len(session.messages) > 0 {
+			t.addAttempt(line, deliveryAttempt{status: statusQueued}, session.messages[len(session.messages)-1])
 		}
 	default:
 		t.addRefusal(line)
@@ -86,8 +90,8 @@ func (t *mailTrace) addRefusal(line logLine) {
 		return
 	}
 
-	message := t.messages[line.queueID]
-	if message == nil || message.isRemoved {
+	message, isOpen := t.open.Get(line.queueID)
+	if !isOpen {
 		if line.service != "smtpd" {
 			return
 		}
@@ -140,8 +144,8 @@ func (t *mailTrace) addWarning(line logLine, text string) {
 	}
 
 	queueID, text, _ := strings.Cut(text, ": ")
-	message := t.messages[queueID]
-	if message == nil || message.isQueued || message.isExplained {
+	message, isOpen := t.open.Get(queueID)
+	if !isOpen || message.isQueued || message.isExplained {
 		return
 	}
 
@@ -174,5 +178,5 @@ func (t *mailTrace) endSession(line logLine) {
 			message.client = loggedInClient
 		}
 	}
-	delete(t.sessions, line.pid)
+	t.sessions.Delete(line.pid)
 }

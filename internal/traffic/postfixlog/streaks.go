@@ -4,7 +4,6 @@ package postfixlog
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -27,31 +26,6 @@ const (
 	// maxListedProviders limits the providers that refuse mail in an observation.
 	maxListedProviders = 3
 )
-
-// A RouteKind says where failed mail was going. Observations store the values, so they must not change.
-type RouteKind string
-
-// These are the kinds of routes.
-const (
-	RouteMailstore   RouteKind = "mailstore"
-	RouteFilter      RouteKind = "filter"
-	RouteRelay       RouteKind = "relay"       // the server in relayhost
-	RouteOtherRelay  RouteKind = "other-relay" // a relay for some senders or domains
-	RouteHosted      RouteKind = "hosted"      // mail for the platform's domains that Postfix passes to no server
-	RouteTransport   RouteKind = "transport"   // other mail for which Postfix starts no delivery
-	RouteOwnMail     RouteKind = "own-mail"    // the mail that the platform's nodes submit
-	RouteSubmission  RouteKind = "submission"  // the mail that clients submit after a login
-	RouteFromOutside RouteKind = "outside"     // the mail that outside clients and gateways submit
-	RouteStoppedIn   RouteKind = "stopped-in"  // mail from outside that a filter or a rule has stopped
-	RouteStoppedOut  RouteKind = "stopped-out" // the same for the users' own mail
-	RouteInternet    RouteKind = "internet"    // all other mail servers together
-	RouteProvider    RouteKind = "provider"
-)
-
-// IsToOneServer reports whether a route of this kind leads to one mailstore, filter or relay.
-func (k RouteKind) IsToOneServer() bool {
-	return k == RouteMailstore || k == RouteFilter || k == RouteRelay || k == RouteOtherRelay
-}
 
 // Failures counts the attempts on one route that have failed since its last success. It holds no email address.
 type Failures struct {
@@ -91,60 +65,18 @@ type Failures struct {
 	IsRetestLeftOut bool `json:",omitempty"`
 }
 
-// failedAttempt is an attempt with its parsed reason.
-type failedAttempt struct {
-	*tracedAttempt
-	failure delivery.Failure
-	route   route
-	// position is the index of the attempt in the trace.
-	position int
-	doubt
+// sinceSuccess returns the failures of a route after its last success.
+func (s *outcomeSorter) sinceSuccess(key route) []failedAttempt {
+	success := s.history(key).lastSuccess
+	return xslices.Filter(s.failed[key], func(attempt failedAttempt) bool { return attempt.position > success.position })
 }
 
-// user returns the platform's user whose mail has failed.
-func (a failedAttempt) user() string {
-	if original := a.message.original(); original.isFromUser() {
-		return original.user()
-	}
-	return cmp.Or(a.recipient, a.message.user())
-}
-
-// subject returns what the attempts for one message have in common. A refused client retries with the same envelope.
-func (a failedAttempt) subject() string {
-	if a.message.isQueued || a.recipient == "" || a.status == statusDiscarded || a.status == statusHeld || a.hop.Port != 0 {
-		return fmt.Sprintf("%p", a.message)
-	}
-
-	envelope := a.message.sender + " " + a.recipient
-	if a.quorum == 0 {
-		// Each client that meets an error of Postfix shows it anew.
-		return envelope + " " + a.message.address.String()
-	}
-	return envelope
-}
-
-// isLost reports whether the message will not be tried again. A user who is refused still has it.
-func (a failedAttempt) isLost() bool {
-	if a.status == statusRefused {
-		return a.message.isIncoming() && delivery.ParseReplyCode(a.reason).Code >= delivery.ReplyPermanent
-	}
-	return a.status == statusBounced || a.status == statusDiscarded || a.status == statusSent
-}
-
-// provider returns the organization that the attempt was meant for.
-func (a failedAttempt) provider() string {
-	if a.failure.Hop.Name == "" {
-		return delivery.Hop{Name: delivery.DomainOf(a.recipient)}.Provider()
-	}
-	return a.failure.Hop.Provider()
-}
-
-// failuresOf returns the failures on all routes of a kind, in the order of the log.
+// failuresOf returns those of all routes of a kind, in the order of the log.
 func (s *outcomeSorter) failuresOf(kind RouteKind) []failedAttempt {
 	var failures []failedAttempt
-	for key, history := range s.routes {
+	for key := range s.failed {
 		if key.kind == kind {
-			failures = append(failures, history.failures...)
+			failures = append(failures, s.sinceSuccess(key)...)
 		}
 	}
 
@@ -159,28 +91,21 @@ func sortByPosition(failures []failedAttempt) {
 // serverStreaks returns a streak for each failing mailstore, filter and relay, with the longest first.
 func (s *outcomeSorter) serverStreaks() []Failures {
 	var streaks []Failures
-	for key, history := range s.routes {
+	for key := range s.failed {
 		if !key.kind.IsToOneServer() {
 			continue
 		}
 
 		// An account that was moved, or whose transport was corrected, gets its mail from another mailstore.
-		open := xslices.Filter(history.failures, func(attempt failedAttempt) bool {
-			return key.kind != RouteMailstore || s.lastStoredFor[attempt.recipient] <= attempt.position
+		failures := s.sinceSuccess(key)
+		open := xslices.Filter(failures, func(attempt failedAttempt) bool {
+			return key.kind != RouteMailstore || s.lastStoredFor[hash(attempt.recipient)] <= attempt.position
 		})
-		if len(open) == 0 && len(history.failures) > 0 {
+		if len(open) == 0 && len(failures) > 0 {
 			s.replaced[key] = s.lastStored
 		}
 
-		for _, failures := range s.summarize(key.kind, keepConfirmed(s.dropFewClosedMailboxes(open))) {
-			if key.kind == RouteFilter {
-				failures.Services = xslices.SortedUnique(history.services)
-			}
-			if history.lastSuccess >= 0 {
-				failures.LastSuccess = s.trace.attempts[history.lastSuccess].at.UTC()
-			}
-			streaks = append(streaks, failures)
-		}
+		streaks = append(streaks, s.summarize(key.kind, keepConfirmed(s.dropFewClosedMailboxes(open)))...)
 	}
 	return longestStreaks(streaks, MaxReportedStreaks)
 }
@@ -188,9 +113,9 @@ func (s *outcomeSorter) serverStreaks() []Failures {
 // providerStreaks returns a streak for each provider that has refused all mail, or all mail for one of its domains.
 func (s *outcomeSorter) providerStreaks() []Failures {
 	longest := map[string][]failedAttempt{}
-	for key, history := range s.routes {
+	for key := range s.failed {
 		if key.kind == RouteProvider {
-			longest[key.name] = history.failures
+			longest[key.name] = s.sinceSuccess(key)
 		}
 	}
 	for _, domain := range slices.Sorted(maps.Keys(s.refusedByDomain)) {
@@ -214,23 +139,23 @@ func longestStreaks(streaks []Failures, limit int) []Failures {
 	return streaks[:min(len(streaks), limit)]
 }
 
-// lastDeliveryBeside returns the position of the last final delivery that may have taken another way in place of the
-// failed attempt's route, or -1.
-func (s *outcomeSorter) lastDeliveryBeside(kind RouteKind, failed failedAttempt) int {
+// lastDeliveryBeside returns the last final delivery that may have taken another way in place of the
+// failed attempt's route.
+func (s *outcomeSorter) lastDeliveryBeside(kind RouteKind, failed failedAttempt) moment {
 	switch kind {
 	case RouteMailstore, RouteHosted:
 		return s.lastStored
 	case RouteFilter:
 		// Bounces and Postfix's own notices pass no filter.
 		if failed.message.original().isIncoming() {
-			return s.historyOf(RouteStoppedIn, "").lastSuccess
+			return s.history(route{kind: RouteStoppedIn}).lastSuccess
 		}
-		return s.historyOf(RouteStoppedOut, "").lastSuccess
+		return s.history(route{kind: RouteStoppedOut}).lastSuccess
 	case RouteRelay, RouteOtherRelay, RouteTransport, RouteInternet, RouteProvider:
 		return s.lastOutgoing
 	case RouteOwnMail, RouteSubmission, RouteFromOutside, RouteStoppedIn, RouteStoppedOut:
 	}
-	return -1
+	return moment{}
 }
 
 // mayBeReplaced reports whether a new configuration can send the mail of a failed attempt another way.
@@ -238,7 +163,7 @@ func (s *outcomeSorter) mayBeReplaced(kind RouteKind, failed failedAttempt) bool
 	if kind == RouteProvider {
 		return s.relayHost != ""
 	}
-	isNode := s.trace.classifyClient(failed.failure.Hop.Address) == nodeClient
+	isNode := s.classifyClient(failed.failure.Hop.Address) == nodeClient
 	return kind != RouteHosted && (kind != RouteMailstore || !isNode)
 }
 
@@ -258,7 +183,7 @@ func (s *outcomeSorter) summarize(kind RouteKind, failures []failedAttempt) []Fa
 	}
 
 	beside := s.lastDeliveryBeside(kind, last)
-	if beside >= 0 && s.trace.attempts[beside].reloads > failures[len(failures)-1].reloads && s.mayBeReplaced(kind, last) {
+	if beside.reloads > failures[len(failures)-1].reloads && s.mayBeReplaced(kind, last) {
 		s.replaced[last.route] = beside
 		return nil
 	}
@@ -273,7 +198,7 @@ func (s *outcomeSorter) summarize(kind RouteKind, failures []failedAttempt) []Fa
 		Domains:          countDistinct(failures, func(a failedAttempt) string { return delivery.DomainOf(a.recipient) }),
 		Providers:        countDistinct(failures, failedAttempt.provider),
 		Clients:          countDistinct(failures, func(a failedAttempt) netip.Addr { return a.message.original().address }),
-		SinceAnyDelivery: len(xslices.Filter(failures, func(a failedAttempt) bool { return a.position > beside })),
+		SinceAnyDelivery: len(xslices.Filter(failures, func(a failedAttempt) bool { return a.position > beside.position })),
 		FailedTable:      last.table,
 		IsReleased:       !s.trace.lastRelease.Before(last.at),
 	}
@@ -286,23 +211,34 @@ func (s *outcomeSorter) summarize(kind RouteKind, failures []failedAttempt) []Fa
 	if s.trace.reloads > last.reloads {
 		summary.Reloaded = s.trace.lastReload.UTC()
 	}
+
+	history := s.history(last.route)
+	if kind == RouteFilter {
+		summary.Services = xslices.SortedUnique(history.services)
+	}
+	if kind.IsToOneServer() {
+		summary.LastSuccess = history.lastSuccess.at.UTC()
+	}
+	if len(failures) >= streak.KeptFailures && !history.firstFailure.IsZero() {
+		summary.First = history.firstFailure.UTC()
+	}
 	return []Failures{summary}
 }
 
 // listSuccesses returns when each route last worked. It knows a replaced route only after that was summarized.
 func (s *outcomeSorter) listSuccesses() mark.Attempts {
-	positions := maps.Clone(s.replaced)
+	latest := maps.Clone(s.replaced)
 	for key, history := range s.routes {
-		if history.lastSuccess >= 0 {
-			positions[key] = max(positions[key], history.lastSuccess)
+		if history.lastSuccess.position > latest[key].position {
+			latest[key] = history.lastSuccess
 		}
 	}
 
 	successes := mark.Attempts{}
 	counts := map[RouteKind]int{}
-	for _, key := range slices.SortedFunc(maps.Keys(positions), func(a, b route) int { return positions[b] - positions[a] }) {
+	for _, key := range slices.SortedFunc(maps.Keys(latest), func(a, b route) int { return latest[b].position - latest[a].position }) {
 		if counts[key.kind]++; counts[key.kind] <= maxSuccessesOfKind {
-			successes[key.key()] = s.trace.attempts[positions[key]].at.UTC()
+			successes[key.key()] = latest[key].at.UTC()
 		}
 	}
 	return successes

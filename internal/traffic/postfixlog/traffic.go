@@ -1,22 +1,17 @@
 package postfixlog
 
 import (
-	"cmp"
 	"context"
-	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"carbonio-check/checks/peer"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xslices"
-	"carbonio-check/platform"
 )
 
 const (
@@ -68,8 +63,7 @@ type Traffic struct {
 
 // Traffic returns the last successes in the log, the failures since then, and the counts of the last hour.
 func (l Log) Traffic(ctx context.Context, lookups Lookups) Traffic {
-	l.trace.linkByEnvelope()
-	sorter := sortOutcomes(ctx, lookups, l.trace, l.relayHost)
+	sorter := l.sortFailures(ctx, lookups)
 
 	refusals := sorter.confirmRefusalsOfOutsiders(lookups.HasMailbox)
 	stoppedIn, stoppedOut := sorter.confirmStoppedMail()
@@ -85,84 +79,20 @@ func (l Log) Traffic(ctx context.Context, lookups Lookups) Traffic {
 		sorter.internetStreak(),
 		sorter.providerStreaks())
 
-	start := l.now.Add(-streak.MaxSuccessAge)
+	start := sorter.now.Add(-streak.MaxSuccessAge)
 	ownErrors := xslices.Filter(refusals, func(attempt failedAttempt) bool { return attempt.quorum == 0 && attempt.at.After(start) })
-	traffic := Traffic{
-		Accepted:       l.trace.countOutsideArrivals(start),
-		Delivered:      len(xslices.Filter(sorter.stored, func(attempt *tracedAttempt) bool { return attempt.at.After(start) })),
+	lastIncoming := sorter.inbound.findLast(lookups.IsForeign)
+	return Traffic{
+		Accepted:       countAfter(sorter.inbound.arrivals, start),
+		Delivered:      sorter.inbound.storedLastHour,
 		RefusedClients: countDistinct(ownErrors, func(attempt failedAttempt) netip.Addr { return attempt.message.address }),
-		LastIncoming:   sorter.findLastIncoming(),
+		LastIncoming:   lastIncoming,
+		ArrivalsSince:  countAfter(sorter.inbound.arrivals, lastIncoming),
+		LastOutgoing:   sorter.lastOutgoing.at.UTC(),
 		PostponedSince: len(sorter.postponed),
 		Streaks:        streaks,
 		Successes:      sorter.listSuccesses(),
 	}
-	traffic.ArrivalsSince = l.trace.countOutsideArrivals(traffic.LastIncoming)
-	if sorter.lastOutgoing >= 0 {
-		traffic.LastOutgoing = l.trace.attempts[sorter.lastOutgoing].at.UTC()
-	}
-	return traffic
-}
-
-// newHostedDomainCache takes the domains for which a mailstore has accepted mail as hosted. Of the rest, it looks up
-// those with the most failures.
-func newHostedDomainCache(attempts []*tracedAttempt, query func(domain string) bool) func(domain string) bool {
-	known := map[string]bool{}
-	failures := map[string]int{}
-	for _, attempt := range attempts {
-		switch {
-		case attempt.status == statusSent && attempt.hop.Port == delivery.LMTPPort:
-			known[delivery.DomainOf(attempt.recipient)] = true
-		case attempt.status == statusRefused && attempt.message.isFromNode():
-			failures[delivery.DomainOf(attempt.message.sender)]++
-		case attempt.status != statusDeferred && attempt.status != statusBounced:
-		case delivery.IsLoop(attempt.reason), attempt.service != "smtp" && !delivery.ParseFailure(attempt.reason).Hop.Address.IsValid():
-			failures[delivery.DomainOf(attempt.recipient)]++
-		}
-	}
-
-	leaders := slices.SortedFunc(maps.Keys(failures), func(a, b string) int { return cmp.Or(failures[b]-failures[a], cmp.Compare(a, b)) })
-	leaders = leaders[:min(len(leaders), maxQueriedDomains)]
-
-	return func(domain string) bool {
-		if _, isKnown := known[domain]; !isKnown {
-			known[domain] = shell.IsPlain(domain) && slices.Contains(leaders, domain) && query(domain)
-		}
-		return known[domain]
-	}
-}
-
-// findLastIncoming returns the time of the last delivery of a message from outside, or zero.
-// A trusted machine counts as a gateway if it has passed on the mail of another organization's sender.
-func (s *outcomeSorter) findLastIncoming() time.Time {
-	var queried []string
-	for _, stored := range slices.Backward(s.stored) {
-		original := stored.message.original()
-		if original.client == outsideClient {
-			return stored.at.UTC()
-		}
-
-		domain := delivery.DomainOf(original.sender)
-		if original.client != trustedClient || !mayBeOtherOrganization(domain, delivery.DomainOf(stored.recipient)) ||
-			slices.Contains(queried, domain) || len(queried) == maxQueriedDomains {
-			continue
-		}
-		queried = append(queried, domain)
-
-		if s.IsForeign(domain) {
-			return stored.at.UTC()
-		}
-	}
-	return time.Time{}
-}
-
-// mayBeOtherOrganization reports whether a sender's domain is neither the recipient's nor the name of a local machine,
-// such as a printer.
-func mayBeOtherOrganization(domain, recipientDomain string) bool {
-	if !shell.IsPlain(domain) || platform.ShortHostname(domain) == domain || strings.HasSuffix("."+domain, "."+recipientDomain) {
-		return false
-	}
-	topLevel := domain[strings.LastIndexByte(domain, '.')+1:]
-	return !slices.Contains([]string{"local", "localdomain", "lan", "internal", "home", "arpa"}, topLevel)
 }
 
 // dropUnconfirmedBounces returns the failures without the bounces for recipients that LDAP does not confirm, such as

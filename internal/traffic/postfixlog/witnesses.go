@@ -74,26 +74,3 @@ func (s *outcomeSorter) dropFewClosedMailboxes(failures []failedAttempt) []faile
 	}
 	return slices.DeleteFunc(slices.Clone(failures), isClosed)
 }
-
-// acquaintances holds who has exchanged mail with the platform so far in the log.
-type acquaintances struct {
-	// sources holds the results of [tracedMessage.source], and senders those of [tracedMessage.senderAtSource].
-	sources, senders map[string]bool
-	// recipients holds the platform's own and those elsewhere, and domains their domains.
-	recipients, domains map[string]bool
-}
-
-func newAcquaintances() acquaintances {
-	return acquaintances{sources: map[string]bool{}, senders: map[string]bool{}, recipients: map[string]bool{}, domains: map[string]bool{}}
-}
-
-// addDelivery records that a message has reached a mailstore or another organization.
-func (k acquaintances) addDelivery(attempt *tracedAttempt) {
-	original := attempt.message.original()
-	if original.isIncoming() {
-		k.sources[original.source()] = true
-		k.senders[original.senderAtSource()] = true
-	}
-	k.recipients[attempt.recipient] = true
-	k.domains[delivery.DomainOf(attempt.recipient)] = true
-}

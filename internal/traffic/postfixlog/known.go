@@ -1,0 +1,44 @@
+package postfixlog
+
+import (
+	"hash/maphash"
+
+	"carbonio-check/internal/traffic/delivery"
+)
+
+var hashSeed = maphash.MakeSeed()
+
+// hash returns what stands for a name in the sets of this package. A day's names would take too much memory.
+func hash(name string) uint64 { return maphash.String(hashSeed, name) }
+
+type nameSet map[uint64]struct{}
+
+func (s nameSet) add(name string) { s[hash(name)] = struct{}{} }
+
+func (s nameSet) has(name string) bool {
+	_, found := s[hash(name)]
+	return found
+}
+
+// acquaintances holds who has exchanged mail with the platform so far in the log.
+type acquaintances struct {
+	// sources holds the results of [tracedMessage.source], and senders those of [tracedMessage.senderAtSource].
+	sources, senders nameSet
+	// recipients holds the platform's own and those elsewhere, and domains their domains.
+	recipients, domains nameSet
+}
+
+func newAcquaintances() acquaintances {
+	return acquaintances{sources: nameSet{}, senders: nameSet{}, recipients: nameSet{}, domains: nameSet{}}
+}
+
+// addDelivery records that a message has reached a mailstore or another organization.
+func (k acquaintances) addDelivery(attempt *tracedAttempt) {
+	original := attempt.message.original()
+	if original.isIncoming() {
+		k.sources.add(original.source())
+		k.senders.add(original.senderAtSource())
+	}
+	k.recipients.add(attempt.recipient)
+	k.domains.add(delivery.DomainOf(attempt.recipient))
+}

@@ -1,0 +1,218 @@
+package postfixlog
+
+// This file records, during the pass over the log, when each route has worked, and the newest failures. It looks nothing
+// up, and reads no wording, so that a flood costs little.
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/x/recent"
+)
+
+// A ledger is what is kept of the attempts. It does not change after the pass.
+type ledger struct {
+	site Site
+	now  time.Time
+	// relayHost is the value of the Postfix parameter relayhost.
+	relayHost      string
+	classifyClient func(netip.Addr) clientKind
+
+	routes   map[route]*routeHistory
+	known    acquaintances
+	failures map[failureClass][]*tracedAttempt
+	inbound  inbound
+
+	// These are the last final deliveries, and the last message that Postfix has accepted from outside.
+	lastStored, lastOutgoing, lastArrival moment
+	// lastStoredFor holds the position of the last delivery to each mailbox, by the hash of its address.
+	lastStoredFor map[uint64]int
+	// lastSentTo holds the last delivery to another machine, by the hash of the recipient's domain.
+	lastSentTo map[uint64]moment
+}
+
+// A routeHistory holds the successes of one route.
+type routeHistory struct {
+	lastSuccess moment
+	// firstFailure is when a delivery first failed after that. It outlasts the kept failures.
+	firstFailure time.Time
+	services     []userservice.Service
+}
+
+// A failureClass groups similar failures. Each has its own limit, so that a flood of one kind displaces no other.
+type failureClass struct {
+	status string
+	client clientKind
+	route  RouteKind
+	// subject is that of the reply's enhanced status code.
+	subject                        string
+	isKnown, isRetry, isFromMemory bool
+}
+
+func newLedger(site Site, now time.Time, relayHost string, classifyClient func(netip.Addr) clientKind) *ledger {
+	return &ledger{
+		site:           site,
+		now:            now,
+		relayHost:      relayHost,
+		classifyClient: classifyClient,
+		routes:         map[route]*routeHistory{},
+		known:          newAcquaintances(),
+		failures:       map[failureClass][]*tracedAttempt{},
+		lastStoredFor:  map[uint64]int{},
+		lastSentTo:     map[uint64]moment{},
+	}
+}
+
+func (l *ledger) add(attempt *tracedAttempt) {
+	switch {
+	case l.now.Sub(attempt.at) > streak.Window, l.isTest(attempt), attempt.status == statusUnqueued && attempt.message.isQueued:
+	case attempt.status == statusQueued:
+		l.addArrival(attempt)
+	case attempt.isRefusal(), attempt.wasStopped():
+		l.keep(attempt, failureClass{subject: delivery.ParseReplyCode(attempt.reason).Subject()})
+	case attempt.status == statusSent:
+		l.addDelivery(attempt)
+	default:
+		l.addFailedDelivery(attempt)
+	}
+}
+
+// isTest reports whether an attempt concerns a message of carbonio-check itself, or the bounce of one. Webmail chooses the
+// Message-ID, and a refused message has none, so those are known by the account.
+func (l *ledger) isTest(attempt *tracedAttempt) bool {
+	message := attempt.message
+	return message.hasTestID || l.site.testAccounts.Has(cmp.Or(message.sender, attempt.recipient))
+}
+
+func (l *ledger) historyOf(key route) *routeHistory {
+	history := l.routes[key]
+	if history == nil {
+		history = &routeHistory{}
+		l.routes[route{key.kind, strings.Clone(key.name)}] = history
+	}
+	return history
+}
+
+func (l *ledger) succeed(key route, attempt *tracedAttempt) {
+	history := l.historyOf(key)
+	history.lastSuccess = attempt.moment
+	history.firstFailure = time.Time{}
+}
+
+// noteUser records that the service to which a message belongs uses the route.
+func (h *routeHistory) noteUser(message *tracedMessage) {
+	var service userservice.Service
+	switch message.original().client {
+	case outsideClient:
+		service = userservice.IncomingMail
+	case nodeClient, loggedInClient:
+		service = userservice.OutgoingMail
+	case unknownClient, localProgram, loopbackClient, trustedClient:
+		return
+	}
+
+	if !slices.Contains(h.services, service) {
+		h.services = append(h.services, service)
+	}
+}
+
+// addArrival counts a message that Postfix has queued.
+func (l *ledger) addArrival(attempt *tracedAttempt) {
+	if attempt.message.isIncoming() {
+		l.succeed(route{RouteFromOutside, originOf(attempt.message)}, attempt)
+		l.succeed(route{RouteFromOutside, originGateway}, attempt)
+		l.lastArrival = attempt.moment
+		l.inbound.addArrival(attempt.message)
+	}
+}
+
+func (l *ledger) addDelivery(attempt *tracedAttempt) {
+	if !attempt.hop.Address.IsValid() {
+		return
+	}
+	domain := delivery.DomainOf(attempt.recipient)
+
+	taken := routeTo(attempt.hop, attempt.service, l.relayHost)
+	if taken.kind != RouteInternet {
+		l.succeed(taken, attempt)
+	}
+
+	switch server := l.classifyClient(attempt.hop.Address); {
+	case taken.kind == RouteFilter:
+		l.historyOf(taken).noteUser(attempt.message)
+
+	case taken.kind == RouteMailstore:
+		l.lastStored = attempt.moment
+		l.lastStoredFor[hash(attempt.recipient)] = attempt.position
+		l.inbound.addDelivery(attempt, l.now)
+		l.succeed(route{RouteHosted, domain}, attempt)
+		l.addFinalDelivery(attempt, directionLocal)
+
+	case server != loopbackClient && server != nodeClient: // Another MTA of the platform does not show that mail can leave.
+		l.lastOutgoing = attempt.moment
+		l.lastSentTo[hash(domain)] = attempt.moment
+		l.succeed(route{kind: RouteInternet}, attempt)
+		l.succeed(route{kind: RouteTransport}, attempt)
+		l.succeed(route{RouteProvider, attempt.hop.Provider()}, attempt)
+		l.addFinalDelivery(attempt, directionLocal, directionOut)
+	}
+}
+
+// addFinalDelivery ends the refusals and the discards of the mail that comes the same way as a delivered message.
+func (l *ledger) addFinalDelivery(attempt *tracedAttempt, directions ...string) {
+	l.known.addDelivery(attempt)
+
+	original := attempt.message.original()
+	switch {
+	case original.isIncoming():
+		l.succeed(route{kind: RouteStoppedIn}, attempt)
+	case original.isFromUser():
+		l.succeed(route{kind: RouteStoppedOut}, attempt)
+
+		kind := RouteOwnMail
+		if original.client == loggedInClient {
+			kind = RouteSubmission
+		}
+		for _, direction := range directions {
+			l.succeed(route{kind, direction}, attempt)
+		}
+	}
+}
+
+func (l *ledger) addFailedDelivery(attempt *tracedAttempt) {
+	message := attempt.message
+	message.firstFailure = cmp.Or(message.firstFailure, attempt.position)
+
+	failed := parseFailure(attempt)
+	taken := routeTo(failed.failure.Hop, attempt.service, l.relayHost)
+	switch {
+	case taken.kind == RouteFilter && failed.isVerdictOnContent():
+		l.succeed(taken, attempt) // A filter that rejects spam or a malformed message works.
+	case taken.kind.IsToOneServer():
+		history := l.historyOf(taken)
+		history.firstFailure = cmp.Or(history.firstFailure, attempt.at)
+		history.noteUser(message)
+	}
+
+	l.keep(attempt, failureClass{
+		route:        taken.kind,
+		subject:      failed.failure.Reply.Subject(),
+		isRetry:      attempt.position > message.firstFailure,
+		isFromMemory: attempt.isRepeatedFromMemory(),
+	})
+}
+
+func (l *ledger) keep(attempt *tracedAttempt, class failureClass) {
+	original := attempt.message.original()
+	class.status = attempt.status
+	class.client = original.client
+	class.isKnown = !attempt.isDelivery() && l.known.sources.has(original.source())
+
+	l.failures[class] = recent.Append(l.failures[class], attempt, max(streak.KeptFailures, l.site.keptFailures))
+}
