@@ -2,10 +2,12 @@ package access
 
 // This file turns the lines of three logs into attempts. It lists what is harmless, and any other failure counts.
 //
-// Strangers choose account names, paths and headers, so each pattern is anchored to what the program itself writes.
+// Strangers choose account names, paths and headers, so each field is read where the program itself writes it. Most lines are
+// successes, and those are cut apart by hand, because patterns took several seconds for the logs of a large server.
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"net/netip"
 	"strconv"
@@ -18,9 +20,7 @@ import (
 
 // The sources are ngx_zm_lookup.c and the directory mail in carbonio-thirds' patch of nginx, and the module zmauth.
 var (
-	nginxMessagePattern = lazyregexp.New(`^ \[(\w+)\] (\d+#\d+: \*\d+) (.*?)(?: while ([\w -]+))?$`)
-	nginxSessionPattern = lazyregexp.New(`^(\S+?)(?::\d+)?(?: using starttls)?, server: \S+:(\d+), login: "(` + logins.AccountName +
-		`)"(?:, upstream: \S+(?: \(\S*\) <=> \(\S*\))?)?$`)
+	nginxActionPattern  = lazyregexp.New(` while ([\w -]+)$`)
 	nginxVerdictPattern = lazyregexp.New(`^(?:upstream sent invalid response|client login failed|An error occurred in mail zmauth|` +
 		`zm lookup: an error is returned by zimbra lookup handler): (.*)`)
 	nginxHarmlessPattern = lazyregexp.New(`^(client|peer|proxied session|SSL_(read|write|shutdown)\(\)) |` +
@@ -37,21 +37,44 @@ func parseNginxLine(text string) logins.Attempt {
 		return logins.Attempt{}
 	}
 
-	start, end, _ := strings.Cut(text, ", client: ")
-	logged, session := nginxMessagePattern.FindStringSubmatch(start), nginxSessionPattern.FindStringSubmatch(end)
-	if logged == nil || session == nil {
+	// An example is ` [info] 7#7: *59 MESSAGE, client: 192.0.2.7:3426, server: 0.0.0.0:993, login: "ann", upstream: …`.
+	start, session, _ := strings.Cut(text, ", client: ")
+	level, start, _ := strings.Cut(strings.TrimPrefix(start, " ["), "] ")
+	process, start, _ := strings.Cut(start, " ")
+	connection, message, _ := strings.Cut(start, " ")
+
+	client, session, _ := strings.Cut(session, ", server: ")
+	server, session, _ := strings.Cut(session, `, login: "`)
+	account, upstream, isQuoted := strings.Cut(session, `"`)
+	client = strings.TrimSuffix(client, " using starttls")
+
+	endsRight := isQuoted && (upstream == "" || strings.HasPrefix(upstream, ", upstream: ") && !strings.Contains(upstream, `"`))
+	if !endsRight || !strings.HasPrefix(connection, "*") || strings.Contains(client+server, " ") || !logins.IsAccountName(account) {
 		return logins.Attempt{}
 	}
 
-	login := logins.Attempt{Protocol: logins.IMAP, Connection: logged[2], Client: session[1], Account: session[3]}
-	if port := session[2]; port == "110" || port == "995" {
+	login := logins.Attempt{Protocol: logins.IMAP, Connection: process + connection, Client: trimPort(client), Account: account}
+	if strings.HasSuffix(server, ":110") || strings.HasSuffix(server, ":995") {
 		login.Protocol = ""
 	}
-	login.Result, login.Reason = classifyNginxMessage(logged[1], logged[3], logged[4])
+	login.Result, login.Reason = classifyNginxMessage(level, message)
 	return login
 }
 
-func classifyNginxMessage(level, message, action string) (_ logins.Result, reason string) {
+// trimPort returns an address without the port, which Carbonio's nginx appends without brackets.
+func trimPort(address string) string {
+	if host, hasPort := strings.CutSuffix(strings.TrimRight(address, "0123456789"), ":"); hasPort {
+		return host
+	}
+	return address
+}
+
+func classifyNginxMessage(level, message string) (_ logins.Result, reason string) {
+	var action string
+	if match := nginxActionPattern.FindStringSubmatch(message); match != nil {
+		message, action = strings.TrimSuffix(message, match[0]), match[1]
+	}
+
 	switch {
 	case message == "client logged in":
 		return logins.Succeeded, ""
@@ -82,29 +105,52 @@ func classifyNginxMessage(level, message, action string) (_ logins.Result, reaso
 	return logins.Unexplained, message
 }
 
-// The format is "upstream" in nginx.conf.web.template of carbonio-proxy. nginx escapes the quotes in each field.
-var requestPattern = lazyregexp.New(`^(\S+?)(?::\d+)? [^"]*"[A-Z]+ (?:https?://[^/ ]*)?(/service/(soap|home|health)\b[^ ?"]*)[^"]*" ` +
-	`(\d{3}) \d+ "[^"]*" "([^"]*)"`)
+// A loggedRequest is a line of nginx's access log.
+type loggedRequest struct {
+	address, path, referrer, agent string
+	status                         int
+}
 
-// scriptPattern matches the request for a script without which nobody can log in or read mail.
-var scriptPattern = lazyregexp.New(`^(\S+?)(?::\d+)? [^"]*"[A-Z]+ (?:https?://[^/ ]*)?/static/(?:login|iris/carbonio-(?:shell|mails)-ui)/` +
-	`[\w./-]+\.js(?:\?[^ "]*)? [^"]*" (\d{3}) \d+ "[^"]*" "([^"]*)"`)
-
-// parseScriptLine returns the request for a script in a line of nginx's access log. A missing file is harmless, because
-// an open page asks for the scripts of the release before an upgrade.
-func parseScriptLine(text string) logins.Attempt {
-	match := scriptPattern.FindStringSubmatch(text)
-	if match == nil {
-		return logins.Attempt{}
+// splitRequestLine parses the format "upstream" in nginx.conf.web.template of carbonio-proxy. nginx escapes the quotes in each field.
+func splitRequestLine(text string) loggedRequest {
+	// They are `ADDRESS - - [TIME] `, `METHOD URL VERSION`, ` STATUS SIZE `, `REFERRER`, ` `, `AGENT` and the rest.
+	const fieldCount = 7
+	fields := strings.SplitN(text, `"`, fieldCount)
+	if len(fields) < fieldCount {
+		return loggedRequest{}
 	}
 
-	request := logins.Attempt{Protocol: logins.WebScript, Client: match[1] + " " + match[3], NeedsKnownClient: true}
-	switch status, _ := strconv.Atoi(match[2]); {
+	_, url, _ := strings.Cut(fields[1], " ")
+	url, _, _ = strings.Cut(url, " ")
+	url, _, _ = strings.Cut(url, "?")
+	_, path, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(url, "https://"), "http://"), "/")
+
+	address, _, _ := strings.Cut(fields[0], " ")
+	number, _, _ := strings.Cut(strings.TrimSpace(fields[2]), " ")
+	status, _ := strconv.Atoi(number) // The status 0 is neither a success nor a failure.
+	return loggedRequest{address: trimPort(address), path: "/" + path, referrer: fields[3], agent: fields[5], status: status}
+}
+
+// client returns who has sent the request. The log has no account. Behind a proxy, the agent still tells a scanner from the users.
+func (r loggedRequest) client() string { return r.address + " " + r.agent }
+
+func (r loggedRequest) describeStatus() string {
+	return strings.TrimSpace(fmt.Sprintf("HTTP %d %s", r.status, http.StatusText(r.status)))
+}
+
+// scriptPattern matches the path of a script without which nobody can log in or read mail.
+var scriptPattern = lazyregexp.New(`^/static/(?:login|iris/carbonio-(?:shell|mails)-ui)/[\w./-]+\.js$`)
+
+// classifyScript returns the attempt to load a script. A missing file is harmless, because
+// an open page asks for the scripts of the release before an upgrade.
+func classifyScript(logged loggedRequest) logins.Attempt {
+	request := logins.Attempt{Protocol: logins.WebScript, Client: logged.client(), NeedsKnownClient: true}
+	switch status := logged.status; {
 	case status == http.StatusOK, status == http.StatusNotModified:
 		request.Result = logins.Succeeded
 	case status == http.StatusForbidden, status >= http.StatusInternalServerError:
 		request.Result = logins.Unexplained
-		request.Reason = strings.TrimSpace("HTTP " + match[2] + " " + http.StatusText(status))
+		request.Reason = logged.describeStatus()
 	}
 	return request
 }
@@ -113,26 +159,23 @@ func parseScriptLine(text string) logins.Attempt {
 // Pages load without a mailbox, so their requests show nothing. Of the services below /services/, webmail needs only the
 // catalog, which a probe requests.
 func parseRequestLine(text string) logins.Attempt {
-	if !strings.Contains(text, "/service/") {
-		if strings.Contains(text, ".js") {
-			return parseScriptLine(text)
-		}
-		return logins.Attempt{}
+	logged := splitRequestLine(text)
+	path, status, agent := logged.path, logged.status, logged.agent
+	if scriptPattern.MatchString(path) {
+		return classifyScript(logged)
 	}
-	match := requestPattern.FindStringSubmatch(text)
-	if match == nil {
+
+	servlet, _, _ := strings.Cut(strings.TrimPrefix(path, "/service/"), "/")
+	if servlet != "soap" && servlet != "home" && servlet != "health" {
 		return logins.Attempt{}
 	}
 
-	path, servlet, agent := match[2], match[3], match[5]
-	status, _ := strconv.Atoi(match[4])
 	isBrowser := strings.HasPrefix(agent, "Mozilla/") && !strings.Contains(agent, "compatible;")
 	if strings.HasPrefix(agent, webpage.UserAgent) || servlet == "health" && !isBrowser {
 		return logins.Attempt{}
 	}
 
-	// The log has no account. Behind a proxy, the agent still tells a scanner from the users.
-	request := logins.Attempt{Protocol: logins.WebRequest, Client: match[1] + " " + agent, NeedsKnownClient: true}
+	request := logins.Attempt{Protocol: logins.WebRequest, Client: logged.client(), NeedsKnownClient: true}
 	switch {
 	case servlet == "health":
 		request.AnonymousPath = path
@@ -159,14 +202,12 @@ func parseRequestLine(text string) logins.Attempt {
 		request.Result = logins.Unexplained
 		request.NeedsKnownClient = !isBrowser || request.AnonymousPath != "" || !strings.HasSuffix(path, "Request")
 	}
-	request.Reason = strings.TrimSpace("HTTP " + match[4] + " " + http.StatusText(status))
+	request.Reason = logged.describeStatus()
 	return request
 }
 
 // The sources are authAccount in LdapProvisioning.java, and log4j.properties.production, in carbonio-mailbox.
-// The mailbox's own account "zimbra" has no domain.
-var auditPattern = lazyregexp.New(`^cmd=(?:SSO)?Auth; account=([^\s;@]+@[^\s;]+); protocol=(\w+);` +
-	`(?: error=(?:authentication failed for \[[^\]]*\], )?(.+?);?)?$`)
+var auditErrorPattern = lazyregexp.New(`^ error=(?:authentication failed for \[[^\]]*\], )?(.+?);?$`)
 
 // parseAuditLine returns the login in a line of the mailbox's audit.log.
 func parseAuditLine(text string) logins.Attempt {
@@ -175,8 +216,15 @@ func parseAuditLine(text string) logins.Attempt {
 	if start < 0 {
 		return logins.Attempt{}
 	}
-	match := auditPattern.FindStringSubmatch(text[start+len(category):])
-	if match == nil {
+
+	// An example is "cmd=Auth; account=ann@example.com; protocol=imap;". The mailbox's own account "zimbra" has no domain.
+	command, rest, _ := strings.Cut(text[start+len(category):], "; account=")
+	account, rest, _ := strings.Cut(rest, "; protocol=")
+	protocol, rest, isComplete := strings.Cut(rest, ";")
+	failure := auditErrorPattern.FindStringSubmatch(rest)
+
+	isLogin := (command == "cmd=Auth" || command == "cmd=SSOAuth") && isComplete && (rest == "" || failure != nil)
+	if !isLogin || !strings.Contains(account, "@") || strings.ContainsAny(account, " \t;") {
 		return logins.Attempt{}
 	}
 
@@ -185,16 +233,17 @@ func parseAuditLine(text string) logins.Attempt {
 	forwarded := cmp.Or(findContextValue(request, "oip="), findContextValue(request, "ip="))
 	client := strings.TrimSpace(forwarded[strings.LastIndex(forwarded, ",")+1:])
 
-	login := logins.Attempt{Account: match[1], Client: client, Result: logins.Succeeded, Reason: match[3]}
+	login := logins.Attempt{Account: account, Client: client, Result: logins.Succeeded}
 	switch {
-	case match[2] == "imap":
+	case protocol == "imap":
 		login.Protocol = logins.IMAP
 	case findContextValue(request, "oproto=") == "smtp":
 		login.Protocol = logins.Submission
-	case match[2] == "soap":
+	case protocol == "soap":
 		login.Protocol = logins.WebLogin
 	}
-	if login.Reason != "" {
+	if failure != nil {
+		login.Reason = failure[1]
 		login.Result = logins.ClassifyVerdict(login.Reason)
 	}
 

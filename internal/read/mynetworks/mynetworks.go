@@ -47,8 +47,9 @@ var bracketRemover = strings.NewReplacer("[", "", "]", "")
 // ParseEntry returns the network in an entry such as "10.0.0.0/8", "[::1]/128" or "127.0.0.1".
 func ParseEntry(entry string) (netip.Prefix, bool) {
 	entry = bracketRemover.Replace(entry)
-	if address, err := netip.ParseAddr(entry); err == nil {
-		return netip.PrefixFrom(address, address.BitLen()), true
+	if !strings.Contains(entry, "/") {
+		address, err := netip.ParseAddr(entry)
+		return netip.PrefixFrom(address, address.BitLen()), err == nil
 	}
 
 	network, err := netip.ParsePrefix(entry)

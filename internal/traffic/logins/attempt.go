@@ -3,6 +3,7 @@ package logins
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"carbonio-check/internal/model/userservice"
@@ -101,8 +102,15 @@ type Attempt struct {
 // Person returns the account, or the client if the log names none.
 func (a *Attempt) Person() string { return cmp.Or(a.Account, a.Client) }
 
-// AccountName matches a name that an account can have. Any other is a stranger's, and may provoke any error.
-const AccountName = `[\w.+'&=/-]{1,64}(?:@[\w.-]{1,255}(?:/\w\w)?)?`
+// IsAccountName reports whether an account can have the name. Any other is a stranger's, and may provoke any error.
+func IsAccountName(name string) bool {
+	const maxUserLength, maxDomainLength = 64, 255
+
+	user, domain, _ := strings.Cut(name, "@")
+	return len(user) <= maxUserLength && len(domain) <= maxDomainLength && accountPattern.MatchString(name)
+}
+
+var accountPattern = lazyregexp.New(`^[\w.+'&=/-]+(?:@[\w.-]+(?:/\w\w)?)?$`)
 
 // verdicts classifies the reasons of the mailbox, which nginx and saslauthd repeat. The first match counts. The sources
 // are LdapProvisioning.java, ImapHandler.java and NginxLookupExtension.java in carbonio-mailbox.

@@ -39,7 +39,7 @@ func parsePostfixLine(logged maillog.Line) logLine {
 
 // isQueueID reports whether the first word of a log message is a queue ID, and not a word such as "warning".
 func isQueueID(word string) bool {
-	return !strings.ContainsAny(word, " -") && strings.ContainsFunc(word, func(r rune) bool { return r < 'a' })
+	return !strings.Contains(word, " ") && !strings.Contains(word, "-") && strings.ContainsFunc(word, func(r rune) bool { return r < 'a' })
 }
 
 // cutAddressField returns the address in a field such as `to=<"a>b"@example.com>` at the start of the text, and the

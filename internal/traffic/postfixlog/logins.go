@@ -15,10 +15,9 @@ import (
 
 // The sources are smtpd.c and smtpd_sasl_glue.c in Postfix, and carbonio-auth.patch in carbonio-thirds.
 var (
-	saslauthdPattern    = lazyregexp.New(`^auth_zimbra: (` + logins.AccountName + `) auth (?:OK$|failed: (.*))`)
 	smtpdSuccessPattern = lazyregexp.New(`^\w+: client=[^\s\[]*\[([^\]]+)\]\S*, sasl_method=\S+, sasl_username=([^\s,]+)`)
 	smtpdFailurePattern = lazyregexp.New(`^warning: [^\s\[]*\[([^\]]+)\]\S*: SASL \S+ authentication failed: (.*?)` +
-		`(?:, sasl_username=(?:(` + logins.AccountName + `)|\(unavailable\)|(.*)))?$`)
+		`(?:, sasl_username=(?:\(unavailable\)|(.*)))?$`)
 	smtpdHarmlessPattern = lazyregexp.New(`(?i)protocol|mechanism|base64|encryption|aborted|connection lost|invalid parameter|` +
 		`buffer|another step|^(VXNlcm5hbWU6)?$`)
 	smtpdRefusalPattern = lazyregexp.New(`^(authentication failure|user not found|UGFzc3dvcmQ6|\(reason unavailable\))`)
@@ -92,19 +91,23 @@ func (p *submissionParser) parseVerdict(login logins.Attempt, message string) {
 	if strings.HasPrefix(message, "do_request") && strings.Contains(message, "password") {
 		p.addOpen(login) // saslauthd itself refuses an empty or overlong password.
 	}
-	match := saslauthdPattern.FindStringSubmatch(message)
-	if match == nil {
+
+	text, isVerdict := strings.CutPrefix(message, "auth_zimbra: ")
+	account, verdict, _ := strings.Cut(text, " auth ")
+	reason, hasFailed := strings.CutPrefix(verdict, "failed: ")
+	if !isVerdict || !hasFailed && verdict != "OK" || !logins.IsAccountName(account) {
 		return
 	}
 
 	p.hasSaslauthdLines = true
-	login.Account, login.Reason = match[1], match[2]
-	if strings.HasSuffix(match[0], " auth OK") && login.Reason == "" {
+	login.Account = account
+	if !hasFailed {
 		login.Result = logins.Succeeded
 		p.add(&login)
 		return
 	}
 
+	login.Reason = reason
 	login.Result = logins.ClassifyVerdict(login.Reason)
 	switch {
 	case login.Result == logins.WrongPassword:
@@ -122,7 +125,7 @@ func (p *submissionParser) addOpen(login logins.Attempt) {
 
 func (p *submissionParser) parseRefusal(login logins.Attempt, line maillog.Line) {
 	match := smtpdFailurePattern.FindStringSubmatch(line.Message)
-	if match == nil || match[4] != "" || smtpdHarmlessPattern.MatchString(match[2]) {
+	if match == nil || match[3] != "" && !logins.IsAccountName(match[3]) || smtpdHarmlessPattern.MatchString(match[2]) {
 		return
 	}
 	login.Client, login.Reason, login.Account = match[1], match[2], match[3]

@@ -20,8 +20,10 @@ type loggedRefusal struct {
 // statusesByAction maps the words with which Postfix logs the actions of its rules.
 var statusesByAction = map[string]string{"reject": statusRefused, "discard": statusDiscarded, "hold": statusHeld}
 
-// clientInReplyPattern matches the address or the login of the client, which some of Postfix's replies repeat.
-var clientInReplyPattern = lazyregexp.New(`\[[\d.]+\]|\[[\da-f.]*:[\da-f:.]+\]|(not owned by user ).*`)
+// Some of Postfix's replies repeat the address of the client, or its login.
+var clientAddressPattern = lazyregexp.New(`\[(?:[\d.]+|[\da-f.]*:[\da-f:.]+)\]`)
+
+const beforeLogin = "not owned by user "
 
 // refusal parses a line such as "reject: RCPT from name[192.0.2.7]: 451 4.3.0 …; from=<…> to=<…> proto=ESMTP".
 func (l logLine) refusal() (loggedRefusal, bool) {
@@ -35,7 +37,10 @@ func (l logLine) refusal() (loggedRefusal, bool) {
 	_, text, _ = strings.Cut(text, "]")
 	reply, envelope := splitRefusal(text)
 	_, reply, _ = strings.Cut(reply, ": ")
-	reply = clientInReplyPattern.ReplaceAllString(reply, "${1}…")
+	reply, _, hasLogin := strings.Cut(clientAddressPattern.ReplaceAllString(reply, "…"), beforeLogin)
+	if hasLogin {
+		reply += beforeLogin + "…"
+	}
 
 	// Such a line quotes the message where others have the reply.
 	if stage == "header" || stage == "body" {

@@ -125,15 +125,10 @@ func (t *mailTrace) addUnqueued(line logLine, message *tracedMessage, attempt de
 	}
 }
 
-var (
-	// tableFailurePattern captures the type and the name of a table that Postfix cannot read. A name that is no plain path
-	// or server is left out, because it may hold a password.
-	tableFailurePattern = lazyregexp.New(
-		`^(?:proxy:)?(\w+:)(?:(/[\w./-]+|[\w.-]+:\d{1,5})|\S+?)(?: is unavailable| lookup error|: table lookup problem)`)
-	// failedCommandPattern captures a command that has failed, from counts such as "mail=1 rcpt=1 data=0/1".
-	failedCommandPattern = lazyregexp.New(` (starttls|mail|data|bdat)=\d+/\d+`)
-	loginPattern         = lazyregexp.New(` auth=[1-9]`)
-)
+// tableFailurePattern captures the type and the name of a table that Postfix cannot read. A name that is no plain path
+// or server is left out, because it may hold a password.
+var tableFailurePattern = lazyregexp.New(
+	`^(?:proxy:)?(\w+:)(?:(/[\w./-]+|[\w.-]+:\d{1,5})|\S+?)(?: is unavailable| lookup error|: table lookup problem)`)
 
 // addWarning records a warning of smtpd or cleanup, such as "4F2C1A: canonical_maps map lookup problem for ADDRESS".
 func (t *mailTrace) addWarning(line logLine, text string) {
@@ -165,13 +160,13 @@ func (t *mailTrace) endSession(line logLine) {
 	_, counts, _ := strings.Cut(line.text, "]")
 
 	isExplained := slices.ContainsFunc(session.messages, func(message *tracedMessage) bool { return message.isExplained })
-	if match := failedCommandPattern.FindStringSubmatch(counts); match != nil && !isExplained {
+	if command := findFailedCommand(counts); command != "" && !isExplained {
 		message := t.beginMessage(line)
 		message.sender = session.messages[0].sender
-		t.addUnqueued(line, message, deliveryAttempt{status: statusRefused, reason: UnloggedFailure + strings.ToUpper(match[1])})
+		t.addUnqueued(line, message, deliveryAttempt{status: statusRefused, reason: UnloggedFailure + command})
 	}
 
-	hasLoggedIn := loginPattern.MatchString(counts)
+	hasLoggedIn := strings.Contains(counts, " auth=") && !strings.Contains(counts, " auth=0")
 	for _, message := range session.messages {
 		message.sentData = strings.Contains(counts, " data=") || strings.Contains(counts, " bdat=")
 		if hasLoggedIn {
@@ -179,4 +174,15 @@ func (t *mailTrace) endSession(line logLine) {
 		}
 	}
 	t.sessions.Delete(line.pid)
+}
+
+// findFailedCommand returns a command that has failed, from counts such as "mail=1 rcpt=1 data=0/1", or "".
+func findFailedCommand(counts string) string {
+	for field := range strings.SplitSeq(counts, " ") {
+		command, count, _ := strings.Cut(field, "=")
+		if strings.Contains(count, "/") && slices.Contains([]string{"starttls", "mail", "data", "bdat"}, command) {
+			return strings.ToUpper(command)
+		}
+	}
+	return ""
 }
