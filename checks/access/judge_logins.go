@@ -59,9 +59,19 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 		successes := mark.Attempts{}
 		j.successes[result.Vantage] = successes
 
+		data, _ := result.Data()
+		hasSuspensions := len(data.listSuspensions()) > 0
+		if !hasSuspensions && result.Proof().IsComplete() && scope.Node(result.Vantage).Has(platform.ComponentMailstore) {
+			successes[suspensionsKey] = result.At
+		}
+
 		for _, record := range listRecords(result) {
 			if !record.Success.IsZero() {
 				successes[record.Key()] = record.Success
+			}
+			if record.Intermittent.OutOf > 0 && !streak.HasOwnThreshold(scope) {
+				// The number of failures in a row is then a matter of chance.
+				record.Record = logins.Record{Source: record.Source, Success: record.Success, Failed: record.Intermittent}
 			}
 			if record.mayBeSOAPFaults(scope.Vantage(result.Vantage).Release) {
 				continue
@@ -85,7 +95,8 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 			isOfLocalLDAP := record.Component == platform.ComponentMailstore && scope.Node(failed.node).Has(platform.ComponentDirectory)
 			failed.mayBeRepaired = isReachable && !isOfLocalLDAP || isMailboxStarting || j.wasRestarted(failed)
 			switch {
-			case isMailboxStarting && record.AreConnections, isOver:
+			case isMailboxStarting && record.AreConnections, isOver,
+				record.IsSuspended && hasSuspensions && failed.state == userservice.Degraded:
 				failed.state = userservice.NotSeen
 			case failed.state == userservice.Broken && (isStale || failed.mayBeRepaired || record.MayBeGuesses):
 				failed.state = userservice.Degraded
@@ -120,7 +131,7 @@ func frontOf(protocol logins.Protocol) logins.Source {
 // listRecords returns the records of a node, also from an observation of 0.5.0.
 func listRecords(result loginsResult) []loginRecord {
 	data, _ := result.Data()
-	records := slices.Clone(data.Records)
+	records := xslices.Map(data.Records, loginRecord.withEstimatedRefusals)
 
 	for _, protocol := range clientProtocols {
 		times := data.ByProtocol[protocol]
@@ -133,6 +144,16 @@ func listRecords(result loginsResult) []loginRecord {
 		records = append(records, record)
 	}
 	return records
+}
+
+// withEstimatedRefusals completes the refused passwords of a few accounts, which 0.6.0 did not tell from errors.
+func (r loginRecord) withEstimatedRefusals() loginRecord {
+	failed := &r.Failed
+	isOfPasswords := r.ArePasswords || logins.ClassifyVerdict(failed.Typical()) == logins.Closed
+	if isOfPasswords && failed.Refused.Attempts == 0 && failed.People < logins.FewAccounts {
+		failed.Refused = streak.Refusals{Attempts: failed.Attempts, Subjects: failed.Subjects, Cases: failed.People, Reasons: 1}
+	}
+	return r
 }
 
 // reachesNextHop reports whether our own probe has just made the connection that the source's attempts could not.
@@ -211,6 +232,8 @@ func (j loginsJudge) judge() []checks.Finding {
 
 	var findings []checks.Finding
 	for result := range loginsProbe.Results(j.observations) {
+		findings = append(findings, judgeSuspensions(result)...)
+
 		streaks := xslices.Filter(j.streaks, func(s loginStreak) bool { return s.node == result.Vantage && s.state != userservice.NotSeen })
 		if slices.ContainsFunc(streaks, func(s loginStreak) bool { return s.Service() == userservice.MailClients }) {
 			findings = append(findings, j.markSuccesses(j.judgeStreaks(clientsCheck, result, streaks)))
@@ -260,15 +283,9 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 	for _, s := range streaks {
 		if !slices.Contains(nouns, s.Noun()) {
 			nouns = append(nouns, s.Noun())
-			counts = append(counts, checks.Textf("%s", checks.CountOf(s.Failed.Attempts, s.Noun())))
+			counts = append(counts, s.formatCount(len(counts) == 0 || worst.Failed.OutOf > 0))
 		}
-
-		effect := s.Service().Degraded("the last %ss failed", s.Noun())
-		effect.State = s.state
-		if j.mayBeOutage(s, result.At) {
-			effect.IfConfirmed = effect.Evidence
-		}
-		effects = append(effects, effect.Through(s.Component, s.node))
+		effects = append(effects, j.effectOf(s, result.At))
 		causes = append(causes, j.listCauses(s)...)
 	}
 
@@ -296,9 +313,9 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 		failed = checks.Textf("%s failed", failed)
 	}
 
-	finding := check.Warn(result, result.Target.Name, "the last %s with %s", failed, reason)
+	finding := check.Warn(result, result.Target.Name, "%s with %s", failed, reason)
 	if worst.state == userservice.Broken {
-		finding = check.Fail(result, result.Target.Name, "the last %s with %s", failed, reason)
+		finding = check.Fail(result, result.Target.Name, "%s with %s", failed, reason)
 	}
 	finding = finding.WithEvidence("last failure", "%s ago", amount.Age(max(result.At.Sub(worst.Failed.Last), 0))).
 		WithRemedy(j.remedy(worst, nouns)).
@@ -315,6 +332,41 @@ func (j loginsJudge) judgeStreaks(check *checks.Check, result loginsResult, stre
 	finding.ErrorLines = worst.ErrorLines.Shown()
 	finding.MayBeConsequence = finding.Status == checks.Warn
 	return finding
+}
+
+// formatCount returns words such as "the last 3 IMAP logins". Within a list, "the last" need not be repeated.
+func (s loginStreak) formatCount(needsArticle bool) checks.Text {
+	switch {
+	case s.Failed.OutOf > 0:
+		return checks.Textf("%s of the last %s", checks.Amount(strconv.Itoa(s.Failed.Attempts)), checks.CountOf(s.Failed.OutOf, s.Noun()))
+	case needsArticle:
+		return checks.Textf("the last %s", checks.CountOf(s.Failed.Attempts, s.Noun()))
+	}
+	return checks.Textf("%s", checks.CountOf(s.Failed.Attempts, s.Noun()))
+}
+
+func (j loginsJudge) effectOf(s loginStreak, now time.Time) userservice.Effect {
+	if s.Failed.OutOf > 0 {
+		return s.Service().Degraded("a part of the %ss fail", s.Noun())
+	}
+
+	effect := s.Service().Degraded("the last %ss failed", s.Noun())
+	effect.State = s.state
+	if j.mayBeOutage(s, now) {
+		effect.IfConfirmed = effect.Evidence
+	}
+	if s.state == userservice.Degraded && s.isAboutFewAccounts() && !streak.HasOwnThreshold(j.scope) {
+		effect.State = userservice.NotSeen
+	}
+	return effect.Through(s.Component, s.node)
+}
+
+// isAboutFewAccounts reports whether a few old passwords, or one damaged mailbox, would explain the failures.
+func (s loginStreak) isAboutFewAccounts() bool {
+	if s.Failed.Errors().Attempts < streak.RepeatedFailures.Default {
+		return s.Failed.Known == 0 || s.Failed.Known < min(logins.FewAccounts, s.Failed.OfKnown)
+	}
+	return s.Failed.People == 1 && s.Failed.OfKnown > 1 && !s.AreConnections
 }
 
 // mayBeOutage reports whether a short streak shows that everybody fails, once its cause is found. With several mailstores, a
@@ -364,6 +416,10 @@ func (j loginsJudge) listCauses(s loginStreak) []checks.FindingRef {
 }
 
 func (j loginsJudge) remedy(s loginStreak, nouns []string) checks.Remedy {
+	if s.Failed.OutOf > 0 {
+		return j.findSetting(s).Then(checks.Fixf("After a repair, this warning ends within %d %ss.", streak.ShareWindow, s.Noun()))
+	}
+
 	attempts := english.List(xslices.Map(nouns, func(noun string) string { return "one successful " + noun }))
 	if s.mayBeRepaired {
 		return checks.Fixf("Log in, and run the check again, because the fault may be repaired. The check needs %s. "+

@@ -107,8 +107,8 @@ func classifyNginxMessage(level, message string) (_ logins.Result, reason string
 
 // A loggedRequest is a line of nginx's access log.
 type loggedRequest struct {
-	address, path, referrer, agent string
-	status                         int
+	address, path, agent string
+	status               int
 }
 
 // splitRequestLine parses the format "upstream" in nginx.conf.web.template of carbonio-proxy. nginx escapes the quotes in each field.
@@ -128,7 +128,7 @@ func splitRequestLine(text string) loggedRequest {
 	address, _, _ := strings.Cut(fields[0], " ")
 	number, _, _ := strings.Cut(strings.TrimSpace(fields[2]), " ")
 	status, _ := strconv.Atoi(number) // The status 0 is neither a success nor a failure.
-	return loggedRequest{address: trimPort(address), path: "/" + path, referrer: fields[3], agent: fields[5], status: status}
+	return loggedRequest{address: trimPort(address), path: "/" + path, agent: fields[5], status: status}
 }
 
 // client returns who has sent the request. The log has no account. Behind a proxy, the agent still tells a scanner from the users.
@@ -175,7 +175,7 @@ func parseRequestLine(text string) logins.Attempt {
 		return logins.Attempt{}
 	}
 
-	request := logins.Attempt{Protocol: logins.WebRequest, Client: logged.client(), NeedsKnownClient: true}
+	request := logins.Attempt{Protocol: logins.WebRequest, Client: logged.client()}
 	switch {
 	case servlet == "health":
 		request.AnonymousPath = path
@@ -200,8 +200,8 @@ func parseRequestLine(text string) logins.Attempt {
 		request.Result = logins.Denied
 	default:
 		request.Result = logins.Unexplained
-		request.NeedsKnownClient = !isBrowser || request.AnonymousPath != "" || !strings.HasSuffix(path, "Request")
 	}
+	request.NeedsKnownClient = !isBrowser || request.AnonymousPath != "" || !strings.HasSuffix(path, "Request")
 	request.Reason = logged.describeStatus()
 	return request
 }

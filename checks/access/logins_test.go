@@ -182,6 +182,7 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 		return func(l *testLogs, i int) { l.request(atHome(i), agent, path, status) }
 	}
 	const script = "/static/iris/carbonio-shell-ui/current/index.4f2a.js"
+	alternately := func(l *testLogs, i int) { l.failLookup(atHome(i)).imap(atHome(i), accepted) }
 	noLookup := func(l *testLogs, _ int) { l.failLookup(atHome(0)) }
 
 	for name, test := range map[string]struct {
@@ -229,7 +230,7 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 			inOffice, 3, func(l *testLogs, i int) {
 				l.nginx(inOffice(i), `[info] upstream sent invalid response: "NO LOGIN failed" while reading response from upstream`).
 					submit(inOffice(i), accepted).audit(inOffice(i), accepted, "protocol=soap", "protocol=imap")
-			}, "warn degraded works", "3 IMAP logins",
+			}, "warn not-seen works", "3 IMAP logins",
 		},
 		"all accounts are locked":  {atHome, 12, func(l *testLogs, i int) { l.imap(atHome(i), locked) }, "fail broken works", "status is locked"},
 		"five accounts are locked": {atHome, 12, func(l *testLogs, i int) { l.imap(atHome(i%5), locked) }, allWork, ""},
@@ -239,7 +240,7 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 		},
 
 		"two users are refused":           {atHome, 2, refusedSubmission(atHome), allWork, ""},
-		"three users are refused":         {atHome, 3, refusedSubmission(atHome), "warn degraded works", "the last 3 submission logins"},
+		"three users are refused":         {atHome, 3, refusedSubmission(atHome), "warn not-seen works", "the last 3 submission logins"},
 		"twelve users are refused":        {atHome, 12, refusedSubmission(atHome), "fail broken works", "invalid credentials"},
 		"all at one address are refused":  {inOffice, 12, refusedSubmission(inOffice), "warn degraded works", ""},
 		"a guesser shares it":             {inOffice, 30, refusedSubmission(inOffice), allWork, ""},
@@ -250,7 +251,8 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 			}, allWork, "",
 		},
 		"guessers lock the users out":      {atHome, 12, func(l *testLogs, i int) { l.imap(atHome(i), "account lockout") }, allWork, ""},
-		"a success follows":                {atHome, 12, func(l *testLogs, i int) { l.failLookup(atHome(i)).imap(atHome(i), accepted) }, allWork, ""},
+		"a success follows":                {atHome, 3, alternately, allWork, ""},
+		"every second login fails":         {atHome, 12, alternately, "warn degraded works", "12 of the last 36 IMAP logins failed"},
 		"a stranger meets something new":   {atHome, 12, func(l *testLogs, i int) { l.postfix(elsewhere(i+20), "zorp") }, "pass not-seen works", ""},
 		"one request fails":                {atHome, 1, requests(browser, soapPath, 500), "pass works not-seen", ""},
 		"requests fail":                    {atHome, 12, requests(browser, soapPath, 500), "fail works broken", "12 webmail requests"},

@@ -1,11 +1,12 @@
 package access
 
-// This file counts the logins that have failed since the last success. It stores no account and no address.
+// This file reads the logs that show logins. It stores no account, and no address but a suspended one.
 //
 // Each log is counted apart, so a login that is in several counts once. The mailbox may also accept a password, and the
 // login still fail at the proxy.
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,8 @@ const (
 
 	// maxLoginLogBytes limits how much is read from the end of each log, including its rotated files.
 	maxLoginLogBytes = 8 << 20
+	// maxDeepLoginLogBytes replaces it if the verdict needs earlier lines.
+	maxDeepLoginLogBytes = 48 << 20
 )
 
 // loginLogs lists the logs besides the mail log.
@@ -46,8 +49,10 @@ var loginLogs = []struct {
 }{
 	{platform.ComponentProxy, programs.NginxLog, logtail.NewStampCutter("2006/01/02 15:04:05"), parseNginxLine},
 	{platform.ComponentProxy, accessLogPath, cutRequestStamp, parseRequestLine},
-	{platform.ComponentMailstore, auditLogPath, logtail.NewStampCutter("2006-01-02 15:04:05,000"), parseAuditLine},
+	{platform.ComponentMailstore, auditLogPath, cutMailboxStamp, parseAuditLine},
 }
+
+var cutMailboxStamp = logtail.NewStampCutter("2006-01-02 15:04:05,000")
 
 // cutRequestStamp returns the time in a line of nginx's access log, and the whole line. The time is the last field before
 // the first quote, and follows a user name that the client has chosen.
@@ -73,7 +78,8 @@ type loginsData struct {
 	// Coverage is that of the log that was cut most. It is zero if none was cut.
 	Coverage logtail.Coverage `json:",omitzero"`
 	// Started holds the units that have started within the window.
-	Started map[string]time.Time `json:",omitempty"`
+	Started     map[string]time.Time `json:",omitempty"`
+	Suspensions []suspension         `json:",omitempty"`
 
 	// ByProtocol is what 0.5.0 stored in place of Records.
 	ByProtocol map[logins.Protocol]loginTimes `json:",omitempty"`
@@ -107,46 +113,20 @@ func loginsTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[loginsPar
 
 // observeLogins reads the logs of the node's components. A log that cannot be read matters only if no other has a login.
 func observeLogins(ctx context.Context, host checks.Host, target checks.Target[loginsParams]) (loginsData, error) {
-	node, now := platform.Node{Components: target.Ask.components}, time.Now()
-	tally := logins.NewTally(target.Ask.options, now)
+	tally, coverage, readErr := readLogins(ctx, host, target.Ask, maxLoginLogBytes, postfixlog.Read)
+	suspensions := findSuspensions(ctx, host, tally.ListOffices())
+	suspended := xslices.Map(suspensions, suspension.address)
 
-	var data loginsData
-	var readErr error
-	note := func(coverage logtail.Coverage, err error) {
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			readErr = err
-		}
-		if coverage.IsCut && coverage.Start.After(data.Coverage.Start) {
-			data.Coverage = coverage
-		}
+	records := tally.Records(ctx, host, suspended...)
+	if coverage.IsCut && tally.NeedsEarlierLines(records, coverage.Start) {
+		tally, coverage, readErr = readLogins(ctx, host, target.Ask, maxDeepLoginLogBytes, postfixlog.ReadDay)
+		records = tally.Records(ctx, host, suspended...)
 	}
 
-	for _, log := range loginLogs {
-		if !node.Has(log.component) {
-			continue
-		}
-
-		query := logtail.Query{Path: log.path, Now: now, Period: streak.Window, MaxBytes: maxLoginLogBytes, CutStamp: log.cutStamp}
-		note(logtail.Read(ctx, host.Files, query, func(line logtail.Line) {
-			if login := log.parse(line.Rest); login.Result != logins.Harmless && !line.IsContinuation {
-				login.At = line.At
-				tally.Add(log.component, login)
-			}
-		}))
-	}
-	if node.Has(platform.ComponentMTA) {
-		log, err := postfixlog.Read(ctx, host, target.Ask.site)
-		note(log.Coverage.Coverage, err)
-		if err == nil {
-			tally.Include(log.Logins)
-		}
-	}
-
-	for _, counted := range tally.Records(ctx, host) {
+	data := loginsData{Coverage: coverage, Suspensions: suspensions}
+	for _, counted := range records {
 		record := loginRecord{Record: counted}
-		if record.Failed.Attempts > 0 {
-			record.explainRequests(ctx, host)
-		}
+		record.explainRequests(ctx, host)
 		data.Records = append(data.Records, record)
 	}
 	isOfClients := func(record loginRecord) bool { return slices.Contains(clientProtocols, record.Protocol) }
@@ -156,6 +136,49 @@ func observeLogins(ctx context.Context, host checks.Host, target checks.Target[l
 
 	data.Started = findStartTimes(ctx, host)
 	return data, ctx.Err()
+}
+
+type mailLogReader func(context.Context, checks.Host, postfixlog.Site) (postfixlog.Log, error)
+
+// readLogins returns the attempts in all logs that can be read, and the coverage of the one that was cut most.
+func readLogins(
+	ctx context.Context, host checks.Host, params loginsParams, maxBytes int64, readMailLog mailLogReader,
+) (tally *logins.Tally, shortest logtail.Coverage, readErr error) {
+	now := time.Now()
+	tally = logins.NewTally(params.options, now)
+
+	note := func(coverage logtail.Coverage, err error) {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			readErr = err
+		}
+		if coverage.IsCut && coverage.Start.After(shortest.Start) {
+			shortest = coverage
+		}
+	}
+
+	for _, log := range loginLogs {
+		if !slices.Contains(params.components, log.component) {
+			continue
+		}
+
+		query := logtail.Query{Path: log.path, Now: now, Period: streak.Window, MaxBytes: maxBytes, CutStamp: log.cutStamp}
+		note(logtail.Read(ctx, host.Files, query, func(line logtail.Line) {
+			if !line.IsContinuation {
+				login := log.parse(line.Rest)
+				login.At = line.At
+				tally.Add(log.component, login)
+			}
+		}))
+	}
+
+	if slices.Contains(params.components, platform.ComponentMTA) {
+		log, err := readMailLog(ctx, host, params.site)
+		note(log.Coverage.Coverage, err)
+		if err == nil {
+			tally.Include(log.Logins)
+		}
+	}
+	return tally, shortest, readErr
 }
 
 // findStartTimes returns when the units that logins need have started, if that was within the window.
@@ -174,8 +197,6 @@ func findStartTimes(ctx context.Context, host checks.Host) map[string]time.Time 
 }
 
 var (
-	// The source is ZimbraInvalidLoginFilter.java in carbonio-mailbox.
-	suspensionPattern   = lazyregexp.New(`\] misc - Access from IP \S+ suspended, `)
 	requestErrorPattern = lazyregexp.New(`^\S+ \S+ \[(?:error|crit|alert)\] .*, request: "[A-Z]+ /service/`)
 	scriptErrorPattern  = lazyregexp.New(`^\S+ \S+ \[(?:error|crit|alert)\] .* \((?:13|24): .*, request: "GET /static/`)
 	mailboxErrorPattern = lazyregexp.New(`^\S+ \S+ (?:ERROR|FATAL) +\[qtp|^(?:Caused by: )?(?:javax?|jakarta)\.[\w.]+(?:Exception|Error)\b`)
@@ -183,15 +204,20 @@ var (
 
 // explainRequests adds what the logs of nginx and of a local mailbox have on failed requests.
 func (r *loginRecord) explainRequests(ctx context.Context, host checks.Host) {
+	failed := cmp.Or(r.Intermittent, r.Failed)
+	if failed.Attempts == 0 {
+		return
+	}
+
 	find := func(path string, pattern *lazyregexp.Regexp) errorlines.Lines {
-		return errorlines.Matching(ctx, host, programs.Log{Path: path}, r.Failed.First, pattern)
+		return errorlines.Matching(ctx, host, programs.Log{Path: path}, failed.First, pattern)
 	}
 
 	switch r.Protocol {
 	case logins.WebScript:
 		r.ErrorLines = find(programs.NginxLog, scriptErrorPattern)
 	case logins.WebRequest:
-		isUnavailable := strings.HasSuffix(r.Failed.Typical(), http.StatusText(http.StatusServiceUnavailable))
+		isUnavailable := strings.HasSuffix(failed.Typical(), http.StatusText(http.StatusServiceUnavailable))
 		r.IsSuspended = isUnavailable && len(find(programs.MailboxLog, suspensionPattern)) > 0
 
 		if r.ErrorLines = find(programs.NginxLog, requestErrorPattern); len(r.ErrorLines) == 0 && !r.IsSuspended {

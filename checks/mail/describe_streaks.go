@@ -115,6 +115,9 @@ func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem
 // causesOfRefusal returns the findings that would explain why Postfix refuses mail.
 func (j trafficJudge) causesOfRefusal(failures failureStreak) []checks.FindingRef {
 	causes := append(slices.Clone(j.refusalCauses), acceptanceCheck.Ref(j.mta))
+	if delivery.IsBlocklistError(failures.Typical()) {
+		causes = append(causes, blocklistsCheck.Ref(j.mta))
+	}
 	if delivery.IsByDNSRule(failures.Reason) {
 		causes = append(causes, brokenResolverCauses(j.mta)...)
 	}

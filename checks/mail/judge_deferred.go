@@ -323,6 +323,10 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 	switch {
 	case logged.mayBeRepaired:
 		return mailProblem{}, false
+	case q.isAboutOneMailbox(waiting):
+		problem.text = checks.Textf("%s defers the mail for one mailbox, and %s (%s)", hop.name(), q.describeWaiting(waiting), quoteReply(hop.reason))
+		problem.effects = nil
+		return problem, isStalled || q.isOverdue(waiting.All) && q.hasMany(waiting.All) && isDeferring
 	case isStalled, hasManyFailures && !hop.MayBeRestart(hop.reason):
 		problem.status = checks.Fail
 		problem.text = checks.Textf("%s is not accepting mail, and %s (%s)",
@@ -349,6 +353,12 @@ func (q queueJudge) judgeWaitingMail(waiting deferralGroup, groups []deferralGro
 		return problem, true
 	}
 	return mailProblem{}, false
+}
+
+// isAboutOneMailbox reports whether a mailstore has had an error for only one recipient since the log last showed it at work.
+func (q queueJudge) isAboutOneMailbox(waiting deferralGroup) bool {
+	return waiting.ForOneRecipient == waiting.All.Messages && q.roleOf(waiting) == roleMailstore && !waiting.AffectsWholeHop() &&
+		!waiting.LastDelivery.IsZero() && !isWaitingAllowed(q.scope) && !stalledMessagesSetting.Given(q.scope)
 }
 
 // gradeUnloggedDeferrals returns the state that the messages since a hop's last delivery show, if the log lacks their
@@ -401,7 +411,8 @@ func (q queueJudge) findThrottlingProviders() []mailProblem {
 		return group.Hop.Provider() + " " + group.Reply.String()
 	})
 	groups = xslices.Filter(groups, func(group deferralGroup) bool {
-		return q.isOverdue(group.All) && q.estimatedCount(group.All) >= throttledMessagesSetting.Value(q.scope)
+		isGeneral := 2*group.ForOneRecipient <= group.All.Messages || throttledMessagesSetting.Given(q.scope)
+		return isGeneral && q.isOverdue(group.All) && q.estimatedCount(group.All) >= throttledMessagesSetting.Value(q.scope)
 	})
 	slices.SortStableFunc(groups, func(a, b deferralGroup) int { return cmp.Compare(b.All.Messages, a.All.Messages) })
 

@@ -1,6 +1,6 @@
 package mail
 
-// This file judges the failures on each route since its last success.
+// This file judges the failures on each route.
 
 import (
 	"slices"
@@ -18,6 +18,30 @@ import (
 	"carbonio-check/platform"
 )
 
+// listStreaks returns the failures of each route. If they alternate with successes, their number in a row is a matter of chance,
+// and their share stands in its place.
+func (j trafficJudge) listStreaks() []failureStreak {
+	shares := xslices.Filter(j.Latest.Intermittent, func(share failureStreak) bool { return !j.hasOwnThreshold(share) })
+
+	return append(xslices.Filter(j.Latest.Streaks, func(failures failureStreak) bool {
+		return !slices.ContainsFunc(shares, func(share failureStreak) bool {
+			isOneOfMany := share.Route.IsToOneServer() || share.Route == postfixlog.RouteProvider
+			return share.Route == failures.Route && (share.RouteKey == failures.RouteKey || !isOneOfMany)
+		})
+	}), shares...)
+}
+
+// hasOwnThreshold reports whether the user has changed a number for the route. Its failures are then graded by their number alone.
+func (j trafficJudge) hasOwnThreshold(failures failureStreak) bool {
+	own := map[postfixlog.RouteKind][]*checks.Setting[int]{
+		postfixlog.RouteFromOutside: {refusedClientsSetting},
+		postfixlog.RouteMailstore:   {bouncedRecipientsSetting},
+		postfixlog.RouteInternet:    {failedProvidersSetting},
+		postfixlog.RouteProvider:    {bouncedRecipientsSetting, throttledMessagesSetting},
+	}[failures.Route]
+	return streak.HasOwnThreshold(j.scope) || slices.ContainsFunc(own, func(limit *checks.Setting[int]) bool { return limit.Given(j.scope) })
+}
+
 // findStreakProblems returns a problem for each route on which attempts keep failing.
 func (j trafficJudge) findStreakProblems() []mailProblem {
 	states := xslices.Map(j.streaks, j.grade)
@@ -26,15 +50,17 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 	}
 
 	// The failures at single providers are part of those on the Internet, so only the more telling of the two is reported.
-	worst := map[postfixlog.RouteKind]userservice.State{}
+	hidden := postfixlog.RouteProvider
 	for i, failures := range j.streaks {
-		if states[i].IsWorseThan(worst[failures.Route]) {
-			worst[failures.Route] = states[i]
+		if failures.Route == postfixlog.RouteProvider && states[i] == userservice.Degraded {
+			hidden = postfixlog.RouteInternet
 		}
 	}
-	hidden := postfixlog.RouteProvider
-	if worst[postfixlog.RouteProvider] == userservice.Degraded && worst[postfixlog.RouteInternet] != userservice.Broken {
-		hidden = postfixlog.RouteInternet
+	for i, failures := range j.streaks {
+		isWidespread := failures.OutOf > 0 && failures.Providers > maxListedProviders
+		if failures.Route == postfixlog.RouteInternet && (states[i] == userservice.Broken || isWidespread) {
+			hidden = postfixlog.RouteProvider
+		}
 	}
 
 	var problems []mailProblem
@@ -51,13 +77,18 @@ func (j trafficJudge) grade(failures failureStreak) userservice.State {
 	counts := failures.Streak
 	if failures.AffectsWholeHop() && failures.Route != postfixlog.RouteInternet && failures.Route != postfixlog.RouteProvider {
 		// Each retry shows anew that the server takes no message at all.
-		counts.Subjects = counts.Attempts
+		counts.Subjects = counts.Errors().Attempts + counts.Refused.Subjects
 	}
 	state := counts.Grade(j.scope)
+	if j.hasOwnThreshold(failures) {
+		state = counts.GradeByCount(j.scope)
+	}
 
 	switch {
 	case failures.isAboutFewDomains():
 		return userservice.NotSeen
+	case failures.OutOf > 0:
+		return state
 	case j.isHopGone(failures):
 		return userservice.Broken
 	case failures.Route == postfixlog.RouteProvider:
@@ -108,6 +139,14 @@ func (j trafficJudge) gradeInternet(failures failureStreak, state userservice.St
 	if failures.Providers < postfixlog.MinProviders && (failures.Domains < postfixlog.MinDomains || isProvidersMatter) {
 		return userservice.NotSeen
 	}
+
+	// Several providers that cannot be reached are an outage. But they may all refuse the same few messages.
+	if failures.Refused.Attempts > 0 && !j.hasOwnThreshold(failures) {
+		if state == userservice.Broken && failures.Providers < failedProvidersSetting.Default {
+			return userservice.Degraded
+		}
+		return state
+	}
 	return gradeByOwnLimit(j.scope, failedProvidersSetting, failures.Providers, state)
 }
 
@@ -120,7 +159,7 @@ func (j trafficJudge) gradeProvider(failures failureStreak) userservice.State {
 		limit = throttledMessagesSetting
 	}
 
-	if count >= limit.Value(j.scope) {
+	if count >= limit.Value(j.scope) && (failures.Refused.AreGeneral() || j.hasOwnThreshold(failures)) {
 		return userservice.Degraded
 	}
 	return userservice.NotSeen
@@ -133,7 +172,8 @@ func (j trafficJudge) gradeTogether(service userservice.Service, states []userse
 	longest, worst := -1, userservice.NotSeen
 
 	for i, failures := range j.streaks {
-		if failures.Route == postfixlog.RouteInternet || failures.First.Before(j.lastSuccess(service)) || !j.wouldBreak(failures, service) {
+		isSinceSuccess := failures.OutOf == 0 && !failures.First.Before(j.lastSuccess(service))
+		if failures.Route == postfixlog.RouteInternet || !isSinceSuccess || !j.wouldBreak(failures, service) {
 			continue
 		}
 		sum = sum.Plus(failures.Streak)
@@ -166,6 +206,10 @@ func (s failureStreak) isAboutFewDomains() bool {
 
 // judgeStreak returns the problem of one streak. Its status is Skip during a grace period that the user has set.
 func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.State) mailProblem {
+	if failures.OutOf > 0 {
+		return j.judgeShare(failures)
+	}
+
 	problem := j.describeStreak(failures)
 	problem.status = checks.Warn
 	problem.isFromLatestAttempts = !j.failsByCounts(failures)
@@ -191,7 +235,7 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 	default:
 		problem.text = checks.Textf("%s (%s)", problem.text, quoteReason(failures.Typical()))
 		problem.mayBeOutage = !j.mayWait(failures) && !j.affectsOnlySomeDomains(failures) && !failures.isOnlyOfStrangers()
-		if state == userservice.Broken && problem.mayBeOutage {
+		if state == userservice.Broken && problem.mayBeOutage && !j.isAboutOneMailbox(failures) {
 			problem.status = checks.Fail
 		}
 	}
@@ -203,6 +247,12 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 		problem.effects = xslices.Map(problem.effects, func(effect userservice.Effect) userservice.Effect { return j.weaken(effect, problem, failures) })
 	}
 	return problem
+}
+
+// isAboutOneMailbox reports whether the failures may be the fault of their only recipient's mailbox or entry in LDAP.
+func (j trafficJudge) isAboutOneMailbox(failures failureStreak) bool {
+	isOfMailbox := failures.Route == postfixlog.RouteHosted || failures.Route == postfixlog.RouteMailstore && !failures.AffectsWholeHop()
+	return isOfMailbox && failures.People == 1 && !j.isHopGone(failures) && !j.hasOwnThreshold(failures)
 }
 
 // findSignOfRepair returns the end of a sentence about what has changed since the last failure, or "" if nothing has.
@@ -238,6 +288,12 @@ func (j trafficJudge) failsByCounts(failures failureStreak) bool {
 // weaken returns what a problem that is no failure shows in place of an outage.
 func (j trafficJudge) weaken(effect userservice.Effect, problem mailProblem, failures failureStreak) userservice.Effect {
 	switch {
+	case j.isAboutOneMailbox(failures):
+		doubt := effect.Service.NotSeen("the latest attempts for one mailbox failed").Through(platform.ComponentMTA, j.mta)
+		if problem.mayBeOutage && effect.State == userservice.Broken {
+			doubt.IfConfirmed = effect.Evidence
+		}
+		return doubt
 	case effect.State != userservice.Broken:
 		return effect
 	case problem.status == checks.Skip:
@@ -304,7 +360,7 @@ func (j trafficJudge) affectsOnlySomeDomains(failures failureStreak) bool {
 	return failures.Route == postfixlog.RouteHosted && j.otherRoutesWork(failures)
 }
 
-// otherRoutesWork reports whether mail was delivered in the same direction during the streak, or soon after it.
+// otherRoutesWork reports whether mail was delivered in the same direction beside the streak's route.
 func (j trafficJudge) otherRoutesWork(failures failureStreak) bool {
-	return failures.SinceAnyDelivery < min(failures.Attempts, streak.FailedAttempts.Value(j.scope))
+	return failures.IsOneOfSeveral || failures.SinceAnyDelivery < min(failures.Attempts, streak.FailedAttempts.Value(j.scope))
 }

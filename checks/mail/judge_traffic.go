@@ -52,7 +52,7 @@ func newTrafficJudge(
 		webmail:       webmail,
 	}
 	if data.Latest != nil {
-		judge.streaks = data.Latest.Streaks
+		judge.streaks = judge.listStreaks()
 	}
 	judge.upgrade()
 	return judge
@@ -212,7 +212,8 @@ func (j trafficJudge) findLastSuccess(service userservice.Service) []userservice
 	}
 
 	hasFailedSince := slices.ContainsFunc(j.streaks, func(failures failureStreak) bool {
-		return failures.Route != postfixlog.RouteInternet && !failures.Last.Before(last) && j.wouldBreak(failures, service)
+		isOfFewServers := failures.Route == postfixlog.RouteInternet && min(failures.Subjects, failures.Providers) < postfixlog.MinDomains
+		return !isOfFewServers && !failures.Last.Before(last) && j.wouldBreak(failures, service)
 	})
 
 	switch {

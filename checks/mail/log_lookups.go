@@ -61,15 +61,22 @@ func hasTinySizeLimit(ctx context.Context, host checks.Host) bool {
 	return 0 < limit && limit < minUsualSizeLimit
 }
 
-// newRecipientLookup returns a function that reports whether LDAP has a mailbox. It denies those beyond the limit.
+// newRecipientLookup returns a function that reports whether LDAP has a mailbox. Those beyond the limit exist if all others did.
 func newRecipientLookup(ctx context.Context, host checks.Host) func(recipient string) bool {
 	exists := map[string]bool{}
+	haveAllExisted := true
 
 	return func(recipient string) bool {
-		if _, isKnown := exists[recipient]; !isKnown && isPlainKey(recipient) && len(exists) < maxQueriedRecipients {
-			// The error is ignored, because mail.lookups reports a table that cannot be queried.
-			exists[recipient], _ = queryParameters(ctx, host, recipient, mailboxesParameter)
+		found, isKnown := exists[recipient]
+		switch {
+		case isKnown, !isPlainKey(recipient):
+			return found
+		case len(exists) == maxQueriedRecipients:
+			return haveAllExisted
 		}
+
+		exists[recipient], _ = queryParameters(ctx, host, recipient, mailboxesParameter)
+		haveAllExisted = haveAllExisted && exists[recipient]
 		return exists[recipient]
 	}
 }

@@ -101,6 +101,8 @@ type deferralGroup struct {
 	waitingMail
 	// Domains is the number of different recipient domains, up to maxCountedDomains.
 	Domains int `json:"domains"`
+	// ForOneRecipient is a lower bound of the messages that wait for the same one. Releases up to 0.6.0 do not set it.
+	ForOneRecipient int `json:",omitempty"`
 	// Example is the reason of one of the messages.
 	Example string `json:"example"`
 }

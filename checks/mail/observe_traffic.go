@@ -38,13 +38,15 @@ type inboundTraffic struct {
 type latestOutcomes struct {
 	// LastIncoming is when a message from outside, or from a gateway, last reached a mailstore.
 	LastIncoming time.Time `json:"last_incoming,omitzero"`
-	// ArrivalsSince is the number of messages from outside that Postfix has queued after that.
+	// ArrivalsSince is the number of messages from outside that Postfix has queued after that, without strangers' spam.
 	ArrivalsSince int `json:"arrivals_since,omitempty"`
 	// LastOutgoing is when a machine outside the platform last accepted a message.
 	LastOutgoing time.Time `json:"last_outgoing,omitzero"`
 	// PostponedSince is the number of messages after that which other servers have deferred as if by greylisting.
 	PostponedSince int             `json:"postponed_since,omitempty"`
 	Streaks        []failureStreak `json:"streaks,omitempty"`
+	// Intermittent holds the newest failures of each route on which they alternate with successes.
+	Intermittent []failureStreak `json:",omitempty"`
 	// Successes holds when each route last worked, or was replaced by one that works. Releases up to 0.5.0 lack it.
 	Successes mark.Attempts `json:"successes,omitempty"`
 }
@@ -69,14 +71,13 @@ type failureStreak struct {
 
 // observeTraffic returns the last successes in this host's mail log, and the failures since then.
 func observeTraffic(ctx context.Context, host checks.Host, target logTarget) (trafficData, error) {
-	log, err := postfixlog.Read(ctx, host, target.Ask)
-	if err = cmp.Or(log.ClientsErr, err); err != nil || log.Coverage.Path == "" {
-		return trafficData{Log: log.Coverage}, err
+	coverage, traffic, err := readTraffic(ctx, host, target.Ask)
+	if err != nil || coverage.Path == "" {
+		return trafficData{Log: coverage}, err
 	}
 
-	traffic := log.Traffic(ctx, newLookups(ctx, host))
 	data := trafficData{
-		Log:       log.Coverage,
+		Log:       coverage,
 		Delivered: traffic.Delivered,
 		Inbound:   inboundTraffic{AcceptedMessages: traffic.Accepted, RefusedClients: traffic.RefusedClients},
 		Latest: &latestOutcomes{
@@ -85,6 +86,7 @@ func observeTraffic(ctx context.Context, host checks.Host, target logTarget) (tr
 			LastOutgoing:   traffic.LastOutgoing,
 			PostponedSince: traffic.PostponedSince,
 			Streaks:        examineStreaks(ctx, host, traffic.Streaks),
+			Intermittent:   examineStreaks(ctx, host, traffic.Intermittent),
 			Successes:      traffic.Successes,
 		},
 	}
@@ -94,4 +96,24 @@ func observeTraffic(ctx context.Context, host checks.Host, target logTarget) (tr
 		return trafficData{}, ctx.Err()
 	}
 	return data, nil
+}
+
+// readTraffic reads the log only as far back as the verdict needs.
+func readTraffic(ctx context.Context, host checks.Host, site postfixlog.Site) (postfixlog.Coverage, postfixlog.Traffic, error) {
+	lookups := newLookups(ctx, host)
+
+	log, err := postfixlog.Read(ctx, host, site)
+	if err = cmp.Or(err, log.ClientsErr); err != nil || log.Coverage.Path == "" {
+		return log.Coverage, postfixlog.Traffic{}, err
+	}
+	traffic := log.Traffic(ctx, lookups)
+	if !traffic.NeedsEarlierLines {
+		return log.Coverage, traffic, nil
+	}
+
+	log, err = postfixlog.ReadDay(ctx, host, site)
+	if err = cmp.Or(err, log.ClientsErr); err != nil {
+		return log.Coverage, postfixlog.Traffic{}, err
+	}
+	return log.Coverage, log.Traffic(ctx, lookups), nil
 }

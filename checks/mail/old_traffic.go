@@ -40,6 +40,10 @@ func (j *trafficJudge) upgrade() {
 		j.Delivered += mailstore.Sent
 	}
 
+	for failures := range xslices.Pointers(j.streaks) {
+		failures.estimateRefusals()
+	}
+
 	old := j.Inbound
 	if old.Refusal == "" {
 		return
@@ -58,6 +62,16 @@ func (j *trafficJudge) upgrade() {
 		refusals.Reloaded = j.now.Add(-day)
 	}
 	j.streaks = append([]failureStreak{{Failures: refusals}}, j.streaks...)
+}
+
+// estimateRefusals completes the refusals of other servers, which releases up to 0.6.0 did not tell from errors. It takes each
+// message for that of another known sender.
+func (s *failureStreak) estimateRefusals() {
+	isOutside := s.Route == postfixlog.RouteInternet || s.Route == postfixlog.RouteProvider
+	if isOutside && s.Reply.Code != 0 && s.Refused.Attempts == 0 {
+		s.Refused = streak.Refusals{Attempts: s.Attempts, Subjects: s.Subjects, Lost: s.Lost, Cases: min(s.Subjects, s.People), Reasons: 1}
+		s.Known = s.Subjects
+	}
 }
 
 // isOld reports whether the observation has a log, but only the counts that release 0.4.0 took from it.

@@ -235,7 +235,7 @@ func incoming(ago time.Duration, relay, result string) message {
 }
 
 func outgoing(ago time.Duration, relay, result string) message {
-	return message{ago: ago, client: webmail, from: "u1@example.com", to: "r#@d#.test", relay: relay, result: result, by: "smtp"}
+	return message{ago: ago, client: webmail, from: "u#@example.com", to: "r#@d#.test", relay: relay, result: result, by: "smtp"}
 }
 
 func (m message) with(change func(*message)) message {
@@ -294,7 +294,8 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 	suspended := incoming(0, "none", strings.Replace(refused, "(", "("+delivery.SuspendedPrefix, 1)).with(func(m *message) { m.by = "error" })
 	poison := errors.with(func(m *message) { m.id = "P#" })
 	toLocalUser := func(m *message) { m.to = "u12@example.com" }
-	locked := normalMorning() + incoming(0, ownStore, replied(ownStore, "450 4.2.1 Mailbox disabled", "RCPT TO")).times(12)
+	toSix := incoming(25*time.Minute, ownStore, accepted).times(6)
+	locked := normalMorning() + toSix + incoming(0, ownStore, replied(ownStore, "450 4.2.1 Mailbox disabled", "RCPT TO")).times(12)
 	circular := store(0, "554 No").with(func(m *message) { m.id = "L1" })
 	second := incoming(0, otherStore, replied(otherStore, "451 4.0.0 Try again", "end of DATA")).times(10)
 	oldQueue := queued(12, deferredQueueName, "host mta1.example.com[10.0.0.11] said: 451 4.0.0 Try again (in reply to end of DATA command)")
@@ -305,11 +306,12 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		"ten bounces":                  {after(store(0, "554 5.7.1 Whatever").times(10)), "fail broken works", []string{"does not retry"}},
 		"nine deferrals":               {after(errors.times(9)), "warn degraded works", nil},
 		"two deferrals":                {after(errors.times(2)), "ok not-seen works", nil},
-		"one recipient":                {after(errors.with(func(m *message) { m.to = "u1@example.com" }).times(30)), "warn degraded works", nil},
+		"one recipient":                {after(errors.with(func(m *message) { m.to = "u1@example.com" }).times(30)), "warn not-seen works", nil},
 		"a later success":              {after(errors.times(30), incoming(0, ownStore, accepted).times(1)), "ok works works", nil},
 		"full mailboxes":               {after(store(0, "452 4.2.2 Over quota").times(4), store(0, "552 5.2.2 Over quota").times(5)), "ok works works", nil},
 		"unknown and locked":           {after(store(0, "550 5.1.1 No such user").times(4), store(0, "450 4.2.1 Disabled").times(5)), "ok works works", nil},
-		"many full mailboxes":          {after(store(0, "552 5.2.2 Over quota").times(30)), "fail broken works", []string{"quotas of the class of service"}},
+		"many full mailboxes":          {after(toSix, store(0, "552 5.2.2 Over quota").times(30)), "fail broken works", []string{"quotas of the class of service"}},
+		"three of them are known":      {after(store(0, "552 5.2.2 Over quota").times(30)), "warn degraded works", nil},
 		"many locked mailboxes":        {mailServer{log: locked, domainStatus: "active"}, "fail broken works", []string{"zimbraAccountStatus"}},
 		"a locked tenant":              {mailServer{log: locked, domainStatus: "maintenance"}, "ok not-seen works", nil},
 		"many abandoned ones":          {after(store(0, "552 5.2.2 Over quota").with(func(m *message) { m.to = "old#@example.com" }).times(30)), "ok not-seen works", nil},
@@ -402,6 +404,10 @@ func TestLatestOutcomesOutside(t *testing.T) {
 
 	blocked := refusedBy(provider, "554 5.7.1 Blocked using bl.example.net", "RCPT TO")
 	unrouteable := refusedBy(provider, "550 Unrouteable address", "RCPT TO")
+	sentBy := func(users int) string { return outgoing(20*time.Minute, provider, accepted).times(users) }
+	fromOne := func(m *message) { m.from = "u1@example.com" }
+	withLimit := after(blocked.times(4))
+	withLimit.settings = func(s checks.Settings) { failedProvidersSetting.Set(s, 4) }
 	toTypos := func(m *message) { m.to = "typo#@d#.test" }
 	timedOut := outgoing(0, "none", "deferred (connect to "+provider+": Connection timed out)").times(20)
 	unresolved := outgoing(0, "none",
@@ -417,12 +423,19 @@ func TestLatestOutcomesOutside(t *testing.T) {
 	reload := logged(0, "master", "reload -- version 3.7")
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"three providers":        {after(blocked.times(3)), "fail works broken", []string{"554 5.7.1 Blocked", "blocklist"}},
-		"the HELO name":          {after(refusedBy(provider, "450 4.7.1 <mta1>: Helo command rejected: Host not found", "RCPT TO").times(3)), "fail works broken", []string{"smtp_helo_name"}},
-		"one provider throttles": {after(refusedBy("mx#.big.test[192.0.2.#]:25", "421 4.7.28 Slow down", "RCPT TO").times(25)), "warn works degraded", nil},
-		"two providers":          {after(blocked.times(2)), "ok works works", nil},
-		"a later success":        {after(blocked.times(9), outgoing(0, provider, accepted).times(1)), "ok works works", nil},
-		"one provider":           {after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").times(9)), "warn works degraded", []string{"SPF"}},
+		"three providers":                    {after(blocked.times(3)), "warn works degraded", []string{"554 5.7.1 Blocked", "blocklist"}},
+		"the HELO name":                      {after(refusedBy(provider, "450 4.7.1 <mta1>: Helo command rejected: Host not found", "RCPT TO").times(3)), "warn works degraded", []string{"smtp_helo_name"}},
+		"one provider throttles":             {after(refusedBy("mx#.big.test[192.0.2.#]:25", "421 4.7.28 Slow down", "RCPT TO").times(25)), "warn works degraded", nil},
+		"five of nine senders":               {after(sentBy(9), blocked.times(5)), "fail works broken", nil},
+		"five of ten senders":                {after(sentBy(10), blocked.times(5)), "warn works degraded", nil},
+		"fifty of many senders":              {after(sentBy(200), blocked.times(50)), "fail works broken", nil},
+		"a limit that is set":                {withLimit, "fail works broken", nil},
+		"one sender, for the server's fault": {after(blocked.with(fromOne).times(20)), "warn works degraded", nil},
+		"one sender, for its own":            {after(refusedBy(provider, "550 5.7.1 No", "MAIL FROM").with(fromOne).times(20)), "ok works not-seen", nil},
+		"the relay refuses one sender":       {viaRelay(refusedBy(relayHost, "550 5.7.1 No", "MAIL FROM").with(fromOne).times(20)), "ok works not-seen", nil},
+		"two providers":                      {after(blocked.times(2)), "ok works works", nil},
+		"a later success":                    {after(blocked.times(9), outgoing(0, provider, accepted).times(1)), "ok works works", nil},
+		"one provider":                       {after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").times(9)), "warn works degraded", []string{"SPF"}},
 
 		"another provider works after a reload": {
 			after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").with(toTypos).times(3), reload, outgoing(0, provider, accepted).times(1)),
@@ -436,7 +449,7 @@ func TestLatestOutcomesOutside(t *testing.T) {
 		"greylisting, unnamed":          {after(refusedBy(provider, "451 4.7.1 Try again later", "RCPT TO").times(20)), "ok works not-seen", nil},
 		"unknown recipients":            {after(refusedBy(provider, "550 5.1.1 No", "RCPT TO").times(20)), "ok works works", nil},
 		"unknown, with no status":       {after(unrouteable.with(toTypos).times(20)), "ok works works", nil},
-		"the same for known recipients": {after(unrouteable.times(20)), "fail works broken", nil},
+		"the same for known recipients": {after(sentBy(5), unrouteable.times(20)), "fail works broken", nil},
 		"unknown at Microsoft": {
 			after(refusedBy(provider, "550 5.4.1 Recipient address rejected: Access denied", "RCPT TO").with(toTypos).times(20)), "ok works works", nil,
 		},

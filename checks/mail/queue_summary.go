@@ -52,7 +52,8 @@ type groupCounter struct {
 	// domainHashes holds up to maxCountedDomains recipient domains.
 	domainHashes []uint64
 	// lastMessage is the number of the last message that was counted, which may have further recipients in the group.
-	lastMessage int
+	lastMessage   int
+	mainRecipient string
 }
 
 func newGroupCounter(failure delivery.Failure, example string, history deliveryHistory) *groupCounter {
@@ -65,6 +66,20 @@ func newGroupCounter(failure delivery.Failure, example string, history deliveryH
 }
 
 var domainHashSeed = maphash.MakeSeed()
+
+// addRecipient finds the recipient who has most of the messages, if one has, by the majority vote of Boyer and Moore.
+func (g *groupCounter) addRecipient(address, domain string) {
+	switch {
+	case g.ForOneRecipient == 0:
+		g.mainRecipient = strings.Clone(address)
+		g.ForOneRecipient++
+	case address == g.mainRecipient:
+		g.ForOneRecipient++
+	default:
+		g.ForOneRecipient--
+	}
+	g.addDomain(domain)
+}
 
 func (g *groupCounter) addDomain(domain string) {
 	hash := maphash.String(domainHashSeed, domain)
@@ -156,7 +171,7 @@ func (c *queueCounter) addDeferred(message postqueue.Message) {
 			earlier := unrouted[failure]
 			unrouted[failure] = unroutedRecipients{domains: append(earlier.domains, domain), reason: cmp.Or(earlier.reason, reason)}
 		} else {
-			c.addToGroup(message, failure, reason).addDomain(domain)
+			c.addToGroup(message, failure, reason).addRecipient(recipient.Address, domain)
 		}
 	}
 

@@ -118,6 +118,9 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 	case delivery.IsTooBig(reason):
 		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit), which is below 1 MB. Its unit is bytes.").
 			InspectOn(mta, "%s", showParameters("message_size_limit"))
+	case delivery.IsBlocklistError(reason):
+		return checks.Fixf("Remove this blocklist from zimbraMtaRestriction, or use a resolver that the list serves. It returns an error for every client.").
+			InspectOn(mta, "%s | grep -E 'reject_r(hs)?bl'", fix.AsZextras("%s -n", carbonio.PostconfPath))
 	case delivery.IsByContentRule(reason):
 		return contentRuleRemedy.OnNode(mta)
 	case reason == postfixlog.DeniedByPostscreen:

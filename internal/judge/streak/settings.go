@@ -33,3 +33,8 @@ func NewCountSetting(key string, limit, lowest int, things, doc string) *checks.
 func HighestThreshold(scope checks.Scope) int {
 	return max(RepeatedFailures.Value(scope), FailedAttempts.Value(scope), FailedPeople.Value(scope))
 }
+
+// HasOwnThreshold reports whether the user has changed a threshold. Failures are then graded by their number alone.
+func HasOwnThreshold(scope checks.Scope) bool {
+	return RepeatedFailures.Given(scope) || FailedAttempts.Given(scope) || FailedPeople.Given(scope)
+}

@@ -1,16 +1,14 @@
-// Package streak counts what has failed since the last success, and grades it. Deliveries and logins share it, so that
-// one rule says when a service is degraded or broken.
+// Package streak grades failures against the traffic. Deliveries and logins share it, so that one rule says when a service is
+// degraded or broken. docs/dev/logs.md explains the rule.
 //
-// The rule reads no wording. A probe leaves out the failures that a healthy server has all day, and counts the rest.
+// The rule reads no wording. A probe leaves out the failures that a healthy server has all day, and tells errors from refusals.
 package streak
 
 import (
+	"cmp"
 	"strings"
 	"time"
 	"unicode"
-
-	"carbonio-check/checks"
-	"carbonio-check/internal/model/userservice"
 )
 
 const (
@@ -22,6 +20,8 @@ const (
 	// MaxOutageAge is the age of the last failure up to which a streak can be an outage. Postfix retries each deferred
 	// message within that time, and a mail client connects far more often.
 	MaxOutageAge = 2 * time.Hour
+	// MaxSilence is the time without a success after which the window holds too few to know who belongs to the users.
+	MaxSilence = 18 * time.Hour
 	// KeptFailures limits how many failures of one kind a probe keeps, unless a threshold needs more.
 	KeptFailures = 1000
 	// MinLostMessages is the number of lost messages that are an outage. It is low, because they will not be retried.
@@ -41,6 +41,15 @@ type Failure struct {
 	Reason string
 	// LostBy is the platform's user who has lost the message. It is empty if the attempt can be repeated.
 	LostBy string
+
+	// Sender is set for a refused message, unless it cannot be at fault.
+	Sender string
+	// IsRefusal is set if a server has said no by a rule, or to a password. Otherwise it has had an error.
+	IsRefusal bool
+	// KnownAs is the sender or the account that has failed, if it has succeeded before.
+	KnownAs string
+	// LaterSuccesses counts the successes on the same route after the failure. It need not go beyond [ShareWindow].
+	LaterSuccesses int
 }
 
 // A Streak counts the failures since the last success. It holds no address.
@@ -59,6 +68,15 @@ type Streak struct {
 	// Lost is the number of messages that will not be retried, and Losers that of the users whose mail they were.
 	Lost   int `json:"lost,omitempty"`
 	Losers int `json:"losers,omitempty"`
+
+	// Releases up to 0.6.0 lack the following fields.
+
+	// Refused is the part of the failures that are refusals.
+	Refused Refusals `json:",omitzero"`
+	// Known counts those who have failed although they have succeeded before, and OfKnown all who have succeeded.
+	Known, OfKnown int `json:",omitempty"`
+	// OutOf is set if the failures alternate with successes. It counts both; see [FindIntermittent].
+	OutOf int `json:",omitempty"`
 }
 
 // Count returns the streak of failures, which are in the order of the log. It returns the zero value for none.
@@ -67,10 +85,13 @@ func Count(failures []Failure) Streak {
 		return Streak{}
 	}
 
-	subjects, people, lost, losers := set{}, set{}, set{}, set{}
+	subjects, people, lost, losers, known := set{}, set{}, set{}, set{}, set{}
 	for _, failure := range failures {
 		subjects[failure.Subject] = true
 		people[failure.Person] = true
+		if failure.KnownAs != "" {
+			known[failure.KnownAs] = true
+		}
 		if failure.LostBy != "" {
 			lost[failure.Subject] = true
 			losers[failure.LostBy] = true
@@ -87,6 +108,8 @@ func Count(failures []Failure) Streak {
 		People:   len(people),
 		Lost:     len(lost),
 		Losers:   len(losers),
+		Refused:  countRefusals(failures),
+		Known:    len(known),
 	}
 	if common := findCommonReason(failures); Gist(common) != Gist(last.Reason) {
 		counted.CommonReason = common
@@ -131,6 +154,9 @@ func (s Streak) Plus(other Streak) Streak {
 	s.Attempts += other.Attempts
 	s.Subjects += other.Subjects
 	s.Lost += other.Lost
+	s.Refused.Attempts += other.Refused.Attempts
+	s.Refused.Subjects += other.Refused.Subjects
+	s.Refused.Lost += other.Refused.Lost
 	s.People = max(s.People, other.People)
 	s.Losers = max(s.Losers, other.Losers)
 	return s
@@ -144,28 +170,11 @@ func (s Streak) Typical() string {
 	return s.Reason
 }
 
-// Grade returns the state that the streak shows: Broken, Degraded, or NotSeen if the failures are too few to tell.
-// A threshold that the user has set counts attempts, as it always has.
-func (s Streak) Grade(scope checks.Scope) userservice.State {
-	failed := s.Subjects
-	if RepeatedFailures.Given(scope) {
-		failed = s.Attempts
-	}
-	areSeveral := failed >= RepeatedFailures.Value(scope)
-
-	// Once several messages have failed, their retries are no longer explained by one bad message.
-	isLong := s.Attempts >= FailedAttempts.Value(scope) && s.People >= FailedPeople.Value(scope) &&
-		(s.Subjects >= RepeatedFailures.Default || FailedAttempts.Given(scope))
-	hasLostMail := s.Lost >= MinLostMessages && s.Losers >= FailedPeople.Value(scope) && !FailedAttempts.Given(scope)
-
-	switch {
-	case isLong, hasLostMail:
-		return userservice.Broken
-	case areSeveral:
-		return userservice.Degraded
-	}
-	return userservice.NotSeen
-}
-
 // IsStale reports whether the last failure is too old to show an outage.
 func (s Streak) IsStale(now time.Time) bool { return now.Sub(s.Last) > MaxOutageAge }
+
+// HasLostWitnesses reports whether an outage may have filled a log that begins at start, so that nobody is known to have succeeded.
+func HasLostWitnesses(failures int, start, lastSuccess, now time.Time) bool {
+	const minFailuresInShortLog = 100
+	return now.Sub(cmp.Or(lastSuccess, start)) >= MaxSilence || lastSuccess.IsZero() && failures >= minFailuresInShortLog
+}

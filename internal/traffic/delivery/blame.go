@@ -42,6 +42,20 @@ func IsHarmlessForStrangers(reply string) bool { return strangerPattern.MatchStr
 // IsLocalError reports whether Postfix's reply blames its own mail system.
 func IsLocalError(reply string) bool { return strings.HasPrefix(ParseReplyCode(reply).Status, "4.3.") }
 
+// blocklistErrorPattern matches what a DNS blocklist returns for every client if it does not serve the resolver. The sources are
+// Spamhaus's return codes 127.255.255.252 to 255, and uribl.com/refused.shtml.
+var blocklistErrorPattern = lazyregexp.New(`blocked using \S+; .*(?:Error: |/returnc/|127\.255\.255\.25|Query Refused)`)
+
+// IsBlocklistError reports whether Postfix has taken a blocklist's own error for a listing.
+func IsBlocklistError(reply string) bool { return blocklistErrorPattern.MatchString(reply) }
+
+var serverFaultPattern = lazyregexp.New(`(?i)\b(?:PTR|rDNS|reverse|HELO|EHLO|your (?:IP|host)|client host|blocked using)\b`)
+
+// BlamesServer reports whether another server objects to this one's address or name, whoever has sent the message.
+func BlamesServer(reason string) bool {
+	return strings.Contains(reason, " refused to talk to me: ") || serverFaultPattern.MatchString(WordsOfReply(reason))
+}
+
 // WantsLogin reports whether a relay host wants a login, or another one.
 func WantsLogin(reason string) bool { return loginRequiredPattern.MatchString(reason) }
 

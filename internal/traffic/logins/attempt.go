@@ -1,4 +1,5 @@
-// Package logins describes the logins that the logs of a node show.
+// Package logins counts the logins and the requests of webmail in the logs of a node, and decides which failures matter.
+// docs/dev/logs.md explains the rules.
 package logins
 
 import (
@@ -102,6 +103,17 @@ type Attempt struct {
 // Person returns the account, or the client if the log names none.
 func (a *Attempt) Person() string { return cmp.Or(a.Account, a.Client) }
 
+// address returns the client without the agent of a browser.
+func (a *Attempt) address() string {
+	address, _, _ := strings.Cut(a.Client, " ")
+	return address
+}
+
+// isByRule reports whether a server has refused the attempt as it was told to.
+func (a *Attempt) isByRule() bool {
+	return a.Result == Closed || a.Result.IsRefusal() && a.Result != Unanswered
+}
+
 // IsAccountName reports whether an account can have the name. Any other is a stranger's, and may provoke any error.
 func IsAccountName(name string) bool {
 	const maxUserLength, maxDomainLength = 64, 255
@@ -128,10 +140,17 @@ var verdicts = []struct {
 	{lazyregexp.New(`(?i)^(authentication failed( for \[[^\]]*\])?|N/A)$|(invalid|wrong|incorrect|bad) (password|credentials)|` +
 		`(LOGIN|AUTHENTICATE) failed|(user|account) not found|domain not found for user|missing userPassword|empty search|` +
 		`AcceptSecurityContext`), WrongPassword},
+	{lazyregexp.New(`LDAP error|external LDAP|^system failure`), ServerError},
 }
 
 // ClassifyVerdict returns what the reason for a failed login means.
 func ClassifyVerdict(reason string) Result {
+	// The patterns took seconds for a flood of guesses, which has only these few reasons.
+	isOfSaslauthd := strings.HasPrefix(reason, "authentication failed for [") && strings.Index(reason, "]") == len(reason)-1
+	if isOfSaslauthd || reason == "LOGIN failed" || reason == "account not found" || strings.HasSuffix(reason, "authenticate: invalid credentials") {
+		return WrongPassword
+	}
+
 	for _, verdict := range verdicts {
 		if verdict.pattern.MatchString(reason) {
 			return verdict.result

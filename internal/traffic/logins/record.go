@@ -11,19 +11,18 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/streak"
-	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/errorlines"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
-
-// minRefusedAccounts is the number of accounts from which refusals are no longer explained by old passwords.
-const minRefusedAccounts = 3
 
 // A Record holds the last success of a source, and the failures after it.
 type Record struct {
 	Source
 	Success time.Time     `json:",omitzero"`
 	Failed  streak.Streak `json:",omitzero"`
+	// Intermittent holds the newest errors, if they alternate with successes.
+	Intermittent streak.Streak `json:",omitzero"`
 
 	// Each of these is set if it holds for all the failures. They are refusals, are failed connections, are failed
 	// connections that one of our probes makes too, or may be the work of a password guesser.
@@ -35,40 +34,44 @@ type Record struct {
 }
 
 // Records returns a record for each source. It holds no account and no address.
-func (t *Tally) Records(ctx context.Context, host checks.Host) []Record {
-	return xslices.Map(t.histories, func(h *history) Record { return t.summarize(ctx, host, h) })
+// The submissions from addresses that the mailbox has suspended are left out, because saslauthd logs those as errors.
+func (t *Tally) Records(ctx context.Context, host checks.Host, suspended ...string) []Record {
+	return xslices.Map(t.histories, func(h *history) Record { return t.summarize(ctx, host, h, suspended) })
 }
 
 // summarize returns the record of a source, with the failures that count.
-func (t *Tally) summarize(ctx context.Context, host checks.Host, history *history) Record {
+func (t *Tally) summarize(ctx context.Context, host checks.Host, history *history, suspended []string) Record {
 	record := Record{Source: history.Source, Success: history.success.UTC()}
 
-	var counted, refusals, ofClosed []*Attempt
-	for _, failure := range history.sinceSuccess() {
-		isKnown := t.known[user{account: failure.Account}] || t.known[user{client: failure.Client}]
+	failures := slices.DeleteFunc(history.listFailures(), func(failure *Attempt) bool {
+		return failure.Protocol == Submission && slices.Contains(suspended, failure.Client)
+	})
+	earlier := xslices.Filter(failures, func(failure *Attempt) bool { return failure.successesBefore < history.successes })
+	latest := failures[len(earlier):]
+	record.Intermittent = t.findIntermittent(ctx, host, history, failures)
 
-		switch {
-		case failure.Result == Closed && t.isFromOwnClient(failure):
-			ofClosed = append(ofClosed, failure)
-		case failure.Result.IsRefusal():
-			refusals = append(refusals, failure)
-		case failure.Result < Unexplained, failure.NeedsKnownClient && !isKnown:
-		case !isKnown && t.now.Sub(failure.At) > streak.MaxOutageAge:
-			// Guessers meet every restart. If no user has that protocol, no success would end their failures.
-		case !isKnown && failure.Result == Unexplained:
-			record.HasUnexplained = true
-		default:
-			counted = append(counted, failure)
-		}
-	}
-
-	counted = slices.Concat(counted, t.selectRefusals(ctx, host, refusals), keepOfActiveDomains(ctx, host, ofClosed, streak.MinClosedAccounts))
+	counted, rest := t.splitErrors(history, latest)
+	record.HasUnexplained = slices.ContainsFunc(rest, func(failure *Attempt) bool { return failure.Result == Unexplained })
+	counted = append(counted, t.confirmRefusals(ctx, host, history, rest)...)
 	if len(counted) == 0 {
 		return record
 	}
 	slices.SortStableFunc(counted, func(a, b *Attempt) int { return a.At.Compare(b.At) })
 
-	record.Failed = countFailures(ctx, host, counted)
+	stale := t.findOldPasswords(history, earlier)
+	record.Failed = countFailures(ctx, host, xslices.Map(counted, func(login *Attempt) streak.Failure {
+		failure := history.describe(login)
+		isKnown := history.served[login.Person()] > 0
+		if failure.IsRefusal {
+			isKnown = t.isFromOwnClient(login) && !stale[login.Person()]
+		}
+		if isKnown {
+			failure.KnownAs = login.Person()
+		}
+		return failure
+	}))
+	record.Failed.OfKnown = len(history.served)
+
 	record.AreRefusals = xslices.All(counted, func(a *Attempt) bool { return a.Result.IsRefusal() })
 	record.AreConnections = xslices.All(counted, func(a *Attempt) bool { return a.Result >= Unreachable })
 	record.AreProbed = xslices.All(counted, func(a *Attempt) bool { return a.Result == UnreachableByProbedPath })
@@ -77,88 +80,94 @@ func (t *Tally) summarize(ctx context.Context, host checks.Host, history *histor
 	return record
 }
 
-// selectRefusals returns the refusals of users who have succeeded from the same address, if they are several.
-func (t *Tally) selectRefusals(ctx context.Context, host checks.Host, refusals []*Attempt) []*Attempt {
-	byClient := map[string][]*Attempt{}
-	for _, refusal := range refusals {
-		byClient[refusal.Client] = append(byClient[refusal.Client], refusal)
+// splitErrors returns the errors of the server that count. The rest holds the refusals, and the unknown errors that strangers have met.
+func (t *Tally) splitErrors(h *history, failures []*Attempt) (errors, rest []*Attempt) {
+	isUnavailable := func(failure *Attempt) bool { return failure.Protocol == WebRequest && failure.Result == Denied }
+	unavailableTo := xslices.SortedUnique(xslices.Map(xslices.Filter(failures, isUnavailable), (*Attempt).address))
+
+	unexplained := xslices.Filter(failures, func(failure *Attempt) bool { return failure.Result == Unexplained && !failure.NeedsKnownClient })
+	hasNoWitnesses := t.now.Sub(h.success) >= streak.MaxSilence && h.Component != platform.ComponentMTA &&
+		countPeople(unexplained) >= minRefusedAccounts
+
+	isLasting := slices.ContainsFunc(failures, func(failure *Attempt) bool { return failure.Result == ServerError && !t.isStale(failure) })
+
+	for _, failure := range failures {
+		isKnown := t.known[user{account: failure.Account}] || t.known[user{client: failure.Client}]
+
+		switch {
+		case failure.Result == Excused, failure.NeedsKnownClient && !isKnown:
+		case isUnavailable(failure) && len(unavailableTo) >= minRefusedAccounts:
+			// The mailbox throttles single addresses with that status, but not all at once.
+			asError := *failure
+			asError.Result = ServerError
+			errors = append(errors, &asError)
+		case failure.Result < Unexplained:
+			rest = append(rest, failure)
+		case !isKnown && t.isStale(failure) && (failure.Result != ServerError || !isLasting):
+			// Guessers meet every restart. If no user has that protocol, no success would end their failures.
+		case !isKnown && failure.Result == Unexplained && !hasNoWitnesses:
+			rest = append(rest, failure)
+		default:
+			errors = append(errors, failure)
+		}
 	}
-	isGuessing := map[string]bool{}
-	for client, ofClient := range byClient {
-		isGuessing[client] = client == "" || t.isGuessing(ofClient)
+	return errors, rest
+}
+
+func (t *Tally) isStale(failure *Attempt) bool { return t.now.Sub(failure.At) > streak.MaxOutageAge }
+
+// findIntermittent returns the newest errors if they alternate with successes, or the zero value.
+func (t *Tally) findIntermittent(ctx context.Context, host checks.Host, h *history, failures []*Attempt) streak.Streak {
+	errors, _ := t.splitErrors(h, xslices.Filter(failures, func(failure *Attempt) bool {
+		return h.successes-failure.successesBefore < streak.ShareWindow
+	}))
+
+	newest, outOf := streak.FindIntermittent(errors, h.successes, h.describe)
+	if outOf == 0 {
+		return streak.Streak{}
+	}
+	counted := countFailures(ctx, host, xslices.Map(newest, h.describe))
+	counted.OutOf = outOf
+	return counted
+}
+
+// NeedsEarlierLines reports whether the successes before start could change the grade of the records.
+func (t *Tally) NeedsEarlierLines(records []Record, start time.Time) bool {
+	hasManyErrors := func(record Record) bool { return record.Failed.Errors().Attempts >= streak.ManyRefused }
+	if slices.ContainsFunc(records, hasManyErrors) {
+		return false
 	}
 
-	refusals = xslices.Filter(refusals, func(refusal *Attempt) bool {
-		if refusal.Result == Unanswered {
-			// No password brings this about, so it does not matter whose it was.
-			return t.known[user{client: refusal.Client}]
-		}
-		return t.isFromOwnClient(refusal) && !isGuessing[refusal.Client] && !t.excused[refusal.Account]
+	middle := t.now.Add(-t.now.Sub(start) / 2)
+	isSilent := t.lastLogin.Before(middle) && slices.ContainsFunc(t.histories, func(h *history) bool { return len(h.failures) > 0 })
+
+	return isSilent || slices.ContainsFunc(records, func(record Record) bool {
+		return record.Failed.Refused.Attempts > 0 && record.Failed.Known >= streak.MinRefused && record.Failed.Known < streak.ManyRefused
 	})
-	return keepOfActiveDomains(ctx, host, refusals, minRefusedAccounts)
-}
-
-// keepOfActiveDomains returns the refusals of accounts in active domains, if those are at least so many.
-func keepOfActiveDomains(ctx context.Context, host checks.Host, refusals []*Attempt, minAccounts int) []*Attempt {
-	if countPeople(refusals) < minAccounts {
-		return nil
-	}
-
-	// access.domains judges the status of domains. If LDAP cannot be read, each counts as active.
-	if snapshot, err := provisioning.Read(ctx, host); err == nil {
-		isInactive := map[string]bool{}
-		for _, domain := range snapshot.Domains {
-			isInactive[strings.ToLower(domain.Name)] = domain.Status() != provisioning.Active
-		}
-		refusals = xslices.Filter(refusals, func(refusal *Attempt) bool {
-			_, domain, _ := strings.Cut(refusal.Account, "@")
-			return !isInactive[domain]
-		})
-	}
-	if countPeople(refusals) < minAccounts {
-		return nil
-	}
-	return refusals
-}
-
-func (t *Tally) isFromOwnClient(login *Attempt) bool {
-	return t.known[user{login.Account, login.Client}]
-}
-
-// isGuessing reports whether the refusals of one address are those of a stranger who shares it with users, as behind a
-// proxy. A guesser tries many names that nobody there uses. And while the mailbox refuses the guessed passwords, it goes
-// on accepting the users' own in other protocols.
-func (t *Tally) isGuessing(refusals []*Attempt) bool {
-	names := countPeople(refusals)
-	strangeNames := names - countPeople(xslices.Filter(refusals, t.isFromOwnClient))
-	if strangeNames >= minRefusedAccounts && 2*strangeNames >= names {
-		return true
-	}
-
-	first := refusals[0]
-	hasSucceededSince := func(protocol Protocol) bool {
-		return t.lastSuccess[clientInProtocol{first.Client, protocol}].After(first.At)
-	}
-	// A later success in the same protocol is in another log. Then the password was right, and the login still failed.
-	return names > 1 && xslices.All(refusals, func(refusal *Attempt) bool { return refusal.Result == WrongPassword }) &&
-		!hasSucceededSince(first.Protocol) && slices.ContainsFunc([]Protocol{IMAP, Submission, WebLogin}, hasSucceededSince)
 }
 
 func countPeople(attempts []*Attempt) int {
 	return len(xslices.SortedUnique(xslices.Map(attempts, (*Attempt).Person)))
 }
 
-// countFailures returns the streak of the failures, with reasons that may be stored.
-func countFailures(ctx context.Context, host checks.Host, attempts []*Attempt) streak.Streak {
-	failures := make([]streak.Failure, len(attempts))
-	for i, login := range attempts {
-		reason := login.Reason
-		if user, _, _ := strings.Cut(login.Account, "@"); user != "" {
-			reason = hideWordsWith(reason, user)
-		}
-		failures[i] = streak.Failure{At: login.At, Subject: strconv.Itoa(i), Person: login.Person(), Reason: reason}
+func (h *history) describe(login *Attempt) streak.Failure {
+	reason := login.Reason
+	if name, _, _ := strings.Cut(login.Account, "@"); name != "" {
+		reason = hideWordsWith(reason, name)
 	}
 
+	return streak.Failure{
+		At:             login.At,
+		Subject:        strconv.Itoa(login.position),
+		Person:         login.Person(),
+		Reason:         reason,
+		IsRefusal:      login.isByRule(),
+		LaterSuccesses: h.successes - login.successesBefore,
+	}
+}
+
+// countFailures returns the streak of the failures, with reasons that may be stored.
+func countFailures(ctx context.Context, host checks.Host, failures []streak.Failure) streak.Streak {
 	counted := streak.Count(failures)
 	for _, reason := range []*string{&counted.Reason, &counted.CommonReason} {
 		*reason = strings.Join(errorlines.Last(ctx, host, []string{*reason}), "")

@@ -3,6 +3,7 @@ package logins
 // This file records the attempts during the pass over a log.
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -34,8 +35,10 @@ func OptionsOf(scope checks.Scope) Options {
 
 // A Tally holds the successes in a node's logs, and the newest failures.
 type Tally struct {
-	options   Options
-	now       time.Time
+	options Options
+	now     time.Time
+	// lastLogin is the time of the last accepted password.
+	lastLogin time.Time
 	histories []*history
 	// known holds who has succeeded in any protocol: each account, each client, and each pair of them.
 	known map[user]bool
@@ -56,7 +59,10 @@ type clientInProtocol struct {
 type history struct {
 	Source
 	attempts, successes int
-	success             time.Time
+	// first is the time of the first attempt, and success that of the last success.
+	first, success time.Time
+	// served holds the position of the last success of each person.
+	served map[string]int
 	// servedPaths holds the position of the last success for each [Attempt.AnonymousPath].
 	servedPaths recent.Map[string, int]
 
@@ -89,6 +95,9 @@ func (t *Tally) noteSuccess(key clientInProtocol, at time.Time) {
 	if at.After(t.lastSuccess[key]) {
 		t.lastSuccess[key] = at
 	}
+	if key.protocol != WebRequest && at.After(t.lastLogin) {
+		t.lastLogin = at
+	}
 }
 
 // Add adds the next attempt of a component's log.
@@ -117,6 +126,7 @@ func (t *Tally) Add(component platform.Component, login Attempt) {
 
 	history := t.historyOf(Source{component, login.Protocol})
 	history.attempts++
+	history.first = cmp.Or(history.first, login.At)
 	if login.Result == Succeeded {
 		history.addSuccess(login)
 		return
@@ -129,7 +139,7 @@ func (t *Tally) historyOf(source Source) *history {
 		return t.histories[i]
 	}
 
-	added := &history{Source: source, failures: map[failureClass][]*Attempt{}}
+	added := &history{Source: source, served: map[string]int{}, failures: map[failureClass][]*Attempt{}}
 	added.servedPaths.Limit = maxOpenConnections
 	added.byConnection.Limit = maxOpenConnections
 	t.histories = append(t.histories, added)
@@ -141,7 +151,13 @@ func (h *history) addSuccess(login Attempt) {
 		h.servedPaths.Put(login.AnonymousPath, h.attempts)
 		return
 	}
-	h.successes++
+
+	// saslauthd logs a login without the client, and Postfix logs it again with each message.
+	isRepeated := h.Component == platform.ComponentMTA && login.Client != "" && h.served[login.Person()] == h.attempts-1 && h.successes > 0
+	if !isRepeated {
+		h.successes++
+	}
+	h.served[login.Person()] = h.attempts
 	h.success = login.At
 }
 
@@ -169,8 +185,4 @@ func (h *history) listFailures() []*Attempt {
 	})
 	slices.SortFunc(failures, func(a, b *Attempt) int { return a.position - b.position })
 	return failures
-}
-
-func (h *history) sinceSuccess() []*Attempt {
-	return xslices.Filter(h.listFailures(), func(failure *Attempt) bool { return failure.successesBefore == h.successes })
 }

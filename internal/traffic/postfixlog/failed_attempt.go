@@ -41,6 +41,10 @@ func (a failedAttempt) user() string {
 	return cmp.Or(a.recipient, a.message.user())
 }
 
+func (a failedAttempt) sender() string { return a.message.original().sender }
+
+func (a failedAttempt) source() string { return a.message.original().source() }
+
 // subject returns what the attempts for one message have in common. A refused client retries with the same envelope.
 func (a failedAttempt) subject() string {
 	if a.message.isQueued || a.recipient == "" || a.status == statusDiscarded || a.status == statusHeld || a.hop.Port != 0 {
@@ -79,4 +83,11 @@ func (a failedAttempt) reachedNoServer() bool {
 // as spam, and spam has forged senders whose servers are dead.
 func (a failedAttempt) isNotOurMail() bool {
 	return a.message.isBounce() || a.message.original().client == outsideClient
+}
+
+// mayBeRuleOfRelay reports whether a relay host may have refused only this message, sender or recipient.
+func (a failedAttempt) mayBeRuleOfRelay() bool {
+	reply := a.failure.Reply
+	isRule := reply.Code >= delivery.ReplyPermanent || reply.HasSubject(delivery.SubjectPolicy) || reply.HasSubject(delivery.SubjectAddress)
+	return isRule && !a.failure.LacksGreeting(a.reason) && !delivery.WantsLogin(a.reason)
 }

@@ -23,6 +23,7 @@ const MaxGreylistingDelay = 15 * time.Minute
 type outcomeSorter struct {
 	*ledger
 	Lookups
+	coverage Coverage
 	trace    *mailTrace
 	isHosted func(domain string) bool
 	// redact removes the secrets from a reason. A relay host may repeat the login that it refuses.
@@ -46,6 +47,7 @@ func (l Log) sortFailures(ctx context.Context, lookups Lookups) *outcomeSorter {
 		ledger:          l.ledger,
 		Lookups:         lookups,
 		trace:           l.trace,
+		coverage:        l.Coverage,
 		redact:          func(reason string) string { return secrets.RedactLogLine(ctx, reason) },
 		failed:          map[route][]failedAttempt{},
 		replaced:        map[route]moment{},
@@ -59,7 +61,7 @@ func (l Log) sortFailures(ctx context.Context, lookups Lookups) *outcomeSorter {
 	for _, attempt := range attempts {
 		switch {
 		case attempt.status == statusHeld && s.HasLeftHoldQueue(attempt.message.queueID):
-		case attempt.isRefusal():
+		case attempt.wasTurnedAway():
 			s.addRefusal(failedAttempt{tracedAttempt: attempt})
 		case attempt.wasStopped():
 			s.addStoppedMessage(failedAttempt{tracedAttempt: attempt, failure: delivery.Failure{Hop: attempt.hop}})
@@ -119,7 +121,7 @@ func (s *outcomeSorter) fail(key route, attempt failedAttempt) {
 // message is at fault.
 func (s *outcomeSorter) wasOvertaken(key route, attempt failedAttempt) bool {
 	success := s.history(key).lastSuccess.position
-	return attempt.message.firstFailure < success && success < attempt.position
+	return max(attempt.message.firstFailure, 0) < success && success < attempt.position
 }
 
 func (s *outcomeSorter) addFailure(attempt failedAttempt) {
@@ -182,6 +184,9 @@ func (s *outcomeSorter) addServerFailure(attempt failedAttempt) {
 		s.addStoppedMessage(attempt)
 	case isRelay && failure.Reply.Code != 0 && (attempt.isNotOurMail() || delivery.IsGreylisting(attempt.reason)):
 	case !failure.AffectsWholeHop() && s.wasOvertaken(taken, attempt):
+	case isRelay:
+		attempt.isRefusal = attempt.mayBeRuleOfRelay()
+		s.fail(taken, attempt)
 	default:
 		s.fail(taken, attempt)
 	}
@@ -200,10 +205,12 @@ func (s *outcomeSorter) addOutsideFailure(attempt failedAttempt) {
 	}
 
 	domain := delivery.DomainOf(attempt.recipient)
-	if attempt.reachedNoServer() {
-		// Every MTA has such failures for dead and mistyped domains.
-		attempt = attempt.unless(MinWitnesses, domain, s.known.domains.has(domain))
+	if isLoop := delivery.IsLoop(attempt.reason); isLoop || attempt.reachedNoServer() {
+		// Every MTA has such failures for dead and mistyped domains, and for the mail of cron.
+		attempt = attempt.unless(MinWitnesses, domain, isLoop || s.known.domains.has(domain))
 	}
+
+	attempt.isRefusal = attempt.failure.Reply.Code != 0
 
 	if internet := (route{kind: RouteInternet}); !s.wasOvertaken(internet, attempt) {
 		s.fail(internet, attempt)

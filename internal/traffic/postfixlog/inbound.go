@@ -17,6 +17,8 @@ import (
 type inbound struct {
 	// arrivals holds when each message from an outside client has come.
 	arrivals []time.Time
+	// junk holds those of the strangers' messages that a filter has then stopped as spam or malware.
+	junk []time.Time
 	// storedLastHour counts all deliveries to mailstores.
 	storedLastHour int
 
@@ -33,6 +35,13 @@ type senderDomain struct {
 func (in *inbound) addArrival(message *tracedMessage) {
 	if message.client == outsideClient {
 		in.arrivals = append(in.arrivals, message.arrival)
+	}
+}
+
+func (in *inbound) addStopped(attempt *tracedAttempt, known acquaintances) {
+	message := attempt.message
+	if attempt.isDelivery() && message.client == outsideClient && !known.hasSenderOf(message) && delivery.IsContentVerdict(attempt.reason) {
+		in.junk = append(in.junk, message.arrival)
 	}
 }
 

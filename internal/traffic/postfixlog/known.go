@@ -22,7 +22,7 @@ func (s nameSet) has(name string) bool {
 
 // acquaintances holds who has exchanged mail with the platform so far in the log.
 type acquaintances struct {
-	// sources holds the results of [tracedMessage.source], and senders those of [tracedMessage.senderAtSource].
+	// sources holds the results of [tracedMessage.source] for the mail from outside, and senders its senders.
 	sources, senders nameSet
 	// recipients holds the platform's own and those elsewhere, and domains their domains.
 	recipients, domains nameSet
@@ -37,8 +37,14 @@ func (k acquaintances) addDelivery(attempt *tracedAttempt) {
 	original := attempt.message.original()
 	if original.isIncoming() {
 		k.sources.add(original.source())
-		k.senders.add(original.senderAtSource())
+		k.senders.add(original.sender)
 	}
 	k.recipients.add(attempt.recipient)
 	k.domains.add(delivery.DomainOf(attempt.recipient))
+}
+
+// hasSenderOf reports whether the sender of a message from outside is known. Its source must be known too, because anybody can
+// forge a sender.
+func (k acquaintances) hasSenderOf(message *tracedMessage) bool {
+	return k.sources.has(message.source()) && (message.sender == "" || k.senders.has(message.sender))
 }

@@ -1,7 +1,7 @@
 package postfixlog
 
 // This file records, during the pass over the log, when each route has worked, and the newest failures. It looks nothing
-// up, and reads no wording, so that a flood costs little.
+// up, and leaves most wordings unread, so that a flood costs little.
 
 import (
 	"cmp"
@@ -16,6 +16,9 @@ import (
 	"carbonio-check/internal/x/recent"
 )
 
+// minRetryDelay is the time after which Postfix first retries a message (minimal_backoff_time).
+const minRetryDelay = 5 * time.Minute
+
 // A ledger is what is kept of the attempts. It does not change after the pass.
 type ledger struct {
 	site Site
@@ -24,8 +27,10 @@ type ledger struct {
 	relayHost      string
 	classifyClient func(netip.Addr) clientKind
 
-	routes   map[route]*routeHistory
-	known    acquaintances
+	routes map[route]*routeHistory
+	known  acquaintances
+	// users holds whose mail has got through on each kind of route that only the users' own mail takes.
+	users    map[RouteKind]nameSet
 	failures map[failureClass][]*tracedAttempt
 	inbound  inbound
 
@@ -40,7 +45,11 @@ type ledger struct {
 // A routeHistory holds the successes of one route.
 type routeHistory struct {
 	lastSuccess moment
-	// firstFailure is when a delivery first failed after that. It outlasts the kept failures.
+	// newest holds the positions of the last [streak.ShareWindow] messages that got through at their first attempt, and messages
+	// counts all of them.
+	newest   []int
+	messages int
+	// firstFailure is when a delivery first failed after the last success. It outlasts the kept failures.
 	firstFailure time.Time
 	services     []userservice.Service
 }
@@ -52,7 +61,8 @@ type failureClass struct {
 	route  RouteKind
 	// subject is that of the reply's enhanced status code.
 	subject                        string
-	isKnown, isRetry, isFromMemory bool
+	hasKnownSource, hasKnownSender bool
+	isRetry, isFromMemory          bool
 }
 
 func newLedger(site Site, now time.Time, relayHost string, classifyClient func(netip.Addr) clientKind) *ledger {
@@ -63,6 +73,7 @@ func newLedger(site Site, now time.Time, relayHost string, classifyClient func(n
 		classifyClient: classifyClient,
 		routes:         map[route]*routeHistory{},
 		known:          newAcquaintances(),
+		users:          map[RouteKind]nameSet{RouteOwnMail: {}, RouteSubmission: {}, RouteStoppedOut: {}, RouteInternet: {}},
 		failures:       map[failureClass][]*tracedAttempt{},
 		lastStoredFor:  map[uint64]int{},
 		lastSentTo:     map[uint64]moment{},
@@ -70,14 +81,20 @@ func newLedger(site Site, now time.Time, relayHost string, classifyClient func(n
 }
 
 func (l *ledger) add(attempt *tracedAttempt) {
+	if message := attempt.message; message.client == unknownClient && attempt.delay > attempt.at.Sub(message.arrival)+minRetryDelay {
+		message.firstFailure = beforeTheLog
+	}
+
 	switch {
 	case l.now.Sub(attempt.at) > streak.Window, l.isTest(attempt), attempt.status == statusUnqueued && attempt.message.isQueued:
 	case attempt.status == statusQueued:
 		l.addArrival(attempt)
-	case attempt.isRefusal(), attempt.wasStopped():
+	case attempt.wasTurnedAway(), attempt.wasStopped():
+		l.inbound.addStopped(attempt, l.known)
 		l.keep(attempt, failureClass{subject: delivery.ParseReplyCode(attempt.reason).Subject()})
 	case attempt.status == statusSent:
 		l.addDelivery(attempt)
+		attempt.message.lastDelivery = attempt.position
 	default:
 		l.addFailedDelivery(attempt)
 	}
@@ -101,8 +118,16 @@ func (l *ledger) historyOf(key route) *routeHistory {
 
 func (l *ledger) succeed(key route, attempt *tracedAttempt) {
 	history := l.historyOf(key)
-	history.lastSuccess = attempt.moment
 	history.firstFailure = time.Time{}
+
+	// A message counts once, however many recipients it has.
+	message := attempt.message
+	isCounted := attempt.isDelivery() && len(history.newest) > 0 && message.lastDelivery == history.lastSuccess.position
+	if message.firstFailure == 0 && !isCounted {
+		history.newest = recent.Append(history.newest, attempt.position, streak.ShareWindow)
+		history.messages++
+	}
+	history.lastSuccess = attempt.moment
 }
 
 // noteUser records that the service to which a message belongs uses the route.
@@ -125,7 +150,9 @@ func (h *routeHistory) noteUser(message *tracedMessage) {
 // addArrival counts a message that Postfix has queued.
 func (l *ledger) addArrival(attempt *tracedAttempt) {
 	if attempt.message.isIncoming() {
-		l.succeed(route{RouteFromOutside, originOf(attempt.message)}, attempt)
+		if attempt.message.client == outsideClient {
+			l.succeed(route{RouteFromOutside, originOutside}, attempt)
+		}
 		l.succeed(route{RouteFromOutside, originGateway}, attempt)
 		l.lastArrival = attempt.moment
 		l.inbound.addArrival(attempt.message)
@@ -170,6 +197,7 @@ func (l *ledger) addFinalDelivery(attempt *tracedAttempt, directions ...string) 
 
 	original := attempt.message.original()
 	switch {
+	case attempt.isRetry(): // It has passed the rules and the filters long ago.
 	case original.isIncoming():
 		l.succeed(route{kind: RouteStoppedIn}, attempt)
 	case original.isFromUser():
@@ -182,18 +210,26 @@ func (l *ledger) addFinalDelivery(attempt *tracedAttempt, directions ...string) 
 		for _, direction := range directions {
 			l.succeed(route{kind, direction}, attempt)
 		}
+
+		l.users[kind].add(original.user())
+		l.users[RouteStoppedOut].add(original.user())
+		if slices.Contains(directions, directionOut) {
+			l.users[RouteInternet].add(original.user())
+		}
 	}
 }
 
 func (l *ledger) addFailedDelivery(attempt *tracedAttempt) {
 	message := attempt.message
 	message.firstFailure = cmp.Or(message.firstFailure, attempt.position)
+	attempt.lastOutgoing = l.lastOutgoing.position
 
 	failed := parseFailure(attempt)
 	taken := routeTo(failed.failure.Hop, attempt.service, l.relayHost)
 	switch {
 	case taken.kind == RouteFilter && failed.isVerdictOnContent():
 		l.succeed(taken, attempt) // A filter that rejects spam or a malformed message works.
+		l.inbound.addStopped(attempt, l.known)
 	case taken.kind.IsToOneServer():
 		history := l.historyOf(taken)
 		history.firstFailure = cmp.Or(history.firstFailure, attempt.at)
@@ -203,7 +239,7 @@ func (l *ledger) addFailedDelivery(attempt *tracedAttempt) {
 	l.keep(attempt, failureClass{
 		route:        taken.kind,
 		subject:      failed.failure.Reply.Subject(),
-		isRetry:      attempt.position > message.firstFailure,
+		isRetry:      attempt.isRetry(),
 		isFromMemory: attempt.isRepeatedFromMemory(),
 	})
 }
@@ -212,7 +248,10 @@ func (l *ledger) keep(attempt *tracedAttempt, class failureClass) {
 	original := attempt.message.original()
 	class.status = attempt.status
 	class.client = original.client
-	class.isKnown = !attempt.isDelivery() && l.known.sources.has(original.source())
+	if original.isIncoming() && attempt.status != statusDeferred {
+		class.hasKnownSource = l.known.sources.has(original.source())
+		class.hasKnownSender = l.known.hasSenderOf(original)
+	}
 
 	l.failures[class] = recent.Append(l.failures[class], attempt, max(streak.KeptFailures, l.site.keptFailures))
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/x/lazyregexp"
+	"carbonio-check/internal/x/recent"
 )
 
 // The sources are smtpd.c and smtpd_sasl_glue.c in Postfix, and carbonio-auth.patch in carbonio-thirds.
@@ -29,6 +30,8 @@ const (
 	maxOpenVerdicts = 100
 	// minThrottledRefusals is a number of wrong passwords from which the mailbox may suspend a client.
 	minThrottledRefusals = 5
+	// maxSuspects is the number of addresses that the mailbox watches (zimbraInvalidLoginFilterMaxSizeOfFailedIpDb).
+	maxSuspects = 7000
 )
 
 // A submissionParser joins the two lines of a failed login. saslauthd logs the reason, and then Postfix logs the client.
@@ -40,14 +43,15 @@ type submissionParser struct {
 	open []*logins.Attempt
 	// hasSaslauthdLines is set once the log is known to get the lines of saslauthd.
 	hasSaslauthdLines bool
-	wrongPasswords    map[string]int
+	// wrongPasswords counts those of each client since its last login.
+	wrongPasswords recent.Map[string, int]
 	// hasFailed holds the processes of Postfix that serve a connection, and whether a login has failed in it.
 	// A client tries each mechanism in turn, and that is one login.
 	hasFailed map[string]bool
 }
 
 func newSubmissionParser(visit func(logins.Attempt)) *submissionParser {
-	return &submissionParser{visit: visit, wrongPasswords: map[string]int{}, hasFailed: map[string]bool{}}
+	return &submissionParser{visit: visit, wrongPasswords: recent.Map[string, int]{Limit: maxSuspects}, hasFailed: map[string]bool{}}
 }
 
 func (p *submissionParser) add(login *logins.Attempt) {
@@ -58,7 +62,18 @@ func (p *submissionParser) add(login *logins.Attempt) {
 // release passes on the logins that are held back, except for the newest ones.
 func (p *submissionParser) release(except int) {
 	for ; len(p.heldBack) > except; p.heldBack = p.heldBack[1:] {
-		p.visit(*p.heldBack[0])
+		login := *p.heldBack[0]
+
+		switch count, _ := p.wrongPasswords.Get(login.Client); {
+		case login.Client == "":
+		case login.Result == logins.Succeeded:
+			p.wrongPasswords.Delete(login.Client)
+		case login.Result == logins.WrongPassword:
+			p.wrongPasswords.Put(login.Client, count+1)
+		case login.Result == logins.ServerError && count >= minThrottledRefusals:
+			continue // A suspended client gets an error page in place of a SOAP fault.
+		}
+		p.visit(login)
 	}
 }
 
@@ -109,12 +124,6 @@ func (p *submissionParser) parseVerdict(login logins.Attempt, message string) {
 
 	login.Reason = reason
 	login.Result = logins.ClassifyVerdict(login.Reason)
-	switch {
-	case login.Result == logins.WrongPassword:
-		p.wrongPasswords[login.Account]++
-	case login.Result == logins.ServerError && p.wrongPasswords[login.Account] >= minThrottledRefusals:
-		login.Result = logins.Harmless // A suspended client gets an error page in place of a SOAP fault.
-	}
 	p.addOpen(login)
 }
 

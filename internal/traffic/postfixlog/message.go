@@ -37,9 +37,12 @@ type tracedMessage struct {
 	// parent is the message that a filter has turned into this one.
 	parent   *tracedMessage
 	hasChild bool
-	// firstFailure is the position of the first delivery that has failed, or 0.
-	firstFailure int
+	// These are the positions of the first delivery that has failed, and of the last one that has succeeded, or 0.
+	firstFailure, lastDelivery int
 }
+
+// beforeTheLog is the position of an attempt that is older than all lines that were read.
+const beforeTheLog = -1
 
 func (m *tracedMessage) isIncoming() bool {
 	return m.client == outsideClient || m.client == trustedClient
@@ -64,9 +67,6 @@ func (m *tracedMessage) source() string {
 	}
 	return m.address.String()
 }
-
-// senderAtSource returns the sender together with its source, because anybody can forge the sender alone.
-func (m *tracedMessage) senderAtSource() string { return m.source() + " " + m.sender }
 
 func (m *tracedMessage) adopt(child *tracedMessage) {
 	child.parent = m
@@ -104,6 +104,8 @@ type tracedAttempt struct {
 	message          *tracedMessage
 	// table is the lookup table that Postfix could not read just before it refused the message.
 	table string
+	// lastOutgoing is the position of the last delivery to another machine before a failed one.
+	lastOutgoing int
 }
 
 // isDelivery reports whether Postfix has tried to pass the message on.
@@ -111,8 +113,8 @@ func (a deliveryAttempt) isDelivery() bool {
 	return a.status == statusSent || a.status == statusDeferred || a.status == statusBounced
 }
 
-// isRefusal reports whether Postfix has not accepted the message.
-func (a *tracedAttempt) isRefusal() bool {
+// wasTurnedAway reports whether Postfix has not accepted the message.
+func (a *tracedAttempt) wasTurnedAway() bool {
 	return a.status == statusRefused || a.status == statusUnqueued
 }
 
@@ -136,4 +138,9 @@ func (a *tracedAttempt) wasSwallowed() bool {
 	isAmavis := delivery.FilterOnPort(a.hop.Port) == programs.Amavis && a.hop.Address.IsLoopback()
 	hasVanished := !a.message.hasChild && !strings.Contains(a.reason, queuedAs)
 	return delivery.ParseReplyCode(a.reason).HasSubject(delivery.SubjectPolicy) || isAmavis && hasVanished
+}
+
+// isRetry reports whether an earlier delivery of the message has failed.
+func (a *tracedAttempt) isRetry() bool {
+	return a.message.firstFailure != 0 && a.message.firstFailure < a.position
 }

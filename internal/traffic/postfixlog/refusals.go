@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"carbonio-check/internal/traffic/delivery"
-	"carbonio-check/internal/x/xslices"
 )
 
 // RelayTestRecipient is the recipient with which mail.relay tests an MTA. Its domain is reserved (RFC 2606), so no platform hosts it.
@@ -45,7 +44,7 @@ func (s *outcomeSorter) addRefusal(attempt failedAttempt) {
 	}
 
 	if isFault {
-		attempt.quorum = 0
+		attempt.doubt = doubt{witness: attempt.witness}
 	}
 	s.fail(taken, attempt)
 }
@@ -58,7 +57,7 @@ func (s *outcomeSorter) isOwnError(attempt failedAttempt) bool {
 
 	// An address that LDAP cannot take as a key makes a lookup fail on a healthy server too.
 	isOdd := strings.ContainsFunc(attempt.message.sender+attempt.recipient, func(r rune) bool { return r > '~' || r == '?' })
-	isError := delivery.IsLocalError(attempt.reason) ||
+	isError := delivery.IsLocalError(attempt.reason) || delivery.IsBlocklistError(attempt.reason) ||
 		attempt.status == statusUnqueued && strings.Contains(attempt.reason, " map lookup problem ")
 	return isError && !isOdd && !delivery.IsGreylisting(attempt.reason)
 }
@@ -92,79 +91,13 @@ func (s *outcomeSorter) addStoppedMessage(attempt failedAttempt) {
 	switch {
 	case original.isIncoming():
 		// The first wave of a spam campaign often gets through, so its sender is a witness only if a user has written to it.
-		sender := original.senderAtSource()
-		isKnown := s.known.senders.has(sender) && (!delivery.IsSpamVerdict(attempt.reason) || s.known.recipients.has(original.sender))
-		s.fail(route{kind: RouteStoppedIn}, attempt.unless(MinWitnesses, sender, isKnown))
+		isKnown := s.known.hasSenderOf(original) && (!delivery.IsSpamVerdict(attempt.reason) || s.known.recipients.has(original.sender))
+		s.fail(route{kind: RouteStoppedIn}, attempt.unless(MinWitnesses, original.source()+" "+original.sender, isKnown))
 	case original.isFromUser():
 		// One user may really send such mail, and a rule of Postfix may be meant for one sender or recipient.
-		if delivery.IsContentVerdict(attempt.reason) || attempt.hop.Port == 0 {
+		if delivery.IsContentVerdict(attempt.reason) || attempt.failure.Reply.HasSubject(delivery.SubjectContent) || attempt.hop.Port == 0 {
 			attempt = attempt.unless(MinUserWitnesses, original.user(), true)
 		}
 		s.fail(route{kind: RouteStoppedOut}, attempt)
 	}
-}
-
-// confirmRefusalsOfOutsiders returns those refusals on port 25 that count.
-func (s *outcomeSorter) confirmRefusalsOfOutsiders(exists func(recipient string) bool) []failedAttempt {
-	byReason := map[string][]failedAttempt{}
-	for _, attempt := range s.failuresOf(RouteFromOutside) {
-		byReason[attempt.gist()] = append(byReason[attempt.gist()], attempt)
-	}
-
-	var failures []failedAttempt
-	for _, alike := range byReason {
-		if isAimedRule(alike) {
-			alike = xslices.Filter(alike, func(attempt failedAttempt) bool { return attempt.quorum == 0 })
-		}
-
-		// No stranger can reload Postfix. So if a new rule refuses several clients, one known client among them is enough,
-		// unless the rule is an access table, with which administrators block those who have just sent spam.
-		areSeveral := countDistinct(alike, func(attempt failedAttempt) string { return attempt.message.source() }) >= MinWitnesses
-		for _, attempt := range alike {
-			if areSeveral && attempt.reloads > s.lastArrival.reloads && !delivery.IsByAccessTable(attempt.reason) {
-				attempt.quorum = min(attempt.quorum, 1)
-			}
-			failures = append(failures, attempt)
-		}
-	}
-	sortByPosition(failures)
-
-	// The lookups are limited, so the recipients of the witnesses come first.
-	failures = keepConfirmed(failures)
-	isReal := func(attempt failedAttempt) bool {
-		return attempt.quorum == 0 || attempt.recipient == "" || s.known.recipients.has(attempt.recipient) || exists(attempt.recipient)
-	}
-	failures = xslices.Filter(failures, func(attempt failedAttempt) bool { return attempt.witness == "" || isReal(attempt) })
-	return keepConfirmed(xslices.Filter(failures, isReal))
-}
-
-// isAimedRule reports whether refusals with the same reason are all about one recipient, or about the senders of one domain.
-func isAimedRule(alike []failedAttempt) bool {
-	switch reason := alike[0].reason; {
-	case len(alike) == 1:
-		// One refusal does not show at whom a rule aims, so only Postfix's own wordings are taken for such rules.
-		return delivery.IsByAccessTable(reason) || delivery.IsByDNSRule(reason)
-	case strings.Contains(reason, "Recipient address rejected"):
-		return countDistinct(alike, func(attempt failedAttempt) string { return attempt.recipient }) == 1
-	case strings.Contains(reason, "Sender address rejected"):
-		return countDistinct(alike, func(attempt failedAttempt) string { return delivery.DomainOf(attempt.message.sender) }) == 1
-	}
-	return false
-}
-
-// confirmStoppedMail returns the stopped messages that count. What stops the users' own mail is no spam wave, so the
-// mail from outside that was stopped for the same reason then counts too.
-func (s *outcomeSorter) confirmStoppedMail() (incoming, outgoing []failedAttempt) {
-	outgoing = keepConfirmed(s.failuresOf(RouteStoppedOut))
-	incoming = s.failuresOf(RouteStoppedIn)
-
-	if countDistinct(outgoing, failedAttempt.user) >= MinUserWitnesses {
-		reason := outgoing[len(outgoing)-1].gist()
-		for i, attempt := range incoming {
-			if attempt.gist() == reason {
-				incoming[i].quorum = 0
-			}
-		}
-	}
-	return keepConfirmed(incoming), outgoing
 }

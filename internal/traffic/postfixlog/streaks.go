@@ -48,6 +48,8 @@ type Failures struct {
 	Domain string `json:"domain,omitempty"`
 	// SinceAnyDelivery counts the attempts after the last success of any route in the same direction.
 	SinceAnyDelivery int `json:"since_any_delivery"`
+	// IsOneOfSeveral is set if the failures are those of one mailstore or hosted domain, and the log shows others that work.
+	IsOneOfSeveral bool `json:",omitempty"`
 	// Services lists whose mail the log shows passing through a filter.
 	Services []userservice.Service `json:"services,omitempty"`
 	// FailedTable is the lookup table that Postfix could not read.
@@ -71,7 +73,11 @@ func (s *outcomeSorter) sinceSuccess(key route) []failedAttempt {
 	return xslices.Filter(s.failed[key], func(attempt failedAttempt) bool { return attempt.position > success.position })
 }
 
-// failuresOf returns those of all routes of a kind, in the order of the log.
+func (s *outcomeSorter) beforeSuccess(key route) []failedAttempt {
+	return s.failed[key][:len(s.failed[key])-len(s.sinceSuccess(key))]
+}
+
+// failuresOf returns the failures of all routes of a kind since their last successes, in the order of the log.
 func (s *outcomeSorter) failuresOf(kind RouteKind) []failedAttempt {
 	var failures []failedAttempt
 	for key := range s.failed {
@@ -126,15 +132,34 @@ func (s *outcomeSorter) providerStreaks() []Failures {
 	}
 
 	var streaks []Failures
+	isOver := s.findEndedOutages()
 	for _, failures := range longest {
+		failures = xslices.Filter(failures, func(attempt failedAttempt) bool { return !isOver[attempt.lastOutgoing] })
 		streaks = append(streaks, s.summarize(RouteProvider, keepConfirmed(failures))...)
 	}
 	return longestStreaks(streaks, maxListedProviders)
 }
 
+// findEndedOutages returns the outages of all outgoing mail that a success has ended, by the position of the delivery before each.
+// Their failures were no single provider's matter.
+func (s *outcomeSorter) findEndedOutages() map[int]bool {
+	runs := map[int][]failedAttempt{}
+	for _, attempt := range s.beforeSuccess(route{kind: RouteInternet}) {
+		if attempt.isRefusal {
+			runs[attempt.lastOutgoing] = append(runs[attempt.lastOutgoing], attempt)
+		}
+	}
+
+	isOver := map[int]bool{}
+	for start, run := range runs {
+		isOver[start] = countDistinct(run, failedAttempt.provider) >= MinDomains && countDistinct(run, failedAttempt.sender) >= streak.MinRefused
+	}
+	return isOver
+}
+
 func longestStreaks(streaks []Failures, limit int) []Failures {
 	slices.SortFunc(streaks, func(a, b Failures) int {
-		return cmp.Or(b.Subjects-a.Subjects, cmp.Compare(a.Hop.Endpoint(), b.Hop.Endpoint()))
+		return cmp.Or(b.Refused.Cases-a.Refused.Cases, b.Subjects-a.Subjects, cmp.Compare(a.Hop.Endpoint(), b.Hop.Endpoint()))
 	})
 	return streaks[:min(len(streaks), limit)]
 }
@@ -191,7 +216,7 @@ func (s *outcomeSorter) summarize(kind RouteKind, failures []failedAttempt) []Fa
 	summary := Failures{
 		Route:            kind,
 		RouteKey:         last.route.key(),
-		Streak:           s.count(failures, last),
+		Streak:           s.count(kind, failures, last),
 		Failure:          last.failure,
 		IsBounce:         last.status != statusDeferred,
 		IsHeld:           last.status == statusHeld,
@@ -199,6 +224,7 @@ func (s *outcomeSorter) summarize(kind RouteKind, failures []failedAttempt) []Fa
 		Providers:        countDistinct(failures, failedAttempt.provider),
 		Clients:          countDistinct(failures, func(a failedAttempt) netip.Addr { return a.message.original().address }),
 		SinceAnyDelivery: len(xslices.Filter(failures, func(a failedAttempt) bool { return a.position > beside.position })),
+		IsOneOfSeveral:   s.isOneOfSeveral(kind, failures),
 		FailedTable:      last.table,
 		IsReleased:       !s.trace.lastRelease.Before(last.at),
 	}
@@ -242,27 +268,6 @@ func (s *outcomeSorter) listSuccesses() mark.Attempts {
 		}
 	}
 	return successes
-}
-
-// count returns the counts of the failures, with the time and the reason of the last one that Postfix has really tried.
-func (s *outcomeSorter) count(failures []failedAttempt, last failedAttempt) streak.Streak {
-	counts := streak.Count(xslices.Map(failures, func(attempt failedAttempt) streak.Failure {
-		failure := streak.Failure{
-			At:      attempt.at,
-			Subject: attempt.subject(),
-			Person:  cmp.Or(attempt.recipient, attempt.message.user()),
-			Reason:  delivery.NormalizeReason(attempt.reason),
-		}
-		if attempt.isLost() {
-			failure.LostBy = attempt.user()
-		}
-		return failure
-	}))
-
-	counts.Last = last.at.UTC()
-	counts.Reason = delivery.NormalizeReason(s.redact(last.reason))
-	counts.CommonReason = s.redact(counts.CommonReason)
-	return counts
 }
 
 func countDistinct[T any, K comparable](elements []T, keyOf func(T) K) int {

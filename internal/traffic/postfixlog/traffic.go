@@ -48,7 +48,7 @@ type Traffic struct {
 
 	// LastIncoming is when a message from outside, or from a gateway, last reached a mailstore.
 	LastIncoming time.Time
-	// ArrivalsSince is the number of messages from outside that Postfix has queued after that.
+	// ArrivalsSince is the number of messages from outside that Postfix has queued after that, without strangers' spam.
 	ArrivalsSince int
 	// LastOutgoing is when a machine outside the platform last accepted a message.
 	LastOutgoing time.Time
@@ -57,15 +57,20 @@ type Traffic struct {
 
 	// Streaks holds the failures of each route since its last success.
 	Streaks []Failures
+	// Intermittent holds the newest failures of each route on which they alternate with successes.
+	Intermittent []Failures
 	// Successes holds when each route last worked, or was replaced by one that works.
 	Successes mark.Attempts
+
+	// NeedsEarlierLines is set if the verdict may depend on lines that were not read.
+	NeedsEarlierLines bool
 }
 
 // Traffic returns the last successes in the log, the failures since then, and the counts of the last hour.
 func (l Log) Traffic(ctx context.Context, lookups Lookups) Traffic {
 	sorter := l.sortFailures(ctx, lookups)
 
-	refusals := sorter.confirmRefusalsOfOutsiders(lookups.HasMailbox)
+	refusals := sorter.confirmRefusalsOfOutsiders()
 	stoppedIn, stoppedOut := sorter.confirmStoppedMail()
 	streaks := slices.Concat(
 		sorter.serverStreaks(),
@@ -83,15 +88,17 @@ func (l Log) Traffic(ctx context.Context, lookups Lookups) Traffic {
 	ownErrors := xslices.Filter(refusals, func(attempt failedAttempt) bool { return attempt.quorum == 0 && attempt.at.After(start) })
 	lastIncoming := sorter.inbound.findLast(lookups.IsForeign)
 	return Traffic{
-		Accepted:       countAfter(sorter.inbound.arrivals, start),
-		Delivered:      sorter.inbound.storedLastHour,
-		RefusedClients: countDistinct(ownErrors, func(attempt failedAttempt) netip.Addr { return attempt.message.address }),
-		LastIncoming:   lastIncoming,
-		ArrivalsSince:  countAfter(sorter.inbound.arrivals, lastIncoming),
-		LastOutgoing:   sorter.lastOutgoing.at.UTC(),
-		PostponedSince: len(sorter.postponed),
-		Streaks:        streaks,
-		Successes:      sorter.listSuccesses(),
+		Accepted:          countAfter(sorter.inbound.arrivals, start),
+		Delivered:         sorter.inbound.storedLastHour,
+		RefusedClients:    countDistinct(ownErrors, func(attempt failedAttempt) netip.Addr { return attempt.message.address }),
+		LastIncoming:      lastIncoming,
+		ArrivalsSince:     max(countAfter(sorter.inbound.arrivals, lastIncoming)-countAfter(sorter.inbound.junk, lastIncoming), 0),
+		LastOutgoing:      sorter.lastOutgoing.at.UTC(),
+		PostponedSince:    len(sorter.postponed),
+		Streaks:           streaks,
+		Intermittent:      sorter.findIntermittent(),
+		NeedsEarlierLines: sorter.needsEarlierLines(streaks),
+		Successes:         sorter.listSuccesses(),
 	}
 }
 

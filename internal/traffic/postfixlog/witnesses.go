@@ -25,11 +25,13 @@ type doubt struct {
 	// witness is empty if the failure has hit a stranger.
 	witness string
 	quorum  int
+	// isRefusal is set if a rule has caused the failure, and no error.
+	isRefusal bool
 }
 
-// unless returns the failure with the doubt that it takes so many witnesses. The name is one of them if it is known.
+// unless returns the failure as a refusal that takes so many witnesses. The name is one of them if it is known.
 func (a failedAttempt) unless(quorum int, name string, isKnown bool) failedAttempt {
-	a.doubt = doubt{quorum: quorum}
+	a.doubt = doubt{quorum: quorum, isRefusal: true}
 	if isKnown {
 		a.witness = name
 	}

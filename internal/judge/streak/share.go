@@ -1,0 +1,73 @@
+package streak
+
+// This file finds the faults that hit only some attempts, so that the count since the last success stays low.
+
+import (
+	"slices"
+
+	"carbonio-check/internal/x/xslices"
+)
+
+const (
+	// ShareWindow is the number of the newest messages or logins among which a fifth, and at least minShare, must have failed.
+	ShareWindow = 50
+	minShare    = 5
+
+	// A run is a series of failures without a success. minRuns of them are no longer explained by a restart or two.
+	minRuns = 4
+	// A run of outageRun failures was an outage, which the next success has ended.
+	outageRun = 10
+
+	// These keep one sender, recipient or account from making up the share.
+	maxRunsOfOne     = 2
+	maxRefusalsOfOne = 4
+)
+
+// FindIntermittent returns the failures among a route's newest attempts, and the number of those attempts, if the route keeps
+// failing between its successes. The failures are in the order of the log, without retries. successes counts all of the route's.
+func FindIntermittent[T any](failures []T, successes int, describe func(T) Failure) (newest []T, outOf int) {
+	described := xslices.Map(failures, describe)
+	runLengths := map[int]int{}
+	for _, failure := range described {
+		runLengths[failure.LaterSuccesses]++
+	}
+
+	runs, people := map[int]bool{}, set{}
+	runsOf, refusalsOf := quota{}, quota{}
+	for i, failure := range slices.Backward(described) {
+		run := failure.LaterSuccesses
+		if run+len(newest) >= ShareWindow {
+			break
+		}
+		if run > 0 && runLengths[run] >= outageRun || failure.IsRefusal && !refusalsOf.take(failure.parties(), maxRefusalsOfOne) {
+			continue
+		}
+
+		newest = append(newest, failures[i])
+		people[failure.Person] = true
+		if !runs[run] && runsOf.take(failure.parties(), maxRunsOfOne) {
+			runs[run] = true
+		}
+	}
+
+	outOf = min(successes+len(newest), ShareWindow)
+	if len(newest) < minShare || 5*len(newest) < outOf || len(runs) < minRuns || len(people) < several {
+		return nil, 0
+	}
+	slices.Reverse(newest)
+	return newest, outOf
+}
+
+// A quota counts something for each party.
+type quota map[string]int
+
+// take counts one for each of the parties and reports true, unless one of them has reached the limit.
+func (q quota) take(parties []string, limit int) bool {
+	if slices.ContainsFunc(parties, func(party string) bool { return q[party] >= limit }) {
+		return false
+	}
+	for _, party := range parties {
+		q[party]++
+	}
+	return true
+}
