@@ -23,7 +23,7 @@ import (
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/roundtrip"
-	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -156,7 +156,8 @@ var webmailCheck = &checks.Check{
 		"The check is skipped behind single sign-on, required client certificates or a rule of nginx, and while the " +
 		"mailbox is starting. It also requests the login page by the public name. There, an expired certificate fails, " +
 		"and a server error or a certificate from a staging CA warns. If access.clients runs too, and finds in the logs that " +
-		"only web logins or webmail's requests have failed, this check reports them.",
+		"only web logins or webmail's requests have failed, this check reports them. It then also warns if the mailbox has " +
+		"suspended an address from which several accounts have logged in.",
 	Manual: "curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + webpage.Login + "\n" +
 		"curl -skI --connect-to ::PROXY: -b " + sessionCookie + " https://PUBLIC_NAME" + webpage.Client + "\n" +
 		"curl -skI --connect-to ::PROXY: https://PUBLIC_NAME" + mailboxPath + "\n" +
@@ -212,7 +213,8 @@ var clientsCheck = &checks.Check{
 		"is no fault. For IMAP, submission, web logins, and webmail's requests and scripts, each apart, it counts what has failed since " +
 		"the last success, with the thresholds of mail.traffic. Server errors count. Refusals count only if three accounts " +
 		"fail from addresses where each has succeeded, and unknown errors only for accounts or clients that have succeeded. " +
-		"After a restart or a repair, a warning stays until a login succeeds.",
+		"Refusals fail at five such accounts, if they are most of those that have logged in, or at 50. Errors between successes warn " +
+		"if they make up a fifth of the last 50 attempts. After a restart or a repair, a warning stays until a login succeeds.",
 	Manual: "printf 'a CAPABILITY\\nb LOGOUT\\n' | openssl s_client -quiet -crlf -starttls imap -connect PROXY:143\n" +
 		"printf 'EHLO client\\nQUIT\\n' | openssl s_client -quiet -crlf -starttls smtp -connect MTA:587",
 	Remedy:     checks.Fixf("Correct the TLS and login settings of the port."),
@@ -225,9 +227,14 @@ var clientsCheck = &checks.Check{
 		"Submission is tested only on ports 587 and 465, and not behind the PROXY protocol.",
 		"A response from saslauthd does not show that it reaches a mailbox. Only the default class of service is read.",
 		limits.Sentence("At most %s route lookup handlers are queried.", maxLookupHandlers),
-		limits.Sentence("Failures count for %s. With their rotated files, the check reads at most the last %s of nginx.log, "+
-			"nginx.access.log and audit.log, and %s of the mail log.",
-			amount.Period(streak.Window), amount.BinarySize(maxLoginLogBytes), amount.BinarySize(maillog.MaxBytes)),
+		limits.Sentence("Failures count for %s. With their rotated files, the check reads the last %s of nginx.log, "+
+			"nginx.access.log and audit.log, or %s if refusals need earlier lines. It reads the mail log as mail.traffic does.",
+			amount.Period(streak.Window), amount.BinarySize(maxLoginLogBytes), amount.BinarySize(maxDeepLoginLogBytes)),
+		limits.Sentence("If no login has succeeded for %s, repeated refusals of %s accounts warn. They may be guesses on a server that nobody uses.",
+			streak.MaxSilence, streak.MinRefused),
+		limits.Sentence("Refusals of fewer than %s accounts may be old passwords. Unless they fail the check, or no other account has "+
+			"logged in, they leave the service \"not seen\".", logins.FewAccounts),
+		limits.Sentence("A suspended address is reported for %s after the mailbox last turned it away.", suspensionTime),
 		"Only the logs of the same node show that a client has succeeded, or that an account is locked.",
 		limits.Sentence("Locked accounts and expired passwords count only if there are %s. Lockouts after wrong passwords never count.",
 			streak.MinClosedAccounts),

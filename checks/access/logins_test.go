@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -239,10 +240,25 @@ func TestFailuresAfterNormalTraffic(t *testing.T) {
 			"fail works broken", "maintenance mode",
 		},
 
-		"two users are refused":           {atHome, 2, refusedSubmission(atHome), allWork, ""},
-		"three users are refused":         {atHome, 3, refusedSubmission(atHome), "warn not-seen works", "the last 3 submission logins"},
-		"twelve users are refused":        {atHome, 12, refusedSubmission(atHome), "fail broken works", "invalid credentials"},
-		"all at one address are refused":  {inOffice, 12, refusedSubmission(inOffice), "warn degraded works", ""},
+		"two users are refused":          {atHome, 2, refusedSubmission(atHome), allWork, ""},
+		"three users are refused":        {atHome, 3, refusedSubmission(atHome), "warn not-seen works", "the last 3 submission logins"},
+		"twelve users are refused":       {atHome, 12, refusedSubmission(atHome), "fail broken works", "invalid credentials"},
+		"all at one address are refused": {inOffice, 12, refusedSubmission(inOffice), "warn degraded works", ""},
+		"six of twelve are refused":      {atHome, 6, refusedSubmission(atHome), "warn not-seen works", ""},
+		"seven of twelve are refused":    {atHome, 7, refusedSubmission(atHome), "fail broken works", ""},
+		"four of those have long had old passwords": {
+			atHome, 12, func(l *testLogs, i int) {
+				if l.imap(atHome(i%7), badPassword); i == 3 {
+					l.imap(atHome(11), accepted)
+				}
+			}, "warn not-seen works", "",
+		},
+		"a guesser of many names is suspended": {
+			atHome, 24, func(l *testLogs, i int) {
+				guesser := loginUser{atHome(i % 12).account, elsewhere(0).client}
+				l.saslauthd(guesser, []string{"authentication failed for [x]", noToken}[i/12])
+			}, allWork, "",
+		},
 		"a guesser shares it":             {inOffice, 30, refusedSubmission(inOffice), allWork, ""},
 		"a guesser knows only real names": {inOffice, 12, func(l *testLogs, i int) { l.submit(inOffice(i), badPassword).imap(alice, accepted) }, allWork, ""},
 		"the mailbox sees only the proxy": {
@@ -491,4 +507,39 @@ func TestOldMailboxesGiveAnExpiredSessionTheStatus500(t *testing.T) {
 	assert.True(t, record.mayBeSOAPFaults(platform.Release{Year: 24, Month: 5}))
 	assert.False(t, record.mayBeSOAPFaults(platform.Release25_6))
 	assert.False(t, record.mayBeSOAPFaults(platform.Release{}))
+}
+
+// The line is that of carbonio-mailbox 4.25.2.
+func TestASuspendedAddressOfSeveralUsersWarns(t *testing.T) {
+	suspend := func(place func(int) loginUser, address string, ago time.Duration) *testLogs {
+		l := newTestLogs().work(place)
+		l.at = time.Now().Add(-ago)
+		l.byPath[programs.MailboxLog] = l.at.Format("2006-01-02 15:04:05,000") +
+			" INFO  [qtp2031882979-81] [] misc - Access from IP " + address + " suspended, for repeated failed login.\n"
+		return l
+	}
+	turnedAway := suspend(inOffice, office, time.Minute)
+	for i := range 12 {
+		turnedAway.saslauthd(inOffice(i), noToken)
+	}
+
+	for name, test := range map[string]struct {
+		logs *testLogs
+		want string
+	}{
+		"an office":            {turnedAway, "pass degraded degraded"},
+		"one user's home":      {suspend(atHome, atHome(1).client, time.Minute), allWork},
+		"a stranger":           {suspend(inOffice, elsewhere(1).client, time.Minute), allWork},
+		"it has ended":         {suspend(inOffice, office, 25*time.Minute), allWork},
+		"a login has followed": {suspend(inOffice, office, time.Minute).next().audit(alice, accepted), allWork},
+	} {
+		server := newTestServer()
+		_, summary := test.logs.judge(t, server)
+		assert.Equal(t, test.want, summary, name)
+
+		isNamed := slices.ContainsFunc(checkstest.ObserveAndJudge(t, Module, singleServerScope(), server.host(t)), func(f checks.Finding) bool {
+			return f.Status == checks.Warn && strings.Contains(f.Message.String(), "suspended "+office+" after wrong passwords, and 12 accounts")
+		})
+		assert.Equal(t, test.want != allWork, isNamed, name)
+	}
 }

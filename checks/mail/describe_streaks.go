@@ -53,6 +53,9 @@ func (j trafficJudge) describeStreak(failures failureStreak) mailProblem {
 			domains = failures.Domain
 		}
 		problem.text = checks.Textf("mail for %s reached no mailstore in %s", domains, attempts)
+		if hop.role == roleMailstore {
+			problem.text = checks.Textf("%s took no mail for %s in %s", hop.name(), domains, attempts)
+		}
 	}
 	return problem
 }
@@ -66,6 +69,9 @@ func (s failureStreak) failingHop() failingHop {
 		postfixlog.RouteOtherRelay: roleRelay,
 		postfixlog.RouteHosted:     roleMailstoreRoute,
 		postfixlog.RouteTransport:  rolePostfix,
+	}
+	if s.Route == postfixlog.RouteHosted && s.Hop.Port == lmtpPort {
+		roles[s.Route] = roleMailstore
 	}
 	return failingHop{Failure: s.Failure, role: roles[s.Route], reason: s.Reason, isBounce: s.IsBounce}
 }

@@ -6,8 +6,8 @@
 // MTAs and mailstores also probe their Unix sockets, and every node tries to relay through the other MTAs.
 // With --mail-flow, an MTA sends a test message through each MTA and removes it again over IMAP.
 //
-// This file declares the checks, probes and settings. Each check has its probe in an observe_*.go file and its
-// judge in a judge_*.go file, or both in one small file. Start reading at judge in judge.go.
+// This file declares the checks, probes and settings. The probes are in the observe_*.go files and the judges in the
+// judge_*.go files, unless a small check has both in one. Start reading at judge in judge.go. Package postfixlog analyzes the log.
 package mail
 
 import (
@@ -22,6 +22,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/traffic/delivery"
@@ -97,7 +98,8 @@ var (
 	hourlyRecipientsSetting = streak.NewCountSetting("policy.mail_hourly_recipients", 1000, 2*postfixlog.MinBusyRecipients, "recipients",
 		"Warn if one account has written to more different outside recipients than this in an hour.")
 	failedProvidersSetting = streak.NewCountSetting("policy.mail_failed_providers", 3, postfixlog.MinProviders, "providers",
-		"Fail if new messages to this many unrelated providers have failed since another server last accepted one.")
+		"Fail if new messages to this many unrelated providers have failed since another server last accepted one. "+
+			"Unless you set this, their refusals do not count here.")
 )
 
 const day = 24 * time.Hour
@@ -312,9 +314,10 @@ var acceptanceCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{acceptanceProbe},
 }
 
-var mailLogLimit = limits.Sentence("The check reads at most the last %s of the mail log, including its rotated files "+
-	"if they are plain or compressed with gzip. If the file is missing or has stopped, it reads the later lines from the journal.",
-	amount.BinarySize(maillog.MaxBytes))
+var mailLogLimit = limits.Sentence("The check reads the last %s of the mail log, or up to %s if mail.senders runs too or refusals need "+
+	"earlier lines. That includes rotated files if they are plain or compressed with gzip, unless they are far larger. "+
+	"If the file is missing or has stopped, it reads the later lines from the journal.",
+	amount.BinarySize(maillog.MaxBytes), amount.BinarySize(postfixlog.MaxDayBytes))
 
 var trafficCheck = &checks.Check{
 	ID:       "mail.traffic",
@@ -323,8 +326,10 @@ var trafficCheck = &checks.Check{
 	Why: "Only the mail log shows whether messages get through, or are refused, deferred or lost. " +
 		"The check reads this host's Postfix log, and counts the messages that have failed " +
 		"since the last success, whatever the reason. It leaves out what a healthy server does all day, such as refusing " +
-		"strangers and unknown recipients, and discarding spam. Three messages warn. Ten attempts for three people fail, and " +
-		"so do five lost messages of three users, or new messages to three providers. " +
+		"strangers and unknown recipients, and discarding spam. Three messages warn, unless all are refusals of one sender or recipient. " +
+		"Errors fail at ten attempts for three people, at five lost messages of three users, or if three providers cannot be reached. " +
+		"Refusals fail at five senders whose mail was delivered before, if they are most of those, or at 50. " +
+		"It also warns if failures come between successes, and make up a fifth of the last 50 messages. " +
 		"After a restart, earlier failures are a warning until a success follows. The check is skipped if there is no log or no traffic.",
 	Manual: "grep -E 'reject:|discard|status=(bounced|deferred)' " + programs.MailLog + " | tail",
 	Remedy: checks.Fixf("Review the rejected and bounced messages in the mail log.").
@@ -342,6 +347,10 @@ var trafficCheck = &checks.Check{
 		limits.Sentence("A refusal that is no error of Postfix counts only if it hits %s clients whose mail was delivered earlier in "+
 			"the log, or %s users. After a reload, one such client is enough if others are refused alike. At most %s of "+
 			"their recipients are looked up.", postfixlog.MinWitnesses, postfixlog.MinUserWitnesses, maxQueriedRecipients),
+		limits.Sentence("If no mail from outside has got through for %s, many refusals for existing users warn. They may be the spam "+
+			"of a server that nobody uses. A rule about senders or headers counts only from %s senders on.", streak.MaxSilence, streak.MinRefused),
+		limits.Sentence("Errors for only one mailbox are a warning. A fault that hits only some attempts can fail, if its first ones come "+
+			"in a row. Only the last %s failures of each kind are counted.", streak.KeptFailures),
 		limits.Sentence("A message that is too big counts only if message_size_limit is below %s bytes, and full or locked "+
 			"mailboxes only if there are %s.", minUsualSizeLimit, streak.MinClosedAccounts),
 		"A repair is recognized by a later success, a reload of Postfix, a restart of a unit on the MTA, a rebuilt " +
@@ -352,14 +361,14 @@ var trafficCheck = &checks.Check{
 			"does not count. Neither does a reply 450 or 451 in a message's first %s, unless it blames the sender.",
 			postfixlog.MaxGreylistingDelay),
 		limits.Sentence("Discarded mail from outside counts only if the users' own mail is discarded too, or that of %s earlier "+
-			"senders. Spam counts only from senders to whom a user has written. Otherwise it looks like a spam wave, and "+
-			"incoming mail is at most \"not seen\".", postfixlog.MinWitnesses),
+			"senders. Spam counts only from senders to whom a user has written. Otherwise it looks like a spam wave.", postfixlog.MinWitnesses),
 		"A gateway in mynetworks counts as outside only for senders in other organizations' domains.",
 		limits.Sentence("If a firewall that network.firewall cannot see closes port 25, incoming mail \"works\" until its "+
 			"last delivery is %s old, and is then \"not seen\".", trafficWindow),
 		"Lines with another hostname count as this node's if they have the process ID of the running queue manager. " +
 			"They also count if that name ends before the current one starts, and the node does not listen for syslog.",
-		"If the log's times have no zone and seem to be in the future, the result is unknown.",
+		limits.Sentence("The log's last %s decides about the hostname and the time zone. If the times have no zone and seem to be in the "+
+			"future, the result is unknown.", amount.BinarySize(logtail.EndBytes)),
 		"With info_log_address_format = internal, which is not Postfix's default, a recipient address can imitate the " +
 			"fields of a log line.",
 	},

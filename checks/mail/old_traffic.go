@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/xslices"
 )
@@ -64,13 +65,18 @@ func (j *trafficJudge) upgrade() {
 	j.streaks = append([]failureStreak{{Failures: refusals}}, j.streaks...)
 }
 
-// estimateRefusals completes the refusals of other servers, which releases up to 0.6.0 did not tell from errors. It takes each
-// message for that of another known sender.
+// estimateRefusals completes the refusals of other servers and of a list of senders, which releases up to 0.6.0 did not tell
+// from errors. It takes each message to another server for that of another known sender.
 func (s *failureStreak) estimateRefusals() {
-	isOutside := s.Route == postfixlog.RouteInternet || s.Route == postfixlog.RouteProvider
-	if isOutside && s.Reply.Code != 0 && s.Refused.Attempts == 0 {
-		s.Refused = streak.Refusals{Attempts: s.Attempts, Subjects: s.Subjects, Lost: s.Lost, Cases: min(s.Subjects, s.People), Reasons: 1}
-		s.Known = s.Subjects
+	refused := streak.Refusals{Attempts: s.Attempts, Subjects: s.Subjects, Lost: s.Lost, Cases: 1, Reasons: 1}
+
+	switch {
+	case s.Refused.Attempts > 0:
+	case (s.Route == postfixlog.RouteInternet || s.Route == postfixlog.RouteProvider) && s.Reply.Code != 0:
+		refused.Cases = min(s.Subjects, s.People)
+		s.Refused, s.Known = refused, s.Subjects
+	case s.Route == postfixlog.RouteFromOutside && delivery.IsBySenderTable(s.Typical()) && s.Clients < streak.MinRefused:
+		s.Refused = refused
 	}
 }
 

@@ -26,6 +26,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/fixtures/provisioningtest"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
@@ -292,6 +293,9 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 	errors := store(20*time.Minute, "451 4.0.0 Try again")
 	down := incoming(4*time.Minute, "none", refused).times(12)
 	suspended := incoming(0, "none", strings.Replace(refused, "(", "("+delivery.SuspendedPrefix, 1)).with(func(m *message) { m.by = "error" })
+	alternately := strings.Repeat(errors.times(1)+errors.with(func(m *message) { m.id, m.to = "B#", "u#0@example.com" }).times(3)+
+		incoming(0, ownStore, accepted).with(func(m *message) { m.to = "u9@example.com" }).times(1), 4)
+	ofOtherDomain := errors.with(func(m *message) { m.to = "u#@example.org" }).times(2) + incoming(0, ownStore, accepted).times(60)
 	poison := errors.with(func(m *message) { m.id = "P#" })
 	toLocalUser := func(m *message) { m.to = "u12@example.com" }
 	toSix := incoming(25*time.Minute, ownStore, accepted).times(6)
@@ -301,22 +305,26 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 	oldQueue := queued(12, deferredQueueName, "host mta1.example.com[10.0.0.11] said: 451 4.0.0 Try again (in reply to end of DATA command)")
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"no traffic":                   {mailServer{log: logged(0, "smtpd", "connect from "+webmail)}, "ok not-seen not-seen", nil},
-		"ten deferrals":                {after(errors.times(10)), "fail broken works", []string{"451 4.0.0 Try again"}},
-		"ten bounces":                  {after(store(0, "554 5.7.1 Whatever").times(10)), "fail broken works", []string{"does not retry"}},
-		"nine deferrals":               {after(errors.times(9)), "warn degraded works", nil},
-		"two deferrals":                {after(errors.times(2)), "ok not-seen works", nil},
-		"one recipient":                {after(errors.with(func(m *message) { m.to = "u1@example.com" }).times(30)), "warn not-seen works", nil},
-		"a later success":              {after(errors.times(30), incoming(0, ownStore, accepted).times(1)), "ok works works", nil},
-		"full mailboxes":               {after(store(0, "452 4.2.2 Over quota").times(4), store(0, "552 5.2.2 Over quota").times(5)), "ok works works", nil},
-		"unknown and locked":           {after(store(0, "550 5.1.1 No such user").times(4), store(0, "450 4.2.1 Disabled").times(5)), "ok works works", nil},
-		"many full mailboxes":          {after(toSix, store(0, "552 5.2.2 Over quota").times(30)), "fail broken works", []string{"quotas of the class of service"}},
-		"three of them are known":      {after(store(0, "552 5.2.2 Over quota").times(30)), "warn degraded works", nil},
-		"many locked mailboxes":        {mailServer{log: locked, domainStatus: "active"}, "fail broken works", []string{"zimbraAccountStatus"}},
-		"a locked tenant":              {mailServer{log: locked, domainStatus: "maintenance"}, "ok not-seen works", nil},
-		"many abandoned ones":          {after(store(0, "552 5.2.2 Over quota").with(func(m *message) { m.to = "old#@example.com" }).times(30)), "ok not-seen works", nil},
-		"one message, many recipients": {after(circular.times(1), repeatNumbered(12, circular.attempt())), "ok not-seen works", nil},
-		"hours without attempt":        {mailServer{log: store(3*time.Hour, "554 No").times(10) + logged(0, "smtpd", "connect")}, "warn degraded not-seen", nil},
+		"no traffic":                        {mailServer{log: logged(0, "smtpd", "connect from "+webmail)}, "ok not-seen not-seen", nil},
+		"ten deferrals":                     {after(errors.times(10)), "fail broken works", []string{"451 4.0.0 Try again"}},
+		"ten bounces":                       {after(store(0, "554 5.7.1 Whatever").times(10)), "fail broken works", []string{"does not retry"}},
+		"nine deferrals":                    {after(errors.times(9)), "warn degraded works", nil},
+		"two deferrals":                     {after(errors.times(2)), "ok not-seen works", nil},
+		"one recipient":                     {after(errors.with(func(m *message) { m.to = "u1@example.com" }).times(30)), "warn not-seen works", nil},
+		"a later success":                   {after(errors.times(30), incoming(0, ownStore, accepted).times(1)), "ok works works", nil},
+		"successes in between":              {after(alternately), "warn degraded works", []string{"16 of the last 23 messages to the mailstore"}},
+		"the same with a limit that is set": {configured(after(alternately), func(s checks.Settings) { streak.FailedAttempts.Set(s, 20) }), "ok works works", nil},
+		"one domain fails there":            {after(strings.Repeat(ofOtherDomain, 3)), "warn degraded works", []string{"took no mail for example.org"}},
+		"it only had no mail since":         {after(strings.Repeat(ofOtherDomain, 2)), "ok works works", nil},
+		"full mailboxes":                    {after(store(0, "452 4.2.2 Over quota").times(4), store(0, "552 5.2.2 Over quota").times(5)), "ok works works", nil},
+		"unknown and locked":                {after(store(0, "550 5.1.1 No such user").times(4), store(0, "450 4.2.1 Disabled").times(5)), "ok works works", nil},
+		"many full mailboxes":               {after(toSix, store(0, "552 5.2.2 Over quota").times(30)), "fail broken works", []string{"quotas of the class of service"}},
+		"three of them are known":           {after(store(0, "552 5.2.2 Over quota").times(30)), "warn degraded works", nil},
+		"many locked mailboxes":             {mailServer{log: locked, domainStatus: "active"}, "fail broken works", []string{"zimbraAccountStatus"}},
+		"a locked tenant":                   {mailServer{log: locked, domainStatus: "maintenance"}, "ok not-seen works", nil},
+		"many abandoned ones":               {after(store(0, "552 5.2.2 Over quota").with(func(m *message) { m.to = "old#@example.com" }).times(30)), "ok not-seen works", nil},
+		"one message, many recipients":      {after(circular.times(1), repeatNumbered(12, circular.attempt())), "ok not-seen works", nil},
+		"hours without attempt":             {mailServer{log: store(3*time.Hour, "554 No").times(10) + logged(0, "smtpd", "connect")}, "warn degraded not-seen", nil},
 		"retries of bad messages": {
 			after(poison.times(12), incoming(15*time.Minute, ownStore, accepted).times(1), repeatNumbered(12, poison.attempt())),
 			"ok works works", nil,

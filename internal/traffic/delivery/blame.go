@@ -73,6 +73,11 @@ func IsByContentRule(reason string) bool { return strings.HasSuffix(reason, "_ch
 // IsByAccessTable reports whether a reply is that of an access table, or of the restriction "reject".
 func IsByAccessTable(reply string) bool { return strings.HasSuffix(reply, "rejected: Access denied") }
 
+// IsBySenderTable is like [IsByAccessTable] for a table of senders.
+func IsBySenderTable(reply string) bool {
+	return strings.HasSuffix(reply, "Sender address rejected: Access denied")
+}
+
 // IsSpamVerdict reports whether a filter has stopped a message as spam.
 func IsSpamVerdict(reason string) bool { return spamPattern.MatchString(reason) }
 

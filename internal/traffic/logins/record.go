@@ -139,9 +139,11 @@ func (t *Tally) NeedsEarlierLines(records []Record, start time.Time) bool {
 	}
 
 	middle := t.now.Add(-t.now.Sub(start) / 2)
-	isSilent := t.lastLogin.Before(middle) && slices.ContainsFunc(t.histories, func(h *history) bool { return len(h.failures) > 0 })
+	isFilledByFailures := t.lastLogin.Before(middle) && slices.ContainsFunc(t.histories, func(h *history) bool {
+		return h.attempts-h.successes >= max(streak.KeptFailures, h.successes)
+	})
 
-	return isSilent || slices.ContainsFunc(records, func(record Record) bool {
+	return isFilledByFailures || slices.ContainsFunc(records, func(record Record) bool {
 		return record.Failed.Refused.Attempts > 0 && record.Failed.Known >= streak.MinRefused && record.Failed.Known < streak.ManyRefused
 	})
 }

@@ -222,6 +222,7 @@ func (l *ledger) addFinalDelivery(attempt *tracedAttempt, directions ...string) 
 func (l *ledger) addFailedDelivery(attempt *tracedAttempt) {
 	message := attempt.message
 	message.firstFailure = cmp.Or(message.firstFailure, attempt.position)
+	attempt.lastStored = l.lastStored.position
 	attempt.lastOutgoing = l.lastOutgoing.position
 
 	failed := parseFailure(attempt)

@@ -104,8 +104,8 @@ type tracedAttempt struct {
 	message          *tracedMessage
 	// table is the lookup table that Postfix could not read just before it refused the message.
 	table string
-	// lastOutgoing is the position of the last delivery to another machine before a failed one.
-	lastOutgoing int
+	// These are the positions of the last deliveries to a mailstore and to another machine before a failed one.
+	lastStored, lastOutgoing int
 }
 
 // isDelivery reports whether Postfix has tried to pass the message on.

@@ -92,7 +92,7 @@ func isAimedRule(alike []failedAttempt) bool {
 	domains := countDistinct(alike, func(attempt failedAttempt) string { return delivery.DomainOf(attempt.message.sender) })
 
 	switch {
-	case isAboutSender && delivery.IsByAccessTable(reason), delivery.IsByContentRule(reason):
+	case delivery.IsBySenderTable(reason), delivery.IsByContentRule(reason):
 		return countDistinct(alike, failedAttempt.sender) < streak.MinRefused || isAboutSender && domains == 1
 	case len(alike) == 1:
 		// One refusal does not show at whom a rule aims, so only Postfix's own wordings are taken for such rules.

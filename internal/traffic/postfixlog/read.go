@@ -1,4 +1,7 @@
-// Package postfixlog analyzes Postfix's lines in the mail log.
+// Package postfixlog analyzes Postfix's lines in the mail log. docs/dev/logs.md explains line, message, route and grade.
+//
+// [Read] makes one pass. A mailTrace turns the lines into attempts, and a ledger keeps the successes and the newest failures.
+// [Log.Traffic] then sorts those failures by route, leaves out the harmless ones, and counts the rest.
 package postfixlog
 
 import (

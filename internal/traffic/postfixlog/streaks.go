@@ -27,7 +27,7 @@ const (
 	maxListedProviders = 3
 )
 
-// Failures counts the attempts on one route that have failed since its last success. It holds no email address.
+// Failures counts the attempts on one route that have failed since its last success, or between its successes. It holds no email address.
 type Failures struct {
 	Route RouteKind `json:"route"`
 	// RouteKey names the route of the last failure in [Traffic.Successes].
@@ -116,6 +116,33 @@ func (s *outcomeSorter) serverStreaks() []Failures {
 	return longestStreaks(streaks, MaxReportedStreaks)
 }
 
+// domainStreak returns the streak of the hosted domain with the most errors at a mailstore that keeps taking other domains' mail.
+func (s *outcomeSorter) domainStreak() []Failures {
+	byDomain := map[route][]failedAttempt{}
+	for key := range s.failed {
+		if key.kind != RouteMailstore {
+			continue
+		}
+		for _, attempt := range s.beforeSuccess(key) {
+			attempt.route = route{RouteHosted, delivery.DomainOf(attempt.recipient)}
+			isOpen := attempt.position > s.history(attempt.route).lastSuccess.position
+			if isOpen && !attempt.isRefusal && !attempt.isRetry() && !attempt.failure.AffectsWholeHop() {
+				byDomain[attempt.route] = append(byDomain[attempt.route], attempt)
+			}
+		}
+	}
+
+	var streaks []Failures
+	for _, failures := range byDomain {
+		// Failures without a delivery between them were an outage of the mailstore.
+		if countDistinct(failures, func(attempt failedAttempt) int { return attempt.lastStored }) >= MinWitnesses {
+			sortByPosition(failures)
+			streaks = append(streaks, s.summarize(RouteHosted, failures)...)
+		}
+	}
+	return longestStreaks(streaks, 1)
+}
+
 // providerStreaks returns a streak for each provider that has refused all mail, or all mail for one of its domains.
 func (s *outcomeSorter) providerStreaks() []Failures {
 	longest := map[string][]failedAttempt{}
@@ -159,7 +186,8 @@ func (s *outcomeSorter) findEndedOutages() map[int]bool {
 
 func longestStreaks(streaks []Failures, limit int) []Failures {
 	slices.SortFunc(streaks, func(a, b Failures) int {
-		return cmp.Or(b.Refused.Cases-a.Refused.Cases, b.Subjects-a.Subjects, cmp.Compare(a.Hop.Endpoint(), b.Hop.Endpoint()))
+		return cmp.Or(b.Refused.Cases-a.Refused.Cases, b.Subjects-a.Subjects, cmp.Compare(a.Hop.Endpoint(), b.Hop.Endpoint()),
+			cmp.Compare(a.RouteKey, b.RouteKey))
 	})
 	return streaks[:min(len(streaks), limit)]
 }

@@ -81,6 +81,7 @@ func (l Log) Traffic(ctx context.Context, lookups Lookups) Traffic {
 		sorter.summarize(RouteSubmission, keepConfirmed(sorter.failuresOf(RouteSubmission))),
 		sorter.summarize(RouteStoppedOut, stoppedOut),
 		sorter.summarize(RouteStoppedIn, stoppedIn),
+		sorter.domainStreak(),
 		sorter.internetStreak(),
 		sorter.providerStreaks())
 
