@@ -69,7 +69,9 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 			if !record.Success.IsZero() {
 				successes[record.Key()] = record.Success
 			}
-			if record.Intermittent.OutOf > 0 && !streak.HasOwnThreshold(scope) {
+			// The restart of one of several mailboxes lets a share of the logins fail too.
+			isOfRestart := isMailboxStarting || j.wasMailboxRestarting(record.Intermittent)
+			if record.Intermittent.OutOf > 0 && !isOfRestart && !streak.HasOwnThreshold(scope) {
 				// The number of failures in a row is then a matter of chance.
 				record.Record = logins.Record{Source: record.Source, Success: record.Success, Failed: record.Intermittent}
 			}
@@ -83,7 +85,7 @@ func newLoginsJudge(scope checks.Scope, observations checks.Observations) logins
 
 			isStale := record.Failed.IsStale(result.At)
 			isReachable := record.AreProbed && j.reachesNextHop(failed)
-			isOver := isStale && (isReachable || j.wasMailboxRestarting(record))
+			isOver := isStale && (isReachable || record.AreConnections && j.wasMailboxRestarting(record.Failed))
 			if isOver {
 				successes[record.Key()] = result.At
 			}
@@ -202,13 +204,12 @@ func (j loginsJudge) wasRestarted(s loginStreak) bool {
 	return false
 }
 
-// wasMailboxRestarting reports whether the failures are all connections that were tried during a restart of a mailbox.
-func (j loginsJudge) wasMailboxRestarting(record loginRecord) bool {
+// wasMailboxRestarting reports whether the failures all came during a restart of a mailbox.
+func (j loginsJudge) wasMailboxRestarting(failed streak.Streak) bool {
 	for result := range loginsProbe.Results(j.observations) {
 		data, _ := result.Data()
 		for _, started := range []time.Time{data.Started[programs.Mailbox.Unit], data.Started[initScriptUnit]} {
-			if record.AreConnections && record.Failed.First.After(started.Add(-maxRestartTime)) &&
-				record.Failed.Last.Before(started.Add(warmUpTime)) {
+			if failed.First.After(started.Add(-maxRestartTime)) && failed.Last.Before(started.Add(warmUpTime)) {
 				return true
 			}
 		}

@@ -35,7 +35,7 @@ func shareAnswers(run checks.Command) checks.Command {
 
 	var answers sync.Map
 	return func(ctx context.Context, name string, args ...string) (string, error) {
-		isRunOnce := name == commandName || name == journal.Program || httpproxy.IsSettingsQuery(args)
+		isRunOnce := name == commandName || name == journal.Program && !journal.NeedsFresh(ctx) || httpproxy.IsSettingsQuery(args)
 		if !isRunOnce && !slices.Contains(queryPrograms, name) {
 			return run(ctx, name, args...)
 		}

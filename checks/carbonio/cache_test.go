@@ -90,6 +90,7 @@ func TestTheJournalAndTheProxySettingsAreReadOnce(t *testing.T) {
 
 	for range 2 {
 		httpproxy.RunWithVariables(t.Context(), host, "curl")
+		journal.Read(journal.Fresh(t.Context()), host, journal.Query{Unit: "a"})
 	}
-	assert.Equal(t, 5, runs)
+	assert.Equal(t, 7, runs)
 }

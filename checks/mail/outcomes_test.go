@@ -362,7 +362,8 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 			},
 			"fail degraded not-seen", nil,
 		},
-		"the accounts were moved": {after(second, incoming(0, ownStore, accepted).times(10)), "ok works works", nil},
+		"the only mailstore has a wrong name": {after(second), "fail broken works", nil},
+		"the accounts were moved":             {after(second, incoming(0, ownStore, accepted).times(10)), "ok works works", nil},
 		"another mailstore is idle": {
 			mailServer{log: second, moreNodes: []platform.Node{checkstest.Node("mbox2.example.com", "10.0.0.22", platform.ComponentMailstore)}},
 			"fail degraded not-seen", nil,
@@ -500,6 +501,8 @@ func TestEvidenceIsFollowedThroughTheFilter(t *testing.T) {
 		m.result = replied(m.relay, reply, "end of DATA")
 		return m.times(12)
 	}
+	const filter = "127.0.0.1[127.0.0.1]:10024"
+	lapse := incoming(2*time.Minute, filter, replied(filter, "451 4.5.0 Error", "end of DATA")).times(3) + filtered(delivered, "10024", "250 Ok: queued as B1")
 	otherNode := from("mbox2.example.com[10.0.0.22]", "root@mbox2.test")
 	otherNode.moreNodes = []platform.Node{checkstest.Node("mbox2.example.com", "10.0.0.22", platform.ComponentMailstore)}
 	sent := outgoing(time.Minute, "mx.d.test[192.0.2.1]:25", accepted)
@@ -516,6 +519,8 @@ func TestEvidenceIsFollowedThroughTheFilter(t *testing.T) {
 		"two hours ago":               {mailServer{log: incoming(2*time.Hour, ownStore, accepted).times(1) + logged(0, "smtpd", "connect")}, "ok not-seen not-seen", nil},
 		"sent through the filter":     {mailServer{log: filtered(sent, "10026", "250 Ok: queued as B1")}, "ok not-seen works", nil},
 
+		"the filter keeps lapsing":       {mailServer{log: strings.Repeat(lapse, 5)}, "warn degraded not-seen", nil},
+		"it lapses after each restart":   {mailServer{log: strings.Repeat(logged(0, "master", "daemon started")+lapse, 5)}, "ok works not-seen", nil},
 		"the filter for outsiders fails": {mailServer{log: normalMorning() + atFilter(incoming(0, "", ""), "10024", "451 4.5.0 Error")}, "fail broken works", nil},
 		"the filter for users fails":     {mailServer{log: normalMorning() + atFilter(outgoing(0, "", ""), "10026", "451 4.5.0 Error")}, "fail works broken", nil},
 		"the only filter fails": {

@@ -54,8 +54,25 @@ func FindIntermittent[T any](failures []T, successes int, describe func(T) Failu
 	if len(newest) < minShare || 5*len(newest) < outOf || len(runs) < minRuns || len(people) < several {
 		return nil, 0
 	}
+	if hasTurnedIntoOutage(xslices.Map(newest, describe)) {
+		return nil, 0
+	}
+
 	slices.Reverse(newest)
 	return newest, outOf
+}
+
+// hasTurnedIntoOutage reports whether the run since the last success is long, and the earlier failures do not explain it,
+// because too few of them have its reasons.
+func hasTurnedIntoOutage(failures []Failure) bool {
+	current := xslices.Filter(failures, func(failure Failure) bool { return failure.LaterSuccesses == 0 })
+	alike := xslices.Filter(failures, func(failure Failure) bool { return slices.ContainsFunc(current, failure.isLike) })
+	return len(current) >= MinLostMessages && len(alike)-len(current) < minShare
+}
+
+// isLike reports whether two failures may have one cause. Each provider words its refusals in its own way.
+func (f Failure) isLike(other Failure) bool {
+	return f.IsRefusal && other.IsRefusal || Gist(f.Reason) == Gist(other.Reason)
 }
 
 // A quota counts something for each party.

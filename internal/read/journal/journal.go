@@ -48,6 +48,14 @@ type Excerpt struct {
 // Program is the command that reads the journal.
 const Program = "journalctl"
 
+type freshKey struct{}
+
+// Fresh returns a context under which a query is run again, although the run has its answer.
+func Fresh(ctx context.Context) context.Context { return context.WithValue(ctx, freshKey{}, true) }
+
+// NeedsFresh reports whether the context is from [Fresh].
+func NeedsFresh(ctx context.Context) bool { return ctx.Value(freshKey{}) != nil }
+
 // Read returns the entries that match the query. journalctl reports no error to a user who may read only a part of the
 // journal, so only root can conclude anything from a missing entry.
 func Read(ctx context.Context, host checks.Host, query Query) (Excerpt, error) {

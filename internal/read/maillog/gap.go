@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/read/journal"
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
@@ -42,6 +43,8 @@ type Gap struct {
 // FindGap returns what the files lack. It gives the syslog daemon time to catch up.
 // If rsyslog is told to write one of the files, another is no substitute, because Carbonio's tools read only that one.
 func FindGap(ctx context.Context, host checks.Host) (Gap, error) {
+	ctx = journal.Fresh(ctx) // The run's own connections may be the only lines that are missing.
+
 	paths := Paths
 	hasOtherDaemon, _ := host.Exists(SyslogNGPath)
 	if wanted := ReadRsyslogRules(host).File; wanted != "" && !hasOtherDaemon {

@@ -49,7 +49,7 @@ var blocklistErrorPattern = lazyregexp.New(`blocked using \S+; .*(?:Error: |/ret
 // IsBlocklistError reports whether Postfix has taken a blocklist's own error for a listing.
 func IsBlocklistError(reply string) bool { return blocklistErrorPattern.MatchString(reply) }
 
-var serverFaultPattern = lazyregexp.New(`(?i)\b(?:PTR|rDNS|reverse|HELO|EHLO|your (?:IP|host)|client host|blocked using)\b`)
+var serverFaultPattern = lazyregexp.New(`(?i)\b(?:PTR|rDNS|reverse|HELO|EHLO|your (?:IP|host)|client host|blocked (?:using|by))\b`)
 
 // BlamesServer reports whether another server objects to this one's address or name, whoever has sent the message.
 func BlamesServer(reason string) bool {

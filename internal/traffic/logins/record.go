@@ -85,6 +85,7 @@ func (t *Tally) splitErrors(h *history, failures []*Attempt) (errors, rest []*At
 	isUnavailable := func(failure *Attempt) bool { return failure.Protocol == WebRequest && failure.Result == Denied }
 	unavailableTo := xslices.SortedUnique(xslices.Map(xslices.Filter(failures, isUnavailable), (*Attempt).address))
 
+	// Without a success, nobody can be known. Postfix alone does not log whether an account exists.
 	unexplained := xslices.Filter(failures, func(failure *Attempt) bool { return failure.Result == Unexplained && !failure.NeedsKnownClient })
 	hasNoWitnesses := t.now.Sub(h.success) >= streak.MaxSilence && h.Component != platform.ComponentMTA &&
 		countPeople(unexplained) >= minRefusedAccounts

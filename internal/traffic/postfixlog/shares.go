@@ -94,7 +94,7 @@ func (s *outcomeSorter) countKnown(kind RouteKind) int {
 }
 
 // isOneOfSeveral reports whether one mailstore or hosted domain fails beside others that do not. Those must have taken mail since
-// the failures began, or else a fifth of all mail.
+// the failures began. For domains, a fifth of all mail will do; a mailstore that worked earlier may be the same one under its old name.
 func (s *outcomeSorter) isOneOfSeveral(kind RouteKind, failures []failedAttempt) bool {
 	if kind != RouteMailstore && kind != RouteHosted {
 		return false
@@ -116,7 +116,9 @@ func (s *outcomeSorter) isOneOfSeveral(kind RouteKind, failures []failedAttempt)
 		}
 		working += history.messages
 	}
-	return working > 0 && 5*working >= all && countDistinct(failures, func(attempt failedAttempt) route { return attempt.route }) == 1
+
+	isOneDomain := kind == RouteHosted && countDistinct(failures, func(attempt failedAttempt) route { return attempt.route }) == 1
+	return isOneDomain && working > 0 && 5*working >= all
 }
 
 // findIntermittent returns the routes that keep failing between their successes.
@@ -148,7 +150,9 @@ func (s *outcomeSorter) listNewestFailures(key route) []failedAttempt {
 
 	failures := xslices.Filter(s.failed[key], func(attempt failedAttempt) bool {
 		isOfStranger := attempt.quorum > 0 && attempt.witness == ""
-		return !attempt.isRetry() && !isOfStranger && (isOutbound || !attempt.isRefusal) && s.countLaterSuccesses(attempt) < streak.ShareWindow
+		// amavis defers a message after each restart of Postfix, and those must not add up during a repair.
+		isOutdated := key.kind == RouteFilter && attempt.reloads < s.trace.reloads || s.countLaterSuccesses(attempt) >= streak.ShareWindow
+		return !attempt.isRetry() && !isOfStranger && !isOutdated && (isOutbound || !attempt.isRefusal)
 	})
 	failures = slices.CompactFunc(failures, func(a, b failedAttempt) bool { return a.message == b.message })
 
@@ -164,11 +168,18 @@ func (s *outcomeSorter) needsEarlierLines(streaks []Failures) bool {
 		return false
 	}
 
+	// Failures may have pushed out the successes of a route that has none in the newer half.
 	middle := s.now.Add(-s.now.Sub(s.coverage.Start) / 2)
 	for key := range s.failed {
-		isSilent := s.history(key).lastSuccess.at.Before(middle)
-		isIncoming := (key.kind == RouteFromOutside || key.kind == RouteStoppedIn) && s.history(route{kind: RouteStoppedIn}).lastSuccess.at.Before(middle)
-		if isSilent && (isIncoming || key.kind.IsToOneServer() || key.kind == RouteInternet) && len(s.sinceSuccess(key)) > 0 {
+		compared := key
+		switch {
+		case key.kind == RouteFromOutside:
+			compared = route{kind: RouteStoppedIn} // Behind a gateway, all other clients are refused for good.
+		case !key.kind.IsToOneServer() && key.kind != RouteInternet && key.kind != RouteStoppedIn:
+			continue // It may well be quiet for that long.
+		}
+
+		if s.history(compared).lastSuccess.at.Before(middle) && len(s.sinceSuccess(key)) > 0 {
 			return true
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/netip"
 	"slices"
-	"sync"
 	"time"
 
 	"carbonio-check/checks/peer"
@@ -22,7 +21,7 @@ const (
 	maxQueriedDomains = 5
 )
 
-// Lookups answers what the log cannot show. A function is called only if its answer matters.
+// Lookups answers what the log cannot show. A function is called only if its answer matters, but then for each failure.
 type Lookups struct {
 	// IsHosted reports whether a domain's mail is for a mailstore, and IsForeign whether it is known not to be Postfix's own.
 	IsHosted, IsForeign func(domain string) bool
@@ -123,19 +122,18 @@ func (s *outcomeSorter) internetStreak() []Failures {
 	isWorthTesting := s.relayHost == "" && (countDistinct(failures, failedAttempt.provider) >= MinProviders ||
 		countDistinct(failures, func(a failedAttempt) string { return delivery.DomainOf(a.recipient) }) >= MinDomains)
 
-	isResolverBroken := sync.OnceValue(func() bool { return isWorthTesting && s.IsResolverBroken() })
-	dialProvider := sync.OnceValue(func() peer.Contact {
+	dialProvider := func() peer.Contact {
 		if !isWorthTesting {
 			return peer.Contact{}
 		}
 		return s.DialProvider()
-	})
+	}
 
 	for i, attempt := range failures {
 		switch {
 		case !attempt.reachedNoServer():
 		case attempt.failure.Step == delivery.StepLookup:
-			if attempt.status == statusDeferred && isResolverBroken() {
+			if attempt.status == statusDeferred && isWorthTesting && s.IsResolverBroken() {
 				failures[i].doubt = doubt{}
 			}
 		case dialProvider().State != "" && dialProvider().State != peer.Open:
