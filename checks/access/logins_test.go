@@ -538,7 +538,8 @@ func TestASuspendedAddressOfSeveralUsersWarns(t *testing.T) {
 		assert.Equal(t, test.want, summary, name)
 
 		isNamed := slices.ContainsFunc(checkstest.ObserveAndJudge(t, Module, singleServerScope(), server.host(t)), func(f checks.Finding) bool {
-			return f.Status == checks.Warn && strings.Contains(f.Message.String(), "suspended "+office+" after wrong passwords, and 12 accounts")
+			return f.Status == checks.Warn && strings.Contains(f.Message.String(), "suspended "+office+" after wrong passwords, and 12 accounts") &&
+				strings.Contains(f.Remedy.String(), "grep -wF "+office)
 		})
 		assert.Equal(t, test.want != allWork, isNamed, name)
 	}

@@ -95,7 +95,7 @@ func judgeSuspensions(result loginsResult) []checks.Finding {
 		WithEvidence("last refusal", "%s ago", amount.Age(max(result.At.Sub(largest.Last), 0))).
 		WithRemedy(checks.Fixf("Correct the password on the device that sends a wrong one; the suspension then ends within %s. "+
 			"If the address is a load balancer or a reverse proxy, add it to zimbraMailTrustedIP and restart the mailbox.", amount.Period(suspensionTime)).
-			InspectHere("grep -F %s %s | grep error= | tail -n 10", "ip="+largest.Address.String()+";", auditLogPath)).
+			InspectHere("grep -wF %s %s | grep error= | tail -n 10", largest.address(), auditLogPath)).
 		Shows(userservice.Webmail.Degraded(evidence), userservice.MailClients.Degraded(evidence))
 
 	if others := xslices.Map(suspensions[1:], suspension.address); len(others) > 0 {

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/traffic/delivery"
@@ -99,6 +100,10 @@ func (j trafficJudge) effectsOfStreak(failures failureStreak) []userservice.Effe
 
 func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem {
 	clients := checks.CountOf(failures.Clients, "outside client")
+	if failures.Attempts >= streak.KeptFailures && !failures.IsStale(j.now) {
+		clients = "at least " + clients
+	}
+
 	problem := mailProblem{
 		key:     string(failures.Route),
 		text:    checks.Textf("Postfix recently refused %s and has accepted none since", clients),

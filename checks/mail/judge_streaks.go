@@ -57,7 +57,7 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 		}
 	}
 	for i, failures := range j.streaks {
-		isWidespread := failures.OutOf > 0 && failures.Providers > maxListedProviders
+		isWidespread := states[i] == userservice.Degraded && failures.Providers > maxListedProviders
 		if failures.Route == postfixlog.RouteInternet && (states[i] == userservice.Broken || isWidespread) {
 			hidden = postfixlog.RouteProvider
 		}

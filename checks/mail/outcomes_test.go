@@ -442,6 +442,7 @@ func TestLatestOutcomesOutside(t *testing.T) {
 		"one sender, for the server's fault": {after(blocked.with(fromOne).times(20)), "warn works degraded", nil},
 		"one sender, for its own":            {after(refusedBy(provider, "550 5.7.1 No", "MAIL FROM").with(fromOne).times(20)), "ok works not-seen", nil},
 		"the relay refuses one sender":       {viaRelay(refusedBy(relayHost, "550 5.7.1 No", "MAIL FROM").with(fromOne).times(20)), "ok works not-seen", nil},
+		"all refuse, and nobody is known":    {mailServer{log: blocked.times(9) + refusedBy("mx.d1.test[192.0.2.1]:25", "554 5.7.1 No", "RCPT TO").times(9)}, "warn not-seen degraded", []string{"9 providers"}},
 		"two providers":                      {after(blocked.times(2)), "ok works works", nil},
 		"a later success":                    {after(blocked.times(9), outgoing(0, provider, accepted).times(1)), "ok works works", nil},
 		"one provider":                       {after(refusedBy("mx#.big.test[192.0.2.#]:25", "550 5.7.26 SPF", "end of DATA").times(9)), "warn works degraded", []string{"SPF"}},
