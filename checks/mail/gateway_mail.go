@@ -38,7 +38,7 @@ func countOutsideSenders(ctx context.Context, host checks.Host, site postfixlog.
 	slices.SortStableFunc(domains, func(a, b string) int { return sendersByDomain[b] - sendersByDomain[a] })
 
 	count := 0
-	for _, domain := range domains[:min(len(domains), minGatewaySenders+maxQueriedDomains)] {
+	for _, domain := range domains[:min(len(domains), minGatewaySenders+postfixlog.MaxQueriedDomains)] {
 		if isHosted, err := isHostedDomain(ctx, host, domain); err == nil && !isHosted {
 			count += sendersByDomain[domain]
 		}

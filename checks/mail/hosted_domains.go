@@ -13,12 +13,11 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/read/postqueue"
 	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/xslices"
 )
 
 const (
-	// maxQueriedDomains limits how many recipient domains are looked up, because each lookup starts several programs.
-	maxQueriedDomains = 5
 	// maxDomainListBytes limits the list of domains in an unroutedKey.
 	maxDomainListBytes = 2 << 10
 )
@@ -49,7 +48,7 @@ type unroutedRecipients struct {
 func newUnroutedMail(history deliveryHistory) *unroutedMail {
 	mail := &unroutedMail{
 		history:   history,
-		domains:   newTextRanking(maxQueriedDomains),
+		domains:   newTextRanking(postfixlog.MaxQueriedDomains),
 		groups:    newFrequentMap[unroutedKey, *deferralGroup](maxCountedGroups),
 		forgotten: map[delivery.Failure]*groupCounter{},
 	}

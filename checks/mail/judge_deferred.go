@@ -24,8 +24,6 @@ const (
 	// Each of the most frequent reasons for deferring mail must then affect at least this many messages.
 	// Mail to a mistyped domain is unlikely to reach this number.
 	minMessagesForPort25Block = 10
-	// maxListedProviders limits how many throttling providers a finding names.
-	maxListedProviders = 3
 )
 
 // deferredMailRemedy does not flush the queue. While the cause remains, a flush only adds load, and makes a provider
@@ -416,7 +414,7 @@ func (q queueJudge) findThrottlingProviders() []mailProblem {
 	})
 	slices.SortStableFunc(groups, func(a, b deferralGroup) int { return cmp.Compare(b.All.Messages, a.All.Messages) })
 
-	return xslices.Map(groups[:min(len(groups), maxListedProviders)], func(group deferralGroup) mailProblem {
+	return xslices.Map(groups[:min(len(groups), postfixlog.MaxListedProviders)], func(group deferralGroup) mailProblem {
 		return mailProblem{
 			key:     group.Hop.Provider(),
 			status:  checks.Warn,

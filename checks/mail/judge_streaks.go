@@ -57,7 +57,7 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 		}
 	}
 	for i, failures := range j.streaks {
-		isWidespread := states[i] == userservice.Degraded && failures.Providers > maxListedProviders
+		isWidespread := states[i] == userservice.Degraded && failures.Providers > postfixlog.MaxListedProviders
 		if failures.Route == postfixlog.RouteInternet && (states[i] == userservice.Broken || isWidespread) {
 			hidden = postfixlog.RouteProvider
 		}

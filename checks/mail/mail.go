@@ -342,7 +342,7 @@ var trafficCheck = &checks.Check{
 		mailLogLimit,
 		limits.Sentence("Failures count for %s. If the last one is more than %s old, the result is a warning. "+
 			"At most %s failing next hops and %s providers are reported.",
-			streak.Window, streak.MaxOutageAge, postfixlog.MaxReportedStreaks, maxListedProviders),
+			streak.Window, streak.MaxOutageAge, postfixlog.MaxReportedStreaks, postfixlog.MaxListedProviders),
 		stoppedLogLimit,
 		limits.Sentence("A refusal that is no error of Postfix counts only if it hits %s clients whose mail was delivered earlier in "+
 			"the log, or %s users. After a reload, one such client is enough if others are refused alike. At most %s of "+
@@ -458,7 +458,7 @@ var queueCheck = &checks.Check{
 		limits.Sentence("Of a message with more than %s of recipients and reasons, only the first recipients are "+
 			"examined.", amount.BinarySize(postqueue.MaxLineBytes)),
 		limits.Sentence("For mail that Postfix defers without contacting a server, only the %s most frequent recipient "+
-			"domains are compared with your own domains.", maxQueriedDomains),
+			"domains are compared with your own domains.", postfixlog.MaxQueriedDomains),
 		mailLogLimit,
 		"Without a mail log, mail that waits for a mailstore, filter or relay host is a warning until " +
 			"policy.mail_stalled has passed.",

@@ -52,7 +52,7 @@ type Failure struct {
 	LaterSuccesses int
 }
 
-// A Streak counts the failures since the last success. It holds no address.
+// A Streak counts the failures since the last success, or with OutOf those among the newest attempts. It holds no address.
 type Streak struct {
 	// Reason is that of the last failure. CommonReason is the most frequent one, if that is another.
 	Reason       string `json:"reason"`

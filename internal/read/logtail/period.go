@@ -211,7 +211,7 @@ func (l *Log) isPast(at time.Time) bool { return !at.IsZero() && at.Sub(l.query.
 // be called once.
 func (l *Log) Scan(ctx context.Context, visit func(Line)) (Coverage, error) {
 	coverage := l.findCoverage(l.first.at)
-	if coverage.IsCut {
+	if coverage.IsCut && !l.first.at.IsZero() {
 		coverage = l.findCoverage(l.scanEarlier(ctx, visit))
 	}
 	return coverage, l.ScanEnd(ctx, visit)

@@ -93,7 +93,7 @@ func (s *outcomeSorter) newHostedDomainCache(attempts []*tracedAttempt) func(dom
 	}
 
 	leaders := slices.SortedFunc(maps.Keys(failures), func(a, b string) int { return cmp.Or(failures[b]-failures[a], cmp.Compare(a, b)) })
-	leaders = leaders[:min(len(leaders), maxQueriedDomains)]
+	leaders = leaders[:min(len(leaders), MaxQueriedDomains)]
 
 	return func(domain string) bool {
 		if _, isKnown := known[domain]; !isKnown {

@@ -58,7 +58,7 @@ func (in *inbound) addDelivery(stored *tracedAttempt, now time.Time) {
 		in.fromTrusted = nil
 	case original.client == trustedClient && mayBeOtherOrganization(domain, delivery.DomainOf(stored.recipient)):
 		others := slices.DeleteFunc(in.fromTrusted, func(earlier senderDomain) bool { return earlier.name == domain })
-		in.fromTrusted = recent.Append(others, senderDomain{domain, stored.at}, maxQueriedDomains)
+		in.fromTrusted = recent.Append(others, senderDomain{domain, stored.at}, MaxQueriedDomains)
 	}
 }
 

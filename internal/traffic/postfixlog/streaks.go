@@ -23,8 +23,8 @@ const (
 	MaxReportedStreaks = 50
 	// maxSuccessesOfKind limits the working routes of each kind in an observation. The latest ones are kept.
 	maxSuccessesOfKind = 100
-	// maxListedProviders limits the providers that refuse mail in an observation.
-	maxListedProviders = 3
+	// MaxListedProviders limits the providers that an observation or a finding names.
+	MaxListedProviders = 3
 )
 
 // Failures counts the attempts on one route that have failed since its last success, or between its successes. It holds no email address.
@@ -164,7 +164,7 @@ func (s *outcomeSorter) providerStreaks() []Failures {
 		failures = xslices.Filter(failures, func(attempt failedAttempt) bool { return !isOver[attempt.lastOutgoing] })
 		streaks = append(streaks, s.summarize(RouteProvider, keepConfirmed(failures))...)
 	}
-	return longestStreaks(streaks, maxListedProviders)
+	return longestStreaks(streaks, MaxListedProviders)
 }
 
 // findEndedOutages returns the outages of all outgoing mail that a success has ended, by the position of the delivery before each.

@@ -17,8 +17,8 @@ const (
 	// MinProviders and MinDomains are the numbers from which a failure is not blamed on the providers, or on the domains.
 	MinProviders = 2
 	MinDomains   = 3
-	// maxQueriedDomains limits how many domains are looked up, because each lookup starts several programs.
-	maxQueriedDomains = 5
+	// MaxQueriedDomains limits how many domains are looked up, because each lookup starts several programs.
+	MaxQueriedDomains = 5
 )
 
 // Lookups answers what the log cannot show. A function is called only if its answer matters, but then for each failure.
