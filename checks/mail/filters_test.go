@@ -46,7 +46,7 @@ func findingsOnMTA(t *testing.T, check *checks.Check, host checks.Host) []checks
 
 	scope := checkstest.Scope(checkstest.Node("mta1.example.com", "10.0.0.21", platform.ComponentMTA),
 		checkstest.Node("mbox1.example.com", "10.0.0.11", platform.ComponentMailstore))
-	plan, err := check.Probes[0].Plan(scope, host)
+	plan, err := check.Probes[0].Plan(scope.WithSelectedChecks(func(id string) bool { return id == check.ID }), host)
 	require.NoError(t, err)
 
 	// The probe is run directly, because checkstest.Observe would not wait for a silent server.

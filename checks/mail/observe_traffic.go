@@ -72,8 +72,11 @@ type failureStreak struct {
 // observeTraffic returns the last successes in this host's mail log, and the failures since then.
 func observeTraffic(ctx context.Context, host checks.Host, target logTarget) (trafficData, error) {
 	coverage, traffic, err := readTraffic(ctx, host, target.Ask)
-	if err != nil || coverage.Path == "" {
-		return trafficData{Log: coverage}, err
+	if err != nil {
+		return trafficData{}, err
+	}
+	if coverage.Path == "" {
+		return trafficData{Log: coverage}, nil
 	}
 
 	data := trafficData{

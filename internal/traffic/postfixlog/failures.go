@@ -35,6 +35,8 @@ type outcomeSorter struct {
 	replaced map[route]moment
 	// refusedByDomain is kept beside the providers, because one provider may refuse mail for only one of its domains.
 	refusedByDomain map[string][]failedAttempt
+	// lifted is the result of findLiftedRefusals.
+	lifted map[string]int
 	// postponed holds the messages since lastOutgoing whose deferral may be greylisting.
 	postponed map[*tracedMessage]bool
 }
@@ -74,6 +76,8 @@ func (l Log) sortFailures(ctx context.Context, lookups Lookups) *outcomeSorter {
 			s.addFailure(failed)
 		}
 	}
+
+	s.lifted = s.findLiftedRefusals()
 	return s
 }
 

@@ -152,7 +152,7 @@ func (s *outcomeSorter) listNewestFailures(key route) []failedAttempt {
 		isOfStranger := attempt.quorum > 0 && attempt.witness == ""
 		// amavis defers a message after each restart of Postfix, and those must not add up during a repair.
 		isOutdated := key.kind == RouteFilter && attempt.reloads < s.trace.reloads || s.countLaterSuccesses(attempt) >= streak.ShareWindow
-		return !attempt.isRetry() && !isOfStranger && !isOutdated && (isOutbound || !attempt.isRefusal)
+		return !attempt.isRetry() && !isOfStranger && !isOutdated && !s.wasLifted(attempt) && (isOutbound || !attempt.isRefusal)
 	})
 	failures = slices.CompactFunc(failures, func(a, b failedAttempt) bool { return a.message == b.message })
 

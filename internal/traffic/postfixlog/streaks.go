@@ -161,10 +161,36 @@ func (s *outcomeSorter) providerStreaks() []Failures {
 	var streaks []Failures
 	isOver := s.findEndedOutages()
 	for _, failures := range longest {
-		failures = xslices.Filter(failures, func(attempt failedAttempt) bool { return !isOver[attempt.lastOutgoing] })
+		failures = xslices.Filter(failures, func(attempt failedAttempt) bool {
+			return !isOver[attempt.lastOutgoing] && !s.wasLifted(attempt)
+		})
 		streaks = append(streaks, s.summarize(RouteProvider, keepConfirmed(failures))...)
 	}
 	return longestStreaks(streaks, MaxListedProviders)
+}
+
+// findLiftedRefusals returns, for each reason, the position up to which several providers gave it that have accepted mail since.
+// Until then the fault was ours, also at a provider that has had no mail after the repair.
+func (s *outcomeSorter) findLiftedRefusals() map[string]int {
+	var last []failedAttempt
+	for key := range s.failed {
+		if earlier := s.beforeSuccess(key); key.kind == RouteProvider && len(earlier) > 0 {
+			last = append(last, earlier[len(earlier)-1])
+		}
+	}
+	sortByPosition(last)
+
+	lifted := map[string]int{}
+	for reason, alike := range groupByReason(last) {
+		if len(alike) >= MinDomains {
+			lifted[reason] = alike[len(alike)-MinDomains].position
+		}
+	}
+	return lifted
+}
+
+func (s *outcomeSorter) wasLifted(attempt failedAttempt) bool {
+	return attempt.route.kind == RouteProvider && attempt.position <= s.lifted[attempt.gist()]
 }
 
 // findEndedOutages returns the outages of all outgoing mail that a success has ended, by the position of the delivery before each.
