@@ -152,7 +152,7 @@ bench-s3: ## compare s3bench with its peers; as root also on a link of 1 Gbit/s
 	$(GO) run ./fixtures/real/bench
 
 bench-clusters: ## compare with the tools of Kafka, ZooKeeper, Patroni, LDAP and Consul; needs root
-	$(GO) test -tags real -run '^$$' -bench . -benchtime 5x -timeout 20m ./fixtures/real
+	$(GO) test -tags real -run '^$$' -bench Clusters -benchtime 5x -timeout 20m ./fixtures/real
 
 fuzz: ## run every fuzz target for FUZZTIME
 	@$(GO) list ./... | while read -r pkg; do \
