@@ -104,7 +104,7 @@ test-race: ## run the same tests with the race detector, and without the test ca
 
 # The demo takes longest, so it starts first.
 test-slow: ## run the tests named TestSlow…, without the race detector
-	$(LESS_GC) $(GO_TEST) -count=1 -run '^TestSlow' ./fixtures/demo $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
+	$(LESS_GC) $(GO_TEST) -timeout 90m -count=1 -run '^TestSlow' ./fixtures/demo $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
 
 generate: ## rewrite the pages, samples and lists that are generated from the catalogue
 	$(GO) test ./cmd/carbonio-check -run 'Page|Sample|^TestMan[A-Z]' -update
