@@ -35,8 +35,8 @@ type outcomeSorter struct {
 	replaced map[route]moment
 	// refusedByDomain is kept beside the providers, because one provider may refuse mail for only one of its domains.
 	refusedByDomain map[string][]failedAttempt
-	// lifted is the result of findLiftedRefusals.
-	lifted map[string]int
+	// liftedUpTo maps a reason to a position in the log. Providers' refusals for that reason up to there no longer count.
+	liftedUpTo map[string]int
 	// postponed holds the messages since lastOutgoing whose deferral may be greylisting.
 	postponed map[*tracedMessage]bool
 }
@@ -77,7 +77,7 @@ func (l Log) sortFailures(ctx context.Context, lookups Lookups) *outcomeSorter {
 		}
 	}
 
-	s.lifted = s.findLiftedRefusals()
+	s.liftedUpTo = s.findLiftedRefusals()
 	return s
 }
 

@@ -169,8 +169,8 @@ func (s *outcomeSorter) providerStreaks() []Failures {
 	return longestStreaks(streaks, MaxListedProviders)
 }
 
-// findLiftedRefusals returns, for each reason, the position up to which several providers gave it that have accepted mail since.
-// Until then the fault was ours, also at a provider that has had no mail after the repair.
+// findLiftedRefusals finds the reasons for which several providers refused mail before they accepted it again. For each, it returns
+// the last position at which several still refused. Such a fault was ours, so it has also ended for a provider that has had no mail since.
 func (s *outcomeSorter) findLiftedRefusals() map[string]int {
 	var last []failedAttempt
 	for key := range s.failed {
@@ -190,7 +190,7 @@ func (s *outcomeSorter) findLiftedRefusals() map[string]int {
 }
 
 func (s *outcomeSorter) wasLifted(attempt failedAttempt) bool {
-	return attempt.route.kind == RouteProvider && attempt.position <= s.lifted[attempt.gist()]
+	return attempt.route.kind == RouteProvider && attempt.position <= s.liftedUpTo[attempt.gist()]
 }
 
 // findEndedOutages returns the outages of all outgoing mail that a success has ended, by the position of the delivery before each.
