@@ -102,7 +102,7 @@ test-race: export GORACE ?= atexit_sleep_ms=0
 test-race: ## run the same tests with the race detector, and without the test cache; needs a C compiler
 	$(LESS_GC) CGO_ENABLED=1 $(GO_TEST) -race -count=1 $(QUICK_TESTS)
 
-# The demo takes longest, so it starts first.
+# The demo is among the slowest packages, so it starts first.
 test-slow: ## run the tests named TestSlow…, without the race detector
 	$(LESS_GC) $(GO_TEST) -timeout 90m -count=1 -run '^TestSlow' ./fixtures/demo $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
 
