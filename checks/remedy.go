@@ -42,6 +42,9 @@ type Step struct {
 	IdentifiesMachine bool `json:"-"`
 	// IsAside is set for advice on a rare case. The terminal shows it only with --verbose.
 	IsAside bool `json:"-"`
+	// Restarts is the [Cluster.Service] of which the commands restart a running member, if it has several. The commands
+	// become a comment unless the run has confirmed that the cluster can spare the step's node.
+	Restarts string `json:"-"`
 	// Automation is set if the judge proposes the step for the generated playbook and script.
 	Automation *Automation `json:"-"`
 	// State is a shell command that prints what the step changes, such as "cat /etc/hosts". Only modules that were

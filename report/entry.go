@@ -22,6 +22,8 @@ type problemEntry struct {
 	omittedHead *entryLine
 	// isTooBusy is set if the headline stands for all results that an overload has spoiled.
 	isTooBusy bool
+	// waitingMail lists the MTAs whose deferred mail the entry's fix ends by retrying.
+	waitingMail []string
 
 	blockedChecks []blockedCheckCount // for each check, how many results were skipped because of this problem
 	consequences  []Result            // the skipped results and the outages that this problem caused
@@ -40,7 +42,12 @@ func newEntries(incidents []incident.Incident, results []Result) []*problemEntry
 }
 
 func newEntry(source incident.Incident, results []Result) *problemEntry {
-	entry := &problemEntry{number: source.Number, status: source.Status, isTooBusy: source.TooBusy && source.Head.Status == checks.Unknown}
+	entry := &problemEntry{
+		number:      source.Number,
+		status:      source.Status,
+		isTooBusy:   source.TooBusy && source.Head.Status == checks.Unknown,
+		waitingMail: source.WaitingMail,
+	}
 	entry.addProblems(source.All(), results)
 	for _, i := range source.Blocked {
 		entry.consequences = append(entry.consequences, results[i])

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/incident"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/x/xslices"
 )
@@ -61,6 +62,11 @@ func (d describer) distinctRemedies(results []Result) []checks.Remedy {
 	for _, group := range groupNodesByRemedy(results, textKey) {
 		remedy := d.assignRemedyToNodes(group.steps, group.nodes)
 
+		// The remedy of an effect may begin with that of its cause, and one for a whole cluster comes from each member.
+		if len(remedies) > 0 && beginsWith(remedy, remedies[0]) {
+			remedy = remedy[len(remedies[0]):]
+		}
+
 		// The remedies of several nodes may end with the same remark about a third one.
 		for len(remedy) > 0 && isRemark(remedy[len(remedy)-1]) && isShown[textKey(remedy[len(remedy)-1:])] {
 			remedy = remedy[:len(remedy)-1]
@@ -76,6 +82,13 @@ func (d describer) distinctRemedies(results []Result) []checks.Remedy {
 	return remedies
 }
 
+// beginsWith reports whether the first steps of a remedy read like those of the prefix, and are for the same nodes.
+func beginsWith(remedy, prefix checks.Remedy) bool {
+	return len(remedy) >= len(prefix) && slices.EqualFunc(remedy[:len(prefix)], prefix, func(a, b checks.Step) bool {
+		return a.Node == b.Node && a.Summary == b.Summary && a.Run == b.Run && a.Advice == b.Advice
+	})
+}
+
 // isRemark reports whether the step is advice, or only shows which machine a node is.
 func isRemark(step checks.Step) bool { return step.Run == "" || step.IdentifiesMachine }
 
@@ -87,10 +100,15 @@ func (d describer) remediesOfEntry(entry *problemEntry) []checks.Remedy {
 	}
 
 	remedies := d.distinctRemedies(entry.resultsToFix())
-	if len(remedies) > 0 && len(entry.linesRelatedAs(incident.SameError)) > 0 {
-		last := &remedies[len(remedies)-1]
+	if len(remedies) == 0 {
+		return nil
+	}
+
+	last := &remedies[len(remedies)-1]
+	if len(entry.linesRelatedAs(incident.SameError)) > 0 {
 		*last = append(*last, checks.Step{Advice: "Do the same for the others that have this error."})
 	}
+	*last = last.Then(apply.RetryWaitingMail(entry.waitingMail, *last))
 	return remedies
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/diagnosis/incident"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/x/xslices"
@@ -179,6 +180,7 @@ func sanitizeIncidents(incidents []incident.Incident) []incident.Incident {
 		listed.Head.Relation = ""
 		listed.SetProblems(sanitizeMember(listed.Head), xslices.Map(listed.Members, sanitizeMember))
 
+		listed.WaitingMail = xslices.Filter(listed.WaitingMail, func(mta string) bool { return shell.IsPlain(mta) })
 		listed.Services = xslices.Filter(listed.Services, func(service incident.Service) bool {
 			return slices.Contains(userservice.All, service.Name) && slices.Contains(userservice.States, service.State)
 		})

@@ -29,7 +29,7 @@ var (
 		`(?:apt|apt-get|dnf) (?:\S+ )*(?:remove|purge|autoremove|clean|-f install)|dpkg (?:-[rP]|--remove|--purge)|rpm -e`,
 		`ansible-galaxy .*(?:--force|-U)|localectl set-locale`,
 		`ufw (?:enable|reset|reload|delete)|firewall-cmd .*reload|iptables -[FX]|nft flush|netfilter-persistent|service iptables`,
-		`postsuper|postmap \S+$|configrewrite|zmcertmgr (?:create|deploy)\w+|zmdomaincertmgr|\S*dkimkeyutil -[ur]`,
+		`postsuper|postmap \S+$|configrewrite|zmmtainit|zmcertmgr (?:create|deploy)\w+|zmdomaincertmgr|\S*dkimkeyutil -[ur]`,
 		`carbonio prov (?:-l )?[md]\w+|\S*bootstrap|\S+ setup|\S+ setup-wizard`,
 		`aws .* (?:rm|rb|put-\S+|delete-\S+)|carbonio-check s3bench clean`,
 		`z?m?slapadd|ldapdelete|ldapmodify|zmldapinit|dropdb|pg_dropcluster|pg_resetwal|initdb|psql .*(?i:drop|delete|truncate)\S*`,
@@ -57,7 +57,8 @@ type reviewedCommand struct{ pattern, reason string }
 // harmlessCommands lists the commands that look destructive, but need no backup of a file that they name.
 var harmlessCommands = []reviewedCommand{
 	{`chown -hR zextras:zextras /dev/fd/3/$`, "zextras was denied access, and owns the store and nginx's temporary files by design"},
-	{`runuser -u zextras -- chmod -R u\+rwX `, "it only adds to the owner's rights"},
+	{`chown -hR postfix:postdrop /dev/fd/3/$`, "Postfix was denied access, and owns its queues by design"},
+	{`runuser -u (zextras|postfix) -- chmod -R u\+rwX `, "it only adds to the owner's rights"},
 	{`ln -sf /etc/init.d/carbonio /etc/rc3.d/S99carbonio$`, "no such link was observed"},
 	{`(apt-get|dnf) remove |apt-get -f install$`, "it lists the packages and prompts, and keeps their data and changed configuration"},
 	{`rpm -e --nodeps config-generator$`, "the manual's step for an obsolete package without data"},
@@ -90,7 +91,8 @@ var guardedCommands = []struct{ pattern, guard string }{
 	{`mv \S+ \S+$`, `mv --backup=numbered \S+ \S+\.exchanged$`},
 	{`ssh-keygen -R `, `cp -p --backup=numbered ~/.ssh/known_hosts `},
 	{`carbonio prov ms \S+ zimbraMtaMyNetworks `, `.* gs \S+ zimbraMtaMyNetworks' >> `},
-	{`/opt/zextras/libexec/configrewrite `, `cp -p --backup=numbered `},
+	{`/opt/zextras/libexec/configrewrite `, `cp -(p|aT) --backup=numbered `},
+	{`.*/opt/zextras/libexec/zmmtainit$`, `cp -a --backup=numbered /opt/zextras/conf/ldap-`},
 	{`/opt/zextras/libexec/zmdomaincertmgr deploycrts$`, `cp -aT --backup=numbered /opt/zextras/conf/domaincerts/ `},
 	{`zmcertmgr (createca|deployca)\b`, `(cp -aT --backup=numbered|mv -T --backup=numbered|test ! -e) /opt/zextras/ssl/carbonio/ca/`},
 	{`carbonio-bootstrap$`, `(cp -p --backup=numbered|test ! -e) /opt/zextras/conf/localconfig.xml`},

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/internal/probe/imapclient"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/internal/read/maillog"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -281,9 +282,10 @@ func (j tripJudge) listLoginCauses(attempt roundtrip.Attempt) []checks.FindingRe
 
 func (j tripJudge) loginRemedy(attempt roundtrip.Attempt) checks.Remedy {
 	if attempt.Way == roundtrip.Submission {
-		return checks.Fixf("Look for the reason in the mail log, and check that saslauthd's zimbra_url leads to port 7073 of a mailstore.").
-			InspectOn(attempt.Node, "grep -iE 'saslauthd|SASL|fatal' %s | tail", maillog.Path).
-			InspectOn(attempt.Node, "grep zimbra_url /opt/zextras/conf/saslauthd.conf")
+		return saslauthdRemedy(j.logins.scope, attempt.Node)
+	}
+	if strings.Contains(attempt.Login.Reply, cleartextRefusal) {
+		return allowCleartextRemedy(j.logins.scope)
 	}
 
 	remedy := checks.Fixf("Look for the reason in nginx's error log, and then in mailbox.log.").
@@ -349,7 +351,8 @@ func (j tripJudge) sendingRemedy(attempt roundtrip.Attempt) checks.Remedy {
 		return j.onMailstore(remedy, "grep -iF -A 2 -- %s %s | tail -n 30", j.user, programs.MailboxLog)
 	case strings.Contains(reply, " 5.3.4 "):
 		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit). Its unit is bytes, and the test message has about 500.").
-			InspectOn(attempt.Node, "%s", fix.AsZextras("postconf message_size_limit"))
+			InspectOn(attempt.Node, "%s", fix.AsZextras("postconf message_size_limit")).
+			Then(apply.Postfix.OnNode(attempt.Node))
 	}
 	return checks.Fixf("Look for the reason in the mail log. Postfix logs a warning before it refuses a message for an error of its own.").
 		InspectOn(attempt.Node, "grep -E 'warning:|fatal:|reject' %s | tail", maillog.Path)

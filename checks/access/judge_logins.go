@@ -16,7 +16,6 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
-	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -445,6 +444,8 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 	case strings.Contains(reason, "must change"), strings.Contains(reason, "must be changed"):
 		return checks.Fixf("The passwords have expired. Correct zimbraPasswordMaxAge or zimbraPasswordMustChange, or let the users change them in webmail.").
 			InspectHere("%s", fix.AsZextras("carbonio prov gc default zimbraPasswordMaxAge"))
+	case strings.Contains(reason, cleartextRefusal):
+		return allowCleartextRemedy(j.scope)
 	case strings.Contains(reason, "external LDAP"):
 		return checks.Fixf("Check the outside directory, and the domain's zimbraAuthLdapURL and zimbraAuthLdapSearchBindDn.").
 			InspectHere("%s", fix.AsZextras("carbonio prov -l gad -v zimbraAuthLdapURL zimbraAuthLdapSearchBindDn"))
@@ -459,9 +460,7 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 		return checks.Fixf("Check that saslauthd is running, and that the user postfix may use its socket (saslauthd_path).").
 			InspectHere("cat %s", saslConfigPath)
 	case s.Protocol == logins.Submission:
-		return checks.Fixf("Check that saslauthd's zimbra_url leads to port 7073 of a mailstore, and look for its errors.").
-			InspectHere("grep zimbra_url /opt/zextras/conf/saslauthd.conf").
-			InspectHere("grep -iE 'saslauthd|SASL' %s | tail -n 10", maillog.Path)
+		return saslauthdRemedy(j.scope, s.node)
 
 	case s.Protocol == logins.WebScript:
 		return checks.Fixf("Make the web client's scripts readable for the user zextras, or remove the rule of nginx that denies them.").

@@ -8,8 +8,10 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -105,7 +107,8 @@ func judgeOffer(result offersResult) checks.Finding {
 		CausedBy(certificateCauses(info.certificatePath)...).
 		Shows(effect.Through(info.component, node))
 	if protocol == logins.Submission && faulty[0].FailedStep == stepTLS {
-		finding = finding.CausedBy(programs.Saslauthd.Ref(node), address.Program(node, int(info.tlsPort)), address.LDAP(node))
+		finding = finding.CausedBy(programs.Saslauthd.Ref(node), address.Program(node, int(info.tlsPort)), address.LDAP(node),
+			fault.SilentMilter.On(node).Ref())
 	}
 	finding = withOfferHeadline(finding, protocol == logins.Submission)
 	finding.Units = []string{info.unit}
@@ -115,13 +118,15 @@ func judgeOffer(result offersResult) checks.Finding {
 func offerRemedy(protocol logins.Protocol, step offerStep) checks.Remedy {
 	switch {
 	case protocol == logins.IMAP:
-		return checks.Fixf("Check the directive starttls of nginx's IMAP server. A restart of the proxy generates it again from LDAP.").
-			InspectHere("grep -r starttls /opt/zextras/conf/nginx/includes")
+		return checks.Fixf("Check the directive starttls of nginx's IMAP server, which comes from zimbraReverseProxyImapStartTlsMode.").
+			InspectHere("grep -r starttls /opt/zextras/conf/nginx/includes").
+			Then(apply.Nginx)
 	case step == stepTLS:
 		return checks.Fixf("Look in the mail log for the reason why Postfix cannot start TLS or SASL.").
 			InspectHere("grep -E 'smtpd.*(warning|fatal):.*(TLS|SASL)' %s | tail -n 5", programs.MailLog)
 	}
-	return checks.Fixf("Enable TLS and SASL on Postfix's ports 465 and 587. Restarting the MTA regenerates these settings from LDAP.").
+	return checks.Fixf("Enable TLS and SASL on Postfix's ports 465 and 587 (zimbraMtaTlsSecurityLevel and zimbraMtaSaslAuthEnable).").
 		InspectHere("%s", fix.AsZextras("postconf smtpd_tls_security_level smtpd_sasl_auth_enable")).
-		InspectHere("%s", fix.AsZextras("postconf -M submission/inet 465/inet"))
+		InspectHere("%s", fix.AsZextras("postconf -M submission/inet 465/inet")).
+		Then(apply.Postfix)
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -103,7 +104,7 @@ func (h lookupHandler) remedy() checks.Remedy {
 			h.Address.Addr()).
 			InspectHere("%s", fix.AsZextras("carbonio prov -l gcf zimbraReverseProxyMailHostQuery"))
 	}
-	return checks.Fixf("Check that each lookup handler has the address of a running mailstore, and its port, normally 7072. "+
-		"If not, restart the proxy, which generates this list again from LDAP.").
-		InspectHere("grep zm_lookup_handlers %s", lookupConfigPath)
+	return checks.Fixf("Check that each lookup handler has the address of a running mailstore, and its port, normally 7072.").
+		InspectHere("grep zm_lookup_handlers %s", lookupConfigPath).
+		Then(apply.Nginx)
 }

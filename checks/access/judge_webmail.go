@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/platform"
 )
@@ -211,9 +212,10 @@ func (j webmailJudge) judgeClientFailure() checks.Finding {
 }
 
 var upstreamRemedy = checks.Fixf("Check that nginx's upstream servers are the mailstores, and that their names resolve to the "+
-	"right addresses. Then restart the proxy, so that it regenerates its configuration and resolves the names again.").
+	"right addresses.").
 	InspectHere("grep -rE 'server +[^ ]+:[0-9]+' /opt/zextras/conf/nginx/includes").
-	InspectHere("%s", fix.AsZextras("carbonio prov -l gas mailbox"))
+	InspectHere("%s", fix.AsZextras("carbonio prov -l gas mailbox")).
+	Then(apply.Nginx)
 
 // judgeMailboxFailure returns the finding for a proxy that gets no good response from a mailbox.
 func (j webmailJudge) judgeMailboxFailure() checks.Finding {

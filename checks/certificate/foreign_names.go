@@ -41,7 +41,7 @@ func (n nodeCertificates) fitsNoName(port portResult, leaf leafCertificate) bool
 	return !slices.ContainsFunc(names, func(name string) bool { return leaf.covers(name) || leaf.isHomeMade() && leaf.Common == name })
 }
 
-func warnOfForeignNames(port portResult, leaf leafCertificate) checks.Finding {
+func (n nodeCertificates) warnOfForeignNames(port portResult, leaf leafCertificate) checks.Finding {
 	const maxNames = 3
 	names := cmp.Or(english.ListUpTo(leaf.Names, maxNames), leaf.Subject)
 
@@ -50,5 +50,6 @@ func warnOfForeignNames(port portResult, leaf leafCertificate) checks.Finding {
 		Want("a certificate for the name that users type").
 		WithRemedy(checks.Fixf("If users type a name that the certificate has, set zimbraPublicServiceHostname to it. Otherwise deploy a "+
 			"certificate for their name, such as %s.", port.Vantage).
-			InspectHere("%s", fix.AsZextras("carbonio prov gcf zimbraPublicServiceHostname")))
+			InspectHere("%s", fix.AsZextras("carbonio prov gcf zimbraPublicServiceHostname")).
+			Then(n.deployRemedy()))
 }

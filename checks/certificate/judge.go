@@ -116,11 +116,11 @@ func (n nodeCertificates) judgeFiles(result certFilesResult, issuers map[string]
 		case check == expiryCheck:
 			findings = append(findings, n.withEffectsOfExpiry(judgeFileExpiry(n, result, data, issuers), result))
 		case check == strengthCheck:
-			findings = append(findings, n.withEffectsOfStrength(judgeStrength(result, data), result))
+			findings = append(findings, n.withEffectsOfStrength(n.withDeployment(judgeStrength(result, data), result.Target.Ask.Use), result))
 		case check == keyCheck:
-			findings = append(findings, judgeKey(result, data))
+			findings = append(findings, n.withDeployment(judgeKey(result, data), result.Target.Ask.Use))
 		case check == chainCheck:
-			finding := judgeChain(result, data)
+			finding := n.withDeployment(judgeChain(result, data), result.Target.Ask.Use)
 			if data.Leaf.isFromStagingCA() {
 				finding = n.reportStagingCA(result, data)
 			}

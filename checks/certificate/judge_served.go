@@ -177,9 +177,9 @@ func (p stalePort) describeFault() string {
 // the deployed file, if only that lacks the name.
 func (n nodeCertificates) judgePublicName(result portResult, presented *leafCertificate) []checks.Finding {
 	publicName := result.Target.Ask.Name
-	finding := judgeHostnames(n.scope, result, result.Target.Name, presented)
+	finding := n.withDeployment(judgeHostnames(n.scope, result, result.Target.Name, presented), purposeProxy)
 	if finding.Status == checks.Skip && presented != nil && n.fitsNoName(result, *presented) {
-		finding = warnOfForeignNames(result, *presented)
+		finding = n.warnOfForeignNames(result, *presented)
 	}
 	if finding.Status == checks.Fail || finding.Status == checks.Warn {
 		finding = withEffectsOfNames(finding, result)

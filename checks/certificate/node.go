@@ -12,6 +12,7 @@ import (
 // nodeCertificates holds the results for the certificate files and the TLS ports of one node.
 type nodeCertificates struct {
 	scope checks.Scope
+	name  string
 	files []certFilesResult
 	ports []portResult
 	// platformFiles are the files of all nodes.
@@ -23,7 +24,7 @@ func groupByNode(scope checks.Scope, observations checks.Observations) map[strin
 
 	nodes := map[string]nodeCertificates{}
 	for _, vantage := range scope.Vantages {
-		nodes[vantage.Node] = nodeCertificates{scope: scope, platformFiles: platformFiles}
+		nodes[vantage.Node] = nodeCertificates{scope: scope, name: vantage.Node, platformFiles: platformFiles}
 	}
 
 	for result := range filesProbe.Results(observations) {

@@ -55,14 +55,14 @@ func (n nodeCertificates) reloadRemedy(node string) checks.Remedy {
 	}
 
 	if hasPortOf(ports, purposeLDAP) {
-		var advice shell.Format = "Restart LDAP, which interrupts logins."
-		if len(n.scope.Topology.NodesWith(platform.ComponentDirectory, platform.ComponentDirectoryReplica)) > 1 {
-			advice = "Restart LDAP on one server at a time, because logins through that server fail during the restart."
-		}
-		steps.add(advice, programs.LDAP.Command(system, programs.Restart))
+		steps.add("Restart LDAP, which interrupts the logins through this server.", programs.LDAP.Command(system, programs.Restart))
 	}
 	if slices.ContainsFunc(ports, n.sharesOldCertificateWithMailbox) {
 		steps.add("Restart the mailbox, which disconnects its users.", programs.Mailbox.Command(system, programs.Restart))
+	}
+
+	if hasPortOf(ports, purposeLDAP) {
+		return n.asRestartOfLDAP(steps.remedy())
 	}
 	return steps.remedy()
 }
@@ -109,8 +109,7 @@ func (n nodeCertificates) certbotRemedy(lineage certbotLineage) checks.Remedy {
 	if !isForServices {
 		return steps.remedy()
 	}
-	return steps.remedy().Then(checks.Fixf(
-		"Deploy the new certificate in %s with zmcertmgr, then restart the services on this node.", path.Dir(lineage.path)))
+	return steps.remedy().Then(checks.Fixf("The new certificate is in %s.", path.Dir(lineage.path)), n.deployRemedy())
 }
 
 // isCarbonioCA reports whether the issuer is Carbonio's own CA, judging by the subject that zmcertmgr gives that CA.
@@ -205,19 +204,22 @@ func (c observedCertificate) renewalRemedy(node nodeCertificates) checks.Remedy 
 
 	if !isCarbonioCA(c.Issuer) {
 		if file, found := c.findRenewal(node); found {
-			return checks.Fixf("Deploy the renewed certificate that %s already has, with its key and chain, by using zmcertmgr. "+
-				"Then restart the services on this node.", file.result.Vantage)
+			return checks.Fixf("Use the renewed certificate that %s already has, in %s.", file.result.Vantage, commercialDir).
+				Then(node.deployRemedy())
 		}
-		return checks.Fixf("Request a renewed certificate from the CA. Deploy the certificate and its chain with zmcertmgr, " +
-			"then restart the services on this node.")
+		return checks.Fixf("Request a renewed certificate from the CA.").Then(node.deployRemedy())
 	}
 
 	// Without -deploy, zmcertmgr would also overwrite a commercial certificate of the node's other services.
 	// createcrt first copies all keys and certificates to a dated directory (backupSSLDirs in certmgr.pl).
-	return checks.Fixf("Create a new self-signed certificate, and deploy it for this service only.").
-		RunHere("%s", fix.AsZextras("zmcertmgr createcrt -new -days 1825 && zmcertmgr deploycrt self -deploy %s",
-			zmcertmgrServiceNames[c.use])).
-		Then(checks.Fixf("Then restart the service."))
+	remedy := checks.Fixf("Create a new self-signed certificate, deploy it for this service only, and make the service load it.").
+		RunHere("%s", safecmd.Chain(
+			fix.AsZextras("zmcertmgr createcrt -new -days 1825 && zmcertmgr deploycrt self -deploy %s", zmcertmgrServiceNames[c.use]),
+			programs.ByUnit(c.use.unit()).ReloadCommand(node.scope.Vantage(node.name).OS)))
+	if c.use == purposeLDAP {
+		return node.asRestartOfLDAP(remedy)
+	}
+	return remedy
 }
 
 // renewCarbonioCARemedy returns the remedy that renews Carbonio's own CA. Only an LDAP master can renew the CA. The

@@ -103,6 +103,9 @@ func (p *paragraph) addMarks(marks mark.Set) {
 		p.add("not checked", omission.Name, omission.Reason)
 	}
 	p.add("would fail", marks.WouldFail())
+	p.add("bytes",
+		textIf(marks.OccupiedBytes() > 0, fmt.Sprintf("%d occupied", marks.OccupiedBytes())),
+		textIf(marks.DiskBytes() > 0, fmt.Sprintf("%d on the disk", marks.DiskBytes())))
 	p.add("closes", xslices.Map(marks.ClosedPorts(), strconv.Itoa)...)
 	if layout := marks.Layout(); layout != nil && layout.Entrance != nil {
 		p.add("preferred entrance", layout.Entrance.Preferred...)
@@ -132,6 +135,7 @@ func (p *paragraph) addStep(label string, step checks.Step) {
 		textIf(step.Repeatable, "repeatable"),
 		textIf(step.IsText, "text"),
 		textIf(step.IsAside, "aside"),
+		textIf(step.Restarts != "", "restarts a member of "+step.Restarts),
 		textIf(step.IdentifiesMachine, "identifies the machine"),
 		textIf(len(step.Writes()) > 0, "writes "+strings.Join(step.Writes(), " ")),
 		step.State,

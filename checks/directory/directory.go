@@ -239,7 +239,7 @@ var passwordsCheck = &checks.Check{
 	Manual: "su - zextras -c 'zmlocalconfig -s zimbra_ldap_password ldap_postfix_password ldap_amavis_password ldap_nginx_password ldap_replication_password'\n" +
 		clientToolsNote +
 		"ldapwhoami -x -ZZ -H ldap://svc1.example.com -D uid=zimbra,cn=admins,cn=zimbra -W",
-	Remedy: setPasswordsRemedy(lookUpOnMaster, "zimbra_ldap_password"),
+	Remedy: checks.Fixf("Look up the correct passwords on " + lookUpOnMaster + ", store them on this node with zmlocalconfig, and restart Carbonio."),
 	Sources: []platform.Source{
 		platform.SourceManualTroubleshooting.WithDetail("directory server, update credentials"),
 		platform.SourceBootstrapScript.WithDetail("checkLdapBind"),

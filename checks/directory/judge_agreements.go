@@ -67,7 +67,7 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 		return headline.Mark(finding, "two LDAP links share one ID", "LDAP's link IDs are unique now")
 	case server.isMaster() && !config.MultiMaster:
 		remedy := modifyConfigRemedy(checks.Fixf(
-			"Allow %s to accept changes. Enter the LDAP root password when prompted.", node),
+			"Allow %s to accept changes."+rootPasswordHint, node),
 			node, replaceAttributeLDIF(mainDatabaseDN, "olcMirrorMode", "TRUE"))
 		finding := syncAgreementsCheck.Fail(d, node,
 			"LDAP on %s is rejecting changes because olcMirrorMode is not set", node).

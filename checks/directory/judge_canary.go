@@ -78,7 +78,7 @@ func deleteCanaryRemedy(write canaryWrite) checks.Remedy {
 		return advice
 	}
 
-	return checks.Fixf("Delete the test entry. Enter the LDAP root password when prompted.").
+	return checks.Fixf("Delete the test entry."+rootPasswordHint).
 		RunOn(write.Node, "%s %s", socketClientCommand("ldapdelete"), write.DN).
 		Or(advice)
 }

@@ -31,7 +31,7 @@ func judgeContents(scope checks.Scope, result contentsResult, states []directory
 
 	switch {
 	case comparison.Differing > 0:
-		return reportDifferingEntries(scope, result, comparison)
+		return reportDifferingEntries(scope, result, comparison, states)
 	case isCutShort:
 		return contentsCheck.Skip(result, directoryTarget, notCompared+"reading %s stopped after %s: %s",
 			cutShort.Name, formatEntryCount(cutShort.Scanned), cutShort.ReadError)
@@ -89,7 +89,7 @@ func judgeFailedLogins(result contentsResult, comparison contentsComparison, sta
 }
 
 // reportDifferingEntries returns the failure for entries that are missing or outdated on some master.
-func reportDifferingEntries(scope checks.Scope, result contentsResult, comparison contentsComparison) checks.Finding {
+func reportDifferingEntries(scope checks.Scope, result contentsResult, comparison contentsComparison, states []directoryState) checks.Finding {
 	count := formatEntryCount(comparison.Differing)
 	if _, isCutShort := comparison.findMaster(masterContents.hasReadError); isCutShort || comparison.NotReread > 0 {
 		count = "at least " + count
@@ -99,11 +99,15 @@ func reportDifferingEntries(scope checks.Scope, result contentsResult, compariso
 		return checks.Textf("%s has %d missing and %d outdated entries", master.Name, master.Missing, master.Outdated)
 	}))
 
-	var listDifferences checks.Remedy
+	var listDifferences, copyFullest checks.Remedy
 	if masters := newServerStates(result.Target.Ask.Servers); len(masters) > 0 {
 		listDifferences = listDifferencesRemedy(masters[0], masters[1:])
 	}
-	remedy := differingEntriesRemedy(newServerStates(listLDAPServers(scope.Topology)), listDifferences)
+	isComplete := func(master masterContents) bool { return master.Missing+master.Outdated == 0 }
+	if fullest, exists := comparison.findMaster(isComplete); exists && len(states) > 0 {
+		copyFullest = states[0].copyMasterRemedy(fullest.Name)
+	}
+	remedy := differingEntriesRemedy(newServerStates(listLDAPServers(scope.Topology)), listDifferences, copyFullest)
 
 	finding := contentsCheck.Fail(result, directoryTarget,
 		"the LDAP masters differ in %s, although replication appears to be up to date", count).

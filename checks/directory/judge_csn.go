@@ -197,7 +197,8 @@ func (d directoryState) addLagDetails(finding checks.Finding, server *serverStat
 			return d.providerCanFillCSNGap(link, gap)
 		})
 	}
-	if slices.ContainsFunc(server.Last.Links, isBrokenLinkToSource) {
+	// Only an LDAP server has the password with which to read the links. Other nodes rely on what the server finds itself.
+	if len(server.Last.Links) == 0 || slices.ContainsFunc(server.Last.Links, isBrokenLinkToSource) {
 		finding = finding.CausedBy(replicationLinksCheck.Ref(node))
 	}
 

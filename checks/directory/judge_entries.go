@@ -55,7 +55,7 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 			"some parent entries are missing on %s, and were replaced by placeholders", formatNodes(withGlue)).
 			Want("no placeholders (glue entries)").
 			WithEvidence("placeholders", "%s", multiline.Join(withGlue[0].GlueEntries)).
-			WithRemedy(differingEntriesRemedy(d.respondingServers(), nil))
+			WithRemedy(differingEntriesRemedy(d.respondingServers(), nil, nil))
 	}
 
 	// A server's count may be too high by one if it is unknown whether the server stores the root entry (the empty DN).
@@ -72,7 +72,7 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 		return entryCountCheck.Fail(d, directoryTarget,
 			"%s, although replication appears to be up to date", d.describeMissingEntries(fullest, incomplete)).
 			Want("the same number of entries").
-			WithRemedy(differingEntriesRemedy(d.respondingServers(), listDifferencesRemedy(fullest, incomplete)))
+			WithRemedy(differingEntriesRemedy(d.respondingServers(), listDifferencesRemedy(fullest, incomplete), d.copyMasterRemedy(fullest.Name)))
 	case len(inexact) > 0:
 		return entryCountCheck.Unknown(d, directoryTarget,
 			"the LDAP entry counts cannot be compared because %s may be counting an internal entry",

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -81,6 +82,7 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 			CausedBy(causes...).
 			CausedBy(outOfSpaceCauses(node)...)
 		finding = headline.Mark(finding, "LDAP replication is down", "LDAP replication runs again")
+		finding = d.blamePassword(finding, node)
 		if len(broken) == 1 && lostProvider != nil {
 			finding = d.markBrokenConnection(finding, server, lostProvider)
 		}
@@ -103,6 +105,33 @@ func (d directoryState) judgeLinks(server *serverState) checks.Finding {
 	return finding.Want("an open connection in the Persist phase")
 }
 
+// refusedLoginPattern matches slapd's lines about a provider that has rejected the password (config.c and syncrepl.c).
+var refusedLoginPattern = lazyregexp.New(`bind_s failed \(49\)|\brc 49\b`)
+
+// isLoginRefused returns whether a server's last error is a rejected replication password.
+func (d directoryState) isLoginRefused(node string) cluster.Tristate {
+	switch lines := d.localServers[node].ErrorLines; {
+	case len(lines) == 0:
+		return cluster.Unknown
+	case slices.ContainsFunc(lines, refusedLoginPattern.MatchString):
+		return cluster.Yes
+	}
+	return cluster.No
+}
+
+// blamePassword returns the problem of a server that does not replicate with a rejected password as a possible cause,
+// unless the server has logged another.
+func (d directoryState) blamePassword(problem checks.Finding, node string) checks.Finding {
+	switch d.isLoginRefused(node) {
+	case cluster.No:
+		return problem
+	case cluster.Yes:
+		problem = problem.WithRemedy(agreementPasswordsRemedy(node).Then(showSyncreplLogRemedy(node)))
+	case cluster.Unknown:
+	}
+	return problem.CausedBy(fault.RefusedReplication.On(node).Ref())
+}
+
 // markBrokenConnection returns the failure of a consumer that receives nothing from its provider. The failure is marked
 // as a broken connection if both servers run, and neither has a fault that would explain it.
 func (d directoryState) markBrokenConnection(failure checks.Finding, consumer, provider *serverState) checks.Finding {
@@ -112,7 +141,8 @@ func (d directoryState) markBrokenConnection(failure checks.Finding, consumer, p
 			slices.ContainsFunc(findings, func(finding checks.Finding) bool { return finding.Status == checks.Fail })
 	}
 
-	if consumer == provider || len(d.separations) > 0 || hasOwnFault(consumer) || hasOwnFault(provider) {
+	if consumer == provider || len(d.separations) > 0 || hasOwnFault(consumer) || hasOwnFault(provider) ||
+		d.isLoginRefused(consumer.Name) == cluster.Yes {
 		return failure
 	}
 	return fault.MarkBroken(failure, consumer.Name, provider.Name, ldapPort)

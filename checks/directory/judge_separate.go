@@ -7,7 +7,6 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
@@ -127,8 +126,7 @@ func (d directoryState) separationRemedy(s separation) checks.Remedy {
 // emptyServerCommands returns the commands that put a server's databases aside and start it without entries.
 //
 // They stop early unless the export shows the directory and the number of accounts that the probe saw. So they change
-// nothing on another node, after an account was created, or when they are pasted a second time. The access log goes
-// too, because the other masters would replay its changes.
+// nothing on another node, after an account was created, or when they are pasted a second time.
 func (d directoryState) emptyServerCommands(server *serverState) []shell.Command {
 	export := fix.AsZextras(`%s &&
   grep -Fx "entryUUID: %s" $dir/ldap.bak &&
@@ -140,12 +138,7 @@ func (d directoryState) emptyServerCommands(server *serverState) []shell.Command
 			ByHand(safecmd.StopIf("its LDAP has changed since the check"), exportEntriesCommand),
 		safecmd.Require(shell.Commandf("test -f %s", mainDatabaseFile), "the database is not in its usual place").
 			ByHand(shell.Commandf("ls -l %s", mainDatabaseFile)),
-		d.slapdServiceCommand(server, programs.Stop),
-		// A replica has no such file, and a plain mv would then end the chain while slapd is stopped.
-		safecmd.MoveAside(accessLogDatabaseFile).ByHand(shell.Commandf(`find /opt/zextras/data/ldap/ -path %s -exec mv --backup=numbered {} %s \;`,
-			accessLogDatabaseFile, safecmd.BackupPath("{}"))),
-		safecmd.MoveAside(mainDatabaseFile),
-		d.slapdServiceCommand(server, programs.Start),
+		d.startEmptyCommand(server),
 	}
 }
 

@@ -84,7 +84,7 @@ func (d directoryState) repairServerIDRemedy(master *serverState) checks.Remedy 
 func (d directoryState) newServerIDRemedy(master *serverState) checks.Remedy {
 	id := d.unusedServerID(master)
 	return d.unreadServerIDsAdvice(id).Then(
-		checks.Fixf("Export the entries of %s, and give it the server ID %d. Enter the LDAP root password when prompted.",
+		checks.Fixf("Export the entries of %s, and give it the server ID %d."+rootPasswordHint,
 			master.Name, id).
 			RunOn(master.Name, "%s &&\n%s", exportEntriesCommand,
 				modifyConfigCommand(replaceAttributeLDIF(shell.Commandf("cn=config"), "olcServerID", id))))

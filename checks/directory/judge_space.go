@@ -104,7 +104,7 @@ func doubleDatabaseSizeRemedy(node string, database databaseUsage) checks.Remedy
 
 	showDisk := checks.Fixf("Check that the disk has enough space for a larger database.").InspectOn(node, "df -h /opt/zextras/data/ldap")
 	double := modifyConfigRemedy(checks.Fixf(
-		"Double the database's maximum size. Enter the LDAP root password when prompted."),
+		"Double the database's maximum size."+rootPasswordHint),
 		node, replaceAttributeLDIF(dn, "olcDbMaxSize", 2*pageBytes*database.Max))
 	checkAgain := checks.Fixf(
 		"Run the checks again, because changes made while the database was full may be missing on other servers.").

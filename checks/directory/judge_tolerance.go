@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -63,7 +64,7 @@ func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult
 		}
 	}
 
-	clusters := []checks.Cluster{newCluster("directory", d.Members, readers)}
+	clusters := []checks.Cluster{newCluster(checkid.Directory, d.Members, readers)}
 	if len(d.masters()) < len(d.Members) || len(writers.Yes) != len(readers.Yes) {
 		clusters = append(clusters, newCluster("directory writes", d.masters(), writers))
 	}

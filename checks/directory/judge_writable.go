@@ -79,22 +79,23 @@ func (d directoryState) allowWritesRemedy(server *serverState) checks.Remedy {
 
 	node := server.Name
 	if len(changes) == 0 {
-		return checks.Fixf("Restart slapd to remove the read-only restriction, which was set through cn=monitor.").
-			RunOn(node, "%s", d.slapdServiceCommand(server, programs.Restart))
+		return d.asRestart(checks.Fixf("Restart slapd to remove the read-only restriction, which was set through cn=monitor.").
+			RunOn(node, "%s", d.slapdServiceCommand(server, programs.Restart)))
 	}
 
 	ldif := shell.Join("\n\n", changes...)
 	if !configIsLocked {
 		return modifyConfigRemedy(
 			checks.Fixf(
-				"Remove the read-only restriction, unless it was set on purpose. Enter the LDAP root password when prompted."),
+				"Remove the read-only restriction, unless it was set on purpose."+rootPasswordHint),
 			node, ldif)
 	}
 
 	modifyOffline := fix.AsUser("zextras", "/opt/zextras/common/sbin/slapmodify -n 0 -F /opt/zextras/data/ldap/config")
-	return checks.Fixf("Remove the read-only restriction, unless it was set on purpose. The commands export cn=config and stop "+
+	change := checks.Fixf("Remove the read-only restriction, unless it was set on purpose. The commands export cn=config and stop "+
 		"slapd briefly, because the restriction also locks cn=config.").
-		RunOn(node, "%s &&\n%s &&\n%s <<'EOF'\n%s\nEOF", exportConfigCommand, d.slapdServiceCommand(server, programs.Stop), modifyOffline, ldif).
+		RunOn(node, "%s &&\n%s &&\n%s <<'EOF'\n%s\nEOF", exportConfigCommand, d.slapdServiceCommand(server, programs.Stop), modifyOffline, ldif)
+	return d.asRestart(change).
 		Then(checks.Fixf("Start slapd again, even if the change has failed.").RunOn(node, "%s", d.slapdServiceCommand(server, programs.Start)))
 }
 

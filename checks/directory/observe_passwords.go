@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/platform"
@@ -29,10 +30,14 @@ type serviceAccount struct {
 	impact string
 	// isMinor is set if mail delivery and ordinary logins work without the account.
 	isMinor bool
+	// loadedBy lists the programs that keep a copy of the password.
+	loadedBy []*programs.Program
 }
 
 // adminPasswordKey names the password with which the mailbox and Carbonio's commands log in.
 const adminPasswordKey = "zimbra_ldap_password"
+
+const replicationPasswordKey = "ldap_replication_password"
 
 // serviceAccounts lists the accounts that carbonio-bootstrap tries when it sets up a node (setup.pl),
 // most important first.
@@ -42,33 +47,36 @@ var serviceAccounts = []serviceAccount{
 		dn:          "uid=zimbra,cn=admins,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentAny},
 		impact:      "the node's services cannot open new connections to LDAP",
+		loadedBy:    []*programs.Program{programs.Configd, programs.Mailbox, programs.Milter},
 	},
 	{
 		passwordKey: "ldap_postfix_password",
 		dn:          "uid=zmpostfix,cn=appaccts,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentMTA},
 		impact:      "Postfix cannot look up recipients",
+		loadedBy:    []*programs.Program{programs.Postfix, programs.OpenDKIM},
 	},
 	{
 		passwordKey: "ldap_amavis_password",
 		dn:          "uid=zmamavis,cn=appaccts,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentMTA},
 		impact:      "amavis cannot look up recipients",
+		loadedBy:    []*programs.Program{programs.Amavis},
 	},
 	{
 		passwordKey: "ldap_nginx_password",
 		dn:          "uid=zmnginx,cn=appaccts,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentProxy},
 		impact:      "nginx cannot log in on behalf of users",
+		loadedBy:    []*programs.Program{programs.Nginx},
 		isMinor:     true,
 	},
 	{
-		// If this password is wrong, existing replication agreements keep working, because each has its own copy of the
-		// password.
-		passwordKey: "ldap_replication_password",
+		// Each replication agreement has its own copy of this password, and uses it only when it connects.
+		passwordKey: replicationPasswordKey,
 		dn:          "uid=zmreplica,cn=admins,cn=zimbra",
 		usedBy:      serverComponents,
-		impact:      "new or changed replication agreements on that node will not work",
+		impact:      "replication cannot connect with that password",
 		isMinor:     true,
 	},
 }

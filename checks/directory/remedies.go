@@ -1,14 +1,20 @@
 package directory
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/localserver"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 )
 
 var (
@@ -24,6 +30,9 @@ var (
 				Run("carbonio-check directory --canary")
 )
 
+// rootPasswordHint ends the sentence before a command that logs in as cn=config.
+const rootPasswordHint = " When prompted, enter ldap_root_password from /opt/zextras/conf/localconfig.xml."
+
 // ldapClientCommand returns the start of a command that logs in to a server as cn=config, and prompts for the password.
 // It has the full path, because Carbonio's LDAP clients are not on root's PATH. Only LDAP servers are sure to have
 // them, so the command must be run on one.
@@ -34,9 +43,10 @@ func ldapClientCommand(program shell.Format, node string) shell.Command {
 // socketClientCommand is like ldapClientCommand, for a command that runs on the server's own node. It uses the socket,
 // so it works whatever certificate the server has.
 func socketClientCommand(program shell.Format) shell.Command {
-	return shell.Commandf("/opt/zextras/common/bin/%s -x -H ldapi://%%2Frun%%2Fcarbonio%%2Frun%%2Fldapi -D cn=config -W",
-		shell.Commandf(program))
+	return shell.Commandf("/opt/zextras/common/bin/%s %s -W", shell.Commandf(program), socketLoginOptions)
 }
+
+var socketLoginOptions = shell.Commandf("-x -H ldapi://%%2Frun%%2Fcarbonio%%2Frun%%2Fldapi -D cn=config")
 
 // modifyConfigRemedy returns the remedy followed by the command that applies LDIF changes to a server's cn=config.
 func modifyConfigRemedy(remedy checks.Remedy, node string, ldif shell.Command) checks.Remedy {
@@ -148,7 +158,7 @@ func listDifferencesRemedy(reference *serverState, others []*serverState) checks
 	var remedy checks.Remedy
 	for _, other := range others {
 		remedy = remedy.Then(checks.Fixf(`List the entries that differ. These commands change nothing. In the output, `+
-			`"<" marks an entry on %s, and ">" marks an entry on %s.`, reference.Name, other.Name).
+			`"<" marks an entry on %s, and ">" marks an entry on %s.`+rootPasswordHint, reference.Name, other.Name).
 			RunOn(reference.Name, `a=$(%s) &&
 b=$(%s) &&
 diff <(echo "$a" | paste - - - | sort) <(echo "$b" | paste - - - | sort) | sed -n '/^[<>]/p'`,
@@ -165,8 +175,43 @@ func exportEntriesRemedy(servers []*serverState) checks.Remedy {
 	return cluster.RunOnMembers(remedy, servers, exportEntriesCommand)
 }
 
-// differingEntriesRemedy returns the remedy for servers whose entries differ. It names no server as the right one,
-// because an entry that only one of them has may have been lost on the others, or deleted on purpose.
-func differingEntriesRemedy(servers []*serverState, listDifferences checks.Remedy) checks.Remedy {
-	return exportEntriesRemedy(servers).Then(listDifferences, chooseServerAdvice)
+// differingEntriesRemedy returns the remedy for servers whose entries differ. A person decides which is right, because an
+// entry that only one of them has may have been lost on the others, or deleted on purpose. copyFullest may be nil.
+func differingEntriesRemedy(servers []*serverState, listDifferences, copyFullest checks.Remedy) checks.Remedy {
+	return exportEntriesRemedy(servers).Then(listDifferences, copyFullest.Or(chooseServerAdvice))
+}
+
+// copyMasterRemedy returns the commented step that makes one of two servers a copy of the other, which must be a master.
+// Otherwise it returns nil. With more servers, all others must be empty before the first of them starts.
+func (d directoryState) copyMasterRemedy(source string) checks.Remedy {
+	others := xslices.Filter(d.Members, func(server *serverState) bool { return server.Name != source })
+	if len(others) != 1 || !d.knowsAllServers || !slices.Contains(cluster.NodeNames(d.masters()), source) {
+		return nil
+	}
+	server := others[0]
+
+	return checks.Fixf("If the entries of %s are right, make %s copy them, and change no account meanwhile. Whatever only %[2]s has "+
+		"then remains only in its export.", source, server.Name).
+		RunOn(server.Name, "%s", safecmd.Commented(exportEntriesCommand, d.startEmptyCommand(server))).
+		Then(checks.Fixf("Otherwise follow %s.", repairProcedure))
+}
+
+// startEmptyCommand returns the commands that put a server's databases aside, and start it without entries. The access
+// log goes too, because the other masters would replay its changes.
+func (d directoryState) startEmptyCommand(server *serverState) shell.Command {
+	return shell.Join(" &&\n",
+		d.slapdServiceCommand(server, programs.Stop),
+		// A replica has no such file, and a plain mv would then end the chain while slapd is stopped.
+		safecmd.MoveAside(accessLogDatabaseFile).ByHand(shell.Commandf(`find /opt/zextras/data/ldap/ -path %s -exec mv --backup=numbered {} %s \;`,
+			accessLogDatabaseFile, safecmd.BackupPath("{}"))),
+		safecmd.MoveAside(mainDatabaseFile),
+		d.slapdServiceCommand(server, programs.Start))
+}
+
+// asRestart marks a remedy whose last step restarts a running server, unless there is only one.
+func (d directoryState) asRestart(remedy checks.Remedy) checks.Remedy {
+	if len(d.Members) < 2 {
+		return remedy
+	}
+	return apply.AsRestartIn(checkid.Directory, remedy)
 }

@@ -109,6 +109,11 @@ func (v probingNode) judgeWrongReplies(
 		finding = forwardLookupCheck.Fail(basis, node.Name, "%s %s", node.Name, problems)
 	}
 
+	// A renamed machine must get its old name back, and not a record for the new one.
+	if onlyMissing && node.Name == finding.Vantage {
+		finding = finding.CausedBy(checks.ServerNameRef(node.Name))
+	}
+
 	if v.setup.isServer(node.Name) && first.isConclusive() && len(v.serverInterfaces()) > 0 {
 		// The interfaces show which addresses are the server's, so the mistake is in DNS.
 		finding = finding.WithRemedy(v.hostnameRecordRemedy())

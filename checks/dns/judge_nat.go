@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/dial"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -90,9 +90,9 @@ func judgeBrokenRoute(node platform.Node, route observedRoute) checks.Finding {
 
 	remedy := checks.Fixf("Make sure that /etc/hosts on %s has the address %s for %s.", mta, node.Address, node.Name)
 	if route.UsesDNS {
-		remedy = checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and use this command to make Postfix read that file. "+
-			"Alternatively, make the resolvers return that address (split DNS). Postfix then retries automatically.", node.Address, node.Name).
-			RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaLmtpHostLookup native", mta))
+		remedy = checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and make Postfix read that file. "+
+			"Alternatively, make the resolvers return that address (split DNS).", node.Address, node.Name).
+			Then(apply.PostfixHostsFile(mta))
 	}
 
 	mailstore := "the mailstore " + node.Name

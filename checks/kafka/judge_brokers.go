@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -118,7 +119,8 @@ func (c clusterState) judgeDownBroker(broker brokerState) checks.Finding {
 	}
 
 	return finding.WithRemedy(showStatusRemedy(node).
-		Then(checks.Fixf("If the broker is still starting, wait for it. If it is stuck, restart %s.", programs.Kafka.UnitFile())))
+		Then(checks.Fixf("If the broker is still starting, wait for it. If it is stuck, restart it.").
+			RunOn(node, "%s", safecmd.Commented(programs.Kafka.Command(c.scope.Vantage(node).OS, programs.Restart)))))
 }
 
 // judgeBrokerOfOtherCluster returns the failure for a broker with a different cluster ID than the others.

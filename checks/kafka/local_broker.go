@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"carbonio-check/checks"
@@ -16,6 +17,8 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -81,6 +84,10 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, broker broker
 		return failure.WithRemedy(c.emptyStorageRemedy(node))
 	case local.IsLogDirEmpty:
 		return failure.WithRemedy(c.emptyStorageRemedy(node))
+	case c.mode == modeKRaft && len(c.responding) > 0 && slices.ContainsFunc(local.ErrorLines, isAboutClusterID):
+		failure.Message = checks.Textf("Kafka on %s has not joined its cluster because it has another cluster ID", node)
+		failure.ExplainsUnits = true
+		return failure.WithRemedy(c.otherClusterIDRemedy(node))
 	case local.IsNew && len(local.ErrorLines) == 0:
 		return fault.MarkStopped(localserver.ReportStart(brokersCheck, broker, programs.Kafka, node), node, brokerPort, controllerPort)
 	case local.Runs():
@@ -99,6 +106,24 @@ func (c clusterState) explainStoppedBroker(failure checks.Finding, broker broker
 	return failure
 }
 
+// isAboutClusterID reports whether a log line has the error with which KRaft's controllers refuse a stranger.
+func isAboutClusterID(line string) bool { return strings.Contains(line, "INCONSISTENT_CLUSTER_ID") }
+
+// otherClusterIDRemedy returns the remedy for a broker that was formatted for another cluster. Its topics are unknown, and
+// the others may be the rebuilt ones, so a person decides.
+func (c clusterState) otherClusterIDRemedy(node string) checks.Remedy {
+	clusterID := c.responding[0].ClusterID
+	compare := checks.Fixf("Find out whether this broker or the others were rebuilt. Their cluster ID is %s.", clusterID).
+		InspectOn(node, "%s\nls %s", showClusterIDCommand, kafkaDataDir)
+	if !c.hasAllDataWithout(node) || len(c.foreign) > 0 {
+		return compare.Then(checks.Fixf("Format no broker yet, because the others may not have all of the data."))
+	}
+
+	return compare.Then(checks.Fixf("If this one was rebuilt, format it with that ID. It then copies its partitions from %s. "+
+		"Its current data is kept in %s.", english.List(cluster.NodeNames(c.responding)), movedDataDir).
+		RunOn(node, "%s", safecmd.Commented(reformatCommand(clusterID))))
+}
+
 // emptyStorageRemedy returns the remedy for a broker whose log directory is empty. A disk that is not mounted looks the
 // same, so the commands that start the broker without its data are a comment. They are left out if its data may be the
 // only copy, because the other replicas of a partition discard whatever their leader lacks.
@@ -115,6 +140,6 @@ func (c clusterState) emptyStorageRemedy(node string) checks.Remedy {
 			c.responding[0].ClusterID, serverPropertiesPath), start)
 	}
 	return findDisk.Then(checks.Fixf("If the data is really lost, uncomment and run this line. The broker then joins with "+
-		"an empty directory, and copies its partitions from the other brokers.").
+		"an empty directory, and copies its partitions from %s.", english.List(cluster.NodeNames(c.responding))).
 		RunOn(node, "# %s", start))
 }

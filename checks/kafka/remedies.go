@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
@@ -65,36 +66,40 @@ func raiseDefaultReplicationRemedy(node, key string) checks.Remedy {
 // editPropertiesRemedy returns the goal, followed by the commands that back up server.properties, edit it with sed and
 // restart the broker.
 func editPropertiesRemedy(goal checks.Remedy, node string, sedScript shell.Command, edit checks.Edit) checks.Remedy {
-	return goal.Then(checks.Fixf("These commands restart the broker, so make sure that all other brokers are running. "+
-		"Some transactions cannot be committed during the restart.").
+	restart := checks.Fixf("These commands restart the broker. Some transactions cannot be committed during the restart.").
 		DoOn(node, managed.Edit(safecmd.Chain(
 			fixtext.AsEdits(safecmd.Edit(serverPropertiesPath, "sed -i --follow-symlinks %s %s", sedScript, serverPropertiesPath), edit),
 			shell.Commandf("systemctl restart %s", programs.Kafka.UnitFile()),
-		), serverPropertiesPath)))
+		), serverPropertiesPath))
+	return goal.Then(apply.AsRestartIn(kafkaServiceName, restart))
 }
 
 // reformatStorageRemedy returns the commands that move a broker's data aside and format a new log directory.
 // They do nothing unless the directory still holds the data of the broker's wrong cluster.
 func reformatStorageRemedy(broker brokerState, clusterID string) checks.Remedy {
-	const (
-		movedDir  = kafkaDataDir + ".other"
-		kafkaUser = "carbonio-queue"
-	)
+	hasWrongID := safecmd.Require(shell.Commandf("grep -qxF cluster.id=%s %s/meta.properties", broker.ClusterID, kafkaDataDir),
+		"the cluster ID has changed since the check")
 
-	commands := safecmd.Chain(
-		safecmd.Require(shell.Commandf("grep -qxF cluster.id=%s %s/meta.properties", broker.ClusterID, kafkaDataDir),
-			"the cluster ID has changed since the check"),
+	return checks.Fixf("This broker has no topics, so give it an empty log directory with which it joins the other brokers' "+
+		"cluster. These commands move its current directory to %s. That path must not exist yet.", movedDataDir).
+		RunOn(broker.Node(), "%s", safecmd.Chain(hasWrongID, reformatCommand(clusterID)))
+}
+
+const movedDataDir = kafkaDataDir + ".other"
+
+// reformatCommand returns the commands that keep a broker's data as a backup, and start it empty in a cluster. Pasted
+// again, they stop at once.
+func reformatCommand(clusterID string) shell.Command {
+	const kafkaUser = "carbonio-queue"
+
+	return shell.Join(" &&\n",
 		// The user creates its directories itself, so that root changes no owner on a path that the user controls.
-		fix.AsUser(kafkaUser, "mkdir %s", movedDir),
+		fix.AsUser(kafkaUser, "mkdir %s", movedDataDir),
 		shell.Commandf("systemctl stop %s", programs.Kafka.UnitFile()),
-		shell.Commandf("mv -T %s %s", kafkaDataDir, movedDir),
+		shell.Commandf("mv -T %s %s", kafkaDataDir, movedDataDir),
 		fix.AsUser(kafkaUser, "mkdir %s", kafkaDataDir),
 		fix.AsUser(kafkaUser, "/opt/kafka/bin/kafka-storage.sh format -t %s -c %s", clusterID, serverPropertiesPath),
-		fix.StartUnit{Unit: programs.Kafka.UnitFile()}.Command(),
-	)
-	return checks.Fixf("This broker has no topics, so give it an empty log directory with which it joins the other brokers' "+
-		"cluster. These commands move its current directory to %s. That path must not exist yet.", movedDir).
-		RunOn(broker.Node(), "%s", commands)
+		fix.StartUnit{Unit: programs.Kafka.UnitFile()}.Command())
 }
 
 // controllerConnectivityRemedy returns commands that test whether each of the brokers reaches the other controllers.

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/safecmd"
 )
 
@@ -45,12 +46,9 @@ func judgeContentFilter(result checks.LocalResult[contentFilterData]) []checks.F
 	}
 	mta := result.Target.Name
 
-	rewrite := safecmd.Chain(
-		safecmd.Backup("/opt/zextras/common/conf/main.cf"),
-		programs.RewriteCommand(programs.Amavis, programs.Postfix),
-		programs.Postfix.Reload)
-	remedy := checks.Fixf("Regenerate Postfix's configuration with configd. This overwrites manual changes to the settings "+
-		"that are stored in LDAP.").RunHere("%s", rewrite).
+	// configd sets this parameter with the files of amavis.
+	rewrite := safecmd.Chain(apply.Regenerate(programs.Amavis, programs.Postfix), programs.Postfix.Reload)
+	remedy := checks.Fixf("Regenerate the settings of Postfix and amavis from LDAP."+apply.OverwritesEdits).RunHere("%s", rewrite).
 		Then(checks.Fixf("If content_filter stays empty, find out why configd cannot run postconf.").
 			InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, contentFilterParameter)))
 

@@ -193,7 +193,7 @@ func (j trafficJudge) describeRefusedOwnMail(failures failureStreak) mailProblem
 	problem.causes = []checks.FindingRef{ldapLookupsCheck.Ref(j.mta)}
 	if len(j.current.mynetworks.Networks) > 0 && j.current.mynetworks.Networks.Includes(client) == cluster.No {
 		problem.text = checks.Textf("%s, which is not in mynetworks", problem.text)
-		problem.remedy = trustAddressRemedy(j.scope.Node(j.mta), client, j.current.mynetworks)
+		problem.remedy = mynetworksFix{j.current.mynetworks, j.scope, j.mta, j.webmail, j.findRefusedNodes()}.remedy()
 		problem.faults = []fault.Fault{fault.DistrustsOwnNode.On(j.mta)}
 	}
 	if j.failsForMynetworks(client) {
@@ -202,6 +202,17 @@ func (j trafficJudge) describeRefusedOwnMail(failures failureStreak) mailProblem
 		problem.effects = outgoingMail.degraded("webmail cannot send")
 	}
 	return problem
+}
+
+// findRefusedNodes returns the platform's addresses that Postfix has treated as strangers.
+func (j trafficJudge) findRefusedNodes() []netip.Addr {
+	var clients []netip.Addr
+	for _, failures := range j.streaks {
+		if failures.Route == postfixlog.RouteOwnMail && failures.Hop.Address.IsValid() && delivery.IsRefusedAsStranger(failures.Reason) {
+			clients = append(clients, failures.Hop.Address)
+		}
+	}
+	return clients
 }
 
 // failsForMynetworks reports whether mail.relay fails because mynetworks lacks a client.

@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/fix"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/x/xnetip"
 )
@@ -172,7 +172,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	isForMailstore := h.role == roleMailstore || h.role == roleMailstoreRoute
 	switch node := findNode(scope, hop); {
 	case requiresTLS(h.reason):
-		return tlsRemedy(h.role)
+		return tlsRemedy(h.role).Then(apply.Postfix)
 	case h.role == roleRelay && (node.Name == mta || delivery.IsLoop(h.reason)):
 		return ownRelayRemedy
 	case isForMailstore && node.Name == "" && isPlainKey(hop.Name) && !delivery.IsLoop(h.reason) && !hop.Address.IsLoopback():
@@ -182,15 +182,17 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case h.role == roleMailstore && delivery.IsLockedMailbox(h.Failure):
 		return accountStatusRemedy
 	case h.Step == delivery.StepLookup && h.role == roleRelay:
-		return checks.Fixf("Correct the name %s in zimbraMtaRelayHost, or make it resolve in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
+		return checks.Fixf("Correct the name %s in zimbraMtaRelayHost, or make it resolve in DNS. %s", hop.Name, outlook).
+			InspectHere("host %s", hop.Name).
+			Then(apply.Postfix)
 	case h.Step == delivery.StepLookup:
 		return checks.Fixf("Make sure that the name %s resolves in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
 	case delivery.IsLoop(h.reason):
 		return loopRemedy
 	case h.isAtPublicAddress(scope):
-		return checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and use this command to make Postfix read that file. "+
+		return checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and make Postfix read that file. "+
 			"Alternatively, make the resolvers return that address (split DNS). %s", findNode(scope, hop).Address, hop.Name, outlook).
-			RunOn(mta, "%s", fix.AsZextras("carbonio prov ms %s zimbraMtaLmtpHostLookup native", mta))
+			Then(apply.PostfixHostsFile(mta))
 	}
 
 	switch h.role {
@@ -206,7 +208,8 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case roleFilter:
 		if filterOnPort(hop.Port) == otherFilter && hop.Port != dkimPort && h.Step == delivery.StepConnect {
 			return checks.Fixf("Start the filter on port %d, or correct the setting that sends mail there. %s", hop.Port, outlook).
-				InspectHere("%s", showParameters("content_filter", "transport_maps"))
+				InspectHere("%s", showParameters("content_filter", "transport_maps")).
+				Then(apply.Postfix)
 		}
 		return checks.Fixf("Fix the error that the filter has logged. %s "+
 			"This command shows the log entries of Carbonio's mail filters.", outlook).
@@ -218,11 +221,12 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 			advice = checks.Fixf("Make Postfix log in to the relay host, with the user and password that its operator gave you "+
 				"(zimbraMtaSmtpSaslAuthEnable and zimbraMtaSmtpSaslPasswordMaps). %s", outlook)
 		}
-		return advice.RunHere("%s", showParameters("relayhost", "smtp_sasl_auth_enable", "smtp_sasl_password_maps"))
+		return advice.InspectHere("%s", showParameters("relayhost", "smtp_sasl_auth_enable", "smtp_sasl_password_maps")).Then(apply.Postfix)
 	case rolePostfix, roleMailstoreRoute:
 		return checks.Fixf("Make sure that defer_transports is empty, and fix the transport or table that Postfix warns about. %s", outlook).
 			InspectHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail",
-				showParameters("defer_transports", "default_transport", "virtual_transport", "transport_maps", "content_filter"), programs.MailLog)
+				showParameters("defer_transports", "default_transport", "virtual_transport", "transport_maps", "content_filter"), programs.MailLog).
+			Then(apply.Postfix)
 	case roleInternal, roleOutside:
 	}
 	return checks.Fixf("Find the error in the log of the server %s, and correct its cause. %s", hop.Endpoint(), outlook)

@@ -67,7 +67,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeStore(result))
 	}
 	for result := range lmtpProbe.Results(observations) {
-		findings = append(findings, judgeLMTP(result))
+		findings = append(findings, judgeLMTP(scope.Vantage(result.Vantage).OS, result))
 	}
 	for result := range webmailSMTPProbe.Results(observations) {
 		findings = append(findings, judgeWebmailSMTP(scope, result)...)
@@ -86,6 +86,6 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 	explainMissingEvidence(findings[trafficStart:trafficEnd], findings, trafficByMTA)
 
-	findings = append(findings, judgeOpenRelays(scope, observations, statesByMTA, webmail)...)
+	findings = append(findings, judgeOpenRelays(scope, observations, statesByMTA, trafficByMTA, webmail)...)
 	return webmail.addOutages(findings), nil
 }

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
@@ -146,5 +147,5 @@ func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
 	})
 
 	return checks.Fixf("Disable the failing blocklist on all MTAs until it works again.").
-		RunOn(node, "%s", safecmd.Chain(commands...))
+		Then(apply.PostfixChange(node, safecmd.Chain(commands...)))
 }

@@ -416,9 +416,10 @@ func (q queueJudge) findThrottlingProviders() []mailProblem {
 
 	return xslices.Map(groups[:min(len(groups), postfixlog.MaxListedProviders)], func(group deferralGroup) mailProblem {
 		return mailProblem{
-			key:     group.Hop.Provider(),
-			status:  checks.Warn,
-			effects: outgoingMail.degraded("one provider defers mail"),
+			key:          group.Hop.Provider(),
+			status:       checks.Warn,
+			effects:      outgoingMail.degraded("one provider defers mail"),
+			forbidsFlush: true,
 			text: checks.Textf("the servers for %s are deferring mail with status %s, and %s",
 				group.Hop.Provider(), group.Reply, q.describeWaiting(group)),
 			remedy: checks.Fixf("Follow the advice in the provider's reply, and check that no account is sending spam. "+

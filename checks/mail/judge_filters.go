@@ -5,6 +5,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
@@ -41,6 +42,7 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], w
 		case finding.Status == checks.Fail && !filter.Optional && filter.daemon() == programs.Milter:
 			// Postfix consults it in each session, while the other filters get mail that it has accepted.
 			finding = webmail.addRefusal(finding.Shows(allSessions.refusedAt(node, filter.daemon().Name+" does not respond")...))
+			finding = fault.SilentMilter.On(node).Mark(finding)
 		case finding.Status == checks.Fail && !filter.Optional:
 			finding = finding.Shows(services.brokenAt(node, filter.daemon().Name+" does not respond")...)
 		case finding.Status == checks.Warn:

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/permissions"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/multiline"
@@ -50,7 +51,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			Shows(allSessions.refusedAt(mta, "Postfix cannot query LDAP")...).
 			AsOutage()
 	case len(data.MissingFrom) > 0:
-		return judgeMissingRecipient(result, scope.Vantage(mta).OS, mta, data)
+		return judgeMissingRecipient(result, mta, data)
 	case len(data.FailedIn) > 0:
 		return ldapLookupsCheck.Fail(result, mta, "Postfix on %s gets an error from %s for a recipient in %s, so it defers such mail",
 			mta, strings.Join(data.FailedIn, " and "), data.Domain).
@@ -58,7 +59,8 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			Want("a successful query").
 			WithRemedy(checks.Fixf("Find the tables of these parameters, and fix the error that Postfix logs for them.").
 				InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.FailedIn)).
-				InspectHere("grep -E 'postfix/.*warning:' %s | tail", programs.MailLog)).
+				InspectHere("grep -E 'postfix/.*warning:' %s | tail", programs.MailLog).
+				Then(apply.PostfixReload)).
 			CausedBy(address.LDAP(mta)).
 			Shows(incomingMail.brokenAt(mta, "Postfix cannot look up recipients")...)
 	case data.LacksOwner:
@@ -66,9 +68,9 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 		return ldapLookupsCheck.Fail(result, mta,
 			"Postfix on %s does not find the owner of an address in %s, so it refuses the mail of users outside mynetworks", mta, data.Domain).
 			Got("no result from %s", ownersParameter).
-			WithRemedy(checks.Fixf("Make sure that the Postfix parameter below refers to Carbonio's lookup table ldap-slm.cf. If that file was edited, restarting Postfix regenerates it.").
+			WithRemedy(checks.Fixf("Make sure that the Postfix parameter below refers to Carbonio's lookup table ldap-slm.cf.").
 				InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, ownersParameter)).
-				Then(programs.Postfix.RestartRemedy(scope.Vantage(mta).OS))).
+				Then(regenerateLookupsRemedy)).
 			Shows(userservice.MailClients.Broken(evidence).Through(platform.ComponentMTA, mta), userservice.OutgoingMail.Degraded(evidence))
 	case data.HasNoTables:
 		return ldapLookupsCheck.Skip(result, mta, "Postfix uses no LDAP table")
@@ -91,11 +93,15 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 	return ldapLookupsCheck.Pass(result, mta, "Postfix can query LDAP")
 }
 
-// failedQueryRemedy returns the steps that show why the query of a table fails.
+var regenerateLookupsRemedy = checks.Fixf("Then regenerate Postfix's settings and its LDAP tables, and reload it."+apply.OverwritesEdits).
+	RunHere("%s", safecmd.Chain(apply.Regenerate(programs.Postfix), apply.PostfixTablesCommand))
+
+// failedQueryRemedy returns the steps for a table whose query fails.
 func failedQueryRemedy(table string) checks.Remedy {
-	return checks.Fixf("Run the LDAP query manually to see whether the problem is caused by the password, the certificate or the network.").
-		InspectHere("%s", fix.AsZextras("%s -q %s %s", postmapPath, nonexistentDomain, table)).
-		Then(checks.Fixf("If the password or the LDAP URL has changed, restart Postfix so that its lookup tables are regenerated."))
+	return checks.Fixf("Regenerate Postfix's LDAP tables with the current password and URL, and reload it."+apply.OverwritesEdits).
+		RunHere("%s", apply.PostfixTablesCommand).
+		Then(checks.Fixf("If Postfix still refuses mail, this query shows whether the cause is the password, the certificate or the network.").
+			InspectHere("%s", fix.AsZextras("%s -q %s %s", postmapPath, nonexistentDomain, table)))
 }
 
 // judgeClosedTables returns the finding for tables whose owner and mode keep Postfix's user out.
@@ -121,7 +127,7 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 }
 
 // judgeMissingRecipient returns the failure for tables that do not return a domain or an account that LDAP has.
-func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, data ldapLookupData) checks.Finding {
+func judgeMissingRecipient(basis checks.Basis, mta string, data ldapLookupData) checks.Finding {
 	var finding checks.Finding
 	switch {
 	case slices.Contains(data.MissingFrom, domainsParameter):
@@ -145,8 +151,8 @@ func judgeMissingRecipient(basis checks.Basis, system checks.OS, mta string, dat
 	remedy := checks.Fixf("Make sure that the Postfix parameters below refer to Carbonio's LDAP lookup tables.").
 		InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.MissingFrom)).
 		Then(checks.Fixf("If the Postfix parameters are correct, change the LDAP server's access rules (olcAccess) so that %s can read "+
-			"domains and accounts. If Postfix's lookup tables were edited, restarting Postfix regenerates them.", postfixBindDN)).
-		Then(programs.Postfix.RestartRemedy(system))
+			"domains and accounts.", postfixBindDN)).
+		Then(regenerateLookupsRemedy)
 	return finding.Got("no result from %s", strings.Join(data.MissingFrom, ", ")).
 		Want("the entry that \"carbonio prov -l\" finds").
 		WithRemedy(remedy)

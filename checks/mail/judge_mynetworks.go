@@ -33,54 +33,40 @@ const gatewayExclusion = "gateway excluded"
 
 // judgeTrustedClients returns a failure if mynetworks lacks the address from which webmail sends, a warning if it trusts
 // strangers or lacks the MTA itself, and otherwise a skip.
-func judgeTrustedClients(scope checks.Scope, basis checks.ProbeResult[postfixlog.Site, mynetworksData], data mynetworksData, webmail webmailPaths) checks.Finding {
-	mta := basis.Target.Name
-	platformAddresses := slices.Concat(data.OwnAddresses,
-		xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address }))
-	shared, foreign := data.classifyPublicEntries(platformAddresses)
+func judgeTrustedClients(basis checks.ProbeResult[postfixlog.Site, mynetworksData], trust mynetworksFix) checks.Finding {
+	scope, mta, data := trust.scope, trust.mta, trust.mynetworksData
+	shared, foreign := data.classifyPublicEntries(data.listPlatformAddresses(scope))
 
 	var problems []checks.Text
-	var advice checks.Remedy
-	corrected := data.Networks
-
 	newFinding := openRelayCheck.Warn
-	refused := data.findRefusedPaths(webmail)
+	refused := data.findRefusedPaths(trust.webmail)
 	if len(refused) > 0 {
 		newFinding = openRelayCheck.Fail
 		problems = append(problems, checks.Textf("Postfix on %s refuses mail from webmail because mynetworks does not include %s",
 			mta, refused[0].client))
-		advice = checks.Fixf("Add %s to mynetworks, because webmail sends from that address.", refused[0].client)
 	}
 	if len(shared) > 0 {
 		problems = append(problems, checks.Textf(
 			"%s relays mail for every machine in the public %s %s, not just for the Carbonio nodes",
 			mta, english.ByCount(len(shared), "network", "networks"), english.List(shared)))
-		advice = advice.Then(checks.Fixf("Replace the public network in mynetworks with the addresses of the nodes. " +
-			"Add other machines only if they need to relay mail."))
-		corrected = narrowEntries(corrected, shared, platformAddresses)
 	}
 	if data.GatewaySenders >= minGatewaySenders {
 		problems = append(problems, checks.Textf(
 			"%s may be an open relay because mail from %s arrived from the default gateway %s, which is in mynetworks",
 			mta, "at least "+checks.CountOf(data.GatewaySenders, "outside sender"), data.Gateway))
-		advice = advice.Then(checks.Fixf("Exclude the gateway from mynetworks. If possible, also make the router keep the " +
-			"clients' addresses when it forwards port 25."))
-		corrected = slices.Concat([]string{"!" + formatSingleAddress(data.Gateway)}, corrected)
 	}
 	address, isMissing := data.findUntrustedOwnAddress(scope.Node(mta))
 	if isMissing && !slices.Contains(refused.clients(), address) {
 		problems = append(problems, checks.Textf(
 			"mynetworks does not include %s (%s), so programs connecting from that address cannot send mail to other domains",
 			address, mta))
-		advice = advice.Then(checks.Fixf("Add the node's address to mynetworks. If the address has changed, remove the old one."))
 	}
-	corrected = slices.Concat(data.listMissingEntries(scope.Node(mta), refused.clients()...), corrected)
 
 	finding := openRelayCheck.Skip(basis, mta, "the open relay test for %s must run on a machine outside mynetworks", mta)
 	if len(problems) > 0 {
 		finding = withOtherProblems(newFinding(basis, mta, "%s", problems[0]), problems[1:]).
 			Want("only the platform's own nodes").
-			WithRemedy(advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected)).Or(advice))
+			WithRemedy(trust.remedy())
 	}
 	if len(refused) > 0 {
 		finding = asRefusalOfWebmail(finding).Shows(outgoingMail.notSeenAt(mta, "webmail cannot send")...)
@@ -114,17 +100,9 @@ func (d mynetworksData) findRefusedPaths(webmail webmailPaths) webmailPaths {
 	})
 }
 
-// listMissingEntries returns the entries for the refused clients, and for the MTA itself if mynetworks lacks it. Each fix
-// replaces the whole list, so it must not leave out what another one adds.
-func (d mynetworksData) listMissingEntries(mta platform.Node, refused ...netip.Addr) []string {
-	missing := xslices.AppendMissing([]netip.Addr{}, refused...)
-	if address, isMissing := d.findUntrustedOwnAddress(mta); isMissing {
-		missing = xslices.AppendMissing(missing, address)
-	}
-	if len(missing) > 0 && d.Networks.Includes(ipv4Loopback) == cluster.No {
-		missing = xslices.AppendMissing([]netip.Addr{ipv4Loopback}, missing...)
-	}
-	return xslices.Map(missing, formatSingleAddress)
+// listPlatformAddresses returns the MTA's own addresses, and one of each node.
+func (d mynetworksData) listPlatformAddresses(scope checks.Scope) []netip.Addr {
+	return slices.Concat(d.OwnAddresses, xslices.Map(scope.Topology.Nodes, func(node platform.Node) netip.Addr { return node.Address }))
 }
 
 // classifyPublicEntries returns the public entries of mynetworks that trust more than the platform's addresses.
@@ -182,26 +160,6 @@ func hasRoomForStrangers(network netip.Prefix, nodeCount int) bool {
 	// The network address, the broadcast address and the router take three addresses.
 	const reserved = 3
 	return int64(1)<<(network.Addr().BitLen()-network.Bits()) > int64(nodeCount+reserved)
-}
-
-// narrowEntries returns the entries with each shared one replaced by the platform's addresses in it.
-// The order stays, so exclusions and tables keep their meaning.
-func narrowEntries(entries, shared []string, platformAddresses []netip.Addr) []string {
-	var narrowed []string
-	for _, entry := range entries {
-		if !slices.Contains(shared, entry) {
-			narrowed = append(narrowed, entry)
-			continue
-		}
-
-		network, _ := mynetworks.ParseEntry(entry)
-		for _, address := range slices.Concat(loopbackAddresses, platformAddresses) {
-			if network.Contains(address) && mynetworks.List(narrowed).Includes(address) != cluster.Yes {
-				narrowed = append(narrowed, formatSingleAddress(address))
-			}
-		}
-	}
-	return narrowed
 }
 
 var ipv4Loopback = netip.MustParseAddr("127.0.0.1")

@@ -85,16 +85,24 @@ func judgeQueue(scope checks.Scope, result checks.ProbeResult[postfixlog.Site, q
 		// The queue also becomes empty when its mail expires or is deleted.
 		problem.failures = problem.failures.With(findProblem(queue.logged, problem.key).failures)
 	}
-	finding := queue.report(result, problems)
+	finding := markWaitingMail(queue.report(result, problems), problems)
 	if !queue.isPartial {
 		finding = finding.WithMeasurement(deferredMessagesMetric, float64(data.deferredCount()))
 	}
 	if slices.ContainsFunc(queue.progress.Groups, queue.isDeferredAfterLastOutgoing) {
 		finding.Marks.Add(mark.DeferredOutgoingMail)
 	}
+	if slices.ContainsFunc(queue.progress.Groups, queue.waitsForRepair) {
+		finding.Marks.Add(mark.HasWaitingMail)
+	}
 
 	isForOwnHop := func(group deferralGroup) bool { return queue.roleOf(group) != roleOutside }
 	return finding, queueVerdict{queue: queue, problems: problems, holdsMailForOwnHops: slices.ContainsFunc(queue.progress.Groups, isForOwnHop)}
+}
+
+// waitsForRepair reports whether a group waits for one of the platform's own hops, and not for room in a mailbox.
+func (q queueJudge) waitsForRepair(group deferralGroup) bool {
+	return q.roleOf(group) != roleOutside && !group.IsAboutMailbox() && !q.mayBeThrottling(group)
 }
 
 func (q queueJudge) isDeferredAfterLastOutgoing(group deferralGroup) bool {
@@ -102,10 +110,7 @@ func (q queueJudge) isDeferredAfterLastOutgoing(group deferralGroup) bool {
 }
 
 func judgeBrokenSpool(basis checks.Basis, system checks.OS, mta string, data queueData) checks.Finding {
-	remedy := checks.Fixf("Make the user postfix the owner of the queue directories and their files. "+
-		"These commands show the current owners and the errors.").
-		InspectOn(mta, "ls -l %s/\ngrep -E 'postfix/.*(fatal|Permission denied)' %s | tail", spoolDir, programs.MailLog).
-		Then(programs.Postfix.RestartRemedy(system))
+	remedy := spoolOwnersRemedy(system).OnNode(mta)
 
 	if data.ListingCrashed {
 		finding := queueCheck.Fail(basis, mta, "Postfix cannot read its own queue").
@@ -267,9 +272,13 @@ func (q queueJudge) findSetAsideMail() []mailProblem {
 		if q.isPartial {
 			total = "first " + total
 		}
-		addWarning(dominantSenderRemedy,
-			checks.Textf("one local sender has sent %d of the %s deferred or held messages", q.DominantSender.Messages, total))
-		problems[len(problems)-1].isUrgent = true
+		problems = append(problems, mailProblem{
+			status:       checks.Warn,
+			text:         checks.Textf("one local sender has sent %d of the %s deferred or held messages", q.DominantSender.Messages, total),
+			remedy:       dominantSenderRemedy,
+			isUrgent:     true,
+			forbidsFlush: true,
+		})
 	}
 	if q.Corrupt > 0 {
 		count := checks.CountOf(q.Corrupt, "corrupt message")

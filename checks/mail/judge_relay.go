@@ -15,6 +15,7 @@ import (
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/read/mynetworks"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -35,11 +36,14 @@ const mynetworksReading = "mynetworks"
 // networks (mynetworks), and the tests in which other nodes tried to relay through the MTA.
 // A test is conclusive only if it came from outside mynetworks, because an MTA relays for those networks by design.
 func judgeOpenRelays(
-	scope checks.Scope, observations checks.Observations, statesByMTA map[string]currentState, webmail webmailPaths,
+	scope checks.Scope, observations checks.Observations, statesByMTA map[string]currentState, trafficByMTA map[string]trafficJudge,
+	webmail webmailPaths,
 ) []checks.Finding {
 	var findings []checks.Finding
 	for result := range mynetworksProbe.Results(observations) {
-		findings = append(findings, judgeMynetworks(scope, result, webmail.through(result.Target.Name)))
+		mta := result.Target.Name
+		trust := mynetworksFix{statesByMTA[mta].mynetworks, scope, mta, webmail.through(mta), trafficByMTA[mta].findRefusedNodes()}
+		findings = append(findings, judgeMynetworks(result, trust))
 	}
 
 	for result := range openRelayProbe.Results(observations) {
@@ -50,7 +54,7 @@ func judgeOpenRelays(
 
 // judgeMynetworks returns a failure if Postfix's mynetworks is invalid, lets outsiders relay mail, or keeps webmail out.
 // It never returns a pass, because other Postfix parameters can open the relay too.
-func judgeMynetworks(scope checks.Scope, result checks.ProbeResult[postfixlog.Site, mynetworksData], webmail webmailPaths) checks.Finding {
+func judgeMynetworks(result checks.ProbeResult[postfixlog.Site, mynetworksData], trust mynetworksFix) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
@@ -62,20 +66,18 @@ func judgeMynetworks(scope checks.Scope, result checks.ProbeResult[postfixlog.Si
 
 	listed := strings.Join(data.Networks, " ")
 	if invalid := xslices.Filter(data.Networks, mynetworks.HasHostBits); len(invalid) > 0 {
-		advice := checks.Fixf("Replace %s in mynetworks with single addresses. If "+
-			"every machine in that network should be allowed to relay mail, you can use the network address instead.", invalid)
 		finding := openRelayCheck.Fail(result, mta,
 			"%s is deferring all external mail because mynetworks has an entry with host bits set (%s)",
 			mta, strings.Join(invalid, ", ")).
 			Got("%s", listed).
 			Want("network addresses whose host bits are zero").
-			WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks).Or(advice)).
+			WithRemedy(trust.remedy()).
 			Shows(incomingMail.brokenAt(mta, "mynetworks is invalid")...)
 		finding.Marks.AddFailures(reading)
 		return headline.Mark(finding, "Postfix defers all incoming mail", "Postfix accepts incoming mail again")
 	}
 	if !slices.ContainsFunc(data.Networks, networkIncludesOutsiders) {
-		finding := judgeTrustedClients(scope, result, data, webmail)
+		finding := judgeTrustedClients(result, trust)
 		if finding.Status == checks.Fail {
 			finding.Marks.AddFailures(reading)
 		} else {
@@ -84,45 +86,12 @@ func judgeMynetworks(scope checks.Scope, result checks.ProbeResult[postfixlog.Si
 		return finding
 	}
 
-	advice := checks.Fixf("Limit mynetworks to the platform's nodes. Add other machines only if they need to relay mail.")
 	finding := openRelayCheck.Fail(result, mta, "%s is an open relay because mynetworks includes outside addresses", mta).
 		Got("%s", listed).
 		Want("only the platform's own networks").
-		WithRemedy(correctMynetworksRemedy(advice, scope, mta, data.Networks))
+		WithRemedy(trust.remedy())
 	finding.Marks.AddFailures(reading)
 	return headline.Mark(finding, "Postfix is an open relay", "mynetworks excludes outsiders again")
-}
-
-// correctMynetworksRemedy returns the advice with a command that replaces each faulty entry of mynetworks by the
-// addresses of the known nodes in it, so that these nodes can still send mail.
-// It returns nil if mynetworks has a file, a table or an exclusion, whose meaning depends on the order of the entries.
-func correctMynetworksRemedy(advice checks.Remedy, scope checks.Scope, mta string, entries []string) checks.Remedy {
-	if !xslices.All(entries, isAddressOrCIDR) {
-		return nil
-	}
-
-	faulty := mynetworksData{Networks: xslices.Filter(entries, func(entry string) bool {
-		return networkIncludesOutsiders(entry) || mynetworks.HasHostBits(entry)
-	})}
-	corrected := mynetworksData{Networks: xslices.Filter(entries, func(entry string) bool {
-		return !slices.Contains(faulty.Networks, entry)
-	})}
-
-	clients := slices.Clone(loopbackAddresses)
-	for _, entry := range xslices.Filter(entries, mynetworks.HasHostBits) {
-		network, _ := mynetworks.ParseEntry(entry)
-		clients = append(clients, network.Addr())
-	}
-	for _, node := range scope.Topology.Nodes {
-		clients = append(clients, node.Address)
-	}
-	for _, client := range clients {
-		if faulty.Networks.Includes(client) == cluster.Yes && corrected.Networks.Includes(client) != cluster.Yes {
-			corrected.Networks = append(corrected.Networks, formatSingleAddress(client))
-		}
-	}
-
-	return advice.RunOn(mta, "%s", setMynetworksCommand(mta, corrected.Networks))
 }
 
 // formatMynetworksEntry returns a network as Postfix spells it, with an IPv6 address in brackets.
@@ -162,8 +131,10 @@ func judgeOpenRelayAttempt(
 		return openRelayCheck.Unknown(result, mta, "%s %s", mta, attempt.Contact).CausedBy(address.Port(mta, smtpPort))
 
 	case attempt.Accepted && trusted.Networks.Includes(attempt.Source) == cluster.No && len(trusted.Networks) > 0:
-		remedy := checks.Fixf("Add reject_unauth_destination to smtpd_relay_restrictions. This command shows the current value.").
-			InspectOn(mta, "%s", fix.AsZextras("%s smtpd_relay_restrictions", carbonio.PostconfPath))
+		remedy := checks.Fixf("Make sure that smtpd_relay_restrictions has reject_unauth_destination. It comes from the file "+
+			"conf/zmconfigd/smtpd_relay_restrictions.cf. This command shows the current value.").
+			InspectOn(mta, "%s", fix.AsZextras("%s smtpd_relay_restrictions", carbonio.PostconfPath)).
+			Then(apply.Postfix.OnNode(mta))
 		finding := openRelayCheck.Fail(result, mta,
 			"%s is an open relay that lets %s send mail to other domains", mta, attempt.Source).
 			Got("mynetworks: %s", strings.Join(trusted.Networks, " ")).

@@ -125,6 +125,7 @@ func (b burst) judge(limit int) checks.Finding {
 		Want("at most %s", checks.Amount(limits.Sentence("%s", limit))).
 		WithRemedy(burstRemedy(b.Account, data.Log.Path).Or(sendersCheck.Remedy))
 	finding.Marks.Add(mark.Event)
+	finding.Marks.Add(mark.ForbidsFlush)
 	return headline.Mark(finding, "an account mailed "+count+" recipients in an hour", sendersCheck.Headline.Repair)
 }
 

@@ -66,7 +66,10 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 	var problems []mailProblem
 	for i, failures := range j.streaks {
 		if states[i] != userservice.NotSeen && failures.Route != hidden {
-			problems = append(problems, j.judgeStreak(failures, states[i]))
+			problem := j.judgeStreak(failures, states[i])
+			problem.leavesMailWaiting = failures.leavesMailWaiting()
+			problem.forbidsFlush = failures.mayBeThrottling()
+			problems = append(problems, problem)
 		}
 	}
 	return problems
@@ -228,7 +231,7 @@ func (j trafficJudge) judgeStreak(failures failureStreak, state userservice.Stat
 		problem.text = checks.Textf("%s, %s: %s", problem.text, sign, checks.Amount(failures.Reason))
 	case problem.mayBeRepaired:
 		problem.text = checks.Textf("%s, %s (%s)", problem.text, sign, quoteReason(failures.Reason))
-		problem.remedy = confirmRepairRemedy.OnNode(j.mta).Then(checks.Fixf("If mail fails again, the fault is still there."), problem.remedy)
+		problem.remedy = confirmRepairRemedy.Then(problem.remedy)
 	case failures.IsStale(j.now):
 		problem.text = checks.Textf("%s, and the last one was %s ago (%s)",
 			problem.text, amount.Age(j.now.Sub(failures.Last)), quoteReason(failures.Typical()))

@@ -104,7 +104,7 @@ func judgeTraffic(result trafficResult, judge trafficJudge, queue queueVerdict) 
 	default:
 		finding = judge.judgeCounts(result, queue)
 	}
-	return finding.Shows(judge.findEvidence(all, finding.Effects)...)
+	return markWaitingMail(finding, all).Shows(judge.findEvidence(all, finding.Effects)...)
 }
 
 // markSuccesses returns the finding with what the log shows about the repair of earlier problems.

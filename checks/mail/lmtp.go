@@ -22,6 +22,7 @@ import (
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/probe/silence"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/platform"
@@ -183,7 +184,7 @@ func sendLMTPEnvelope(conn net.Conn, hostname, recipient string, usesTLS bool) (
 func lmtpTarget(node string) string { return checks.ServiceTarget("LMTP", node) }
 
 // judgeLMTP returns a finding on whether a mailstore accepts a recipient.
-func judgeLMTP(result checks.LocalResult[lmtpData]) checks.Finding {
+func judgeLMTP(system checks.OS, result checks.LocalResult[lmtpData]) checks.Finding {
 	node := result.Target.Name
 	target := lmtpTarget(node)
 	data, ok := result.Data()
@@ -213,7 +214,7 @@ func judgeLMTP(result checks.LocalResult[lmtpData]) checks.Finding {
 			Shows(userservice.IncomingMail.MayBeAffectedBy("the mailstore defers a recipient").Through(platform.ComponentMailstore, node))
 		finding.MayBeConsequence = true
 	case data.Command == commandConnect && data.Port != data.BindPort:
-		return judgeTransportPort(result, data)
+		return judgeTransportPort(system, result, data)
 	case data.Refusal != "":
 		finding = mailstoreCheck.Fail(result, target, "the mailstore %s is refusing mail (%s)", node, errortext.Quote(data.Refusal)).
 			Got("%s in reply to %s", data.Refusal, data.Command).
@@ -238,14 +239,15 @@ func judgeLMTP(result checks.LocalResult[lmtpData]) checks.Finding {
 }
 
 // judgeTransportPort returns the failure of a mailstore that is set to listen on another port than Postfix uses.
-func judgeTransportPort(result checks.LocalResult[lmtpData], data lmtpData) checks.Finding {
+func judgeTransportPort(system checks.OS, result checks.LocalResult[lmtpData], data lmtpData) checks.Finding {
 	node := result.Target.Name
 	port, bindPort := strconv.Itoa(data.Port), strconv.Itoa(data.BindPort)
 
 	return mailstoreCheck.Fail(result, lmtpTarget(node),
 		"Postfix delivers mail to port %s of %s, but the mailstore's zimbraLmtpBindPort is %s", port, node, bindPort).
-		WithRemedy(checks.Fixf("Set zimbraLmtpBindPort to %s and restart the mailbox, or give each account a "+
+		WithRemedy(checks.Fixf("Set zimbraLmtpBindPort to %s, or give each account a "+
 			"zimbraMailTransport with port %s.", port, bindPort).
-			InspectHere("%s", fix.AsZextras("carbonio prov gs %s zimbraLmtpBindPort", node))).
+			InspectHere("%s", fix.AsZextras("carbonio prov gs %s zimbraLmtpBindPort", node)).
+			Then(apply.MailboxRestart(system))).
 		Shows(deliveryBrokenAt(node, "Postfix delivers to the wrong port"))
 }

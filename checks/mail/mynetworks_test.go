@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/netip"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -68,8 +69,29 @@ func TestMynetworks(t *testing.T) {
 
 		assert.Equal(t, checks.Warn, finding.Status, networks)
 		unquoted := strings.NewReplacer(`\`, "", "'", "", `"`, "").Replace(paste.Unwrap(finding.Remedy.String()))
-		assert.True(t, strings.HasSuffix(unquoted, "zimbraMtaMyNetworks "+corrected), "%s: %s", networks, finding.Remedy)
+		assert.Contains(t, unquoted, "zimbraMtaMyNetworks "+corrected+" &&\n", networks)
 		assert.Equal(t, checks.Skip, judgeSingleServer("/etc/hosts", corrected, own).Status, "after the fix of %s", networks)
+	}
+}
+
+// Each combination of faults gets one list, in which no later run finds another.
+func TestOneFixCorrectsAllOfMynetworks(t *testing.T) {
+	const own = "10.0.0.11 93.184.216.34"
+	entries := []string{"127.0.0.0/8", "192.168.1.7/24", "93.184.216.0/24", "192.0.0.0/8", "10.0.0.0/24"}
+	newValue := regexp.MustCompile(`prov ms \S+ zimbraMtaMyNetworks '?([^'"]+)`)
+
+	for subset := 1; subset < 1<<len(entries); subset++ {
+		var networks string
+		for i, entry := range entries {
+			if subset>>i&1 == 1 {
+				networks += entry + " "
+			}
+		}
+
+		if match := newValue.FindStringSubmatch(paste.Unwrap(judgeSingleServer("/etc/hosts", networks, own).Remedy.String())); match != nil {
+			networks = match[1]
+		}
+		assert.Equal(t, checks.Skip, judgeSingleServer("/etc/hosts", networks, own).Status, networks)
 	}
 }
 

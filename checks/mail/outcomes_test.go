@@ -25,8 +25,10 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/fixtures/paste"
 	"carbonio-check/fixtures/provisioningtest"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
@@ -141,7 +143,7 @@ func (s mailServer) check(t *testing.T) []checks.Finding {
 type outcomeTest struct {
 	server mailServer
 	want   string
-	// words must appear in the message or in the fix.
+	// words must appear in the message, the fix or the traits.
 	words []string
 }
 
@@ -153,7 +155,7 @@ func runOutcomeTests(t *testing.T, tests map[string]outcomeTest) {
 		states := map[userservice.Service]userservice.State{}
 
 		for _, finding := range test.server.check(t) {
-			text += finding.Message.String() + "\n" + finding.Remedy.String() + "\n"
+			text += fmt.Sprintln(finding.Message, paste.Unwrap(finding.Remedy.String()), finding.Marks.Traits())
 			if finding.Status != checks.Pass && finding.Status != checks.Skip {
 				status = string(finding.Status)
 				problems++
@@ -331,9 +333,9 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		},
 
 		"a restart under traffic":     {restarted(5*time.Minute-time.Second*30, down, suspended.times(12)), "warn degraded works", nil},
-		"just restarted":              {restarted(time.Minute, errors.times(12)), "warn degraded works", []string{"a restart may have fixed that", "451 4.0.0", "postqueue -f"}},
+		"just restarted":              {restarted(time.Minute, errors.times(12)), "warn degraded works", []string{"a restart may have fixed that", "451 4.0.0", string(mark.HasWaitingMail)}},
 		"a grace period that is set":  {configured(restarted(time.Minute, errors.times(12)), setGrace), "ok not-seen works", nil},
-		"restarted, and no attempt":   {restarted(10*time.Minute, errors.times(12)), "warn degraded works", []string{"postqueue -f"}},
+		"restarted, and no attempt":   {restarted(10*time.Minute, errors.times(12)), "warn degraded works", []string{string(mark.HasWaitingMail)}},
 		"restarted, and a new error":  {restarted(time.Minute, errors.times(12), store(0, "451 4.0.0 No").times(1)), "fail broken works", nil},
 		"it had started well":         {restarted(3*time.Minute, incoming(2*time.Minute, ownStore, accepted).times(1), store(0, "421 4.3.2 Closing").times(12)), "fail broken works", nil},
 		"restarted, and never up":     {restarted(15*time.Minute, down), "fail broken works", nil},
@@ -346,7 +348,7 @@ func TestLatestOutcomesOfAMailstore(t *testing.T) {
 		"bounced mail does not wait":      {configured(after(store(0, "554 No").times(12)), waitAnHour), "fail broken works", nil},
 		"nothing but bounces for an hour": {mailServer{log: store(0, "554 No").times(5)}, "fail broken not-seen", nil},
 		"released from hold": {
-			after(errors.times(12), logged(0, "postsuper", "Released from hold: 12 messages")), "warn degraded works", []string{"postqueue -f"},
+			after(errors.times(12), logged(0, "postsuper", "Released from hold: 12 messages")), "warn degraded works", []string{string(mark.HasWaitingMail)},
 		},
 		"failed after a release": {after(logged(time.Hour, "postsuper", "Requeued: 12 messages"), errors.times(12)), "fail broken works", nil},
 		"the released limit of bounces": {
@@ -452,6 +454,10 @@ func TestLatestOutcomesOutside(t *testing.T) {
 			"warn works degraded", nil,
 		},
 
+		"the relay throttles": {
+			viaRelay(refusedBy(relayHost, "421 4.7.0 Too many messages", "MAIL FROM").times(20)), "fail works broken", []string{string(mark.ForbidsFlush)},
+		},
+
 		"bounce messages":               {after(blocked.with(func(m *message) { m.from = "" }).times(20)), "ok works works", nil},
 		"forwarded spam":                {after(blocked.with(func(m *message) { m.client = outsider }).times(9)), "ok works works", nil},
 		"a night of retries":            {after(refusedBy(provider, "421 Busy", "MAIL FROM").with(func(m *message) { m.delay = day }).times(20)), "ok works works", nil},
@@ -465,7 +471,7 @@ func TestLatestOutcomesOutside(t *testing.T) {
 		},
 		"a message is too big":        {after(refusedBy(provider, "552 5.3.4 Too big", "MAIL FROM").times(20)), "ok works works", nil},
 		"dead and mistyped":           {deadDomains, "ok works works", nil},
-		"only Postfix cannot connect": {knownDomains, "warn works degraded", []string{"postqueue -f", "smtp_bind_address"}},
+		"only Postfix cannot connect": {knownDomains, "warn works degraded", []string{string(mark.HasWaitingMail), "smtp_bind_address"}},
 		"two messages to each of two providers": {
 			after(blocked.times(2), blocked.with(func(m *message) { m.id = "B#" }).times(2)), "warn works degraded", []string{"2 providers"},
 		},

@@ -37,6 +37,8 @@ type mailProblem struct {
 	mayBeRepaired bool
 	// mayBeOutage is set if nothing but the number of its failures can keep the problem from being an outage.
 	mayBeOutage bool
+	// leavesMailWaiting and forbidsFlush become [mark.HasWaitingMail] and [mark.ForbidsFlush].
+	leavesMailWaiting, forbidsFlush bool
 }
 
 func (p mailProblem) isFailure() bool { return p.status == checks.Fail }
@@ -83,7 +85,7 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 			faults = append(faults, problem.faults...)
 		}
 		if !strings.Contains(remedy.String(), problem.remedy.String()) {
-			remedy = remedy.Then(problem.remedy)
+			remedy = withoutChangesOf(remedy, problem.remedy).Then(problem.remedy)
 		}
 		texts = append(texts, problem.text)
 		effects = append(effects, problem.effects...)
@@ -110,6 +112,26 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 	decisive := xslices.Filter(problems, func(problem mailProblem) bool { return problem.status == finding.Status })
 	if xslices.All(decisive, func(problem mailProblem) bool { return problem.isFromLatestAttempts }) {
 		finding.Marks.Add(mark.FromLatestAttempts)
+	}
+	return finding
+}
+
+// withoutChangesOf returns a remedy without the changes that a later one repeats, such as a reload.
+func withoutChangesOf(remedy, later checks.Remedy) checks.Remedy {
+	return xslices.Filter(remedy, func(step checks.Step) bool {
+		return step.Run == "" || step.ReadOnly || !slices.ContainsFunc(later, func(other checks.Step) bool { return other.Run == step.Run })
+	})
+}
+
+// markWaitingMail returns the finding with what the problems say about a flush of the queue.
+func markWaitingMail(finding checks.Finding, problems []mailProblem) checks.Finding {
+	for _, problem := range problems {
+		if problem.leavesMailWaiting {
+			finding.Marks.Add(mark.HasWaitingMail)
+		}
+		if problem.forbidsFlush {
+			finding.Marks.Add(mark.ForbidsFlush)
+		}
 	}
 	return finding
 }

@@ -3,16 +3,11 @@ package mail
 // This file holds the fixes for mail that is refused, by Postfix or by other organizations.
 
 import (
-	"net/netip"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/fix"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
-	"carbonio-check/internal/read/postqueue"
-	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/lazyregexp"
@@ -20,20 +15,21 @@ import (
 )
 
 var (
-	confirmRepairRemedy = checks.Fixf("Make Postfix retry the waiting mail now, or send a new message. Then run the check again.").
-				RunHere("%s", fix.AsZextras(postqueue.Path+" -f"))
+	confirmRepairRemedy = checks.Fixf("Send a new message, and run the check again. If mail fails again, the fault is still there.")
 
 	loopRemedy = checks.Fixf("Correct the route that leads back to this MTA. An account's zimbraMailTransport must be lmtp:, "+
 		"its mailstore and port 7025, and the relay host must be another server. Postfix does not retry bounced mail.").
 		InspectHere("%s\ngrep 'loops back to myself' %s | tail",
-			showParameters("relayhost", "transport_maps", "virtual_transport"), programs.MailLog)
+			showParameters("relayhost", "transport_maps", "virtual_transport"), programs.MailLog).
+		Then(apply.Postfix)
 
 	relayRestrictionsRemedy = checks.Fixf("Make sure that mynetworks has the platform's nodes, and that the restrictions "+
 		"start with permit_mynetworks.").
-		InspectHere("%s", showParameters("mynetworks", "smtpd_relay_restrictions", "smtpd_recipient_restrictions"))
+		InspectHere("%s", showParameters("mynetworks", "smtpd_relay_restrictions", "smtpd_recipient_restrictions")).
+		Then(apply.Postfix)
 
 	blockedPort25Remedy = checks.Fixf("Open outgoing port 25 in your firewall and at your provider, " +
-		"or send mail through a relay host (zimbraMtaRelayHost). Postfix then retries automatically.")
+		"or send mail through a relay host (zimbraMtaRelayHost), which configd applies within five minutes. Postfix then retries automatically.")
 
 	brokenResolverRemedy = checks.Fixf("Fix the DNS servers that this node uses. Postfix then retries automatically.").
 				InspectHere("cat /etc/resolv.conf\ngetent hosts %s", platform.PublicMailExchanger)
@@ -44,32 +40,27 @@ func brokenResolverCauses(mta string) []checks.FindingRef {
 	return []checks.FindingRef{checks.ResolversRef(mta), checks.DefaultRouteRef(mta)}
 }
 
-// trustAddressRemedy returns the command that adds the address of a node to mynetworks.
-func trustAddressRemedy(mta platform.Node, address netip.Addr, current mynetworksData) checks.Remedy {
-	advice := checks.Fixf("Add the node's address to mynetworks. If the address has changed, remove the old one.")
-	corrected := slices.Concat(current.listMissingEntries(mta, address), current.Networks)
-	return advice.RunOn(mta.Name, "%s", setMynetworksCommand(mta.Name, corrected)).Or(advice)
-}
-
-// setMynetworksCommand returns the commands that replace an MTA's list of trusted networks in LDAP. They first append
-// the old list to a file, because the new one derives from Postfix's copy, and LDAP may have had other entries.
-func setMynetworksCommand(mta string, networks []string) shell.Command {
-	return safecmd.Chain(
-		shell.Commandf("%s >> ~/mynetworks.before-fix.bak", fix.AsZextras("carbonio prov gs %s zimbraMtaMyNetworks", mta)),
-		fix.AsZextras("carbonio prov ms %s zimbraMtaMyNetworks %s", mta, strings.Join(networks, " ")),
-	)
-}
-
-// afterFixRemedy returns how to get a new attempt into the log.
+// afterFixRemedy returns how to get a new attempt into the log. Deferred mail makes one by itself.
 func (s failureStreak) afterFixRemedy() checks.Remedy {
-	if s.IsHeld {
-		return heldMailRemedy.Then(checks.Fixf("After the fix, release the wanted ones with \"postsuper -H\"."))
+	switch {
+	case s.IsHeld:
+		return heldMailRemedy.Then(checks.Fixf("Held mail stays in the queue after the fix, until a person releases it."))
+	case s.leavesMailWaiting():
+		return nil
 	}
-	if s.IsBounce || s.Route == postfixlog.RouteInternet && s.Reply.Code != 0 {
-		// Flushing the queue makes a provider that throttles the MTA do so for longer.
-		return checks.Fixf("After the fix, send a message, so that the log shows a new attempt.")
-	}
-	return checks.Fixf("After the fix, make Postfix retry the waiting mail.").RunHere("%s", fix.AsZextras(postqueue.Path+" -f"))
+	return checks.Fixf("After the fix, send a message, so that the log shows a new attempt.")
+}
+
+// leavesMailWaiting reports whether the failures have deferred mail that a repair of the platform would let through.
+func (s failureStreak) leavesMailWaiting() bool {
+	refusals := []postfixlog.RouteKind{postfixlog.RouteOwnMail, postfixlog.RouteSubmission, postfixlog.RouteFromOutside}
+	return !s.IsBounce && !s.IsHeld && !s.mayBeThrottling() && s.Route != postfixlog.RouteProvider && !slices.Contains(refusals, s.Route)
+}
+
+// mayBeThrottling reports whether another organization's server has asked the MTA to come back later.
+func (s failureStreak) mayBeThrottling() bool {
+	outside := []postfixlog.RouteKind{postfixlog.RouteInternet, postfixlog.RouteProvider, postfixlog.RouteRelay, postfixlog.RouteOtherRelay}
+	return slices.Contains(outside, s.Route) && s.Reply.Code/100 == 4
 }
 
 var (
@@ -84,7 +75,7 @@ func refusedByProviderRemedy(mta, logPath, reason string) checks.Remedy {
 	advice := checks.Fixf("Follow the advice in the other server's reply, and check that no account is sending spam.")
 	switch words := delivery.WordsOfReply(reason); {
 	case heloPattern.MatchString(words):
-		advice = checks.Fixf("Set zimbraMtaSmtpHeloName (smtp_helo_name) to this MTA's full name in public DNS.")
+		return checks.Fixf("Set zimbraMtaSmtpHeloName (smtp_helo_name) to this MTA's full name in public DNS.").Then(apply.Postfix.OnNode(mta))
 	case reverseDNSPattern.MatchString(words):
 		advice = checks.Fixf("Ask the provider of this MTA's public address for a PTR record, whose name must resolve to that address.")
 	case senderAuthPattern.MatchString(words):

@@ -10,7 +10,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/localuser"
+	"carbonio-check/internal/remedy/permissions"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -68,4 +71,23 @@ func findDirsClosedTo(host checks.Host, user string, dirs []string) []string {
 		// The bits of the group may stand for an access control list that admits the user.
 		return !grantsAll(0o070) && !grantsAll(0o007)
 	})
+}
+
+// spoolOwnersRemedy returns the steps that restore the owners in the whole spool. Postfix does not start while any of its
+// directories has another one. The source is systemd-tmpfile.conf of Postfix in carbonio-thirds. The group has rights only
+// in maildrop and public, which need postdrop.
+func spoolOwnersRemedy(system checks.OS) checks.Remedy {
+	queues := permissions.Change{
+		Targets:     []permissions.Target{{Path: spoolDir}, {Path: "/opt/zextras/data/postfix/data"}},
+		Owner:       defaultMailOwner,
+		Group:       "postdrop",
+		Mode:        "u+rwX",
+		IsRecursive: true,
+	}
+	top := permissions.Change{Targets: []permissions.Target{{Path: spoolDir}, {Path: spoolDir + "/pid"}}, Owner: "root", Group: "root"}
+
+	return checks.Fixf("Look at the owners of the queue directories, and at Postfix's errors.").
+		InspectHere("ls -l %s/\ngrep -E 'postfix/.*(fatal|Permission denied)' %s | tail", spoolDir, programs.MailLog).
+		Then(checks.Fixf("Give all queues and their messages back to the user postfix, and restart Postfix.").
+			RunHere("%s", safecmd.Chain(queues.Command(), top.Command(), programs.Postfix.Command(system, programs.Restart))))
 }

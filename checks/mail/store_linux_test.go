@@ -7,6 +7,8 @@ import (
 	"testing/fstest"
 	"time"
 
+	"carbonio-check/internal/model/mark"
+
 	"github.com/stretchr/testify/assert"
 )
 
@@ -26,8 +28,8 @@ func TestOwnerOfTheStore(t *testing.T) {
 	onlyIncoming.files[storeDir[1:]+"/incoming"] = withStore(day, -time.Minute).files[storeDir[1:]]
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"it was given back":            {withStore(day, -time.Minute), "warn degraded works", []string{"postqueue -f"}},
-		"one directory was given back": {onlyIncoming, "warn degraded works", []string{"postqueue -f"}},
+		"it was given back":            {withStore(day, -time.Minute), "warn degraded works", []string{string(mark.HasWaitingMail)}},
+		"one directory was given back": {onlyIncoming, "warn degraded works", []string{string(mark.HasWaitingMail)}},
 		"it failed after that":         {withStore(day, time.Hour), "fail broken works", []string{"mailbox.log"}},
 		"a new file is no repair":      {withStore(-time.Minute, -time.Minute), "fail broken works", nil},
 	})

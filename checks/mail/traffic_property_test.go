@@ -330,7 +330,7 @@ func TestMailThatARuleHoldsIsOneProblem(t *testing.T) {
 		"held": {
 			mailServer{log: o.log.String(), queue: queued(officeSize, holdQueueName, ""), files: held},
 			"fail works broken",
-			[]string{"put the last 12 messages that users sent on hold (\"a rule in header_checks matched\")", "postsuper -H"},
+			[]string{"put the last 12 messages that users sent on hold (\"a rule in header_checks matched\")", "until a person releases it"},
 		},
 		"a filter has taken them": {mailServer{log: o.log.String()}, "ok works works", nil},
 	})

@@ -13,6 +13,8 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/traffic/postfixlog"
 )
@@ -23,13 +25,15 @@ func showParameters(names ...string) shell.Command {
 
 var (
 	ownRelayRemedy = checks.Fixf("Empty zimbraMtaRelayHost, or set it to another server. The relay host is this MTA itself.").
-			InspectHere("%s", showParameters("relayhost"))
+			InspectHere("%s", showParameters("relayhost")).
+			Then(apply.Postfix)
 
 	accountStatusRemedy = checks.Fixf("Find out why the accounts are in maintenance (zimbraAccountStatus). Activate them when that reason has ended.").
 				InspectHere("%s", fix.AsZextras("carbonio prov sa zimbraAccountStatus=maintenance"))
 
 	ownNetworkSettingsRemedy = checks.Fixf("Correct the Postfix settings that make its lookups or connections differ from those of other programs.").
-					InspectHere("%s", showParameters("inet_protocols", "smtp_bind_address", "smtp_host_lookup", "smtp_tcp_port"))
+					InspectHere("%s", showParameters("inet_protocols", "smtp_bind_address", "smtp_host_lookup", "smtp_tcp_port")).
+					Then(apply.PostfixReload, checks.Fixf("A change of inet_protocols needs a restart, and configd sets it from zimbraIPMode."))
 )
 
 // quotaRemedy returns the fix for many full mailboxes. Advanced keeps its quotas elsewhere from 26.6 on (changelog of 26.6,
@@ -102,34 +106,40 @@ func findRestriction(reply string) restriction {
 func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 	const showRefusals = "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail"
 	log := logArgument(logPath)
-	showLog := checks.Fixf("Fix the error that Postfix logs just before each refusal.").InspectOn(mta, showRefusals, log)
+	reload, regenerate := apply.PostfixReload.OnNode(mta), apply.Postfix.OnNode(mta)
+	showLog := checks.Fixf("Fix the error that Postfix logs just before each refusal.").InspectOn(mta, showRefusals, log).Then(reload)
 	reason := s.Typical()
 
 	_, isIndexed := indexFileOf(s.FailedTable)
 	switch {
 	case isIndexed:
-		return checks.Fixf("Build the table from its source file, or remove it from %s.", cmp.Or(s.TableParameter, "the Postfix restrictions")).
-			RunOn(mta, "%s", fix.AsZextras("%s %s", postmapPath, s.FailedTable)).
+		return checks.Fixf("Build the table from its source file and reload Postfix, or remove it from %s.", cmp.Or(s.TableParameter, "the Postfix restrictions")).
+			RunOn(mta, "%s", safecmd.Chain(fix.AsZextras("%s %s", postmapPath, s.FailedTable), programs.Postfix.Reload)).
 			Then(checks.Fixf("If Postfix still refuses mail, fix the error that it logs.").InspectOn(mta, showRefusals, log)).
 			Or(showLog)
 	case s.TableParameter != "" && !strings.HasPrefix(s.FailedTable, "ldap:"):
 		return checks.Fixf("Repair the table %s or start its server, or remove it from %s.", s.FailedTable, s.TableParameter).
-			InspectOn(mta, showRefusals, log)
+			InspectOn(mta, showRefusals, log).
+			Then(reload)
 	case delivery.IsTooBig(reason):
 		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit), which is below 1 MB. Its unit is bytes.").
-			InspectOn(mta, "%s", showParameters("message_size_limit"))
+			InspectOn(mta, "%s", showParameters("message_size_limit")).
+			Then(regenerate)
 	case delivery.IsBlocklistError(reason):
 		return checks.Fixf("Remove this blocklist from zimbraMtaRestriction, or use a resolver that the list serves. It returns an error for every client.").
-			InspectOn(mta, "%s | grep -E 'reject_r(hs)?bl'", fix.AsZextras("%s -n", carbonio.PostconfPath))
+			InspectOn(mta, "%s | grep -E 'reject_r(hs)?bl'", fix.AsZextras("%s -n", carbonio.PostconfPath)).
+			Then(regenerate)
 	case delivery.IsByContentRule(reason):
 		return contentRuleRemedy.OnNode(mta)
 	case reason == postfixlog.DeniedByPostscreen:
 		return checks.Fixf("Remove the entry that covers ordinary senders from the table in postscreen_access_list.").
-			InspectOn(mta, "%s", showParameters("postscreen_access_list"))
+			InspectOn(mta, "%s", showParameters("postscreen_access_list")).
+			Then(reload)
 	case strings.HasPrefix(reason, postfixlog.UnloggedFailure):
 		return checks.Fixf("Check Postfix's certificate, and that zimbraMtaTlsSecurityLevel (smtpd_tls_security_level) is may. "+
 			"Postfix logs no refusal if it demands TLS, or if a session breaks off.").
-			InspectOn(mta, "%s\n"+showRefusals, showParameters("smtpd_tls_security_level"), log)
+			InspectOn(mta, "%s\n"+showRefusals, showParameters("smtpd_tls_security_level"), log).
+			Then(regenerate)
 	case delivery.IsLocalError(reason), s.FailedTable != "":
 		return showLog
 	}
@@ -139,11 +149,14 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 	if delivery.IsByDNSRule(reason) {
 		advice = checks.Fixf("Check this node's DNS resolver. If it works, remove %s. It is usually set in zimbraMtaRestriction.", culprit.name)
 	}
-	return advice.InspectOn(mta, "%s | grep -E '_(restrictions|milters) ='", fix.AsZextras("%s -n", carbonio.PostconfPath))
+	return advice.InspectOn(mta, "%s | grep -E '_(restrictions|milters) ='", fix.AsZextras("%s -n", carbonio.PostconfPath)).
+		Then(regenerate)
 }
 
-var contentRuleRemedy = checks.Fixf("Correct the rule in header_checks (zimbraMtaHeaderChecks) or body_checks that matches ordinary mail.").
-	InspectHere("%s", showParameters("header_checks", "body_checks"))
+var contentRuleRemedy = checks.Fixf("Correct the rule in header_checks (zimbraMtaHeaderChecks) or body_checks that matches ordinary mail. "+
+	"If its file has a template that ends in .in, correct that.").
+	InspectHere("%s", showParameters("header_checks", "body_checks")).
+	Then(apply.Postfix)
 
 // stoppedMailRemedy returns the fix for mail that a filter or a rule discards, rejects or holds.
 func (s failureStreak) stoppedMailRemedy() checks.Remedy {
@@ -155,7 +168,8 @@ func (s failureStreak) stoppedMailRemedy() checks.Remedy {
 		return contentRuleRemedy
 	case s.Hop.Port == 0:
 		return checks.Fixf("Correct the access table, transport or milter that stops ordinary mail.").
-			InspectHere("grep -E 'postfix/discard|(discard|hold): ' %s | tail", programs.MailLog)
+			InspectHere("grep -E 'postfix/discard|(discard|hold): ' %s | tail", programs.MailLog).
+			Then(apply.PostfixReload)
 	case strings.Contains(reason, " - INFECTED"):
 		advice = checks.Fixf("If these messages have no virus, update ClamAV's signatures, or remove or ignore the one in the reply.")
 	case strings.Contains(reason, " - BANNED"):
@@ -166,5 +180,5 @@ func (s failureStreak) stoppedMailRemedy() checks.Remedy {
 		advice = checks.Fixf("Correct the Postfix rule or the milter that refuses the mail when the filter hands it back.")
 	}
 	return advice.InspectHere("grep -E ' amavis\\[.* Blocked ' %s | tail", programs.MailLog).
-		Then(checks.Fixf("Postfix does not retry such mail, but it may be in the quarantine."))
+		Then(checks.Fixf("A change in LDAP takes effect within five minutes. Postfix does not retry such mail, but it may be in the quarantine."))
 }

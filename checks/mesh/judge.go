@@ -7,6 +7,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -98,10 +100,15 @@ func judgePendingSetups(result checks.LocalResult[[]string]) checks.Finding {
 	}
 
 	if len(scripts) > 0 {
-		return pendingSetupsCheck.Warn(result, node, "%s %s pending",
+		warning := pendingSetupsCheck.Warn(result, node, "%s %s pending",
 			checks.CountOf(len(scripts), "setup script"), checks.Amount(english.ByCount(len(scripts), "is", "are"))).
 			Got("%s", strings.Join(scripts, ", ")).
 			Want("none")
+		warning.Marks.Add(mark.HeadsItsEffects)
+		for _, script := range scripts {
+			warning = fault.PendingSetups.Of(strings.TrimSuffix(script, ".sh"), node).Mark(warning)
+		}
+		return fault.PendingSetups.On(node).Mark(warning)
 	}
 	return pendingSetupsCheck.Pass(result, node, "this node has no pending setup scripts")
 }

@@ -61,9 +61,9 @@ func (s meshState) withNewTokenRemedy(failure checks.Finding) checks.Finding {
 	}
 	policy := cmp.Or(s.preferredMemberOfNode(s.Vantage).Name, rolePrefix+strings.ReplaceAll(s.Vantage, ".", "-"))
 
-	remedy := checks.Fixf("Give the agent a new token. First put the administration token into CONSUL_HTTP_TOKEN, "+
-		"as described for the check mesh.token.").
-		RunHere(`token=$(consul acl token create -policy-name %s | awk '/^SecretID/ {print $2}')
+	remedy := checks.Fixf("Give the agent a new token. The first command prompts for the cluster credential password.").
+		RunHere(exportAdminTokenCommand+` &&
+token=$(consul acl token create -policy-name %s | awk '/^SecretID/ {print $2}') &&
 consul acl set-agent-token default "${token:?}"`, policy)
 
 	return failure.Want("a token with the policy %s", policy).WithRemedy(remedy)

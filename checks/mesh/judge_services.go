@@ -298,7 +298,8 @@ func (s meshState) judgeMissingSidecars() []checks.Finding {
 				"the sidecar proxy %s%s is missing on %s, although other nodes have it", service, sidecarSuffix, sidecar.node).
 				Got("no sidecar").
 				Want("%s%s", service, sidecarSuffix).
-				WithRemedy(remedy)
+				WithRemedy(remedy).
+				CausedBy(fault.PendingSetups.On(sidecar.node).Ref())
 			findings = append(findings, finding)
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
 )
@@ -351,8 +352,7 @@ var pendingSetupsCheck = &checks.Check{
 	Why: "Until its setup script has run, a new or upgraded service may have no credentials, be unreachable or keep " +
 		"old settings. Carbonio's packages use these scripts to register their services in Consul.",
 	Manual: "ls /etc/zextras/pending-setups.d",
-	Remedy: checks.Fixf("Run the pending setup scripts. The command prompts for the cluster credential password.").
-		RunHere("pending-setups -a"),
+	Remedy: apply.PendingSetups,
 	Sources: []platform.Source{
 		platform.SourceReleaseNotes.WithDetail("CO-2745, CO-3732"),
 		platform.SourceManualPendingSetups,

@@ -23,13 +23,14 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/platform"
 )
 
 // Module bundles the probes, the judge and the checks whose IDs start with "network.".
 var Module = &checks.Module{
-	Name:        "network",
+	Name:        checkid.Network,
 	Topic:       "the network",
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{maxRTTSetting, minMTUSetting, outboundSetting, alwaysTraceSetting},

@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -81,6 +82,10 @@ func (c clusterState) judgeUnresponsivePatroni(member clusterMember) checks.Find
 	finding = headline.Mark(finding, "Patroni does not respond", "Patroni responds again")
 	finding = fault.MarkUnresponsive(finding, node, member.Contact, patroniPort, postgresPort).CausedBy(dataDiskRef(node))
 	if member.Contact.State == peer.AcceptsButSilent {
+		finding.Remedy = finding.Remedy.Then(checks.Fixf("If it hangs, restart it. On a former leader, first back up %s, because "+
+			"Patroni discards the commits that the new leader lacks.", c.leaderDataDir()).
+			RunOn(node, "%s", safecmd.Commented(programs.Patroni.Command(c.scope.Vantage(node).OS, programs.Restart))))
+
 		// Patroni's REST API waits for Consul while Patroni tries in vain to reach it.
 		return finding.CausedBy(fault.NoPathToConsul.On(node).Ref(), checks.MeshLeaderRef("mesh"), checks.MeshAgentRef(node))
 	}

@@ -7,7 +7,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -209,6 +211,7 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 
 	maxRetainedBytes := int64(slotRetainedWALSetting.Value(c.scope)) << 20
 	var lost, abandoned []string
+	var retainedBytes int64
 	for _, slot := range data.Slots {
 		switch {
 		case data.InRecovery && !slot.Active && slot.WALStatus != "lost" && c.isSlotOfMember(slot.Name):
@@ -218,6 +221,7 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 			lost = append(lost, slot.Name)
 		case !slot.Active && slot.RetainedBytes > maxRetainedBytes:
 			abandoned = append(abandoned, slot.Name)
+			retainedBytes = max(retainedBytes, slot.RetainedBytes)
 		}
 	}
 	evidence := describeSlots(data.Slots)
@@ -234,12 +238,15 @@ func (c clusterState) judgeReplicationSlots(result loginResult, data sqlSessionD
 			Want(`the WAL status "reserved"`).
 			WithRemedy(remedy)
 	case len(abandoned) > 0:
-		return replicationSlotsCheck.Warn(result, node,
+		warning := replicationSlotsCheck.Warn(result, node,
 			"%s is retaining over %s of WAL for the unused replication %s %s",
 			node, amount.BinarySize(maxRetainedBytes), english.ByCount(len(abandoned), "slot", "slots"), listNames(abandoned)).
 			Got("%s", evidence).
 			Want("at most %s", amount.BinarySize(maxRetainedBytes)).
-			WithRemedy(replicationSlotsCheck.Remedy.OnNode(node))
+			WithRemedy(replicationSlotsCheck.Remedy.OnNode(node).Then(c.dropSlotsRemedy(node, abandoned)))
+		warning.Marks.Add(mark.HeadsItsEffects)
+		warning.Marks.SetOccupiedBytes(uint64(max(retainedBytes, 0)))
+		return fault.RetainsWAL.On(node).Mark(warning)
 	}
 	return replicationSlotsCheck.Pass(result, node,
 		"no unused replication slot on %s is retaining too much WAL (%s checked)",

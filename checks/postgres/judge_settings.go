@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -111,7 +112,10 @@ func (c clusterState) judgePendingRestarts() checks.Finding {
 func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.Remedy) {
 	var lines checks.TextLines
 	var remedy checks.Remedy
-	for _, member := range members {
+	isLeader := func(member clusterMember) bool { return member.latestStatus().hasLeaderRole() }
+	replicas := slices.DeleteFunc(slices.Clone(members), isLeader)
+
+	for _, member := range append(replicas, xslices.Filter(members, isLeader)...) {
 		node := member.Node()
 		status := member.latestStatus()
 
@@ -124,12 +128,13 @@ func describePendingRestarts(members []clusterMember) (checks.TextLines, checks.
 		case status.RestartPending:
 			lines = append(lines, checks.Textf("PostgreSQL on %s needs a restart to apply changed settings", node))
 			remedy = remedy.Then(checks.Fixf("Restart PostgreSQL on %s in a maintenance window, because a restart closes all client connections.", node).
-				RunOn(node, "%s", patronictl("restart %s %s --pending", member.clusterName(), member.patroniName)))
+				RunOn(node, "%s", patronictl("restart %s %s --pending --force", member.clusterName(), member.patroniName)))
+			remedy = apply.AsRestartIn(clusterService, remedy)
 		}
 	}
 
 	leaderNeedsRestart := slices.ContainsFunc(members, func(m clusterMember) bool {
-		return m.latestStatus().hasLeaderRole() && m.latestStatus().RestartPending
+		return isLeader(m) && m.latestStatus().RestartPending
 	})
 	if leaderNeedsRestart && len(remedy) > 1 {
 		remedy = remedy.Then(checks.Fixf(

@@ -159,7 +159,7 @@ func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMe
 	service := checks.Cluster{
 		Check:   failureToleranceCheck,
 		Vantage: c.Vantage,
-		Service: "PostgreSQL",
+		Service: clusterService,
 		Needs:   1,
 		Members: cluster.NodeNames(c.Members),
 		Able:    cluster.NodeNames(available.Yes),

@@ -423,7 +423,7 @@ var connectionsCheck = &checks.Check{
 		"connection open, so Patroni and HAProxy still report a healthy leader. The connection limits of Carbonio's roles " +
 		"and databases are checked too.",
 	Manual: manualPsql + "-c 'SELECT count(*), current_setting($$max_connections$$) FROM pg_stat_activity'",
-	Remedy: checks.Fixf("Find out which clients hold the connections.").
+	Remedy: checks.Fixf("Find out which clients hold the connections, and restart the service that holds too many.").
 		Inspect("%s", psql("-c 'SELECT usename, client_addr, state, count(*) FROM pg_stat_activity GROUP BY 1, 2, 3 ORDER BY 4 DESC'")),
 	Sources:    []platform.Source{platform.SourcePolicy, platform.SourceManualHAConfiguration},
 	Phases:     healthPhaseOnly,

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/fixtext"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/internal/remedy/safecmd"
@@ -17,6 +19,9 @@ import (
 
 // carbonioClusterName is the name (scope) that Carbonio's playbook gives the Patroni cluster.
 const carbonioClusterName = "carbonio-psql-cluster"
+
+// clusterService is the name of the cluster in reports.
+const clusterService = "PostgreSQL"
 
 var (
 	patroniConfigPath = shell.PerOS(shell.Commandf("/etc/patroni/config.yml"), shell.Commandf("/etc/patroni/patroni.yml"))
@@ -158,7 +163,8 @@ func upgradePatroniRemedy(member clusterMember) checks.Remedy {
 	upgrade := upgradePackageCommand("patroni", "patroni")
 
 	if !member.latestStatus().hasLeaderRole() {
-		return checks.Fixf("Upgrade and restart Patroni on this replica.").RunOn(node, "%s &&\nsystemctl restart patroni", upgrade)
+		return apply.AsRestartIn(clusterService,
+			checks.Fixf("Upgrade and restart Patroni on this replica.").RunOn(node, "%s &&\nsystemctl restart patroni", upgrade))
 	}
 	return checks.Fixf("Upgrade Patroni.").RunOn(node, "%s", upgrade).
 		Then(checks.Fixf("In a maintenance window, stop Patroni, and start it again after a replica has taken over. " +
@@ -170,10 +176,30 @@ func upgradePostgresRemedy(member clusterMember) checks.Remedy {
 	node := member.Node()
 	major := strconv.Itoa(member.majorVersionOrSupported())
 
-	return checks.Fixf("Install the newest minor version of PostgreSQL %s, and restart PostgreSQL. Do that in a maintenance "+
+	return apply.AsRestartIn(clusterService, checks.Fixf("Install the newest minor version of PostgreSQL %s, and restart PostgreSQL. Do that in a maintenance "+
 		"window, because a restart closes all client connections.", major).
 		RunOn(node, "%s &&\n%s", upgradePackageCommand("postgresql-"+major, "postgresql"+major+"-server"),
-			patronictl("restart %s %s", member.clusterName(), member.patroniName))
+			patronictl("restart %s %s", member.clusterName(), member.patroniName)))
+}
+
+// dropSlotsRemedy returns the commented step that drops unused slots, apart from those of Patroni's members. Patroni would
+// create a slot again while its settings list it, and only a checkpoint removes the WAL.
+func (c clusterState) dropSlotsRemedy(node string, slots []string) checks.Remedy {
+	var commands []shell.Command
+	for _, slot := range slices.DeleteFunc(slices.Clone(slots), c.isSlotOfMember) {
+		if isPatroniCluster(c.scope) {
+			commands = append(commands, patronictl("edit-config --force --quiet -s %s", "slots."+slot+"=null"))
+		}
+		commands = append(commands, psql(`-c "SELECT pg_drop_replication_slot(slot_name)`+"\n"+`  FROM pg_replication_slots WHERE slot_name = '%s'"`, slot))
+	}
+	if len(commands) == 0 {
+		return nil
+	}
+
+	return checks.Fixf("If nothing will use the slot again, drop it. The databases on %s keep all their data, but a backup server "+
+		"that used the slot needs a new full backup.", node).
+		RunOn(node, "%s", safecmd.Commented(append(commands, psql("-c CHECKPOINT"))...)).
+		Or(nil)
 }
 
 // addHAProxyServersRemedy returns the commands that add a "server" line to haproxy.cfg for each missing database node.

@@ -4,12 +4,14 @@ package postgres
 // the commits that a former leader has not replicated as soon as it manages that member again.
 
 import (
+	"cmp"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
@@ -69,8 +71,7 @@ func (c clusterState) resumeFailoverRemedy() checks.Remedy {
 		Run("%s", patronictl("resume --wait"))
 }
 
-// rejoinReplicaRemedy returns the remedy for a replica that does not follow its leader. The last resort is only advice,
-// because nothing shows that the leader has all of the replica's data.
+// rejoinReplicaRemedy returns the remedy for a replica that does not follow its leader.
 func (c clusterState) rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
 	node := replica.Node()
 	diagnose := showJournalRemedy(node)
@@ -85,9 +86,22 @@ func (c clusterState) rejoinReplicaRemedy(replica clusterMember) checks.Remedy {
 		return advice
 	}
 
-	return diagnose.Then(checks.Fixf("As a last resort, copy the leader's data again with patronictl reinit, which deletes "+
-		"the replica's data. Back up %s first, because it may hold commits that the leader lacks. The copy fails unless the leader "+
-		"accepts the replica's login (password and pg_hba.conf).", dataDir(replica.majorVersionOrSupported())))
+	leader, hasLeader := c.soleLeader()
+	if !hasLeader {
+		return diagnose
+	}
+	return diagnose.Then(checks.Fixf("If the replica cannot catch up, it needs a new copy. That works only if the leader accepts its "+
+		"login (password and pg_hba.conf)."), reinitRemedy(leader, replica)).Or(diagnose)
+}
+
+// reinitRemedy returns the step that replaces a replica's data. It is a comment, because nothing shows that the leader has
+// all of that data. It works only on the replica itself, because Carbonio's members advertise a loopback address.
+func reinitRemedy(leader, replica clusterMember) checks.Remedy {
+	return checks.Fixf("Replace the data of %s with that of the leader %s. The old data may hold commits that the leader lacks, "+
+		"so it is first copied to root's home directory, which needs room for it.", replica.Node(), leader.Node()).
+		RunOn(replica.Node(), "%s", safecmd.Commented(
+			shell.Commandf("cp -a %s/ ~/postgres-$(date +%%s)", dataDir(leader.majorVersionOrSupported())),
+			patronictl("reinit --force %s %s", replica.clusterName(), cmp.Or(replica.patroniName, replica.Node()))))
 }
 
 // refusedLoginRemedy returns the remedy for a running replica that has logged that the leader refuses its
@@ -101,15 +115,26 @@ func (c clusterState) refusedLoginRemedy(replica clusterMember) (checks.Remedy, 
 
 	switch logged := c.instances[node].lastConnectionError(); {
 	case strings.Contains(logged, "authentication failed"), strings.Contains(logged, "no password supplied"):
-		return checks.Fixf("Make the replication password on %s match the one that the leader %s expects, and reload "+
-			"Patroni. It is set under postgresql.authentication.replication in %s.", node, leader.Node(), patroniConfigPath).
-			Then(showJournalRemedy(node)), true
+		return c.replicationPasswordRemedy(leader), true
 	case strings.Contains(logged, "pg_hba.conf"):
 		return checks.Fixf("Allow replication from %s in pg_hba.conf on the leader. If %s has a list postgresql.pg_hba, "+
 			"change that list, because Patroni then writes the file.", node, patroniConfigPath).
-			InspectOn(leader.Node(), "%s", psql("-c 'TABLE pg_hba_file_rules'")), true
+			InspectOn(leader.Node(), "%s", psql("-c 'TABLE pg_hba_file_rules'")).
+			Then(checks.Fixf("Then reload Patroni and PostgreSQL.").
+				RunOn(leader.Node(), "%s", safecmd.Chain(programs.Patroni.Reload, psql("-c 'SELECT pg_reload_conf()'")))), true
 	}
 	return nil, false
+}
+
+// replicationPasswordRemedy returns the fix for a rejected password. It covers the leader's file too, which counts after
+// the next failover.
+func (c clusterState) replicationPasswordRemedy(leader clusterMember) checks.Remedy {
+	edit := checks.Fixf("On every database node, put the replication password that the leader %s expects into %s, under "+
+		"postgresql.authentication.replication. Then reload Patroni.", leader.Node(), patroniConfigPath)
+
+	return cluster.RunOnMembers(edit, c.Members, programs.Patroni.Reload).
+		Then(checks.Fixf("If nobody knows that password, give the role the one in those files. The command prompts for it.").
+			RunOn(leader.Node(), "%s", safecmd.Commented(psql(`-c '\password carbonio_postgres_replica'`))))
 }
 
 // reconcileForkRemedy returns the remedy for a replica that began the same timeline as its leader. Each may hold commits
@@ -128,8 +153,8 @@ func reconcileForkRemedy(leader, replica clusterMember) checks.Remedy {
 		RunOn(leader.Node(), "%s", dump).
 		RunOn(replica.Node(), "%s", dump).
 		Then(
-			checks.Fixf("Compare the dumps, and add the missing rows on the leader. Then copy the leader's data to %s with "+
-				"patronictl reinit, which deletes that node's data.", replica.Node()),
+			checks.Fixf("Compare the dumps, and add the missing rows on the leader before you go on."),
+			reinitRemedy(leader, replica),
 			checks.Fixf("Once %s has been reinitialized, uncomment and run this command. It deletes the incorrect "+
 				"failover history, and the leader creates a new one.", replica.Node()).
 				RunOn(replica.Node(), "# %s", deleteHistory))

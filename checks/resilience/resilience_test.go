@@ -192,11 +192,12 @@ func TestOrder(t *testing.T) {
 	}
 
 	require.Equal(t, strings.Join([]string{
-		"1. svc1.example.com, mbox1.example.com, mta1.example.com, docs1.example.com: Kafka transactions, " +
-			"access to the mailboxes on mbox1.example.com, Docs; assumes that a balancer takes the users off mta1.example.com",
-		"2. svc2.example.com, mbox2.example.com, mta2.example.com: Kafka transactions, " +
-			"access to the mailboxes on mbox2.example.com; assumes that a balancer takes the users off mta2.example.com",
-		"3. svc3.example.com: Kafka transactions",
+		"1. svc1.example.com, mbox1.example.com, mta1.example.com, docs1.example.com: stops Kafka transactions for everyone; " +
+			"stops access to the mailboxes on mbox1.example.com for their users; stops Docs, which no other node has; " +
+			"assumes that a balancer takes the users off mta1.example.com",
+		"2. svc2.example.com, mbox2.example.com, mta2.example.com: stops Kafka transactions for everyone; " +
+			"stops access to the mailboxes on mbox2.example.com for their users; assumes that a balancer takes the users off mta2.example.com",
+		"3. svc3.example.com: stops Kafka transactions for everyone",
 	}, "\n"), orderFinding(referenceClusters()).Evidence["seen"].String())
 
 	require.Equal(t, checks.Skip, orderFinding(referenceClusters(svc3)).Status)

@@ -25,12 +25,16 @@ func concludeOn(p *impacttest.Platform) []checks.Finding {
 
 func TestPlanSaysWhatStops(t *testing.T) {
 	const (
-		first         = "ldap1, mbox1, edge1: access to the mailboxes on mbox1"
-		second        = "ldap2, mbox2, edge2: access to the mailboxes on mbox2"
-		unseen        = ", possibly incoming mail, outgoing mail, webmail and mail clients (no spare was seen)"
-		uncheckedLDAP = ", possibly LDAP (not checked)"
+		mbox1         = "stops access to the mailboxes on mbox1 for their users"
+		first         = "ldap1, mbox1, edge1: " + mbox1
+		second        = "ldap2, mbox2, edge2: stops access to the mailboxes on mbox2 for their users"
+		unseen        = "; possibly stops incoming mail, outgoing mail, webmail and mail clients (no spare was seen)"
+		uncheckedLDAP = "; possibly stops LDAP (not checked)"
 		balance       = "; assumes that a balancer takes the users off "
 	)
+	firstStops := func(services string) string {
+		return "ldap1, mbox1, edge1: stops " + services + " for everyone; " + mbox1
+	}
 	healthy := impacttest.New
 	refusal := impacttest.Finding(checks.Fail, fault.Ref(checkid.MailAccepts, "edge2"), "edge2").
 		Shows(userservice.Webmail.MayBeAffectedBy("Postfix refuses mail").Through(platform.ComponentMTA, "edge2"))
@@ -42,18 +46,18 @@ func TestPlanSaysWhatStops(t *testing.T) {
 		"healthy": {healthy(), []string{first + balance + "edge1", second + balance + "edge2"}},
 		"the spare proxy is stopped": {
 			healthy().Stop("carbonio-nginx", "edge2"),
-			[]string{second + balance + "edge2", first + ", webmail, mail clients" + balance + "edge1"},
+			[]string{second + balance + "edge2", firstStops("webmail and mail clients")},
 		},
 		"the spare is off": {
 			healthy().SwitchOff("edge2"),
-			[]string{second, first + ", incoming mail, outgoing mail, webmail, mail clients"},
+			[]string{second, firstStops("incoming mail, outgoing mail, webmail and mail clients")},
 		},
 		"the spare cannot reach LDAP": {
 			healthy().Mark(fault.Stopped.OnPort("edge2", 389)),
-			[]string{second + balance + "edge2", first + ", incoming mail, outgoing mail, mail clients, possibly webmail" + balance + "edge1"},
+			[]string{second + balance + "edge2", firstStops("incoming mail, outgoing mail and mail clients") + "; possibly stops webmail" + balance + "edge1"},
 		},
 		"the spare's own check has a doubt": {
-			healthy().Add(refusal), []string{first + ", possibly webmail" + balance + "edge1", second + balance + "edge2"},
+			healthy().Add(refusal), []string{first + "; possibly stops webmail" + balance + "edge1", second + balance + "edge2"},
 		},
 		"the spare was not seen": {
 			healthy().Hide("edge2"),
@@ -65,7 +69,7 @@ func TestPlanSaysWhatStops(t *testing.T) {
 		},
 		"only edge1 has an MX record": {
 			healthy().SetMX("edge1"),
-			[]string{first + ", incoming mail" + balance + "edge1", second + balance + "edge2"},
+			[]string{firstStops("incoming mail") + balance + "edge1", second + balance + "edge2"},
 		},
 		"an LDAP server was not seen": {
 			healthy().Hide("ldap2"),
@@ -74,8 +78,8 @@ func TestPlanSaysWhatStops(t *testing.T) {
 		"ldap2 is a replica": {
 			healthy().MakeLDAPReplica(),
 			[]string{
-				"ldap1, mbox1, edge1: LDAP writes, access to the mailboxes on mbox1, Directory Server" + balance + "edge1",
-				second + ", Directory Replica" + balance + "edge2",
+				firstStops("LDAP writes") + "; stops Directory Server, which no other node has" + balance + "edge1",
+				second + "; stops Directory Replica, which no other node has" + balance + "edge2",
 			},
 		},
 	} {

@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -169,7 +170,7 @@ func (r redundantComponent) reconfigureRemedy(reference, outlier string, nodesTo
 	compare := checks.Fixf("Compare the server entries in LDAP, and correct any unintended differences.").
 		InspectOn(outlier, "diff <(%s) <(%s)", showServer(reference), showServer(outlier))
 
-	rewrite := checks.Fixf("Then regenerate the configuration from LDAP, which overwrites any manual changes.")
+	rewrite := checks.Fixf("Then regenerate the configuration from LDAP." + apply.OverwritesEdits)
 	for _, node := range nodesToFix {
 		rewrite = rewrite.RunOn(node, "%s", r.rewriteCommands)
 	}

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
@@ -144,6 +145,9 @@ func (j logJudge) judgeSignature(result logResult, match logSignatureMatch) chec
 		finding.Marks.Add(mark.Event)
 	}
 
+	if signature.pattern == lostBrokerTokenSignature.pattern {
+		finding = finding.CausedBy(fault.PendingSetups.On(node).Ref())
+	}
 	if signature.closedDir != "" {
 		targets := []permissions.Target{match.ClosedDir.Or(signature.closedDir)}
 		change := permissions.Change{Targets: targets, Owner: "zextras", Group: "zextras", IsRecursive: true}

@@ -5,8 +5,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
 )
 
 // judgeMeshRegistration returns a finding for each defined service that is not registered in Consul or lacks its
@@ -39,7 +41,8 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 				"%s on %s is registered in Consul without its sidecar, so other services cannot connect to it",
 				service.Name, node).
 				Got("no sidecar").
-				Want("%s-sidecar-proxy", service.Name)
+				Want("%s-sidecar-proxy", service.Name).
+				CausedBy(fault.PendingSetups.On(node).Ref())
 			finding = headline.Unit(programs.ByConsulService(service.Name).Unit).Mark(finding, "has no Consul sidecar", "has its sidecar again")
 			finding.Units = []string{service.Name + "-sidecar"}
 			findings = append(findings, finding)
@@ -67,7 +70,8 @@ func judgeUnregisteredService(basis checks.Basis, node string, service meshServi
 		"%s on %s is installed but is not registered in Consul, so %s", service.Name, node, consequence).
 		Got("not registered").
 		Want("registered in Consul").
-		WithRemedy(pendingSetupsRemedy.Then(showSetupLogs))
+		WithRemedy(apply.PendingSetups.Then(showSetupLogs)).
+		CausedBy(fault.PendingSetups.On(node).Ref())
 	if service.Sidecar {
 		// A sidecar cannot start without the registration.
 		finding.Units = []string{service.Name + "-sidecar"}

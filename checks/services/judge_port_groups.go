@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -113,7 +114,7 @@ func listenOnNodeAddressRemedy(unit string) checks.Remedy {
 	switch unit {
 	case programs.Postfix.Unit:
 		return checks.Fixf("Set Postfix's inet_interfaces to all, remove any loopback address from the SMTP services in "+
-			"master.cf, and restart %s. These commands show both.", unit).
+			"master.cf and its template master.cf.in, and restart %s. A reload is not enough. These commands show the settings.", unit).
 			InspectHere("/opt/zextras/common/sbin/postconf inet_interfaces\n/opt/zextras/common/sbin/postconf -M | grep ' inet '")
 	case programs.LDAP.Unit:
 		return checks.Fixf("Make sure that the name in these URLs does not resolve to a loopback address, and restart %s.", unit).
@@ -124,6 +125,8 @@ func listenOnNodeAddressRemedy(unit string) checks.Remedy {
 
 // correctLoggedErrorRemedy returns the remedy for a running service that does not serve its ports.
 func correctLoggedErrorRemedy(system checks.OS, unit string) checks.Remedy {
-	return checks.Fixf("Look for an error in the log of %s, and correct its cause. If there is none, restart the service.", unit).
-		InspectHere("%s", programs.ByUnit(unit).LogCommand(system))
+	program := programs.ByUnit(unit)
+	return checks.Fixf("Look for an error in the log of %s, and correct its cause.", unit).InspectHere("%s", program.LogCommand(system)).
+		Then(checks.Fixf("If there is none, or the service still fails, restart it.").
+			RunHere("%s", safecmd.Commented(program.Command(system, programs.Restart))))
 }

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/multiline"
@@ -190,6 +191,9 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	finding.Units = []string{service.Unit}
 	finding.ExplainsUnits = len(held) > 0 || hasKnownError
 	finding.ErrorLines = service.errorLines.Shown()
+	if slices.ContainsFunc(held, func(port occupiedPort) bool { return isHeldByOtherProgram(service.Program, port) }) {
+		finding.Marks.Add(mark.HasLostItsPort)
+	}
 	if service.Impact != "" {
 		finding = finding.WithEvidence("stops", "%s", service.Impact)
 	}
@@ -221,6 +225,12 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	}
 	if service.Program == programs.Consul && service.problem == problemRestartLoop {
 		finding = finding.CausedBy(checks.MeshLDAPRef(n.Node))
+	}
+
+	if service.problem == problemNoMeshToken {
+		finding = finding.CausedBy(fault.PendingSetups.On(n.Node).Ref())
+	} else if service.NeedsConsul() && service.hasFailed() && !finding.ExplainsUnits {
+		finding = finding.CausedBy(fault.PendingSetups.Of(strings.TrimSuffix(service.Unit, "-sidecar"), n.Node).Ref())
 	}
 
 	// An upgrade stops the services, and they must not be started until it has been finished.

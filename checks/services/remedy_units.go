@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -101,7 +102,7 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 	case service.problem == problemMasked:
 		return unmaskRemedy([]string{unit}).Do(start)
 	case service.problem == problemNoMeshToken:
-		return pendingSetupsRemedy.Do(start)
+		return apply.PendingSetups.Do(start)
 
 	case service.problem == problemDisabled:
 		toEnable, masked := data.findUnitToEnable(service.unitFile)

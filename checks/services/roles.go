@@ -4,18 +4,15 @@ import (
 	"context"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/janus"
-	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/platform"
 )
 
 const (
 	postfixConfigPath = "/opt/zextras/common/conf/main.cf"
 	nginxConfigPath   = "/opt/zextras/conf/nginx.conf"
-	nginxIncludesDir  = "/opt/zextras/conf/nginx/includes"
 	janusConfigPath   = janus.ConfigPath
 )
 
@@ -34,25 +31,18 @@ type redundantComponent struct {
 
 var redundantComponents = []redundantComponent{
 	{
-		component:    platform.ComponentMTA,
-		pluralName:   "MTAs",
-		configPath:   postfixConfigPath,
-		readSettings: readPostfixSettings,
-		rewriteCommands: safecmd.Chain(
-			safecmd.Backup(postfixConfigPath),
-			programs.RewriteCommand(programs.Postfix),
-			programs.Postfix.Reload),
+		component:       platform.ComponentMTA,
+		pluralName:      "MTAs",
+		configPath:      postfixConfigPath,
+		readSettings:    readPostfixSettings,
+		rewriteCommands: apply.PostfixCommand,
 	},
 	{
-		component:    platform.ComponentProxy,
-		pluralName:   "proxies",
-		configPath:   nginxConfigPath,
-		readSettings: readNginxSettings,
-		rewriteCommands: safecmd.Chain(
-			safecmd.Backup(nginxConfigPath),
-			fix.AsZextras("%s", safecmd.BackupDirectory(nginxIncludesDir)),
-			programs.RewriteCommand(programs.Nginx),
-			programs.Nginx.Reload),
+		component:       platform.ComponentProxy,
+		pluralName:      "proxies",
+		configPath:      nginxConfigPath,
+		readSettings:    readNginxSettings,
+		rewriteCommands: apply.NginxCommand,
 	},
 	{
 		component:    platform.ComponentVideo,

@@ -19,6 +19,7 @@ import (
 	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/read/runstate"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -166,9 +167,6 @@ var (
 
 const listUnitsCommand = "systemctl list-units --all 'carbonio*' 'service-discover*'"
 
-var pendingSetupsRemedy = checks.Fixf("Run the pending-setups command. It prompts for the cluster credential password.").
-	RunHere("pending-setups -a")
-
 var unitsCheck = &checks.Check{
 	ID:       checks.ServicesUnitsID,
 	Title:    "All required services are running and stable",
@@ -272,7 +270,7 @@ var meshRegistrationCheck = &checks.Check{
 	Why: "Other services cannot find a service that is not registered in Consul. An unregistered service has no " +
 		"health check, so it does not appear in Consul's list of critical checks.",
 	Manual: "ls /etc/zextras/service-discover/*.hcl\ncurl -s http://127.0.0.1:8500/v1/agent/services | jq keys",
-	Remedy: pendingSetupsRemedy,
+	Remedy: apply.PendingSetups,
 	Sources: []platform.Source{
 		platform.SourceMailboxRepo.WithDetail("carbonio-mailbox.hcl"),
 		platform.SourceManualPendingSetups,

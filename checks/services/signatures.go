@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
@@ -251,8 +252,9 @@ var logSignatures = []logSignature{
 		event:       "nginx turns clients away",
 		makesHangUp: programs.Nginx.Unit,
 		remedy: checks.Fixf("Check whether a few clients hold most of the connections. If not, raise " +
-			"zimbraReverseProxyWorkerConnections for this server, and restart the proxy. These commands show the clients and the limit.").
-			InspectHere("ss -tnp state established | grep nginx\ngrep -r worker_connections /opt/zextras/conf/nginx.conf /opt/zextras/conf/nginx/includes"),
+			"zimbraReverseProxyWorkerConnections for this server. These commands show the clients and the limit.").
+			InspectHere("ss -tnp state established | grep nginx\ngrep -r worker_connections /opt/zextras/conf/nginx.conf /opt/zextras/conf/nginx/includes").
+			Then(apply.Nginx),
 		source: platform.SourceProxyRepo.WithDetail("the templates of nginx"),
 	},
 	{
@@ -280,7 +282,7 @@ var logSignatures = []logSignature{
 		pattern: "Cannot access to bootstrap token",
 		meaning: "the last run of pending-setups could not open the cluster credentials",
 		event:   "a setup script failed",
-		remedy:  pendingSetupsRemedy,
+		remedy:  apply.PendingSetups,
 		source:  platform.SourceManualPendingSetups,
 	},
 	collationSignature.in(logSource{Unit: programs.Patroni.Unit}),

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/growth"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
@@ -79,6 +80,10 @@ func judgeFreeSpace(
 		if isRunningOut {
 			finding = withForecast(finding, result.Target.Name, forecast, toPercent(usage.Free, usage.Total), spaceFreeSetting.Value(scope))
 		}
+	}
+	if finding.Status != checks.Pass && slices.Contains(stores, checks.PostgresData) {
+		finding = finding.CausedBy(fault.RetainsWAL.On(result.Vantage).Ref())
+		finding.Marks.SetDiskBytes(usage.Total)
 	}
 	if result.Target.Name == bootDir && len(finding.Remedy) > 0 {
 		finding = finding.WithRemedy(packages.RemoveOldKernelsRemedy(scope.Vantage(result.Vantage).OS))
@@ -170,7 +175,8 @@ func judgeSpaceOrInodes(result filesystemResult, resource spaceOrInodeUsage) che
 	finding = resource.withHeadline(finding)
 	usage, _ := result.Data()
 	remedy := usage.growRemedy().Then(
-		checks.Fixf("Find the directories that use the most %s on %s.", resource.name, point).InspectHere("%s", resource.listLargest))
+		checks.Fixf("Find the directories that use the most %s on %s.", resource.name, point).InspectHere("%s", resource.listLargest),
+		checks.Fixf("Then move old dumps and logs elsewhere, or enlarge the disk. Never delete the files of a database, a queue or the store."))
 	return finding.
 		Got("%s%s", summary, usage.spareSpaceNote()).
 		Want("%g%% free", resource.minFreePercent).

@@ -1,9 +1,12 @@
 package diagnosis
 
 import (
+	"slices"
+
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/outages"
 )
 
@@ -29,7 +32,12 @@ func (d *diagnosis) skipHarmlessProblems() {
 	}
 
 	for _, finding := range harmless {
-		if isCause := finding.Status == checks.Fail && isPossibleCause[fault.RefOf(finding)]; !isCause {
+		isCause := finding.Status == checks.Fail && isPossibleCause[fault.RefOf(finding)]
+		if finding.Marks.Has(mark.HeadsItsEffects) {
+			isCause = slices.ContainsFunc(fault.NamesOf(finding), func(name checks.FindingRef) bool { return isPossibleCause[name] })
+		}
+
+		if !isCause {
 			*finding = outages.LeaveToFullRun(*finding)
 		}
 	}

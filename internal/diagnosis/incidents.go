@@ -89,7 +89,7 @@ func newMember(v *graph.Vertex) incident.Member {
 // relationOf returns how a problem belongs to the incident that has the given head.
 func relationOf(v, head *graph.Vertex) incident.Relation {
 	switch {
-	case v.Follow(graph.Similar) != nil:
+	case isSimilarTo(v, head):
 		return incident.Similar
 	case v.RootCause() != nil:
 		return incident.Outage
@@ -103,6 +103,12 @@ func relationOf(v, head *graph.Vertex) incident.Relation {
 		return incident.Unknown
 	}
 	return incident.Related
+}
+
+// isSimilarTo reports whether only edges between similar problems lead from v to the head.
+func isSimilarTo(v, head *graph.Vertex) bool {
+	next := v.Follow(graph.Similar)
+	return next == head || next != nil && isSimilarTo(next, head)
 }
 
 // listServices records which of the run's services the incident affects, and whether their users notice.

@@ -80,12 +80,16 @@ var passes = []pass{
 	{name: "units", run: (*diagnosis).linkUnits, regroups: true},
 	// After units, because a program that hangs is a better reason for a missing result than the load that it causes.
 	{name: "overloads", run: (*diagnosis).linkOverloads, regroups: true},
+	// After units, whose incidents it moves as a whole.
+	{name: "warning causes", run: (*diagnosis).linkWarningCauses, regroups: true},
 	// For the problems that are left.
 	{name: "similar", run: (*diagnosis).linkSimilar, regroups: true},
 	// Once all edges exist.
 	{name: "incidents", run: (*diagnosis).gatherIncidents, regroups: true},
 	// After incidents, because each weighs as much as its worst member.
 	{name: "rank", run: (*diagnosis).rank, regroups: true},
+	// After rank, because the waiting mail is the last step of all.
+	{name: "waiting mail", run: (*diagnosis).placeWaitingMail},
 
 	// Last, so that no pass has to tell a judge's skip from a consequence.
 	{name: "publish", run: (*diagnosis).publish},
@@ -152,6 +156,7 @@ func (d *diagnosis) guardFixes() {
 	d.rewriteFixes(func(findings []checks.Finding) {
 		d.Scope.FitRemedies(findings)
 		fixguard.Apply(d.Suite, d.Scope, d.Facts, findings)
+		fixguard.OrderRestarts(d.result.Clusters, findings)
 	})
 }
 

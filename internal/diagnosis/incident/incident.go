@@ -28,6 +28,8 @@ type Incident struct {
 	Services []Service `json:"services,omitempty"`
 	// TooBusy is set if the incident holds the results that are missing because their nodes were too busy.
 	TooBusy bool `json:"too_busy,omitempty"`
+	// WaitingMail lists the MTAs whose deferred mail can be retried once this incident is fixed. At most one incident has any.
+	WaitingMail []string `json:"waiting_mail,omitempty"`
 }
 
 // A Member is one problem of an incident.

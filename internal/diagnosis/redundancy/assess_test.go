@@ -109,7 +109,13 @@ func TestAssess(t *testing.T) {
 			func(p *testPlatform) {
 				add(&p.database, databaseMember.Fail(client, "b", "does not stream").Between("b", "a"))
 			},
-			[2]string{"db.member b", "db.member b"},
+			[2]string{"db.member b", ""},
+		},
+		"a failed network probe between two members": {
+			func(p *testPlatform) {
+				add(&p.other, portCheck.Fail(client, "b:5432/tcp", "is closed").Between("b", "a"))
+			},
+			[2]string{"network.port b:5432/tcp", "network.port b:5432/tcp"},
 		},
 		"another cluster's link to a node that is no member": {
 			func(p *testPlatform) {
@@ -143,7 +149,7 @@ func TestAssess(t *testing.T) {
 				loseDatabaseC(p)
 				add(&p.database, databaseMember.Fail(client, "b", "lacks a").Between("b", "a").CausedBy(databaseMember.Ref("c")))
 			},
-			[2]string{"db.member b", "db.member b"},
+			[2]string{"db.member b", ""},
 		},
 		"another node does not count a member": {
 			func(p *testPlatform) {

@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/checkid"
 )
 
 // A failureIndex holds the failures of a run, under their references and their aliases.
@@ -119,15 +120,15 @@ func findObstacles(services []*service, failures failureIndex) {
 	}
 }
 
-// findBrokenLinks returns the failures that show a broken connection of any cluster. A link that fails one cluster
-// cannot be trusted by another, which may not notice until its leader changes.
+// findBrokenLinks returns the failed network probes between the members of any cluster. Such a link cannot be trusted by
+// another cluster, which may not notice until its leader changes. A cluster's own failure may be a refused password.
 func findBrokenLinks(services []*service, failures failureIndex) []*checks.Finding {
 	var links []*checks.Finding
 	for _, s := range services {
 		for _, member := range s.Members {
 			for _, ref := range s.required[member] {
 				for _, failure := range failures[ref] {
-					if slices.Contains(s.Members, failure.Peer) {
+					if checkid.SubjectOf(failure.Check.ID) == checkid.Network && slices.Contains(s.Members, failure.Peer) {
 						links = append(links, failure)
 					}
 				}

@@ -79,7 +79,7 @@ func (j jobOnNode) addOwnFindings() {
 		switch {
 		case unit.Status == checks.Unknown:
 			j.doubt(unit, j.name+" is starting or stopping")
-		case responds:
+		case responds && !unit.Marks.Has(mark.HasLostItsPort):
 			// The program may be between two crashes, or have been started by hand.
 			j.doubt(unit, "the unit of "+j.name+" has failed, although its port responds")
 		case len(j.ports) == 0:

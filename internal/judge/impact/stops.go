@@ -3,7 +3,7 @@ package impact
 // This file puts into words what stops when nodes are taken away.
 
 import (
-	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -125,11 +125,17 @@ func (s Stops) IsEmpty() bool {
 func (s Stops) Names() []string { return slices.Concat(s.Clusters.All(), s.namesForUsers()) }
 
 func (s Stops) namesForUsers() []string {
-	var mailboxes []string
+	mailboxes := xslices.Map(s.mailstores(), func(node string) string { return "access to the mailboxes on " + node })
+	return slices.Concat(mailboxes, s.Services, s.Partly)
+}
+
+// mailstores returns the nodes whose own users lose a service.
+func (s Stops) mailstores() []string {
+	var nodes []string
 	for loss := range s.mailboxes {
-		mailboxes = append(mailboxes, "access to the mailboxes on "+loss.node)
+		nodes = append(nodes, loss.node)
 	}
-	return slices.Concat(xslices.SortedUnique(mailboxes), s.Services, s.Partly)
+	return xslices.SortedUnique(nodes)
 }
 
 // String returns what is certain to stop, such as "Consul, and therefore PostgreSQL, webmail".
@@ -147,30 +153,41 @@ func (s Stops) Describe() string {
 	return ClusterOutage{Direct: slices.Concat(s.namesForUsers(), s.Clusters.Direct), Indirect: s.Clusters.Indirect}.Describe()
 }
 
-// DescribeRestart returns what is unavailable while a batch of the nodes restarts, apart from what is unavailable now.
-// It also names the components that no other node has.
+// DescribeRestart returns what stops while a batch of the nodes restarts, and for whom, apart from what has stopped
+// already. It also names the components that no other node has.
 func (m Model) DescribeRestart(nodes, batch []platform.Node) string {
 	stops := m.Without(platform.NodeNames(batch)...).Stops().Excluding(m.Without().Stops())
 
-	parts := []string{stops.String()}
+	forEveryone := slices.Concat(stops.Services, stops.Clusters.All())
+
+	var components []string
 	for _, info := range platform.Components {
 		if cluster.LeavesNoNodeWith(nodes, batch, info.Component) {
-			parts = append(parts, info.Name)
+			components = append(components, info.Name)
 		}
 	}
-	if len(stops.Possibly) > 0 {
-		parts = append(parts, "possibly "+english.List(stops.Possibly))
-	}
-	if len(stops.WithUnseenSpare) > 0 {
-		parts = append(parts, "possibly "+english.List(stops.WithUnseenSpare)+" (no spare was seen)")
-	}
-	if len(stops.Unchecked) > 0 {
-		parts = append(parts, "possibly "+english.List(stops.Unchecked)+" (not checked)")
+
+	var clauses []string
+	add := func(format string, names []string) {
+		if len(names) > 0 {
+			clauses = append(clauses, fmt.Sprintf(format, english.List(names)))
+		}
 	}
 
-	text := cmp.Or(strings.Join(slices.DeleteFunc(parts, isEmpty), ", "), "nothing stops")
-	if len(stops.balanced) > 0 {
-		text += "; assumes that a balancer takes the users off " + english.List(slices.Sorted(maps.Keys(stops.balanced)))
+	add("stops %s for everyone", forEveryone)
+	add("stops access to the mailboxes on %s for their users", stops.mailstores())
+	add("stops %s for those who connect there", stops.Partly)
+	add("stops %s, which no other node has", cluster.Difference(components, forEveryone))
+	add("possibly stops %s", stops.Possibly)
+	add("possibly stops %s (no spare was seen)", stops.WithUnseenSpare)
+	add("possibly stops %s (not checked)", stops.Unchecked)
+	if len(clauses) == 0 {
+		clauses = []string{"nothing stops"}
 	}
-	return text
+
+	// A balancer has no other proxy to offer if webmail stops.
+	if !slices.Contains(stops.Services, userservice.Webmail.Title()) {
+		add("assumes that a balancer takes the users off %s", slices.Sorted(maps.Keys(stops.balanced)))
+	}
+	return strings.Join(clauses, "; ")
 }

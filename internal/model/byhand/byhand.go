@@ -4,6 +4,8 @@
 // file, and types a few plain commands.
 package byhand
 
+import "strings"
+
 // A Form is a change as a person makes it. Any part may be missing. It has no slices, because commands are comparable.
 type Form struct {
 	// StopIf is a clause that states when the commands would do harm.
@@ -35,4 +37,19 @@ func join(left, separator, right string) string {
 		return left + right
 	}
 	return left + separator + right
+}
+
+// Commented returns the form with its commands as shell comments.
+func (f Form) Commented() Form {
+	f.Commands, f.LaterCommands = CommentOut(f.Commands), CommentOut(f.LaterCommands)
+	return f
+}
+
+// CommentOut returns commands as shell comments. It leaves the lines that are comments already.
+func CommentOut(commands string) string {
+	var commented strings.Builder
+	for line := range strings.Lines(commands) {
+		commented.WriteString("# " + strings.TrimPrefix(line, "# "))
+	}
+	return commented.String()
 }

@@ -9,6 +9,7 @@ const (
 	Clock      = "clock"
 	Directory  = "directory"
 	Hosts      = "hosts"
+	Network    = "network"
 	Replica    = "replica"
 	Repository = "repository"
 	Storage    = "storage"

@@ -55,6 +55,15 @@ const (
 	StoppedPatroni Kind = "stopped Patroni"
 	// LockedOutOfLDAP means that LDAP rejects the password with which the node's services and commands log in.
 	LockedOutOfLDAP Kind = "locked out of LDAP"
+	// RefusedReplication means that LDAP rejects a replication password, which the node's agreements may have too.
+	RefusedReplication Kind = "refused replication"
+	// RetainsWAL means that an unused replication slot keeps PostgreSQL from removing WAL.
+	RetainsWAL Kind = "retains WAL"
+	// PendingSetups means that a package's script, which gives its service access to Consul, has not been run. It may also
+	// have that service as its part.
+	PendingSetups Kind = "pending setups"
+	// SilentMilter means that Postfix cannot consult Carbonio's milter, and so refuses even STARTTLS.
+	SilentMilter Kind = "silent milter"
 	// BehindNAT means that Postfix cannot deliver mail to the public address of the mailstore.
 	BehindNAT Kind = "behind NAT"
 	// DistrustsOwnNode means that the MTA refuses its users' mail because of mynetworks.

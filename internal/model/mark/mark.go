@@ -27,8 +27,16 @@ const (
 	OfOriginatingFilter Trait = "of the originating filter"
 	// DeferredOutgoingMail marks the queue of an MTA that has deferred mail for the Internet, and has sent none since.
 	DeferredOutgoingMail Trait = "has deferred outgoing mail"
+	// HasWaitingMail marks the finding of an MTA that has deferred mail because of a fault of the platform.
+	HasWaitingMail Trait = "has waiting mail"
+	// ForbidsFlush marks a sign of spam or of throttling. To retry all waiting mail at once would make either worse.
+	ForbidsFlush Trait = "forbids a flush"
+	// HeadsItsEffects marks a warning about an observed cause. The problems that name it join its entry, and keep their statuses.
+	HeadsItsEffects Trait = "heads its effects"
 	// RefusesWebmail marks a failure because of which an MTA refuses the mail of webmail.
 	RefusesWebmail Trait = "refuses mail from webmail"
+	// HasLostItsPort marks the failure of a unit whose port another program holds. A response there shows nothing about the unit.
+	HasLostItsPort Trait = "has lost its port"
 	// TakesConnections marks the failure of a port that is open, so that a balancer goes on sending clients to it.
 	TakesConnections Trait = "takes connections"
 	// OfServedCertificate marks a problem whose effects hold only if users get the node's own certificate.

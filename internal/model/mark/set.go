@@ -22,6 +22,8 @@ type content struct {
 	wouldFail     string
 	closedPorts   []int
 
+	occupiedBytes, diskBytes uint64
+
 	failures, successes Attempts
 }
 
@@ -120,3 +122,15 @@ func (s Set) Prerequisites() []string { return s.read().prerequisites }
 
 // SetPrerequisites sets the subjects and checks that must be fixed before the finding, without being its cause.
 func (s *Set) SetPrerequisites(names []string) { s.detach().prerequisites = names }
+
+// OccupiedBytes returns zero unless the finding is about something that takes up disk space.
+func (s Set) OccupiedBytes() uint64 { return s.read().occupiedBytes }
+
+// SetOccupiedBytes sets the space that the finding's fix would free.
+func (s *Set) SetOccupiedBytes(bytes uint64) { s.detach().occupiedBytes = bytes }
+
+// DiskBytes returns zero unless the finding is about a file system that a known cause may have filled.
+func (s Set) DiskBytes() uint64 { return s.read().diskBytes }
+
+// SetDiskBytes sets the size of that file system.
+func (s *Set) SetDiskBytes(bytes uint64) { s.detach().diskBytes = bytes }

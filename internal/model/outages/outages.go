@@ -30,7 +30,9 @@ var coreChecks = []string{
 }
 
 // furtherChecks also find much that no user notices, which is left to a full run.
-var furtherChecks = []string{checkid.CertificateChain, checkid.CertificateNames, checks.DNSForwardID, checkid.MailRelay, checks.PostgresServerID}
+var furtherChecks = []string{
+	checkid.CertificateChain, checkid.CertificateNames, checks.DNSForwardID, checkid.MailRelay, "mesh.pending", checks.PostgresServerID,
+}
 
 // Checks returns the IDs of the checks.
 func Checks() []string { return slices.Concat(coreChecks, furtherChecks) }

@@ -1,6 +1,8 @@
 package programs
 
 import (
+	"cmp"
+
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
@@ -35,7 +37,17 @@ func (p *Program) RestartRemedy(system checks.OS) checks.Remedy {
 	case p == MariaDB:
 		return checks.Fixf("If its log shows a crash recovery, wait for that. Otherwise restart %s.", p.Name).RunHere("%s", p.Command(system, Restart))
 	}
-	return checks.Fixf("Restart %s.", p.Name).RunHere("%s", p.Command(system, Restart))
+
+	// A sentence refuses a name with an apostrophe.
+	return checks.Fixf("Restart %s.", p.Name).Or(checks.Fixf("Restart %s.", p.Unit)).RunHere("%s", p.Command(system, Restart))
+}
+
+// ReloadCommand returns the mildest command that makes the program use its changed files.
+func (p *Program) ReloadCommand(system checks.OS) shell.Command {
+	if p.IsOptional && !p.IsRunByZmcontrol(system) {
+		return shell.Commandf("systemctl try-restart %s", p.Unit)
+	}
+	return cmp.Or(p.Reload, p.Command(system, Restart))
 }
 
 // RewriteCommand returns the command with which configd writes the settings in LDAP to the programs' files. It overwrites

@@ -53,6 +53,8 @@ type Program struct {
 
 	// Reload makes the running program use its changed files. If it is empty, that takes a restart.
 	Reload shell.Command
+	// Generated are the files and directories that configd writes from LDAP, if a fix may ask for that. A directory ends in a slash.
+	Generated []string
 
 	// awaits are the further programs that may make this one fail while they start, if they are on the same node.
 	awaits []*Program

@@ -115,6 +115,7 @@ var (
 		script:         "zmproxyctl",
 		zmcontrolNames: []string{"proxy"},
 		configSection:  "proxy",
+		Generated:      []string{"/opt/zextras/conf/nginx.conf", "/opt/zextras/conf/nginx/includes/"},
 		// The source is proxyctl.sh in carbonio-core-utils.
 		Reload: fix.AsZextras("/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload"),
 	}
@@ -145,6 +146,7 @@ var (
 		script:         "zmmtactl",
 		zmcontrolNames: []string{"mta"},
 		configSection:  "mta",
+		Generated:      []string{"/opt/zextras/common/conf/"},
 		Reload:         shell.Commandf("/opt/zextras/common/sbin/postfix reload"),
 	}
 	Amavis = &Program{
@@ -158,6 +160,7 @@ var (
 		script:         "zmamavisdctl",
 		zmcontrolNames: []string{"amavis", "antispam"},
 		configSection:  "amavis",
+		Generated:      []string{"/opt/zextras/conf/amavisd.conf"},
 	}
 	ClamAV = &Program{
 		Name:           "ClamAV",
@@ -251,7 +254,7 @@ var (
 	}
 	// Findings name PostgreSQL by this unit. The real one depends on the system, and on whether Patroni runs it.
 	PostgreSQL = &Program{Name: "PostgreSQL", Unit: "postgresql", Data: checks.PostgresData}
-	Patroni    = &Program{Name: "Patroni", Unit: "patroni", Data: checks.PostgresData}
+	Patroni    = &Program{Name: "Patroni", Unit: "patroni", Data: checks.PostgresData, Reload: shell.Commandf("systemctl reload patroni")}
 	HAProxy    = &Program{Name: "HAProxy", Unit: "haproxy"}
 	Kafka      = &Program{
 		Name:       "Kafka",

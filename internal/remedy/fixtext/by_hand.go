@@ -57,7 +57,7 @@ func BlocksByHand(step checks.Step) []Block {
 	form := step.ByHand()
 	if form.StopIf != "" {
 		step.Summary = strings.TrimSpace(step.Summary + " Do not go on if " + form.StopIf + ".")
-		form.Commands, form.LaterCommands = commentOut(form.Commands), commentOut(form.LaterCommands)
+		form = form.Commented()
 	}
 	if form.Edits == "" {
 		step.Run = form.Commands
@@ -90,11 +90,4 @@ func commandBlock(kind Kind, prose, node, commands string) Block {
 		block.Kind = kind
 	}
 	return block
-}
-
-func commentOut(commands string) string {
-	if commands == "" {
-		return ""
-	}
-	return commentPrefix + strings.ReplaceAll(commands, "\n", "\n"+commentPrefix)
 }

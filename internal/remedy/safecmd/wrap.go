@@ -47,14 +47,16 @@ func Wrap(command shell.Command) shell.Command {
 		return command
 	}
 
-	wrap := func(script string) shell.Command {
-		wrapped := wrapScript(script, maxWidth, insideWord)
-		return shell.Commandf(shell.Format(strings.ReplaceAll(wrapped, "%", "%%")))
-	}
+	wrap := func(script string) shell.Command { return fromScript(wrapScript(script, maxWidth, insideWord)) }
 	if command.String() == command.OnRHEL() {
 		return wrap(command.String()).ByHand(command)
 	}
 	return shell.PerOS(wrap(command.String()), wrap(command.OnRHEL())).ByHand(command)
+}
+
+// fromScript returns the command for text that was taken from a finished one, and has only been laid out anew.
+func fromScript(script string) shell.Command {
+	return shell.Commandf(shell.Format(strings.ReplaceAll(script, "%", "%%")))
 }
 
 // WrapBetweenWords is like [Wrap] for a screen of any width, but leaves a line too long before it breaks a word.

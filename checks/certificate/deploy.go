@@ -1,0 +1,65 @@
+package certificate
+
+// This file has the steps from a new certificate to the services that present it.
+
+import (
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
+	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/platform"
+)
+
+// commercialDir is where zmcertmgr keeps the deployed files. It takes the key only from there (certmgr.pl in
+// carbonio-core-utils).
+const commercialDir = "/opt/zextras/ssl/carbonio/commercial"
+
+// deployRemedy returns the step that gives a bought certificate to all services of the node. The key is replaced only
+// after the files have been verified, and does not stay in /tmp.
+func (n nodeCertificates) deployRemedy() checks.Remedy {
+	commands := []shell.Command{
+		fix.AsZextras("zmcertmgr verifycrt comm /tmp/commercial.key /tmp/commercial.crt /tmp/commercial_ca.crt"),
+		fix.AsZextras("%s", safecmd.BackupDirectory(commercialDir)),
+		fix.AsZextras("mv /tmp/commercial.key %s/", commercialDir),
+		fix.AsZextras("zmcertmgr deploycrt comm /tmp/commercial.crt /tmp/commercial_ca.crt"),
+	}
+
+	node := n.scope.Node(n.name)
+	for _, program := range []*programs.Program{programs.Nginx, programs.Postfix, programs.LDAP, programs.Mailbox} {
+		if node.Has(program.Components...) {
+			commands = append(commands, program.ReloadCommand(n.scope.Vantage(n.name).OS))
+		}
+	}
+
+	remedy := checks.Fixf("Copy its key, the certificate and the chain to the three files in /tmp that the first command names, "+
+		"with the owner zextras and the mode 600. Then deploy them, and make the services load them. A restart disconnects users.").
+		RunHere("%s", safecmd.Commented(commands...))
+	if node.Has(programs.LDAP.Components...) {
+		return n.asRestartOfLDAP(remedy)
+	}
+	return remedy
+}
+
+// withDeployment returns a problem that only other files can correct, with the step that deploys them. The Admin Panel
+// deploys those of a domain.
+func (n nodeCertificates) withDeployment(finding checks.Finding, use certPurpose) checks.Finding {
+	isProblem := finding.Status == checks.Fail || finding.Status == checks.Warn
+	repairsInPlace := slices.ContainsFunc(finding.Remedy, func(step checks.Step) bool { return step.Run != "" && !step.ReadOnly })
+	if !isProblem || repairsInPlace || zmcertmgrServiceNames[use] == "" {
+		return finding
+	}
+	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(n.deployRemedy()))
+}
+
+// asRestartOfLDAP marks a remedy whose last step restarts LDAP, unless there is only one server.
+func (n nodeCertificates) asRestartOfLDAP(remedy checks.Remedy) checks.Remedy {
+	if len(n.scope.Topology.NodesWith(platform.ComponentDirectory, platform.ComponentDirectoryReplica)) < 2 {
+		return remedy
+	}
+	return apply.AsRestartIn(checkid.Directory, remedy)
+}
