@@ -80,7 +80,9 @@ func assessServices(modules []judged.Output) []*service {
 		for i := range module.Findings {
 			finding := &module.Findings[i]
 			switch {
-			case finding.Check == nil, finding.Sums: // a group only repeats its members
+			case finding.Sums && finding.Peer != "": // the connection between two nodes
+				failures.add(finding, fault.RefOf(finding))
+			case finding.Check == nil, finding.Sums: // another group only repeats its members
 			case finding.Status == checks.Fail:
 				failures.add(finding, fault.RefOf(finding))
 				failures.add(finding, fault.OtherNamesOf(finding)...)

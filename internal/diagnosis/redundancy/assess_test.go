@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/redundancy"
 	"carbonio-check/internal/judge/failover"
+	"carbonio-check/internal/model/fault"
 )
 
 var (
@@ -116,6 +117,21 @@ func TestAssess(t *testing.T) {
 				add(&p.other, portCheck.Fail(client, "b:5432/tcp", "is closed").Between("b", "a"))
 			},
 			[2]string{"network.port b:5432/tcp", "network.port b:5432/tcp"},
+		},
+		"another cluster's link on which a ping fails": {
+			func(p *testPlatform) {
+				path := fault.BrokenPath.Of("a", "b").Ref()
+				add(&p.database, databaseMember.Fail(client, "b", "does not stream").Between("b", "a").CausedBy(path))
+			},
+			[2]string{"db.member b", "db.member b"},
+		},
+		"a link on which several services fail": {
+			func(p *testPlatform) {
+				member := databaseMember.Fail(client, "b", "does not stream").Between("b", "a")
+				member.Whole = databaseMember.Ref("a and b")
+				add(&p.database, member, databaseMember.Fail(client, "a and b", "are cut off").Between("a", "b").AsGroup())
+			},
+			[2]string{"db.member b", "db.member b"},
 		},
 		"another cluster's link to a node that is no member": {
 			func(p *testPlatform) {

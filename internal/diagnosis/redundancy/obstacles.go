@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/fault"
 )
 
 // A failureIndex holds the failures of a run, under their references and their aliases.
@@ -120,15 +121,15 @@ func findObstacles(services []*service, failures failureIndex) {
 	}
 }
 
-// findBrokenLinks returns the failed network probes between the members of any cluster. Such a link cannot be trusted by
-// another cluster, which may not notice until its leader changes. A cluster's own failure may be a refused password.
+// findBrokenLinks returns the failures of the network between the members of any cluster. Such a link cannot be trusted by
+// another cluster, which may not notice until its leader changes.
 func findBrokenLinks(services []*service, failures failureIndex) []*checks.Finding {
 	var links []*checks.Finding
 	for _, s := range services {
 		for _, member := range s.Members {
 			for _, ref := range s.required[member] {
 				for _, failure := range failures[ref] {
-					if checkid.SubjectOf(failure.Check.ID) == checkid.Network && slices.Contains(s.Members, failure.Peer) {
+					if slices.Contains(s.Members, failure.Peer) && failures.isOfNetwork(failure) {
 						links = append(links, failure)
 					}
 				}
@@ -136,6 +137,17 @@ func findBrokenLinks(services []*service, failures failureIndex) []*checks.Findi
 		}
 	}
 	return links
+}
+
+// isOfNetwork reports whether a failure between two nodes is that of a network probe, or has been put down to their
+// connection because a ping or several services have failed. One cluster alone may just refuse a password.
+func (x failureIndex) isOfNetwork(failure *checks.Finding) bool {
+	isConnection := func(group *checks.Finding) bool { return group.Peer != "" }
+
+	return checkid.SubjectOf(failure.Check.ID) == checkid.Network ||
+		slices.ContainsFunc(x[failure.Whole], isConnection) ||
+		slices.Contains(failure.Needs, fault.BrokenPath.Of(failure.Node, failure.Peer).Ref()) ||
+		slices.Contains(failure.Needs, fault.BrokenPath.Of(failure.Peer, failure.Node).Ref())
 }
 
 func (s *service) addFailedRequirements(failures failureIndex) {
