@@ -9,8 +9,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
-	"sync/atomic"
+	"sync"
 	"syscall"
 	"testing"
 
@@ -91,16 +92,16 @@ func scriptExits(ts *testscript.TestScript, neg bool, args []string) {
 func TestInterruptStillWritesTheReport(t *testing.T) {
 	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
 		t.Run(signal.String(), func(t *testing.T) {
-			const benchmarkRequests = 200 // Only the benchmark sends this many requests.
-			var requests atomic.Int64
+			benchmarkObject := regexp.MustCompile(`/\d+/\d+-\w+$`) // size, number and tag
 			benchmark := make(chan struct{})
+			announceBenchmark := sync.OnceFunc(func() { close(benchmark) })
 			server, err := fakes3.Start(fakes3.Options{Intercept: func(_ http.ResponseWriter, r *http.Request) bool {
-				n := requests.Add(1)
-				if n == benchmarkRequests {
-					close(benchmark)
+				if !benchmarkObject.MatchString(r.URL.Path) {
+					return false
 				}
-				if n >= benchmarkRequests && r.Method == http.MethodGet && r.URL.RawQuery == "" {
-					<-r.Context().Done() // The download of an object never finishes.
+				announceBenchmark()
+				if r.Method == http.MethodGet {
+					<-r.Context().Done() // No download finishes, so nothing is measured, however slow the machine is.
 					return true
 				}
 				return false
