@@ -16,6 +16,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/logins"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
@@ -437,10 +438,12 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 			InspectHere("grep 'suspended, for repeated' %s | tail -n 5", programs.MailboxLog)
 	case strings.Contains(reason, "maintenance"):
 		return checks.Fixf("Find out why the accounts or their domain are in maintenance (zimbraAccountStatus, zimbraDomainStatus).").
-			InspectHere("%s", fix.AsZextras("carbonio prov -l sa zimbraAccountStatus=maintenance"))
+			InspectHere("%s", fix.AsZextras("carbonio prov -l sa zimbraAccountStatus=maintenance")).
+			Then(apply.HowToActivate)
 	case strings.Contains(reason, "status is "):
 		return checks.Fixf("Find out why so many accounts are not active (zimbraAccountStatus).").
-			InspectHere("%s", fix.AsZextras("carbonio prov -l sa %s", "(!(zimbraAccountStatus=active))"))
+			InspectHere("%s", fix.AsZextras("carbonio prov -l sa %s", "(!(zimbraAccountStatus=active))")).
+			Then(apply.HowToActivate)
 	case strings.Contains(reason, "must change"), strings.Contains(reason, "must be changed"):
 		return checks.Fixf("The passwords have expired. Correct zimbraPasswordMaxAge or zimbraPasswordMustChange, or let the users change them in webmail.").
 			InspectHere("%s", fix.AsZextras("carbonio prov gc default zimbraPasswordMaxAge"))

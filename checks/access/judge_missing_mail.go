@@ -64,7 +64,9 @@ func (j tripJudge) judgeMissingMail(late []roundtrip.Attempt) checks.Finding {
 	remedy := checks.Fixf("Find the test account's messages in the mail log. The last lines show where they wait, or what has dropped them.")
 	for _, mta := range j.listMTAsOf(late) {
 		remedy = remedy.InspectOn(mta, "grep -iF -- %s %s | tail -n 20", j.user, maillog.Path)
-		if !first.Message.IsLost {
+		if first.Message.IsLost {
+			finding = finding.CausedBy(fault.DiscardsMail.On(mta).Ref())
+		} else {
 			finding = finding.CausedBy(fault.Ref(checkid.MailQueue, mta))
 		}
 	}

@@ -102,7 +102,7 @@ func judgeOffer(result offersResult) checks.Finding {
 	finding := clientsCheck.Fail(result, target, "mail clients cannot use %s because %s", protocol, describeFaults(faulty)).
 		Got("%s", describeOffers(data.Ports)).
 		Want("TLS and a login on each port").
-		WithRemedy(offerRemedy(protocol, faulty[0].FailedStep)).
+		WithRemedy(offerRemedy(node, protocol, faulty[0].FailedStep)).
 		CausedBy(checks.UnitRef(info.unit, node)).
 		CausedBy(certificateCauses(info.certificatePath)...).
 		Shows(effect.Through(info.component, node))
@@ -115,12 +115,12 @@ func judgeOffer(result offersResult) checks.Finding {
 	return finding
 }
 
-func offerRemedy(protocol logins.Protocol, step offerStep) checks.Remedy {
+func offerRemedy(node string, protocol logins.Protocol, step offerStep) checks.Remedy {
 	switch {
 	case protocol == logins.IMAP:
 		return checks.Fixf("Check the directive starttls of nginx's IMAP server, which comes from zimbraReverseProxyImapStartTlsMode.").
 			InspectHere("grep -r starttls /opt/zextras/conf/nginx/includes").
-			Then(apply.Nginx)
+			Then(apply.HowToSet("zimbraReverseProxyImapStartTlsMode"), apply.Nginx)
 	case step == stepTLS:
 		return checks.Fixf("Look in the mail log for the reason why Postfix cannot start TLS or SASL.").
 			InspectHere("grep -E 'smtpd.*(warning|fatal):.*(TLS|SASL)' %s | tail -n 5", programs.MailLog)
@@ -128,5 +128,6 @@ func offerRemedy(protocol logins.Protocol, step offerStep) checks.Remedy {
 	return checks.Fixf("Enable TLS and SASL on Postfix's ports 465 and 587 (zimbraMtaTlsSecurityLevel and zimbraMtaSaslAuthEnable).").
 		InspectHere("%s", fix.AsZextras("postconf smtpd_tls_security_level smtpd_sasl_auth_enable")).
 		InspectHere("%s", fix.AsZextras("postconf -M submission/inet 465/inet")).
-		Then(apply.Postfix)
+		Then(checks.Fixf("Give both settings their defaults."),
+			apply.PostfixChange(node, fix.AsZextras("carbonio prov ms %s zimbraMtaTlsSecurityLevel may zimbraMtaSaslAuthEnable yes", node)))
 }

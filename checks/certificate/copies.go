@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -16,7 +17,7 @@ func linkMismatchedCopies(findings []checks.Finding, files []certFilesResult) {
 	copiesByFingerprint := map[string][]*checks.Finding{}
 	for _, file := range files {
 		data, _ := file.Data()
-		if data.Leaf == nil || data.KeyFormat != formatPEM || data.KeyOwner != 0 {
+		if !data.hasForeignKey() {
 			continue
 		}
 
@@ -41,4 +42,31 @@ func linkMismatchedCopies(findings []checks.Finding, files []certFilesResult) {
 		paths := xslices.Map(others, func(f *checks.Finding) string { return f.Target })
 		first.Remedy = first.Remedy.Then(checks.Fixf("Correct the copies too, which have the same problem: %s.", english.List(paths)))
 	}
+}
+
+// withKeyOfCopy returns the finding on a deployed key. If the key is wrong, and another service has the same certificate
+// with the right one, its fix copies that key.
+func (n nodeCertificates) withKeyOfCopy(finding checks.Finding, result certFilesResult) checks.Finding {
+	uses := []certPurpose{purposeProxy, purposeMTA, purposeLDAP}
+	data, _ := result.Data()
+	if finding.Status != checks.Fail || !data.hasForeignKey() || !slices.Contains(uses, result.Target.Ask.Use) {
+		return finding
+	}
+
+	hasRightKey := func(file deployedFile) bool {
+		return file.KeyOwner == 1 && file.Leaf.Fingerprint == data.Leaf.Fingerprint
+	}
+	other, found := n.findFile(hasRightKey, uses...)
+	if !found {
+		return finding
+	}
+
+	rightKey := other.result.Target.Ask.Key
+	return finding.WithRemedy(checks.Fixf("Copy %s, which matches the certificate. The wrong key is kept as a numbered backup.", rightKey).
+		RunHere("%s", fix.AsZextras("cp -p --backup=numbered %s %s", rightKey, result.Target.Ask.Key)))
+}
+
+// hasForeignKey reports whether the key was read, and belongs to no certificate in the file.
+func (d certFilesData) hasForeignKey() bool {
+	return d.Leaf != nil && d.KeyFormat == formatPEM && d.KeyOwner == 0
 }

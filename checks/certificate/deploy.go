@@ -7,11 +7,13 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -31,18 +33,27 @@ func (n nodeCertificates) deployRemedy() checks.Remedy {
 
 	node := n.scope.Node(n.name)
 	for _, program := range []*programs.Program{programs.Nginx, programs.Postfix, programs.LDAP, programs.Mailbox} {
-		if node.Has(program.Components...) {
+		if node.Has(program.Components...) && !n.isStopped(program) {
 			commands = append(commands, program.ReloadCommand(n.scope.Vantage(n.name).OS))
 		}
 	}
 
-	remedy := checks.Fixf("Copy its key, the certificate and the chain to the three files in /tmp that the first command names, "+
+	remedy := checks.Fixf("Copy its key, the certificate and the CA's chain to commercial.key, commercial.crt and commercial_ca.crt in /tmp, "+
 		"with the owner zextras and the mode 600. Then deploy them, and make the services load them. A restart disconnects users.").
 		RunHere("%s", safecmd.Commented(commands...))
 	if node.Has(programs.LDAP.Components...) {
 		return n.asRestartOfLDAP(remedy)
 	}
 	return remedy
+}
+
+// isStopped reports whether all of a program's ports have refused the connection. Its reload would fail, and end the chain.
+func (n nodeCertificates) isStopped(program *programs.Program) bool {
+	ports := xslices.Filter(n.ports, func(port portResult) bool { return port.Target.Ask.Use.unit() == program.Unit })
+	return len(ports) > 0 && xslices.All(ports, func(port portResult) bool {
+		data, _ := port.Data()
+		return data.Contact.State == peer.Refused
+	})
 }
 
 // withDeployment returns a problem that only other files can correct, with the step that deploys them. The Admin Panel

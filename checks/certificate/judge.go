@@ -30,7 +30,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range filesProbe.Results(observations) {
 		for _, finding := range nodes[result.Vantage].judgeFiles(result, issuers) {
 			if service := result.Target.Ask.Use.presentingService(); withoutTLS[serviceOnNode{service, result.Vantage}] {
-				finding = asCauseOfService(finding, service)
+				finding = asCauseOfService(finding, service, scope.Vantage(result.Vantage).OS)
 			}
 			findings = append(findings, finding)
 		}
@@ -118,7 +118,7 @@ func (n nodeCertificates) judgeFiles(result certFilesResult, issuers map[string]
 		case check == strengthCheck:
 			findings = append(findings, n.withEffectsOfStrength(n.withDeployment(judgeStrength(result, data), result.Target.Ask.Use), result))
 		case check == keyCheck:
-			findings = append(findings, n.withDeployment(judgeKey(result, data), result.Target.Ask.Use))
+			findings = append(findings, n.withDeployment(n.withKeyOfCopy(judgeKey(result, data), result), result.Target.Ask.Use))
 		case check == chainCheck:
 			finding := n.withDeployment(judgeChain(result, data), result.Target.Ask.Use)
 			if data.Leaf.isFromStagingCA() {
@@ -275,6 +275,9 @@ func judgeHostnames(scope checks.Scope, basis checks.Basis, target string, leaf 
 		return hostnamesCheck.Skip(basis, target, "%s", problem)
 	case leaf == nil:
 		finding := hostnamesCheck.Unknown(basis, target, "%s presented no certificate", target)
+		if !basis.Proof().IsComplete() {
+			finding = hostnamesCheck.UnknownFromProbe(basis, target)
+		}
 		finding.IsSymptom = true
 		return finding
 	case !leaf.Misnamed:

@@ -207,7 +207,7 @@ func (c observedCertificate) renewalRemedy(node nodeCertificates) checks.Remedy 
 			return checks.Fixf("Use the renewed certificate that %s already has, in %s.", file.result.Vantage, commercialDir).
 				Then(node.deployRemedy())
 		}
-		return checks.Fixf("Request a renewed certificate from the CA.").Then(node.deployRemedy())
+		return checks.Fixf("Request a renewed certificate from the CA. The present key is in %s.", commercialDir).Then(node.deployRemedy())
 	}
 
 	// Without -deploy, zmcertmgr would also overwrite a commercial certificate of the node's other services.

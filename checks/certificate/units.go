@@ -65,7 +65,7 @@ func findServicesWithoutTLS(observations checks.Observations) map[serviceOnNode]
 
 // asCauseOfService returns a finding on the files of a service that has no TLS.
 // If the finding shows that the files are unusable, it then explains the other problems of the service's unit.
-func asCauseOfService(finding checks.Finding, service certPurpose) checks.Finding {
+func asCauseOfService(finding checks.Finding, service certPurpose, system checks.OS) checks.Finding {
 	unit := service.unit()
 	if finding.Status != checks.Fail || !slices.Contains([]*checks.Check{keyCheck, pemCheck}, finding.Check) {
 		return finding
@@ -75,5 +75,6 @@ func asCauseOfService(finding checks.Finding, service certPurpose) checks.Findin
 	finding.Units = []string{unit}
 	finding.ExplainsUnits = true
 	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).
-		Then(checks.Fixf("When the certificate and key files are correct, restart %s.", unit)))
+		Then(checks.Fixf("When the certificate and key files are correct, restart %s.", unit).
+			RunHere("%s", programs.ByUnit(unit).RecoverCommand(system))))
 }

@@ -296,8 +296,8 @@ var writableCheck = &checks.Check{
 	ID:       "directory.writable",
 	Title:    "No LDAP master is set to read-only",
 	Headline: checks.Headline{Problem: "LDAP is read-only", Repair: "LDAP accepts changes again"},
-	Why: "If only a read-only master is left, nobody can change a password, and no account can be created or moved. " +
-		"Such a master still responds and replicates, so the problem stays hidden until the other master fails.",
+	Why: "Every change that reaches this master fails, such as a new password or account. " +
+		"It still responds and replicates, so neither Carbonio nor a load balancer switches to another master.",
 	Manual: "ldapsearch -x -ZZ -LLL -H ldap://svc1.example.com -D cn=config -W -b cn=config '(|(olcReadOnly=TRUE)(olcRestrict=*))' olcReadOnly olcRestrict   # on each master",
 	Remedy: checks.Fixf("In that server's cn=config, set olcReadOnly to FALSE and delete olcRestrict."),
 	Sources: []platform.Source{

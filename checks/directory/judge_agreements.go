@@ -57,7 +57,7 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 	case server.isMaster() && len(missing) > 0:
 		return syncAgreementsCheck.Fail(d, node, "LDAP on %s does not replicate from %s", node, formatNodes(missing)).
 			Want("a replication agreement with every other master").
-			WithRemedy(d.startReplicationRemedy(server, missing))
+			WithRemedy(d.startReplicationRemedy(server, missing).Then(deleteAgreementsAdvice(unexpected)))
 	case duplicateRID != "":
 		remedy := checks.Fixf("Give one of the two replication agreements an unused replica ID (rid).").
 			RunOn(node, "%s", changeAgreementCommand("-u", duplicateRID, shell.Commandf("-r %d", config.unusedRIDs(1)[0])))
@@ -86,18 +86,10 @@ func (d directoryState) compareAgreementsWithMasters(server *serverState) checks
 // other masters of the platform. If a replication connection to a server outside the platform is down, the finding is a
 // failure instead. The report then shows this failure as the cause of the broken connection.
 func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpected []syncAgreement) checks.Finding {
-	var providers []string
+	providers := xslices.Map(unexpected, func(agreement syncAgreement) string { return agreement.Provider })
 	remedy := checks.Fixf("List the replication agreements on %s.", server.Name).
-		InspectOn(server.Name, "%s", fix.AsZextras("%s -q", zmldapmmrtoolPath))
-	for _, agreement := range unexpected {
-		providers = append(providers, agreement.Provider)
-
-		// The deletion is only advice, because the provider may be a master that the inventory lacks.
-		advice := checks.Fixf(
-			"If %s is no longer a master, delete its replication agreement. This stops replication from that server:\n%s",
-			agreement.Provider, changeAgreementCommand("-d", agreement.RID, shell.Command{}))
-		remedy = remedy.Then(advice.Or(nil))
-	}
+		InspectOn(server.Name, "%s", fix.AsZextras("%s -q", zmldapmmrtoolPath)).
+		Then(deleteAgreementsAdvice(unexpected))
 
 	verdict := syncAgreementsCheck.Warn
 	isBrokenExternalLink := func(link replicationLink) bool { return !link.Connected && d.serverAtURL(link.Provider) == nil }
@@ -109,6 +101,19 @@ func (d directoryState) reportUnexpectedAgreements(server *serverState, unexpect
 		server.Name, english.List(providers), english.ByCount(len(providers), "is", "are")).
 		WithRemedy(remedy)
 	return headline.Mark(finding, "LDAP copies from a non-master", "LDAP now copies only from masters")
+}
+
+// deleteAgreementsAdvice returns how to delete agreements. It is only advice, because a provider may be a master that the
+// inventory lacks.
+func deleteAgreementsAdvice(agreements []syncAgreement) checks.Remedy {
+	var remedy checks.Remedy
+	for _, agreement := range agreements {
+		advice := checks.Fixf(
+			"Unless %s is one of the other masters, delete its replication agreement. This stops replication from that server:\n%s",
+			agreement.Provider, changeAgreementCommand("-d", agreement.RID, shell.Command{}))
+		remedy = remedy.Then(advice.Or(nil))
+	}
+	return remedy
 }
 
 // findDuplicateRID returns a replication ID (rid) that two agreements share, or "" if there is none.

@@ -31,7 +31,7 @@ var (
 )
 
 // rootPasswordHint ends the sentence before a command that logs in as cn=config.
-const rootPasswordHint = " When prompted, enter ldap_root_password from /opt/zextras/conf/localconfig.xml."
+const rootPasswordHint = ` When prompted, enter what "zmlocalconfig -s ldap_root_password" shows to the user zextras.`
 
 // ldapClientCommand returns the start of a command that logs in to a server as cn=config, and prompts for the password.
 // It has the full path, because Carbonio's LDAP clients are not on root's PATH. Only LDAP servers are sure to have

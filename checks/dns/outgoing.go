@@ -9,7 +9,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/fix"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/x/xslices"
 )
@@ -246,7 +245,7 @@ func judgeSenderName(result outgoingMailResult, answers answersByQuestion, helo,
 			"%s uses the HELO name %s, but the PTR record of %s is %s, so some servers reject its mail",
 			mta, helo, address, confirmed[0]).
 			WithRemedy(checks.Fixf("Set the MTA's HELO name to the name in the PTR record.").
-				Then(apply.PostfixChange(mta, fix.AsZextras("carbonio prov ms %s zimbraMtaSmtpHeloName %s", mta, confirmed[0]))))
+				Then(apply.PostfixSetting(mta, "zimbraMtaSmtpHeloName", confirmed[0])))
 	}
 	return outgoingMailCheck.Pass(result, address,
 		"the PTR record for %s matches the HELO name of %s (%s), and SPF allows the address", address, mta, helo)

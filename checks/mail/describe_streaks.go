@@ -237,7 +237,7 @@ func (j trafficJudge) describeInternetFailure(failures failureStreak) mailProble
 	case failures.Retest.State == peer.Open:
 		problem.remedy = ownNetworkSettingsRemedy.OnNode(j.mta)
 	case requiresTLS(failures.Reason):
-		problem.remedy = tlsRemedy(roleOutside).OnNode(j.mta)
+		problem.remedy = tlsRemedy(roleOutside, j.mta).OnNode(j.mta)
 	case failures.Step == delivery.StepLookup:
 		problem.remedy = brokenResolverRemedy.OnNode(j.mta)
 		problem.causes = brokenResolverCauses(j.mta)

@@ -172,7 +172,9 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	isForMailstore := h.role == roleMailstore || h.role == roleMailstoreRoute
 	switch node := findNode(scope, hop); {
 	case requiresTLS(h.reason):
-		return tlsRemedy(h.role).Then(apply.Postfix)
+		return tlsRemedy(h.role, mta)
+	case h.reason == delivery.PausedTransport:
+		return pausedTransportRemedy
 	case h.role == roleRelay && (node.Name == mta || delivery.IsLoop(h.reason)):
 		return ownRelayRemedy
 	case isForMailstore && node.Name == "" && isPlainKey(hop.Name) && !delivery.IsLoop(h.reason) && !hop.Address.IsLoopback():
@@ -184,7 +186,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case h.Step == delivery.StepLookup && h.role == roleRelay:
 		return checks.Fixf("Correct the name %s in zimbraMtaRelayHost, or make it resolve in DNS. %s", hop.Name, outlook).
 			InspectHere("host %s", hop.Name).
-			Then(apply.Postfix)
+			Then(changeRelayHostRemedy)
 	case h.Step == delivery.StepLookup:
 		return checks.Fixf("Make sure that the name %s resolves in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
 	case delivery.IsLoop(h.reason):
@@ -217,11 +219,13 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case roleRelay:
 		advice := checks.Fixf("Compare the relay host's name and port (zimbraMtaRelayHost) and its credentials with the values that its operator gave you. "+
 			"If they match, report the error to the operator. %s", outlook)
+		change := changeRelayHostRemedy
 		if delivery.WantsLogin(h.reason) {
+			change = apply.HowToSet("zimbraMtaSmtpSaslPasswordMaps").Then(apply.Postfix)
 			advice = checks.Fixf("Make Postfix log in to the relay host, with the user and password that its operator gave you "+
 				"(zimbraMtaSmtpSaslAuthEnable and zimbraMtaSmtpSaslPasswordMaps). %s", outlook)
 		}
-		return advice.InspectHere("%s", showParameters("relayhost", "smtp_sasl_auth_enable", "smtp_sasl_password_maps")).Then(apply.Postfix)
+		return advice.InspectHere("%s", showParameters("relayhost", "smtp_sasl_auth_enable", "smtp_sasl_password_maps")).Then(change)
 	case rolePostfix, roleMailstoreRoute:
 		return checks.Fixf("Make sure that defer_transports is empty, and fix the transport or table that Postfix warns about. %s", outlook).
 			InspectHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail",

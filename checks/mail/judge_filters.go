@@ -4,11 +4,13 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
 )
 
 // judgeFilters returns a finding for each filter that Postfix uses on an MTA.
@@ -91,10 +93,27 @@ func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailF
 		return finding
 	}
 
+	if daemon == otherFilter {
+		return finding.WithRemedy(otherFilterRemedy(filter))
+	}
+
 	remedy := daemon.RestartRemedy(system)
-	if remedy != nil && filter.State == peer.Refused {
+	if filter.State == peer.Refused {
 		remedy = remedy.Then(checks.Fixf("If it still refuses connections, make it listen on %s. This shows the open ports.", filter.Address).
 			InspectHere("ss -ltnp"))
 	}
 	return finding.WithRemedy(remedy)
+}
+
+// otherFilterRemedy returns the fix for a filter that is not Carbonio's, or is named with a wrong address.
+func otherFilterRemedy(filter mailFilter) checks.Remedy {
+	if !filter.Milter {
+		return checks.Fixf("Start the filter. If you no longer use it, remove it from Postfix's settings. Carbonio takes content_filter "+
+			"from a template in /opt/zextras/conf/zmconfigd.").
+			InspectHere("%s", showParameters("content_filter")).
+			Then(apply.Postfix)
+	}
+	return checks.Fixf("Start the milter. If you no longer use it, remove it from zimbraMtaSmtpdMilters and zimbraMtaNonSmtpdMilters.").
+		InspectHere("%s", fix.AsZextras("carbonio prov gs $(zmhostname) zimbraMtaSmtpdMilters zimbraMtaNonSmtpdMilters")).
+		Then(apply.HowToSet("zimbraMtaSmtpdMilters"), apply.Postfix)
 }

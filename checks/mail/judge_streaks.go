@@ -67,6 +67,7 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 	for i, failures := range j.streaks {
 		if states[i] != userservice.NotSeen && failures.Route != hidden {
 			problem := j.judgeStreak(failures, states[i])
+			problem.discardsMail = failures.losesMailByContentRule()
 			problem.leavesMailWaiting = failures.leavesMailWaiting()
 			problem.forbidsFlush = failures.mayBeThrottling()
 			problems = append(problems, problem)
@@ -82,7 +83,7 @@ func (j trafficJudge) grade(failures failureStreak) userservice.State {
 		// Each retry shows anew that the server takes no message at all.
 		counts.Subjects = counts.Errors().Attempts + counts.Refused.Subjects
 	}
-	state := counts.Grade(j.scope)
+	state := j.raiseForCause(counts.Grade(j.scope), failures)
 	if j.hasOwnThreshold(failures) {
 		state = counts.GradeByCount(j.scope)
 	}

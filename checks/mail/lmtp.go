@@ -248,6 +248,6 @@ func judgeTransportPort(system checks.OS, result checks.LocalResult[lmtpData], d
 		WithRemedy(checks.Fixf("Set zimbraLmtpBindPort to %s, or give each account a "+
 			"zimbraMailTransport with port %s.", port, bindPort).
 			InspectHere("%s", fix.AsZextras("carbonio prov gs %s zimbraLmtpBindPort", node)).
-			Then(apply.MailboxRestart(system))).
+			Then(apply.HowToSet("zimbraLmtpBindPort"), apply.MailboxRestart(system))).
 		Shows(deliveryBrokenAt(node, "Postfix delivers to the wrong port"))
 }

@@ -25,6 +25,7 @@ import (
 	"carbonio-check/internal/read/logtail"
 	"carbonio-check/internal/read/maillog"
 	"carbonio-check/internal/read/postqueue"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/words/amount"
@@ -329,6 +330,7 @@ var trafficCheck = &checks.Check{
 		"strangers and unknown recipients, and discarding spam. Three messages warn, unless all are refusals of one sender or recipient. " +
 		"Errors fail at ten attempts for three people, at five lost messages of three users, or if three providers cannot be reached. " +
 		"Refusals fail at five senders whose mail was delivered before, if they are most of those, or at 50. " +
+		"Three messages fail if Postfix names a setting that stops all mail, such as a table that was not built. " +
 		"It also warns if failures come between successes, and make up a fifth of the last 50 messages. " +
 		"After a restart, earlier failures are a warning until a success follows. The check is skipped if there is no log or no traffic.",
 	Manual: "grep -E 'reject:|discard|status=(bounced|deferred)' " + programs.MailLog + " | tail",
@@ -411,8 +413,8 @@ var policyServicesCheck = &checks.Check{
 		"The check sends a request without a sender or a recipient to each policy service listed in main.cf.",
 	Manual: fix.AsZextras("%s -n", carbonio.PostconfPath).String() + " | grep check_policy_service\n" +
 		"nc -zv localhost 10031     # cbpolicyd",
-	Remedy: checks.Fixf("Restart the policy service, or remove it from the Postfix restrictions. This command shows the restrictions.").
-		InspectHere("%s | grep check_policy_service", fix.AsZextras("%s -n", carbonio.PostconfPath)),
+	Remedy: checks.Fixf("Start the policy service. If you no longer use it, remove its check_policy_service from the Postfix restrictions.").
+		Then(apply.RemoveRestriction),
 	Sources: []platform.Source{
 		platform.SourcePostfixDocs.WithDetail("SMTPD_POLICY_README.html"),
 		platform.SourceCoreRepo.WithDetail("smtpd_recipient_restrictions.cf"),

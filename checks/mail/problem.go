@@ -37,6 +37,8 @@ type mailProblem struct {
 	mayBeRepaired bool
 	// mayBeOutage is set if nothing but the number of its failures can keep the problem from being an outage.
 	mayBeOutage bool
+	// discardsMail becomes [fault.DiscardsMail], even for a warning.
+	discardsMail bool
 	// leavesMailWaiting and forbidsFlush become [mark.HasWaitingMail] and [mark.ForbidsFlush].
 	leavesMailWaiting, forbidsFlush bool
 }
@@ -101,6 +103,10 @@ func reportProblems(check *checks.Check, basis checks.Basis, mta string, problem
 		WithRemedy(remedy.OnNode(mta)).
 		Shows(effects...)
 	finding = problems[worst].withHeadline(finding)
+	if problems[worst].discardsMail {
+		finding = fault.DiscardsMail.On(mta).Mark(finding)
+		finding.Marks.Add(mark.HeadsItsEffects)
+	}
 	finding.ErrorLines = problems[worst].errorLines
 	for _, problem := range problems {
 		finding.Marks.AddFailures(problem.failures)

@@ -53,8 +53,7 @@ func (s failureStreak) afterFixRemedy() checks.Remedy {
 
 // leavesMailWaiting reports whether the failures have deferred mail that a repair of the platform would let through.
 func (s failureStreak) leavesMailWaiting() bool {
-	refusals := []postfixlog.RouteKind{postfixlog.RouteOwnMail, postfixlog.RouteSubmission, postfixlog.RouteFromOutside}
-	return !s.IsBounce && !s.IsHeld && !s.mayBeThrottling() && s.Route != postfixlog.RouteProvider && !slices.Contains(refusals, s.Route)
+	return !s.IsBounce && !s.IsHeld && !s.mayBeThrottling() && s.Route != postfixlog.RouteProvider && !s.isRefusedByPostfix()
 }
 
 // mayBeThrottling reports whether another organization's server has asked the MTA to come back later.
@@ -75,7 +74,8 @@ func refusedByProviderRemedy(mta, logPath, reason string) checks.Remedy {
 	advice := checks.Fixf("Follow the advice in the other server's reply, and check that no account is sending spam.")
 	switch words := delivery.WordsOfReply(reason); {
 	case heloPattern.MatchString(words):
-		return checks.Fixf("Set zimbraMtaSmtpHeloName (smtp_helo_name) to this MTA's full name in public DNS.").Then(apply.Postfix.OnNode(mta))
+		return checks.Fixf("Set zimbraMtaSmtpHeloName (smtp_helo_name) to this MTA's full name in public DNS.").
+			Then(apply.HowToSet("zimbraMtaSmtpHeloName"), apply.Postfix.OnNode(mta))
 	case reverseDNSPattern.MatchString(words):
 		advice = checks.Fixf("Ask the provider of this MTA's public address for a PTR record, whose name must resolve to that address.")
 	case senderAuthPattern.MatchString(words):

@@ -89,5 +89,5 @@ func spoolOwnersRemedy(system checks.OS) checks.Remedy {
 	return checks.Fixf("Look at the owners of the queue directories, and at Postfix's errors.").
 		InspectHere("ls -l %s/\ngrep -E 'postfix/.*(fatal|Permission denied)' %s | tail", spoolDir, programs.MailLog).
 		Then(checks.Fixf("Give all queues and their messages back to the user postfix, and restart Postfix.").
-			RunHere("%s", safecmd.Chain(queues.Command(), top.Command(), programs.Postfix.Command(system, programs.Restart))))
+			RunHere("%s", safecmd.Chain(queues.Command(), top.Command(), programs.Postfix.RecoverCommand(system))))
 }

@@ -68,7 +68,7 @@ func mailFlowTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[testacc
 	account := testaccount.Setting.Value(scope).Account()
 	switch {
 	case account == testaccount.Account{}:
-		return nil, errors.New("--mail-flow needs the setting \"mailbox\" in the configuration file")
+		return nil, errors.New(`--mail-flow needs the setting "mailbox" in the configuration file; see "carbonio-check test-account --help"`)
 	case account.Server == "":
 		return nil, errors.New("--mail-flow needs the key \"server\" in the setting \"mailbox\"")
 	}

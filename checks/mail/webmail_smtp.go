@@ -300,5 +300,7 @@ func (j smtpRouteJudge) remedy(server smtpServer) checks.Remedy {
 			RunHere("%s", fix.AsZextras("carbonio prov %s %s zimbraSmtpPort %s", modify, owner, strconv.Itoa(usualPort))).
 			Or(advice)
 	}
-	return advice.InspectHere("%s", fix.AsZextras("carbonio prov %s %s zimbraSmtpHostname zimbraSmtpPort", show, owner)).Or(advice)
+	return advice.InspectHere("%s", fix.AsZextras("carbonio prov %s %s zimbraSmtpHostname zimbraSmtpPort", show, owner)).
+		Then(checks.Fixf(`To change the setting, run "carbonio prov %s %s zimbraSmtpHostname VALUE" as the user zextras.`, modify, owner)).
+		Or(advice)
 }

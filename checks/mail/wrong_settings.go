@@ -1,6 +1,6 @@
 package mail
 
-// This file holds the fixes that name a setting. Their wordings decide nothing but the fix.
+// This file holds the fixes that name a setting. Failures are detected without their wordings.
 // The attribute of each Postfix parameter is that in configd.cf of carbonio-core-utils.
 
 import (
@@ -26,10 +26,21 @@ func showParameters(names ...string) shell.Command {
 var (
 	ownRelayRemedy = checks.Fixf("Empty zimbraMtaRelayHost, or set it to another server. The relay host is this MTA itself.").
 			InspectHere("%s", showParameters("relayhost")).
-			Then(apply.Postfix)
+			Then(changeRelayHostRemedy)
+
+	changeRelayHostRemedy = checks.Fixf("With an empty zimbraMtaRelayHost, the MTA delivers mail itself.").
+				Then(apply.HowToSet("zimbraMtaRelayHost"), apply.Postfix)
+
+	// configd does not write defer_transports.
+	pausedTransportRemedy = checks.Fixf("Empty defer_transports, unless the delivery is still paused on purpose.").
+				RunHere("%s", safecmd.Chain(
+			safecmd.Backup("/opt/zextras/common/conf/main.cf"),
+			fix.AsZextras("%s -e defer_transports=", carbonio.PostconfPath),
+			programs.Postfix.Reload))
 
 	accountStatusRemedy = checks.Fixf("Find out why the accounts are in maintenance (zimbraAccountStatus). Activate them when that reason has ended.").
-				InspectHere("%s", fix.AsZextras("carbonio prov sa zimbraAccountStatus=maintenance"))
+				InspectHere("%s", fix.AsZextras("carbonio prov sa zimbraAccountStatus=maintenance")).
+				Then(apply.HowToActivate)
 
 	ownNetworkSettingsRemedy = checks.Fixf("Correct the Postfix settings that make its lookups or connections differ from those of other programs.").
 					InspectHere("%s", showParameters("inet_protocols", "smtp_bind_address", "smtp_host_lookup", "smtp_tcp_port")).
@@ -43,7 +54,8 @@ func quotaRemedy(edition checks.Edition) checks.Remedy {
 		return checks.Fixf("Check the quotas of the class of service and of the domain in the Admin Panel.")
 	}
 	return checks.Fixf("Check zimbraMailQuota of the class of service, which is in bytes, and the quota of the domain.").
-		InspectHere("%s", fix.AsZextras("carbonio prov gc default zimbraMailQuota"))
+		InspectHere("%s", fix.AsZextras("carbonio prov gc default zimbraMailQuota")).
+		Then(checks.Fixf(`To change the setting, run "carbonio prov mc default zimbraMailQuota VALUE" as the user zextras.`))
 }
 
 // requiresTLS reports whether Postfix itself has given up, because its settings demand TLS or a trusted certificate.
@@ -51,29 +63,38 @@ func requiresTLS(reason string) bool {
 	return strings.HasPrefix(reason, "TLS is required, but") || strings.HasPrefix(reason, "Server certificate not ")
 }
 
-func tlsRemedy(role hopRole) checks.Remedy {
+func tlsRemedy(role hopRole, mta string) checks.Remedy {
+	const smtpLevel = "zimbraMtaSmtpTlsSecurityLevel"
+
 	switch role {
 	case roleMailstore:
 		return checks.Fixf("Set zimbraMtaLmtpTlsSecurityLevel to may. Its value demands TLS that the mailstore does not offer.").
-			InspectHere("%s", showParameters("lmtp_tls_security_level"))
+			Then(apply.PostfixSetting(mta, "zimbraMtaLmtpTlsSecurityLevel", "may"))
 	case roleRelay:
 		return checks.Fixf("Use a port of the relay host with TLS and a trusted certificate, or correct zimbraMtaSmtpTlsSecurityLevel.").
-			InspectHere("%s", showParameters("relayhost", "smtp_tls_security_level", "smtp_tls_policy_maps"))
+			InspectHere("%s", showParameters("relayhost", "smtp_tls_security_level", "smtp_tls_policy_maps")).
+			Then(apply.HowToSet(smtpLevel), apply.Postfix)
 	case roleOutside:
 		return checks.Fixf("Demand TLS only from servers that offer it. Correct smtp_tls_policy_maps, or set zimbraMtaSmtpTlsSecurityLevel to may.").
-			InspectHere("%s", showParameters("smtp_tls_policy_maps", "smtp_tls_security_level"))
+			InspectHere("%s", showParameters("smtp_tls_policy_maps", "smtp_tls_security_level")).
+			Then(apply.HowToSet(smtpLevel), apply.Postfix)
 	case rolePostfix, roleFilter, roleInternal, roleMailstoreRoute:
 	}
+
+	// The change is left to a person, because it would also let mail and a relay's password leave without TLS.
 	return checks.Fixf("Set zimbraMtaSmtpTlsSecurityLevel (smtp_tls_security_level) to \"may\", because the setting applies to every server "+
 		"and filter. In smtp_tls_policy_maps, require TLS only for servers that offer it, such as a relay host.").
-		InspectHere("%s", showParameters("smtp_tls_security_level", "smtp_tls_policy_maps"))
+		InspectHere("%s", showParameters("smtp_tls_security_level", "smtp_tls_policy_maps")).
+		Then(apply.HowToSet(smtpLevel), apply.Postfix)
 }
 
 // unknownMailstoreRemedy returns the fix for mail that goes to a mailstore which is not among the known nodes.
 func unknownMailstoreRemedy(name, outlook string) checks.Remedy {
 	return checks.Fixf("Correct zimbraMailHost and zimbraMailTransport of the accounts that name %s, which is no known node of "+
 		"this platform. Only if it is one of your mailstores, make it resolve and respond instead. %s", name, outlook).
-		InspectHere("%s", fix.AsZextras("carbonio prov sa %s", "(zimbraMailTransport=*:"+name+":*)"))
+		InspectHere("%s", fix.AsZextras("carbonio prov sa %s", "(zimbraMailTransport=*:"+name+":*)")).
+		Then(checks.Fixf(`To correct an account, run "carbonio prov ma ACCOUNT zimbraMailTransport lmtp:MAILSTORE:7025" as the user zextras. ` +
+			`If zimbraMailHost is wrong too, set that instead, which also changes the transport.`))
 }
 
 // A restriction is a rule of Postfix, with the words of its refusal and its name in a fix.
@@ -122,13 +143,13 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 			InspectOn(mta, showRefusals, log).
 			Then(reload)
 	case delivery.IsTooBig(reason):
-		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit), which is below 1 MB. Its unit is bytes.").
+		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit), which is below 1 MB. Its unit is bytes, and its default is 10240000.").
 			InspectOn(mta, "%s", showParameters("message_size_limit")).
-			Then(regenerate)
+			Then(apply.HowToSetGlobally("zimbraMtaMaxMessageSize"), regenerate)
 	case delivery.IsBlocklistError(reason):
 		return checks.Fixf("Remove this blocklist from zimbraMtaRestriction, or use a resolver that the list serves. It returns an error for every client.").
 			InspectOn(mta, "%s | grep -E 'reject_r(hs)?bl'", fix.AsZextras("%s -n", carbonio.PostconfPath)).
-			Then(regenerate)
+			Then(apply.RemoveRestriction.OnNode(mta))
 	case delivery.IsByContentRule(reason):
 		return contentRuleRemedy.OnNode(mta)
 	case reason == postfixlog.DeniedByPostscreen:
@@ -139,18 +160,18 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 		return checks.Fixf("Check Postfix's certificate, and that zimbraMtaTlsSecurityLevel (smtpd_tls_security_level) is may. "+
 			"Postfix logs no refusal if it demands TLS, or if a session breaks off.").
 			InspectOn(mta, "%s\n"+showRefusals, showParameters("smtpd_tls_security_level"), log).
-			Then(regenerate)
+			Then(apply.HowToSet("zimbraMtaTlsSecurityLevel"), regenerate)
 	case delivery.IsLocalError(reason), s.FailedTable != "":
 		return showLog
 	}
 
 	culprit := findRestriction(reason)
-	advice := checks.Fixf("Correct or remove %s. Most such rules come from zimbraMtaRestriction.", culprit.name)
+	advice := checks.Fixf("Correct or remove %s.", culprit.name)
 	if delivery.IsByDNSRule(reason) {
-		advice = checks.Fixf("Check this node's DNS resolver. If it works, remove %s. It is usually set in zimbraMtaRestriction.", culprit.name)
+		advice = checks.Fixf("Check this node's DNS resolver. If it works, remove %s.", culprit.name)
 	}
 	return advice.InspectOn(mta, "%s | grep -E '_(restrictions|milters) ='", fix.AsZextras("%s -n", carbonio.PostconfPath)).
-		Then(regenerate)
+		Then(apply.RemoveRestriction.OnNode(mta))
 }
 
 var contentRuleRemedy = checks.Fixf("Correct the rule in header_checks (zimbraMtaHeaderChecks) or body_checks that matches ordinary mail. "+
@@ -175,7 +196,8 @@ func (s failureStreak) stoppedMailRemedy() checks.Remedy {
 	case strings.Contains(reason, " - BANNED"):
 		advice = checks.Fixf("Correct the list of banned attachments (zimbraMtaBlockedExtension), if it matches ordinary mail.")
 	case delivery.IsSpamVerdict(reason):
-		advice = checks.Fixf("If these messages are no spam, correct zimbraSpamKillPercent, or the SpamAssassin rule that scores them.")
+		advice = checks.Fixf("If these messages are no spam, correct zimbraSpamKillPercent, or the SpamAssassin rule that scores them.").
+			Then(apply.HowToSetGlobally("zimbraSpamKillPercent"))
 	case strings.Contains(reason, "Rejected by next-hop MTA"):
 		advice = checks.Fixf("Correct the Postfix rule or the milter that refuses the mail when the filter hands it back.")
 	}

@@ -200,9 +200,7 @@ func (s meshState) judgeCutOffAgent() checks.Finding {
 		}
 	}
 
-	remedy := checks.Fixf("Check the agent's log and address. The agent needs a valid certificate, the gossip key, "+
-		"and access to 8300/tcp, 8301/tcp and 8301/udp on the servers.").
-		InspectHere("%s\n"+showAdvertisedAddressCommand, agentLogCommand)
+	remedy := rejoinRemedy
 	if !s.summary.someNodeSeesLeader {
 		remedy = remedy.Then(checks.Fixf("Check the Consul servers too, because they may be down.").Inspect("carbonio-check mesh"))
 	}

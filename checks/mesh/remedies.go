@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/safecmd"
 )
 
 var (
@@ -28,6 +29,24 @@ const (
 
 	gossipPortsHint = "Ports 8301/tcp and 8301/udp must be open in both directions, without NAT."
 )
+
+// The agent copies the gossip key to its keyrings at its first start, and ignores the setting from then on. Only a server has
+// the second keyring.
+const (
+	mainConfigPath = "/etc/zextras/service-discover/main.json"
+	keyringDir     = "/var/lib/service-discover/data/serf"
+)
+
+// rejoinRemedy is for an agent that runs, but has not joined the others. The watches of its sidecars flood its log, so the
+// last lines seldom have the reason.
+var rejoinRemedy = checks.Fixf("Find out why the agent cannot join. It needs a valid certificate, the gossip key, "+
+	"and access to 8300/tcp, 8301/tcp and 8301/udp on the servers. If an address in its settings is wrong, correct it and restart the agent.").
+	InspectHere("%sE 'failed to (join|resolve)|x509' | tail\n"+showAdvertisedAddressCommand, grepRecentLogCommand).
+	Then(checks.Fixf(`If no installed key "could decrypt" a message, take the first key from %s/local.keyring on a server that works. `+
+		`Put it into the setting "encrypt" in %s. Then make the agent forget its old key.`, keyringDir, mainConfigPath).
+		RunHere("%s", safecmd.Commented(
+			shell.Commandf("find %s -name '*.keyring' -execdir mv -T --backup=numbered {} {}.old ';'", keyringDir),
+			restartAgentCommand)))
 
 var diagnoseElectionAdvice = checks.Fixf(
 	"Find out why no leader is elected. A majority of the Consul servers must be running and able to reach each other " +

@@ -148,8 +148,9 @@ func (d clientPortsData) withUncheckedNFTables(finding checks.Finding, services 
 	ports := xslices.Map(services, func(service clientService) string { return strconv.Itoa(d.moved.Actual(service.ports[0])) })
 	tables := english.Named("table", d.NFTables)
 	finding.Marks.SetOmission(mark.Omission{
-		Name:   "nftables rules for " + english.Named("port", ports),
-		Reason: tables + english.ByCount(len(d.NFTables), " drops", " drop") + " incoming packets by default",
+		Name: "nftables rules for " + english.Named("port", ports),
+		Reason: tables + english.ByCount(len(d.NFTables), " drops", " drop") + ` incoming packets by default; if "nft list ruleset" ` +
+			`does not accept one of these ports, add it to the file that holds the rules`,
 	})
 
 	if finding.Status != checks.Warn {

@@ -51,6 +51,9 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 		if holder, lockIsHeld := c.lockHolder(); !hasLeader && lockIsHeld && holder.Node() == node {
 			return finding.WithRemedy(releaseLockRemedy(node)).CausedBy(leaderCheck.Ref(clusterTarget))
 		}
+		if hasLeader && len(c.membersReportingPause()) > 0 { // A paused Patroni starts nothing.
+			return finding.WithRemedy(c.resumeFailoverRemedy()).CausedBy(failoverPausedCheck.Ref(clusterTarget))
+		}
 		return finding.WithRemedy(c.rejoinReplicaRemedy(replica))
 	}
 

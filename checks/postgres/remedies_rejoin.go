@@ -13,7 +13,6 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/safecmd"
-	"carbonio-check/internal/x/xslices"
 )
 
 // otherDatabaseAdvice is for a member whose database has another origin than the leader's.
@@ -62,13 +61,28 @@ func (c clusterState) startPatroniRemedy(summary checks.Remedy, node string, sta
 			"Patroni manually, because Patroni discards the commits that the new leader lacks.", c.leaderDataDir()))
 }
 
-// resumeFailoverRemedy returns the command that ends the pause, or the check's advice if a member could lose commits.
+// resumeFailoverRemedy returns the commands that end the pause. If a member could lose commits, and its files cannot simply
+// be copied, it returns the check's advice.
 func (c clusterState) resumeFailoverRemedy() checks.Remedy {
-	if !xslices.All(c.Members, c.rejoinsWithoutLoss) {
+	resume := patronictl("resume --wait")
+	atRisk := c.filterMembers(func(member clusterMember) bool { return !c.rejoinsWithoutLoss(member) })
+	if len(atRisk) == 0 {
+		return checks.Fixf("On a database node, resume automatic failover unless maintenance is still in progress.").Run("%s", resume)
+	}
+
+	leader, hasLeader := c.soleLeader()
+	if !hasLeader || len(atRisk) > 1 || !atRisk[0].isPostgresDown() {
 		return failoverPausedCheck.Remedy
 	}
-	return checks.Fixf("On a database node, resume automatic failover unless maintenance is still in progress.").
-		Run("%s", patronictl("resume --wait"))
+	stopped := atRisk[0].Node()
+	return checks.Fixf("When the maintenance is over, resume automatic failover. Patroni then starts PostgreSQL on %s, and discards any commits that "+
+		"the leader %s lacks. So the data is first copied to root's home directory, which needs room for it.", stopped, leader.Node()).
+		RunOn(stopped, "%s", safecmd.Commented(copyDataCommand(leader), resume))
+}
+
+// copyDataCommand returns the command that backs up a member's data directory, which has the same path as the leader's.
+func copyDataCommand(leader clusterMember) shell.Command {
+	return shell.Commandf("cp -a %s/ ~/postgres-$(date +%%s)", dataDir(leader.majorVersionOrSupported()))
 }
 
 // rejoinReplicaRemedy returns the remedy for a replica that does not follow its leader.
@@ -100,7 +114,7 @@ func reinitRemedy(leader, replica clusterMember) checks.Remedy {
 	return checks.Fixf("Replace the data of %s with that of the leader %s. The old data may hold commits that the leader lacks, "+
 		"so it is first copied to root's home directory, which needs room for it.", replica.Node(), leader.Node()).
 		RunOn(replica.Node(), "%s", safecmd.Commented(
-			shell.Commandf("cp -a %s/ ~/postgres-$(date +%%s)", dataDir(leader.majorVersionOrSupported())),
+			copyDataCommand(leader),
 			patronictl("reinit --force %s %s", replica.clusterName(), cmp.Or(replica.patroniName, replica.Node()))))
 }
 
@@ -115,7 +129,9 @@ func (c clusterState) refusedLoginRemedy(replica clusterMember) (checks.Remedy, 
 
 	switch logged := c.instances[node].lastConnectionError(); {
 	case strings.Contains(logged, "authentication failed"), strings.Contains(logged, "no password supplied"):
-		return c.replicationPasswordRemedy(leader), true
+		return c.replicationPasswordRemedy(leader).Then(replicationRoleRemedy(leader)), true
+	case strings.Contains(logged, "not permitted to log in"), strings.Contains(logged, "to start WAL sender"):
+		return replicationRoleRemedy(leader), true
 	case strings.Contains(logged, "pg_hba.conf"):
 		return checks.Fixf("Allow replication from %s in pg_hba.conf on the leader. If %s has a list postgresql.pg_hba, "+
 			"change that list, because Patroni then writes the file.", node, patroniConfigPath).
@@ -135,6 +151,15 @@ func (c clusterState) replicationPasswordRemedy(leader clusterMember) checks.Rem
 	return cluster.RunOnMembers(edit, c.Members, programs.Patroni.Reload).
 		Then(checks.Fixf("If nobody knows that password, give the role the one in those files. The command prompts for it.").
 			RunOn(leader.Node(), "%s", safecmd.Commented(psql(`-c '\password carbonio_postgres_replica'`))))
+}
+
+// replicationRoleRemedy returns the fix for a role that has lost a right. PostgreSQL reports an expired password to the
+// client as a wrong one.
+func replicationRoleRemedy(leader clusterMember) checks.Remedy {
+	return checks.Fixf("Check that the role may log in and replicate, and that its password has not expired.").
+		InspectOn(leader.Node(), "%s", psql(`-c '\du carbonio_postgres_replica'`)).
+		Then(checks.Fixf("If the role is restricted by mistake, lift that.").
+			RunOn(leader.Node(), "%s", safecmd.Commented(psql(`-c "ALTER ROLE carbonio_postgres_replica LOGIN REPLICATION VALID UNTIL 'infinity'"`))))
 }
 
 // reconcileForkRemedy returns the remedy for a replica that began the same timeline as its leader. Each may hold commits

@@ -31,7 +31,7 @@ type knownError struct {
 }
 
 // knownErrors only explain: any other error is found and shown too. The sources are DbPool.java and
-// MailboxServerBuilder.java in carbonio-mailbox, and mypasswd.sh and certmgr.pl in carbonio-core-utils.
+// MailboxServerBuilder.java in carbonio-mailbox, mypasswd.sh and certmgr.pl in carbonio-core-utils, and the log of Kafka.
 var knownErrors = []knownError{
 	{
 		unit:    programs.Mailbox.Unit,
@@ -49,6 +49,20 @@ var knownErrors = []knownError{
 			"damaged, rename the keystore and deploy the current certificate again with zmcertmgr, which creates a new keystore. "+
 			"This command shows its path.").
 			InspectHere("%s", fix.AsZextras("zmlocalconfig mailboxd_keystore")),
+	},
+	{
+		unit:    programs.Kafka.Unit,
+		text:    "doesn't match previous node id",
+		meaning: "its node.id differs from the one in its data",
+		remedy: checks.Fixf("Set node.id in /opt/kafka/config/server.properties to the stored ID, unless the data was copied from another broker. " +
+			"Do not remove the data, although the log suggests it."),
+	},
+	{
+		unit:    programs.Kafka.Unit,
+		text:    "Malformed line in checkpoint file",
+		meaning: "a checkpoint file is damaged",
+		remedy: checks.Fixf("Move the checkpoint file that the error names to root's home directory, and leave all other files. " +
+			"It holds no messages, and Kafka writes a new one."),
 	},
 }
 

@@ -113,7 +113,7 @@ func describePorts(numbers []int) string {
 func (n *nodeServices) occupiedPortsRemedy(service serviceStatus) checks.Remedy {
 	ports := n.heldPorts(service)
 	remedy := checks.Fixf("Stop and disable the program that is using a port of %s, or give that program another port. "+
-		"This shows its process.", service.Unit)
+		`This shows its process, and "systemctl status PID" its unit.`, service.Unit)
 	if len(ports) == 0 {
 		ports = n.occupiedPorts(service)
 		remedy = checks.Fixf("The service %s is down, but one of its ports is in use. If another program is using the port, stop that program.",

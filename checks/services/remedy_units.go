@@ -83,8 +83,8 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		return known.remedy.Then(restartRemedy(unit))
 	}
 	if service.isFromZmcontrol() && unit != programs.Consul.Unit {
-		remedy := n.occupiedPortsRemedy(service)
-		if remedy == nil && n.wouldFailAgain(service) {
+		remedy := n.occupiedPortsRemedy(service).Then(service.deniedFileRemedy())
+		if len(remedy) == 0 && n.wouldFailAgain(service) {
 			remedy = checks.Fixf("Find the error in the log of %s, and correct its cause if it is still current.", unit)
 		}
 		remedy = remedy.Then(zmcontrolStartRemedy)
@@ -127,13 +127,12 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 			correct = correct.InspectHere("tail -n 50 %s", file.Path)
 		}
 	}
-	return n.occupiedPortsRemedy(service).Then(correct, restartRemedy(unit))
+	return n.occupiedPortsRemedy(service).Then(correct, service.deniedFileRemedy(), restartRemedy(unit))
 }
 
-// restartRemedy returns the step that follows the correction of a failed unit. Unlike a start, a restart also resets
-// the number of failures of a unit that systemd is restarting.
+// restartRemedy returns the step that follows the correction of a unit that has failed under systemd.
 func restartRemedy(unit string) checks.Remedy {
-	return checks.Fixf("Then restart the service.").RunHere("systemctl restart %s", unit)
+	return checks.Fixf("Then restart the service.").RunHere("%s", programs.RecoverUnitCommand(unit))
 }
 
 // unmaskRemedy returns the command that unmasks units. It is never automated, because only a person masks a unit.

@@ -171,7 +171,7 @@ var unitsCheck = &checks.Check{
 	ID:       checks.ServicesUnitsID,
 	Title:    "All required services are running and stable",
 	Headline: checks.Headline{Problem: "Carbonio services are failing", Repair: "the services run again"},
-	Why: "The features that need this service are unavailable. A " +
+	Why: "While a service is down, the features that need it fail. A " +
 		"service that is still starting does not fail the check, because the mailbox takes minutes to start. It " +
 		"fails once its start has repeated the same error for a minute. MariaDB is starting for as long as it recovers from a crash. A " +
 		"service that has stayed up clearly longer than between its failures gets a warning for ten minutes. A " +

@@ -205,7 +205,7 @@ func (l mountLayout) judgeOptWithoutMount() checks.Finding {
 
 	case boot.effectiveEntry() != nil && boot.isMountedAfterBoot() && !boot.DiskMissing:
 		finding := optMountCheck.Fail(l, optDir,
-			"/opt is not mounted, but %s lists it, so the mount at the next boot will hide the files that are there now",
+			"/opt is not mounted, but %s lists it, so the mount at the next boot will hide any files that are there now",
 			boot.configFilePath()).
 			WithRemedy(mountIfEmptyRemedy(optDir))
 		return headline.Mark(finding, "/opt is not mounted", "/opt is mounted again")
@@ -252,7 +252,7 @@ func (l mountLayout) judgeMissingMount(missing missingMount) checks.Finding {
 
 	file := boot.configFilePath()
 	finding := dataDisksCheck.Fail(l, point,
-		"%s is not mounted, but %s lists it, so the mount at the next boot will hide the files that are there now", point, file).
+		"%s is not mounted, but %s lists it, so the mount at the next boot will hide any files that are there now", point, file).
 		WithRemedy(mountIfEmptyRemedy(point))
 	if boot.DiskMissing {
 		finding = dataDisksCheck.Fail(l, point,

@@ -159,7 +159,7 @@ func unmaskRemedy(point, suffix string) checks.Remedy {
 
 // mountIfEmptyRemedy returns a remedy that mounts a configured file system, unless that would hide files.
 func mountIfEmptyRemedy(point string) checks.Remedy {
-	return checks.Fixf("Move the files in %s to another directory, then mount the file system.", point).
+	return checks.Fixf("Move any files in %s to another directory, then mount the file system.", point).
 		InspectHere("ls -A %s", point).
 		RunHere("%s", shell.Join(" &&\n", requireEmpty(point), shell.Commandf("mount %s", point)))
 }

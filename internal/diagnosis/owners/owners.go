@@ -60,11 +60,23 @@ func Resolve(scope checks.Scope, outputs []judged.Output) {
 
 	for _, output := range outputs {
 		for i := range output.Findings {
-			if finding := &output.Findings[i]; slices.ContainsFunc(finding.Needs, isAddress) {
+			finding := &output.Findings[i]
+			if slices.ContainsFunc(finding.Needs, isAddress) {
 				finding.Needs = r.resolve(finding)
+			}
+			if r.lacksOwnAddress(finding) {
+				*finding = finding.CausedBy(checks.HostsSelfRef(finding.Vantage))
 			}
 		}
 	}
+}
+
+// lacksOwnAddress reports whether a check has no result for want of an address, on a node that does not even know its own.
+func (r *resolver) lacksOwnAddress(finding *checks.Finding) bool {
+	if finding.Status != checks.Unknown || r.scope.Node(finding.Vantage).Address.IsValid() {
+		return false
+	}
+	return finding.ErrorCode == checks.CodeNoAddress || slices.Contains(finding.Needs, checks.HostsEntryRef(finding.Vantage))
 }
 
 // resolve returns the finding's possible causes, with each address replaced.

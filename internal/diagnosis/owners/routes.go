@@ -26,6 +26,11 @@ func (r *resolver) ldap(node string) []checks.FindingRef {
 		return r.connection(node, server, ldapPort)
 	})...)
 
+	// slapd listens only at the address that its name had when it started.
+	if slices.Equal(servers, []string{node}) {
+		refs = append(refs, fault.OwnAddressCauses(r.scope, node)...)
+	}
+
 	// A client may wait for a silent server until it gives up, and never try the next.
 	if len(servers) > 1 && servers[0] != node {
 		refs = append(refs, fault.Blocked.OnPort(servers[0], ldapPort).Ref(), checks.PingRef(servers[0]))

@@ -24,6 +24,10 @@ func (f Form) Then(separator string, next Form) Form {
 		next.Commands, next.LaterCommands = "", next.Commands
 	}
 
+	if next.StopIf == f.StopIf {
+		next.StopIf = ""
+	}
+
 	return Form{
 		StopIf:        join(f.StopIf, ", or if ", next.StopIf),
 		Commands:      join(f.Commands, separator, next.Commands),

@@ -64,6 +64,8 @@ const (
 	PendingSetups Kind = "pending setups"
 	// SilentMilter means that Postfix cannot consult Carbonio's milter, and so refuses even STARTTLS.
 	SilentMilter Kind = "silent milter"
+	// DiscardsMail means that a rule of Postfix has dropped the latest messages of several users.
+	DiscardsMail Kind = "discards mail"
 	// BehindNAT means that Postfix cannot deliver mail to the public address of the mailstore.
 	BehindNAT Kind = "behind NAT"
 	// DistrustsOwnNode means that the MTA refuses its users' mail because of mynetworks.

@@ -29,6 +29,20 @@ func (p *Program) Command(system checks.OS, action Action) shell.Command {
 	return shell.Commandf("systemctl %s %s", string(action), p.Unit)
 }
 
+// RecoverCommand returns the command that starts the program again after failures.
+func (p *Program) RecoverCommand(system checks.OS) shell.Command {
+	if p.IsRunByZmcontrol(system) {
+		return p.Command(system, Restart)
+	}
+	return RecoverUnitCommand(p.Unit)
+}
+
+// RecoverUnitCommand is like [Program.RecoverCommand] for a unit that systemd is known to run. A restart between two of
+// systemd's own attempts keeps their number, so without the reset the next run would report a restart loop.
+func RecoverUnitCommand(unit string) shell.Command {
+	return shell.Commandf("systemctl restart %s &&\nsystemctl reset-failed %[1]s", unit)
+}
+
 // RestartRemedy returns the step that restarts the program on the probing node, or nil if its unit is unknown.
 func (p *Program) RestartRemedy(system checks.OS) checks.Remedy {
 	switch {

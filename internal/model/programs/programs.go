@@ -37,6 +37,8 @@ type Program struct {
 	Logs []Log
 	// Data is what the program keeps on disk, if anything.
 	Data checks.DataStore
+	// OwnDir is a directory in which every file belongs to the program's user, if one is known.
+	OwnDir string
 	// Requires is the program on the same node without which this one cannot run, or nil.
 	Requires *Program
 	// AsksConfigd is set if the unit's ExecStartPre is known to fail until configd listens.
@@ -58,6 +60,8 @@ type Program struct {
 
 	// awaits are the further programs that may make this one fail while they start, if they are on the same node.
 	awaits []*Program
+	// user is the user that a program other than a mail service runs as, if that is known.
+	user string
 	// script controls the program where zmcontrol starts the mail services. It is empty if systemd starts it everywhere.
 	script string
 	// zmcontrolNames are the names under which zmcontrol and configd list the program.
@@ -170,6 +174,14 @@ func (p *Program) ConsulService() string {
 		return p.Unit
 	}
 	return ""
+}
+
+// User returns the user and group that the program runs as, or "" if that is unknown. Postfix has several.
+func (p *Program) User() string {
+	if p.IsMailService() && p != Postfix {
+		return "zextras"
+	}
+	return p.user
 }
 
 // IsListed reports whether the table has the program.

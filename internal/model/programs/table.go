@@ -58,6 +58,7 @@ var (
 		Components:     []platform.Component{platform.ComponentDirectory, platform.ComponentDirectoryReplica},
 		Logs:           []Log{{Path: MailLog, Tag: "slapd"}},
 		Data:           checks.LDAPData,
+		OwnDir:         "/opt/zextras/data/ldap",
 		UsesHostname:   true,
 		Impact:         "LDAP on this node, which is needed for logins and for starting services",
 		script:         "ldap",
@@ -78,6 +79,7 @@ var (
 		LDAPServices: []string{"mailbox"},
 		Logs:         []Log{{Path: MariaDBLog}},
 		Data:         checks.MariaDBData,
+		OwnDir:       "/opt/zextras/db/data",
 		Requires:     Configd,
 		Impact:       "access to the mailboxes on this node",
 		script:       "mysql.server",
@@ -155,6 +157,7 @@ var (
 		LDAPServices:   []string{"amavis", "antispam", "antivirus"},
 		Ports:          []int{10024, 10026, 10032},
 		Logs:           []Log{{Path: MailLog, Tag: "amavis"}},
+		OwnDir:         "/opt/zextras/data/amavisd",
 		Requires:       Configd,
 		Impact:         "mail filtering, so mail waits in the queue",
 		script:         "zmamavisdctl",
@@ -170,6 +173,7 @@ var (
 		LDAPServices:   []string{"antivirus"},
 		Ports:          []int{3310},
 		Logs:           []Log{{Path: ClamAVLog}},
+		OwnDir:         "/opt/zextras/data/clamav",
 		Requires:       Configd,
 		// amavis passes a message on if no scanner works, unless $virus_scanners_failure_is_fatal is set. Carbonio does not
 		// set it (carbonio-amavis: amavisd.conf.in).
@@ -248,6 +252,8 @@ var (
 		Components:     []platform.Component{platform.ComponentMesh},
 		Ports:          []int{8301},
 		Data:           checks.ConsulData,
+		OwnDir:         "/var/lib/service-discover/data",
+		user:           "service-discover",
 		Impact:         "connections between the services on this node and other services",
 		awaits:         []*Program{LDAP},
 		zmcontrolNames: []string{"service-discover", "service discover"},
@@ -261,6 +267,8 @@ var (
 		Unit:       "carbonio-kafka",
 		Components: []platform.Component{platform.ComponentKafka},
 		Data:       checks.KafkaData,
+		OwnDir:     "/var/lib/queue/kafka",
+		user:       "carbonio-queue",
 		awaits:     []*Program{ZooKeeper},
 	}
 	ZooKeeper = &Program{
@@ -279,6 +287,8 @@ var (
 		// RabbitMQ registers the second service itself, and serves the metrics of the third.
 		ConsulServices: []string{"carbonio-message-broker", "carbonio-message-broker-clustered", "carbonio-prometheus-rabbit-exporter"},
 		Data:           checks.RabbitMQData,
+		OwnDir:         "/var/lib/carbonio-message-broker",
+		user:           "carbonio-message-broker",
 		UsesHostname:   true,
 	}
 	Dispatcher = &Program{

@@ -8,6 +8,7 @@ package errorlines
 
 import (
 	"context"
+	"path"
 	"strconv"
 	"strings"
 	"time"
@@ -58,6 +59,28 @@ func (l Lines) BusyPorts() []int {
 }
 
 var portPattern = lazyregexp.New(`(?::|\b[Pp]ort )(\d{2,5})\b`)
+
+// DeniedFile reports whether the program was denied access to a file, and returns its path if a line has that.
+func (l Lines) DeniedFile() (file string, isDenied bool) {
+	for _, line := range l {
+		if !denialPattern.MatchString(line) || otherDenialPattern.MatchString(line) {
+			continue
+		}
+		if match := filePattern.FindStringSubmatch(line); match != nil {
+			return path.Clean(match[1]), true
+		}
+		isDenied = true
+	}
+	return "", isDenied
+}
+
+var (
+	// denialPattern matches EACCES in the words of C and Go, Java, Erlang and InnoDB.
+	denialPattern = lazyregexp.New(`(?i)permission denied|AccessDeniedException|\beacces\b|error number 13\b|must be writable`)
+	// otherDenialPattern matches the denial of a port, and that by Consul's ACLs.
+	otherDenialPattern = lazyregexp.New(`(?i)\b(?:bind|listen)\b|\b403\b|lacks permission|rpc error`)
+	filePattern        = lazyregexp.New(`(?:^|[\s"'(=])(/[\w.=/-]*\w)`)
+)
 
 // A Source names the logs of a program. The lines only explain other findings, so a log that cannot be read counts as
 // empty.

@@ -20,9 +20,11 @@ func TestMatchingLeavesOutOldAndRoutineExceptions(t *testing.T) {
 	}
 	log := entry(time.Hour, "soap - failure", "java.io.IOException: old") +
 		entry(time.Minute, "soap - failure", "java.io.IOException: new") +
-		entry(0, "perf - Exception in stats thread", "java.io.IOException: Read-only file system")
+		entry(0, "perf - Exception in stats thread", "java.io.IOException: Read-only file system") +
+		now.Format("[2006-01-02 15:04:05,000]") + " INFO Error processing describe configs request for resource\n" +
+		"org.apache.kafka.common.errors.InvalidRequestException: Unexpected broker id, expected 3 or empty string, but received 1\n"
 	host := checks.Host{Files: fstest.MapFS{"mailbox.log": {Data: []byte(log), ModTime: now}}, Machine: checkstest.FakeMachine{}}
 
-	lines := Matching(t.Context(), host, programs.Log{Path: "/mailbox.log"}, now.Add(-10*time.Minute), lazyregexp.New(`^java\.`))
+	lines := Matching(t.Context(), host, programs.Log{Path: "/mailbox.log"}, now.Add(-10*time.Minute), lazyregexp.New(`^(java|org)\.`))
 	assert.Equal(t, Lines{"java.io.IOException: new"}, lines)
 }

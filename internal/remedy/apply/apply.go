@@ -78,7 +78,7 @@ func PostfixChange(mta string, change shell.Command) checks.Remedy {
 
 // PostfixHostsFile returns the step that makes an MTA look up the mailstores in /etc/hosts.
 func PostfixHostsFile(mta string) checks.Remedy {
-	return PostfixChange(mta, fix.AsZextras("carbonio prov ms %s zimbraMtaLmtpHostLookup native", mta))
+	return PostfixSetting(mta, "zimbraMtaLmtpHostLookup", "native")
 }
 
 // MailboxRestart returns the step that follows a change which the mailbox reads only at its start.

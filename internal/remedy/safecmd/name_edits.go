@@ -18,8 +18,8 @@ func NameEditCaution(scope checks.Scope, node string) string {
 	case scope.Identity(node).Conflict != "":
 		return SettleFirst(node)
 	case scope.Vantage(node).Phase != checks.Preinstall:
-		return "Carbonio is installed and may depend on how names resolve now, so make the following change by hand, " +
-			"at a time when you can restart its services."
+		return "Carbonio is installed and may depend on how names resolve now, so make the following change by hand. " +
+			"Then restart the services that still fail."
 	}
 	return ""
 }

@@ -160,7 +160,7 @@ func IsRefusedAsStranger(reply string) bool {
 
 // IsTransportFailure reports whether Postfix has started no delivery, because the transport is paused or broken.
 func IsTransportFailure(reason string) bool {
-	return slices.Contains([]string{"mail transport unavailable", "deferred transport", "unknown mail transport error"},
+	return slices.Contains([]string{"mail transport unavailable", PausedTransport, "unknown mail transport error"},
 		strings.TrimPrefix(reason, SuspendedPrefix))
 }
 

@@ -33,6 +33,9 @@ type Failure struct {
 	IsForMailstore bool `json:"for_mailstore,omitempty"`
 }
 
+// PausedTransport is the reason that Postfix gives for a transport in defer_transports.
+const PausedTransport = "deferred transport"
+
 // ParseFailure parses a reason such as
 // "host mx.example.org[203.0.113.9] said: 450 4.2.0 Greylisted (in reply to RCPT TO command)".
 // It relies only on Postfix's own words around the reply of the other server.

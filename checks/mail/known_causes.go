@@ -1,0 +1,53 @@
+package mail
+
+// This file has the causes with which fewer failures prove a fault. Without them, the failures are found by their number.
+
+import (
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/traffic/delivery"
+	"carbonio-check/internal/traffic/postfixlog"
+)
+
+// raiseForCause returns the state that a streak's numbers show, or the next worse one if its cause is known.
+func (j trafficJudge) raiseForCause(state userservice.State, failures failureStreak) userservice.State {
+	switch {
+	case state == userservice.Degraded && failures.OutOf == 0 && failures.isByOwnSetting():
+		return userservice.Broken
+	case state == userservice.NotSeen && (j.isFormerMailstore(failures) || failures.losesMailByContentRule()):
+		return userservice.Degraded
+	}
+	return state
+}
+
+// losesMailByContentRule reports whether such a rule has discarded the latest mail of several users. They get no error, so
+// that is worth a warning even if they have all written to one recipient.
+func (s failureStreak) losesMailByContentRule() bool {
+	return s.Route == postfixlog.RouteStoppedOut && s.Losers >= streak.FailedPeople.Default && delivery.IsByContentRule(s.Typical())
+}
+
+// isFormerMailstore reports whether an account's mail goes to a server that is no node, and that has refused this run too.
+func (j trafficJudge) isFormerMailstore(failures failureStreak) bool {
+	return failures.Route == postfixlog.RouteMailstore && failures.Retest.State == peer.Refused && findNode(j.scope, failures.Hop).Name == ""
+}
+
+// isByOwnSetting reports whether Postfix has named a setting of its own that stops every message on the route. The cause is
+// then known, so a few failures are enough.
+func (s failureStreak) isByOwnSetting() bool {
+	switch reason := s.Typical(); {
+	case s.isRefusedByPostfix():
+		// The probe counts big messages only if the limit is too low for ordinary mail.
+		_, lacksIndex := indexFileOf(s.FailedTable)
+		return lacksIndex || delivery.IsTooBig(reason)
+	case s.Route == postfixlog.RouteHosted:
+		return reason == delivery.PausedTransport
+	default:
+		return requiresTLS(reason) && (s.Route == postfixlog.RouteFilter || s.Route == postfixlog.RouteMailstore)
+	}
+}
+
+// isRefusedByPostfix reports whether the mail has never entered the queue.
+func (s failureStreak) isRefusedByPostfix() bool {
+	return s.Route == postfixlog.RouteOwnMail || s.Route == postfixlog.RouteSubmission || s.Route == postfixlog.RouteFromOutside
+}
