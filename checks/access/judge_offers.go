@@ -102,7 +102,7 @@ func judgeOffer(result offersResult) checks.Finding {
 	finding := clientsCheck.Fail(result, target, "mail clients cannot use %s because %s", protocol, describeFaults(faulty)).
 		Got("%s", describeOffers(data.Ports)).
 		Want("TLS and a login on each port").
-		WithRemedy(offerRemedy(node, protocol, faulty[0].FailedStep)).
+		WithRemedy(offerRemedy(protocol, faulty[0].FailedStep)).
 		CausedBy(checks.UnitRef(info.unit, node)).
 		CausedBy(certificateCauses(info.certificatePath)...).
 		Shows(effect.Through(info.component, node))
@@ -115,7 +115,7 @@ func judgeOffer(result offersResult) checks.Finding {
 	return finding
 }
 
-func offerRemedy(node string, protocol logins.Protocol, step offerStep) checks.Remedy {
+func offerRemedy(protocol logins.Protocol, step offerStep) checks.Remedy {
 	switch {
 	case protocol == logins.IMAP:
 		return checks.Fixf("Check the directive starttls of nginx's IMAP server, which comes from zimbraReverseProxyImapStartTlsMode.").
@@ -128,6 +128,6 @@ func offerRemedy(node string, protocol logins.Protocol, step offerStep) checks.R
 	return checks.Fixf("Enable TLS and SASL on Postfix's ports 465 and 587 (zimbraMtaTlsSecurityLevel and zimbraMtaSaslAuthEnable).").
 		InspectHere("%s", fix.AsZextras("postconf smtpd_tls_security_level smtpd_sasl_auth_enable")).
 		InspectHere("%s", fix.AsZextras("postconf -M submission/inet 465/inet")).
-		Then(checks.Fixf("Give both settings their defaults."),
-			apply.PostfixChange(node, fix.AsZextras("carbonio prov ms %s zimbraMtaTlsSecurityLevel may zimbraMtaSaslAuthEnable yes", node)))
+		Then(checks.Fixf(`To restore the defaults, run "carbonio prov ms $(zmhostname) zimbraMtaTlsSecurityLevel may zimbraMtaSaslAuthEnable yes" `+
+			`as the user zextras.`), apply.Postfix)
 }
