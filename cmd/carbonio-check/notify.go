@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
+	"carbonio-check/report/terminal"
 )
 
 func newNotifyTestCommand(suite checks.Suite) *cobra.Command {
@@ -69,6 +70,9 @@ func sendTestNotifications(ctx context.Context, env app.Env, configPaths []strin
 			continue
 		}
 		fmt.Fprintln(env.Stdout, "Sent a test notification to", channel.Name)
+		if reply := channel.LastReply(); reply != "" {
+			fmt.Fprintln(env.Stdout, "  The monitor replied:", terminal.SanitizeLine(reply))
+		}
 	}
 	return status
 }

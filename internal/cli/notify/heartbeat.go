@@ -50,8 +50,12 @@ func (h Heartbeat) Validate() error {
 // Channels returns a channel for each URL. They ignore the message.
 func (h Heartbeat) Channels(readSecret SecretReader) []Channel {
 	return xslices.Map(h.givenURLs(), func(url keyedURL) Channel {
-		deliver := func(ctx context.Context, _ Message) error { return ping(ctx, readSecret, url.ref) }
-		return Channel{Name: "the heartbeat's " + url.key, ID: url.key, deliver: deliver}
+		reply := new(string)
+		deliver := func(ctx context.Context, _ Message) (err error) {
+			*reply, err = ping(ctx, readSecret, url.ref)
+			return err
+		}
+		return Channel{Name: "the heartbeat's " + url.key, ID: url.key, deliver: deliver, reply: reply}
 	})
 }
 
@@ -69,15 +73,15 @@ func (h Heartbeat) Of(timer Timer) Heartbeat {
 
 // ping requests the URL with GET, which both healthchecks.io and Uptime Kuma accept. Plain HTTP is allowed, because such a
 // monitor often runs in the own network without a certificate, and the request has no content.
-func ping(ctx context.Context, readSecret SecretReader, source platform.SecretRef) error {
+func ping(ctx context.Context, readSecret SecretReader, source platform.SecretRef) (reply string, err error) {
 	secretURL, err := readSecret(source)
 	if err != nil {
-		return err
+		return "", err
 	}
 
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, secretURL, http.NoBody)
 	if err != nil || request.URL.Scheme != "https" && request.URL.Scheme != "http" || request.URL.Hostname() == "" {
-		return fmt.Errorf("the first line of %s must be a URL that starts with https:// or http://", source)
+		return "", fmt.Errorf("the first line of %s must be a URL that starts with https:// or http://", source)
 	}
 	return requestSecretURL(request, source)
 }

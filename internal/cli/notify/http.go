@@ -4,15 +4,22 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
+	"net/url"
+	"slices"
+	"strings"
 	"syscall"
+	"time"
 
+	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/platform"
 )
 
-// requestSecretURL makes a request to the URL from the given file, and follows no redirect. The error has no part of the URL.
-func requestSecretURL(request *http.Request, source platform.SecretRef) error {
+// requestSecretURL makes a request to the URL from the given file, and follows no redirect. It returns the start of the
+// reply. Neither that nor the error has any part of the URL.
+func requestSecretURL(request *http.Request, source platform.SecretRef) (string, error) {
 	client := http.Client{
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Transport: &http.Transport{
@@ -23,19 +30,43 @@ func requestSecretURL(request *http.Request, source platform.SecretRef) error {
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return markTemporaryIf(isConnectionProblem(err), explainWithoutURL(err))
+		return "", markTemporaryIf(isConnectionProblem(err), explainWithoutURL(err))
 	}
 	defer response.Body.Close()
 
 	switch status := response.StatusCode; status / 100 {
 	case 2:
-		return nil
+		return readStartOfReply(response.Body, request.URL), nil
 	case 3:
-		return fmt.Errorf("the server redirects (HTTP %d); put the final URL into %s", status, source)
+		return "", fmt.Errorf("the server redirects (HTTP %d); put the final URL into %s", status, source)
 	default:
 		isTemporary := status >= http.StatusInternalServerError || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
-		return markTemporaryIf(isTemporary, fmt.Errorf("the server returned HTTP %d %s", status, http.StatusText(status)))
+		return "", markTemporaryIf(isTemporary, fmt.Errorf("the server returned HTTP %d %s", status, http.StatusText(status)))
 	}
+}
+
+// secretWordPattern matches the words of a URL that could give it away.
+var secretWordPattern = lazyregexp.New(`[\pL\d]{3,}`)
+
+// readStartOfReply returns the first words of a reply, without those of the URL, which a server may repeat.
+func readStartOfReply(body io.ReadCloser, secretURL *url.URL) string {
+	const maxBytes, maxCharacters = 4096, 60
+
+	// The request has succeeded, so a body that stalls must not hold up the run.
+	defer time.AfterFunc(time.Second, func() { body.Close() }).Stop()
+	start, err := io.ReadAll(io.LimitReader(body, maxBytes))
+	if err != nil {
+		return ""
+	}
+
+	secrets := secretWordPattern.FindAllString(strings.ToLower(secretURL.String()+" "+secretURL.Path), -1)
+	words := strings.Fields(string(start))
+	for i, word := range words {
+		if slices.ContainsFunc(secrets, func(secret string) bool { return strings.Contains(strings.ToLower(word), secret) }) {
+			words[i] = "***"
+		}
+	}
+	return fmt.Sprintf("%.*s", maxCharacters, strings.Join(words, " "))
 }
 
 // explainWithoutURL returns the kind of a request's error. The original names the URL or its host, which for some

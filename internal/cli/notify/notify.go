@@ -38,6 +38,17 @@ type Channel struct {
 	deliver func(context.Context, Message) error
 	// explain adds advice to the error of a delivery, which may be a timeout. It may be nil.
 	explain func(error) error
+	// reply is nil unless the channel is a heartbeat.
+	reply *string
+}
+
+// LastReply returns the start of a monitor's reply, or "". A monitor may accept a request for a check that it does not know:
+// healthchecks.io then replies "OK (not found)".
+func (c Channel) LastReply() string {
+	if c.reply == nil {
+		return ""
+	}
+	return *c.reply
 }
 
 // Send returns nil if the channel's server has accepted the message. The error has no secret.

@@ -47,5 +47,6 @@ func (w Webhook) post(ctx context.Context, readSecret SecretReader, message Mess
 		return fmt.Errorf("the first line of %s must be a URL that starts with https://", w.URL)
 	}
 	request.Header.Set("Content-Type", "application/json")
-	return requestSecretURL(request, w.URL)
+	_, err = requestSecretURL(request, w.URL)
+	return err
 }
