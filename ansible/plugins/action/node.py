@@ -104,6 +104,11 @@ class ActionModule(ActionBase):
                 with contextlib.suppress(AnsibleError, NodeTimeout, OSError):
                     self.clean_up()
 
+        if self.request.get("needs_known_host_keys") and self.directory_state != "present":
+            # The shared connection would outlive an unattended run by a minute, and systemd would kill it.
+            with contextlib.suppress(AnsibleError, OSError):
+                self._connection.reset()
+
         result.update(changed=False, directory_state=self.directory_state)
         if self.directory:
             result.update(rc=0, stdout_lines=[self.program, self.directory])
