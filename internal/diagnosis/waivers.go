@@ -1,7 +1,9 @@
 package diagnosis
 
 import (
+	_ "embed"
 	"slices"
+	"strings"
 	"time"
 
 	"carbonio-check/checks"
@@ -13,9 +15,20 @@ import (
 
 // This file decides what does not count towards the verdict.
 //
-// The rule: a waiver covers the findings that it names, and the symptoms whose causes are all covered. A maintenance
-// window covers the findings from or about its node, and all their consequences. Neither covers an outage, unless an
-// administrator can plan it ([checks.Finding.Waivable]) or it is the symptom of a covered fault.
+// The rule: a waiver covers the findings that it names, and the symptoms whose causes are all covered. So that it goes on
+// working, it also covers the consequences that the checks of later releases find. A maintenance window covers the
+// findings from or about its node, and all their consequences.
+//
+// Whichever check has found an outage, it is accepted with its node or its causes, unless a cluster or another node has a
+// part in it. A waiver can name only one that an administrator can plan ([checks.Finding.Waivable]).
+
+// laterChecksList has a line for each check that is newer than release 0.2.0, the first with waivers. The tests in
+// fixtures/released write the file.
+//
+//go:embed later_checks.txt
+var laterChecksList string
+
+var laterChecks = strings.Fields(laterChecksList)
 
 // An exception is a departure from the rule.
 type exception int
@@ -103,28 +116,52 @@ func (d *diagnosis) applyWaivers() {
 }
 
 func (d *diagnosis) waiveForMaintenance(v *graph.Vertex) {
-	if v.Stopped && !v.Waivable && !isSymptom(v) {
+	if v.Stopped && !v.Waivable && !isSymptom(v) && !d.stopsOnlyItsNode(v) {
 		return
 	}
 
 	for _, window := range d.maintenance {
-		if v.Vantage == window.Node || judged.IsAboutNode(v.Finding, window.Node) {
+		if v.Vantage == window.Node || judged.IsAboutNode(v.Finding, window.Node) || d.hasOneServer() {
 			v.Waived = &window
 		}
 	}
 }
 
-// waiveSymptoms waives each symptom whose failing causes are all waived. Whoever has accepted that nginx is stopped has
+func (d *diagnosis) hasOneServer() bool {
+	return len(d.Scope.Topology.Nodes) == 1 && d.Scope.IsSingleServer()
+}
+
+// stopsOnlyItsNode reports whether neither a cluster nor another node has a part in an outage.
+func (d *diagnosis) stopsOnlyItsNode(v *graph.Vertex) bool {
+	isOfCluster := slices.ContainsFunc(d.moduleOf(v.Check).Checks, func(check *checks.Check) bool { return check.Clusters })
+	return d.hasOneServer() || !isOfCluster && v.Vantage != "" && judged.IsAboutNode(v.Finding, v.Vantage)
+}
+
+// isCoveredWithItsCauses reports whether a problem needs no waiver of its own once its causes have one.
+func (d *diagnosis) isCoveredWithItsCauses(v *graph.Vertex) bool {
+	switch {
+	case isSymptom(v):
+		return true
+	case v.Stopped && !v.Waivable:
+		return d.stopsOnlyItsNode(v)
+	}
+	return v.Status != checks.Warn && slices.Contains(laterChecks, v.Check.ID)
+}
+
+// waiveSymptoms waives each such problem whose failing causes are all waived. Whoever has accepted that nginx is stopped has
 // accepted that webmail does not respond.
 func (d *diagnosis) waiveSymptoms() {
-	symptoms := xslices.Filter(d.listed(), isSymptom)
+	symptoms := xslices.Filter(d.listed(), d.isCoveredWithItsCauses)
 
 	// A symptom can be the cause of another one.
 	for isWaiving := true; isWaiving; {
 		isWaiving = false
 		for _, symptom := range symptoms {
+			// The window of another node reaches other consequences through their root cause, and never an outage.
+			covers := func(cause *graph.Vertex) bool { return hasOwnWaiver(cause) || cause.IsWaived() && isSymptom(symptom) }
+
 			causes := slices.Collect(d.graph.Explanations(symptom, symptom.Dependencies(), anyFailure))
-			if !symptom.IsWaived() && len(causes) > 0 && xslices.All(causes, (*graph.Vertex).IsWaived) {
+			if !symptom.IsWaived() && len(causes) > 0 && xslices.All(causes, covers) {
 				symptom.Waived = causes[0].Waived
 				symptom.Stopped = false
 				isWaiving = true
