@@ -93,6 +93,9 @@ func (p *paragraph) addMarks(marks mark.Set) {
 	for _, trait := range marks.Traits() {
 		p.add("trait", string(trait))
 	}
+	for _, spare := range marks.LostSpares() {
+		p.add("lost spare", spare.Of, strings.Join(spare.DownNodes, " "))
+	}
 	p.addAttempts("failed", marks.Failures())
 	p.addAttempts("succeeded", marks.Successes())
 	p.add("shown under", marks.Subject())

@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -64,7 +65,9 @@ func (c clusterState) judgeController() checks.Finding {
 		return withReports(controllerCheck.Warn(c, clusterTarget,
 			"the Kafka brokers report %d different controllers, so an election is probably in progress", len(controllers)))
 	case len(controllers) > 1:
-		return withReports(controllerCheck.Fail(c, clusterTarget, "the Kafka brokers report %d different controllers", len(controllers)))
+		finding := controllerCheck.Fail(c, clusterTarget, "the Kafka brokers report %d different controllers", len(controllers))
+		finding.Marks.Add(mark.SeveralLeaders)
+		return withReports(finding)
 	case len(controllers) == 0:
 		finding := controllerCheck.Unknown(c, clusterTarget, "no Kafka broker reports a controller").
 			CausedBy(quorumCheck.Ref(clusterTarget))

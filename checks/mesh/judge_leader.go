@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -61,6 +62,7 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 			Got("%s", leaders).
 			Want("one leader").
 			WithRemedy(remedy)
+		finding.Marks.Add(mark.SeveralLeaders)
 		return headline.Mark(finding, "Consul has split into two clusters", "Consul is one cluster again")
 	}
 

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -92,7 +93,7 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 		return c.Unknown(leaderCheck, "no Patroni member reported its role")
 	}
 	// If not all database nodes are known, the leader may be one that was not probed.
-	if len(possibleLeaders) > 0 || !knowsAllDatabaseNodes(c.scope) {
+	if !xslices.All(possibleLeaders, c.hasLeftCluster) || !knowsAllDatabaseNodes(c.scope) {
 		finding := c.Unknown(leaderCheck, "no database node could be confirmed as the leader%s", c.missingStatusSuffix())
 		return c.addLostDCSCauses(finding.Got("%s", c.describeRoles()))
 	}
@@ -113,6 +114,14 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	return finding.Got("%s", c.describeRoles()).Want("one leader").AsOutage()
 }
 
+// hasLeftCluster reports whether a member responds on neither port, and its session in Consul has expired. It then has no
+// leader lock, without which HAProxy sends it no client. Failsafe mode needs no lock.
+func (c clusterState) hasLeftCluster(member clusterMember) bool {
+	isSilent := member.lacksStatus() && slices.Contains([]peer.ContactState{peer.NoResponse, peer.Rejected, peer.Unreachable}, member.PostgresContact.State)
+	isLockFree := xslices.All(c.membersThatListedCluster(), func(reporter clusterMember) bool { return reporter.Cluster.lockHolder() == "" })
+	return isSilent && isLockFree && c.isMissingFromMemberLists(member) && !c.isPatroniModeEnabled("failsafe_mode")
+}
+
 // judgeSplitBrain returns the failure for a cluster with several leaders. The remedy stops the leaders that do not hold
 // the lock. If the leaders hold different databases, the lock does not show which database is the right one, so the
 // administrator must decide.
@@ -122,6 +131,7 @@ func (c clusterState) judgeSplitBrain(leaders []clusterMember) checks.Finding {
 		Got("%s", c.describeRoles()).
 		Want("one leader")
 	finding = headline.Mark(finding, "PostgreSQL has several leaders", "PostgreSQL has one leader again")
+	finding.Marks.Add(mark.SeveralLeaders)
 
 	holder, lockIsHeld := c.lockHolder()
 	if !lockIsHeld || c.isLeader(holder) != cluster.Yes || slices.ContainsFunc(leaders, c.isFromOtherCluster) {

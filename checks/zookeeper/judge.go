@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/english"
@@ -187,6 +188,7 @@ func (e ensembleState) judgeLeader() checks.Finding {
 			Got("%s", leaderNames).
 			Want("one leader").
 			WithRemedy(showMembershipRemedy(e.leaders...))
+		finding.Marks.Add(mark.SeveralLeaders)
 		return headline.Mark(finding, "ZooKeeper has several leaders", "ZooKeeper has one leader again")
 	case !e.knowsAllServers():
 		return e.unknownWithoutInventory(serverModeCheck)

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/outages"
+	"carbonio-check/internal/x/xslices"
 )
 
 // skipHarmlessProblems turns the problems of some checks into skips in a run of "outages", unless they affect a service or
@@ -22,6 +23,7 @@ func (d *diagnosis) skipHarmlessProblems() {
 	for finding := range judged.Findings(d.Outputs) {
 		switch {
 		case finding.Status == checks.Pass, finding.Status == checks.Skip:
+		case outages.IsClusterCheck(finding.Check.ID) && !isStoppedOrSplit(finding):
 		case outages.ReportsOnlyHarm(finding.Check.ID) && len(finding.Effects) == 0:
 			harmless = append(harmless, finding)
 		default:
@@ -39,6 +41,46 @@ func (d *diagnosis) skipHarmlessProblems() {
 
 		if !isCause {
 			*finding = outages.LeaveToFullRun(*finding)
+		}
+	}
+}
+
+func isStoppedOrSplit(finding *checks.Finding) bool {
+	return finding.Stopped || finding.Marks.Has(mark.SeveralLeaders)
+}
+
+// skipLesserClusterProblems leaves, in a run of "outages", only a stopped or split cluster, and the failures behind it.
+func (d *diagnosis) skipLesserClusterProblems() {
+	if !outages.IsSelectedBy(d.Selection.RequestedNames()) {
+		return
+	}
+
+	var urgent, lesser []*checks.Finding
+	for finding := range judged.Findings(d.Outputs) {
+		switch {
+		case finding.Status == checks.Pass, finding.Status == checks.Skip:
+		case !outages.IsClusterCheck(finding.Check.ID), !d.Selection.Has(finding.Check.ID):
+		case isStoppedOrSplit(finding):
+			urgent = append(urgent, finding)
+		default:
+			lesser = append(lesser, finding)
+		}
+	}
+
+	// The list grows while it is read, so that the causes of causes stay too.
+	for i := 0; i < len(urgent); i++ {
+		isNamed := func(name checks.FindingRef) bool { return slices.Contains(urgent[i].Needs, name) }
+		isCause := func(finding *checks.Finding) bool {
+			return finding.Status == checks.Fail && slices.ContainsFunc(fault.NamesOf(finding), isNamed)
+		}
+		urgent = append(urgent, xslices.Filter(lesser, isCause)...)
+		lesser = slices.DeleteFunc(lesser, isCause)
+	}
+
+	for _, finding := range lesser {
+		isDecided := finding.Status != checks.Unknown
+		if *finding = outages.LeaveToFullRun(*finding); isDecided {
+			finding.Marks.Add(mark.ShowsNoOutage)
 		}
 	}
 }

@@ -37,6 +37,8 @@ var passes = []pass{
 	{name: "connections", run: (*diagnosis).explainConnections},
 	// Before collect, in which the order of restarts is concluded from the promises that still stand.
 	{name: "redundancy", run: func(d *diagnosis) { redundancy.Assess(d.Scope, d.Outputs, d) }},
+	// After connections and redundancy, which refute outages and add warnings.
+	{name: "lesser cluster problems", run: (*diagnosis).skipLesserClusterProblems},
 	// Before collect, whose modules ask the model what would stop. Before waivers, because a symptom that breaks a service
 	// is an outage, which no waiver can name.
 	{name: "effects", run: (*diagnosis).modelPlatform},

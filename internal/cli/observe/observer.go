@@ -10,6 +10,7 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/probe/roundtrip"
 	"carbonio-check/machine"
 	"carbonio-check/runner"
@@ -62,6 +63,13 @@ func NewObserver(ctx context.Context, env app.Env, opts Options, names []string)
 	scope, host, err := BuildScope(ctx, env, opts, selection)
 	if err != nil {
 		return nil, err
+	}
+
+	if opts.OnlyOutages {
+		// Only the scope tells which clusters the node belongs to.
+		if selection, err = SelectChecks(env.Suite, slices.Concat(names, outages.ClusterChecks(scope)), opts.Skip); err != nil {
+			return nil, err
+		}
 	}
 
 	return &Observer{

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -93,7 +94,10 @@ func TestOutagesOnTheDemo(t *testing.T) {
 					opts, names := ExpandOutages(unconfined, []string{OutagesKeyword})
 
 					reduced := judgeOnHost(t, forbidCosts(t, p.Host(node)), opts, names)
-					assertNoContradiction(t, judgeOnHost(t, p.Host(node), unconfined, names), reduced)
+					assertNoContradiction(t, judgeOnHost(t, p.Host(node), unconfined, slices.Concat(names, listAllClusterChecks())), reduced)
+
+					seesLeader := slices.ContainsFunc(reduced.Findings, func(finding checks.Finding) bool { return finding.Check.ID == checks.MeshLeaderID })
+					assert.Equal(t, strings.HasPrefix(node, "svc"), seesLeader, node)
 					if !options.Broken {
 						assert.Equal(t, runner.VerdictPassed, reduced.Verdict, node)
 					}

@@ -16,7 +16,28 @@ const (
 	// SawNothing marks a pass or a skip that rests on no success, such as on a log without any attempt. It does not show
 	// that an earlier problem of its check is fixed. For a problem with [Set.Failures], only those decide.
 	SawNothing Trait = "saw nothing"
+	// ShowsNoOutage marks a skip that ends an earlier outage of its check. It stands for a lesser problem of a cluster, or says
+	// that nothing is left which could fail.
+	ShowsNoOutage Trait = "shows no outage"
+	// SeveralLeaders marks a split cluster. That is as urgent as an outage, although nothing has stopped.
+	SeveralLeaders Trait = "has several leaders"
+	// OfSilentProgram marks the problem of a port whose program has answered no probe.
+	OfSilentProgram Trait = "of a silent program"
 )
+
+// A Spare is the redundancy of one cluster or role.
+type Spare struct {
+	// Of is a name such as "PostgreSQL" or "the MTA".
+	Of string `json:"of"`
+	// DownNodes are the members whose faults have cost it, if they are known.
+	DownNodes []string `json:"down_nodes,omitempty"`
+}
+
+// LostSpares returns the spares without which the loss of a node would stop something.
+func (s Set) LostSpares() []Spare { return s.read().lostSpares }
+
+// SetLostSpares sets those spares.
+func (s *Set) SetLostSpares(spares []Spare) { s.detach().lostSpares = spares }
 
 // Attempts holds when something last failed, or last succeeded, in each way, such as mail to one provider or a login by
 // IMAP. A success in one way says nothing about another. The state stores the names, so they must not change.

@@ -21,6 +21,7 @@ type content struct {
 	plainMessage  string
 	wouldFail     string
 	closedPorts   []int
+	lostSpares    []Spare
 
 	occupiedBytes, diskBytes uint64
 
