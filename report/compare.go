@@ -210,6 +210,8 @@ func compareResults(earlier, current Result, nodes nodeNameSet) Change {
 	switch {
 	case current.Waived != nil:
 		return Change{Kind: ChangeWaived, Result: current}
+	case earlier.Stopped && current.showsNoOutage:
+		return Change{Kind: ChangeFixed, Result: earlier}
 	case !current.IsProblem() && current.BlockedBy != nil, current.sawNothing:
 		return Change{}
 	case current.Status == checks.Skip:
@@ -239,6 +241,8 @@ type checkSummary struct {
 	hasCountedPasses bool // some passes are reported only as a count, without their targets
 	hasProblem       bool // at least one result is a warning or failure that is not waived
 	hasUnknown       bool // at least one result is unknown, is blocked by a root cause, or saw nothing
+	wasTooBusy       bool // an overload has spoiled at least one result
+	showsNoOutage    bool // a skip shows that nothing is left which could fail
 	skipReason       string
 }
 
@@ -248,8 +252,10 @@ func (o checkSummary) withResult(result Result) checkSummary {
 	switch {
 	case result.Status == checks.Unknown, result.BlockedBy != nil, result.sawNothing:
 		o.hasUnknown = true
+		o.wasTooBusy = o.wasTooBusy || result.isTooBusy()
 	case result.Status == checks.Skip:
 		o.skipReason = result.Message
+		o.showsNoOutage = o.showsNoOutage || result.showsNoOutage
 	default:
 		o.wasJudged = true
 		o.hasPass = o.hasPass || result.Status == checks.Pass
@@ -336,11 +342,13 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 		return ChangeUnchecked, "not requested"
 	case !wasRun:
 		return ChangeUnchecked, "this version has no such check"
+	case outcome.wasTooBusy:
+		return noChange, ""
 	case outcome.hasPass && problem.Alone && problem.News.IsOfUnit && len(missingInputs) == 0:
 		return ChangeFixed, "" // An unknown result is about another unit, such as one that is starting.
 	case outcome.hasUnknown && (problem.Alone || !outcome.wasJudged):
 		return noChange, ""
-	case !outcome.wasJudged:
+	case !outcome.wasJudged && !outcome.showsNoOutage:
 		return ChangeUnchecked, outcome.skipReason
 	case len(missingInputs) > 0:
 		return ChangeUnchecked, "not configured: no " + strings.Join(missingInputs, ", no ")

@@ -36,6 +36,14 @@ func (r Report) newsFactsByKey() map[string]news.Facts {
 				IsInTransition: marks.Has(mark.InTransition),
 				Reserve:        marks.Reserve(),
 				Failures:       marks.Failures(),
+				Spares:         result.lostSpares(),
+				IsTooBusy:      listed.TooBusy && listed.Status == checks.Unknown || result.isTooBusy(),
+
+				MayBeBehindBalancer: marks.Has(mark.OfServedCertificate),
+			}
+			if member.Relation == "" {
+				facts.CostSpares = r.listCostSpares(listed)
+				facts.SilentPorts = r.targetsWith(mark.OfSilentProgram, listed)
 			}
 
 			// Only a single node shares its state with runs of a few checks, and a platform's list could be very long.
@@ -51,7 +59,7 @@ func (r Report) newsFactsByKey() map[string]news.Facts {
 // harmOf returns the harm of an incident, and the services whose users suffer from it.
 func (r Report) harmOf(listed incident.Incident) (news.Harm, []userservice.Service) {
 	harm := news.Harmless
-	if listed.Outage {
+	if listed.Outage || len(r.targetsWith(mark.SeveralLeaders, listed)) > 0 {
 		harm = news.Stopped
 	}
 
@@ -65,7 +73,7 @@ func (r Report) harmOf(listed incident.Incident) (news.Harm, []userservice.Servi
 		switch service := r.Services[i]; {
 		case affected.State == userservice.Broken:
 			harm = news.Broken
-		case affected.State != userservice.Degraded || service.Impact != userservice.OnUsers:
+		case affected.State != userservice.Degraded, service.Impact != userservice.OnUsers, r.costsOnlyASpare(listed, affected.Name):
 			continue
 		case harm == news.Harmless:
 			harm = news.Degraded
@@ -75,18 +83,58 @@ func (r Report) harmOf(listed incident.Incident) (news.Harm, []userservice.Servi
 	return harm, services
 }
 
+// resultsOf returns the problems and the blocked findings of an incident.
+func (r Report) resultsOf(listed incident.Incident) []*Result {
+	problems := xslices.Map(listed.All(), func(member incident.Member) int { return member.Finding })
+	return xslices.Map(slices.Concat(problems, listed.Blocked), func(i int) *Result { return &r.Findings[i] })
+}
+
+func (r Report) targetsWith(trait mark.Trait, listed incident.Incident) []string {
+	marked := xslices.Filter(r.resultsOf(listed), func(result *Result) bool { return result.declarations().Marks.Has(trait) })
+	return xslices.Map(marked, func(result *Result) string { return result.Target })
+}
+
+// costsOnlyASpare reports whether an incident has no part in what the users of a degraded service suffer.
+func (r Report) costsOnlyASpare(listed incident.Incident, service userservice.Service) bool {
+	hasImpact := map[userservice.Impact]bool{}
+	for _, result := range r.resultsOf(listed) {
+		for _, effect := range result.declarations().Effects {
+			if effect.Service == service && effect.State == userservice.Degraded {
+				hasImpact[effect.Impact] = true
+			}
+		}
+	}
+	return hasImpact[userservice.OnRedundancy] && !hasImpact[userservice.OnUsers]
+}
+
+func (r Result) isTooBusy() bool {
+	return r.Status == checks.Unknown && r.declarations().Marks.Has(mark.TooBusy)
+}
+
 func (r Report) foldedProblemKeys(listed incident.Incident) []string {
 	folded := xslices.Map(listed.Blocked, func(i int) Result { return r.Findings[i] })
 	return xslices.Map(xslices.Filter(folded, Result.isFoldedProblem), Result.Key)
 }
 
-// formerNewsFacts returns the facts of a problem that an earlier run has found. For the state of releases that recorded
-// none, it takes the headline from the problem's check, as this report has it.
+// formerNewsFacts returns the facts of a problem that an earlier run has found, with what its release did not record.
 func (r Report) formerNewsFacts(problem Known) news.Facts {
-	if problem.News.AreKnown() {
-		return problem.News
+	facts := problem.News
+	if !facts.AreKnown() {
+		facts = r.inferNewsFacts(problem)
 	}
 
+	if facts.Spares == nil && problem.FingerprintVersion != fingerprintVersion {
+		facts.Spares = problem.lostSpares()
+	}
+	if len(facts.Spares) > 0 {
+		facts.Headline.Repair = r.describeRegainedSpares(facts.Spares)
+	}
+	return facts
+}
+
+// inferNewsFacts returns the facts for the state of releases up to 0.5.0. It takes the headline from the problem's check, as
+// this report has it.
+func (r Report) inferNewsFacts(problem Known) news.Facts {
 	facts := news.Facts{Nodes: problem.nodesAtFault(newNodeNameSet(r.AllNodeNames()))}
 	if problem.Stopped {
 		facts.Harm = news.Stopped

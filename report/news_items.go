@@ -30,7 +30,13 @@ var newsKinds = map[ChangeKind]news.Kind{
 }
 
 // ListNews returns an item for each incident that has changes: the open ones in the report's order, and then the others.
+// After them comes an item for each cluster or role whose redundancy has changed for another reason.
 func ListNews(report Report, changes []Change) []news.Item {
+	faults := slices.DeleteFunc(slices.Clone(changes), Change.isOnlyAboutSpares)
+	return withSpareNews(listIncidentNews(report, faults), report, xslices.Filter(changes, Change.isOnlyAboutSpares))
+}
+
+func listIncidentNews(report Report, changes []Change) []news.Item {
 	open := map[string]Change{}
 	var pastEntries []string
 	past := map[string][]Change{}
@@ -121,6 +127,10 @@ func newItem(changes []Change) news.Item {
 
 // describeOpenEntry returns the entry's messages and evidence, one a line.
 func (p *terminalPage) describeOpenEntry(entry *problemEntry) string {
+	if entry.isTooBusy {
+		return p.summarizeOverload(entry) + "\nFind the load with top. This is sent at most once a day, and its end is not."
+	}
+
 	describe := func(line *entryLine) string { return withCheckTag(p.lineText(line), line.check) }
 	lines := english.Truncate(xslices.Map(summarizeLocalFaults(entry.lines), describe), maxItemsPerEntry)
 

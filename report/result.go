@@ -93,6 +93,8 @@ type Result struct {
 	hasOmission bool
 	// sawNothing is set for a pass that does not show an earlier problem to be fixed; see [mark.SawNothing].
 	sawNothing bool
+	// showsNoOutage holds the trait [mark.ShowsNoOutage].
+	showsNoOutage bool
 	// successes is [mark.Set.Successes].
 	successes mark.Attempts
 	// declared is the finding of a problem or a consequence. Read it through the method declarations. It is not
@@ -205,6 +207,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	result.screenSubject = finding.Marks.Subject()
 	result.hasOmission = finding.Marks.Omission() != nil
 	result.sawNothing = finding.Marks.Has(mark.SawNothing)
+	result.showsNoOutage = finding.Marks.Has(mark.ShowsNoOutage)
 	result.successes = finding.Marks.Successes()
 	result.setSources(finding)
 	result.setRootCause(finding)

@@ -15,6 +15,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/peer"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
 )
@@ -166,13 +167,15 @@ func judgePolicyServices(scope checks.Scope, result checks.LocalResult[[]policyS
 	if !ok {
 		return []checks.Finding{policyServicesCheck.UnknownFromProbe(result, mta)}
 	}
-	if len(services) == 0 {
-		return []checks.Finding{policyServicesCheck.Skip(result, mta, "Postfix uses no policy service")}
-	}
 
 	var findings []checks.Finding
 	for _, service := range services {
 		findings = append(findings, judgePolicyService(result, scope.Vantage(mta).OS, mta, service))
+	}
+	if len(services) == 0 {
+		skip := policyServicesCheck.Skip(result, mta, "Postfix uses no policy service")
+		skip.Marks.Add(mark.ShowsNoOutage)
+		findings = append(findings, skip)
 	}
 	return findings
 }

@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/spare"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -34,7 +35,8 @@ func (p platformState) nodesToLose() []string {
 // platform stops by design, and does not prevent a pass. For example, Carbonio's Kafka transactions always require both
 // of their two replicas, and a mailbox needs its mailstore.
 func (p platformState) judgeNodeLoss(node string) checks.Finding {
-	stops := p.model.Without(node).Stops().Excluding(p.now)
+	loss := p.model.Without(node)
+	stops := loss.Stops().Excluding(p.now)
 	byDesign := p.designed.Without(node).Stops()
 
 	// With the last working mailstore, a service stops only for that mailstore's users, as it always would.
@@ -55,6 +57,7 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 			Got("an outage of %s", stops.Describe()).
 			Want("%s, as on a healthy platform", describeExpectedOutage(byDesign))
 		finding = headline.Mark(finding, "one more node failure means an outage", "the platform is redundant again")
+		finding.Marks.SetLostSpares(p.listLostSpares(node, loss, extra))
 		if extra.Clusters.IsEmpty() || len(p.services.describeFailedNodes()) == 0 && len(p.down) > 0 {
 			finding.Marks.Add(mark.SparesClusters)
 		}
@@ -80,6 +83,29 @@ func (p platformState) judgeNodeLoss(node string) checks.Finding {
 		pass = pass.WithEvidence("looked at", "%s", strings.Join(clusters, ", "))
 	}
 	return withLimits(pass, stops)
+}
+
+// listLostSpares returns the clusters and roles that have no spare for the node, whose loss stops more than it should.
+func (p platformState) listLostSpares(node string, loss impact.Impact, extra impact.Stops) []mark.Spare {
+	downNodes := map[string][]string{}
+	for _, service := range p.services {
+		if name := spare.CheckedBy(service.Check.ID); name != "" && slices.Contains(extra.Clusters.Direct, service.Service) {
+			downNodes[name] = cluster.Union(downNodes[name], failedMembers(service))
+		}
+	}
+
+	for _, harm := range loss.Harms {
+		for _, member := range p.down {
+			if harm.Node == node && member.Node != node && harm.Role != nil && slices.Contains(member.Roles, harm.Role.Name) {
+				name := spare.OfRole(harm.Role.Name)
+				downNodes[name] = cluster.Union(downNodes[name], []string{member.Node})
+			}
+		}
+	}
+
+	return xslices.Map(slices.Sorted(maps.Keys(downNodes)), func(name string) mark.Spare {
+		return mark.Spare{Of: name, DownNodes: downNodes[name]}
+	})
 }
 
 // describeExpectedOutage returns what a node's loss stops by design, as a noun phrase.

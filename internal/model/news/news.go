@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"carbonio-check/checks"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 )
@@ -36,6 +37,17 @@ type Facts struct {
 	Reserve        *mark.Reserve `json:"reserve,omitempty"`
 	// Failures are the attempts in a log that the problem rests on; see [mark.Set.Failures].
 	Failures mark.Attempts `json:"failures,omitempty"`
+	// Spares is set if the problem only says that these are lost or not confirmed.
+	Spares []mark.Spare `json:"spares,omitempty"`
+	// CostSpares names the clusters that the incident has left without a spare, if this is its head.
+	CostSpares []string `json:"cost_spares,omitempty"`
+
+	// MayBeBehindBalancer holds the trait [mark.OfServedCertificate].
+	MayBeBehindBalancer bool `json:"-"`
+	// IsTooBusy is set if an overload has spoiled the result. The state keeps that, and SilentPorts, in its [Overload].
+	IsTooBusy bool `json:"-"`
+	// SilentPorts holds the targets in the incident that have the trait [mark.OfSilentProgram], if this is its head.
+	SilentPorts []string `json:"-"`
 }
 
 // AreKnown reports whether the facts come from a release that records them.
@@ -81,13 +93,25 @@ type Course struct {
 	IsEndTold bool `json:"end_told,omitempty"`
 }
 
+// An Overload is what a reader's runs have found about nodes that are too busy to be checked.
+type Overload struct {
+	// Since is when the runs began to find it. It is zero if the last one has not.
+	Since time.Time `json:"since,omitzero"`
+	Told  time.Time `json:"told,omitzero"`
+	// SilentPorts are the ports of the programs that have answered no probe in the last run.
+	SilentPorts []string `json:"silent_ports,omitempty"`
+}
+
+// EarlierSilentPorts hands [Overload.SilentPorts] to the next run with --changes.
+var EarlierSilentPorts = checks.Input[[]string]{Name: "silent ports of the last run"}
+
 // Rules say what a reader wants to hear.
 type Rules struct {
 	// RemindAfter is the time after which a lasting problem is reported again. Outages have a time of their own.
 	RemindAfter, RemindOfOutageAfter time.Duration
 	// ByIncident leaves out the changes of secondary problems, unless their incident has news too.
 	ByIncident bool
-	// OnlyHarm reports only the start, the lasting and the end of harm to users. It leaves all other news to a later run.
+	// OnlyHarm reports only the start, the lasting and the end of a [Harm]. It leaves all other news to a later run.
 	OnlyHarm bool
 }
 
