@@ -36,7 +36,7 @@ var (
 //	o  an outage          v  a waived failure  ?  blocked by another failure
 //	e  an event           E  another event     _  a pass that saw nothing
 //	i, u  a failure of incoming or outgoing mail in a log    I, U  a skip that saw such a success    B  one that saw both
-//	a  the warning to which a failure of outgoing mail has aged
+//	a  the warning to which a failure of outgoing mail has aged                b  too busy to tell
 func findingFor(symbol rune) checks.Finding {
 	finding := checks.Finding{Check: unitCheck, Target: "svc1", Vantage: "svc1", Status: checks.Fail, Message: checks.Textf("is stopped")}
 
@@ -56,6 +56,9 @@ func findingFor(symbol rune) checks.Finding {
 	case 'e', 'E':
 		finding.Status, finding.Message = checks.Warn, checks.Textf("crash %s", string(symbol))
 		finding.Marks.Add(mark.Event)
+	case 'b':
+		finding.Status = checks.Unknown
+		finding.Marks.Add(mark.TooBusy)
 	case '_':
 		finding.Status = checks.Pass
 		finding.Marks.Add(mark.SawNothing)
@@ -124,6 +127,8 @@ func TestDailyRuns(t *testing.T) {
 		"uiIB":            "1 new, 4 fixed",
 		"uIIIIIIIU":       "1 new, 7 no longer checked, 9 fixed",
 		"eeeeeeeee.e":     "1 new, 11 new",
+		"bb.b":            "1 new, 2 new, 4 new",
+		"ob.":             "1 new, 2 new, 3 fixed",
 		"eE.":             "1 new, 2 changed",
 		"o!.":             "2 late fixed",
 		"o!o!.!.":         "4 late fixed",
@@ -142,6 +147,7 @@ func TestRunsEveryTenMinutes(t *testing.T) {
 		"o.o.o.oooo.":   "1 new, 2 fixed, 3 new, 4 fixed, 5 flapping, 10 settled, 11 fixed",
 		"o...o...o.":    "1 new, 2 fixed, 5 new, 6 fixed, 9 new, 10 fixed",
 		"w.w.w.x":       "1 new, 2 fixed, 3 new, 4 fixed, 5 flapping, 7 new",
+		"b.b.b.xbx.":    "1 new, 7 new, 10 fixed",
 		"xvxvx.":        "1 new, 2 waived, 3 new, 4 waived, 5 new, 6 fixed",
 	} {
 		assert.Equal(t, want, simulateRuns(pattern, 10*time.Minute), pattern)
@@ -208,36 +214,29 @@ func TestAProblemThatWasFlappingCarriesOn(t *testing.T) {
 	}
 }
 
-// Under zmcontrol, the five-minute timer sees only a closed port, and the daily run sees the stopped service behind it.
-func TestTwoTimersThatNameOtherCausesTellAnOutageOnce(t *testing.T) {
-	portCheck := &checks.Check{ID: "services.ports"}
-	reportAt := func(at time.Time, isDaily, isDown bool) report.Report {
-		unit, port := findingFor('.'), findingFor('.')
-		if isDown {
-			unit, port = findingFor('o'), findingFor('o')
-		}
-		port.Check = portCheck
+// reportOfOutage returns a report as under zmcontrol: the five-minute timer sees only a closed port, and the daily run sees the
+// stopped service behind it. The symbol is ".", "o" or "v", as for findingFor, or "b" for a machine that is too busy to tell.
+func reportOfOutage(at time.Time, isDaily bool, symbol rune) report.Report {
+	unit, port := findingFor(symbol), findingFor(symbol)
+	port.Check = &checks.Check{ID: "services.ports"}
 
-		findings := []checks.Finding{port}
-		if isDaily && isDown {
-			port.Original = &checks.OriginalVerdict{Status: checks.Fail}
-			port.Status, port.Stopped, port.Cause = checks.Skip, false, new(unitCheck.Ref("svc1"))
-		}
-		if isDaily {
-			findings = []checks.Finding{unit, port}
-		}
-
-		judgement := runner.Judgement{Findings: findings}
-		if isDown {
-			judgement.Services = []availability.Status{{Service: userservice.Webmail, State: userservice.Broken}}
-		}
-		run := report.RunInfo{Started: at, Vantages: []checks.Vantage{{Node: "svc1"}}}
-		if !isDaily {
-			run.Asked = []string{portCheck.ID}
-		}
-		return report.New(run, nil, judgement, report.Options{})
+	run := report.RunInfo{Started: at, Vantages: []checks.Vantage{{Node: "svc1"}}, Asked: []string{port.Check.ID}}
+	judgement := runner.Judgement{Findings: []checks.Finding{port}}
+	if isDaily && unit.Status == checks.Fail {
+		port.Original = &checks.OriginalVerdict{Status: checks.Fail}
+		port.Status, port.Stopped, port.Cause = checks.Skip, false, new(unitCheck.Ref("svc1"))
+	}
+	if isDaily {
+		run.Asked, judgement.Findings = nil, []checks.Finding{unit, port}
 	}
 
+	if symbol == 'o' {
+		judgement.Services = []availability.Status{{Service: userservice.Webmail, State: userservice.Broken}}
+	}
+	return report.New(run, nil, judgement, report.Options{})
+}
+
+func TestTwoTimersThatNameOtherCausesTellAnOutageOnce(t *testing.T) {
 	// "d" is a daily run and "f" one of the five-minute timer, in capitals during the outage. "-" lets a day pass.
 	for runs, want := range map[string]string{
 		"FDFDfd":    "1 new, 5 fixed",
@@ -257,8 +256,10 @@ func TestTwoTimersThatNameOtherCausesTellAnOutageOnce(t *testing.T) {
 
 			rules := usualRules
 			rules.ByIncident, rules.OnlyHarm = true, unicode.ToLower(symbol) == 'f'
+			result := reportOfOutage(now, !rules.OnlyHarm, map[bool]rune{true: 'o', false: '.'}[unicode.IsUpper(symbol)])
+
 			var changes []report.Change
-			if last, changes = last.AdvanceBy(reportAt(now, !rules.OnlyHarm, unicode.IsUpper(symbol)), rules); len(changes) > 0 {
+			if last, changes = last.AdvanceBy(result, rules); len(changes) > 0 {
 				shown = append(shown, fmt.Sprint(i+1, " ", changes[0].Kind))
 			}
 		}

@@ -5,7 +5,9 @@
 // one run. See store.go and read.go.
 //
 // [Run.Advance] compares a new report with the last run. It returns the next Run to store, and the changes to
-// show, which include reminders and leave out the noise of flapping problems. See advance.go and problem.go.
+// show, which include reminders and leave out the noise of flapping problems. Each problem has a state (state.go). The
+// run gives it an event (events.go), and one table decides the next state and what to tell (transitions.go). Then
+// incidents.go leaves out what the reader has heard through another problem of the same incident.
 //
 // [Trends] follows each measured value through the stored runs, for the sparklines of [WriteTerminal] and the
 // curves of [Charts].
@@ -16,6 +18,7 @@ import (
 	"strings"
 	"time"
 
+	"carbonio-check/internal/model/news"
 	"carbonio-check/report"
 	"carbonio-check/runner"
 )
@@ -37,12 +40,15 @@ type Run struct {
 	Summary report.Summary `json:"summary"`
 	// Vanished describes the problems that had gone when the run looked a second time. Nobody was told about them.
 	Vanished []string `json:"vanished,omitempty"`
+	// OnlyOutages is set for a run of "outages". Release 0.6.0 did not store it.
+	OnlyOutages bool `json:"only_outages,omitempty"`
 
 	// Told is the start time of the last run whose changes were shown to the user.
 	Told time.Time `json:"told"`
 	// Problems lists the problems that the user has been told about, including recently fixed ones. A problem that
 	// appeared in a run whose changes were not shown is left out, so that the next run still reports it as new.
 	Problems []Problem     `json:"problems"`
+	Overload news.Overload `json:"overload,omitzero"`
 	Measured []Measurement `json:"measured"`
 }
 

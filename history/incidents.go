@@ -14,6 +14,12 @@ import (
 
 // reportByIncident applies the rules of this file, once each problem has been updated.
 func (c comparison) reportByIncident() {
+	for _, update := range c.updates {
+		isFirstWord := update.current != nil && (!update.stored.isActive() || update.stored.Course.IsUntold)
+		if c.rules.OnlyHarm && update.isShown() && isFirstWord {
+			c.attachToUnseenCause(update)
+		}
+	}
 	c.attachToNewCauses()
 	c.silenceSecondaryProblems()
 	c.showOutlivingProblems()
@@ -35,31 +41,41 @@ func (c comparison) attachToNewCauses() {
 
 	for _, update := range c.updates {
 		symptom, cause := &update.problem, causes[update.problem.Key()]
-		if cause == nil || !update.isUndecided() || symptom.Entry == cause.problem.Entry {
+		if cause == nil || !update.isUndecided() {
+			continue
+		}
+		symptom.follow(symptom.stateAt(c.run.Started), eventExplained)
+		if symptom.Entry == cause.problem.Entry {
 			continue
 		}
 		symptom.Entry = cause.problem.Entry
 
-		isTold := symptom.wasFoundByOutagesRun() && !symptom.Course.IsUntold && !harmsMore(cause.current.News, symptom.News)
-		if isTold && cause.change.Kind == report.ChangeNew {
-			cause.isShown = false
+		isTold := symptom.wasFoundByOutagesRun() && !update.stored.Course.IsUntold && !harmsMore(cause.current.News, symptom.News)
+		if isTold && cause.tell == report.ChangeNew {
+			cause.isKnownByIncident = true
 			cause.problem.Since, cause.problem.Reported = symptom.Since, symptom.Reported
 		}
 	}
 }
 
-// attachToUnseenCause silences a new problem if a complete run has reported it as the consequence of a cause that this run
-// does not check.
+// attachToUnseenCause moves a new problem to the entry of a cause that this run does not check, if a complete run has found
+// it as a consequence of that. It is no news then, unless the message about the cause was lost.
 func (c comparison) attachToUnseenCause(update *problemUpdate) {
 	key := update.problem.Key()
 	for _, other := range c.updates {
 		cause := &other.problem
-		if other.isUndecided() && !cause.Course.IsUntold && slices.Contains(cause.News.Explains, key) {
-			cause.News.Explains = xslices.Filter(cause.News.Explains, func(explained string) bool { return explained != key })
-			update.problem.Entry = cause.Entry
-			update.problem.Reported = cause.Reported
-			update.isShown = false
+		if !other.isUndecided() || !slices.Contains(cause.News.Explains, key) {
+			continue
 		}
+
+		update.problem.Entry, update.problem.Reported = cause.Entry, cause.Reported
+		if cause.Course.IsUntold {
+			cause.follow(stateUntold, eventExplained)
+			continue
+		}
+
+		update.isKnownByIncident = true
+		cause.News.Explains = xslices.Filter(cause.News.Explains, func(explained string) bool { return explained != key })
 	}
 }
 
@@ -71,15 +87,15 @@ func (c comparison) silenceSecondaryProblems() {
 			continue
 		}
 		for _, entry := range update.entries() {
-			hasNews[entry] = hasNews[entry] || update.isShown
+			hasNews[entry] = hasNews[entry] || update.isShown()
 			hasQuietCause[entry] = hasQuietCause[entry] || update.current != nil || update.problem.Flapping
 		}
 	}
 
 	for _, update := range c.updates {
 		isQuiet := func(entry string) bool { return hasQuietCause[entry] && !hasNews[entry] }
-		if update.isShown && update.isSecondary() && slices.ContainsFunc(update.entries(), isQuiet) {
-			update.isShown = false
+		if update.isShown() && update.isSecondary() && slices.ContainsFunc(update.entries(), isQuiet) {
+			update.isKnownByIncident = true
 			update.problem.Reported = c.run.Started
 		}
 	}
@@ -90,24 +106,24 @@ func (c comparison) silenceSecondaryProblems() {
 func (c comparison) showOutlivingProblems() {
 	hasEnded := map[string]bool{}
 	for _, update := range c.updates {
-		if update.isShown && update.current == nil && !update.isSecondary() {
+		if update.isShown() && update.current == nil && !update.isSecondary() {
 			hasEnded[update.problem.Entry] = true
 		}
 	}
 
 	for _, update := range c.updates {
-		if !update.isShown && update.isPromoted() && hasEnded[update.formerEntry] && update.current.Status == checks.Fail {
-			update.isShown, update.change.Kind = true, report.ChangeReminder
+		if !update.isShown() && update.isPromoted() && hasEnded[update.stored.Entry] && update.current.Status == checks.Fail {
+			update.tell, update.isKnownByIncident = report.ChangeReminder, false
 		}
 	}
 }
 
-// closeEndedIncidents notes the end of an incident's harm in those of its problems that this run could not check, so that a
-// later run does not report that end again.
+// closeEndedIncidents notes that an incident's harm has ended or is accepted, in those of its problems that this run could not
+// check. A later run then does not report that again.
 func (c comparison) closeEndedIncidents() {
 	hasEnded, goesOn := map[string]bool{}, map[string]bool{}
 	for _, update := range c.updates {
-		isEnd := update.isShown && !update.problem.isOpen() && !update.isWaived && update.problem.News.Harm != news.Harmless
+		isEnd := update.isShown() && !update.problem.isOpen() && update.problem.News.Harm != news.Harmless
 		for _, entry := range update.entries() {
 			hasEnded[entry] = hasEnded[entry] || isEnd
 			goesOn[entry] = goesOn[entry] || update.current != nil && update.current.News.Harm != news.Harmless
@@ -116,8 +132,7 @@ func (c comparison) closeEndedIncidents() {
 
 	for _, update := range c.updates {
 		if problem := &update.problem; update.isUndecided() && hasEnded[problem.Entry] && !goesOn[problem.Entry] {
-			problem.Course.IsEndTold = true
-			problem.News.Harm, problem.News.Services, problem.News.Explains = news.Harmless, nil, nil
+			problem.follow(problem.stateAt(c.run.Started), eventIncidentEnded)
 		}
 	}
 }
@@ -126,7 +141,7 @@ func (c comparison) closeEndedIncidents() {
 func (c comparison) shareReminders() {
 	isReported := map[string]bool{}
 	for _, update := range c.updates {
-		if update.isShown && update.current != nil {
+		if update.isShown() && update.current != nil {
 			isReported[update.problem.Entry] = true
 		}
 	}

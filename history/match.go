@@ -3,32 +3,65 @@ package history
 import (
 	"slices"
 
+	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/report"
 )
 
 // A problemUpdate pairs a problem with what the current report says about it.
 type problemUpdate struct {
-	problem Problem
+	// stored is the problem as the earlier run has left it, and problem as this one will.
+	stored, problem Problem
 	// current is nil unless the report has the problem.
 	current *report.Known
-	// change has no kind if report.Compare found no difference.
+	// change is the difference that report.Compare has found. It may have no kind.
 	change   report.Change
 	isWaived bool
-	// formerEntry is the problem's entry in the earlier run, if it was secondary there.
-	formerEntry string
-	// isShown is set once the change has turned out to be news.
-	isShown bool
+
+	// event and tell are those of the problem's transition.
+	event event
+	tell  report.ChangeKind
+	// isKnownByIncident is set if the reader has heard the news through another problem of the incident.
+	isKnownByIncident bool
+}
+
+func newUpdate(stored Problem) *problemUpdate { return &problemUpdate{stored: stored, problem: stored} }
+
+func (u *problemUpdate) isShown() bool { return u.tell != noChange && !u.isKnownByIncident }
+
+// toChange returns what the reader is shown.
+func (u *problemUpdate) toChange() report.Change {
+	change := u.change
+	change.Kind, change.Since = u.tell, u.problem.Since
+	if u.current == nil {
+		change.IsLate = u.stored.Course.IsUntold
+		return change
+	}
+
+	change.Result, change.News = u.current.Result, u.current.News
+	if u.stored.isActive() && u.stored.News.AreKnown() {
+		change.FormerNews = u.stored.News
+	}
+	return change
 }
 
 // isUndecided reports whether the run has neither found an open problem, nor shown that it has ended.
 func (u *problemUpdate) isUndecided() bool {
-	return u.problem.isOpen() && u.current == nil && u.change.Kind == noChange
+	return u.problem.isOpen() && u.current == nil && u.event != eventInapplicable
 }
 
-// concernsUsers reports whether the problem harms users, or did so when they were last told.
-func (u *problemUpdate) concernsUsers() bool {
-	return u.current != nil && u.current.News.HarmsUsers() || u.problem.isActive() && u.problem.News.HarmsUsers()
+// isHarmful reports whether the problem harms users or stops a cluster, or did so when the reader was last told.
+func (u *problemUpdate) isHarmful() bool {
+	if u.stored.isActive() && u.stored.News.Harm != news.Harmless {
+		return true
+	}
+	if u.current == nil {
+		return false
+	}
+
+	// Only a full run can see that users get another certificate, so its word stands while the problem is the same.
+	isKnownAsHarmless := u.current.News.MayBeBehindBalancer && u.stored.isOpen() && u.stored.Fingerprint == u.current.Fingerprint
+	return u.current.News.Harm != news.Harmless && !isKnownAsHarmless
 }
 
 func (u *problemUpdate) isSecondary() bool {
@@ -39,7 +72,9 @@ func (u *problemUpdate) isSecondary() bool {
 }
 
 // isPromoted reports whether a secondary problem has become a cause.
-func (u *problemUpdate) isPromoted() bool { return u.formerEntry != "" && !u.isSecondary() }
+func (u *problemUpdate) isPromoted() bool {
+	return u.stored.isOpen() && u.stored.News.IsSecondary && !u.isSecondary()
+}
 
 // entries returns the entries to which the problem belongs. A run of some checks may head it differently than the state.
 func (u *problemUpdate) entries() []string {
@@ -57,7 +92,7 @@ func (r Run) matchProblemsWithReport(current report.Report) []*problemUpdate {
 	updates := map[string]*problemUpdate{}
 	var active []report.Known
 	for _, problem := range r.Problems {
-		updates[problem.Key()] = &problemUpdate{problem: problem}
+		updates[problem.Key()] = newUpdate(problem)
 		if problem.isActive() {
 			problem.BlockedInRun = r.Summary.Blocked
 			active = append(active, problem.Known)
@@ -67,7 +102,7 @@ func (r Run) matchProblemsWithReport(current report.Report) []*problemUpdate {
 	var predecessors []report.Known
 	for _, change := range report.Compare(active, current) {
 		if len(change.Predecessors) > 0 {
-			updates[change.Key()] = &problemUpdate{problem: oldestProblem(change.Predecessors, updates)}
+			updates[change.Key()] = newUpdate(oldestProblem(change.Predecessors, updates))
 			predecessors = append(predecessors, change.Predecessors...)
 		}
 		if updates[change.Key()] == nil {

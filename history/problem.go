@@ -1,7 +1,6 @@
 package history
 
 import (
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
@@ -25,13 +24,6 @@ type Problem struct {
 	Course    news.Course `json:"course,omitzero"`
 }
 
-// These characters record in Problem.Past whether a run found the problem.
-const (
-	problemPresentMark = "x"
-	problemAbsentMark  = "."
-	maxPastRuns        = 10
-)
-
 // A problem is flapping from its third onset within an hour, until it has neither come nor gone for half an hour.
 // Daily runs therefore never hold a problem back.
 const (
@@ -39,12 +31,6 @@ const (
 	flappingWindow = time.Hour
 	stablePeriod   = 30 * time.Minute
 )
-
-// isOpen reports whether the problem was present in the last run that checked for it.
-func (p *Problem) isOpen() bool { return strings.HasSuffix(p.Past, problemPresentMark) }
-
-// isActive reports whether the user has yet to hear of the problem's end.
-func (p *Problem) isActive() bool { return p.isOpen() || p.Flapping }
 
 // wasFoundByOutagesRun reports whether only runs of the five-minute timer have found the problem. They store no fingerprint.
 func (p *Problem) wasFoundByOutagesRun() bool { return p.News.AreKnown() && p.Fingerprint == "" }
@@ -62,86 +48,31 @@ func (p *Problem) recentOnsets(now time.Time) []time.Time {
 }
 
 func (p *Problem) recordRun(presence string) {
-	p.Unchecked = false
 	p.Past += presence
 	p.Past = p.Past[max(0, len(p.Past)-maxPastRuns):]
-}
-
-// recordUnchecked notes that the problem's check no longer runs, and reports whether that is news.
-func (p *Problem) recordUnchecked() bool {
-	isNews := p.isOpen() && !p.Unchecked && !p.News.IsEvent
-	p.Unchecked = true
-	return isNews
 }
 
 // recordWaiver notes that a waiver covers the problem. It is still present, so the end of the waiver will be no onset.
 func (p *Problem) recordWaiver(waived report.Result) {
 	p.Result = waived
-	p.Flapping = false
-	p.Course = news.Course{Onsets: p.Course.Onsets}
+	p.Course.ToldReserve = nil
 	p.recordRun(problemAbsentMark)
 }
 
-// recordAbsence notes that the problem is fixed or gone, and reports whether that is news.
-func (p *Problem) recordAbsence(now time.Time) bool {
-	p.Flapping = p.Flapping && !p.isStable(now)
+// recordAbsence notes that the problem is fixed or gone.
+func (p *Problem) recordAbsence(now time.Time) {
 	if p.isOpen() {
 		p.Course.Turned = now
 	}
+	p.Course.ToldReserve = nil
 	p.recordRun(problemAbsentMark)
-
-	isSilent := p.Flapping || p.Course.IsEndTold || p.News.IsEvent && !p.Course.IsUntold
-	p.Course = news.Course{Onsets: p.Course.Onsets, Turned: p.Course.Turned}
-	return !isSilent
 }
 
-// recordPresence notes that a run has found the problem, and returns the kind of change to show, or "" if there is none.
-// The parameter difference is what report.Compare has made of it.
-func (p *Problem) recordPresence(current report.Known, difference report.ChangeKind, now time.Time, rules news.Rules) report.ChangeKind {
-	wasOpen, wasFlapping := p.isOpen(), p.Flapping
-	staysFlapping := wasFlapping && !p.isStable(now)
-
-	p.Flapping = staysFlapping
-	if !wasOpen && p.Waived == nil {
-		p.recordOnset(now)
-	}
-	p.recordRun(problemPresentMark)
-
-	hasShrunk := p.recordReserve(current.News.Reserve)
-	isSameRelease := p.FingerprintVersion == current.FingerprintVersion // Another one may judge the same harm differently.
-	isWorse := difference == report.ChangeNew || hasShrunk || isSameRelease && harmsMore(current.News, p.News)
-	isMilder := isSameRelease && harmsMore(p.News, current.News) && !current.News.IsSecondary && !current.News.IsEvent
-	isUntold := p.Course.IsUntold
-	p.Known = current
-	p.Course.IsUntold, p.Course.IsEndTold, p.Course.IsUnseen = false, false, false
-	isReminderDue := p.isReminderDue(now, rules)
-
-	switch {
-	case p.Flapping && !staysFlapping:
-		return report.ChangeFlapping
-	case isWorse, isUntold, !wasOpen && !p.Flapping:
-		return report.ChangeNew
-	case p.Flapping && isReminderDue:
-		return report.ChangeFlapping
-	case p.Flapping:
-		return noChange
-	case wasFlapping:
-		return report.ChangeSettled
-	case difference == report.ChangeModified, isMilder:
-		return report.ChangeModified
-	case isReminderDue:
-		return report.ChangeReminder
-	}
-	return noChange
-}
-
-func (p *Problem) recordOnset(now time.Time) {
-	if !p.Flapping {
-		p.Since = now
-	}
+// recordOnset notes that the problem has appeared, and returns how often it has lately done so.
+func (p *Problem) recordOnset(now time.Time) int {
 	p.Course.Turned = now
 	p.Course.Onsets = append(p.recentOnsets(now), now)
-	p.Flapping = p.Flapping || len(p.Course.Onsets) >= flappingOnsets
+	return len(p.Course.Onsets)
 }
 
 // recordReserve reports whether the free space has halved since it was last news, or has begun to run out.

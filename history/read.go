@@ -261,6 +261,7 @@ func decodeRunV1(content []byte) (Run, error) {
 
 	run := stored.Run
 	run.Told = *cmp.Or(stored.Told, &run.Started)
+	run.convertStoredOverload()
 	for i := range run.Problems {
 		problem := &run.Problems[i]
 		problem.Result = problem.UpgradeStored()
