@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/history"
 	"carbonio-check/internal/cli/app"
+	"carbonio-check/internal/cli/reporting"
 	"carbonio-check/report/terminal"
 )
 
@@ -29,7 +30,8 @@ come and go, and the trends of measurements such as free disk space and replicat
 
 Use --max-age to monitor whether the scheduled runs still take place. The command then
 prints nothing if the last run is recent enough. It exits with status 1 if the last run
-is too old, is dated in the future, or is missing.`,
+is too old, is dated in the future, or is missing. A run of any timer counts. The fleet
+timer keeps its runs in /var/lib/carbonio-check-fleet.`,
 		Example: "  carbonio-check history\n  carbonio-check history --max-age 26h || echo 'carbonio-check no longer runs'",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -55,6 +57,12 @@ func showHistory(env app.Env, stateDir string, verbose bool) error {
 	env.Warn(damagedFiles...)
 	if len(runs) == 0 {
 		return errors.New("there are no runs in " + stateDir + " yet; runs are recorded only with --changes")
+	}
+
+	// Mostly the five-minute runs find that a problem comes and goes, and they keep their problems apart.
+	if outages, found := reporting.ReadLastRun(reporting.OutagesStateDir(stateDir)); found {
+		newest := &runs[len(runs)-1]
+		newest.Problems = append(newest.Problems, outages.Problems...)
 	}
 
 	screen := terminal.Detect(env.Stdout)

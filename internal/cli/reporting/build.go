@@ -18,6 +18,7 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 	record.Scope.EveryPass = opts.EveryPass
 	record.Asked = config.WithoutSkipped(suite, record.Scope, record.Asked)
 	addEarlierFreeSpace(&record, opts)
+	addEarlierSilentPorts(&record, opts)
 	judgement := runner.Judge(suite, record)
 	dropNeedForTestAccount(record, judgement.Services)
 

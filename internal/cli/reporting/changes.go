@@ -73,14 +73,14 @@ func (p *Publisher) writeAndStore(result report.Report) error {
 	if writeErr != nil || !wasShown {
 		run = run.WithChangesUnreported(p.comparison.previous)
 	}
-	if err := p.store.Save(run); err != nil {
+	if err := p.saveRun(run, result); err != nil {
 		p.env.Warn(err.Error())
 	}
 	return writeErr
 }
 
 func (p *Publisher) compareWithPrevious(result report.Report) {
-	previous, damagedFiles, err := p.store.LastComparableRun(result, p.opts.Invocation.Machine.Fingerprint)
+	previous, damagedFiles, err := p.readPreviousRun(result)
 	p.env.Warn(damagedFiles...)
 	if err != nil {
 		p.warnNotCompared(err)

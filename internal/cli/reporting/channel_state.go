@@ -21,6 +21,11 @@ const channelStateDir = "notified"
 // the disk is full or read-only, or the five-minute timer would report that very outage on each of its runs.
 const spareStateVariable = "CARBONIO_CHECK_SPARE_STATE"
 
+// lockChannels keeps two timers from telling the recipients the same. The store that it returns stays empty.
+func (n notifier) lockChannels() (*history.Store, error) {
+	return history.Open(filepath.Join(n.opts.StateDir, channelStateDir))
+}
+
 // channelDirs returns the directory of a channel's state, and the spare one, which may be "".
 func (n notifier) channelDirs(channel notify.Channel) (regular, spare string) {
 	if dir := os.Getenv(spareStateVariable); dir != "" {

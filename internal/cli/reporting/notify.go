@@ -16,9 +16,11 @@ import (
 )
 
 const (
-	// maxLockWait is how long a run with --notify waits for another one. Two timers share the state, and a run may itself
+	// maxLockWait is how long a run with --notify waits for another one. Two timers share the recipients, and a run may itself
 	// wait for a starting unit, and then for a mail server.
-	maxLockWait      = 15 * time.Minute
+	maxLockWait = 15 * time.Minute
+	// briefLockWait is how long any other run waits. A run of "outages" locks the history only to add itself.
+	briefLockWait    = 5 * time.Second
 	lockPollInterval = time.Second
 )
 
@@ -55,7 +57,18 @@ func PublishAndNotify(ctx context.Context, env app.Env, opts Options, job Job) e
 		}
 	}
 
-	publisher, err := n.awaitPublisher(ctx)
+	giveUp := time.Now().Add(n.lockWait())
+	if len(n.config.Channels) > 0 {
+		// The state of each channel reports an unusable directory.
+		lock, err := awaitLock(ctx, giveUp, n.lockChannels)
+		if err == nil {
+			defer lock.Close()
+		} else if errors.Is(err, history.ErrBusy) || isExitStatus(err) {
+			return n.sendFailure(ctx, err)
+		}
+	}
+
+	publisher, err := awaitLock(ctx, giveUp, func() (*Publisher, error) { return NewPublisher(env, opts) })
 	if err != nil {
 		return n.sendFailure(ctx, err)
 	}
@@ -88,17 +101,25 @@ func isExitStatus(err error) bool {
 	return ok
 }
 
-// awaitPublisher returns a new Publisher. With --notify, it waits while another run has the state.
-func (n notifier) awaitPublisher(ctx context.Context) (*Publisher, error) {
-	giveUp := time.Now().Add(maxLockWait)
-	if !n.deadline.IsZero() {
-		giveUp = time.Now().Add(min(maxLockWait, n.job.Deadline/2)) // The rest is for the checks.
+// lockWait returns how long the run waits for another one.
+func (n notifier) lockWait() time.Duration {
+	wait := briefLockWait
+	if n.opts.Notify {
+		wait = maxLockWait
 	}
 
+	if n.job.Deadline > 0 {
+		return min(wait, n.job.Deadline/2) // The rest is for the checks.
+	}
+	return wait
+}
+
+// awaitLock calls open until no other run has the lock that it needs.
+func awaitLock[T any](ctx context.Context, giveUp time.Time, open func() (*T, error)) (*T, error) {
 	for {
-		publisher, err := NewPublisher(n.env, n.opts)
-		if !n.opts.Notify || !errors.Is(err, history.ErrBusy) || time.Now().After(giveUp) {
-			return publisher, err
+		opened, err := open()
+		if !errors.Is(err, history.ErrBusy) || time.Now().After(giveUp) {
+			return opened, err
 		}
 		if !xtime.Sleep(ctx, lockPollInterval) {
 			return nil, app.ExitInterrupted

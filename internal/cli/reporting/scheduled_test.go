@@ -335,15 +335,18 @@ func TestTheFiveMinuteTimerTellsOfAnInvalidConfigurationOnceADay(t *testing.T) {
 }
 
 func TestARunWaitsForTheOtherTimer(t *testing.T) {
-	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
-		store, err := history.Open(s.opts.StateDir)
-		require.NoError(t, err)
-		time.AfterFunc(6*time.Minute, store.Close)
+	for _, locked := range []string{".", channelStateDir} {
+		simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
+			store, err := history.Open(filepath.Join(s.opts.StateDir, locked))
+			require.NoError(t, err)
+			time.AfterFunc(6*time.Minute, store.Close)
 
-		result := s.daily(healthy)
-		require.NoError(t, result.err)
-		assert.Equal(t, inbox{heartbeats: []string{"GET /daily"}}, result.inbox)
-	})
+			result := s.daily(healthy)
+			require.NoError(t, result.err)
+			assert.Equal(t, inbox{heartbeats: []string{"GET /daily"}}, result.inbox)
+			assert.GreaterOrEqual(t, result.took, 6*time.Minute)
+		})
+	}
 }
 
 func TestAnUnwritableStateRepeatsNoMessage(t *testing.T) {

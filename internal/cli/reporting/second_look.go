@@ -14,6 +14,7 @@ import (
 	"carbonio-check/internal/cli/app"
 	"carbonio-check/internal/cli/notify"
 	"carbonio-check/internal/cli/tripstate"
+	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
@@ -85,11 +86,11 @@ func (n notifier) look(ctx context.Context, timeLimit time.Duration, roundTrips 
 	return outcome, err
 }
 
-// mayWaitForStart reports whether a unit is starting, and nothing else harms users. That news must not wait for it.
+// mayWaitForStart reports whether a unit is starting, and nothing else does harm. That news must not wait for it.
 func mayWaitForStart(changes []report.Change) bool {
 	isStarting := func(change report.Change) bool { return change.News.IsInTransition }
 	isUrgent := func(change report.Change) bool {
-		return change.News.HarmsUsers() && !change.News.IsSecondary && !isStarting(change)
+		return change.News.Harm != news.Harmless && !change.News.IsSecondary && !isStarting(change)
 	}
 	return slices.ContainsFunc(changes, isStarting) && !slices.ContainsFunc(changes, isUrgent)
 }

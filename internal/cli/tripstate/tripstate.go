@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"reflect"
 	"slices"
 	"time"
 
@@ -23,11 +24,13 @@ import (
 
 const fileName = "round-trips.json"
 
-// A State belongs to one scheduled run, which holds the lock of the state directory. A nil State records nothing.
+// A State belongs to one scheduled run. A nil State records nothing.
 type State struct {
 	dir        string
 	accounts   map[string]*account
 	onlyLogsIn bool
+	// atStart is what a run that only logs in has found in the file. Such a run does not lock out a full one.
+	atStart map[string]account
 }
 
 type account struct {
@@ -68,6 +71,7 @@ func BeginLogins(dir string, logins []testaccount.Login, readSecret func(platfor
 	if err := statefile.Write(dir, fileName, state.accounts); err != nil {
 		return nil, fmt.Errorf("the test account does not log in, because %s cannot be written: %w", fileName, err)
 	}
+	state.atStart, _ = read(dir)
 	return state, readErr
 }
 
@@ -144,6 +148,9 @@ func (s *State) AllowResending() {
 func (s *State) Finish(result report.Report) error {
 	if s == nil {
 		return nil
+	}
+	if stored, err := read(s.dir); err == nil && s.onlyLogsIn && !reflect.DeepEqual(stored, s.atStart) {
+		return nil // A full run has logged in meanwhile, and the record of its messages must not be lost.
 	}
 
 	for user, account := range s.accounts {

@@ -129,3 +129,16 @@ func TestARunThatOnlyLogsInDoesNotChangeWhenMessagesAreDue(t *testing.T) {
 	assert.ErrorContains(t, err, "does not log in")
 	assert.Nil(t, state)
 }
+
+func TestARunThatOnlyLogsInKeepsWhatAFullRunHasStoredMeanwhile(t *testing.T) {
+	dir := t.TempDir()
+	logins, err := BeginLogins(dir, []testaccount.Login{{User: user}}, func(platform.SecretRef) (string, error) { return "", nil })
+	require.NoError(t, err)
+
+	full := begin(t, dir, "")
+	full.Note(observed(t, roundtrip.Data{Attempts: []roundtrip.Attempt{{}}, SentAt: time.Now()}, nil))
+	require.NoError(t, full.Finish(reportWith(checks.Pass)))
+
+	require.NoError(t, logins.Finish(reportWith(checks.Pass)))
+	assert.False(t, begin(t, dir, "").Records()[user].IsSendingDue())
+}
