@@ -21,6 +21,7 @@ func (c comparison) reportByIncident() {
 		}
 	}
 	c.attachToNewCauses()
+	c.postponeAftermath()
 	c.silenceSecondaryProblems()
 	c.showOutlivingProblems()
 	c.closeEndedIncidents()
@@ -76,6 +77,26 @@ func (c comparison) attachToUnseenCause(update *problemUpdate) {
 
 		update.isKnownByIncident = true
 		cause.News.Explains = xslices.Filter(cause.News.Explains, func(explained string) bool { return explained != key })
+	}
+}
+
+// postponeAftermath leaves a new warning to a later run if it is what remains of a failure in an incident that has just ended,
+// such as the restarts of a unit. It usually ends by itself.
+func (c comparison) postponeAftermath() {
+	wasExplained := map[string]bool{}
+	for _, update := range c.updates {
+		if update.problem.stateAt(c.run.Started) == stateAbsent {
+			for _, key := range update.problem.News.Explains {
+				wasExplained[key] = true
+			}
+		}
+	}
+
+	for _, update := range c.updates {
+		isNewWarning := update.tell == report.ChangeNew && !update.stored.isActive() && update.current.Status == checks.Warn
+		if isNewWarning && update.current.News.Harm == news.Harmless && wasExplained[update.current.Key()] {
+			*update = *newUpdate(update.stored)
+		}
 	}
 }
 

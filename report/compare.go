@@ -214,6 +214,8 @@ func compareResults(earlier, current Result, nodes nodeNameSet) Change {
 		return Change{Kind: ChangeFixed, Result: earlier}
 	case !current.IsProblem() && current.BlockedBy != nil, current.sawNothing:
 		return Change{}
+	case current.endsProblem:
+		return Change{Kind: ChangeGone, Result: earlier}
 	case current.Status == checks.Skip:
 		return Change{Kind: ChangeUnchecked, Result: earlier, Reason: current.Message}
 	case current.Status == checks.Pass:
@@ -242,7 +244,7 @@ type checkSummary struct {
 	hasProblem       bool // at least one result is a warning or failure that is not waived
 	hasUnknown       bool // at least one result is unknown, is blocked by a root cause, or saw nothing
 	wasTooBusy       bool // an overload has spoiled at least one result
-	showsNoOutage    bool // a skip shows that nothing is left which could fail
+	endsProblem      bool // a skip shows that nothing is left which could fail
 	skipReason       string
 }
 
@@ -255,7 +257,7 @@ func (o checkSummary) withResult(result Result) checkSummary {
 		o.wasTooBusy = o.wasTooBusy || result.isTooBusy()
 	case result.Status == checks.Skip:
 		o.skipReason = result.Message
-		o.showsNoOutage = o.showsNoOutage || result.showsNoOutage
+		o.endsProblem = o.endsProblem || result.endsProblem
 	default:
 		o.wasJudged = true
 		o.hasPass = o.hasPass || result.Status == checks.Pass
@@ -348,7 +350,7 @@ func (x checkSummaryIndex) explainAbsentProblem(problem Known) (kind ChangeKind,
 		return ChangeFixed, "" // An unknown result is about another unit, such as one that is starting.
 	case outcome.hasUnknown && (problem.Alone || !outcome.wasJudged):
 		return noChange, ""
-	case !outcome.wasJudged && !outcome.showsNoOutage:
+	case !outcome.wasJudged && !outcome.endsProblem:
 		return ChangeUnchecked, outcome.skipReason
 	case len(missingInputs) > 0:
 		return ChangeUnchecked, "not configured: no " + strings.Join(missingInputs, ", no ")

@@ -93,8 +93,8 @@ type Result struct {
 	hasOmission bool
 	// sawNothing is set for a pass that does not show an earlier problem to be fixed; see [mark.SawNothing].
 	sawNothing bool
-	// showsNoOutage holds the trait [mark.ShowsNoOutage].
-	showsNoOutage bool
+	// endsProblem and showsNoOutage hold the traits [mark.EndsProblem] and [mark.ShowsNoOutage].
+	endsProblem, showsNoOutage bool
 	// successes is [mark.Set.Successes].
 	successes mark.Attempts
 	// declared is the finding of a problem or a consequence. Read it through the method declarations. It is not
@@ -207,6 +207,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	result.screenSubject = finding.Marks.Subject()
 	result.hasOmission = finding.Marks.Omission() != nil
 	result.sawNothing = finding.Marks.Has(mark.SawNothing)
+	result.endsProblem = finding.Marks.Has(mark.EndsProblem)
 	result.showsNoOutage = finding.Marks.Has(mark.ShowsNoOutage)
 	result.successes = finding.Marks.Successes()
 	result.setSources(finding)

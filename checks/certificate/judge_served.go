@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -178,8 +179,12 @@ func (p stalePort) describeFault() string {
 func (n nodeCertificates) judgePublicName(result portResult, presented *leafCertificate) []checks.Finding {
 	publicName := result.Target.Ask.Name
 	finding := n.withDeployment(judgeHostnames(n.scope, result, result.Target.Name, presented), purposeProxy)
-	if finding.Status == checks.Skip && presented != nil && n.fitsNoName(result, *presented) {
-		finding = n.warnOfForeignNames(result, *presented)
+	if finding.Status == checks.Skip && presented != nil {
+		if n.fitsNoName(result, *presented) {
+			finding = n.warnOfForeignNames(result, *presented)
+		} else if topology := n.scope.Topology; topology.Discovery != nil && !topology.IsPartlyDiscovered() {
+			finding.Marks.Add(mark.EndsProblem)
+		}
 	}
 	if finding.Status == checks.Fail || finding.Status == checks.Warn {
 		finding = withEffectsOfNames(finding, result)

@@ -148,6 +148,8 @@ func (v probingNode) unanimousAnswer(
 	switch {
 	case len(conclusive) == 0:
 		finding = v.unansweredFinding(check, target, dnsQuestion{recordType, name}, "the "+recordType+" record of "+name)
+		// Releases up to 0.3.0 skipped the public name without an inventory, so their waivers name only the cause.
+		finding.IsSymptom = check == webmailNameCheck
 		if len(replies) > 0 {
 			finding = finding.Got("%s", formatReplies(replies))
 		}

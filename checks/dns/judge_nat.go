@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/dial"
 	"carbonio-check/internal/remedy/apply"
@@ -63,7 +64,9 @@ func (v probingNode) judgeTranslatedNode(node platform.Node, replies []resolverR
 	isDecided := func(route observedRoute) bool { return route.works(node.Address) || route.isBroken() }
 	isRouteKnown := len(routes) > 0 && xslices.All(routes, isDecided)
 	if v.isInstalledBehindNAT(node) && (isRouteKnown || !node.Has(platform.ComponentMailstore)) {
-		return forwardLookupCheck.Skip(basis, node.Name, behindNATSkipReason, node.Name).Got("%s", formatReplies(replies))
+		skip := forwardLookupCheck.Skip(basis, node.Name, behindNATSkipReason, node.Name).Got("%s", formatReplies(replies))
+		skip.Marks.Add(mark.EndsProblem)
+		return skip
 	}
 
 	finding := forwardLookupCheck.Warn(basis, node.Name,

@@ -174,7 +174,7 @@ func judgePolicyServices(scope checks.Scope, result checks.LocalResult[[]policyS
 	}
 	if len(services) == 0 {
 		skip := policyServicesCheck.Skip(result, mta, "Postfix uses no policy service")
-		skip.Marks.Add(mark.ShowsNoOutage)
+		skip.Marks.Add(mark.EndsProblem)
 		findings = append(findings, skip)
 	}
 	return findings

@@ -16,8 +16,9 @@ const (
 	// SawNothing marks a pass or a skip that rests on no success, such as on a log without any attempt. It does not show
 	// that an earlier problem of its check is fixed. For a problem with [Set.Failures], only those decide.
 	SawNothing Trait = "saw nothing"
-	// ShowsNoOutage marks a skip that ends an earlier outage of its check. It stands for a lesser problem of a cluster, or says
-	// that nothing is left which could fail.
+	// EndsProblem marks a skip that has seen enough to show that an earlier problem of its check is gone.
+	EndsProblem Trait = "ends a problem"
+	// ShowsNoOutage marks a skip that stands for a lesser problem of a cluster. It ends an earlier outage, and nothing else.
 	ShowsNoOutage Trait = "shows no outage"
 	// SeveralLeaders marks a split cluster. That is as urgent as an outage, although nothing has stopped.
 	SeveralLeaders Trait = "has several leaders"

@@ -6,6 +6,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
+	"time"
 
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/traffic/delivery"
@@ -126,6 +128,10 @@ func (s *outcomeSorter) findIntermittent() []Failures {
 	byKind := map[RouteKind][]Failures{}
 	for key := range s.failed {
 		newest, outOf := streak.FindIntermittent(s.listNewestFailures(key), s.history(key).messages, s.describe)
+		if s.isEndOfLookupOutage(newest) {
+			continue
+		}
+
 		for _, failures := range s.summarize(key.kind, newest) {
 			failures.OutOf = outOf
 			byKind[key.kind] = append(byKind[key.kind], failures)
@@ -141,6 +147,20 @@ func (s *outcomeSorter) findIntermittent() []Failures {
 		routes = append(routes, longestStreaks(byKind[kind], limit)...)
 	}
 	return routes
+}
+
+// lookupRecoveryTime is how long some of Postfix's processes may go on failing once LDAP is back. Drills have shown 80 seconds.
+const lookupRecoveryTime = 3 * time.Minute
+
+// isEndOfLookupOutage reports whether failed lookups have alternated with successes only for that time.
+func (s *outcomeSorter) isEndOfLookupOutage(failures []failedAttempt) bool {
+	isLookup := func(attempt failedAttempt) bool { return strings.HasSuffix(attempt.reason, "Temporary lookup failure") }
+	followsSuccess := func(attempt failedAttempt) bool {
+		return s.countLaterSuccesses(attempt) < s.countLaterSuccesses(failures[0])
+	}
+
+	first := slices.IndexFunc(failures, followsSuccess)
+	return first >= 0 && xslices.All(failures, isLookup) && failures[len(failures)-1].at.Sub(failures[first].at) < lookupRecoveryTime
 }
 
 // listNewestFailures returns a route's first attempts that count towards its share. Postfix and its filters are meant to

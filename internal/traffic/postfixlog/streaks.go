@@ -314,6 +314,11 @@ func (s *outcomeSorter) listSuccesses() mark.Attempts {
 		}
 	}
 
+	// Once relayhost is removed, its failures in the log look like those of any other server.
+	if direct, hasWorked := latest[route{kind: RouteInternet}]; hasWorked && s.relayHost == "" {
+		latest[route{kind: RouteRelay}] = direct
+	}
+
 	successes := mark.Attempts{}
 	counts := map[RouteKind]int{}
 	for _, key := range slices.SortedFunc(maps.Keys(latest), func(a, b route) int { return latest[b].position - latest[a].position }) {
