@@ -56,17 +56,21 @@ func (v probingNode) judgeTranslatedNode(node platform.Node, replies []resolverR
 		}
 	}
 
+	withEvidence := func(skip checks.Finding) checks.Finding {
+		if slices.ContainsFunc(routes, func(route observedRoute) bool { return route.Vantage == v.Vantage && route.works(node.Address) }) {
+			skip.Marks.Add(mark.EndsProblem)
+		}
+		return skip.Got("%s", formatReplies(replies))
+	}
 	if v.setup.isOnlyServer(node.Name) {
-		return v.skipBehindNAT(forwardLookupCheck, basis, node).Got("%s", formatReplies(replies))
+		return withEvidence(v.skipBehindNAT(forwardLookupCheck, basis, node))
 	}
 
 	// Another MTA reports its own broken route.
 	isDecided := func(route observedRoute) bool { return route.works(node.Address) || route.isBroken() }
 	isRouteKnown := len(routes) > 0 && xslices.All(routes, isDecided)
 	if v.isInstalledBehindNAT(node) && (isRouteKnown || !node.Has(platform.ComponentMailstore)) {
-		skip := forwardLookupCheck.Skip(basis, node.Name, behindNATSkipReason, node.Name).Got("%s", formatReplies(replies))
-		skip.Marks.Add(mark.EndsProblem)
-		return skip
+		return withEvidence(forwardLookupCheck.Skip(basis, node.Name, behindNATSkipReason, node.Name))
 	}
 
 	finding := forwardLookupCheck.Warn(basis, node.Name,

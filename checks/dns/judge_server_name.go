@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -26,10 +25,7 @@ func (v probingNode) isServerBehindNAT(replies []resolverReply) bool {
 func (v probingNode) skipBehindNAT(check *checks.Check, basis checks.Provenance, node platform.Node) checks.Finding {
 	note := fmt.Sprintf("this server seems to be behind NAT; whether %s forwards the mail and web ports to it was not tested",
 		strings.Join(xslices.Filter(v.addressesInDNS(node.Name), isPublicAddress), " or "))
-
-	skip := check.Skip(basis, node.Name, behindNATSkipReason, node.Name)
-	skip.Marks.Add(mark.EndsProblem)
-	return withNote(skip, note)
+	return withNote(check.Skip(basis, node.Name, behindNATSkipReason, node.Name), note)
 }
 
 // describeForeignAddress returns the problem of an answer that has none of the single server's addresses.
