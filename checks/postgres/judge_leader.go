@@ -89,6 +89,9 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	if lockIsHeld && holder.lacksStatus() {
 		return c.Unknown(leaderCheck, "%s holds Patroni's leader lock but is not responding", holder.patroniName)
 	}
+	if c.hasLockMovedMeanwhile() {
+		return c.Unknown(leaderCheck, "the PostgreSQL leader was changing during the check").Got("%s", c.describeRoles())
+	}
 	if len(possibleLeaders) == len(c.Members) {
 		return c.Unknown(leaderCheck, "no Patroni member reported its role")
 	}
@@ -112,6 +115,17 @@ func (c clusterState) judgeWithoutLeader(possibleLeaders []clusterMember) checks
 	}
 	finding = cluster.CausedByMembers(c.addLostDCSCauses(finding), memberListAgreementCheck, c.filterMembers(clusterMember.lacksStatus))
 	return finding.Got("%s", c.describeRoles()).Want("one leader").AsOutage()
+}
+
+// hasLockMovedMeanwhile reports whether a member that was queried again has seen another state of the leader lock than the
+// others. Their statuses are then from before a switchover.
+func (c clusterState) hasLockMovedMeanwhile() bool {
+	reporters := c.membersThatListedCluster()
+	return slices.ContainsFunc(reporters, func(later clusterMember) bool {
+		return later.LaterStatus != nil && slices.ContainsFunc(reporters, func(other clusterMember) bool {
+			return other.Cluster.lockHolder() != later.Cluster.lockHolder()
+		})
+	})
 }
 
 // hasLeftCluster reports whether a member responds on neither port, and its session in Consul has expired. It then has no
