@@ -16,8 +16,8 @@ import (
 var Waivers = &Setting[[]Waiver]{
 	Key: "waivers",
 	Doc: "Findings that you accept until a given date. They are shown as waived and do not affect the verdict. " +
-		"A waiver does not cover a status worse than accept (warn, unknown or fail), the consequences of the finding, " +
-		"or an outage. It does cover the stop of the only mailstore, MTA or proxy, but the report still says that the " +
+		"A waiver does not cover a status worse than accept (warn, unknown or fail), most consequences of the finding, " +
+		"or a cluster's outage. It does cover the stop of the only mailstore, MTA or proxy, but the report still says that the " +
 		"service is down. The keys target and vantage (the node that ran the check) are " +
 		"optional, and * in them matches any text.",
 	Sample: "- check: storage.space\n" +
@@ -32,7 +32,7 @@ var Waivers = &Setting[[]Waiver]{
 var MaintenanceWindowsSetting = &Setting[[]MaintenanceWindow]{
 	Key: "maintenance",
 	Doc: "Nodes that are under maintenance. Findings from or about these nodes, and their consequences, are shown " +
-		"but do not affect the verdict, except for outages. The stop of the only mailstore, MTA or proxy does not " +
+		"but do not affect the verdict, except for the outage of a cluster or another node. The stop of the only mailstore, MTA or proxy does not " +
 		"affect the verdict either, but the report still says that the service is down. " +
 		"If from is omitted, the maintenance starts immediately.",
 	Sample: "- node: svc2.example.com\n" +

@@ -55,7 +55,7 @@ func (nodes servicesByNode) judgePorts(scope checks.Scope, observations checks.O
 		findings = append(findings, allowForMovedPort(finding, result, results))
 	}
 	findings = withoutSpoiledTimeouts(findings, results)
-	findings = nodes.failIfSilentAgain(scope, observations, findings)
+	nodes.failIfSilentAgain(scope, observations, results, findings)
 
 	for result := range meshPortProbe.Results(observations) {
 		findings = append(findings, nodes.judgePort(scope, result, "", hung))

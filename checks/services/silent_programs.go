@@ -44,10 +44,9 @@ func isSpoiledByLoad(result portResult) bool {
 	return !result.Proof().IsComplete() && portsCheck.UnknownFromProbe(result, "").Marks.Has(mark.TooBusy)
 }
 
-// failIfSilentAgain returns the findings about ports with those of silent programs marked. If the last scheduled run has
-// found the same, the unknown results of a program become one failure.
-func (nodes servicesByNode) failIfSilentAgain(scope checks.Scope, observations checks.Observations, findings []checks.Finding) []checks.Finding {
-	results := portResults(observations)
+// failIfSilentAgain marks the findings, one for each result, whose program is silent. If the last scheduled run has found the
+// same, it turns the unknown ones into failures.
+func (nodes servicesByNode) failIfSilentAgain(scope checks.Scope, observations checks.Observations, results []portResult, findings []checks.Finding) {
 	isSilent := findSilentPorts(results, observations)
 	earlier, _ := news.EarlierSilentPorts.Value(scope)
 
@@ -72,5 +71,4 @@ func (nodes servicesByNode) failIfSilentAgain(scope checks.Scope, observations c
 		}
 		findings[i].Marks.Add(mark.OfSilentProgram)
 	}
-	return findings
 }

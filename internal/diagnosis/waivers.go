@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 )
@@ -133,7 +134,9 @@ func (d *diagnosis) hasOneServer() bool {
 
 // stopsOnlyItsNode reports whether neither a cluster nor another node has a part in an outage.
 func (d *diagnosis) stopsOnlyItsNode(v *graph.Vertex) bool {
-	isOfCluster := slices.ContainsFunc(d.moduleOf(v.Check).Checks, func(check *checks.Check) bool { return check.Clusters })
+	module := d.moduleOf(v.Check)
+	isOfCluster := module == nil || module.Name == checkid.Replica ||
+		slices.ContainsFunc(module.Checks, func(check *checks.Check) bool { return check.Clusters })
 	return d.hasOneServer() || !isOfCluster && v.Vantage != "" && judged.IsAboutNode(v.Finding, v.Vantage)
 }
 
