@@ -166,7 +166,8 @@ func (d *diagnosis) waiveSymptoms() {
 			causes := slices.Collect(d.graph.Explanations(symptom, symptom.Dependencies(), anyFailure))
 			if !symptom.IsWaived() && len(causes) > 0 && xslices.All(causes, covers) {
 				symptom.Waived = causes[0].Waived
-				symptom.Stopped = false
+				// An outage that no waiver can name may break no service, so it stays visible as an accepted one.
+				symptom.Stopped = symptom.Stopped && !isSymptom(symptom) && !symptom.Waivable
 				isWaiving = true
 			}
 		}
