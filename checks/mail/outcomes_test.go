@@ -565,8 +565,8 @@ func TestRefusalsOfPostfix(t *testing.T) {
 	}
 	otherTable := logged(time.Minute, "smtpd", `warning: tcp:user:secret@db:9 lookup error for "unknown"`)
 
-	alternating := func(interval time.Duration) (lines string) {
-		for age := 6 * interval; age > 0; age -= interval {
+	alternating := func(period, interval time.Duration) (lines string) {
+		for age := period; age > 0; age -= interval {
 			lines += repeatNumbered(3, logged(age, "smtpd", "NOQUEUE: reject: RCPT from "+outsider+
 				": 451 4.3.0 <u#@example.com>: Temporary lookup failure; from=<s#@example.net> to=<u#@example.com> proto=ESMTP helo=<a>"))
 			lines += incoming(age, ownStore, accepted).times(1)
@@ -575,8 +575,9 @@ func TestRefusalsOfPostfix(t *testing.T) {
 	}
 
 	runOutcomeTests(t, map[string]outcomeTest{
-		"Postfix has needed a minute":     {whileLDAPWorks(alternating(10 * time.Second)), "ok works works", nil},
-		"LDAP keeps coming and going":     {whileLDAPWorks(alternating(2 * time.Minute)), "warn degraded works", []string{"of the last"}},
+		"Postfix has needed a minute":     {whileLDAPWorks(alternating(time.Minute, 10*time.Second)), "ok works works", nil},
+		"LDAP keeps coming and going":     {whileLDAPWorks(alternating(12*time.Minute, 2*time.Minute)), "warn degraded works", []string{"of the last"}},
+		"the same on a busy server":       {whileLDAPWorks(alternating(10*time.Minute, 5*time.Second)), "warn degraded works", []string{"of the last"}},
 		"LDAP is back":                    {whileLDAPWorks(lookupFailures), "warn degraded works", []string{"no longer"}},
 		"LDAP is not the failed table":    {whileLDAPWorks(otherTable + lookupFailures), "fail broken works", []string{"table tcp:…"}},
 		"one client, for many recipients": {after(unreadable), "fail broken works", []string{"cannot read the table hash:" + table}},

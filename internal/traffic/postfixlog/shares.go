@@ -128,7 +128,7 @@ func (s *outcomeSorter) findIntermittent() []Failures {
 	byKind := map[RouteKind][]Failures{}
 	for key := range s.failed {
 		newest, outOf := streak.FindIntermittent(s.listNewestFailures(key), s.history(key).messages, s.describe)
-		if s.isEndOfLookupOutage(newest) {
+		if s.isEndOfLookupOutage(key, newest) {
 			continue
 		}
 
@@ -152,15 +152,19 @@ func (s *outcomeSorter) findIntermittent() []Failures {
 // lookupRecoveryTime is how long some of Postfix's processes may go on failing once LDAP is back. Drills have shown 80 seconds.
 const lookupRecoveryTime = 3 * time.Minute
 
-// isEndOfLookupOutage reports whether failed lookups have alternated with successes only for that time.
-func (s *outcomeSorter) isEndOfLookupOutage(failures []failedAttempt) bool {
+// isEndOfLookupOutage reports whether a route's newest failures are lookups that have alternated with successes only for that
+// time. On a busy server they span less than that, so the start is taken from all failures. It is unknown once too many
+// successes have followed.
+func (s *outcomeSorter) isEndOfLookupOutage(key route, newest []failedAttempt) bool {
 	isLookup := func(attempt failedAttempt) bool { return strings.HasSuffix(attempt.reason, "Temporary lookup failure") }
-	followsSuccess := func(attempt failedAttempt) bool {
-		return s.countLaterSuccesses(attempt) < s.countLaterSuccesses(failures[0])
+	if len(newest) == 0 || !xslices.All(newest, isLookup) {
+		return false
 	}
 
-	first := slices.IndexFunc(failures, followsSuccess)
-	return first >= 0 && xslices.All(failures, isLookup) && failures[len(failures)-1].at.Sub(failures[first].at) < lookupRecoveryTime
+	lookups := xslices.Filter(s.failed[key], isLookup)
+	successes := s.countLaterSuccesses(lookups[0])
+	first := slices.IndexFunc(lookups, func(attempt failedAttempt) bool { return s.countLaterSuccesses(attempt) < successes })
+	return first >= 0 && successes < streak.ShareWindow && lookups[len(lookups)-1].at.Sub(lookups[first].at) < lookupRecoveryTime
 }
 
 // listNewestFailures returns a route's first attempts that count towards its share. Postfix and its filters are meant to
