@@ -48,7 +48,7 @@ func TestNamedTests(t *testing.T) {
 	}))
 
 	testNamePattern := regexp.MustCompile("(?:`|RUN=)((?:Test|Fuzz)\\w+)([`…])")
-	for page, minNames := range map[string]int{"architecture.md": 1, "testing.md": 10} {
+	for page, minNames := range map[string]int{"architecture.md": 1, "rules.md": 1, "testing.md": 10} {
 		content, err := os.ReadFile(filepath.Join("../docs/dev", page))
 		require.NoError(t, err)
 
