@@ -110,6 +110,7 @@ generate: ## rewrite the pages, samples and lists that are generated from the ca
 	$(GO) test ./cmd/carbonio-check -run 'Page|Sample|^TestMan[A-Z]' -update
 	$(GO) test ./subjects -run 'Messages|ProbeKinds|Headlines' -update
 	$(GO) test ./fixtures/demo -run Everyday -update
+	$(GO) test -p 1 ./fixtures/demo ./fixtures/situations ./fixtures/manual -run ManualSamples -update
 
 record: ## record what this version accepts and writes, in fixtures/released
 	VERSION='$(VERSION)' $(GO) test -count=1 ./fixtures/released -run '^TestSlowRecord$$' -release '$(VERSION)'

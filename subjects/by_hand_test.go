@@ -22,7 +22,7 @@ var (
 	invisibleEditPattern = regexp.MustCompile(`\\x[0-9a-f]{2}|\\r|\.(crt|key|pem)\b`)
 )
 
-// To correct a failure, give the command a form for a person; see "The fix" in CONTRIBUTING.md.
+// To correct a failure, give the command a form for a person; see "The fix" in docs/dev/rules.md.
 func TestNoProgramOnTheScreen(t *testing.T) {
 	isExamined := map[string]bool{"": true}
 	var allCommands []string

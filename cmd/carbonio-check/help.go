@@ -19,7 +19,7 @@ import (
 const subjectsTopic = "subjects"
 
 const outagesHelp = "Check whether mail, webmail and mail clients work on this node. The run starts no JVM, sends no " +
-	"mail and contacts no outside host, so it can be repeated every few minutes. On a member of a Consul, PostgreSQL, " +
+	"mail and contacts no external host, so it can be repeated every few minutes. On a member of a Consul, PostgreSQL, " +
 	"Kafka or ZooKeeper cluster, it also fails if that cluster has stopped or has two leaders."
 
 // addHelp replaces cobra's help. Besides the commands, it covers "all", the subjects and the checks, which cobra knows

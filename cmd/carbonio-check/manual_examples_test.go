@@ -15,6 +15,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/network"
+	"carbonio-check/fixtures/manual"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -32,24 +33,15 @@ func runForOutput(t *testing.T, args ...string) (string, error) {
 	return output.String(), err
 }
 
-// The report in the README is the ending of the program's output for a new server.
-func TestReadmeSampleReport(t *testing.T) {
-	ending := regexp.MustCompile("(?s)START HERE.*").FindString(drawDemo(t, "demo --single --broken"))
-	require.NotEmpty(t, ending)
-	compareGeneratedSection(t, repositoryRoot+"/README.md", "report", "```text\n"+ending+"```\n")
-}
-
 // The program accepts each configuration that the manual shows.
 func TestExampleConfigurations(t *testing.T) {
 	suite := assembleSuite(t)
-	pages, err := filepath.Glob(repositoryRoot + "/docs/*.md")
-	require.NoError(t, err)
 
 	// Pipelines and playbooks do not match, because they start with a comment.
 	examplePattern := regexp.MustCompile("(?s)```yaml\n(\\w.*?)```")
 	var examples [][]string
-	for _, page := range pages {
-		examples = append(examples, examplePattern.FindAllStringSubmatch(readFile(t, page), -1)...)
+	for _, page := range manual.Pages(os.DirFS(repositoryRoot)) {
+		examples = append(examples, examplePattern.FindAllStringSubmatch(readFile(t, filepath.Join(repositoryRoot, page)), -1)...)
 	}
 	require.NotEmpty(t, examples)
 
@@ -71,8 +63,8 @@ func TestExampleInventories(t *testing.T) {
 	}
 }
 
-// The page for firewall administrators lists the outside hosts in the default settings.
-func TestOutsideHostsPage(t *testing.T) {
+// The page for firewall administrators lists the external hosts in the default settings.
+func TestExternalHostsPage(t *testing.T) {
 	defaults := map[string]any{}
 	for _, setting := range assembleSuite(t).Settings() {
 		defaults[setting.About().Key] = setting.About().Default
@@ -91,7 +83,7 @@ func TestOutsideHostsPage(t *testing.T) {
 		fmt.Fprintf(&table, "| `%s` | 123/udp | nodes without a configured time server | the correct time |\n", server)
 	}
 
-	compareGeneratedSection(t, repositoryRoot+"/docs/outside-hosts.md", "hosts", table.String()+"\n")
+	compareGeneratedSection(t, repositoryRoot+"/docs/reference/external-hosts.md", "hosts", table.String()+"\n")
 }
 
 // describeClients returns the nodes that connect to an outside service, such as "all nodes, on Ubuntu".

@@ -30,7 +30,7 @@ why each problem matters and how to fix it. Run the command as root. Otherwise, 
 that need root have the result "unknown".
 
 By default, a run changes no configuration and sends no mail. It connects to the
-other nodes and to outside hosts, such as package repositories. If you configure an S3
+other nodes and to external hosts, such as package repositories. If you configure an S3
 bucket, the run writes test objects to the bucket and then deletes them.
 
 The exit status is 0 if no check failed, 1 if a check failed, and 2 if the run could not

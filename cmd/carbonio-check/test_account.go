@@ -21,7 +21,7 @@ with bash.
 The script creates one account for each mailstore, saves the passwords in files that only
 root can read, and adds the setting mailbox to ` + config.SystemFile + `,
 unless you specify another file. It changes no existing account, and is safe to run twice.
-See docs/test-account.md.`,
+See docs/reference/test-account.md.`,
 		Example: "  carbonio-check test-account > test-account.sh",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -1,4 +1,4 @@
-# A check for a Consul agent that has enable_local_script_checks = true. See /usr/share/doc/carbonio-check/docs/monitoring.md.
+# A check for a Consul agent that has enable_local_script_checks = true. See /usr/share/doc/carbonio-check/docs/ci.md.
 # The check belongs to a separate service. As a node check, a failure would take all of the
 # node's services out of the mesh.
 service {

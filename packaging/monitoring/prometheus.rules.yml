@@ -1,4 +1,4 @@
-# Prometheus alerts for the metrics of `carbonio-check all -o prometheus=FILE`. See /usr/share/doc/carbonio-check/docs/monitoring.md.
+# Prometheus alerts for the metrics of `carbonio-check all -o prometheus=FILE`. See /usr/share/doc/carbonio-check/docs/ci.md.
 groups:
   - name: carbonio-check
     rules:

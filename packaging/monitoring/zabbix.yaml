@@ -1,5 +1,5 @@
 # A template for Zabbix 6.0 or later that reads the metrics of `carbonio-check all -o prometheus=FILE`.
-# See /usr/share/doc/carbonio-check/docs/monitoring.md.
+# See /usr/share/doc/carbonio-check/docs/ci.md.
 zabbix_export:
   version: '6.0'
   date: '2026-12-21T00:00:00Z'

@@ -34,7 +34,7 @@ var webhookSetting = &checks.Setting[notify.Webhook]{
 var heartbeatSetting = &checks.Setting[notify.Heartbeat]{
 	Key: notifySection + ".heartbeat",
 	Doc: "The URL of a monitor such as healthchecks.io or Uptime Kuma. A run with --notify requests it once it has finished and " +
-		"has delivered all news. The five-minute timer requests only outages_url, and fleet prefers fleet_url. Each URL is " +
+		"has delivered all alerts. The five-minute timer requests only outages_url, and fleet prefers fleet_url. Each URL is " +
 		"a secret, so it is read from a file.",
 	Check: notify.Heartbeat.Validate,
 	Sample: `url: {file: /etc/carbonio-check/heartbeat-url}
