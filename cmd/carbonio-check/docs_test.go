@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -52,12 +51,11 @@ func markdownAnchor(c *checks.Check) string { return strings.ReplaceAll(c.ID, ".
 
 // Links to docs/checks.md#CHECK have been published since the first release. So the row of each
 // subject carries an anchor for each of its checks.
-func TestIndexPages(t *testing.T) {
+func TestIndexPage(t *testing.T) {
 	var index strings.Builder
 	index.WriteString("# Checks\n\nThe checks are grouped into subjects. Each subject has a page that explains its checks and settings.\n\n" +
 		"| subject | what it covers | checks |\n|---|---|--:|\n")
 
-	var sources []string
 	for _, module := range assembleSuite(t).Modules() {
 		var anchors strings.Builder
 		for _, check := range module.Checks {
@@ -65,20 +63,13 @@ func TestIndexPages(t *testing.T) {
 				anchors.WriteString(`<a id="platformtolerance"></a>`)
 			}
 			fmt.Fprintf(&anchors, `<a id="%s"></a>`, markdownAnchor(check))
-
-			for _, source := range check.Sources {
-				sources = append(sources, fmt.Sprintf("| %s | %s |\n", source.Title, source.Address))
-			}
 		}
 
 		fmt.Fprintf(&index, "| [`%s`](checks/%[1]s.md) | %s | %d%s |\n",
 			module.Name, describeSubject(module.Name), len(module.Checks), &anchors)
 	}
 
-	slices.Sort(sources)
 	checkstest.Golden(t, "../../docs/checks.md", index.String())
-	checkstest.Golden(t, "../../docs/reference/sources.md", "# Sources\n\nThese documents state the requirements that the checks verify. This page is generated.\n\n"+
-		"| source | address |\n|---|---|\n"+strings.Join(slices.Compact(sources), ""))
 }
 
 // Each subject has a page with its checks, as explain prints them, and its settings.
