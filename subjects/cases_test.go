@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/recorded"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -22,18 +23,11 @@ import (
 // A reviewer can tell a correction from a regression only if the case says what it is meant to show.
 func TestSlowEveryCaseHasASentence(t *testing.T) {
 	for _, module := range programSuite(t).Modules() {
-		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+		for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 			assert.Regexp(t, `^\S+( \S+){2,}\.$`, testCase.Description,
 				"%s: %s must start with a sentence that says what it shows", module.Name, testCase.Name)
 		}
 	}
-}
-
-// checksWithoutAProblemCase lists the checks that need no recorded failure or warning, each with the reason.
-var checksWithoutAProblemCase = map[string]string{
-	"control.nodes":    "it only passes or is unknown, because a node that was not reached may be healthy",
-	"resilience.order": "it only describes the order of restarts",
-	"upgrade.window":   "it only describes which services stop during the upgrade",
 }
 
 // A check that no recorded case makes fail or warn might never do so.
@@ -50,7 +44,7 @@ func TestSlowEveryCheckHasAFailingOrWarningCase(t *testing.T) {
 	}
 
 	for _, check := range suite.Checks() {
-		if _, isExcused := checksWithoutAProblemCase[check.ID]; isExcused {
+		if _, isExcused := recorded.ChecksWithoutProblems[check.ID]; isExcused {
 			assert.False(t, hasProblem[check], "%s has a case now: remove its exception", check.ID)
 			continue
 		}
@@ -63,7 +57,7 @@ func TestSlowEveryCheckHasAFailingOrWarningCase(t *testing.T) {
 // other modules conclude from the cases.
 func judgeAllCases(t *testing.T, suite checks.Suite, module *checks.Module) []checks.Finding {
 	var all []checks.Finding
-	for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+	for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 		findings, clusters := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
 
 		// The module upgrade concludes only if an upgrade is planned.
@@ -128,7 +122,7 @@ func TestSlowCausesReferToExistingFindings(t *testing.T) {
 
 	suite := programSuite(t)
 	for _, module := range suite.Modules() {
-		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+		for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 			findings, clusters := module.Judge(testCase.Scope, checks.NewObservations(testCase.Seen))
 			checkstest.RequireValidFindings(t, module, findings, clusters)
 
@@ -199,7 +193,7 @@ func namesInCase(testCase checkstest.Case) map[string]bool {
 func TestSlowEveryProbedCheckHasAResult(t *testing.T) {
 	suite := programSuite(t)
 	for _, module := range suite.Modules() {
-		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+		for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 			for _, finding := range judgeWithRunner(t, suite, module, testCase) {
 				// Many cases record only some of a check's probes.
 				if finding.Defect && hasAllProbes(testCase, finding.Check, finding.Vantage) {

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/paste"
+	"carbonio-check/fixtures/recorded"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -297,7 +298,7 @@ func forEachRemedy(t *testing.T, examine func(*checks.Check, checks.Remedy)) {
 
 		// RunJudge adds the remedies that need the nodes' identities, and those that a module combines.
 		findings := judgeAllCases(t, suite, module)
-		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+		for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 			withIdentities, _ := checkstest.RunJudge(module, testCase.Scope, testCase.Seen)
 			findings = append(findings, withIdentities...)
 		}

@@ -8,13 +8,14 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/recorded"
 )
 
 // The runner relies on what findings declare, so a missing or wrong declaration would change a verdict unnoticed.
 func TestSlowFindingsDeclareWhatTheRunnerReads(t *testing.T) {
 	suite := programSuite(t)
 	for _, module := range suite.Modules() {
-		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+		for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 			for _, finding := range judgeWithRunner(t, suite, module, testCase) {
 				assertDeclarations(t, testCase, finding)
 			}

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/recorded"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -48,7 +49,7 @@ func TestSlowHeadlinesHaveOnlyOurOwnWords(t *testing.T) {
 
 	var lines []string
 	for _, module := range suite.Modules() {
-		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+		for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 			for _, finding := range judgeWithRunner(t, suite, module, testCase) {
 				own := finding.Marks.Headline()
 				if own == (checks.Headline{}) || finding.Status == checks.Pass {

@@ -13,7 +13,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/checkstest"
 	"carbonio-check/subjects"
 )
 
@@ -55,22 +54,4 @@ var parseSourceFiles = sync.OnceValues(func() (map[string]*ast.File, error) {
 
 func testdataDir(module *checks.Module) string {
 	return filepath.Join("../checks", module.Name, "testdata")
-}
-
-// recordedCases returns a module's cases and their variants. Some modules have none: resilience has no probes, and
-// the cases of inventory are inventories.
-func recordedCases(t *testing.T, module *checks.Module, dir string) []checkstest.Case {
-	t.Helper()
-	files, err := filepath.Glob(filepath.Join(dir, "*.txtar"))
-	require.NoError(t, err)
-	if len(files) == 0 {
-		return nil
-	}
-
-	var cases []checkstest.Case
-	for _, testCase := range checkstest.ReadCases(t, module, dir) {
-		cases = append(cases, testCase)
-		cases = append(cases, testCase.Variants(t, module)...)
-	}
-	return cases
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/recorded"
 	"carbonio-check/internal/secrets/redact"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -30,7 +31,7 @@ func TestSlowObservedTextMakesNoLineOfItsOwn(t *testing.T) {
 			require.NoError(t, err)
 
 			isTested := map[string]bool{}
-			for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+			for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 				run := runner.MergedRun{Asked: selection, Scope: testCase.Scope, Observations: testCase.Seen}
 				findings, _ := module.Judge(run.Scope, checks.NewObservations(run.Observations))
 
@@ -97,7 +98,7 @@ func TestSlowOurOwnLinesAreNotFolded(t *testing.T) {
 	suite := programSuite(t)
 	for _, module := range suite.Modules() {
 		var foldObserved []string
-		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+		for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 			mapObservedTexts(testCase.Seen, func(_, text string) string {
 				if strings.Contains(strings.TrimSpace(text), "\n") {
 					foldObserved = append(foldObserved, text, multiline.Fold(text))

@@ -16,6 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/recorded"
 	"carbonio-check/internal/remedy/managed"
 	"carbonio-check/platform"
 	"carbonio-check/runner"
@@ -175,7 +176,7 @@ func TestEverySelectionLooksForAnotherUse(t *testing.T) {
 func nodeCases(t *testing.T, suite checks.Suite) iter.Seq2[*checks.Module, checkstest.Case] {
 	return func(yield func(*checks.Module, checkstest.Case) bool) {
 		for _, module := range suite.Modules() {
-			for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+			for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 				if !module.RunsAnywhere && !yield(module, testCase) {
 					return
 				}

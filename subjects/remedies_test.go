@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/recorded"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -17,7 +18,7 @@ func TestSlowObservedTextReachesNoFix(t *testing.T) {
 	for _, module := range programSuite(t).Modules() {
 		t.Run(module.Name, func(t *testing.T) {
 			t.Parallel()
-			for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+			for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 				checkstest.RequireNoInjectionByOneNode(t, module, testCase)
 			}
 		})
@@ -65,7 +66,7 @@ func TestSlowFixesAreReadable(t *testing.T) {
 			assert.NotRegexp(t, ubuntuOnly, onRHEL.String(), check.ID)
 		}
 
-		for _, testCase := range recordedCases(t, module, testdataDir(module)) {
+		for _, testCase := range recorded.Cases(t, module, testdataDir(module)) {
 			if module.Judge == nil {
 				continue
 			}
