@@ -54,6 +54,8 @@ func markdownAnchor(c *checks.Check) string { return strings.ReplaceAll(c.ID, ".
 func TestIndexPage(t *testing.T) {
 	var index strings.Builder
 	index.WriteString("# Checks\n\nThe checks are grouped into subjects. Each subject has a page that explains its checks and settings.\n\n" +
+		"The pages show a sample problem for each check, as the terminal report draws it, but without the row `why`. Each sample\n" +
+		"stands alone. In a full report, a problem that follows from another one belongs to the entry of its cause.\n\n" +
 		"| subject | what it covers | checks |\n|---|---|--:|\n")
 
 	for _, module := range assembleSuite(t).Modules() {
@@ -72,20 +74,24 @@ func TestIndexPage(t *testing.T) {
 	checkstest.Golden(t, "../../docs/checks.md", index.String())
 }
 
-// Each subject has a page with its checks, as explain prints them, and its settings.
+// Each subject has a page with its checks, as explain prints them, a sample failure for each, and its settings.
 func TestSubjectPages(t *testing.T) {
 	const dir = "../../docs/checks/"
-	modules := assembleSuite(t).Modules()
+	suite := assembleSuite(t)
+	samples := describeSamples(t, suite)
+
+	modules := suite.Modules()
 	for _, m := range modules {
 		var b strings.Builder
-		fmt.Fprintf(&b, "# %s\n\n%s. This page is generated; `carbonio-check explain %[1]s` prints the same text.\n\n"+
+		fmt.Fprintf(&b, "# %s\n\n%s. This page is generated, and its samples come from test cases.\n"+
+			"`carbonio-check explain %[1]s` prints the same explanations, without the samples.\n\n"+
 			"| check | passes when |\n|---|---|\n", m.Name, describeSubject(m.Name))
 		for _, c := range m.Checks {
 			fmt.Fprintf(&b, "| [`%s`](#%s) | %s |\n", c.ID, markdownAnchor(c), strings.ReplaceAll(c.Title, "|", `\|`))
 		}
 
 		for _, c := range m.Checks {
-			b.WriteString(checkPageEntry(c))
+			b.WriteString(checkPageEntry(c, samples[c]))
 		}
 		if len(m.Settings) > 0 {
 			b.WriteString("\n## Settings and flags\n" + settingsTable(m.Settings))
@@ -98,10 +104,10 @@ func TestSubjectPages(t *testing.T) {
 	require.Len(t, pages, len(modules), "a page for each subject, and no other")
 }
 
-func checkPageEntry(c *checks.Check) string {
+func checkPageEntry(c *checks.Check, sample string) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\n## %s\n\n%s.\n\n%s\n\nTo check by hand:\n\n```\n%s\n```\n\nTo fix it:\n\n```\n%s\n```\n\nApplies: %s.",
-		c.ID, strings.TrimSuffix(c.Title, "."), c.Why, c.Manual, c.Remedy, catalogue.DescribeApplicability(c))
+	fmt.Fprintf(&b, "\n## %s\n\n%s.\n\n%s\n\n%s\n\nTo check by hand:\n\n```\n%s\n```\n\nTo fix it:\n\n```\n%s\n```\n\nApplies: %s.",
+		c.ID, strings.TrimSuffix(c.Title, "."), c.Why, sample, c.Manual, c.Remedy, catalogue.DescribeApplicability(c))
 	for i, n := range c.Needs {
 		b.WriteString(map[bool]string{true: " Needs: ", false: ", "}[i == 0] + n.ID)
 	}
