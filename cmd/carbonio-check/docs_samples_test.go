@@ -57,11 +57,9 @@ func describeSamples(t *testing.T, suite checks.Suite) map[*checks.Check]string 
 		}
 
 		chosen := chooseSample(t, check, samples[check], preferences[check.ID])
-		leadIn := "This check reports problems only as warnings. A sample:"
+		leadIn := "A sample warning:"
 		if chosen.isFailure() {
 			leadIn = "A sample failure:"
-		} else if slices.ContainsFunc(samples[check], sample.isFailure) {
-			leadIn = "A sample warning:"
 		}
 		texts[check] = leadIn + "\n\n```text\n" + chosen.draw(t, suite) + "\n```"
 	}
