@@ -80,18 +80,26 @@ func (e ProbeError) String() string {
 }
 
 // An errorClause is a [ProbeError] that prints as a clause, such as "access to /etc/fstab was denied".
-type errorClause struct{ ProbeError }
+type errorClause struct {
+	ProbeError
+	// clause is worded once, because that tries dozens of patterns, and a message is formatted many times.
+	clause string
+}
 
-func (e errorClause) String() string { return errortext.Clause(e.ProbeError.String()) }
+func newErrorClause(err ProbeError) errorClause {
+	return errorClause{ProbeError: err, clause: errortext.Clause(err.String())}
+}
+
+func (e errorClause) String() string { return e.clause }
 
 // wordErrorAsClause converts an argument of a message to an errorClause if it is a probe error.
 func wordErrorAsClause(arg any) any {
 	switch arg := arg.(type) {
 	case ProbeError:
-		return errorClause{arg}
+		return newErrorClause(arg)
 	case *ProbeError:
 		if arg != nil {
-			return errorClause{*arg}
+			return newErrorClause(*arg)
 		}
 	}
 	return arg
