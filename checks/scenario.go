@@ -81,7 +81,14 @@ func countServers(topology platform.Topology) int {
 	if topology.Inventory == nil {
 		return len(topology.Nodes)
 	}
-	return len(xslices.Filter(topology.Nodes, func(node platform.Node) bool { return len(node.Components) > 0 }))
+
+	count := 0
+	for _, node := range topology.Nodes {
+		if len(node.Components) > 0 {
+			count++
+		}
+	}
+	return count
 }
 
 // An Edition is an edition of Carbonio.

@@ -22,7 +22,8 @@ const MaxListedFindings = 5_000
 // Group findings (see [Finding.AsGroup]) are never merged, and [Scope.EveryPass] turns merging off.
 type Tally struct {
 	listAll bool
-	listed  []Finding
+	// listed holds pointers, because findings are too large to copy whenever the list grows.
+	listed []*Finding
 	// listedCount counts the passes of each check, and separately its other findings.
 	// Once a count exceeds MaxListedFindings, those findings are merged.
 	listedCount map[findingCountKey]int
@@ -91,13 +92,9 @@ func (t *Tally) Add(findings ...Finding) {
 	}
 }
 
-// list keeps a finding individually. Findings are large, and append would grow a long list by only a quarter each time,
-// which makes up a fifth of all that judging allocates.
+// list keeps a copy of the finding individually.
 func (t *Tally) list(finding *Finding) {
-	if len(t.listed) == cap(t.listed) {
-		t.listed = slices.Grow(t.listed, len(t.listed))
-	}
-	t.listed = append(t.listed, *finding)
+	t.listed = append(t.listed, new(*finding))
 }
 
 // CountPasses adds a number of passes to the check's total, without the cost of building a finding for each pass. It
@@ -121,7 +118,19 @@ func (t *Tally) CountPasses(check *Check, provenance Provenance, passes int, mea
 
 // Findings returns the findings that were kept individually, followed by the merged ones.
 func (t *Tally) Findings() []Finding {
-	findings := t.listed
+	count := len(t.listed) + len(t.merged)
+	for _, byVantage := range t.passTotals {
+		count += len(byVantage)
+	}
+	if count == 0 {
+		return nil
+	}
+
+	findings := make([]Finding, 0, count)
+	for _, finding := range t.listed {
+		findings = append(findings, *finding)
+	}
+
 	for _, byVantage := range t.passTotals {
 		for _, total := range byVantage {
 			total.Message = Textf("%d targets pass", total.Passes)
@@ -147,11 +156,11 @@ func (t *Tally) mergeEarlierFindings(class findingCountKey) {
 		t.passTotals[class.check] = map[string]*Finding{}
 	}
 
-	t.listed = slices.DeleteFunc(t.listed, func(finding Finding) bool {
-		if finding.Sums || findingCountKeyOf(&finding) != class {
+	t.listed = slices.DeleteFunc(t.listed, func(finding *Finding) bool {
+		if finding.Sums || findingCountKeyOf(finding) != class {
 			return false
 		}
-		t.mergeFinding(&finding)
+		t.mergeFinding(finding)
 		return true
 	})
 }
