@@ -25,6 +25,8 @@ type nodeRecordsJudge struct {
 	// expected holds the DNS name and address that each node should have, in the order of the topology's nodes.
 	expected []expectedRecord
 	gaps     []*missingZoneRecords
+	// buffer is reused for the findings of each probing node, which the tally copies.
+	buffer []checks.Finding
 }
 
 // An expectedRecord is the lower-case name and the address that a node should have in DNS. The address is empty if it
@@ -56,7 +58,7 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 	dnsAndHostsBasis := checks.Combine(dnsBasis, v.hostsFile.Proof())
 	hostsFile, _ := v.hostsFile.Data()
 
-	var findings []checks.Finding
+	findings := j.buffer[:0]
 	missingA := missingRecordsByReason{}
 	missingPTR := missingRecordsByReason{}
 	for i, node := range v.topology.Nodes {
@@ -96,6 +98,7 @@ func (j *nodeRecordsJudge) judgeFromProbingNode(v probingNode) {
 		}
 	}
 	j.tally.Add(v.withPremises(findings)...)
+	j.buffer = findings
 }
 
 // inViewOfSingleServer returns a finding about a node's name, adapted to a platform that is or may be a single server.

@@ -169,7 +169,7 @@ func (a dnsAnswer) compactForm() (string, bool) {
 
 // allAnswers returns every answer of the server, with the compact records expanded again.
 func (d resolverData) allAnswers() []dnsAnswer {
-	answers := slices.Clip(d.Answers)
+	answers := slices.Grow(slices.Clip(d.Answers), len(d.Records))
 	for _, line := range d.Records {
 		if fields := strings.Fields(line); len(fields) >= 3 {
 			answers = append(answers, dnsAnswer{
