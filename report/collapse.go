@@ -12,6 +12,7 @@ package report
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strings"
 
 	"carbonio-check/internal/diagnosis/similar"
@@ -125,11 +126,7 @@ func mergeLinesIntoFirst(lines []*entryLine) *entryLine {
 }
 
 func resultsOfLines(lines []*entryLine) []Result {
-	var results []Result
-	for _, line := range lines {
-		results = append(results, line.results...)
-	}
-	return results
+	return slices.Concat(xslices.Map(lines, func(line *entryLine) []Result { return line.results })...)
 }
 
 func (l *entryLine) fault() similar.Fault { return l.results[0].wording().Fault() }

@@ -49,6 +49,8 @@ func newEntry(source incident.Incident, results []Result) *problemEntry {
 		waitingMail: source.WaitingMail,
 	}
 	entry.addProblems(source.All(), results)
+
+	entry.consequences = slices.Grow(entry.consequences, len(source.Blocked))
 	for _, i := range source.Blocked {
 		entry.consequences = append(entry.consequences, results[i])
 		entry.recordBlockedResult(results[i].Check)

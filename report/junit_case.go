@@ -12,12 +12,13 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// A testCaseResults holds the results that make up one JUnit test case.
+// A testCaseResults holds the results that make up one JUnit test case. They point into the report, because copies
+// would double its memory.
 type testCaseResults struct {
 	*describer
 	name         Ref
-	results      []Result
-	consequences []Result // the results that a failure in this test case caused
+	results      []*Result
+	consequences []*Result // the results that a failure in this test case caused
 }
 
 // testCaseName returns the check and target that name the result's test case.
@@ -32,7 +33,7 @@ func testCaseName(result Result) Ref {
 // collectTestCases sorts the report's results into test cases, in the order in which the cases first appear.
 func collectTestCases(report Report) []*testCaseResults {
 	appliesSomewhere := map[string]bool{} // the IDs of the checks that apply on at least one node
-	for _, result := range report.Findings {
+	for result := range xslices.Pointers(report.Findings) {
 		if caseOutcomeOf(result) != caseInapplicable {
 			appliesSomewhere[result.Check] = true
 		}
@@ -41,14 +42,14 @@ func collectTestCases(report Report) []*testCaseResults {
 	describer := newDescriber(report)
 	var cases []*testCaseResults
 	casesByRef := map[Ref]*testCaseResults{}
-	for _, result := range report.Findings {
+	for result := range xslices.Pointers(report.Findings) {
 		// If a check applies on some nodes, drop its "does not apply" results from the other nodes. An MTA check, for
 		// example, should not appear as a skipped test just because most nodes are not MTAs.
 		if result.Target == "" && caseOutcomeOf(result) == caseInapplicable && appliesSomewhere[result.Check] {
 			continue
 		}
 
-		name := testCaseName(result)
+		name := testCaseName(*result)
 		if casesByRef[name] == nil {
 			casesByRef[name] = &testCaseResults{describer: &describer, name: name}
 			cases = append(cases, casesByRef[name])
@@ -60,7 +61,7 @@ func collectTestCases(report Report) []*testCaseResults {
 		casesByRef[result.ref()] = testCase
 	}
 
-	for _, result := range report.Findings {
+	for result := range xslices.Pointers(report.Findings) {
 		if cause := result.rootCause(); cause != nil && casesByRef[*cause] != nil {
 			casesByRef[*cause].consequences = append(casesByRef[*cause].consequences, result)
 		}
@@ -82,7 +83,7 @@ const (
 	caseFailed
 )
 
-func caseOutcomeOf(result Result) caseOutcome {
+func caseOutcomeOf(result *Result) caseOutcome {
 	switch {
 	case result.rootCause() != nil && !result.Stopped: // An outage fails even if it has a cause.
 		return caseConsequence
@@ -103,9 +104,9 @@ func caseOutcomeOf(result Result) caseOutcome {
 // toJUnit returns the XML element for the test case.
 // It sorts the results so that the most serious, which decides the case's outcome, is first.
 func (c *testCaseResults) toJUnit(options Options) junitCase {
-	slices.SortStableFunc(c.results, func(a, b Result) int { return cmp.Compare(caseOutcomeOf(b), caseOutcomeOf(a)) })
+	slices.SortStableFunc(c.results, func(a, b *Result) int { return cmp.Compare(caseOutcomeOf(b), caseOutcomeOf(a)) })
 	deciding := c.results[0]
-	slowest := slices.MaxFunc(c.results, func(a, b Result) int { return cmp.Compare(a.Took, b.Took) })
+	slowest := slices.MaxFunc(c.results, func(a, b *Result) int { return cmp.Compare(a.Took, b.Took) })
 
 	element := junitCase{
 		Class: "carbonio." + deciding.Subject(),
@@ -154,7 +155,8 @@ func (c *testCaseResults) toJUnit(options Options) junitCase {
 // there are no problems, they are the results that have the same outcome as the test case.
 func (c *testCaseResults) relevantResults() []Result {
 	threshold := min(caseOutcomeOf(c.results[0]), caseWarning)
-	return xslices.Filter(c.results, func(result Result) bool { return caseOutcomeOf(result) >= threshold })
+	relevant := xslices.Filter(c.results, func(result *Result) bool { return caseOutcomeOf(result) >= threshold })
+	return xslices.Map(relevant, func(result *Result) Result { return *result })
 }
 
 // formatReportingNodesLine returns a line that names the nodes that reported the results, or "" if all results are

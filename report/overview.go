@@ -111,10 +111,11 @@ func newOverview(report Report) *overview {
 	o.screenSubjects = totalsOnScreen(results, report.modules, o.subjects)
 
 	for _, entry := range entries {
-		for _, result := range slices.Concat(entry.consequences, entry.allResults()) {
+		for _, result := range entry.consequences {
 			o.entriesByKey[result.Key()] = entry
 		}
 		for _, result := range entry.allResults() {
+			o.entriesByKey[result.Key()] = entry
 			o.numbersByRef[result.ref().String()] = entry.number
 		}
 	}

@@ -97,8 +97,8 @@ type Result struct {
 	endsProblem, showsNoOutage bool
 	// successes is [mark.Set.Successes].
 	successes mark.Attempts
-	// declared is the finding of a problem or a consequence. Read it through the method declarations. It is not
-	// sanitized, so no format may show it.
+	// declared is the finding of a problem or a consequence, without its evidence. Read it through the method
+	// declarations. It is not sanitized, so no format may show it.
 	declared *checks.Finding
 	// rootCauses names all root causes of an outage. It is set only in an entry's copy of the result.
 	rootCauses []string
@@ -202,6 +202,7 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 	}
 	if result.hasProblemStatus() || finding.Cause != nil {
 		result.declared = new(finding)
+		result.declared.Evidence = nil // The result has it as text, and the map is nearly as large as the finding.
 	}
 
 	result.screenSubject = finding.Marks.Subject()
