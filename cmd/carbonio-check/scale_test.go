@@ -341,6 +341,16 @@ func BenchmarkJudgePlatform(b *testing.B) {
 		})
 	}
 
+	// At this size, each missing line of /etc/hosts still has its own finding, and the memory limit hides no growth.
+	const mediumNodes = 150
+	b.Run("medium-stock", func(b *testing.B) {
+		benchmarkJudge(b, suite, mediumNodes, newStockPlatform(templates[0], mediumNodes, true).nodeObservations)
+	})
+	b.Run("medium-with-probe-errors", func(b *testing.B) {
+		large := newLargePlatform(templates[0], mediumNodes)
+		benchmarkJudge(b, suite, mediumNodes, func(i int) runner.Node { return withProbeErrors(large.nodeObservations(i)) })
+	})
+
 	const stockNodes = 1000
 	b.Run("stock-with-DNS", func(b *testing.B) {
 		benchmarkJudge(b, suite, stockNodes, newStockPlatform(templates[0], stockNodes, true).nodeObservations)
@@ -348,6 +358,17 @@ func BenchmarkJudgePlatform(b *testing.B) {
 	b.Run("stock-without-DNS", func(b *testing.B) {
 		benchmarkJudge(b, suite, stockNodes, newStockPlatform(templates[0], stockNodes, false).nodeObservations)
 	})
+}
+
+// withProbeErrors returns the node with an error in place of all its data, except that of the subject network.
+func withProbeErrors(node runner.Node) runner.Node {
+	for i := range node.Observations {
+		if o := &node.Observations[i]; o.Subject != "network" {
+			o.Data = nil
+			o.Unseen = &checks.ProbeError{Code: checks.CodeOther, Words: "read: input/output error"}
+		}
+	}
+	return node
 }
 
 func benchmarkJudge(b *testing.B, suite checks.Suite, nodeCount int, observe func(node int) runner.Node) {
