@@ -185,8 +185,14 @@ func (r Report) offerFixFile() *fixOffer {
 	if len(numbers) > 1 {
 		fixes = "the fixes for numbers "
 	}
+
+	// The script shows its changes and asks, whereas Ansible makes them at once.
+	purpose := "To review and apply "
+	if a.file == playbookFile {
+		purpose = "To apply "
+	}
 	return &fixOffer{
-		Sentence: "To review and apply " + fixes + listWithAnd(numbers, maxPreviewItems) + ":",
+		Sentence: purpose + fixes + listWithAnd(numbers, maxPreviewItems) + ":",
 		Commands: r.commandsToApply(a.file),
 	}
 }
