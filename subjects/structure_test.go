@@ -28,6 +28,7 @@ var allowedImports = map[string][]string{
 	"discovery":           forSubjects,
 	"fixtures":            append([]string{"machine", "s3bench", "runner"}, forSubjects...),
 	"fixtures/demo":       append([]string{"discovery", "fixtures", "machine", "s3bench", "runner"}, forSubjects...),
+	"fixtures/manual":     {"checks/checkstest", "report"},
 	"fixtures/situations": append([]string{"report", "runner", "internal/diagnosis/incident", "fixtures/screen"}, forSubjects...),
 	"fleet":               {"ansible", "report/terminal"},
 	"history":             {"platform", "checks", "runner", "report", "internal/model"},
