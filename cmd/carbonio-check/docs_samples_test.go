@@ -16,11 +16,11 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/manual"
 	"carbonio-check/fixtures/recorded"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report"
-	"carbonio-check/report/terminal"
 	"carbonio-check/runner"
 )
 
@@ -186,7 +186,7 @@ func chooseSample(t *testing.T, check *checks.Check, samples []sample, preferenc
 }
 
 var (
-	firstEntryPattern = regexp.MustCompile(`(?ms)^ 1\. .*?\n\n`)
+	firstEntryPattern = regexp.MustCompile(`(?ms)^ 1\. .*`)
 	whyRowPattern     = regexp.MustCompile(`(?m)^    why .*\n( {13}.*\n)*`)
 )
 
@@ -196,10 +196,8 @@ func (s sample) draw(t *testing.T, suite checks.Suite) string {
 	judgement := runner.Judgement{Findings: []checks.Finding{s.finding}, Modules: suite.Modules()}
 	result := report.New(report.RunInfo{Vantages: scope.Vantages}, scope.Topology.Nodes, judgement, report.Options{})
 
-	var page strings.Builder
-	require.NoError(t, report.WriteTerminal(&page, result, terminal.Terminal{Width: terminal.DefaultWidth}))
-
-	entry := firstEntryPattern.FindString(page.String())
-	require.NotEmpty(t, entry, "%s:\n%s", s, &page)
-	return strings.TrimRight(whyRowPattern.ReplaceAllString(entry, ""), "\n")
+	section := manual.Draw(t, result, "\n 1. ")
+	entry := firstEntryPattern.FindString(section)
+	require.NotEmpty(t, entry, "%s:\n%s", s, section)
+	return strings.TrimRight(whyRowPattern.ReplaceAllString(entry+"\n", ""), "\n")
 }
