@@ -63,9 +63,9 @@ func (c clusterState) judgeController() checks.Finding {
 		// With KRaft, differing controllers are only a warning. Each broker reports the newest controller that it
 		// knows, and the brokers were not queried at the same instant.
 		return withReports(controllerCheck.Warn(c, clusterTarget,
-			"the Kafka brokers report %d different controllers, so an election is probably in progress", len(controllers)))
+			"the Kafka brokers disagree about the controller, so an election is probably in progress"))
 	case len(controllers) > 1:
-		finding := controllerCheck.Fail(c, clusterTarget, "the Kafka brokers report %d different controllers", len(controllers))
+		finding := controllerCheck.Fail(c, clusterTarget, "the Kafka brokers disagree about the controller")
 		finding.Marks.Add(mark.SeveralLeaders)
 		return withReports(finding)
 	case len(controllers) == 0:
