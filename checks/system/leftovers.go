@@ -35,7 +35,10 @@ var installLeftoversCheck = &checks.Check{
 	Phases:       preinstallPhases,
 	ReportsStage: stage.Remains,
 	Probes:       []checks.AnyProbe{leftoversProbe},
-	Limits:       []string{"Mail is sought only in /opt/zextras. Empty directories and mount points are no remains."},
+	Limits: []string{
+		"Mail is sought only in /opt/zextras. Empty directories and mount points are no remains.",
+		"If Carbonio runs in a container on this server, its processes count as remains.",
+	},
 }
 
 var leftoversProbe = checks.NewLocalProbe("leftovers", installation.Observe)
