@@ -35,13 +35,15 @@ const rootPasswordHint = ` When prompted, enter what "zmlocalconfig -s ldap_root
 
 // ldapClientCommand returns the start of a command that logs in to a server as cn=config, and prompts for the password.
 // It has the full path, because Carbonio's LDAP clients are not on root's PATH. Only LDAP servers are sure to have
-// them, so the command must be run on one.
+// them, so the command must be run on one. It runs as zextras, because Carbonio's TLS settings for these clients are in
+// that user's .ldaprc (carbonio-core, core/conf/zextras.ldaprc). Without them, the client rejects a certificate from
+// Carbonio's own CA, or one for the public name.
 func ldapClientCommand(program shell.Format, node string) shell.Command {
-	return shell.Commandf("/opt/zextras/common/bin/%s -x -ZZ -H ldap://%s -D cn=config -W", shell.Commandf(program), node)
+	return fix.AsUser("zextras", "/opt/zextras/common/bin/%s -x -ZZ -H ldap://%s -D cn=config -W", shell.Commandf(program), node)
 }
 
 // socketClientCommand is like ldapClientCommand, for a command that runs on the server's own node. It uses the socket,
-// so it works whatever certificate the server has.
+// so it needs no TLS settings, and runs as root.
 func socketClientCommand(program shell.Format) shell.Command {
 	return shell.Commandf("/opt/zextras/common/bin/%s %s -W", shell.Commandf(program), socketLoginOptions)
 }
