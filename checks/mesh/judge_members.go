@@ -183,11 +183,9 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 		return other.Vantage != node && other.preferredMemberOfNode(node).Status == memberStatusAlive
 	})
 	if len(dissenters) > 0 {
-		remedy := checks.Fixf("Find out why only some members can reach %s. "+gossipPortsHint, node).
-			InspectOn(node, "%s probe", grepRecentLogCommand)
 		return finding.
 			WithEvidence("alive for", "%s", strings.Join(cluster.NodeNames(dissenters), ", ")).
-			WithRemedy(remedy).
+			WithRemedy(disputedMemberRemedy(node, member)).
 			Between(node, s.Vantage)
 	}
 
@@ -208,6 +206,24 @@ func (s meshState) judgeDeadMember(node string, member gossipMember, witnesses [
 	checkAddress := checks.Fixf("If the agent does not rejoin the cluster, check that it advertises its own address.").
 		InspectOn(node, showAdvertisedAddressCommand)
 	return finding.WithRemedy(restart.Then(checkAddress))
+}
+
+// disputedMemberRemedy returns the remedy for a member that is alive for some nodes but not for others.
+//
+// The status "leaving" comes from the member's own announcement, and says nothing about the network. It can outlast a
+// restart of the member, until the member joins once more. A server gets no command, because its restart may cost the
+// quorum.
+func disputedMemberRemedy(node string, member gossipMember) checks.Remedy {
+	switch {
+	case member.Status != memberStatusLeaving:
+		return checks.Fixf("Find out why only some members can reach %s. "+gossipPortsHint, node).
+			InspectOn(node, "%s probe", grepRecentLogCommand)
+	case member.isServer():
+		return checks.Fixf("While all other Consul servers are healthy, restart the Consul server on %s, so that it announces "+
+			"its return to all members.", node)
+	}
+	return checks.Fixf("Restart the Consul agent, so that it announces its return to all members.").
+		RunOn(node, "%s", restartAgentCommand)
 }
 
 // markAgentStopped returns the failure as the cause of the closed ports of the node's Consul agent.
