@@ -26,7 +26,7 @@ var (
 		`) *`)
 	// contextPattern matches what follows the level: nginx's process and connection, Erlang's process, or the thread and
 	// the account in the mailbox's log.
-	contextPattern = lazyregexp.New(`^(\[\w+\] )(?:\d+#\d+: (?:\*\d+ )?|<[\d.]+> )|^([A-Z]+ ) *\[[^\]]*\] \[[^\]]*\] `)
+	contextPattern = lazyregexp.New(`^(?:(\[\w+\] )(?:\d+#\d+: (?:\*\d+ )?|<[\d.]+> )|([A-Z]+ ) *\[[^\]]*\] \[[^\]]*\] )`)
 	colourPattern  = lazyregexp.New("\x1b\\[[0-9;]*m")
 
 	// dataPattern matches the start of the part of a line that may hold a request, a statement or stored data.

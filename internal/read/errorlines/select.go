@@ -36,9 +36,10 @@ type rankedLine struct {
 }
 
 // A level counts only at the start of a message, because a stranger may have supplied the rest.
+// Write alternatives as ^(?:a|b). With ^a|^b, the regexp package tries every position of every line.
 var (
-	fatalPattern = lazyregexp.New(`^(?:\w+: )?\[?(?i:fatal|panic|emerg|alert|crit|critical)\b|` +
-		`^(?:Exception in thread |Terminating due to |Error occurred during initialization)`)
+	fatalPattern = lazyregexp.New(`^(?:(?:\w+: )?\[?(?i:fatal|panic|emerg|alert|crit|critical)\b|` +
+		`Exception in thread |Terminating due to |Error occurred during initialization)`)
 	errorLevelPattern   = lazyregexp.New(`^(?:\w+: )?\[?(?i:error|err|severe)\b`)
 	quietLevelPattern   = lazyregexp.New(`^(?:\w+: )?\[?(?i:trace|debug|info|note|notice|warn|warning)\b`)
 	warningLevelPattern = lazyregexp.New(`^(?:\w+: )?\[?(?i:warn|warning)\b`)
@@ -61,14 +62,12 @@ var (
 	// sessionPattern matches a line about one client's session: PostgreSQL's with a user or a statement, those with which
 	// it turns a client away, nginx's about a TLS handshake, slapd's about an operation, and Consul's about a
 	// request or a stray packet, such as those of our own probes.
-	sessionPattern = lazyregexp.New(`^\S*@\S* +[A-Z]+:  |^(?:STATEMENT|QUERY|CONTEXT):|^LOG: +(?:statement|execute|duration)|` +
-		`^FATAL: +(?:the database system is|terminating |\w+ authentication failed|no pg_hba|(?:role|database) "|unsupported frontend)|` +
-		`^\[crit\] SSL_(?:do_handshake|read|write|shutdown)|^conn=\d+ |` +
-		`^\[ERROR\] agent[\w.]*: (?:Request error|memberlist: UDP packet too short|failed to read byte)`)
-	// epiloguePattern matches the lines in which a program only repeats that it has failed.
-	epiloguePattern = lazyregexp.New(`^Error: \S+/pg_ctl |^pg_ctl: could not start server|^Examine the log output|^Traceback |` +
-		`still could not bind\(\)$|^\[ERROR\] Aborting|` +
-		`^fatal: (?:mail system startup failed|daemon initialization failure|Postfix integrity check failed)`)
+	sessionPattern = lazyregexp.New(`^(?:\S*@\S* +[A-Z]+:  |(?:STATEMENT|QUERY|CONTEXT):|LOG: +(?:statement|execute|duration)|` +
+		`FATAL: +(?:the database system is|terminating |\w+ authentication failed|no pg_hba|(?:role|database) "|unsupported frontend)|` +
+		`\[crit\] SSL_(?:do_handshake|read|write|shutdown)|conn=\d+ |` +
+		`\[ERROR\] agent[\w.]*: (?:Request error|memberlist: UDP packet too short|failed to read byte))`)
+	epiloguePattern = lazyregexp.New(`^(?:Error: \S+/pg_ctl |pg_ctl: could not start server|Examine the log output|Traceback |` +
+		`\[ERROR\] Aborting|fatal: (?:mail system startup failed|daemon initialization failure|Postfix integrity check failed))`)
 
 	// systemdReasonPattern matches the messages in which systemd knows more than an exit status.
 	systemdReasonPattern = lazyregexp.New(`code=(?:killed|dumped)|OOM killer|timed out|Watchdog timeout|Failed to (?:load|run|spawn|open) `)
@@ -116,11 +115,16 @@ func rankLines(lines []string) []rankedLine {
 			level = severityNone
 		}
 
-		if !epiloguePattern.MatchString(message) {
+		if !isEpilogue(message) {
 			ranked = append(ranked, rankedLine{line, level})
 		}
 	}
 	return ranked
+}
+
+// isEpilogue reports whether a program only repeats in a line that it has failed.
+func isEpilogue(message string) bool {
+	return epiloguePattern.MatchString(message) || strings.HasSuffix(message, "still could not bind()")
 }
 
 // startsEntry reports whether a line has a level of its own, and so does not continue an earlier one.
