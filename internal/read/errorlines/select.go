@@ -57,7 +57,7 @@ var (
 	// noisePattern matches the entries of a healthy program that look like errors. The mailbox's unit keeps it from writing
 	// its statistics (carbonio-mailbox: carbonio-appserver.service). Kafka logs the request with which our own probe finds
 	// a broker's ID.
-	noisePattern = lazyregexp.New(`^WARN +perf - Exception in stats thread|^INFO .*Error processing describe configs request`)
+	noisePattern = lazyregexp.New(`^(?:WARN +perf - Exception in stats thread|INFO .*Error processing describe configs request)`)
 
 	// sessionPattern matches a line about one client's session: PostgreSQL's with a user or a statement, those with which
 	// it turns a client away, nginx's about a TLS handshake, slapd's about an operation, and Consul's about a

@@ -39,7 +39,7 @@ var (
 	entryPrefixPattern = lazyregexp.New(`^\S+ \S+ ([^\s:]+): ?`)
 
 	failurePattern = lazyregexp.New(`^\S+: (?:Failed with result |(?:Main|Control) process exited, code=\w+,? status=[1-9])`)
-	endPattern     = lazyregexp.New(`^Stopped |^\S+: (?:Deactivated successfully|Succeeded)`)
+	endPattern     = lazyregexp.New(`^(?:Stopped |\S+: (?:Deactivated successfully|Succeeded))`)
 )
 
 // Message returns the entry without its time, host and program.
