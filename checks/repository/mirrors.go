@@ -57,7 +57,8 @@ func (d *sourcesData) findAptMirrors(ctx context.Context, host checks.Host, entr
 	}
 }
 
-// findUnnamedMirror records the possible mirror that offers Carbonio, unless an entry is named after Carbonio.
+// findUnnamedMirror sets CarbonioMirror to the file of a repository that offers Carbonio's packages under another name.
+// The search may download package lists, so it runs only if no entry is recognizable as Carbonio's.
 func (d *sourcesData) findUnnamedMirror(ctx context.Context, host checks.Host) {
 	hasCarbonioEntry := func(file sourceFile) bool {
 		return slices.ContainsFunc(parseSourceFile(file.Path, file.Text), func(entry repoEntry) bool {
