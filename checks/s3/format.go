@@ -55,6 +55,14 @@ var (
 	responsePattern = lazyregexp.New(`^(?:(.*?)\.? \()?(?:(\w+), )?(HTTP \d+)\)?$`)
 )
 
+// withoutOperation returns a stored error without the name of its operation, and any other text unchanged.
+func withoutOperation(text string) string {
+	if match := requestErrorPattern.FindStringSubmatch(text); match != nil {
+		return match[2]
+	}
+	return text
+}
+
 // wordError returns a stored error as a clause, such as "a PUT request returned HTTP 403 (AccessDenied)".
 func wordError(text string) string {
 	match := requestErrorPattern.FindStringSubmatch(text)

@@ -51,7 +51,7 @@ func (d bucketData) auditOperations() operationsAudit {
 				audit.untested = append(audit.untested, name)
 			}
 		}
-		audit.lines = append(audit.lines, name+": "+description)
+		audit.lines = append(audit.lines, name+": "+withoutOperation(description))
 	}
 	return audit
 }
