@@ -135,22 +135,30 @@ func (o *probeRunner) findOverloadSymptom(probe scheduledProbe, attempt probeAtt
 	}
 
 	// Not every library shows us its timeouts, so a slow probe is in doubt too.
-	//
-	// A probe counts as slow once it has used two fifths of its time, because one of its connections may time out long
-	// before the probe does. A connection may get only half of the probe's time, to leave time for a second server. A
-	// connection also never gets more than the run's default timeout, so that timeout caps the time used here.
-	timeout := probe.timeout(o.options)
-	if attempt.Took < min(timeout, o.options.Timeout, DefaultTimeout)*2/5 {
+	if attempt.Took < probe.slowThreshold(o.options) {
 		return overloadNone
 	}
 
 	// This machine counts as overloaded if, during the probe, its timers had one long delay or many short ones.
 	end := attempt.At.Add(attempt.Took)
-	if o.timerDelays.Longest(attempt.At, end) > timeout/10 ||
+	if o.timerDelays.Longest(attempt.At, end) > probe.timeout(o.options)/10 ||
 		o.timerDelays.Total(attempt.At, end) > attempt.Took/4 {
 		return overloadLateTimers
 	}
 	return overloadNone
+}
+
+// slowThreshold returns the duration from which one of the probe's connections may have timed out. That is two fifths of
+// its time, because a connection may get only half of that time, to leave time for a second server.
+//
+// In a probe with a timeout of its own, a connection never gets more than the run's timeout. The steps of such a probe
+// also have fixed limits of a few seconds, which a longer timeout of the run does not extend.
+func (p scheduledProbe) slowThreshold(options Options) time.Duration {
+	limit := options.Timeout
+	if p.Timeout > 0 {
+		limit = min(limit, p.Timeout, DefaultTimeout)
+	}
+	return limit * 2 / 5
 }
 
 // wereLateDuringTimeout reports whether the timers were late for a tenth of an attempt that has timed out. The limit that

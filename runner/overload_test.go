@@ -84,3 +84,20 @@ func TestTimeoutNamesTheTimeThatWasWaited(t *testing.T) {
 		assert.Equal(t, &checks.ProbeError{Code: checks.CodeTimeout, Words: "2s"}, attempt.Unseen)
 	})
 }
+
+func TestRaisedTimeoutLetsASlowProbeFinishOnABusyMachine(t *testing.T) {
+	const took = 4 * time.Second
+	start := time.Now()
+	delays := &timerdelay.Monitor{}
+	delays.Record(start, start.Add(took/2))
+
+	isDoubted := func(runTimeout, ownTimeout time.Duration) bool {
+		o := probeRunner{options: Options{Timeout: runTimeout}, timerDelays: delays}
+		probe := scheduledProbe{"m", checks.PlannedProbe{Timeout: ownTimeout}}
+		return o.mayBeOverloaded(probe, probeAttempt{Observation: checks.Observation{At: start, Took: took}})
+	}
+
+	assert.True(t, isDoubted(DefaultTimeout, 0))
+	assert.False(t, isDoubted(time.Minute, 0))
+	assert.True(t, isDoubted(time.Minute, 30*time.Second), "the run's timeout does not extend this probe's limits")
+}
