@@ -269,15 +269,14 @@ func (b bucketResult) judgeReadBack(
 	return check.Pass(b, target, "%s", passMessage)
 }
 
-// judgeWriteTime judges the median time of the probe's small writes. Of two middle values it takes the lower one.
+// judgeWriteTime judges the median time of the probe's small writes.
 func (b bucketResult) judgeWriteTime(limit time.Duration) checks.Finding {
 	target := b.Target.Name
 	if len(b.WriteMillis) == 0 {
 		return writeTimeCheck.Skip(b, target, "the write time was not measured")
 	}
 
-	sorted := slices.Sorted(slices.Values(b.WriteMillis))
-	median := time.Duration(sorted[(len(sorted)-1)/2]) * time.Millisecond
+	median := b.medianWriteTime()
 
 	var finding checks.Finding
 	switch put, _ := b.findStep(stepPut); {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench/store"
@@ -89,6 +90,23 @@ func (d bucketData) findStep(name string) (stepOutcome, bool) {
 		}
 	}
 	return stepOutcome{}, false
+}
+
+// medianWriteTime returns the median time of the small writes, or 0 if there was none.
+// Of two middle values it takes the lower one.
+func (d bucketData) medianWriteTime() time.Duration {
+	if len(d.WriteMillis) == 0 {
+		return 0
+	}
+	sorted := slices.Sorted(slices.Values(d.WriteMillis))
+	return time.Duration(sorted[(len(sorted)-1)/2]) * time.Millisecond
+}
+
+// isCertain reports whether the data has no failure or delay that an overload of this machine may have caused.
+// The configured limit of the write time is known only to the judge, so the default one applies.
+func (d bucketData) isCertain() bool {
+	isComplete := xslices.All(d.Steps, stepOutcome.succeeded) && len(d.UnreadProperties) == 0 && len(d.Leftovers) == 0
+	return isComplete && d.medianWriteTime() <= time.Duration(maxWriteTimeSetting.Default)
 }
 
 // A bucketSession sends requests to a bucket and collects their outcomes.

@@ -63,6 +63,7 @@ var (
 		Grace:   cleanupTimeout,
 		Targets: bucketTargets,
 		Observe: observeBucket,
+		Certain: bucketData.isCertain,
 	}
 	// sharedBucketProbe waits for the other mailstores' marker objects.
 	// Its timeout also covers a few ordinary requests.

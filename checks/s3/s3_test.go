@@ -146,3 +146,18 @@ func TestVersionsWithoutVersioning(t *testing.T) {
 		require.Len(t, rules, want)
 	}
 }
+
+func TestOnlyAQuickAndCompleteBucketTestSurvivesAnOverload(t *testing.T) {
+	steps := []stepOutcome{{Name: stepList}, {Name: stepPut}}
+	require.NotNil(t, bucketProbe.Certain)
+	require.True(t, bucketProbe.Certain(bucketData{Steps: steps, WriteMillis: []int64{20, 1000, 3000}}))
+
+	for name, data := range map[string]bucketData{
+		"failed step":     {Steps: []stepOutcome{{Name: stepList}, {Name: stepPut, Error: "put: no answer in time"}}},
+		"unread property": {Steps: steps, UnreadProperties: []string{propertyLifecycle}},
+		"leftover":        {Steps: steps, Leftovers: []string{probeObjectName}},
+		"slow writes":     {Steps: steps, WriteMillis: []int64{20, 1001, 3000}},
+	} {
+		require.False(t, bucketProbe.Certain(data), name)
+	}
+}
