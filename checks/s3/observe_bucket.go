@@ -105,7 +105,8 @@ func (d bucketData) medianWriteTime() time.Duration {
 // isCertain reports whether the data has no failure or delay that an overload of this machine may have caused.
 // The configured limit of the write time is known only to the judge, so the default one applies.
 func (d bucketData) isCertain() bool {
-	isComplete := xslices.All(d.Steps, stepOutcome.succeeded) && len(d.UnreadProperties) == 0 && len(d.Leftovers) == 0
+	hasSucceeded := d.OpenErr == "" && xslices.All(d.Steps, stepOutcome.succeeded)
+	isComplete := hasSucceeded && len(d.UnreadProperties) == 0 && len(d.Leftovers) == 0
 	return isComplete && d.medianWriteTime() <= time.Duration(maxWriteTimeSetting.Default)
 }
 

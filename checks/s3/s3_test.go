@@ -154,6 +154,7 @@ func TestOnlyAQuickAndCompleteBucketTestSurvivesAnOverload(t *testing.T) {
 
 	for name, data := range map[string]bucketData{
 		"failed step":     {Steps: []stepOutcome{{Name: stepList}, {Name: stepPut, Error: "put: no answer in time"}}},
+		"unread keys":     {OpenErr: "too many open files"},
 		"unread property": {Steps: steps, UnreadProperties: []string{propertyLifecycle}},
 		"leftover":        {Steps: steps, Leftovers: []string{probeObjectName}},
 		"slow writes":     {Steps: steps, WriteMillis: []int64{20, 1001, 3000}},
