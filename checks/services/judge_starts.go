@@ -6,7 +6,6 @@ package services
 import (
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"carbonio-check/checks"
@@ -24,42 +23,34 @@ import (
 var waitRemedy = checks.Fixf("Wait a few minutes, and check again. If nothing changes, read the service's log. This command lists the services that are waiting to start.").
 	InspectHere("systemctl list-jobs")
 
-// A knownError is an error of a start that needs a fix of its own, and that no further attempt overcomes.
+// A knownError explains an error of a start that needs a fix of its own.
 type knownError struct {
-	unit, text, meaning string
-	remedy              checks.Remedy
+	meaning string
+	remedy  checks.Remedy
 }
 
-// knownErrors only explain: any other error is found and shown too. The sources are DbPool.java and
-// MailboxServerBuilder.java in carbonio-mailbox, mypasswd.sh and certmgr.pl in carbonio-core-utils, and the log of Kafka.
-var knownErrors = []knownError{
-	{
-		unit:    programs.Mailbox.Unit,
-		text:    "Access denied for user 'zextras'",
+// knownErrors only explain: any other error is found and shown too. The mailbox's fixes follow mypasswd.sh and
+// certmgr.pl in carbonio-core-utils.
+var knownErrors = map[runstate.StartError]knownError{
+	runstate.WrongDatabasePassword: {
 		meaning: "MariaDB rejects its password, zimbra_mysql_password",
 		remedy: checks.Fixf("If zimbra_mysql_password was changed in localconfig.xml by mistake, restore it. Otherwise set a new "+
 			"password in both MariaDB and localconfig.xml with this command.").
 			RunHere("%s", fix.AsZextras(`zmmypasswd "$(openssl rand -hex 16)"`)),
 	},
-	{
-		unit:    programs.Mailbox.Unit,
-		text:    "password was incorrect",
+	runstate.WrongKeystorePassword: {
 		meaning: "it cannot open its keystore with mailboxd_keystore_password",
 		remedy: checks.Fixf("Restore mailboxd_keystore_password in localconfig.xml. If that password is lost or the keystore is "+
 			"damaged, rename the keystore and deploy the current certificate again with zmcertmgr, which creates a new keystore. "+
 			"This command shows its path.").
 			InspectHere("%s", fix.AsZextras("zmlocalconfig mailboxd_keystore")),
 	},
-	{
-		unit:    programs.Kafka.Unit,
-		text:    "doesn't match previous node id",
+	runstate.ChangedNodeID: {
 		meaning: "its node.id differs from the one in its data",
 		remedy: checks.Fixf("Set node.id in /opt/kafka/config/server.properties to the stored ID, unless the data was copied from another broker. " +
 			"Do not remove the data, although the log suggests it."),
 	},
-	{
-		unit:    programs.Kafka.Unit,
-		text:    "Malformed line in checkpoint file",
+	runstate.DamagedCheckpoint: {
 		meaning: "a checkpoint file is damaged",
 		remedy: checks.Fixf("Move the checkpoint file that the error names to root's home directory, and leave all other files. " +
 			"It holds no messages, and Kafka writes a new one."),
@@ -68,14 +59,9 @@ var knownErrors = []knownError{
 
 // findKnownError returns the known error that the unit's lines show, and whether there is one.
 func findKnownError(unit string, lines errorlines.Lines) (knownError, bool) {
-	for _, line := range slices.Backward(lines) {
-		for _, known := range knownErrors {
-			if known.unit == unit && strings.Contains(line, known.text) {
-				return known, true
-			}
-		}
-	}
-	return knownError{}, false
+	startError, _ := runstate.FindStartError(unit, lines)
+	known, isKnown := knownErrors[startError]
+	return known, isKnown
 }
 
 // runStates returns all that decides the states of the node's programs.

@@ -61,17 +61,8 @@ func observeFailures(ctx context.Context, host checks.Host, target targetWithout
 
 	failures := failuresByUnit{}
 	for _, unit := range units[:min(len(units), maxFailedJournals)] {
-		name := programs.ByUnit(unit.Name).Unit
-		history, hasFailed := runstate.ReadHistory(ctx, host, unit)
-		if ctx.Err() != nil {
-			break // Half a history can make the ordinary retries of a boot look like crashes.
-		}
-
-		if _, isKnown := findKnownError(name, history.ErrorLines); isKnown && history.IsRepeated {
-			history.StopsStart = true
-		}
-		if hasFailed {
-			failures[name] = unitFailure{history, findListenersOn(ctx, host, history.ErrorLines.BusyPorts())}
+		if history, hasFailed := runstate.ReadHistory(ctx, host, unit); hasFailed {
+			failures[programs.ByUnit(unit.Name).Unit] = unitFailure{history, findListenersOn(ctx, host, history.ErrorLines.BusyPorts())}
 		}
 	}
 

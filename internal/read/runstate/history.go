@@ -94,14 +94,24 @@ func NeedsHistory(unit systemd.UnitDetails) bool {
 	return unit.Name != programs.InitScriptUnit && (hasBeenRetried(unit) || unit.Active == "activating")
 }
 
-// ReadHistory returns the history of a unit, and whether it shows any failure.
+// ReadHistory returns the history of a unit, and whether it shows any failure. If ctx ends meanwhile, it returns none,
+// because half a history can make the ordinary retries of a boot look like crashes.
 func ReadHistory(ctx context.Context, host checks.Host, unit systemd.UnitDetails) (History, bool) {
+	history, hasFailed := readHistory(ctx, host, unit)
+	if ctx.Err() != nil {
+		return History{}, false
+	}
+	return history, hasFailed
+}
+
+func readHistory(ctx context.Context, host checks.Host, unit systemd.UnitDetails) (History, bool) {
 	source := errorlines.SourceOf(programs.ByUnit(unit.Name))
 
 	var history History
 	if unit.Active == "activating" && !AwaitsRestart(unit.Unit) {
 		lines, duration := errorlines.Repeated(ctx, host, source)
-		history = History{ErrorLines: lines, IsRepeated: len(lines) > 0, StopsStart: duration >= maxRepetitionPeriod}
+		_, isFinal := FindStartError(source.Unit, lines)
+		history = History{ErrorLines: lines, IsRepeated: len(lines) > 0, StopsStart: isFinal || duration >= maxRepetitionPeriod}
 		if unit.Restarts == 0 {
 			return history, history.IsRepeated // Whoever has started the unit may have corrected its last failure.
 		}

@@ -159,3 +159,30 @@ func TestUnitThatBecameActiveDuringTheProbesWasStarting(t *testing.T) {
 		assert.Equal(t, want, Node{Units: []systemd.UnitDetails{unit}, ProbedFor: probedFor}.StatusOf(programs.Nginx).State)
 	}
 }
+
+func TestAStartFailsAtOnceOnlyForAnErrorThatItCannotOvercome(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for message, want := range map[string]State{WrongDatabasePassword.text: Crashing, "Connection refused": Starting} {
+			prefix := time.Now().Format(time.RFC3339) + " a "
+			journal := prefix + "systemd[1]: Starting a.service...\n" + strings.Repeat(prefix+"java[7]: ERROR "+message+"\n", 5)
+
+			status := units{programs.Mailbox: activating}.readStatus(t, programs.Mailbox, journal)
+			assert.Equal(t, Status{want, RepeatsError}, status, message)
+		}
+	})
+}
+
+func TestAHistoryThatWasCutShortIsDropped(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+
+	answerOnce := func(context.Context, string, ...string) (string, error) {
+		defer cancel()
+		return carbonio.NewestFirst(failedStarts(time.Minute, 0, "Control", "")), ctx.Err()
+	}
+	unit := systemd.UnitDetails{Unit: systemd.Unit{Name: programs.Mailbox.UnitFile()}, Restarts: 11}
+
+	history, hasFailed := ReadHistory(ctx, checks.Host{Run: answerOnce, Files: checkstest.FakeFiles(nil)}, unit)
+	assert.Zero(t, history)
+	assert.False(t, hasFailed)
+}
