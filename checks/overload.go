@@ -38,5 +38,7 @@ func containsOverloadError(value reflect.Value) bool {
 // isDelay reports whether this machine's timers were late. A lack of descriptors or memory has the same stored code, but
 // another cure.
 func (e ProbeError) isDelay() bool {
-	return e.Code == CodeOverloaded && (e.Words == "" || strings.HasPrefix(e.Words, "delayed by") || strings.HasPrefix(e.Words, "its own timers"))
+	// In the observations of 0.7.0 and earlier, only the words show it.
+	isStoredDelay := e.Words == "" || strings.HasPrefix(e.Words, "delayed by") || strings.HasPrefix(e.Words, "its own timers")
+	return e.Code == CodeOverloaded && (e.TimersWereLate || isStoredDelay)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
 )
 
 func TestOverloadIsFoundAtAnyDepthOfTheData(t *testing.T) {
@@ -42,5 +43,18 @@ func TestOverloadIsFoundAtAnyDepthOfTheData(t *testing.T) {
 		output, err := plan[0].Run(t.Context(), checks.Host{})
 		require.NoError(t, err)
 		assert.Equal(t, test.want, output.Overloaded, name)
+	}
+}
+
+func TestOnlyLateTimersMakeAFindingTooBusy(t *testing.T) {
+	for probeError, want := range map[checks.ProbeError]bool{
+		{Words: "in any words", TimersWereLate: true}: true,
+		{Words: "delayed by 2s"}:                      true,
+		{Words: "its own timers were 2s late"}:        true,
+		{Words: "too many open files"}:                false,
+	} {
+		probeError.Code = checks.CodeOverloaded
+		finding := portCheck.Unknown(checks.Inferred("a"), "a", "%s", probeError)
+		assert.Equal(t, want, finding.Marks.Has(mark.TooBusy), probeError.Words)
 	}
 }

@@ -21,6 +21,8 @@ type ProbeError struct {
 	Words string `json:"words,omitempty"`
 	// Sample describes an answer that the probe did not understand; see [UnexpectedAnswerError].
 	Sample string `json:"sample,omitempty"`
+	// TimersWereLate is set if [CodeOverloaded] stands for this machine's load, and not for a lack of descriptors or memory.
+	TimersWereLate bool `json:",omitempty"`
 }
 
 // An UnexpectedAnswerError reports that a program's output does not have the form that a probe needs.

@@ -599,6 +599,7 @@ func TestSuspectResultWithoutRetryIsDiscarded(t *testing.T) {
 		probeObserver.retryOverloaded(test.ctx, Plan{probes: []scheduledProbe{probe}}, attempts)
 		require.NotNil(t, attempts[0].Unseen, name)
 		assert.Equal(t, checks.CodeOverloaded, attempts[0].Unseen.Code, name)
+		assert.True(t, attempts[0].Unseen.TimersWereLate, name)
 		assert.Empty(t, attempts[0].Data, name)
 	}
 }

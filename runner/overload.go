@@ -106,8 +106,9 @@ func (o *probeRunner) discardIfTimersWereLate(observation *checks.Observation) {
 
 	observation.Data = nil
 	observation.Unseen = &checks.ProbeError{
-		Code:  checks.CodeOverloaded,
-		Words: fmt.Sprintf("delayed by %v", delay.Round(time.Millisecond)),
+		Code:           checks.CodeOverloaded,
+		Words:          fmt.Sprintf("delayed by %v", delay.Round(time.Millisecond)),
+		TimersWereLate: true,
 	}
 }
 

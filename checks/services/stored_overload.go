@@ -32,7 +32,8 @@ func withoutSpoiledTimeouts(findings []checks.Finding, results []portResult) []c
 			continue
 		}
 		if i := indexOfFailure(findings, result); i >= 0 {
-			findings[i] = portsCheck.CouldNotCheck(result, result.Target.Name, "%s", checks.ProbeError{Code: checks.CodeOverloaded})
+			overload := checks.ProbeError{Code: checks.CodeOverloaded, TimersWereLate: true}
+			findings[i] = portsCheck.CouldNotCheck(result, result.Target.Name, "%s", overload)
 		}
 	}
 	return findings
