@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -68,30 +67,17 @@ func (o *probeRunner) retryOverloaded(ctx context.Context, plan Plan, attempts [
 	}
 	running.Wait()
 
-	isFrozen := findFrozenUnits(slices.Concat(firstAttempts, attempts))
+	replies := timeouts.BestReplies{}
+	for _, attempt := range slices.Concat(firstAttempts, attempts) {
+		replies.Add(attempt.notes.Unit, attempt.notes.Reply)
+	}
+
 	for _, i := range retried {
-		showsFrozenUnit := attempts[i].Unseen == nil && isFrozen[attempts[i].notes.Unit]
+		showsFrozenUnit := attempts[i].Unseen == nil && replies.IsFrozen(attempts[i].notes.Unit)
 		if !showsFrozenUnit && o.mayBeOverloaded(plan.probes[i], attempts[i]) {
 			o.discardIfTimersWereLate(&attempts[i].Observation)
 		}
 	}
-}
-
-// findFrozenUnits returns the local programs that have accepted connections and answered none, unless no program has answered.
-func findFrozenUnits(attempts []probeAttempt) map[string]bool {
-	bestReplies := map[string]timeouts.Reply{}
-	for _, attempt := range attempts {
-		if notes := attempt.notes; notes.Unit != "" {
-			bestReplies[notes.Unit] = max(bestReplies[notes.Unit], notes.Reply)
-		}
-	}
-	hasAnswers := slices.Contains(slices.Collect(maps.Values(bestReplies)), timeouts.Answered)
-
-	isFrozen := map[string]bool{}
-	for unit, reply := range bestReplies {
-		isFrozen[unit] = hasAnswers && reply == timeouts.AcceptedInVain
-	}
-	return isFrozen
 }
 
 // discardIfTimersWereLate marks the observation as spoiled by an overload if this machine's timers fired late during

@@ -11,28 +11,34 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/news"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/probe/timeouts"
 )
 
-// findSilentPorts returns the set of the ports whose program has let every probe time out, with or without an overload.
-func findSilentPorts(results []portResult, observations checks.Observations) map[string]bool {
-	hasReacted := map[checks.FindingRef]bool{}
+// findBestReplies returns how the programs of each node have treated the probes. The runner has discarded the details of a
+// timeout under load, so every timeout counts as a connection that was accepted in vain.
+func findBestReplies(results []portResult, observations checks.Observations) map[string]timeouts.BestReplies {
+	replies := map[string]timeouts.BestReplies{}
+	add := func(node, unit string, reply timeouts.Reply) {
+		if replies[node] == nil {
+			replies[node] = timeouts.BestReplies{}
+		}
+		replies[node].Add(unit, reply)
+	}
+
 	for _, result := range results {
-		if reply, _ := result.Data(); reply.State != peer.Refused && !isUnanswered(result) {
-			hasReacted[checks.UnitRef(result.Target.Ask.owner(), result.Vantage)] = true
+		switch reply, _ := result.Data(); {
+		case isUnanswered(result):
+			add(result.Vantage, result.Target.Ask.owner(), timeouts.AcceptedInVain)
+		case reply.State != peer.Refused:
+			add(result.Vantage, result.Target.Ask.owner(), timeouts.Answered)
 		}
 	}
 	for result := range healthProbe.Results(observations) {
 		if reply, _ := result.Data(); reply.State == peer.Open {
-			hasReacted[programs.ByConsulService(result.Target.Name).Ref(result.Vantage)] = true
+			add(result.Vantage, programs.ByConsulService(result.Target.Name).Unit, timeouts.Answered)
 		}
 	}
-
-	isSilent := map[string]bool{}
-	for _, result := range results {
-		unit := result.Target.Ask.owner()
-		isSilent[result.Target.Name] = unit != "" && isUnanswered(result) && !hasReacted[checks.UnitRef(unit, result.Vantage)]
-	}
-	return isSilent
+	return replies
 }
 
 func isUnanswered(result portResult) bool {
@@ -47,16 +53,16 @@ func isSpoiledByLoad(result portResult) bool {
 // failIfSilentAgain marks the findings, one for each result, whose program is silent. If the last scheduled run has found the
 // same, it turns the unknown ones into failures.
 func (nodes servicesByNode) failIfSilentAgain(scope checks.Scope, observations checks.Observations, results []portResult, findings []checks.Finding) {
-	isSilent := findSilentPorts(results, observations)
+	replies := findBestReplies(results, observations)
 	earlier, _ := news.EarlierSilentPorts.Value(scope)
 
 	for i, result := range results {
 		target := result.Target.Name
-		if !isSilent[target] || findings[i].Status == checks.Skip {
+		unit := result.Target.Ask.owner()
+		if !isUnanswered(result) || !replies[result.Vantage].IsFrozen(unit) || findings[i].Status == checks.Skip {
 			continue
 		}
 
-		unit := result.Target.Ask.owner()
 		causes := portFailureCauses(scope, result.Vantage, result.Target.Ask)
 		if isSpoiledByLoad(result) && slices.Contains(earlier, target) && !slices.ContainsFunc(causes, nodes.isInTransition) {
 			failure := portsCheck.Fail(checks.Inferred(result.Vantage), target,

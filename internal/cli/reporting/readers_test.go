@@ -2,6 +2,7 @@ package reporting
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -64,5 +65,15 @@ func TestAProgramThatAnswersNoProbeTwiceIsDown(t *testing.T) {
 			"6 DOWN mail.example.com: Postfix does not respond",
 			"8 OK mail.example.com: Postfix responds again",
 		}, s.every(5*time.Minute, s.outages, onePort, onePort, silent, healthy, silent, silent, silent, healthy))
+	})
+}
+
+func TestNoProgramIsBlamedIfTheLoadSilencesAll(t *testing.T) {
+	simulate(t, mailOnlyConfig, func(t *testing.T, s *site) {
+		silent := healthy.withBusyProbes(`"services","kind":"[\w-]*(?:port|health)"`).withBusyProbes(`"mail"`)
+
+		subjects := s.every(5*time.Minute, s.outages, slices.Repeat([]scene{silent}, 8)...)
+		require.Len(t, subjects, 1)
+		assert.Contains(t, subjects[0], "busy")
 	})
 }
