@@ -17,6 +17,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/errorlines"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
@@ -48,9 +49,9 @@ func observeLocalBroker(ctx context.Context, host checks.Host, _ checks.Target[c
 		return localBrokerData{}, err
 	}
 
-	data := localBrokerData{Data: server, IsLogDirEmpty: isLogDirEmpty(host)}
-	if !server.Runs() {
-		data.ErrorLines, data.HasFailed = errorlines.OfFailedRun(ctx, host, errorlines.Source{Unit: programs.Kafka.UnitFile()})
+	data := localBrokerData{Data: server, HasFailed: server.State == runstate.Crashing, IsLogDirEmpty: isLogDirEmpty(host)}
+	if server.State == runstate.Stopped { // Somebody may have stopped it because it kept failing.
+		data.ErrorLines, data.HasFailed = errorlines.OfFailedRun(ctx, host, errorlines.SourceOf(programs.Kafka))
 	}
 	return data, nil
 }

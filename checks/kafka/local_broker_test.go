@@ -6,12 +6,14 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/internal/model/programs"
 )
 
@@ -65,4 +67,32 @@ func failedBrokerCommands(_ context.Context, name string, _ ...string) (string, 
 2026-01-02T10:00:03+0000 a java[7]: Exception in thread "main" java.lang.RuntimeException: No readable meta.properties files found.
 2026-01-02T10:00:00+0000 a systemd[1]: Started carbonio-kafka.service.
 `, nil
+}
+
+func TestAFailedRunIsReadOnce(t *testing.T) {
+	prefix := time.Now().Format(time.RFC3339) + " svc1 "
+	journal := prefix + "systemd[1]: Starting carbonio-kafka.service...\n" +
+		prefix + "java[7]: ERROR some reason\n" +
+		prefix + "systemd[1]: carbonio-kafka.service: Failed with result 'exit-code'.\n"
+
+	for _, state := range []string{"activating\nSubState=auto-restart", "failed", "inactive"} {
+		var readings int
+		run := func(_ context.Context, command string, args ...string) (string, error) {
+			switch {
+			case command == "journalctl" && !slices.Contains(args, "_PID=1"):
+				readings++
+				return carbonio.NewestFirst(journal), nil
+			case command == "systemctl":
+				return "Id=" + args[2] + "\nActiveState=" + map[string]string{programs.Kafka.UnitFile(): state}[args[2]] + "\n", nil
+			}
+			return "", nil
+		}
+
+		host := checks.Host{Run: run, Files: checkstest.FakeFiles(nil)}
+		data, err := observeLocalBroker(t.Context(), host, checks.Target[checks.NoParams]{})
+		require.NoError(t, err)
+		assert.True(t, data.HasFailed, state)
+		assert.Contains(t, data.ErrorLines, "ERROR some reason", state)
+		assert.Equal(t, 1, readings, state)
+	}
 }

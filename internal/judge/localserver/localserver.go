@@ -65,9 +65,12 @@ func Observe(ctx context.Context, host checks.Host, program *programs.Program) (
 
 	status := node.StatusOf(program)
 	data := Data{State: status.State, IsNew: status.State == runstate.Starting || status.Reason == runstate.JustStarted}
+	history, hasHistory := node.Histories[program.Unit]
 	switch {
 	case data.Runs():
 		data.ErrorLines = errorlines.LastError(ctx, host, errorlines.SourceOf(program), lastErrorPeriod)
+	case data.State == runstate.Crashing && hasHistory:
+		data.ErrorLines = history.ErrorLines
 	case data.State == runstate.Crashing:
 		data.ErrorLines, _ = errorlines.OfFailedRun(ctx, host, errorlines.SourceOf(program))
 	}
