@@ -29,6 +29,9 @@ import (
 	"carbonio-check/platform"
 )
 
+// replyTimeout limits a dialogue that needs only a program on this node.
+const replyTimeout = 5 * time.Second
+
 // Module holds the checks whose IDs start with "access.", and their judge.
 var Module = &checks.Module{
 	Name:     "access",

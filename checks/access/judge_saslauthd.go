@@ -79,7 +79,7 @@ func failForSaslauthd(scope checks.Scope, result checks.LocalResult[saslauthdDat
 		CausedBy(programs.Saslauthd.Ref(node)).
 		Shows(userservice.MailClients.Broken("the login service for sending mail does not respond").Through(platform.ComponentMTA, node))
 	finding = headline.Mark(finding, "logins for sending mail fail", "logins for sending mail work again")
-	if hasTimedOut(data.Contact) {
+	if data.Contact.HasTimedOut() {
 		// All processes of saslauthd may be waiting for a mailbox.
 		finding = finding.CausedBy(mailboxAddresses(scope, mailboxLoginPort)...)
 	}

@@ -29,7 +29,7 @@ type directoryData struct {
 
 func (d directoryData) isCertain() bool {
 	return !slices.ContainsFunc(d.Directories, func(directory outsideDirectory) bool {
-		return slices.ContainsFunc(directory.Servers, func(server directoryServer) bool { return hasTimedOut(server.Contact) })
+		return slices.ContainsFunc(directory.Servers, func(server directoryServer) bool { return server.Contact.HasTimedOut() })
 	})
 }
 

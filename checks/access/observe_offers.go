@@ -82,7 +82,7 @@ type offersData struct {
 }
 
 func (d offersData) isCertain() bool {
-	return !slices.ContainsFunc(d.Ports, func(port portOffer) bool { return hasTimedOut(port.Contact) })
+	return !slices.ContainsFunc(d.Ports, func(port portOffer) bool { return port.Contact.HasTimedOut() })
 }
 
 // A portOffer says how far a mail client gets on one port.

@@ -48,7 +48,7 @@ type routesData struct {
 }
 
 func (d routesData) isCertain() bool {
-	return !slices.ContainsFunc(d.Handlers, func(handler lookupHandler) bool { return hasTimedOut(handler.Contact) })
+	return !slices.ContainsFunc(d.Handlers, func(handler lookupHandler) bool { return handler.Contact.HasTimedOut() })
 }
 
 // A lookupHandler is the result of a query at one address in nginx's configuration.

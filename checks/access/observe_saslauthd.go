@@ -39,7 +39,7 @@ type saslauthdData struct {
 	IsForbidden bool `json:",omitempty"`
 }
 
-func (d saslauthdData) isCertain() bool { return !hasTimedOut(d.Contact) }
+func (d saslauthdData) isCertain() bool { return !d.Contact.HasTimedOut() }
 
 // observeSaslauthd sends a request without a user name to the socket that Postfix uses.
 func observeSaslauthd(ctx context.Context, host checks.Host, _ localTarget) (saslauthdData, error) {

@@ -67,7 +67,7 @@ type webmailData struct {
 
 func (d webmailData) isCertain() bool {
 	responses := slices.AppendSeq([]webResponse{d.Login, d.Client, d.Mailbox}, maps.Values(d.FirstRequests))
-	return !slices.ContainsFunc(responses, func(response webResponse) bool { return hasTimedOut(response.Contact) })
+	return !slices.ContainsFunc(responses, func(response webResponse) bool { return response.Contact.HasTimedOut() })
 }
 
 // A webResponse is the result of one request.

@@ -23,6 +23,7 @@ import (
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/x/xslices"
@@ -301,6 +302,6 @@ func (j smtpRouteJudge) remedy(server smtpServer) checks.Remedy {
 			Or(advice)
 	}
 	return advice.InspectHere("%s", fix.AsZextras("carbonio prov %s %s zimbraSmtpHostname zimbraSmtpPort", show, owner)).
-		Then(checks.Fixf(`To change the setting, run "carbonio prov %s %s zimbraSmtpHostname VALUE" as the user zextras.`, modify, owner)).
+		Then(apply.HowToSetWith(modify+" "+owner, "zimbraSmtpHostname")).
 		Or(advice)
 }

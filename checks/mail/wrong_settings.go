@@ -55,7 +55,7 @@ func quotaRemedy(edition checks.Edition) checks.Remedy {
 	}
 	return checks.Fixf("Check zimbraMailQuota of the class of service, which is in bytes, and the quota of the domain.").
 		InspectHere("%s", fix.AsZextras("carbonio prov gc default zimbraMailQuota")).
-		Then(checks.Fixf(`To change the setting, run "carbonio prov mc default zimbraMailQuota VALUE" as the user zextras.`))
+		Then(apply.HowToSetWith("mc default", "zimbraMailQuota"))
 }
 
 // requiresTLS reports whether Postfix itself has given up, because its settings demand TLS or a trusted certificate.

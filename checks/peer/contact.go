@@ -60,6 +60,9 @@ func (c Contact) ReachedHost() bool {
 	return false
 }
 
+// HasTimedOut reports whether the peer did not respond in time, which an overload of this machine can cause.
+func (c Contact) HasTimedOut() bool { return c.State == NoResponse || c.State == AcceptsButSilent }
+
 // String returns the outcome as the end of a sentence about the peer, such as "does not respond".
 // It returns "" for an open connection.
 func (c Contact) String() string {

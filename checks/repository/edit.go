@@ -408,17 +408,13 @@ func (a commentOutCopy) Automation() checks.Automation {
 }
 
 // disableFile renames a file so that the package manager ignores it.
-// A file that was disabled earlier is kept as a numbered backup.
 type disableFile struct{ path string }
 
 // Writes implements [checks.FileAction].
 func (a disableFile) Writes() []string { return []string{a.path} }
 
 // Command implements [checks.Action].
-func (a disableFile) Command() shell.Command {
-	move := shell.Commandf("mv --backup=numbered %s %s", a.path, a.path+".disabled")
-	return safecmd.Wrap(shell.Commandf("test ! -e %s || %s", a.path, move)).ByHand(move)
-}
+func (a disableFile) Command() shell.Command { return safecmd.DisableIfPresent(a.path) }
 
 // setDNFOption saves an option in the section of a repository.
 type setDNFOption struct{ path, repoID, option, value string }

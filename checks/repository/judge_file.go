@@ -75,7 +75,7 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 
 // unreadableFileRemedy returns the remedy for a source file that is no regular file, such as a directory.
 func (n nodeSources) unreadableFileRemedy(file string) checks.Remedy {
-	move := shell.Commandf("mv --backup=numbered %s %s", file, file+".disabled")
+	move := safecmd.Disable(file)
 	remedy := checks.Fixf("Rename %s if it is not a regular file.", file).
 		RunHere("%s", safecmd.Wrap(shell.Commandf("test -f %s || %s", file, move)).ByHand(safecmd.StopIf("it is one by now"), move))
 

@@ -97,7 +97,7 @@ func (p platformState) listLostSpares(node string, loss impact.Impact, extra imp
 	for _, harm := range loss.Harms {
 		for _, member := range p.down {
 			if harm.Node == node && member.Node != node && harm.Role != nil && slices.Contains(member.Roles, harm.Role.Name) {
-				name := spare.OfRole(harm.Role.Name)
+				name := harm.Role.SpareName()
 				downNodes[name] = cluster.Union(downNodes[name], []string{member.Node})
 			}
 		}

@@ -44,7 +44,7 @@ func judgeMeshRegistration(result checks.ProbeResult[[]meshServiceDefinition, me
 				Want("%s-sidecar-proxy", service.Name).
 				CausedBy(fault.PendingSetups.On(node).Ref())
 			finding = headline.Unit(programs.ByConsulService(service.Name).Unit).Mark(finding, "has no Consul sidecar", "has its sidecar again")
-			finding.Units = []string{service.Name + "-sidecar"}
+			finding.Units = []string{programs.SidecarOf(service.Name).Unit}
 			findings = append(findings, finding)
 		}
 	}
@@ -74,7 +74,7 @@ func judgeUnregisteredService(basis checks.Basis, node string, service meshServi
 		CausedBy(fault.PendingSetups.On(node).Ref())
 	if service.Sidecar {
 		// A sidecar cannot start without the registration.
-		finding.Units = []string{service.Name + "-sidecar"}
+		finding.Units = []string{programs.SidecarOf(service.Name).Unit}
 		finding.ExplainsUnits = true
 	}
 	return headline.Unit(programs.ByConsulService(service.Name).Unit).Mark(finding, "is not in Consul", "is back in Consul")

@@ -230,7 +230,7 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	if service.problem == problemNoMeshToken {
 		finding = finding.CausedBy(fault.PendingSetups.On(n.Node).Ref())
 	} else if service.NeedsConsul() && service.hasFailed() && !finding.ExplainsUnits {
-		finding = finding.CausedBy(fault.PendingSetups.Of(strings.TrimSuffix(service.Unit, "-sidecar"), n.Node).Ref())
+		finding = finding.CausedBy(fault.PendingSetups.Of(programs.WithoutSidecar(service.Unit), n.Node).Ref())
 	}
 
 	// An upgrade stops the services, and they must not be started until it has been finished.

@@ -3,7 +3,6 @@ package services
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/model/programs"
@@ -37,9 +36,9 @@ func observeEnabledServices(ctx context.Context, host checks.Host, _ targetWitho
 func (n *nodeServices) isSwitchedOff(unit string) bool {
 	service := programs.ByUnit(unit)
 
-	if meshService, isSidecar := strings.CutSuffix(service.Unit, "-sidecar"); isSidecar {
+	if service.IsSidecar() {
 		data, _ := n.units.Data()
-		return n.units.Proof().IsComplete() && !slices.Contains(data.MeshServices, meshService)
+		return n.units.Proof().IsComplete() && !slices.Contains(data.MeshServices, programs.WithoutSidecar(service.Unit))
 	}
 
 	isEnabled := func(name string) bool { return slices.Contains(n.enabledServices, name) }

@@ -390,7 +390,7 @@ func (d unitsData) classifyUnit(unit systemd.UnitDetails, status runstate.Status
 // services, the Consul agent, and each Consul service that its packages define, together with that service's sidecar.
 func (d unitsData) isServiceRequired(service *programs.Program) bool {
 	isDefinedInMesh := slices.ContainsFunc(d.MeshServices, func(name string) bool {
-		return service.Unit == name || service.Unit == name+"-sidecar"
+		return service.Unit == name || service.Unit == programs.SidecarOf(name).Unit
 	})
 	if service == programs.HAProxy {
 		// A disabled HAProxy that is configured only for PostgreSQL may have been replaced by another program.

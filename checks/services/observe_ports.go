@@ -85,10 +85,6 @@ func (r portReply) isCertain() bool {
 	return r.State == peer.Open || r.State == peer.Refused && !r.MayHaveMoved
 }
 
-func hasTimedOut(contact peer.Contact) bool {
-	return contact.State == peer.AcceptsButSilent || contact.State == peer.NoResponse
-}
-
 // replyOf returns what a contact shows about the program behind the port.
 func replyOf(contact peer.Contact) timeouts.Reply {
 	switch contact.State {
@@ -283,7 +279,7 @@ func moveTarget(target checks.Target[portProtocol], port int) checks.Target[port
 // observePortAndErrors returns the reply of a port, and the fatal lines of a server that accepts connections in vain.
 func observePortAndErrors(ctx context.Context, host checks.Host, target checks.Target[portProtocol]) (portReply, error) {
 	contact, err := observePort(ctx, host, target)
-	reply := portReply{Contact: contact, IsTimeoutNoted: hasTimedOut(contact)}
+	reply := portReply{Contact: contact, IsTimeoutNoted: contact.HasTimedOut()}
 	timeouts.NoteReply(ctx, target.Ask.owner(), replyOf(contact))
 
 	isUnresponsive := slices.Contains([]peer.ContactState{peer.HungUp, peer.AcceptsButSilent, peer.ConnectionBroken}, contact.State)

@@ -43,7 +43,7 @@ func findBestReplies(results []portResult, observations checks.Observations) map
 
 func isUnanswered(result portResult) bool {
 	reply, _ := result.Data()
-	return hasTimedOut(reply.Contact) || isSpoiledByLoad(result)
+	return reply.Contact.HasTimedOut() || isSpoiledByLoad(result)
 }
 
 func isSpoiledByLoad(result portResult) bool {

@@ -28,7 +28,7 @@ func withoutSpoiledTimeouts(findings []checks.Finding, results []portResult) []c
 	for _, result := range results {
 		reply, _ := result.Data()
 		isFrozen := bestReplies[checks.UnitRef(result.Target.Ask.Unit, result.Vantage)] == timeouts.AcceptedInVain
-		if !hasTimedOut(reply.Contact) || reply.IsTimeoutNoted || isFrozen || slowReplies[result.Vantage] < minSlowReplies {
+		if !reply.Contact.HasTimedOut() || reply.IsTimeoutNoted || isFrozen || slowReplies[result.Vantage] < minSlowReplies {
 			continue
 		}
 		if i := indexOfFailure(findings, result); i >= 0 {

@@ -7,7 +7,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -81,8 +80,7 @@ func disableRepositoriesRemedy(thirdParty, enabled []packages.Repository) checks
 				Or(checks.Fixf("In %s, comment out only the third-party entry.", file)))
 		case !slices.Contains(renamed, file):
 			renamed = append(renamed, file)
-			move := shell.Commandf("mv --backup=numbered %s %s", file, file+".disabled")
-			remedy = remedy.RunHere("%s", safecmd.Wrap(shell.Commandf("test ! -e %s || %s", file, move)).ByHand(move))
+			remedy = remedy.RunHere("%s", safecmd.DisableIfPresent(file))
 		}
 	}
 	return remedy.Then(edits)

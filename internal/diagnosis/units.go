@@ -9,6 +9,7 @@ import (
 	"carbonio-check/internal/diagnosis/graph"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/diagnosis/similar"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
 )
@@ -121,7 +122,7 @@ var occurrencePattern = lazyregexp.New(
 func errorKeyOf(v *graph.Vertex) string {
 	ownNames := []string{nodeOfUnits(v.Finding)}
 	for _, unit := range v.Units {
-		ownNames = append(ownNames, unit, strings.TrimSuffix(unit, "-sidecar"))
+		ownNames = append(ownNames, unit, programs.WithoutSidecar(unit))
 	}
 
 	var replacements []string

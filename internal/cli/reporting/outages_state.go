@@ -14,8 +14,8 @@ import (
 // OutagesStateDir returns the directory of the store that has the last run of "outages".
 func OutagesStateDir(stateDir string) string { return filepath.Join(stateDir, "outages") }
 
-// readerDir returns the directory of the store that has what this kind of run has printed.
-func (o Options) readerDir() string {
+// storeDir returns the directory of the store that has what this kind of run has printed.
+func (o Options) storeDir() string {
 	if o.isOutagesRun() {
 		return OutagesStateDir(o.StateDir)
 	}

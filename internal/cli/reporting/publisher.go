@@ -49,7 +49,7 @@ func NewPublisher(env app.Env, opts Options) (*Publisher, error) {
 	}
 
 	var err error
-	publisher.store, err = history.Open(opts.readerDir())
+	publisher.store, err = history.Open(opts.storeDir())
 	if errors.Is(err, history.ErrBusy) {
 		publisher.Close()
 		return nil, err

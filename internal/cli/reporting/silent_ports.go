@@ -19,7 +19,7 @@ func addEarlierSilentPorts(record *runner.MergedRun, opts Options) {
 		return
 	}
 
-	if last, found := ReadLastRun(opts.readerDir()); found {
+	if last, found := ReadLastRun(opts.storeDir()); found {
 		news.EarlierSilentPorts.Set(&record.Scope.Inputs, last.Overload.SilentPorts)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/model/spare"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/model/webpage"
 	"carbonio-check/platform"
@@ -37,6 +38,14 @@ type Role struct {
 
 // IsShared reports whether one member can take over the clients of another.
 func (r *Role) IsShared() bool { return !r.hasOwnUsers }
+
+// SpareName returns the name by which a message refers to the role's redundancy.
+func (r *Role) SpareName() string {
+	if r == ldap {
+		return spare.LDAP
+	}
+	return "the " + r.Name
+}
 
 // FacesUsers reports whether users connect to the role's members themselves.
 func (r *Role) FacesUsers() bool { return r.facesUsers }

@@ -169,7 +169,7 @@ func (p *Program) ConsulService() string {
 	case len(p.ConsulServices) > 0:
 		return p.ConsulServices[0]
 	case p.IsSidecar():
-		return strings.TrimSuffix(p.Unit, sidecarUnitSuffix) + sidecarServiceSuffix
+		return WithoutSidecar(p.Unit) + sidecarServiceSuffix
 	case slices.Contains(meshServices, p):
 		return p.Unit
 	}
@@ -189,6 +189,9 @@ func (p *Program) IsListed() bool { return slices.Contains(All, p) }
 
 // IsSidecar reports whether the program is the proxy through which a service uses the mesh.
 func (p *Program) IsSidecar() bool { return strings.HasSuffix(p.Unit, sidecarUnitSuffix) }
+
+// WithoutSidecar returns the service whose sidecar a unit is. It returns any other unit as it is.
+func WithoutSidecar(unit string) string { return strings.TrimSuffix(unit, sidecarUnitSuffix) }
 
 // IsMailService reports whether the program belongs to one of the [MailTargets], which zmcontrol replaces on older systems.
 func (p *Program) IsMailService() bool { return p.script != "" }

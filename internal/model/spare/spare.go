@@ -29,11 +29,3 @@ func CheckedBy(checkID string) string { return namesByCheck[checkID] }
 func IsRole(name string) bool {
 	return !slices.Contains(slices.Collect(maps.Values(namesByCheck)), name)
 }
-
-// OfRole returns the name for a role of the package impact.
-func OfRole(role string) string {
-	if role == "LDAP server" {
-		return LDAP
-	}
-	return "the " + role
-}

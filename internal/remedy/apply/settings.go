@@ -15,8 +15,11 @@ func HowToSet(attribute string) checks.Remedy {
 }
 
 // HowToSetGlobally is like [HowToSet] for an attribute that only the global configuration has.
-func HowToSetGlobally(attribute string) checks.Remedy {
-	return checks.Fixf(`To change the setting, run "carbonio prov mcf %s VALUE" as the user zextras.`, attribute)
+func HowToSetGlobally(attribute string) checks.Remedy { return HowToSetWith("mcf", attribute) }
+
+// HowToSetWith is like [HowToSet] for the object that a subcommand of prov modifies, such as "mc default".
+func HowToSetWith(subcommand, attribute string) checks.Remedy {
+	return checks.Fixf(`To change the setting, run "carbonio prov %s %s VALUE" as the user zextras.`, subcommand, attribute)
 }
 
 // PostfixSetting returns the step that gives an MTA's attribute a value, and makes Postfix use it.

@@ -117,3 +117,15 @@ func MoveAside(name string) shell.Command {
 	move := shell.Commandf("mv -T --backup=numbered %s %s", name, name+backupSuffix)
 	return shell.Commandf("{ test ! -e %s || %s; }", name, move).ByHand(move)
 }
+
+// Disable returns the command that renames a file so that the package manager ignores it. A file that was disabled earlier
+// is kept as a numbered backup.
+func Disable(file string) shell.Command {
+	return shell.Commandf("mv --backup=numbered %s %s", file, file+".disabled")
+}
+
+// DisableIfPresent is like [Disable], but succeeds if there is nothing to rename.
+func DisableIfPresent(file string) shell.Command {
+	move := Disable(file)
+	return Wrap(shell.Commandf("test ! -e %s || %s", file, move)).ByHand(move)
+}
