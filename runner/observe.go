@@ -15,13 +15,12 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/internal/probe/confine"
-	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/probe/shared"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/probe/timeouts"
 	"carbonio-check/internal/probe/timerdelay"
 	"carbonio-check/internal/secrets"
 	"carbonio-check/internal/secrets/redact"
-	"carbonio-check/internal/traffic/postfixlog"
 )
 
 // The defaults of [Options]. Probes mostly wait, so their concurrency does not depend on the number of CPUs.
@@ -148,13 +147,13 @@ func Observe(
 	ctx = silence.WithPatience(ctx, max(o.options.Timeout, DefaultTimeout))
 
 	o.host = carbonio.WithAnswerCache(host)
-	firstCtx, stop := shareReadings(ctx)
+	firstCtx, stop := shared.WithReadings(ctx)
 	attempts := o.runPlan(firstCtx, plan)
 	stop()
 
 	// A retry needs fresh answers, because the overload may have spoiled the first ones.
 	o.host = carbonio.WithAnswerCache(host)
-	retryCtx, stop := shareReadings(ctx)
+	retryCtx, stop := shared.WithReadings(ctx)
 	o.retryOverloaded(retryCtx, plan, attempts)
 	stop()
 
@@ -168,16 +167,6 @@ func Observe(
 		redact.Observation(&observations[i], known)
 	}
 	return observations
-}
-
-// shareReadings returns a context under which the probes read LDAP and the mail log only once. The caller must call stop after them.
-func shareReadings(ctx context.Context) (_ context.Context, stop context.CancelFunc) {
-	ctx, stopLDAP := provisioning.Share(ctx)
-	ctx, stopLog := postfixlog.Share(ctx)
-	return ctx, func() {
-		stopLDAP()
-		stopLog()
-	}
 }
 
 // A probeRunner runs the probes of one plan.

@@ -34,17 +34,10 @@ const (
 
 type readingKey struct{}
 
-// Share returns a context under which all calls of [Read] share one reading. The caller must call stop after its probes.
-func Share(ctx context.Context) (_ context.Context, stop context.CancelFunc) {
-	lifetime, stop := context.WithCancel(ctx)
-	return context.WithValue(ctx, readingKey{}, shared.New[*Snapshot](lifetime)), stop
-}
-
 // Read returns the settings of the installation. A probe that needs them must have [checks.CarbonioCommandTimeout], in
 // case prov runs. On a node without Carbonio, the error matches fs.ErrNotExist.
 func Read(ctx context.Context, host checks.Host) (*Snapshot, error) {
-	reading, _ := ctx.Value(readingKey{}).(*shared.Reading[*Snapshot])
-	return reading.Get(ctx, func(ctx context.Context) (*Snapshot, error) { return read(ctx, host) })
+	return shared.Read(ctx, readingKey{}, func(ctx context.Context) (*Snapshot, error) { return read(ctx, host) })
 }
 
 func read(ctx context.Context, host checks.Host) (*Snapshot, error) {

@@ -29,6 +29,7 @@ import (
 	"carbonio-check/fixtures/provisioningtest"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/provisioning"
+	"carbonio-check/internal/probe/shared"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/internal/x/xtime"
@@ -206,7 +207,7 @@ func TestAllProbesShareOneLogin(t *testing.T) {
 	n := newNode("ldap://" + serverName + ":389")
 	n.serveSocket(serverWithoutTLS(ldapclient.AdminDN, adminPassword))
 
-	ctx, stop := provisioning.Share(t.Context())
+	ctx, stop := shared.WithReadings(t.Context())
 	defer stop()
 	var probes sync.WaitGroup
 	for range 5 {
@@ -240,7 +241,7 @@ func TestUnauthenticatedServerGetsNoPasswordAndProvRunsOnce(t *testing.T) {
 	n := newNode("ldap://ldap1:389 ldap://ldap2:3389")
 	n.servers["10.0.0.2:3389"] = serverWithoutTLS(ldapclient.AdminDN, adminPassword)
 
-	ctx, stop := provisioning.Share(t.Context())
+	ctx, stop := shared.WithReadings(t.Context())
 	defer stop()
 	for range 2 {
 		snapshot, err := provisioning.Read(ctx, n.Host)
@@ -262,7 +263,7 @@ func TestImpatientProbeDoesNotEndTheReading(t *testing.T) {
 			return n.provOutput, ctx.Err()
 		}
 
-		ctx, stop := provisioning.Share(t.Context())
+		ctx, stop := shared.WithReadings(t.Context())
 		defer stop()
 		impatient, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
@@ -310,7 +311,7 @@ func TestProvDoesNotRunWhileLDAPIsDown(t *testing.T) {
 			n.servers["10.0.0.1:389"] = frozenServer
 
 			start := time.Now()
-			ctx, stop := provisioning.Share(silence.WithPatience(t.Context(), patience))
+			ctx, stop := shared.WithReadings(silence.WithPatience(t.Context(), patience))
 			defer stop()
 			for range 2 {
 				_, err := provisioning.Read(ctx, n.Host)

@@ -105,18 +105,9 @@ func ReadDay(ctx context.Context, host checks.Host, site Site) (Log, error) {
 	return readOnce(ctx, host, site, wholeDay)
 }
 
-type passesKey struct{}
-
-// Share returns a context under which all probes share one pass over the log. The caller must call stop after them.
-func Share(ctx context.Context) (_ context.Context, stop context.CancelFunc) {
-	lifetime, stop := context.WithCancel(ctx)
-	passes := map[depth]*shared.Reading[Log]{lastLines: shared.New[Log](lifetime), wholeDay: shared.New[Log](lifetime)}
-	return context.WithValue(ctx, passesKey{}, passes), stop
-}
-
+// readOnce returns the one pass of that depth which all probes of a run share.
 func readOnce(ctx context.Context, host checks.Host, site Site, reach depth) (Log, error) {
-	passes, _ := ctx.Value(passesKey{}).(map[depth]*shared.Reading[Log])
-	return passes[reach].Get(ctx, func(ctx context.Context) (Log, error) { return read(ctx, host, site, reach) })
+	return shared.Read(ctx, reach, func(ctx context.Context) (Log, error) { return read(ctx, host, site, reach) })
 }
 
 func read(ctx context.Context, host checks.Host, site Site, reach depth) (Log, error) {
