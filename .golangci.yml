@@ -12,6 +12,7 @@ linters:
     - govet
     - ineffassign
     - modernize
+    - nolintlint   # a nolint comment suppresses something
     - perfsprint
     - staticcheck
     - unparam

@@ -31,7 +31,7 @@ func (beganWatcher) Cleaning()           {}
 func runFakePlaybook(t *testing.T, ctx context.Context, play Play, script string, began beganWatcher) (dir string, outcome Outcome, err error) {
 	t.Helper()
 	bin := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(bin, "ansible-playbook"), []byte("#!/bin/sh\ncd ${1%/*}\n"+script), 0o700)) //nolint:gosec // it is a program
+	require.NoError(t, os.WriteFile(filepath.Join(bin, "ansible-playbook"), []byte("#!/bin/sh\ncd ${1%/*}\n"+script), 0o700))
 	t.Setenv("PATH", bin+":/usr/bin:/bin")
 	dir = t.TempDir()
 	play.ID, play.Program = testRunID, filepath.Join(bin, "ansible-playbook")

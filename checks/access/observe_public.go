@@ -119,7 +119,7 @@ func findPublicPort(snapshot *provisioning.Snapshot, name string) uint16 {
 	if !isSet || settings.Has(provisioning.PublicServiceProtocol, "http") {
 		return httpsPort
 	}
-	return uint16(port) //nolint:gosec // Port returns at most 65535.
+	return uint16(port)
 }
 
 // resolvePublicName returns the addresses that a visitor could use. A name that does not resolve is left to dns.public.
@@ -138,7 +138,7 @@ func requestLoginPage(ctx context.Context, network checks.Network, name string, 
 	response := publicResponse{Address: address.Addr()}
 
 	_, _ = dial.Endpoint{Address: address, HasTLS: true}.Converse(ctx, network, name, publicTimeout, func(conn net.Conn) error {
-		reply, err := dial.SendRequest(conn, newRequest(name, address.Port(), webpage.Login)) //nolint:bodyclose // See dial.SendRequest.
+		reply, err := dial.SendRequest(conn, newRequest(name, address.Port(), webpage.Login))
 		if err != nil {
 			return err
 		}

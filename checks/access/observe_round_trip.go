@@ -263,7 +263,7 @@ func (f routeFinder) listEndpoints(ctx context.Context, way roundtrip.Way, node 
 	var endpoints []dial.Endpoint
 	add := func(attribute provisioning.Attribute, usual uint16, hasTLS bool, switches ...provisioning.Attribute) {
 		if port, isSet := proxy.Port(attribute); isSet {
-			usual = uint16(port) //nolint:gosec // It was parsed as 16 bits.
+			usual = uint16(port)
 		}
 		if !slices.ContainsFunc(switches, func(name provisioning.Attribute) bool { return proxy.Has(name, "FALSE") }) {
 			endpoints = append(endpoints, at(usual, hasTLS))

@@ -148,7 +148,7 @@ func (q routeQuery) sendTo(ctx context.Context, network checks.Network, handlerU
 
 	handler := lookupHandler{Address: handlerEndpoint.Address}
 	handler.Outcome, err = handlerEndpoint.Converse(ctx, network, "", lookupTimeout, func(conn net.Conn) error {
-		reply, err := dial.SendRequest(conn, request) //nolint:bodyclose // See dial.SendRequest.
+		reply, err := dial.SendRequest(conn, request)
 		if err != nil {
 			return err
 		}

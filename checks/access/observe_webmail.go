@@ -219,7 +219,7 @@ func (w website) exchange(conn net.Conn, path string, response *webResponse) err
 		request.Header.Set("Cookie", sessionCookie)
 	}
 
-	reply, err := dial.SendRequest(conn, request) //nolint:bodyclose // See dial.SendRequest.
+	reply, err := dial.SendRequest(conn, request)
 	if err != nil {
 		return err
 	}

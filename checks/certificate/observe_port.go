@@ -128,7 +128,7 @@ func fetchCertificate(ctx context.Context, host checks.Host, target checks.Targe
 // It can return both a chain and an error, as when a server hangs up for lack of a client certificate.
 func fetchPresentedChain(ctx context.Context, conn net.Conn, serverName string) ([]*x509.Certificate, error) {
 	var chain []*x509.Certificate
-	client := tls.Client(conn, &tls.Config{ //nolint:gosec // The caller examines the certificate.
+	client := tls.Client(conn, &tls.Config{ // The caller examines the certificate.
 		ServerName: serverName, InsecureSkipVerify: true, MinVersion: tls.VersionTLS10,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			chain = state.PeerCertificates

@@ -104,7 +104,7 @@ func newSessionPool(sessionCtx context.Context, host checks.Host, params servers
 // limitConnecting allows a fraction of the time that ctx has left for opening the sessions. Call it after all local
 // preparations, because loading the trusted CAs takes seconds on a busy node, and that time is not the servers'.
 func (p *sessionPool) limitConnecting(ctx context.Context, fraction float64) (cancel context.CancelFunc) {
-	p.connectCtx, cancel = checks.WithTimeFraction(ctx, fraction) //nolint:fatcontext // It is set once.
+	p.connectCtx, cancel = checks.WithTimeFraction(ctx, fraction)
 	return cancel
 }
 

@@ -17,10 +17,10 @@ import (
 const (
 	// userManagementScriptPath creates the account. Releases that lack the script have no such account.
 	userManagementScriptPath = "/usr/libexec/carbonio-user-management/ldap-credentials"
-	userManagementTokenPath  = "/etc/carbonio/user-management/service-discover/token" //nolint:gosec // It is a path.
+	userManagementTokenPath  = "/etc/carbonio/user-management/service-discover/token"
 
 	userManagementUserKey     = "carbonio-user-management/ldap-username"
-	userManagementPasswordKey = "carbonio-user-management/ldap-password" //nolint:gosec // It is the name of a key.
+	userManagementPasswordKey = "carbonio-user-management/ldap-password"
 
 	maxConsulValueBytes = 4 << 10
 )

@@ -36,7 +36,7 @@ func detectRequiredSecurity(ctx context.Context, network checks.Network, address
 
 // detectTLS returns ["TLS"] if the server completes a TLS handshake or responds to it with a TLS alert.
 func detectTLS(ctx context.Context, conn net.Conn) []string {
-	config := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // No data is sent over this connection.
+	config := &tls.Config{InsecureSkipVerify: true} // No data is sent over this connection.
 	err := tls.Client(conn, config).HandshakeContext(ctx)
 
 	opErr, isOpError := errors.AsType[*net.OpError](err)

@@ -33,7 +33,7 @@ func dialTCP(ctx context.Context, network checks.Network, address string) (net.C
 // unverifiedTLSConfig returns a client configuration for serverName that accepts any certificate.
 // The probes send no secrets, and certificates are judged separately.
 func unverifiedTLSConfig(serverName string) *tls.Config {
-	return &tls.Config{ServerName: serverName, InsecureSkipVerify: true} //nolint:gosec // The probes send no secrets.
+	return &tls.Config{ServerName: serverName, InsecureSkipVerify: true} // The probes send no secrets.
 }
 
 // classifyConnectionError converts an error on an established connection into a connection outcome.

@@ -23,7 +23,7 @@ const (
 	chatsWebSocketPath = "/services/messaging/ws-xmpp"
 
 	// These are the example key from RFC 6455 §1.3, and the Sec-WebSocket-Accept value that a server derives from it.
-	sampleWebSocketKey    = "dGhlIHNhbXBsZSBub25jZQ==" //nolint:gosec // This example key is public.
+	sampleWebSocketKey    = "dGhlIHNhbXBsZSBub25jZQ==" // This example key is public.
 	sampleWebSocketAccept = "s3pPLMBiTxaQ9kYGzzhZRbK+xOo="
 
 	// These two WebSocket frames are masked, as a client's frames must be, and have no payload.
@@ -64,7 +64,7 @@ func tryWebSocket(ctx context.Context, conn net.Conn, name string) (serviceData,
 	}
 
 	reader := bufio.NewReader(io.LimitReader(conn, maxHTTPResponseBytes))
-	response, err := http.ReadResponse(reader, nil) //nolint:bodyclose // Closing the body would read all of it, and the caller closes conn.
+	response, err := http.ReadResponse(reader, nil) // Closing the body would read all of it, and the caller closes conn.
 	if err != nil {
 		data, err := serviceDataFromError(ctx, err)
 		data.Words = truncateReply([]byte(data.Words))

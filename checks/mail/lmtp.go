@@ -173,7 +173,7 @@ func sendLMTPEnvelope(conn net.Conn, hostname, recipient string, usesTLS bool) (
 			return step.command, err
 		}
 		if step.command == commandStartTLS {
-			//nolint:gosec // Postfix does not verify the mailstore's certificate either, and no password is sent.
+			// Postfix does not verify the mailstore's certificate either, and no password is sent.
 			session = textproto.NewConn(limitReplies(tls.Client(conn, &tls.Config{InsecureSkipVerify: true})))
 		}
 	}

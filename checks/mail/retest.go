@@ -21,7 +21,7 @@ func (s *failureStreak) retest(ctx context.Context, host checks.Host) {
 	switch {
 	case s.Hop.Address.IsValid() && s.Hop.Port != 0 && s.LacksGreeting(s.Reason):
 		confine.Admit(host, s.Hop.Name, s.Hop.Address)
-		address := netip.AddrPortFrom(s.Hop.Address, uint16(s.Hop.Port)) //nolint:gosec // A port has 16 bits.
+		address := netip.AddrPortFrom(s.Hop.Address, uint16(s.Hop.Port))
 		s.Retest, err = dialAndHandshake(ctx, host.Network.Dial, "tcp", address.String(), smtpHandshake)
 
 	case s.Route == postfixlog.RouteRelay && s.isOfUnknownName():

@@ -59,7 +59,7 @@ func observeStore(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 	case errors.Is(err, confine.ErrLeftOut):
 		return storeData{}, err
 	case err != nil || root == storeDir:
-		return data, nil //nolint:nilerr // A mailbox with a closed store may be down, so the default volume is assumed.
+		return data, nil // A mailbox with a closed store may be down, so the default volume is assumed.
 	case root == "":
 		return storeData{}, nil
 	}

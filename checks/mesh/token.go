@@ -17,7 +17,7 @@ import (
 
 const (
 	credentialsPath   = "/etc/zextras/service-discover/cluster-credentials.tar.gpg"
-	passphrasePath    = "/var/lib/service-discover/password" //nolint:gosec // This is a path, not a password.
+	passphrasePath    = "/var/lib/service-discover/password"
 	aclSecretFileName = "consul-acl-secret.json"
 	maxACLSecretBytes = 64 << 10
 	// uuidCharacters are the only characters allowed in a token.

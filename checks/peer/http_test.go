@@ -142,7 +142,7 @@ func TestMalformedResponseIsNotQuoted(t *testing.T) {
 		"HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: Plum7\r\n\r\n",
 		"HTTP/1.1 200 OK\r\nTransfer-Encoding: Plum7\r\n\r\n",
 	} {
-		_, err := http.ReadResponse(bufio.NewReader(strings.NewReader(response)), nil) //nolint:bodyclose // There is none.
+		_, err := http.ReadResponse(bufio.NewReader(strings.NewReader(response)), nil)
 		require.ErrorContains(t, err, "Plum7")
 
 		contact, _ := peer.ClassifyIOError(t.Context(), err)

@@ -96,7 +96,7 @@ func (n *tlsNetwork) Dial(ctx context.Context, network, address string) (net.Con
 	}
 
 	return tls.Client(conn, &tls.Config{
-		InsecureSkipVerify: true, //nolint:gosec // See the comment on the type.
+		InsecureSkipVerify: true,
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			n.wantsCertificate.Store(true)
 			return &tls.Certificate{}, nil

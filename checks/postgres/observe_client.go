@@ -168,7 +168,7 @@ func (m startupMessage) send(
 			return reply, false, err
 		case answer == 'S':
 			offersTLS = true
-			encrypted := tls.Client(socket, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // No secret is sent.
+			encrypted := tls.Client(socket, &tls.Config{InsecureSkipVerify: true}) // No secret is sent.
 			// Without the closing alert, PostgreSQL would log a broken connection.
 			defer encrypted.Close()
 			conn = encrypted

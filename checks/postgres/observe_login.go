@@ -264,7 +264,7 @@ func allowedTransports(host checks.Host, target checks.Target[loginParams]) []lo
 	transports = append(transports, overNetwork(&tls.Config{RootCAs: roots, ServerName: target.Node}))
 
 	if target.Ask.Unverified {
-		unverifiedTLS := &tls.Config{InsecureSkipVerify: true} //nolint:gosec // The administrator allows this.
+		unverifiedTLS := &tls.Config{InsecureSkipVerify: true} // The administrator allows this.
 		transports = append(transports, overNetwork(unverifiedTLS), overNetwork(nil))
 	}
 	return transports

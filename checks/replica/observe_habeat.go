@@ -25,7 +25,7 @@ const (
 	habeatTimerUnit = "habeat.timer"
 	habeatLogPath   = "/var/log/habeat.log"
 	// habeatSampleToken is the Consul token in config/habeat.yml, the sample file that habeat ships with.
-	habeatSampleToken = "4546546-7725-ff01-07e1-b55a4b90620a" //nolint:gosec // The sample token is public.
+	habeatSampleToken = "4546546-7725-ff01-07e1-b55a4b90620a" // The sample token is public.
 	// habeatPromotingRole is the only value of habeat's role setting with which habeat promotes replicas.
 	habeatPromotingRole = "appserver"
 	// habeatConsulProvider is the provider name that makes the failover tool habeat consult Consul when a ping is lost.

@@ -314,7 +314,7 @@ func observePort(ctx context.Context, host checks.Host, target checks.Target[por
 	defer conn.Close()
 
 	if protocol.TLS {
-		tlsConn := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) //nolint:gosec // No secret is sent.
+		tlsConn := tls.Client(conn, &tls.Config{InsecureSkipVerify: true}) // No secret is sent.
 		contact, err := tryTLSHandshake(ctx, tlsConn)
 		if protocol.ReplyPrefix == "" || contact.State != peer.Open || err != nil {
 			return contact, err

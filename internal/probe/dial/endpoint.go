@@ -74,7 +74,7 @@ func (e Endpoint) Converse(
 
 // UnverifiedTLS returns a TLS client that accepts any certificate. A caller that sends a secret must verify it first.
 func UnverifiedTLS(conn net.Conn, serverName string) *tls.Conn {
-	return tls.Client(conn, &tls.Config{ServerName: serverName, InsecureSkipVerify: true}) //nolint:gosec // See above.
+	return tls.Client(conn, &tls.Config{ServerName: serverName, InsecureSkipVerify: true})
 }
 
 // An UnexpectedReplyError names the protocol that a server did not speak. It holds none of the server's words.

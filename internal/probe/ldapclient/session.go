@@ -201,7 +201,7 @@ func (s *Session) requestStartTLS() error {
 func (s *Session) HandshakeTLS(serverName string, roots *x509.CertPool) (net.Conn, *peer.Certificate, error) {
 	config := &tls.Config{
 		ServerName:         serverName,
-		InsecureSkipVerify: true, //nolint:gosec // The certificate is examined after the handshake.
+		InsecureSkipVerify: true, // The certificate is examined after the handshake.
 	}
 	conn := tls.Client(s.socket, config)
 	if err := conn.HandshakeContext(s.deadlineCtx); err != nil {

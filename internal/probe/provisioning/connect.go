@@ -73,7 +73,7 @@ func listCandidates(host checks.Host, serverName string) []candidate {
 			continue
 		}
 
-		port := uint16(min(listed.Port, math.MaxUint16)) //nolint:gosec // A URL has no negative port.
+		port := uint16(min(listed.Port, math.MaxUint16))
 		server := candidate{port: port, usesLDAPS: listed.Scheme == "ldaps"}
 		for _, server.name = range ldapclient.HostsBehind(host, listed.Host) {
 			server.isLocal = len(candidates) > 0 && candidates[0].isLocal && strings.EqualFold(server.name, serverName)

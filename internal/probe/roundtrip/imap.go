@@ -90,7 +90,7 @@ func asRefusal(err error) error {
 // was typed, so a name that it has seen would log in even if the route lookup failed (ngx_zm_lookup.c in carbonio-thirds).
 func mixCase(name string) string {
 	return strings.Map(func(r rune) rune {
-		if r <= unicode.MaxASCII && rand.N(2) == 0 { //nolint:gosec // The mix is no secret.
+		if r <= unicode.MaxASCII && rand.N(2) == 0 { // The mix is no secret.
 			return unicode.ToUpper(r)
 		}
 		return r

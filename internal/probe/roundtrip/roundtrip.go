@@ -96,7 +96,7 @@ type trip struct {
 	Plan
 	host checks.Host
 	// lifetime ends all connections. It outlasts the caller's context by the grace period.
-	lifetime context.Context //nolint:containedctx // Sessions live longer than the calls that open them.
+	lifetime context.Context // Sessions live longer than the calls that open them.
 
 	// earlier is the last scheduled round trip, whose results stand until this one has newer ones.
 	earlier Data
