@@ -1,4 +1,4 @@
-package checks
+package checks_test
 
 import (
 	"context"
@@ -10,13 +10,17 @@ import (
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
+
+	"carbonio-check/checks"
 )
+
+const maxErrorDetailBytes = 1 << 10
 
 // Planning refuses a target that is too large for an observations file, or is listed twice.
 func TestTargetsAreBoundedAndUnique(t *testing.T) {
-	a, b := Target[string]{Name: "a", Address: "1"}, Target[string]{Name: "a", Address: "2"}
-	long := strings.Repeat("x", maxProbeParamsBytes)
-	tests := map[string][]Target[string]{
+	a, b := checks.Target[string]{Name: "a", Address: "1"}, checks.Target[string]{Name: "a", Address: "2"}
+	long := strings.Repeat("x", 1<<20)
+	tests := map[string][]checks.Target[string]{
 		"": {a, b},
 		"port a: a defect in carbonio-check, please report it: the target is listed twice": {a, b, a},
 		"port a: the parameters have 1048578 bytes, more than 1048576":                     {{Name: "a", Ask: long}},
@@ -24,12 +28,12 @@ func TestTargetsAreBoundedAndUnique(t *testing.T) {
 	}
 
 	for wantErr, targets := range tests {
-		probe := Probe[string, int]{
+		probe := checks.Probe[string, int]{
 			Kind:    "port",
-			Targets: func(Scope, Host) ([]Target[string], error) { return targets, nil },
+			Targets: func(checks.Scope, checks.Host) ([]checks.Target[string], error) { return targets, nil },
 		}
 
-		planned, err := probe.Plan(Scope{}, Host{})
+		planned, err := probe.Plan(checks.Scope{}, checks.Host{})
 		if wantErr == "" {
 			require.NoError(t, err)
 			require.Len(t, planned, 2)
@@ -42,7 +46,7 @@ func TestTargetsAreBoundedAndUnique(t *testing.T) {
 
 // A server's long error text is cut at a character boundary.
 func TestErrorDetailIsTruncated(t *testing.T) {
-	probeError := ClassifyError(errors.New("x" + strings.Repeat("é", maxErrorDetailBytes)))
+	probeError := checks.ClassifyError(errors.New("x" + strings.Repeat("é", maxErrorDetailBytes)))
 	require.LessOrEqual(t, len(probeError.Words), maxErrorDetailBytes+len("…"))
 	require.True(t, utf8.ValidString(probeError.Words))
 	require.True(t, strings.HasSuffix(probeError.Words, "é…"))
@@ -51,7 +55,7 @@ func TestErrorDetailIsTruncated(t *testing.T) {
 func TestWithTimeFraction(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		left := func(ctx context.Context) time.Duration {
-			part, cancel := WithTimeFraction(ctx, 0.5)
+			part, cancel := checks.WithTimeFraction(ctx, 0.5)
 			defer cancel()
 			deadline, ok := part.Deadline()
 			require.True(t, ok)
@@ -64,6 +68,6 @@ func TestWithTimeFraction(t *testing.T) {
 
 		time.Sleep(6 * time.Second) // The clock is fake, so this takes no real time.
 		require.Equal(t, time.Second, left(whole))
-		require.Equal(t, timeBudgetWithoutDeadline/2, left(t.Context()), "without a deadline, the default applies")
+		require.Equal(t, 2500*time.Millisecond, left(t.Context()), "without a deadline, the default applies")
 	})
 }
