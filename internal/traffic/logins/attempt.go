@@ -123,38 +123,3 @@ func IsAccountName(name string) bool {
 }
 
 var accountPattern = lazyregexp.New(`^[\w.+'&=/-]+(?:@[\w.-]+(?:/\w\w)?)?$`)
-
-// verdicts classifies the reasons of the mailbox, which nginx and saslauthd repeat. The first match counts. The sources
-// are LdapProvisioning.java, ImapHandler.java and NginxLookupExtension.java in carbonio-mailbox.
-var verdicts = []struct {
-	pattern *lazyregexp.Regexp
-	result  Result
-}{
-	{lazyregexp.New(`^LDAP error: .*(attempting to connect|connect error)|unable to search LDAP`), UnreachableByProbedPath},
-	{lazyregexp.New(`attempting to connect|^curl_easy_perform`), Unreachable},
-	{lazyregexp.New(`unable to get connection|^no authtoken and no soap fault`), ServerError},
-	{lazyregexp.New(`status is lockout$|account lockout|two-factor`), Excused},
-	{lazyregexp.New(`status is \w+$|must (change password|be changed)`), Closed},
-	{lazyregexp.New(`empty password|recovery code|alias login|^"?BAD |^(invalid request|parse error)`), Harmless},
-	{lazyregexp.New(`(in|undergoing) maintenance`), InMaintenance},
-	{lazyregexp.New(`(?i)^(authentication failed( for \[[^\]]*\])?|N/A)$|(invalid|wrong|incorrect|bad) (password|credentials)|` +
-		`(LOGIN|AUTHENTICATE) failed|(user|account) not found|domain not found for user|missing userPassword|empty search|` +
-		`AcceptSecurityContext`), WrongPassword},
-	{lazyregexp.New(`LDAP error|external LDAP|^system failure`), ServerError},
-}
-
-// ClassifyVerdict returns what the reason for a failed login means.
-func ClassifyVerdict(reason string) Result {
-	// The patterns took seconds for a flood of guesses, which has only these few reasons.
-	isOfSaslauthd := strings.HasPrefix(reason, "authentication failed for [") && strings.Index(reason, "]") == len(reason)-1
-	if isOfSaslauthd || reason == "LOGIN failed" || reason == "account not found" || strings.HasSuffix(reason, "authenticate: invalid credentials") {
-		return WrongPassword
-	}
-
-	for _, verdict := range verdicts {
-		if verdict.pattern.MatchString(reason) {
-			return verdict.result
-		}
-	}
-	return Unexplained
-}
