@@ -7,9 +7,11 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/read/runstate"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -36,6 +38,7 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 	}
 	evidence := multiline.Join(lines)
 
+	state := stateOf(patroni)
 	enableAndStart := fix.EnableUnit{Unit: programs.Patroni.UnitFile(), Now: true}.Command()
 
 	var failure checks.Finding
@@ -49,8 +52,8 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 		failure = headline.Mark(failure, "systemd also starts PostgreSQL", "only Patroni starts PostgreSQL now")
 		want = "disabled and not running"
 		// A server is stopped only if Patroni is sure to start it again.
-		remedy = disableCompetingUnitsRemedy(node, competingUnits, patroni.Active == "active" || c.nodeRejoinsWithoutLoss(node))
-		if patroni.Active != "active" {
+		remedy = disableCompetingUnitsRemedy(node, competingUnits, state == runstate.Running || c.nodeRejoinsWithoutLoss(node))
+		if state == runstate.Stopped || state == runstate.Crashing {
 			remedy = remedy.Then(c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, fix.StartUnit{Unit: programs.Patroni.UnitFile()}.Command()))
 		}
 	case patroni.Load == systemd.LoadStateNotFound:
@@ -63,13 +66,15 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 		remedy = checks.Fixf("Unmask Patroni, unless the node was removed from the cluster on purpose.").
 			RunOn(node, "systemctl unmask %s", programs.Patroni.UnitFile()).
 			Then(c.startPatroniRemedy(checks.Fixf("Then start Patroni."), node, enableAndStart))
-	case patroni.Active != "active":
+	case state == runstate.Starting:
+		return reportPatroniTransition(result, patroni, node).Got("%s", evidence)
+	case state != runstate.Running:
 		failure = patroniUnitCheck.Fail(result, node, "%s is not running on %s, and its state is %q", programs.Patroni.UnitFile(), node, patroni.Active).
 			CausedBy(dataDiskRef(node))
 		want = "active"
 		remedy = c.startPatroniRemedy(checks.Fixf("Start Patroni."), node, enableAndStart).
 			Then(checks.Fixf("Read Patroni's log.").InspectOn(node, "%s", showJournalCommand))
-		if isCrashing(patroni) {
+		if state == runstate.Crashing {
 			remedy = checks.Fixf("Read Patroni's log to see why it failed, and correct the cause.").
 				InspectOn(node, "%s", showJournalCommand).
 				Then(c.startPatroniRemedy(checks.Fixf("Then start Patroni."), node, enableAndStart))
@@ -85,10 +90,20 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 			"PostgreSQL on %s is started only by Patroni", node).Got("%s", evidence)
 	}
 
-	if patroni.Active != "active" {
+	if state != runstate.Running {
 		failure = fault.StoppedPatroni.On(node).Mark(failure)
 	}
 	return failure.Got("%s", evidence).Want("%s", want).WithRemedy(remedy)
+}
+
+// reportPatroniTransition returns the finding for a Patroni that systemd is starting or stopping. It explains the closed ports.
+func reportPatroniTransition(basis checks.Basis, patroni systemd.Unit, node string) checks.Finding {
+	finding := localserver.ReportStart(patroniUnitCheck, basis, programs.Patroni, node)
+	if patroni.Active == "deactivating" {
+		finding.Message = checks.Textf("Patroni on %s is stopping or restarting; check again in a minute", node)
+		finding = headline.Unit(programs.Patroni.Unit).Mark(finding, "is stopping", "runs again")
+	}
+	return fault.StoppedPatroni.On(node).Mark(finding)
 }
 
 // describeUnit returns a sentence such as "patroni.service is enabled and active (running)".

@@ -82,11 +82,11 @@ func observeInstances(ctx context.Context, host checks.Host, target parameterles
 // isFailedServerUnit reports whether a unit has failed that should serve PostgreSQL's port.
 func (d instancesData) isFailedServerUnit(unit systemd.Unit) bool {
 	hasOtherPort := slices.ContainsFunc(d.Instances, func(i instance) bool { return i.unit() == unit.Name && i.Port != postgresPort })
-	return !hasOtherPort && isCrashing(unit)
+	return !hasOtherPort && stateOf(unit) == runstate.Crashing
 }
 
-func isCrashing(unit systemd.Unit) bool {
-	return runstate.OfUnit(systemd.UnitDetails{Unit: unit}) == runstate.Crashing
+func stateOf(unit systemd.Unit) runstate.State {
+	return runstate.OfUnit(systemd.UnitDetails{Unit: unit})
 }
 
 // listServerLogs returns the log files of PostgreSQL. On RHEL there is one for each day of the week.
