@@ -45,8 +45,9 @@ func Ping(ctx context.Context, target netip.Addr, count int) (checks.Echo, error
 			// The send time is computed from the start of the ping, so that one late request does not delay the others.
 			xtime.Sleep(ctx, time.Until(start.Add(time.Duration(i)*pingInterval)))
 		}
-		if ctx.Err() != nil {
+		if deadline, hasDeadline := ctx.Deadline(); ctx.Err() != nil || hasDeadline && time.Now().After(deadline) {
 			// Stop sending, because a further request could not be answered in time and would wrongly count as lost.
+			// On a busy machine, the context ends some time after its deadline.
 			break
 		}
 
