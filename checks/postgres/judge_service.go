@@ -99,7 +99,9 @@ func (c clusterState) judgeSystemdUnits(result checks.ProbeResult[checks.NoParam
 // reportPatroniTransition returns the finding for a Patroni that systemd is starting or stopping. It explains the closed ports.
 func reportPatroniTransition(basis checks.Basis, patroni systemd.Unit, node string) checks.Finding {
 	finding := localserver.ReportStart(patroniUnitCheck, basis, programs.Patroni, node)
-	if patroni.Active == "deactivating" {
+
+	states := runstate.Node{Units: []systemd.UnitDetails{{Unit: patroni}}}
+	if states.StatusOf(programs.Patroni).Reason == runstate.Stopping {
 		finding.Message = checks.Textf("Patroni on %s is stopping or restarting; check again in a minute", node)
 		finding = headline.Unit(programs.Patroni.Unit).Mark(finding, "is stopping", "runs again")
 	}
