@@ -9,6 +9,7 @@ linters:
     - contextcheck # a context that is there is passed on
     - errcheck
     - errorlint    # errors are compared through what they wrap
+    - forbidigo    # a test skips only through fixtures/need
     - govet
     - ineffassign
     - modernize
@@ -19,6 +20,8 @@ linters:
     - unused
     - wastedassign
   settings:
+    forbidigo:
+      forbid: [{pattern: '^(t|tb|f)\.Skip(f|Now)?$', msg: use the package fixtures/need}]
     staticcheck:
       checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1001, -QF1008]
     modernize:
@@ -33,6 +36,8 @@ linters:
         linters: [contextcheck, errcheck, unparam, perfsprint]
       - path: ^(cmd/carbonio-check/demo.go|fixtures/) # a demo server lives as long as the demo
         linters: [contextcheck]
+      - path: ^fixtures/(need|real)/
+        linters: [forbidigo]
       - linters: [errcheck]
         text: Error return value of `(fmt\.Fprint.*|.*\.Close)` is not checked
 formatters:

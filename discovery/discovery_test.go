@@ -20,9 +20,11 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/discovery"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/fakekafka"
 	"carbonio-check/fixtures/fakeldap"
+	"carbonio-check/fixtures/pipe"
 	"carbonio-check/fixtures/real"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -170,11 +172,6 @@ func (p *fakePlatform) serveHTTP(address, body string) {
 }
 
 func (p *fakePlatform) host() checks.Host {
-	listeners := map[string]string{}
-	for address, serve := range p.servers {
-		listeners[address] = checkstest.Serve(p.t, serve)
-	}
-
 	return checks.Host{
 		Files:   checkstest.FakeFiles(p.files),
 		Machine: checkstest.FakeMachine{},
@@ -184,10 +181,10 @@ func (p *fakePlatform) host() checks.Host {
 				p.dialed = append(p.dialed, address)
 				p.mutex.Unlock()
 
-				if listeners[address] == "" {
+				if p.servers[address] == nil {
 					return nil, &net.OpError{Op: "dial", Net: network, Err: syscall.ECONNREFUSED}
 				}
-				return (&net.Dialer{}).DialContext(ctx, "tcp", listeners[address])
+				return pipe.Dialer(p.servers[address])(ctx, "tcp", "127.0.0.1:1")
 			},
 			LookupFunc: func(_ context.Context, name string) ([]netip.Addr, error) {
 				address, err := netip.ParseAddr(p.dns[name])
@@ -396,19 +393,21 @@ func TestFilesOnly(t *testing.T) {
 }
 
 func TestSilentServersDoNotOutlastTheDeadline(t *testing.T) {
-	p := newServiceNode(t)
-	for address := range p.servers {
-		p.servers[address] = func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }
-	}
+	bubble.Run(t, func(t *testing.T) {
+		p := newServiceNode(t)
+		for address := range p.servers {
+			p.servers[address] = func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }
+		}
 
-	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-	defer cancel()
-	started := time.Now()
-	topology := discovery.Discover(ctx, p.host(), p.request)
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		defer cancel()
+		started := time.Now()
+		topology := discovery.Discover(ctx, p.host(), p.request)
 
-	assert.Less(t, time.Since(started), 5*time.Second)
-	assert.False(t, topology.IsMembershipKnown())
-	assert.Len(t, topology.NodesWith(platform.ComponentKafka), 3)
+		assert.Less(t, time.Since(started), 5*time.Second)
+		assert.False(t, topology.IsMembershipKnown())
+		assert.Len(t, topology.NodesWith(platform.ComponentKafka), 3)
+	})
 }
 
 func TestSilentLDAPServerDoesNotHideTheNext(t *testing.T) {

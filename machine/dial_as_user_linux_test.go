@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"carbonio-check/fixtures/need"
 )
 
 func TestDialUnixAsUser(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("needs root")
-	}
+	need.Root(t)
 
 	// An abstract socket has no file that the other user would need to reach.
 	socket := "@" + t.TempDir()

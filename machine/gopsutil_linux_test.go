@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"net/netip"
 	"os"
@@ -21,15 +22,12 @@ import (
 	"carbonio-check/internal/x/xslices"
 )
 
-// holdSocketsVariable is the environment variable that makes TestHoldSockets act as the subprocess of TestListeners.
+// holdSocketsVariable is the environment variable that makes TestListeners act as its own subprocess.
 const holdSocketsVariable = "CARBONIO_CHECK_TEST_HOLD_SOCKETS"
 
-// TestHoldSockets prints the ports of a listener, a bound and a connected UDP
+// holdSockets prints the ports of a listener, a bound and a connected UDP
 // socket, and keeps them until its input ends.
-func TestHoldSockets(t *testing.T) {
-	if os.Getenv(holdSocketsVariable) == "" {
-		t.Skip("the other half of TestListeners")
-	}
+func holdSockets(t *testing.T) {
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 
@@ -46,7 +44,12 @@ func TestHoldSockets(t *testing.T) {
 }
 
 func TestListeners(t *testing.T) {
-	cmd := exec.Command(os.Args[0], "-test.run=^TestHoldSockets$")
+	if os.Getenv(holdSocketsVariable) != "" {
+		holdSockets(t)
+		return
+	}
+
+	cmd := exec.Command(os.Args[0], "-test.run=^TestListeners$")
 	cmd.Env = append(os.Environ(), holdSocketsVariable+"=1")
 	stdin, err := cmd.StdinPipe()
 	require.NoError(t, err)
@@ -132,7 +135,7 @@ func TestFactsOfThisMachine(t *testing.T) {
 	require.NotEmpty(t, name)
 
 	if _, err = m.Clock(); err != nil {
-		t.Skipf("the kernel does not tell of its clock here: %v", err)
+		require.ErrorIs(t, err, fs.ErrPermission, "only a sandbox may hide the kernel's clock")
 	}
 }
 

@@ -164,9 +164,9 @@ func TestPing(t *testing.T) {
 		require.LessOrEqual(t, echo.Min, echo.Avg)
 		require.LessOrEqual(t, echo.Avg, echo.Max)
 
-		echo, err = Net{}.Ping(shortContext(t), deadAddress, 3)
-		require.NoError(t, err)
-		require.Equal(t, checks.Echo{Sent: 3}, echo)
+		netsim.RequireByDeadline(t, checks.Echo{Sent: 3}, func(ctx context.Context) (checks.Echo, error) {
+			return Net{}.Ping(ctx, deadAddress, 3)
+		})
 	})
 }
 
@@ -216,10 +216,11 @@ func runWithBothPingSockets(t *testing.T, n netsim.Network, test func(t *testing
 // A reply from another address does not count, and does not displace the target's reply.
 func TestPingImpostor(t *testing.T) {
 	runWithBothPingSockets(t, netsim.Network{Impostor: netip.MustParseAddr("10.77.1.99")}, func(t *testing.T) {
-		echo, err := Net{}.Ping(shortContext(t), deadAddress, 3)
-		require.NoError(t, err)
-		require.Equal(t, checks.Echo{Sent: 3}, echo)
-		echo, err = Net{}.Ping(t.Context(), liveAddress, 3)
+		netsim.RequireByDeadline(t, checks.Echo{Sent: 3}, func(ctx context.Context) (checks.Echo, error) {
+			return Net{}.Ping(ctx, deadAddress, 3)
+		})
+
+		echo, err := Net{}.Ping(t.Context(), liveAddress, 3)
 		require.NoError(t, err)
 		require.Equal(t, 3, echo.Received)
 		require.False(t, isLargePingAnswered(shortContext(t), deadAddress, 1400))
@@ -240,20 +241,28 @@ func TestPingNotDelivered(t *testing.T) {
 // ICMP errors about requests that were never sent are ignored.
 func TestPingGarbage(t *testing.T) {
 	runWithBothPingSockets(t, netsim.Network{Hops: 3, Reject: 2, RejectCode: 1, Garbage: 4}, func(t *testing.T) {
-		echo, err := Net{}.Ping(shortContext(t), liveAddress, 1)
-		require.NoError(t, err)
-		require.Equal(t, checks.Echo{Sent: 1, Stop: "host unreachable", By: netip.MustParseAddr("10.76.2.1")}, echo)
+		netsim.RequireByDeadline(t, checks.Echo{Sent: 1, Stop: "host unreachable", By: netip.MustParseAddr("10.76.2.1")}, func(ctx context.Context) (checks.Echo, error) {
+			return Net{}.Ping(ctx, liveAddress, 1)
+		})
 	})
 }
+
+// A lateContext ends later than its deadline, as on a busy machine.
+type lateContext struct {
+	context.Context
+	deadline time.Time
+}
+
+func (c lateContext) Deadline() (time.Time, bool) { return c.deadline, true }
 
 // Requests that were not sent before the deadline do not count as lost.
 func TestPingHalfWay(t *testing.T) {
 	netsim.Start(t, netsim.Network{})
-	ctx, cancel := context.WithTimeout(t.Context(), 40*time.Millisecond) // The second request is due after 50 ms.
-	defer cancel()
-	echo, err := Net{}.Ping(ctx, deadAddress, 3)
-	require.NoError(t, err)
-	require.Equal(t, checks.Echo{Sent: 1}, echo)
+
+	netsim.RequireByDeadline(t, checks.Echo{Sent: 1}, func(ctx context.Context) (checks.Echo, error) {
+		// The second request is due after 50 ms.
+		return Net{}.Ping(lateContext{ctx, time.Now().Add(40 * time.Millisecond)}, deadAddress, 3)
+	})
 }
 
 func TestPingInterrupted(t *testing.T) {
@@ -267,17 +276,17 @@ func TestPingInterrupted(t *testing.T) {
 // A host that drops UDP in silence may still answer a ping of that size.
 func TestPathMTUByPing(t *testing.T) {
 	netsim.Start(t, netsim.Network{Hops: 3, NoUDP: true})
-	mtu, err := Net{}.PathMTU(shortContext(t), liveAddress, 1500)
-	require.NoError(t, err)
-	require.Equal(t, checks.MTU{Bytes: 1500}, mtu)
+	netsim.RequireByDeadline(t, checks.MTU{Bytes: 1500}, func(ctx context.Context) (checks.MTU, error) {
+		return Net{}.PathMTU(ctx, liveAddress, 1500)
+	})
 }
 
 // A host that has reached its rate limit for ICMP errors is not mistaken for a black hole.
 func TestPathMTUOfALimitedHost(t *testing.T) {
 	netsim.Start(t, netsim.Network{Hops: 3, Limited: 1280})
-	mtu, err := Net{}.PathMTU(shortContext(t), liveAddress, 1500)
-	require.NoError(t, err)
-	require.Equal(t, checks.MTU{Bytes: 1500}, mtu)
+	netsim.RequireByDeadline(t, checks.MTU{Bytes: 1500}, func(ctx context.Context) (checks.MTU, error) {
+		return Net{}.PathMTU(ctx, liveAddress, 1500)
+	})
 }
 
 func TestPathMTUUnknown(t *testing.T) {

@@ -29,6 +29,7 @@ func TestRunKeepsTheEnvironmentToItself(t *testing.T) {
 
 func TestRunFindsPrograms(t *testing.T) {
 	dir, here := t.TempDir(), t.TempDir()
+	require.NoError(t, os.Chmod(dir, 0o755)) // Root skips a directory that the group can write to.
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "tool"), []byte("#!/bin/sh\necho mine \"$@\"\n"), 0o755))
 	require.NoError(t, os.Mkdir(filepath.Join(here, "bin"), 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(here, "bin", "tool"), []byte("#!/bin/sh\necho a trap\n"), 0o755))

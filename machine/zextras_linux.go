@@ -57,7 +57,7 @@ type streamingCommand = func(ctx context.Context, stdout io.Writer, name string,
 // newZextrasCommands returns the [checks.Host.Zextras] and the [checks.Host.StreamZextras] of this machine.
 // They share one limit on concurrent commands.
 func newZextrasCommands(guard *mountGuard) (checks.Command, streamingCommand) {
-	run := newZextrasRunner()
+	run := newZextrasRunner(zextrasUsername)
 
 	stream := func(ctx context.Context, stdout io.Writer, name string, args ...string) error {
 		started := time.Now()
@@ -76,12 +76,12 @@ func newZextrasCommands(guard *mountGuard) (checks.Command, streamingCommand) {
 	return capture, stream
 }
 
-// newZextrasRunner returns a command that runs a program as the user zextras.
-func newZextrasRunner() streamingCommand {
+// newZextrasRunner returns a command that runs a program as a user, with the environment of zextras.
+func newZextrasRunner(username string) streamingCommand {
 	slots := make(chan struct{}, maxConcurrentCarbonioCommands)
 
 	return func(ctx context.Context, stdout io.Writer, name string, args ...string) error {
-		zextras, err := user.Lookup(zextrasUsername)
+		zextras, err := user.Lookup(username)
 		if err != nil {
 			return fmt.Errorf("%w: %w", err, fs.ErrNotExist)
 		}

@@ -36,9 +36,6 @@ func TestBecome(t *testing.T) {
 }
 
 func TestZextrasWithoutCarbonio(t *testing.T) {
-	if _, err := user.Lookup("zextras"); err == nil {
-		t.Skip("Carbonio is installed here")
-	}
-	err := newZextrasRunner()(t.Context(), io.Discard, "carbonio")
+	err := newZextrasRunner("no-such-user")(t.Context(), io.Discard, "carbonio")
 	require.ErrorIs(t, err, fs.ErrNotExist)
 }

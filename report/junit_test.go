@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -190,10 +191,7 @@ func TestJUnitNamesEachLineInTheText(t *testing.T) {
 
 // TestJUnitSchema validates with libxml2.
 func TestJUnitSchema(t *testing.T) {
-	xmllint, err := exec.LookPath("xmllint")
-	if err != nil {
-		t.Skip("xmllint is not installed (libxml2-utils)")
-	}
+	xmllint := need.Tool(t, "xmllint")
 
 	const schema = "../docs/junit.xsd"
 	require.FileExists(t, schema) // This also tells the test cache about the file.

@@ -519,10 +519,6 @@ func TestServerDies(t *testing.T) {
 
 // Objects must be streamed, so 64 threads with 8 MiB objects may use only a fraction of 512 MiB of memory.
 func TestSlowMemory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("moves gigabytes")
-	}
-
 	bucket, stop := openSinkStore(t)
 	defer stop()
 

@@ -22,7 +22,7 @@ import (
 var allowedImports = map[string][]string{
 	"ansible":             nil,
 	"checks":              forSubjects,
-	"checks/checkstest":   append([]string{"internal/diagnosis"}, forSubjects...),
+	"checks/checkstest":   append([]string{"internal/diagnosis", "fixtures/need"}, forSubjects...),
 	"checks/s3":           append([]string{"s3bench"}, forSubjects...),
 	"cmd":                 everyPackage,
 	"discovery":           forSubjects,

@@ -27,6 +27,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/platform"
 )
 
@@ -149,9 +150,7 @@ func mustRunOpenSSL(t *testing.T, stdin string, args ...string) string {
 // Each case is a common mistake with certificate files, and lists the checks that do not pass.
 // If OpenSSL can read the certificate, its verdicts on the chain and the key must match ours.
 func TestFilesToDeploy(t *testing.T) {
-	if _, err := exec.LookPath("openssl"); err != nil {
-		t.Skip("openssl is not installed")
-	}
+	need.Tool(t, "openssl")
 
 	caExpiry := time.Now().AddDate(3, 0, 0)
 	root := issueCertificate(t, keyPair{}, newECDSAKey(t), asCA("Root", caExpiry))

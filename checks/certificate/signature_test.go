@@ -10,13 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/need"
 )
 
 // OpenSSL accepts RSA-PSS with any salt length, and crypto/x509 only with that of the hash.
 func TestSignatureThatOnlyOpenSSLVerifiesIsUnknown(t *testing.T) {
-	if _, err := exec.LookPath("openssl"); err != nil {
-		t.Skip("openssl is not installed")
-	}
+	need.Tool(t, "openssl")
 
 	script := exec.CommandContext(t.Context(), "sh", "-ec", `
 		openssl req -x509 -newkey rsa:2048 -nodes -keyout ca.key -subj /CN=Root -days 365 -out chain

@@ -183,11 +183,10 @@ func RequireValidModule(t *testing.T, module *checks.Module) {
 	}
 }
 
-// Observe runs all of a module's probes one after the other, and returns their encoded observations.
+// Observe runs all of a module's probes one after the other, and returns their encoded observations. Each target gets
+// five seconds.
 func Observe(t *testing.T, module *checks.Module, scope checks.Scope, host checks.Host) []checks.Observation {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
-	defer cancel()
 
 	var observations []checks.Observation
 	for _, probe := range module.Probes() {
@@ -202,9 +201,13 @@ func Observe(t *testing.T, module *checks.Module, scope checks.Scope, host check
 				Vantage: scope.Self().Node,
 				At:      time.Now(),
 			}
+
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			if observation.Data, err = planned.Observe(ctx, host); err != nil {
 				observation.Unseen = new(checks.ClassifyError(err))
 			}
+			cancel()
+
 			observations = append(observations, observation)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // Deprecated: Use [TestingT].
 type T = TestingT
 
-// Deprecated: Use [RetryIfOverloaded].
+// Deprecated: Use testing/synctest.
 func Unhurried(t *testing.T, than time.Duration, attempt func(t *Attempt)) {
 	RetryIfOverloaded(t, than, attempt)
 }

@@ -61,6 +61,8 @@ const maxRetryTime = 20 * time.Second
 // RetryIfOverloaded runs a test that depends on real time and can therefore fail on a busy machine. It measures how
 // long the process waits for a CPU while the test runs. If the test fails and that wait was shorter than maxDelay, the
 // failure counts. After a longer wait the failed test is repeated. After twenty seconds of repeats it is skipped.
+//
+// Deprecated: Go caches that skip as a pass. Use testing/synctest.
 func RetryIfOverloaded(t *testing.T, maxDelay time.Duration, test func(t *Attempt)) {
 	t.Helper()
 	deadline := time.Now().Add(maxRetryTime)
@@ -76,6 +78,7 @@ func RetryIfOverloaded(t *testing.T, maxDelay time.Duration, test func(t *Attemp
 		case delay < maxDelay:
 			t.Fatal(strings.Join(attempt.failures, "\n"))
 		case time.Now().After(deadline):
+			//nolint:forbidigo // The tests of other projects rely on it.
 			t.Skipf("this machine is too busy: in the last attempt the test waited %v for a processor",
 				delay.Round(time.Millisecond))
 		}

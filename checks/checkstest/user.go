@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"carbonio-check/fixtures/need"
 )
 
 // SkipUnlessRoot skips a test that needs to act as another user. That takes root, and a user namespace with more
@@ -17,6 +19,6 @@ func SkipUnlessRoot(t *testing.T) {
 	hasSingleUser := len(fields) == 3 && fields[2] == "1"
 
 	if os.Getuid() != 0 || hasSingleUser {
-		t.Skip("needs root, and another user")
+		need.Lacks(t, "root, and another user")
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/bubble"
 )
 
 const timedatectlCommand = "timedatectl show -p NTPSynchronized -p NTP -p CanNTP -p Timezone -p LocalRTC"
@@ -88,23 +89,25 @@ func TestObserveBareContainer(t *testing.T) {
 
 // If D-Bus hangs, the probe loses only the output of timedatectl.
 func TestObserveMachineWithAHangingBus(t *testing.T) {
-	host := checks.Host{
-		Files: checkstest.FakeFiles(nil),
-		Run: func(ctx context.Context, name string, _ ...string) (string, error) {
-			if name == "timedatectl" {
-				<-ctx.Done()
-			}
-			return "", context.Cause(ctx)
-		},
-		Machine: checkstest.FakeMachine{ClockState: checks.Clock{Synchronized: true}},
-	}
+	bubble.Run(t, func(t *testing.T) {
+		host := checks.Host{
+			Files: checkstest.FakeFiles(nil),
+			Run: func(ctx context.Context, name string, _ ...string) (string, error) {
+				if name == "timedatectl" {
+					<-ctx.Done()
+				}
+				return "", context.Cause(ctx)
+			},
+			Machine: checkstest.FakeMachine{ClockState: checks.Clock{Synchronized: true}},
+		}
 
-	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-	defer cancel()
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		defer cancel()
 
-	data, err := observeClockState(ctx, host)
-	require.NoError(t, err)
-	require.NoError(t, ctx.Err(), "timedatectl must not use up the probe's timeout")
-	require.True(t, data.Kernel.Synchronized)
-	require.Equal(t, checks.CodeTimeout, data.ReadErrors["timedatectl"].Code)
+		data, err := observeClockState(ctx, host)
+		require.NoError(t, err)
+		require.NoError(t, ctx.Err(), "timedatectl must not use up the probe's timeout")
+		require.True(t, data.Kernel.Synchronized)
+		require.Equal(t, checks.CodeTimeout, data.ReadErrors["timedatectl"].Code)
+	})
 }

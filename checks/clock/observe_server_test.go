@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"os"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -18,7 +19,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/fakentp"
+	"carbonio-check/fixtures/pipe"
 )
 
 // offsetTolerance is the error that a busy machine may add to a measured offset.
@@ -37,6 +40,26 @@ func startFakeNTP(t testing.TB, options fakentp.Options) string {
 	require.NoError(t, err)
 	t.Cleanup(func() { server.Close() })
 	return server.Addr()
+}
+
+// observeFakeNTP runs the server probe on a fake in memory.
+func observeFakeNTP(t *testing.T, ctx context.Context, options fakentp.Options) (timeServerData, error) {
+	address := netip.MustParseAddrPort("10.0.0.123:123")
+
+	var requests atomic.Int64
+	dial := func(context.Context, string, string) (net.Conn, error) {
+		// Each request has a socket of its own, and so a fake of its own.
+		options := options
+		if options.Limit > 0 && requests.Add(1) > int64(options.Limit) {
+			options.Silent = true
+		}
+
+		clientEnd, serverEnd := pipe.NewUDP(netip.MustParseAddrPort("10.0.0.1:40000"), address)
+		server := fakentp.Serve(serverEnd, options)
+		t.Cleanup(func() { server.Close() })
+		return clientEnd, nil
+	}
+	return observeOneServer(t, ctx, checkstest.FakeNetwork{DialFunc: dial}, address.String())
 }
 
 func TestObserveServer(t *testing.T) {
@@ -146,17 +169,19 @@ func TestObserveServer(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			ctx := t.Context()
-			if test.options.Garbage || test.options.Forged { // The probe waits for a valid reply until its deadline.
-				short, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
-				defer cancel()
-				ctx = short
-			}
+			bubble.Run(t, func(t *testing.T) {
+				ctx := t.Context()
+				if test.options.Garbage || test.options.Forged { // The probe waits for a valid reply until its deadline.
+					short, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
+					defer cancel()
+					ctx = short
+				}
 
-			data, err := observeOneServer(t, ctx, checkstest.FakeNetwork{}, startFakeNTP(t, test.options))
-			require.NoError(t, err)
+				data, err := observeFakeNTP(t, ctx, test.options)
+				require.NoError(t, err)
 
-			test.want(t, data)
+				test.want(t, data)
+			})
 		})
 	}
 }
@@ -195,12 +220,14 @@ func TestInsane(t *testing.T) {
 
 // A server that does not respond is a result, which the probe must return before its deadline.
 func TestObserveServerSilent(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	data, err := observeOneServer(t, ctx, checkstest.FakeNetwork{}, startFakeNTP(t, fakentp.Options{Silent: true}))
-	require.NoError(t, err)
-	require.NoError(t, ctx.Err())
-	require.Equal(t, timeServerData{Contact: peer.Contact{State: peer.NoResponse}}, data)
+	bubble.Run(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		data, err := observeFakeNTP(t, ctx, fakentp.Options{Silent: true})
+		require.NoError(t, err)
+		require.NoError(t, ctx.Err())
+		require.Equal(t, timeServerData{Contact: peer.Contact{State: peer.NoResponse}}, data)
+	})
 }
 
 func TestObserveServerNobodyListens(t *testing.T) {
@@ -214,23 +241,27 @@ func TestObserveServerNobodyListens(t *testing.T) {
 
 // An interrupted probe returns an error. It must not report the server as unresponsive.
 func TestObserveServerInterrupted(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	time.AfterFunc(20*time.Millisecond, cancel)
-	_, err := observeOneServer(t, ctx, checkstest.FakeNetwork{}, startFakeNTP(t, fakentp.Options{Silent: true}))
-	require.ErrorIs(t, err, context.Canceled)
+	bubble.Run(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		time.AfterFunc(20*time.Millisecond, cancel)
+		_, err := observeFakeNTP(t, ctx, fakentp.Options{Silent: true})
+		require.ErrorIs(t, err, context.Canceled)
+	})
 }
 
 // A rate-limited server replies only to the first request. The probe must not wait until its deadline for the rest.
 func TestObserveServerThatLimitsItsRate(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
+	bubble.Run(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
 
-	start := time.Now()
-	data, err := observeOneServer(t, ctx, checkstest.FakeNetwork{}, startFakeNTP(t, fakentp.Options{Limit: 1}))
-	require.NoError(t, err)
-	require.Equal(t, 1, data.Replies)
-	require.Empty(t, data.Best.FailedTest)
-	require.Less(t, time.Since(start), 10*time.Second)
+		start := time.Now()
+		data, err := observeFakeNTP(t, ctx, fakentp.Options{Limit: 1})
+		require.NoError(t, err)
+		require.Equal(t, 1, data.Replies)
+		require.Empty(t, data.Best.FailedTest)
+		require.Less(t, time.Since(start), 10*time.Second)
+	})
 }
 
 // A reply's arrival time is the kernel's timestamp, not the time at which the probe read the reply.

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/bubble"
 )
 
 func (l *testPlatform) runCanary(t *testing.T, timeout time.Duration) []checks.Finding {
@@ -23,8 +24,8 @@ func (l *testPlatform) runCanary(t *testing.T, timeout time.Duration) []checks.F
 func TestCanary(t *testing.T) {
 	l := newTestPlatform(t)
 	shared := &entryStore{entries: map[string]bool{}}
-	l.serve(t, 0, l.healthyServer(t, 0, shared))
-	l.serve(t, 1, l.healthyServer(t, 1, shared))
+	l.serve(0, l.healthyServer(t, 0, shared))
+	l.serve(1, l.healthyServer(t, 1, shared))
 
 	findings := l.runCanary(t, generousTimeout)
 	require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
@@ -37,32 +38,29 @@ func TestCanary(t *testing.T) {
 func TestCanaryDoesNotArrive(t *testing.T) {
 	t.Parallel()
 
-	checkstest.RetryIfOverloaded(t, maxSchedulingDelay, func(attempt *checkstest.Attempt) {
+	bubble.Run(t, func(t *testing.T) {
 		l := newTestPlatform(t)
 		firstStore := &entryStore{entries: map[string]bool{}}
 		secondStore := &entryStore{entries: map[string]bool{}}
-		l.serve(t, 0, l.healthyServer(t, 0, firstStore))
-		l.serve(t, 1, l.healthyServer(t, 1, secondStore))
+		l.serve(0, l.healthyServer(t, 0, firstStore))
+		l.serve(1, l.healthyServer(t, 1, secondStore))
 
 		findings := l.runCanary(t, 5*time.Second)
-		require.Equal(attempt,
+		require.Equal(t,
 			map[string]checks.Status{"canary " + firstMaster: checks.Fail, "canary " + secondMaster: checks.Fail},
 			problemStatuses(findings))
-		require.Empty(attempt, firstStore.entries)
-		require.Empty(attempt, secondStore.entries)
+		require.Empty(t, firstStore.entries)
+		require.Empty(t, secondStore.entries)
 	})
 }
-
-// maxSchedulingDelay is how long a short probe may wait for a CPU before its test is retried.
-const maxSchedulingDelay = 200 * time.Millisecond
 
 // An interrupted canary probe yields unknown findings and leaves no entry behind.
 func TestCanaryInterrupted(t *testing.T) {
 	env := newTestPlatform(t)
 	here := &entryStore{entries: map[string]bool{}}
 	there := &entryStore{entries: map[string]bool{}}
-	env.serve(t, 0, env.healthyServer(t, 0, here))
-	env.serve(t, 1, env.healthyServer(t, 1, there))
+	env.serve(0, env.healthyServer(t, 0, here))
+	env.serve(1, env.healthyServer(t, 1, there))
 	ctx, cancel := context.WithTimeout(t.Context(), canaryProbe.Timeout)
 	defer cancel()
 
@@ -82,8 +80,8 @@ func TestCanaryInterrupted(t *testing.T) {
 func TestCanaryStays(t *testing.T) {
 	l := newTestPlatform(t)
 	shared := &entryStore{entries: map[string]bool{}, refusesDeletes: true}
-	l.serve(t, 0, l.healthyServer(t, 0, shared))
-	l.serve(t, 1, l.healthyServer(t, 1, shared))
+	l.serve(0, l.healthyServer(t, 0, shared))
+	l.serve(1, l.healthyServer(t, 1, shared))
 
 	findings := l.runCanary(t, generousTimeout)
 	require.Equal(t, map[string]checks.Status{
@@ -102,8 +100,8 @@ func TestCanaryRemovedElsewhere(t *testing.T) {
 	shared := &entryStore{entries: map[string]bool{}}
 	stubborn := env.healthyServer(t, 0, shared)
 	stubborn.refusesDeletes = true
-	env.serve(t, 0, stubborn)
-	env.serve(t, 1, env.healthyServer(t, 1, shared))
+	env.serve(0, stubborn)
+	env.serve(1, env.healthyServer(t, 1, shared))
 
 	findings := env.runCanary(t, generousTimeout)
 	require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
@@ -114,7 +112,7 @@ func TestCanaryAlone(t *testing.T) {
 	l := newTestPlatform(t)
 	shared := &entryStore{entries: map[string]bool{}}
 	l.scope.Topology.Nodes = l.scope.Topology.Nodes[:1]
-	l.serve(t, 0, l.healthyServer(t, 0, shared))
+	l.serve(0, l.healthyServer(t, 0, shared))
 
 	findings := l.runCanary(t, generousTimeout)
 	require.Contains(t, renderFindingsOf(findings, canaryCheck)[0], "skip "+firstMaster)
@@ -125,7 +123,7 @@ func TestCanaryAlone(t *testing.T) {
 func TestCanaryNotEverybodyAsked(t *testing.T) {
 	l := newTestPlatform(t)
 	shared := &entryStore{entries: map[string]bool{}}
-	l.serve(t, 0, l.healthyServer(t, 0, shared))
+	l.serve(0, l.healthyServer(t, 0, shared))
 
 	findings := l.runCanary(t, generousTimeout)
 	require.Contains(t, renderFindingsOf(findings, canaryCheck)[0],
@@ -138,8 +136,8 @@ func TestCanaryWithoutLogin(t *testing.T) {
 	env := newTestPlatform(t)
 	shared := &entryStore{entries: map[string]bool{}}
 	env.host.Files = checkstest.FakeFiles(nil)
-	env.serve(t, 0, env.healthyServer(t, 0, shared))
-	env.serve(t, 1, env.healthyServer(t, 1, shared))
+	env.serve(0, env.healthyServer(t, 0, shared))
+	env.serve(1, env.healthyServer(t, 1, shared))
 
 	findings := env.runCanary(t, generousTimeout)
 	require.Equal(t, map[string]checks.Status{

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/fixtures/pipe"
 	"carbonio-check/platform"
 )
 
@@ -268,15 +269,15 @@ func FuzzResponses(f *testing.F) {
 		for i := range 2 {
 			server := env.healthyServer(t, i, nil)
 			server.tls = nil
-			env.serve(t, i, server)
+			env.serve(i, server)
 		}
 
 		env.host.Network = checkstest.FakeNetwork{
 			DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
-				if env.listenAddresses[address] == "" {
+				if env.servers[address] == nil {
 					return nil, env.dialError
 				}
-				conn, err := (&net.Dialer{}).DialContext(ctx, network, env.listenAddresses[address])
+				conn, err := pipe.Dialer(env.servers[address])(ctx, network, address)
 				return &garblingConn{Conn: conn, changes: changes}, err
 			},
 		}

@@ -9,25 +9,24 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"io"
 	"math/big"
 	"net"
 	"net/netip"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
-	"github.com/jimlambrt/gldap"
+	"github.com/go-ldap/ldap/v3"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/fixtures/fakeldap"
+	"carbonio-check/fixtures/pipe"
 	"carbonio-check/platform"
 )
 
@@ -57,8 +56,7 @@ type fakeServer struct {
 
 	mu         sync.Mutex
 	csnQueries int
-	bound      map[int]bool
-	release    chan struct{}
+	logins     int
 }
 
 // An entryStore holds the canary entries. Fake servers that share one store replicate instantly.
@@ -70,141 +68,72 @@ type entryStore struct {
 	onAdd          func()
 }
 
-// start runs the fake server and returns its address.
-func (f *fakeServer) start(t *testing.T) string {
-	t.Helper()
-
-	f.bound = map[int]bool{}
-	f.release = make(chan struct{})
-
-	server, err := gldap.NewServer(gldap.WithLogger(hclog.New(&hclog.LoggerOptions{Output: io.Discard})))
-	require.NoError(t, err)
-
-	mux, err := gldap.NewMux()
-	require.NoError(t, err)
-	require.NoError(t, mux.Bind(f.bind))
-	require.NoError(t, mux.ExtendedOperation(f.startTLS, gldap.ExtendedOperationStartTLS))
-	require.NoError(t, mux.Search(f.search))
-	require.NoError(t, mux.Add(f.add))
-	require.NoError(t, mux.Delete(f.delete))
-	require.NoError(t, server.Router(mux))
-
-	address := unusedAddress(t)
-	done := make(chan struct{})
-
-	go func() {
-		defer close(done)
-		_ = server.Run(address)
-	}()
-
-	for !server.Ready() {
-		time.Sleep(time.Millisecond)
-	}
-
-	t.Cleanup(func() {
-		close(f.release)
-		_ = server.Stop()
-		<-done
-	})
-
-	return address
+func (f *fakeServer) serveConn(conn net.Conn) {
+	fakeldap.Options{TLS: f.tls, User: rootDN, Password: rootPassword, Intercept: f.respond}.ServeConn(conn)
 }
 
-var fakeServerCount atomic.Uint32
-
-// unusedAddress returns a free port on a loopback address that no other server has. The port is free again until gldap
-// listens on it, so on a shared address a parallel test could get it too.
-func unusedAddress(t *testing.T) string {
-	t.Helper()
-	n := fakeServerCount.Add(1)
-	l, err := net.Listen("tcp", netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 89, byte(n >> 8), byte(n)}), 0).String())
-	require.NoError(t, err)
-	defer l.Close()
-	return l.Addr().String()
-}
-
-func (f *fakeServer) startTLS(w *gldap.ResponseWriter, r *gldap.Request) {
-	code := gldap.ResultSuccess
-	if f.tls == nil {
-		code = gldap.ResultProtocolError
-	}
-
-	response := r.NewExtendedResponse(gldap.WithResponseCode(code))
-	response.SetResponseName(gldap.ExtendedOperationStartTLS)
-	_ = w.Write(response)
-
-	if f.tls != nil {
-		_ = r.StartTLS(f.tls)
+func (f *fakeServer) respond(request fakeldap.Request) *fakeldap.Response {
+	switch request.Operation {
+	case fakeldap.Bind:
+		return f.bind(request)
+	case fakeldap.Add:
+		return f.add(request.DN)
+	case fakeldap.Delete:
+		return f.delete(request.DN)
+	default:
+		return f.search(request)
 	}
 }
 
-func (f *fakeServer) bind(w *gldap.ResponseWriter, r *gldap.Request) {
-	message, err := r.GetSimpleBindMessage()
-	code := gldap.ResultInvalidCredentials
-	// A bind without a name is no login. The probe sends one to time a server again that was slow.
-	if err == nil && message.UserName != "" && f.loginErrorText != nil {
-		f.receivedPassword = string(message.Password)
-		_ = w.Write(r.NewBindResponse(gldap.WithResponseCode(code),
-			gldap.WithDiagnosticMessage(f.loginErrorText(f.receivedPassword))))
-		return
-	}
-
-	if err == nil && message.UserName == rootDN && string(message.Password) == rootPassword {
-		code = gldap.ResultSuccess
-		f.mu.Lock()
-		f.bound[r.ConnectionID()] = true
-		f.mu.Unlock()
-	}
-
-	_ = w.Write(r.NewBindResponse(gldap.WithResponseCode(code)))
-}
-
-func (f *fakeServer) search(w *gldap.ResponseWriter, r *gldap.Request) {
-	if f.mute {
-		<-f.release
-	}
-
-	message, err := r.GetSearchMessage()
-	if err != nil {
-		return
-	}
-
+func (f *fakeServer) bind(request fakeldap.Request) *fakeldap.Response {
 	f.mu.Lock()
-	allowed := f.bound[r.ConnectionID()]
-	f.mu.Unlock()
+	defer f.mu.Unlock()
 
-	sendEntry := func(dn string, attributes map[string][]string) {
-		_ = w.Write(r.NewSearchResponseEntry(dn, gldap.WithAttributes(attributes)))
+	// A bind without a name is no login. The probe sends one to time a server again that was slow.
+	if request.DN != "" && f.loginErrorText != nil {
+		f.receivedPassword = request.Password
+		return &fakeldap.Response{Code: ldap.LDAPResultInvalidCredentials, Text: f.loginErrorText(request.Password)}
 	}
 
-	code := gldap.ResultNoSuchObject
-	if allowed && message.BaseDN == "" && message.Scope == gldap.WholeSubtree {
-		f.sendGlueEntries(w, r)
-		code = gldap.ResultSuccess
-	} else if (message.BaseDN == "" || allowed) && f.sendEntries(message.BaseDN, sendEntry) {
-		code = gldap.ResultSuccess
+	if request.DN == rootDN && request.Password == rootPassword {
+		f.logins++
 	}
-
-	_ = w.Write(r.NewSearchDoneResponse(gldap.WithResponseCode(code)))
+	return nil
 }
 
-// sendGlueEntries sends the root entry and the placeholder entries. Like slapd, it sends stored attributes first.
-func (f *fakeServer) sendGlueEntries(w *gldap.ResponseWriter, r *gldap.Request) {
-	root := r.NewSearchResponseEntry("")
-	names := []string{"contextCSN", "entryDN"}
+func (f *fakeServer) search(request fakeldap.Request) *fakeldap.Response {
+	if f.mute {
+		return &fakeldap.Response{IsWithheld: true}
+	}
+	if request.IsFromAdmin && request.DN == "" && request.IsOfSubtree {
+		return &fakeldap.Response{Entries: f.glueEntries()}
+	}
 
+	var response fakeldap.Response
+	sendEntry := func(dn string, attributes map[string][]string) {
+		response.Entries = append(response.Entries, fakeldap.Entry{DN: dn, Attributes: attributes})
+	}
+	if isVisible := request.DN == "" || request.IsFromAdmin; !isVisible || !f.sendEntries(request.DN, sendEntry) {
+		response.Code = ldap.LDAPResultNoSuchObject
+	}
+	return &response
+}
+
+// glueEntries returns the root entry and the placeholder entries. Like slapd, it puts stored attributes first.
+func (f *fakeServer) glueEntries() []fakeldap.Entry {
+	root := fakeldap.Entry{
+		Attributes: map[string][]string{"contextCSN": {csn1}, "entryDN": {csn1}},
+		Order:      []string{"contextCSN", "entryDN"},
+	}
 	if f.rootIsSynthetic {
-		slices.Reverse(names)
+		slices.Reverse(root.Order)
 	}
 
-	for _, name := range names {
-		root.AddAttribute(name, []string{csn1})
-	}
-
-	_ = w.Write(root)
+	entries := []fakeldap.Entry{root}
 	for _, dn := range f.glue {
-		_ = w.Write(r.NewSearchResponseEntry(dn, gldap.WithAttributes(map[string][]string{"entryDN": {dn}})))
+		entries = append(entries, fakeldap.Entry{DN: dn, Attributes: map[string][]string{"entryDN": {dn}}})
 	}
+	return entries
 }
 
 // sendEntries sends the entries at and below base, and reports whether base exists.
@@ -264,47 +193,31 @@ func (f *fakeServer) sendEntries(base string, sendEntry func(dn string, attribut
 	return true
 }
 
-func (f *fakeServer) add(w *gldap.ResponseWriter, r *gldap.Request) {
-	message, err := r.GetAddMessage()
-	if err != nil {
-		return
-	}
-
+func (f *fakeServer) add(dn string) *fakeldap.Response {
 	if f.writeResultCode != 0 {
-		_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationAddResponse),
-			gldap.WithResponseCode(f.writeResultCode), gldap.WithDiagnosticMessage("operation restricted")))
-		return
+		return &fakeldap.Response{Code: f.writeResultCode, Text: "operation restricted"}
 	}
 
 	f.store.mu.Lock()
-	f.store.entries[message.DN] = true
+	f.store.entries[dn] = true
 	f.store.mu.Unlock()
 
 	if f.store.onAdd != nil {
 		f.store.onAdd()
 	}
-
-	_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationAddResponse),
-		gldap.WithResponseCode(gldap.ResultSuccess)))
+	return &fakeldap.Response{}
 }
 
-func (f *fakeServer) delete(w *gldap.ResponseWriter, r *gldap.Request) {
-	message, err := r.GetDeleteMessage()
-	if err != nil {
-		return
-	}
-
-	code := gldap.ResultUnwillingToPerform
+func (f *fakeServer) delete(dn string) *fakeldap.Response {
 	f.store.mu.Lock()
+	defer f.store.mu.Unlock()
 
-	if !f.refusesDeletes && !f.store.refusesDeletes {
-		code = gldap.ResultSuccess
-		delete(f.store.entries, message.DN)
-		f.store.deleted++
+	if f.refusesDeletes || f.store.refusesDeletes {
+		return &fakeldap.Response{Code: ldap.LDAPResultUnwillingToPerform}
 	}
-
-	f.store.mu.Unlock()
-	_ = w.Write(r.NewResponse(gldap.WithApplicationCode(gldap.ApplicationDelResponse), gldap.WithResponseCode(code)))
+	delete(f.store.entries, dn)
+	f.store.deleted++
+	return &fakeldap.Response{}
 }
 
 // A testCA signs the certificates of the fake servers.
@@ -357,11 +270,11 @@ func (a testCA) issue(t *testing.T, from, until time.Time, common string, names 
 
 // A testPlatform has two LDAP masters, for which each test starts the fake servers that it needs.
 type testPlatform struct {
-	ca              testCA
-	scope           checks.Scope
-	host            checks.Host
-	listenAddresses map[string]string // listenAddresses maps a platform address to the address of its fake.
-	dialError       error             // dialError is returned for an address that has no fake.
+	ca        testCA
+	scope     checks.Scope
+	host      checks.Host
+	servers   map[string]func(net.Conn) // servers holds the fakes by their addresses.
+	dialError error                     // dialError is returned for an address that has no fake.
 }
 
 const (
@@ -376,9 +289,9 @@ func newTestPlatform(t *testing.T) *testPlatform {
 	t.Helper()
 
 	env := &testPlatform{
-		ca:              newTestCA(t),
-		listenAddresses: map[string]string{},
-		dialError:       &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED},
+		ca:        newTestCA(t),
+		servers:   map[string]func(net.Conn){},
+		dialError: &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED},
 	}
 
 	env.scope = checkstest.Scope(checkstest.Node(firstMaster, "10.0.0.1", platform.ComponentDirectory),
@@ -392,8 +305,8 @@ func newTestPlatform(t *testing.T) *testPlatform {
 		}),
 		Machine: checkstest.FakeMachine{},
 		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
-			if at := env.listenAddresses[address]; at != "" {
-				return (&net.Dialer{}).DialContext(ctx, network, at)
+			if serve := env.servers[address]; serve != nil {
+				return pipe.Dialer(serve)(ctx, network, address)
 			}
 			return nil, env.dialError
 		}},
@@ -403,9 +316,8 @@ func newTestPlatform(t *testing.T) *testPlatform {
 }
 
 // serve starts f as port 389 of the node with index i.
-func (l *testPlatform) serve(t *testing.T, i int, f *fakeServer) {
-	t.Helper()
-	l.listenAddresses[netip.AddrPortFrom(l.scope.Topology.Nodes[i].Address, 389).String()] = f.start(t)
+func (l *testPlatform) serve(i int, f *fakeServer) {
+	l.servers[netip.AddrPortFrom(l.scope.Topology.Nodes[i].Address, 389).String()] = f.serveConn
 }
 
 // healthyServer returns a correctly configured fake for the master with index i, which is 0 or 1.

@@ -16,6 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/pipe"
 	"carbonio-check/platform"
 )
 
@@ -52,14 +53,13 @@ func encodeCertificate(config *tls.Config) string {
 func (l *testPlatform) serveSocket(t *testing.T, f *fakeServer, owner string) {
 	t.Helper()
 
-	address := f.start(t)
 	l.host.Files.(fstest.MapFS)[testSocketPath[1:]] = &fstest.MapFile{Mode: fs.ModeSocket}
 	l.host.Owner = func(net.Conn) (string, error) { return owner, nil }
 
 	network := l.host.Network
 	l.host.Network = checkstest.FakeNetwork{DialFunc: func(ctx context.Context, kind, to string) (net.Conn, error) {
 		if kind == "unix" && to == testSocketPath {
-			return (&net.Dialer{}).DialContext(ctx, "tcp", address)
+			return pipe.Dialer(f.serveConn)(ctx, "tcp", "127.0.0.1:389")
 		}
 		return network.Dial(ctx, kind, to)
 	}}
@@ -123,12 +123,12 @@ func TestOwnServerNeedsNoValidCertificate(t *testing.T) {
 			env.scope.Topology.Nodes = env.scope.Topology.Nodes[:1]
 			env.setLocalConfig(test.config...)
 			onPort := env.singleServer(t, certificates[test.certificate](env))
-			env.serve(t, 0, onPort)
+			env.serve(0, onPort)
 			env.serveSocket(t, env.singleServer(t, nil), "zextras")
 
 			snapshot, findings := env.observeAndJudge(t, generousTimeout)
 			require.Equal(t, rootDN, snapshot.Members[0].User)
-			require.Empty(t, onPort.bound)
+			require.Zero(t, onPort.logins)
 
 			want := map[string]checks.Status{}
 			if test.want != checks.Pass {
@@ -143,7 +143,7 @@ func TestOwnServerNeedsNoValidCertificate(t *testing.T) {
 func TestSocketOfAnotherUserGetsNoPassword(t *testing.T) {
 	env := newTestPlatform(t)
 	env.scope.Topology.Nodes = env.scope.Topology.Nodes[:1]
-	env.serve(t, 0, env.singleServer(t, env.certificateFor(t, publicName)))
+	env.serve(0, env.singleServer(t, env.certificateFor(t, publicName)))
 	impostor := env.singleServer(t, nil)
 	env.serveSocket(t, impostor, "nobody")
 
@@ -154,14 +154,14 @@ func TestSocketOfAnotherUserGetsNoPassword(t *testing.T) {
 	node.ListedIn = []platform.DiscoverySource{platform.DiscoveredOnThisNode}
 	_, err := ReadListing(t.Context(), env.host, env.scope, node)
 	require.ErrorContains(t, err, "the password was not sent")
-	require.Empty(t, impostor.bound)
+	require.Zero(t, impostor.logins)
 }
 
 // Under the packaged unit, root may not write to a socket whose mode does not allow it.
 func TestSocketThatOnlyZextrasMayUse(t *testing.T) {
 	env := newTestPlatform(t)
 	env.scope.Topology.Nodes = env.scope.Topology.Nodes[:1]
-	env.serve(t, 0, env.singleServer(t, nil))
+	env.serve(0, env.singleServer(t, nil))
 	env.serveSocket(t, env.singleServer(t, nil), "zextras")
 
 	network := env.host.Network
@@ -252,12 +252,12 @@ func TestOtherServerNeedsTheDeployedCertificate(t *testing.T) {
 			test.deploy(env, served)
 
 			other := env.plainServer(t, 1, served)
-			env.serve(t, 1, other)
-			env.serve(t, 0, env.plainServer(t, 0, served))
+			env.serve(1, other)
+			env.serve(0, env.plainServer(t, 0, served))
 			env.serveSocket(t, env.plainServer(t, 0, nil), "zextras")
 
 			_, findings := env.observeAndJudge(t, generousTimeout)
-			require.Equal(t, test.wantLogin, len(other.bound) > 0)
+			require.Equal(t, test.wantLogin, other.logins > 0)
 			if test.wantLogin {
 				require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
 			}
@@ -267,9 +267,9 @@ func TestOtherServerNeedsTheDeployedCertificate(t *testing.T) {
 
 func TestWithheldPasswordIsOneEntry(t *testing.T) {
 	env := newTestPlatform(t)
-	env.serve(t, 0, env.plainServer(t, 0, nil))
+	env.serve(0, env.plainServer(t, 0, nil))
 	env.serveSocket(t, env.plainServer(t, 0, nil), "zextras")
-	env.serve(t, 1, env.plainServer(t, 1, env.certificateFor(t, publicName)))
+	env.serve(1, env.plainServer(t, 1, env.certificateFor(t, publicName)))
 
 	_, findings := env.observeAndJudge(t, generousTimeout)
 	entries := slices.DeleteFunc(findings, func(f checks.Finding) bool {
@@ -295,8 +295,8 @@ func TestAgreementRequiresTheProvidersName(t *testing.T) {
 
 		consumer := env.plainServer(t, 0, served)
 		consumer.syncrepl = []string{"{0}rid=100 " + agreement}
-		env.serve(t, 0, consumer)
-		env.serve(t, 1, env.plainServer(t, 1, served))
+		env.serve(0, consumer)
+		env.serve(1, env.plainServer(t, 1, served))
 
 		_, findings := env.observeAndJudge(t, generousTimeout)
 		require.Equal(t, want, problemStatuses(findings)["reachable "+secondMaster], agreement)

@@ -16,14 +16,15 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/platform"
 )
 
 func TestHealthyServersPass(t *testing.T) {
 	l := newTestPlatform(t)
-	l.serve(t, 0, l.healthyServer(t, 0, nil))
-	l.serve(t, 1, l.healthyServer(t, 1, nil))
+	l.serve(0, l.healthyServer(t, 0, nil))
+	l.serve(1, l.healthyServer(t, 1, nil))
 
 	snapshot, findings := l.observeAndJudge(t, generousTimeout)
 	require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
@@ -37,58 +38,64 @@ func TestHealthyServersPass(t *testing.T) {
 
 // A server that is briefly behind is read again, and passes once it has caught up.
 func TestCatchesUp(t *testing.T) {
-	env := newTestPlatform(t)
-	ahead := env.healthyServer(t, 0, nil)
-	behind := env.healthyServer(t, 1, nil)
-	ahead.csns = func(int) []string { return []string{laterCSN2, csn1} }
+	bubble.Run(t, func(t *testing.T) {
+		env := newTestPlatform(t)
+		ahead := env.healthyServer(t, 0, nil)
+		behind := env.healthyServer(t, 1, nil)
+		ahead.csns = func(int) []string { return []string{laterCSN2, csn1} }
 
-	behind.csns = func(queries int) []string {
-		if queries < 4 { // Each reading queries the CSNs twice.
-			return []string{csn1, csn2}
+		behind.csns = func(queries int) []string {
+			if queries < 4 { // Each reading queries the CSNs twice.
+				return []string{csn1, csn2}
+			}
+			return []string{csn1, laterCSN2}
 		}
-		return []string{csn1, laterCSN2}
-	}
 
-	env.serve(t, 0, ahead)
-	env.serve(t, 1, behind)
+		env.serve(0, ahead)
+		env.serve(1, behind)
 
-	snapshot, findings := env.observeAndJudge(t, generousTimeout)
-	require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
-	require.Equal(t, 3, snapshot.Rounds)
+		snapshot, findings := env.observeAndJudge(t, generousTimeout)
+		require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
+		require.Equal(t, 3, snapshot.Rounds)
+	})
 }
 
 func TestStaysBehind(t *testing.T) {
 	t.Parallel()
 
-	env := newTestPlatform(t)
-	ahead := env.healthyServer(t, 0, nil)
-	behind := env.healthyServer(t, 1, nil)
-	ahead.csns = func(int) []string { return []string{laterCSN2, csn1} }
-	env.serve(t, 0, ahead)
-	env.serve(t, 1, behind)
+	bubble.Run(t, func(t *testing.T) {
+		env := newTestPlatform(t)
+		ahead := env.healthyServer(t, 0, nil)
+		behind := env.healthyServer(t, 1, nil)
+		ahead.csns = func(int) []string { return []string{laterCSN2, csn1} }
+		env.serve(0, ahead)
+		env.serve(1, behind)
 
-	_, findings := env.observeAndJudge(t, generousTimeout)
-	require.Equal(t, map[string]checks.Status{"csn " + secondMaster: checks.Fail}, problemStatuses(findings),
-		checkstest.RenderFindings(findings))
-	require.Contains(t, checkstest.RenderFindings(findings), "to "+firstMaster+", this server is 3.100s behind for server ID 2")
+		_, findings := env.observeAndJudge(t, generousTimeout)
+		require.Equal(t, map[string]checks.Status{"csn " + secondMaster: checks.Fail}, problemStatuses(findings),
+			checkstest.RenderFindings(findings))
+		require.Contains(t, checkstest.RenderFindings(findings), "to "+firstMaster+", this server is 3.100s behind for server ID 2")
+	})
 }
 
 // A broken link and missing entries are found even when the CSNs agree, as they do on an idle directory.
 func TestLinkDownAndEntriesLost(t *testing.T) {
 	t.Parallel()
 
-	env := newTestPlatform(t)
-	incomplete := env.healthyServer(t, 0, nil)
-	incomplete.links = map[string]string{"ldap://10.0.0.2:389/": ""}
-	incomplete.entries = "93"
-	env.serve(t, 0, incomplete)
-	env.serve(t, 1, env.healthyServer(t, 1, nil))
+	bubble.Run(t, func(t *testing.T) {
+		env := newTestPlatform(t)
+		incomplete := env.healthyServer(t, 0, nil)
+		incomplete.links = map[string]string{"ldap://10.0.0.2:389/": ""}
+		incomplete.entries = "93"
+		env.serve(0, incomplete)
+		env.serve(1, env.healthyServer(t, 1, nil))
 
-	_, findings := env.observeAndJudge(t, generousTimeout)
-	require.Equal(t, map[string]checks.Status{
-		"monitor " + firstMaster:     checks.Fail,
-		"entries " + directoryTarget: checks.Fail,
-	}, problemStatuses(findings), checkstest.RenderFindings(findings))
+		_, findings := env.observeAndJudge(t, generousTimeout)
+		require.Equal(t, map[string]checks.Status{
+			"monitor " + firstMaster:     checks.Fail,
+			"entries " + directoryTarget: checks.Fail,
+		}, problemStatuses(findings), checkstest.RenderFindings(findings))
+	})
 }
 
 // Without StartTLS the probe still reads the CSNs, but sends no password.
@@ -96,13 +103,13 @@ func TestNoStartTLS(t *testing.T) {
 	env := newTestPlatform(t)
 	plaintext := env.healthyServer(t, 0, nil)
 	plaintext.tls = nil
-	env.serve(t, 0, plaintext)
-	env.serve(t, 1, env.healthyServer(t, 1, nil))
+	env.serve(0, plaintext)
+	env.serve(1, env.healthyServer(t, 1, nil))
 
 	snapshot, findings := env.observeAndJudge(t, generousTimeout)
 	require.Equal(t, checks.Fail, problemStatuses(findings)["reachable "+firstMaster])
 	require.Empty(t, snapshot.Members[0].User)
-	require.Empty(t, plaintext.bound, "no login must have been attempted")
+	require.Zero(t, plaintext.logins, "no login must have been attempted")
 	require.Len(t, snapshot.Members[0].Last.CSNs, 2)
 }
 
@@ -154,15 +161,15 @@ func TestCertificates(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			env := newTestPlatform(t)
 			server := test.newServer(env)
-			env.serve(t, 0, server)
-			env.serve(t, 1, env.healthyServer(t, 1, nil))
+			env.serve(0, server)
+			env.serve(1, env.healthyServer(t, 1, nil))
 
 			snapshot, findings := env.observeAndJudge(t, generousTimeout)
 			require.Equal(t, test.want, problemStatuses(findings)["reachable "+firstMaster],
 				checkstest.RenderFindings(findings))
 			require.Equal(t, test.want == "", snapshot.Members[0].User == rootDN,
 				"the password is sent only to a server that proves its identity")
-			require.Equal(t, test.want == "", len(server.bound) > 0)
+			require.Equal(t, test.want == "", server.logins > 0)
 		})
 	}
 }
@@ -180,8 +187,8 @@ func (l *testPlatform) serverWithCertificate(
 func TestNoAuthorityKnown(t *testing.T) {
 	env := newTestPlatform(t)
 	env.host.Files = checkstest.FakeFiles(nil)
-	env.serve(t, 0, env.healthyServer(t, 0, nil))
-	env.serve(t, 1, env.healthyServer(t, 1, nil))
+	env.serve(0, env.healthyServer(t, 0, nil))
+	env.serve(1, env.healthyServer(t, 1, nil))
 
 	snapshot, findings := env.observeAndJudge(t, generousTimeout)
 	require.Empty(t, snapshot.Members[0].User)
@@ -249,8 +256,8 @@ func TestLogins(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			env := newTestPlatform(t)
 			test.change(env)
-			env.serve(t, 0, env.healthyServer(t, 0, nil))
-			env.serve(t, 1, env.healthyServer(t, 1, nil))
+			env.serve(0, env.healthyServer(t, 0, nil))
+			env.serve(1, env.healthyServer(t, 1, nil))
 
 			snapshot, findings := env.observeAndJudge(t, generousTimeout)
 			require.Equal(t, test.user, snapshot.Members[0].User, snapshot.Members[0].LoginError.Words)
@@ -315,37 +322,41 @@ func TestHostile(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
-			l := newTestPlatform(t)
-			l.listenAddresses["10.0.0.1:389"] = checkstest.Serve(t, test.serve)
-			l.serve(t, 1, l.healthyServer(t, 1, nil))
+			bubble.Run(t, func(t *testing.T) {
+				l := newTestPlatform(t)
+				l.servers["10.0.0.1:389"] = test.serve
+				l.serve(1, l.healthyServer(t, 1, nil))
 
-			snapshot, findings := l.observeBeforeDeadline(t, timeout)
-			require.Equal(t, checks.Fail, problemStatuses(findings)["reachable "+firstMaster],
-				checkstest.RenderFindings(findings))
-			require.Contains(t, checkstest.RenderFindings(findings), test.want)
-			require.NotNil(t, snapshot.Members[1].Last)
-			require.Equal(t, checks.Fail, problemStatuses(findings)["tolerance "+directoryTarget])
+				snapshot, findings := l.observeBeforeDeadline(t, timeout)
+				require.Equal(t, checks.Fail, problemStatuses(findings)["reachable "+firstMaster],
+					checkstest.RenderFindings(findings))
+				require.Contains(t, checkstest.RenderFindings(findings), test.want)
+				require.NotNil(t, snapshot.Members[1].Last)
+				require.Equal(t, checks.Fail, problemStatuses(findings)["tolerance "+directoryTarget])
+			})
 		})
 	}
 }
 
 // The probe stops reading from a server that sends data without end, and reports that as the reason.
 func TestFlood(t *testing.T) {
-	env := newTestPlatform(t)
-	var sent atomic.Int64
+	bubble.Run(t, func(t *testing.T) {
+		env := newTestPlatform(t)
+		var sent atomic.Int64
 
-	env.listenAddresses["10.0.0.1:389"] = checkstest.Serve(t, func(c net.Conn) {
-		replyOnce(c, startTLSRefused)
-		sent.Store(int64(flood(c, nil, unsolicitedResponse())))
+		env.servers["10.0.0.1:389"] = func(c net.Conn) {
+			replyOnce(c, startTLSRefused)
+			sent.Store(int64(flood(c, nil, unsolicitedResponse())))
+		}
+
+		env.serve(1, env.healthyServer(t, 1, nil))
+		_, findings := env.observeBeforeDeadline(t, generousTimeout)
+		require.Contains(t, checkstest.RenderFindings(findings), "seen: "+ldapclient.ErrTooMuchData.Error())
+
+		const underWay = 1 << 20
+		require.Positive(t, sent.Load())
+		require.Less(t, sent.Load(), int64(ldapclient.MaxConnectionBytes+underWay))
 	})
-
-	env.serve(t, 1, env.healthyServer(t, 1, nil))
-	_, findings := env.observeBeforeDeadline(t, generousTimeout)
-	require.Contains(t, checkstest.RenderFindings(findings), "seen: "+ldapclient.ErrTooMuchData.Error())
-
-	const underWay = 32 << 20 // The socket buffers of both ends hold at most this much.
-	require.Eventually(t, func() bool { return sent.Load() > 0 }, 10*time.Second, time.Millisecond)
-	require.Less(t, sent.Load(), int64(ldapclient.MaxConnectionBytes+underWay))
 }
 
 // observeBeforeDeadline calls observeAndJudge and requires it to return before the timeout.
@@ -356,6 +367,8 @@ func (l *testPlatform) observeBeforeDeadline(
 	start := time.Now()
 	snapshot, findings := l.observeAndJudge(t, timeout)
 	require.Less(t, time.Since(start), timeout)
+
+	time.Sleep(time.Second) // Let flood notice the closed connection and return.
 	return snapshot, findings
 }
 
@@ -393,7 +406,7 @@ func TestUnprobedServerIsUnknown(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newTestPlatform(t)
 			test.change(l)
-			l.serve(t, 1, l.healthyServer(t, 1, nil))
+			l.serve(1, l.healthyServer(t, 1, nil))
 
 			snapshot, findings := l.observeAndJudge(t, generousTimeout)
 			require.NotEmpty(t, snapshot.Members[0].LDAP.ProbeError)
@@ -419,31 +432,31 @@ func TestUnprobedServerIsUnknown(t *testing.T) {
 func TestSilentBesideOneThatCatchesUp(t *testing.T) {
 	t.Parallel()
 
-	env := newTestPlatform(t)
-	env.scope.Topology.Nodes = append(env.scope.Topology.Nodes,
-		checkstest.Node("ldap3.example.com", "10.0.0.3", platform.ComponentDirectory))
-	ahead := env.healthyServer(t, 0, nil)
-	behind := env.healthyServer(t, 1, nil)
-	ahead.csns = func(int) []string { return []string{laterCSN2, csn1} }
+	bubble.Run(t, func(t *testing.T) {
+		env := newTestPlatform(t)
+		env.scope.Topology.Nodes = append(env.scope.Topology.Nodes,
+			checkstest.Node("ldap3.example.com", "10.0.0.3", platform.ComponentDirectory))
+		ahead := env.healthyServer(t, 0, nil)
+		behind := env.healthyServer(t, 1, nil)
+		ahead.csns = func(int) []string { return []string{laterCSN2, csn1} }
 
-	behind.csns = func(queries int) []string {
-		if queries == 0 {
-			return []string{csn1, csn2}
+		behind.csns = func(queries int) []string {
+			if queries == 0 {
+				return []string{csn1, csn2}
+			}
+			return []string{csn1, laterCSN2}
 		}
-		return []string{csn1, laterCSN2}
-	}
 
-	env.serve(t, 0, ahead)
-	env.serve(t, 1, behind)
-	env.listenAddresses["10.0.0.3:389"] = checkstest.Serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
+		env.serve(0, ahead)
+		env.serve(1, behind)
+		env.servers["10.0.0.3:389"] = func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }
 
-	checkstest.RetryIfOverloaded(t, maxSchedulingDelay, func(attempt *checkstest.Attempt) {
 		start := time.Now()
 		snapshot, findings := env.observeAndJudge(t, 4*time.Second)
-		require.Less(attempt, time.Since(start), 4*time.Second)
-		require.NotNil(attempt, snapshot.Members[1].Last)
-		require.Contains(attempt, snapshot.Members[1].Last.CSNs, laterCSN2)
-		require.Equal(attempt, checks.Unknown, problemStatuses(findings)["csn "+secondMaster],
+		require.Less(t, time.Since(start), 4*time.Second)
+		require.NotNil(t, snapshot.Members[1].Last)
+		require.Contains(t, snapshot.Members[1].Last.CSNs, laterCSN2)
+		require.Equal(t, checks.Unknown, problemStatuses(findings)["csn "+secondMaster],
 			"the third server may have newer changes")
 	})
 }
@@ -462,11 +475,11 @@ func TestLDAPS(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			env := newTestPlatform(t)
-			env.serve(t, 0, env.healthyServer(t, 0, nil))
-			env.serve(t, 1, env.healthyServer(t, 1, nil))
+			env.serve(0, env.healthyServer(t, 0, nil))
+			env.serve(1, env.healthyServer(t, 1, nil))
 
 			if test.serve != nil {
-				env.listenAddresses["10.0.0.1:636"] = checkstest.Serve(t, test.serve)
+				env.servers["10.0.0.1:636"] = test.serve
 			}
 
 			_, findings := env.observeAndJudge(t, generousTimeout)
@@ -477,26 +490,29 @@ func TestLDAPS(t *testing.T) {
 
 // An interrupt ends the wait for a server at once.
 func TestInterruptedWhileSilent(t *testing.T) {
-	env := newTestPlatform(t)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
+	bubble.Run(t, func(t *testing.T) {
+		env := newTestPlatform(t)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
 
-	env.listenAddresses["10.0.0.1:389"] = checkstest.Serve(t, func(c net.Conn) {
-		_, _ = c.Read(make([]byte, 1024))
-		cancel()
-		_, _ = io.Copy(io.Discard, c)
+		env.servers["10.0.0.1:389"] = func(c net.Conn) {
+			_, _ = c.Read(make([]byte, 1024))
+			cancel()
+			_, _ = io.Copy(io.Discard, c)
+		}
+
+		start := time.Now()
+		_, err := observeServers(ctx, env.host, env.target(t))
+		require.ErrorIs(t, err, context.Canceled)
+		require.Less(t, time.Since(start), 20*time.Second)
 	})
-
-	start := time.Now()
-	_, err := observeServers(ctx, env.host, env.target(t))
-	require.ErrorIs(t, err, context.Canceled)
-	require.Less(t, time.Since(start), 20*time.Second)
 }
 
 // flood sends first, and then repeats again until a write fails. It returns the number of bytes sent.
 func flood(c net.Conn, first, repeated []byte) (sent int) {
 	n, err := c.Write(first)
 	for sent = n; err == nil; sent += n {
+		time.Sleep(time.Millisecond) // A write to a pipe never blocks, so this is the speed of the link.
 		n, err = c.Write(repeated)
 	}
 	return sent
@@ -506,38 +522,42 @@ func flood(c net.Conn, first, repeated []byte) (sent int) {
 func TestMute(t *testing.T) {
 	t.Parallel()
 
-	env := newTestPlatform(t)
-	mute := env.healthyServer(t, 0, nil)
-	mute.mute = true
-	env.serve(t, 0, mute)
-	env.serve(t, 1, env.healthyServer(t, 1, nil))
+	bubble.Run(t, func(t *testing.T) {
+		env := newTestPlatform(t)
+		mute := env.healthyServer(t, 0, nil)
+		mute.mute = true
+		env.serve(0, mute)
+		env.serve(1, env.healthyServer(t, 1, nil))
 
-	_, findings := env.observeBeforeDeadline(t, 4*time.Second)
-	require.Contains(t, renderFindingsOf(findings, reachableCheck)[0], "does not respond")
-	require.Equal(t, checks.Unknown, problemStatuses(findings)["csn "+firstMaster])
+		_, findings := env.observeBeforeDeadline(t, 4*time.Second)
+		require.Contains(t, renderFindingsOf(findings, reachableCheck)[0], "does not respond")
+		require.Equal(t, checks.Unknown, problemStatuses(findings)["csn "+firstMaster])
+	})
 }
 
 // If no server responds, the probe must take long enough for the runner to retry it on an overloaded machine.
 func TestMuteForLongEnough(t *testing.T) {
 	t.Parallel()
 
-	env := newTestPlatform(t)
-	for i := range 2 {
-		mute := env.healthyServer(t, i, nil)
-		mute.mute = true
-		env.serve(t, i, mute)
-	}
+	bubble.Run(t, func(t *testing.T) {
+		env := newTestPlatform(t)
+		for i := range 2 {
+			mute := env.healthyServer(t, i, nil)
+			mute.mute = true
+			env.serve(i, mute)
+		}
 
-	target := env.target(t)
-	target.Ask.HasLocalLogin = false // The probe then has no login to wait for.
-	const whole = 2 * time.Second
-	ctx, cancel := context.WithTimeout(t.Context(), whole)
-	defer cancel()
+		target := env.target(t)
+		target.Ask.HasLocalLogin = false // The probe then has no login to wait for.
+		const whole = 2 * time.Second
+		ctx, cancel := context.WithTimeout(t.Context(), whole)
+		defer cancel()
 
-	start := time.Now()
-	_, err := observeServers(ctx, env.host, target)
-	require.NoError(t, err)
-	require.GreaterOrEqual(t, time.Since(start), whole*2/5)
+		start := time.Now()
+		_, err := observeServers(ctx, env.host, target)
+		require.NoError(t, err)
+		require.GreaterOrEqual(t, time.Since(start), whole*2/5)
+	})
 }
 
 // An interrupted probe returns an error, so that no server is blamed.

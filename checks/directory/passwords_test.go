@@ -82,14 +82,14 @@ func TestPasswords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			env := newTestPlatform(t)
 
-			env.listenAddresses["10.0.0.2:389"] = checkstest.Serve(t, fakeldap.Options{
+			env.servers["10.0.0.2:389"] = fakeldap.Options{
 				TLS: env.ca.issue(t, time.Now().Add(-time.Hour), time.Now().AddDate(0, 1, 0), test.certified,
 					test.certified),
 				Accounts: map[string]string{
 					"uid=zimbra,cn=admins,cn=zimbra":     "of-today",
 					"uid=zmamavis,cn=appaccts,cn=zimbra": "of-today",
 				},
-			}.ServeConn)
+			}.ServeConn
 
 			env.host.Files = checkstest.FakeFiles(map[string]string{
 				"opt/zextras/conf/ca/ca.pem": env.ca.pem,

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/bubble"
 )
 
 // serverWithEntries returns a server with n entries. stored is whether they include the root entry, or nil if that
@@ -98,8 +99,8 @@ func TestGlueIsRead(t *testing.T) {
 	b := env.healthyServer(t, 1, nil)
 	a.rootIsSynthetic = true
 	a.entries = "99"
-	env.serve(t, 0, a)
-	env.serve(t, 1, b)
+	env.serve(0, a)
+	env.serve(1, b)
 
 	data, findings := env.observeAndJudge(t, generousTimeout)
 	require.False(t, *data.Members[0].StoresRootEntry)
@@ -109,8 +110,8 @@ func TestGlueIsRead(t *testing.T) {
 	env = newTestPlatform(t)
 	b = env.healthyServer(t, 1, nil)
 	b.glue = []string{"ou=people,dc=example,dc=com"}
-	env.serve(t, 0, env.healthyServer(t, 0, nil))
-	env.serve(t, 1, b)
+	env.serve(0, env.healthyServer(t, 0, nil))
+	env.serve(1, b)
 
 	_, findings = env.observeAndJudge(t, generousTimeout)
 	require.Equal(t, map[string]checks.Status{"entries " + directoryTarget: checks.Fail}, problemStatuses(findings),
@@ -238,8 +239,8 @@ func TestBulkLoad(t *testing.T) {
 
 	ahead.csns = func(query int) []string { return []string{csnAt(500 + query), csn2} }
 	behind.csns = func(query int) []string { return []string{csnAt(400 + query), csn2} }
-	env.serve(t, 0, ahead)
-	env.serve(t, 1, behind)
+	env.serve(0, ahead)
+	env.serve(1, behind)
 
 	_, findings := env.observeAndJudge(t, generousTimeout)
 	require.Empty(t, problemStatuses(findings), checkstest.RenderFindings(findings))
@@ -251,8 +252,8 @@ func TestReadOnly(t *testing.T) {
 	env := newTestPlatform(t)
 	readOnly := env.healthyServer(t, 1, nil)
 	readOnly.readOnly = "TRUE"
-	env.serve(t, 0, env.healthyServer(t, 0, nil))
-	env.serve(t, 1, readOnly)
+	env.serve(0, env.healthyServer(t, 0, nil))
+	env.serve(1, readOnly)
 
 	_, findings := env.observeAndJudge(t, generousTimeout)
 	require.Equal(t, map[string]checks.Status{
@@ -312,24 +313,26 @@ func TestAllowWritesCommands(t *testing.T) {
 func TestFull(t *testing.T) {
 	t.Parallel()
 
-	env := newTestPlatform(t)
-	full := env.healthyServer(t, 0, nil)
-	behind := env.healthyServer(t, 1, nil)
-	full.usedLogPages = "999"
-	full.csns = func(int) []string { return []string{"20261122004950.148561Z#000000#001#000000", csn2} }
-	env.serve(t, 0, full)
-	env.serve(t, 1, behind)
+	bubble.Run(t, func(t *testing.T) {
+		env := newTestPlatform(t)
+		full := env.healthyServer(t, 0, nil)
+		behind := env.healthyServer(t, 1, nil)
+		full.usedLogPages = "999"
+		full.csns = func(int) []string { return []string{"20261122004950.148561Z#000000#001#000000", csn2} }
+		env.serve(0, full)
+		env.serve(1, behind)
 
-	_, findings := env.observeAndJudge(t, generousTimeout)
-	require.Equal(t, checks.Fail, problemStatuses(findings)["space "+firstMaster], checkstest.RenderFindings(findings))
-	require.Contains(t, renderFindingsOf(findings, databaseSpaceCheck)[0],
-		"cn=accesslog on "+firstMaster+" is full, so changes made there are not reaching the other servers")
+		_, findings := env.observeAndJudge(t, generousTimeout)
+		require.Equal(t, checks.Fail, problemStatuses(findings)["space "+firstMaster], checkstest.RenderFindings(findings))
+		require.Contains(t, renderFindingsOf(findings, databaseSpaceCheck)[0],
+			"cn=accesslog on "+firstMaster+" is full, so changes made there are not reaching the other servers")
 
-	for _, finding := range findings {
-		if finding.Check == csnCheck && finding.Target == secondMaster {
-			require.Contains(t, finding.Needs, databaseSpaceCheck.Ref(firstMaster))
+		for _, finding := range findings {
+			if finding.Check == csnCheck && finding.Target == secondMaster {
+				require.Contains(t, finding.Needs, databaseSpaceCheck.Ref(firstMaster))
+			}
 		}
-	}
+	})
 }
 
 func TestUsed(t *testing.T) {
@@ -487,8 +490,8 @@ func TestCanaryRefused(t *testing.T) {
 		shared := &entryStore{entries: map[string]bool{}}
 		refusing := env.healthyServer(t, 1, shared)
 		refusing.writeResultCode = code
-		env.serve(t, 0, env.healthyServer(t, 0, shared))
-		env.serve(t, 1, refusing)
+		env.serve(0, env.healthyServer(t, 0, shared))
+		env.serve(1, refusing)
 
 		findings := env.runCanary(t, generousTimeout)
 		require.Equal(t, map[string]checks.Status{"canary " + secondMaster: want}, problemStatuses(findings),
@@ -500,7 +503,7 @@ func TestCanaryRefused(t *testing.T) {
 func TestCanaryUnderLoad(t *testing.T) {
 	t.Parallel()
 
-	checkstest.RetryIfOverloaded(t, maxSchedulingDelay, func(attempt *checkstest.Attempt) {
+	bubble.Run(t, func(t *testing.T) {
 		env := newTestPlatform(t)
 		here := &entryStore{entries: map[string]bool{}}
 		there := &entryStore{entries: map[string]bool{}}
@@ -510,11 +513,11 @@ func TestCanaryUnderLoad(t *testing.T) {
 			return []string{fmt.Sprintf("202611220048%02d.148561Z#000000#001#000000", query%60), csn2}
 		}
 
-		env.serve(t, 0, env.healthyServer(t, 0, here))
-		env.serve(t, 1, loading)
+		env.serve(0, env.healthyServer(t, 0, here))
+		env.serve(1, loading)
 
 		findings := env.runCanary(t, 5*time.Second)
-		require.Equal(attempt,
+		require.Equal(t,
 			map[string]checks.Status{"canary " + firstMaster: checks.Warn, "canary " + secondMaster: checks.Fail},
 			problemStatuses(findings), checkstest.RenderFindings(findings))
 	})
@@ -532,8 +535,8 @@ func TestPasswordIsHidden(t *testing.T) {
 		return "no: " + password
 	}
 
-	env.serve(t, 0, first)
-	env.serve(t, 1, env.healthyServer(t, 1, nil))
+	env.serve(0, first)
+	env.serve(1, env.healthyServer(t, 1, nil))
 	ctx, cancel := context.WithTimeout(t.Context(), generousTimeout)
 	defer cancel()
 

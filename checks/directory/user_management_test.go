@@ -4,7 +4,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 
@@ -13,6 +12,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/fixtures/fakeldap"
+	"carbonio-check/fixtures/pipe"
 	"carbonio-check/internal/probe/ldapclient"
 )
 
@@ -41,7 +41,7 @@ func TestUserManagementPassword(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			var gotRequest atomic.Bool
-			consul := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			consul := pipe.HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				gotRequest.Store(true)
 				value := map[string]string{
 					"/v1/kv/carbonio-user-management/ldap-username?raw": account,
@@ -53,14 +53,13 @@ func TestUserManagementPassword(t *testing.T) {
 				}
 				_, _ = io.WriteString(w, value)
 			}))
-			defer consul.Close()
 
 			env := newTestPlatform(t)
-			env.listenAddresses["127.0.0.1:8500"] = consul.Listener.Addr().String()
-			env.listenAddresses["10.0.0.1:389"] = checkstest.Serve(t, fakeldap.Options{
+			env.servers["127.0.0.1:8500"] = consul
+			env.servers["10.0.0.1:389"] = fakeldap.Options{
 				TLS:      env.certificateFor(t, firstMaster),
 				Accounts: map[string]string{ldapclient.AdminDN: "of-today", account: "of-today"},
-			}.ServeConn)
+			}.ServeConn
 			env.setLocalConfig("zimbra_ldap_password", "of-today")
 			env.writeFile("/etc/carbonio/user-management/service-discover/token", "of-the-service\n")
 			if !test.isOlderRelease {

@@ -21,7 +21,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/dns"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/fakedns"
+	"carbonio-check/fixtures/pipe"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
@@ -586,32 +588,34 @@ func TestScenarios(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
-			scope := healthyScope()
-			if test.change != nil {
-				test.change(&scope)
-			}
+			bubble.Run(t, func(t *testing.T) {
+				scope := healthyScope()
+				if test.change != nil {
+					test.change(&scope)
+				}
 
-			findings, _ := dns.Module.Judge(scope, checks.NewObservations(observeScenario(t, scope, test)))
+				findings, _ := dns.Module.Judge(scope, checks.NewObservations(observeScenario(t, scope, test)))
 
-			var got []string
-			for _, finding := range findings {
-				if finding.Status == checks.Fail || finding.Status == checks.Warn {
-					remedy := finding.Remedy
-					if len(remedy) == 0 {
-						remedy = finding.Check.Remedy
+				var got []string
+				for _, finding := range findings {
+					if finding.Status == checks.Fail || finding.Status == checks.Warn {
+						remedy := finding.Remedy
+						if len(remedy) == 0 {
+							remedy = finding.Check.Remedy
+						}
+						require.Regexp(t, `^# [A-Z].*[.:]\n`, remedy.ForVantage(finding.Vantage).String(),
+							finding.Message)
 					}
-					require.Regexp(t, `^# [A-Z].*[.:]\n`, remedy.ForVantage(finding.Vantage).String(),
-						finding.Message)
+
+					if finding.Status != checks.Pass {
+						got = append(got,
+							strings.TrimSpace(fmt.Sprintf("%s %s %s", finding.Status, finding.Check.ID, finding.Target)))
+					}
 				}
 
-				if finding.Status != checks.Pass {
-					got = append(got,
-						strings.TrimSpace(fmt.Sprintf("%s %s %s", finding.Status, finding.Check.ID, finding.Target)))
-				}
-			}
-
-			require.ElementsMatch(t, test.want, got, "%s", checkstest.RenderFindings(findings))
-			checkstest.RequireValidFindings(t, dns.Module, findings, nil)
+				require.ElementsMatch(t, test.want, got, "%s", checkstest.RenderFindings(findings))
+				checkstest.RequireValidFindings(t, dns.Module, findings, nil)
+			})
 		})
 	}
 }
@@ -657,13 +661,12 @@ func observeScenario(t *testing.T, scope checks.Scope, test scenario) []checks.O
 
 // fakeResolvers returns a network with a fake server for each zone. Any other address does not respond.
 func fakeResolvers(t testing.TB, zones map[string]fakedns.Zone) checkstest.FakeNetwork {
-	servers := map[string]string{}
+	servers := map[string]*fakedns.Server{}
 
 	start := func(name string, zone fakedns.Zone) {
-		server, err := fakedns.Start(zone)
+		server, err := fakedns.New(zone)
 		require.NoError(t, err)
-		t.Cleanup(func() { require.NoError(t, server.Close()) })
-		servers[name] = server.Addr()
+		servers[name] = server
 	}
 
 	for name, zone := range zones {
@@ -673,10 +676,9 @@ func fakeResolvers(t testing.TB, zones map[string]fakedns.Zone) checkstest.FakeN
 	start("", fakedns.Zone{"*": {Silent: true}})
 
 	return checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
-		destination, ok := servers[address]
-		if !ok {
-			destination = servers[""]
-		}
-		return (&net.Dialer{}).DialContext(ctx, network, destination)
+		return pipe.Dialer(func(conn net.Conn) {
+			context.AfterFunc(t.Context(), func() { conn.Close() }) // UDP does not tell that the client has gone.
+			cmp.Or(servers[address], servers[""]).ServeConn(conn)
+		})(ctx, network, address)
 	}}
 }

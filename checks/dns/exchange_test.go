@@ -16,7 +16,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/fakedns"
+	"carbonio-check/fixtures/pipe"
 )
 
 func startServer(t testing.TB, zone fakedns.Zone) string {
@@ -27,20 +29,35 @@ func startServer(t testing.TB, zone fakedns.Zone) string {
 	return server.Addr()
 }
 
+const resolverAddress = "10.0.0.53:53"
+
+// networkWithZone returns a network in memory, on which every address serves the zone.
+func networkWithZone(t *testing.T, zone fakedns.Zone) checks.Network {
+	t.Helper()
+	server, err := fakedns.New(zone)
+	require.NoError(t, err)
+
+	return checkstest.FakeNetwork{DialFunc: pipe.Dialer(func(conn net.Conn) {
+		context.AfterFunc(t.Context(), func() { conn.Close() }) // UDP does not tell that the client has gone.
+		time.Sleep(time.Microsecond)                            // No reply comes in no time.
+		server.ServeConn(conn)
+	})}
+}
+
 var noResponseContact = peer.Contact{State: peer.NoResponse}
 
 // ampleTimeout is so long that only a failing test waits for it.
 const ampleTimeout = 10 * time.Second
 
 // queryOne returns the server's answer to a single question, and checks that the query ends with its context.
-func queryOne(t *testing.T, server string, within time.Duration, recordType, name string) dnsAnswer {
+func queryOne(t *testing.T, network checks.Network, within time.Duration, recordType, name string) dnsAnswer {
 	t.Helper()
 
 	ctx, cancel := context.WithTimeout(t.Context(), within)
 	defer cancel()
 
 	start := time.Now()
-	answers, err := queryServer(ctx, checkstest.FakeNetwork{}, server, []dnsQuestion{{recordType, name}}, noFollowUps)
+	answers, err := queryServer(ctx, network, resolverAddress, []dnsQuestion{{recordType, name}}, noFollowUps)
 	require.NoError(t, err)
 	require.Less(t, time.Since(start), within+ampleTimeout, "the query outlived its context")
 	require.Len(t, answers, 1)
@@ -61,7 +78,7 @@ func TestAsk(t *testing.T) {
 		chain[fmt.Sprintf("c%d.example.com", i)] = []string{fmt.Sprintf("CNAME c%d.example.com.", i+1)}
 	}
 
-	server := startServer(t, fakedns.Zone{
+	zone := fakedns.Zone{
 		"good.example.com":                 {Records: []string{"A 10.0.0.2", "A 10.0.0.1", "AAAA 2001:db8::1"}},
 		"gone.example.com":                 {Rcode: dns.RcodeNameError},
 		"empty.example.com":                {},
@@ -86,7 +103,7 @@ func TestAsk(t *testing.T) {
 		fakedns.ReverseName("10.0.0.7"):    {Records: []string{"PTR mbox1.example.com."}},
 		fakedns.ReverseName("2001:db8::7"): {Records: []string{"CNAME alias7.example.com."}},
 		"alias7.example.com":               {Records: []string{"PTR mbox1.example.com."}},
-	})
+	}
 
 	tests := map[string]struct {
 		within   time.Duration
@@ -240,23 +257,27 @@ func TestAsk(t *testing.T) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := queryOne(t, server, test.within, test.question.Type, test.question.Name)
-			require.Equal(t, got.Rcode != "", got.Took > 0, "every answer records its latency")
-			got.Took = 0
-			test.want.dnsQuestion = test.question
-			require.Equal(t, test.want, got)
+			bubble.Run(t, func(t *testing.T) {
+				defer time.Sleep(time.Second) // Let the server return.
+
+				got := queryOne(t, networkWithZone(t, zone), test.within, test.question.Type, test.question.Name)
+				require.Equal(t, got.Rcode != "", got.Took > 0, "every answer records its latency")
+				got.Took = 0
+				test.want.dnsQuestion = test.question
+				require.Equal(t, test.want, got)
+			})
 		})
 	}
 
 	t.Run("thousands of records", func(t *testing.T) {
-		got := queryOne(t, server, ampleTimeout, "A", "many.example.com")
+		got := queryOne(t, networkWithZone(t, zone), ampleTimeout, "A", "many.example.com")
 		require.True(t, got.Truncated)
 		require.Len(t, got.Values, maxValuesPerAnswer)
 		require.Equal(t, len(manyRecords)-maxValuesPerAnswer, got.OmittedValues)
 	})
 
 	t.Run("a chain of a thousand aliases", func(t *testing.T) {
-		got := queryOne(t, startServer(t, fakedns.ZoneFromRecords(chain)), ampleTimeout, "A", "c0.example.com")
+		got := queryOne(t, networkWithZone(t, fakedns.ZoneFromRecords(chain)), ampleTimeout, "A", "c0.example.com")
 		require.Equal(t, "NOERROR", got.Rcode)
 		require.Len(t, got.Aliases, maxCNAMEChain)
 	})
@@ -269,8 +290,9 @@ func TestAskRefused(t *testing.T) {
 
 	closed := conn.LocalAddr().String()
 	conn.Close()
+	dialClosed := func(context.Context, string, string) (net.Conn, error) { return net.Dial("udp", closed) }
 
-	got := queryOne(t, closed, time.Minute, "A", "mbox1.example.com")
+	got := queryOne(t, checkstest.FakeNetwork{DialFunc: dialClosed}, time.Minute, "A", "mbox1.example.com")
 	require.Equal(t, peer.Contact{State: peer.Refused}, got.Contact)
 	require.Equal(t, "the server is refusing connections", got.describe())
 }
@@ -279,25 +301,27 @@ func TestAskRefused(t *testing.T) {
 func TestAskLateQuestion(t *testing.T) {
 	t.Parallel()
 
-	server := startServer(t, fakedns.Zone{
-		"MX example.com":   {Records: []string{"MX 10 mail.example.com."}, Lose: maxQueryRounds - 1},
-		"mail.example.com": {Silent: true},
-		"a.example.com":    {Silent: true},
+	bubble.Run(t, func(t *testing.T) {
+		network := networkWithZone(t, fakedns.Zone{
+			"MX example.com":   {Records: []string{"MX 10 mail.example.com."}, Lose: maxQueryRounds - 1},
+			"mail.example.com": {Silent: true},
+			"a.example.com":    {Silent: true},
+		})
+
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+		defer cancel()
+
+		questions := []dnsQuestion{{"MX", "example.com"}, {"A", "a.example.com"}}
+		answers, err := queryServer(ctx, network, resolverAddress, questions,
+			newFollowUpPlanner(questions).followUps)
+		require.NoError(t, err)
+		require.Len(t, answers, 3)
+		require.Equal(t, "NOERROR", answers[0].Rcode)
+		require.Equal(t, noResponseContact, answers[1].Contact)
+		require.Equal(t, "mail.example.com", answers[2].Name)
+		require.False(t, answers[2].gotReplyOrFailure())
+		require.Equal(t, "the check ended before a reply arrived", answers[2].describe())
 	})
-
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-	defer cancel()
-
-	questions := []dnsQuestion{{"MX", "example.com"}, {"A", "a.example.com"}}
-	answers, err := queryServer(ctx, checkstest.FakeNetwork{}, server, questions,
-		newFollowUpPlanner(questions).followUps)
-	require.NoError(t, err)
-	require.Len(t, answers, 3)
-	require.Equal(t, "NOERROR", answers[0].Rcode)
-	require.Equal(t, noResponseContact, answers[1].Contact)
-	require.Equal(t, "mail.example.com", answers[2].Name)
-	require.False(t, answers[2].gotReplyOrFailure())
-	require.Equal(t, "the check ended before a reply arrived", answers[2].describe())
 }
 
 // If a reply is truncated and the server refuses TCP, the answer reports both facts.
@@ -320,51 +344,81 @@ func TestAskTruncatedRefused(t *testing.T) {
 
 // An unanswered question delays neither the other questions nor their follow-ups. A cancelled probe ends at once.
 func TestAskFollowsAndEnds(t *testing.T) {
-	server := startServer(t, fakedns.Zone{
-		"silent.example.com": {Silent: true},
-		"example.com":        {Records: []string{"MX 10 mail.example.com."}},
-		"mail.example.com":   {Records: []string{"A 203.0.113.124"}},
-	})
+	bubble.Run(t, func(t *testing.T) {
+		network := networkWithZone(t, fakedns.Zone{
+			"silent.example.com": {Silent: true},
+			"example.com":        {Records: []string{"MX 10 mail.example.com."}},
+			"mail.example.com":   {Records: []string{"A 203.0.113.124"}},
+		})
 
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
 
-	followUps := func(answer dnsAnswer) []dnsQuestion {
-		if answer.Type == "PTR" {
-			cancel()
+		followUps := func(answer dnsAnswer) []dnsQuestion {
+			if answer.Type == "PTR" {
+				cancel()
+			}
+			return newFollowUpPlanner([]dnsQuestion{{"MX", "example.com"}}).followUps(answer)
 		}
-		return newFollowUpPlanner([]dnsQuestion{{"MX", "example.com"}}).followUps(answer)
+
+		start := time.Now()
+		answers, err := queryServer(ctx, network, resolverAddress,
+			[]dnsQuestion{{"A", "silent.example.com"}, {"MX", "example.com"}}, followUps)
+		require.ErrorIs(t, err, context.Canceled)
+		require.Less(t, time.Since(start), 5*time.Second/2)
+
+		var got []string
+		for _, a := range answers {
+			got = append(got, a.Type+" "+a.Name+": "+a.describe())
+		}
+
+		require.Equal(t, []string{
+			"A silent.example.com: the check ended before a reply arrived",
+			"MX example.com: 10 mail.example.com",
+			"A mail.example.com: 203.0.113.124",
+			"PTR 203.0.113.124: NXDOMAIN",
+		}, got)
+	})
+}
+
+// A smallBufferConn loses a datagram while the server has as many to answer as Linux's default receive buffer holds.
+type smallBufferConn struct {
+	pipe.PacketConn
+	unanswered int
+}
+
+func (c *smallBufferConn) Write(query []byte) (int, error) {
+	const capacity = 256
+	if c.unanswered == capacity {
+		return len(query), nil
 	}
+	c.unanswered++
+	return c.PacketConn.Write(query)
+}
 
-	start := time.Now()
-	answers, err := queryServer(ctx, checkstest.FakeNetwork{}, server,
-		[]dnsQuestion{{"A", "silent.example.com"}, {"MX", "example.com"}}, followUps)
-	require.ErrorIs(t, err, context.Canceled)
-	require.Less(t, time.Since(start), 5*time.Second/2)
-
-	var got []string
-	for _, a := range answers {
-		got = append(got, a.Type+" "+a.Name+": "+a.describe())
+func (c *smallBufferConn) Read(reply []byte) (int, error) {
+	n, err := c.PacketConn.Read(reply)
+	if err == nil {
+		c.unanswered--
 	}
-
-	require.Equal(t, []string{
-		"A silent.example.com: the check ended before a reply arrived",
-		"MX example.com: 10 mail.example.com",
-		"A mail.example.com: 203.0.113.124",
-		"PTR 203.0.113.124: NXDOMAIN",
-	}, got)
+	return n, err
 }
 
 // Every question is answered, even if there are more than fit into a burst or a receive buffer.
 func TestAskThousands(t *testing.T) {
-	server := startServer(t, fakedns.Zone{"*": {Records: []string{"A 10.0.0.1"}}})
-	var questions []dnsQuestion
-	for i := range 2000 {
-		questions = append(questions, dnsQuestion{"A", fmt.Sprintf("n%d.example.com", i)})
-	}
+	bubble.Run(t, func(t *testing.T) {
+		network := networkWithZone(t, fakedns.Zone{"*": {Records: []string{"A 10.0.0.1"}}})
+		var questions []dnsQuestion
+		for i := range 2000 {
+			questions = append(questions, dnsQuestion{"A", fmt.Sprintf("n%d.example.com", i)})
+		}
 
-	checkstest.RetryIfOverloaded(t, 100*time.Millisecond, func(t *checkstest.Attempt) {
-		answers, err := queryServer(context.Background(), checkstest.FakeNetwork{}, server, questions, noFollowUps)
+		dial := func(ctx context.Context, protocol, address string) (net.Conn, error) {
+			conn, err := network.Dial(ctx, protocol, address)
+			return &smallBufferConn{PacketConn: conn.(pipe.PacketConn)}, err
+		}
+
+		answers, err := queryServer(t.Context(), checkstest.FakeNetwork{DialFunc: dial}, resolverAddress, questions, noFollowUps)
 		require.NoError(t, err)
 		for _, a := range answers {
 			require.Equal(t, []string{"10.0.0.1"}, a.Values, a.describe())

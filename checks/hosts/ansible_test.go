@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/report/playbook"
 )
 
@@ -29,9 +30,7 @@ const awkwardHostsFile = "# caf\xe9 {{ 7 * 7 }}\n" +
 	"# no final newline"
 
 func TestSlowAnsibleDoesWhatTheCommandDoes(t *testing.T) {
-	if _, err := exec.LookPath("ansible-playbook"); err != nil {
-		t.Skip("Ansible is not installed")
-	}
+	need.Tool(t, "ansible-playbook")
 
 	scope := checkstest.Scope(checkstest.Node("node1.example.com", "10.0.0.1"),
 		checkstest.Node("node2.example.com", "10.0.0.2"), checkstest.Node("node3.example.com", "10.0.0.3"))
@@ -98,7 +97,8 @@ func newLocalPlayer(t *testing.T, offers []offer) func(args ...string) (string, 
 		args = append(args, "-i", "localhost,", "-c", "local", "-e", "ansible_become=false",
 			"-e", "ansible_python_interpreter={{ansible_playbook_python}}", path)
 		ansible := exec.CommandContext(t.Context(), "ansible-playbook", args...)
-		ansible.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "ANSIBLE_PIPELINING=1")
+		ansible.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "ANSIBLE_PIPELINING=1",
+			"ANSIBLE_HOME="+t.TempDir(), "ANSIBLE_REMOTE_TEMP="+t.TempDir())
 		output, err := ansible.CombinedOutput()
 		return string(output), err
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/fixtures/sweep"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
@@ -199,9 +200,7 @@ func readBackups(t *testing.T, node generatedNode) []string {
 // resolveOwnName returns what the real "hostname -i" prints with the node's file and full name.
 func resolveOwnName(t *testing.T, node generatedNode) string {
 	t.Helper()
-	if err := exec.CommandContext(t.Context(), "unshare", "-rmun", "hostname").Run(); err != nil {
-		t.Skip("hostname cannot run in namespaces of its own: ", err)
-	}
+	need.Namespaces(t)
 
 	node.write(t, "/etc/nsswitch.conf", "hosts: files\n")
 	const script = `mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/nsswitch.conf && hostname "$3" && RESOLV_MULTI=on hostname -i`

@@ -88,7 +88,7 @@ func TestAFailedRunIsReadOnce(t *testing.T) {
 			return "", nil
 		}
 
-		host := checks.Host{Run: run, Files: checkstest.FakeFiles(nil)}
+		host := checks.Host{Run: run, Files: checkstest.FakeFiles(nil), Machine: checkstest.FakeMachine{}}
 		data, err := observeLocalBroker(t.Context(), host, checks.Target[checks.NoParams]{})
 		require.NoError(t, err)
 		assert.True(t, data.HasFailed, state)

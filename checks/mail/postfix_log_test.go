@@ -89,7 +89,13 @@ func TestLinesFromTheFutureDoNotCount(t *testing.T) {
 }
 
 func TestLinesOfThisHostAreRecognized(t *testing.T) {
-	own, old, other := logWriter{host: "mta1"}, logWriter{host: "ubuntu"}, logWriter{host: "mta2", offset: 2 * time.Hour}
+	own, old := logWriter{host: "mta1"}, logWriter{host: "ubuntu"}
+
+	// If another host has written the last line, only the node's own zone can date the node's lines.
+	_, zoneSeconds := time.Now().Zone()
+	local := logWriter{host: "mta1", offset: time.Duration(zoneSeconds) * time.Second}
+	other := logWriter{host: "mta2", offset: local.offset + 2*time.Hour}
+
 	logHost := checkstest.FakeMachine{
 		Name:    "mta1.example.com",
 		Sockets: []checks.Listener{{Protocol: "udp", Address: netip.IPv4Unspecified(), Port: 514}},
@@ -108,7 +114,7 @@ func TestLinesOfThisHostAreRecognized(t *testing.T) {
 		"another MTA on a log host":      {old.attempts(81, 0, bouncedByStore), logHost, checks.Skip},
 		"the old name on a log host":     {old.attempts(81, 0, bouncedByStore) + queueManager, logHostWithPostfix, checks.Fail},
 		"another MTA during our bounces": {old.attempts(81, 0, sentToMailstore) + own.attempts(81, 0, bouncedByStore), nil, checks.Fail},
-		"a log host, and another zone":   {own.attempts(81, 0, bouncedByStore) + other.attempts(9, 0, sentToMailstore), logHost, checks.Fail},
+		"a log host, and another zone":   {local.attempts(81, 0, bouncedByStore) + other.attempts(9, 0, sentToMailstore), logHost, checks.Fail},
 	} {
 		host := mtaWithTraffic(test.log, 0)
 		if test.machine != nil {

@@ -2,7 +2,6 @@ package mesh
 
 import (
 	"bufio"
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -328,14 +327,7 @@ func TestObserveHostile(t *testing.T) {
 				}
 			})
 
-			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-			defer cancel()
-
-			if test.repeated != "" {
-				ctx = t.Context()
-			}
-
-			_, err := observeListener(t, ctx, listener, configuredToken)
+			_, err := observeListener(t, t.Context(), listener, configuredToken)
 			require.ErrorContains(t, err, test.want)
 		})
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -17,15 +16,14 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/machine"
 	"carbonio-check/platform"
 )
 
 // On a mesh server, gpg decrypts the token from the files that the setup leaves, without writing anything.
 func TestTokenOfServer(t *testing.T) {
-	if _, err := exec.LookPath("gpg"); err != nil {
-		t.Skip("gpg is not installed")
-	}
+	need.Tool(t, "gpg")
 
 	local, err := machine.Local("/", 0)
 	require.NoError(t, err)

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/need"
 )
 
 // In these forms, ONE and TWO stand for the addresses of two proxies, and DIR for a directory with the programs
@@ -63,9 +64,7 @@ var aptProxyForms = map[string]struct {
 
 // The installed apt downloads from a server of the test. It must use the proxy and the login that we expect.
 func TestSlowProxyIsThatOfTheRealApt(t *testing.T) {
-	if _, err := os.Stat(aptHelperPath); err != nil {
-		t.Skip("apt is not installed")
-	}
+	need.Tool(t, aptHelperPath)
 
 	var used atomic.Value // the address of the last proxy that got a request, and the login
 	serve := func(isProxy bool) string {

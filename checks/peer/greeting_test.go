@@ -13,6 +13,8 @@ import (
 
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/bubble"
+	"carbonio-check/fixtures/pipe"
 )
 
 func contextWithTimeout(t *testing.T, d time.Duration) context.Context {
@@ -63,12 +65,15 @@ func TestFetchGreeting(t *testing.T) {
 			require.Equal(t, test.want, got)
 		})
 	}
+}
 
-	address := checkstest.Serve(t, func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })
-	_, got, err := peer.FetchGreeting(contextWithTimeout(t, 50*time.Millisecond), checkstest.FakeNetwork{}, address,
-		peer.LMTPGreeting)
-	require.NoError(t, err)
-	require.Equal(t, peer.Contact{State: peer.AcceptsButSilent}, got)
+func TestFetchGreetingOfASilentServer(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
+		network := checkstest.FakeNetwork{DialFunc: pipe.Dialer(func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) })}
+		_, got, err := peer.FetchGreeting(contextWithTimeout(t, 50*time.Millisecond), network, "10.0.0.1:7025", peer.LMTPGreeting)
+		require.NoError(t, err)
+		require.Equal(t, peer.Contact{State: peer.AcceptsButSilent}, got)
+	})
 }
 
 // A server may hang up because many nodes connect at once, so the greeting is fetched again.

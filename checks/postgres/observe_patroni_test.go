@@ -24,6 +24,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/bubble"
+	"carbonio-check/fixtures/pipe"
 	"carbonio-check/platform"
 )
 
@@ -458,51 +460,54 @@ func TestInterrupted(t *testing.T) {
 
 // A member's own status is recorded even if its requests to the DCS hang.
 func TestStoreHangs(t *testing.T) {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/patroni" {
-			<-r.Context().Done()
-			return
+	bubble.Run(t, func(t *testing.T) {
+		server := pipe.HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/patroni" {
+				<-r.Context().Done()
+				return
+			}
+			_, _ = io.WriteString(w, leaderStatusJSON)
+		}))
+
+		ctx := timeoutContext(t, time.Second)
+
+		data, err := observePatroniInMemory(ctx, server)
+		require.NoError(t, err)
+		require.NoError(t, ctx.Err(), "the probe must not wait for its deadline")
+		require.NotNil(t, data.Status)
+		require.Nil(t, data.Cluster)
+		require.Equal(t, &checks.ProbeError{Code: checks.CodeTimeout}, data.ClusterError)
+		require.Equal(t, &checks.ProbeError{Code: checks.CodeTimeout}, data.HistoryError)
+	})
+}
+
+func observePatroniInMemory(ctx context.Context, server func(net.Conn)) (patroniData, error) {
+	target := patroniTarget{Name: "svc1.example.com", Node: "svc1.example.com", Address: "10.0.0.11:8008"}
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		if address != target.Address {
+			return nil, syscall.ECONNREFUSED
 		}
-		_, _ = io.WriteString(w, leaderStatusJSON)
-	}))
-
-	defer s.Close()
-	ctx := earlyDeadlineContext{timeoutContext(t, time.Minute), time.Now().Add(time.Second)}
-
-	data, err := observePatroniAt(t, ctx, s.Listener.Addr().String())
-	require.NoError(t, err)
-	require.NoError(t, ctx.Err(), "the probe must not wait for its deadline")
-	require.NotNil(t, data.Status)
-	require.Nil(t, data.Cluster)
-	require.Equal(t, &checks.ProbeError{Code: checks.CodeTimeout}, data.ClusterError)
-	require.Equal(t, &checks.ProbeError{Code: checks.CodeTimeout}, data.HistoryError)
+		return pipe.Dialer(server)(ctx, network, address)
+	}
+	return observePatroni(ctx, checks.Host{Network: checkstest.FakeNetwork{DialFunc: dial}}, target)
 }
-
-// An earlyDeadlineContext announces a deadline but does not enforce it. A test can therefore tell that the probe
-// stopped by itself, however busy the machine is.
-type earlyDeadlineContext struct {
-	context.Context
-	at time.Time
-}
-
-func (p earlyDeadlineContext) Deadline() (time.Time, bool) { return p.at, true }
 
 // If PostgreSQL hangs, Patroni still lists the cluster but does not return its own status.
 func TestStatusHangs(t *testing.T) {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/patroni" {
-			<-r.Context().Done()
-			return
-		}
-		_, _ = io.WriteString(w, map[string]string{"/cluster": clusterJSON, "/history": historyJSON}[r.URL.Path])
-	}))
-	defer s.Close()
+	bubble.Run(t, func(t *testing.T) {
+		server := pipe.HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/patroni" {
+				<-r.Context().Done()
+				return
+			}
+			_, _ = io.WriteString(w, map[string]string{"/cluster": clusterJSON, "/history": historyJSON}[r.URL.Path])
+		}))
 
-	a, err := observePatroniAt(t, earlyDeadlineContext{timeoutContext(t, time.Minute), time.Now().Add(time.Second)},
-		s.Listener.Addr().String())
-	require.NoError(t, err)
-	require.Equal(t, peer.Contact{State: peer.AcceptsButSilent}, a.Contact)
-	require.NotNil(t, a.Cluster)
+		a, err := observePatroniInMemory(timeoutContext(t, time.Second), server)
+		require.NoError(t, err)
+		require.Equal(t, peer.Contact{State: peer.AcceptsButSilent}, a.Contact)
+		require.NotNil(t, a.Cluster)
+	})
 }
 
 func TestLaggingReplicaIsQueriedTwice(t *testing.T) {

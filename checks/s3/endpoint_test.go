@@ -11,9 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/fakes3"
+	"carbonio-check/fixtures/pipe"
 )
 
 // mailstoreWithDialer returns a mailstore that opens every connection with the given function.
@@ -95,22 +96,23 @@ func TestContacts(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			address := checkstest.Serve(t, test.serve)
-			mailstore := mailstoreWithDialer(t, func(ctx context.Context) (net.Conn, error) {
-				return (&net.Dialer{}).DialContext(ctx, "tcp", address)
+			bubble.Run(t, func(t *testing.T) {
+				mailstore := mailstoreWithDialer(t, func(ctx context.Context) (net.Conn, error) {
+					return pipe.Dialer(test.serve)(ctx, "tcp", "192.0.2.7:9000")
+				})
+
+				targets, err := endpointTargets(mailstore.scope, mailstore.host)
+				require.NoError(t, err)
+
+				ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+				defer cancel()
+
+				data, err := observeEndpoint(ctx, mailstore.host, targets[0])
+				require.NoError(t, err)
+
+				test.want.Address = "192.0.2.7:9000"
+				require.Equal(t, []addressData{test.want}, data.Addresses)
 			})
-
-			targets, err := endpointTargets(mailstore.scope, mailstore.host)
-			require.NoError(t, err)
-
-			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-			defer cancel()
-
-			data, err := observeEndpoint(ctx, mailstore.host, targets[0])
-			require.NoError(t, err)
-
-			test.want.Address = "192.0.2.7:9000"
-			require.Equal(t, []addressData{test.want}, data.Addresses)
 		})
 	}
 }

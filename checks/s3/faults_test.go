@@ -16,6 +16,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/fakes3"
 	"carbonio-check/platform"
 )
@@ -350,7 +351,7 @@ func TestFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
-			checkstest.RetryIfOverloaded(t, stepTimeout/8, func(attempt *checkstest.Attempt) {
+			bubble.Run(t, func(t *testing.T) {
 				mailstore := newTestMailstore(t, startFakeS3(t, test.options), "mbox1.example.com", test.bucket)
 				if test.mailstore != nil {
 					test.mailstore(&mailstore)
@@ -361,7 +362,7 @@ func TestFaults(t *testing.T) {
 					checks.NewObservations(runProbes(t.Context(), t, mailstore, probes...)))
 
 				rendered := maskVariableText(checkstest.RenderFindings(foldConsequences(findings)))
-				checkstest.Golden(attempt, filepath.Join("testdata", "faults", name+".golden"), rendered)
+				checkstest.Golden(t, filepath.Join("testdata", "faults", name+".golden"), rendered)
 			})
 		})
 	}

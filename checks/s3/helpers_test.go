@@ -97,8 +97,6 @@ func fakeSecretLookup(secrets map[platform.SecretRef]string) func(platform.Secre
 
 // networkToServer returns a network on which every name below example.com leads to the server.
 func networkToServer(server *fakes3.Server) checkstest.FakeNetwork {
-	_, address, _ := strings.Cut(server.URL(), "://")
-
 	return checkstest.FakeNetwork{
 		LookupFunc: func(_ context.Context, host string) ([]netip.Addr, error) {
 			if !strings.HasSuffix(host, storageHostname) {
@@ -110,7 +108,7 @@ func networkToServer(server *fakes3.Server) checkstest.FakeNetwork {
 			if !strings.HasSuffix(destination, storageHostname+":9000") && destination != "192.0.2.7:9000" {
 				return nil, errors.New("no such host")
 			}
-			return (&net.Dialer{}).DialContext(ctx, network, address)
+			return server.Dial(ctx, network, destination)
 		},
 	}
 }
@@ -122,6 +120,7 @@ func startFakeS3(t *testing.T, options fakes3.Options) *fakes3.Server {
 		options.Names = []string{storageHostname, "*." + storageHostname}
 	}
 
+	options.InProcess = true
 	server, err := fakes3.Start(options)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = server.Close() })

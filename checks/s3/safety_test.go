@@ -16,28 +16,31 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/fakes3"
 )
 
 // A server that accepts connections but never responds costs only one probe timeout.
 func TestASilentServer(t *testing.T) {
-	release := make(chan struct{})
-	server := startFakeS3(t, fakes3.Options{Intercept: func(http.ResponseWriter, *http.Request) bool {
-		<-release
-		return true
-	}})
-	defer close(release)
+	bubble.Run(t, func(t *testing.T) {
+		release := make(chan struct{})
+		server := startFakeS3(t, fakes3.Options{Intercept: func(http.ResponseWriter, *http.Request) bool {
+			<-release
+			return true
+		}})
+		defer close(release)
 
-	mailstore := newTestMailstore(t, server, "mbox1.example.com", nil)
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
-	defer cancel()
+		mailstore := newTestMailstore(t, server, "mbox1.example.com", nil)
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
 
-	findings, _ := judge(mailstore.scope, checks.NewObservations(runProbes(ctx, t, mailstore, Module.Probes()...)))
-	require.NotEmpty(t, findings)
+		findings, _ := judge(mailstore.scope, checks.NewObservations(runProbes(ctx, t, mailstore, Module.Probes()...)))
+		require.NotEmpty(t, findings)
 
-	for _, finding := range findings {
-		require.NotEqual(t, checks.Pass, finding.Status, "%s: %s", finding.Check.ID, finding.Message)
-	}
+		for _, finding := range findings {
+			require.NotEqual(t, checks.Pass, finding.Status, "%s: %s", finding.Check.ID, finding.Message)
+		}
+	})
 }
 
 // Under any fault, the probes touch only keys below their own prefix, and delete every object that they are allowed to.
@@ -66,17 +69,19 @@ func TestItCannotHurt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
-			server := startFakeS3(t, options)
-			foreign := putForeignObjects(server)
-			mailstore := newTestMailstore(t, server, "mbox1.example.com", nil, "mbox2.example.com")
+			bubble.Run(t, func(t *testing.T) {
+				server := startFakeS3(t, options)
+				foreign := putForeignObjects(server)
+				mailstore := newTestMailstore(t, server, "mbox1.example.com", nil, "mbox2.example.com")
 
-			for _, probe := range Module.Probes() {
-				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-				runProbes(ctx, t, mailstore, probe)
-				cancel()
-			}
+				for _, probe := range Module.Probes() {
+					ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+					runProbes(ctx, t, mailstore, probe)
+					cancel()
+				}
 
-			requireForeignObjectsIntact(t, server, foreign)
+				requireForeignObjectsIntact(t, server, foreign)
+			})
 		})
 	}
 }
@@ -267,24 +272,26 @@ func TestSecretsAreNotKept(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 
-			mailstore := newTestMailstore(t, startFakeS3(t, fakes3.Options{Intercept: intercept}), "mbox1.example.com",
-				nil, "mbox2.example.com")
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-			defer cancel()
+			bubble.Run(t, func(t *testing.T) {
+				mailstore := newTestMailstore(t, startFakeS3(t, fakes3.Options{Intercept: intercept}), "mbox1.example.com",
+					nil, "mbox2.example.com")
+				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+				defer cancel()
 
-			observations := runProbes(ctx, t, mailstore, Module.Probes()...)
-			encoded, err := json.Marshal(observations)
-			require.NoError(t, err)
-
-			findings, _ := judge(mailstore.scope, checks.NewObservations(observations))
-			rendered := checkstest.RenderFindings(findings)
-
-			for _, form := range forms {
-				inJSON, err := json.Marshal(form)
+				observations := runProbes(ctx, t, mailstore, Module.Probes()...)
+				encoded, err := json.Marshal(observations)
 				require.NoError(t, err)
-				require.NotContains(t, string(encoded), strings.Trim(string(inJSON), `"`))
-				require.NotContains(t, rendered, form)
-			}
+
+				findings, _ := judge(mailstore.scope, checks.NewObservations(observations))
+				rendered := checkstest.RenderFindings(findings)
+
+				for _, form := range forms {
+					inJSON, err := json.Marshal(form)
+					require.NoError(t, err)
+					require.NotContains(t, string(encoded), strings.Trim(string(inJSON), `"`))
+					require.NotContains(t, rendered, form)
+				}
+			})
 		})
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/fakes3"
 )
 
@@ -66,25 +67,25 @@ func countCertain(t *testing.T, observations []checks.Observation) int {
 func TestMailstoresMeet(t *testing.T) {
 	t.Parallel()
 
-	checkstest.RetryIfOverloaded(t, 200*time.Millisecond, func(attempt *checkstest.Attempt) {
+	bubble.Run(t, func(t *testing.T) {
 		server := startFakeS3(t, fakes3.Options{})
 		scope, observations := observeConcurrently(t, server, server, server)
 		finding := sharedFinding(t, scope, observations)
-		require.Equal(attempt, checks.Pass, finding.Status, checkstest.RenderFindings([]checks.Finding{finding}))
-		require.Empty(attempt, server.Versions(), "the markers must have been deleted")
-		require.Equal(attempt, 3, countCertain(t, observations))
+		require.Equal(t, checks.Pass, finding.Status, checkstest.RenderFindings([]checks.Finding{finding}))
+		require.Empty(t, server.Versions(), "the markers must have been deleted")
+		require.Equal(t, 3, countCertain(t, observations))
 	})
 }
 
 func TestMailstoresMissEachOther(t *testing.T) {
 	t.Parallel()
 
-	checkstest.RetryIfOverloaded(t, 200*time.Millisecond, func(attempt *checkstest.Attempt) {
+	bubble.Run(t, func(t *testing.T) {
 		scope, observations := observeConcurrently(t, startFakeS3(t, fakes3.Options{}),
 			startFakeS3(t, fakes3.Options{}))
 		finding := sharedFinding(t, scope, observations)
-		require.Equal(attempt, checks.Fail, finding.Status, checkstest.RenderFindings([]checks.Finding{finding}))
-		require.Contains(attempt, finding.Evidence["seen"].String(), "neither saw the other's object")
+		require.Equal(t, checks.Fail, finding.Status, checkstest.RenderFindings([]checks.Finding{finding}))
+		require.Contains(t, finding.Evidence["seen"].String(), "neither saw the other's object")
 	})
 }
 
@@ -92,7 +93,9 @@ func TestMailstoresMissEachOther(t *testing.T) {
 func TestOneMissingMarkerIsNotCertain(t *testing.T) {
 	t.Parallel()
 
-	server := startFakeS3(t, fakes3.Options{})
-	_, observations := observeConcurrently(t, server, server, startFakeS3(t, fakes3.Options{}))
-	require.Zero(t, countCertain(t, observations))
+	bubble.Run(t, func(t *testing.T) {
+		server := startFakeS3(t, fakes3.Options{})
+		_, observations := observeConcurrently(t, server, server, startFakeS3(t, fakes3.Options{}))
+		require.Zero(t, countCertain(t, observations))
+	})
 }

@@ -8,17 +8,17 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/fixtures/pipe"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/meshdef"
 )
@@ -44,11 +44,8 @@ func (s meshedService) host(t *testing.T) checks.Host {
 	t.Helper()
 	name, url := cmp.Or(s.name, "carbonio-message-dispatcher-http"), cmp.Or(s.url, testCheckURL)
 
-	service := httptest.NewServer(s.serve)
-	t.Cleanup(service.Close)
-
 	// The fields and the output are those of Consul's agent/checks/check.go.
-	agent := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	agent := pipe.HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		agentChecks := map[string]map[string]string{}
 		if s.consulStatus != "" {
 			agentChecks["service:"+name] = map[string]string{
@@ -60,9 +57,8 @@ func (s meshedService) host(t *testing.T) checks.Host {
 		}
 		_ = json.NewEncoder(w).Encode(agentChecks)
 	}))
-	t.Cleanup(agent.Close)
 
-	servers := map[string]*httptest.Server{testServiceAddress: service, meshAgentAddress: agent}
+	servers := map[string]func(net.Conn){testServiceAddress: pipe.HTTPServer(s.serve), meshAgentAddress: agent}
 	return checks.Host{
 		Files: checkstest.FakeFiles(map[string]string{
 			meshdef.Dir + "/a.hcl": fmt.Sprintf(
@@ -74,7 +70,7 @@ func (s meshedService) host(t *testing.T) checks.Host {
 			if !assert.Contains(t, servers, address) {
 				return nil, net.ErrClosed
 			}
-			return (&net.Dialer{}).DialContext(ctx, network, servers[address].Listener.Addr().String())
+			return pipe.Dialer(servers[address])(ctx, network, address)
 		}},
 	}
 }
@@ -202,10 +198,10 @@ func TestASlowServiceThatConsulWaitsFor(t *testing.T) {
 	for settings, want := range tests {
 		t.Run(settings, func(t *testing.T) {
 			t.Parallel()
-			checkstest.RetryIfOverloaded(t, 100*time.Millisecond, func(attempt *checkstest.Attempt) {
+			bubble.Run(t, func(t *testing.T) {
 				hang := func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 				finding := meshedService{settings: settings, serve: hang, consulStatus: "passing"}.check(t)
-				assert.Equal(attempt, want, finding.Status, finding.Message)
+				assert.Equal(t, want, finding.Status, finding.Message)
 			})
 		})
 	}

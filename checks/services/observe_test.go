@@ -25,7 +25,9 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/carbonio"
+	"carbonio-check/fixtures/pipe"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/read/meshdef"
 	"carbonio-check/platform"
@@ -166,36 +168,38 @@ func hostDialingOnly(address string) checks.Host {
 	}
 }
 
+var hostOfSilentServers = checks.Host{
+	Network: checkstest.FakeNetwork{DialFunc: pipe.Dialer(func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })},
+}
+
 func TestObserveHealthWithoutReply(t *testing.T) {
-	// Closing with unread data sends a reset.
-	closed := checkstest.Serve(t, func(c net.Conn) { _, _ = c.Read(make([]byte, 1)) })
-	hung := checkstest.Serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
+	bubble.Run(t, func(t *testing.T) {
+		reset := pipe.Dialer(func(c net.Conn) {
+			_, _ = c.Read(make([]byte, 1))
+			c.(*pipe.Conn).CloseWithError(syscall.ECONNRESET)
+		})
 
-	refused := checks.Host{
-		Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
-			return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
-		}},
-	}
-
-	tests := map[peer.ContactState]checks.Host{
-		peer.HungUp:           hostDialingOnly(closed),
-		peer.AcceptsButSilent: hostDialingOnly(hung),
-		peer.Refused:          refused,
-	}
-
-	for state, host := range tests {
-		wait := time.Minute
-		if state == peer.AcceptsButSilent {
-			wait = 500 * time.Millisecond
+		refused := checks.Host{
+			Network: checkstest.FakeNetwork{DialFunc: func(context.Context, string, string) (net.Conn, error) {
+				return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+			}},
 		}
 
-		ctx, cancel := context.WithTimeout(t.Context(), wait)
-		definition := meshdef.Service{HTTPCheck: meshdef.HTTPCheck{URL: "http://127.78.0.2:10000/ready"}}
-		got, err := observeHealth(ctx, host, checks.Target[healthEndpoint]{Ask: healthEndpoint{Definition: definition}})
-		cancel()
-		require.NoError(t, err, state)
-		require.Equal(t, state, got.State, got.Words)
-	}
+		tests := map[peer.ContactState]checks.Host{
+			peer.HungUp:           {Network: checkstest.FakeNetwork{DialFunc: reset}},
+			peer.AcceptsButSilent: hostOfSilentServers,
+			peer.Refused:          refused,
+		}
+
+		for state, host := range tests {
+			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+			definition := meshdef.Service{HTTPCheck: meshdef.HTTPCheck{URL: "http://127.78.0.2:10000/ready"}}
+			got, err := observeHealth(ctx, host, checks.Target[healthEndpoint]{Ask: healthEndpoint{Definition: definition}})
+			cancel()
+			require.NoError(t, err, state)
+			require.Equal(t, state, got.State, got.Words)
+		}
+	})
 }
 
 func TestHealthTargets(t *testing.T) {
@@ -372,15 +376,18 @@ func TestObservePort(t *testing.T) {
 
 		require.Equal(t, want, got, name)
 	}
+}
 
-	ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
-	defer cancel()
+func TestObserveSilentPort(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
+		defer cancel()
 
-	silent := checkstest.Serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
-	got, err := observePort(ctx, hostDialingOnly(silent),
-		checks.Target[portProtocol]{Address: "x", Ask: portProtocol{Port: 25, ReplyPrefix: "220"}})
-	require.NoError(t, err)
-	require.Equal(t, peer.AcceptsButSilent, got.State)
+		got, err := observePort(ctx, hostOfSilentServers,
+			checks.Target[portProtocol]{Address: "127.0.0.1:25", Ask: portProtocol{Port: 25, ReplyPrefix: "220"}})
+		require.NoError(t, err)
+		require.Equal(t, peer.AcceptsButSilent, got.State)
+	})
 }
 
 // A shared port is probed at the node's own address, and a local port on loopback.

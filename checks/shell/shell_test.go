@@ -77,7 +77,7 @@ func FuzzCommandf(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, value string) {
 		if strings.Contains(value, "\x00") {
-			t.Skip("no argument of a program can hold a NUL")
+			return // No argument of a program can hold a NUL.
 		}
 
 		for _, command := range []Command{Commandf("printf [%%s] %s", value), Commandf("printf [%%s] %s", Quote(value))} {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"slices"
 	"strings"
@@ -21,6 +20,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/peer"
+	"carbonio-check/fixtures/bubble"
+	"carbonio-check/fixtures/pipe"
 	"carbonio-check/platform"
 )
 
@@ -105,9 +106,7 @@ const (
 func newFakeServerHost(t *testing.T, handleClient func(net.Conn), documents map[string]string) checks.Host {
 	t.Helper()
 
-	port := checkstest.Serve(t, handleClient)
-
-	admin := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	admin := pipe.HTTPServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, ok := documents[strings.TrimPrefix(r.URL.Path, "/commands/")]
 		switch {
 		case !ok:
@@ -122,20 +121,18 @@ func newFakeServerHost(t *testing.T, handleClient func(net.Conn), documents map[
 		}
 	}))
 
-	t.Cleanup(admin.Close)
-
 	return checks.Host{
 		Network: checkstest.FakeNetwork{DialFunc: func(ctx context.Context, network, address string) (net.Conn, error) {
-			destination := map[string]string{
-				"10.0.0.11:2181":  port,
-				"10.0.0.11:18080": admin.Listener.Addr().String(),
+			serve := map[string]func(net.Conn){
+				"10.0.0.11:2181":  handleClient,
+				"10.0.0.11:18080": admin,
 			}[address]
 
-			if destination == "" {
+			if serve == nil {
 				return nil, fmt.Errorf("nobody may dial %s", address)
 			}
 
-			return (&net.Dialer{}).DialContext(ctx, network, destination)
+			return pipe.Dialer(serve)(ctx, network, address)
 		}},
 	}
 }
@@ -216,24 +213,21 @@ func TestObserve(t *testing.T) {
 
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-			defer cancel()
+			bubble.Run(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+				defer cancel()
 
-			data, err := observeServer(ctx, newFakeServerHost(t, test.port, test.admin),
-				serverTarget{Address: "10.0.0.11:2181"})
-			require.NoError(t, err)
-			require.NoError(t, ctx.Err(), "the probe must return before its deadline")
+				data, err := observeServer(ctx, newFakeServerHost(t, test.port, test.admin),
+					serverTarget{Address: "10.0.0.11:2181"})
+				require.NoError(t, err)
+				require.NoError(t, ctx.Err(), "the probe must return before its deadline")
 
-			data.ResponseTimes = nil
-			text, err := json.Marshal(data)
-			require.NoError(t, err)
+				data.ResponseTimes = nil
+				text, err := json.Marshal(data)
+				require.NoError(t, err)
 
-			// The kernel may reset the connection instead of closing it.
-			if name == "hangs up" && strings.Contains(string(text), "reset") {
-				return
-			}
-
-			require.JSONEq(t, test.want, string(text))
+				require.JSONEq(t, test.want, string(text))
+			})
 		})
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"carbonio-check/fixtures/demo/demotest"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/internal/cli/app"
 )
 
@@ -35,7 +35,7 @@ func runDemoCommand(t *testing.T, commandLine string, want app.ExitStatus, patte
 	t.Helper()
 	var stdout, stderr strings.Builder
 	var code app.ExitStatus
-	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
 		root := newRootCommand(assembleSuite(t))
 		root.SetArgs(strings.Fields(commandLine))
 		root.SetOut(&stdout)

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/runner"
@@ -17,7 +18,7 @@ func TestSlowListAgreesWithARun(t *testing.T) {
 	suite := assembleSuite(t)
 	for _, o := range []demo.Options{{}, {Installed: true}} {
 		nodes := demotest.ObserveOnce(t, suite, o).Nodes
-		demotest.RunInSynctestBubble(t, func(t *testing.T) {
+		bubble.Run(t, func(t *testing.T) {
 			p := demotest.Start(t, o)
 			for _, n := range nodes {
 				reasons, err := runner.PredictSkipReasons(t.Context(), suite, n.Asked, n.Scope, p.Host(n.Name()), runner.Options{})

@@ -26,6 +26,8 @@ import (
 
 // TestMain makes the name carbonio-check run this test binary, so that the race detector also covers subprocesses.
 func TestMain(m *testing.M) {
+	syscall.Umask(0o022) // The checks judge the modes of the files that the tests write below --root.
+
 	os.Setenv("GORACE", "atexit_sleep_ms=0") // By default, the race detector waits a second at exit.
 	// A configuration that is installed on the test machine must not affect the tests.
 	systemConfigPath = "/nonexistent/config.yaml"
@@ -36,7 +38,7 @@ func TestMain(m *testing.M) {
 func buildBinary(t testing.TB) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "carbonio-check")
-	require.NoError(t, checkout.Make(repositoryRoot, "build", "BIN="+path))
+	require.NoError(t, checkout.Build(repositoryRoot, path))
 	return path
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/fixtures/manual"
@@ -30,7 +31,7 @@ func TestManualOnTheDemo(t *testing.T) {
 	suite := assembleSuite(t)
 	t.Chdir(t.TempDir())
 	t.Cleanup(func() { newLocalHost = machine.Local })
-	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{Installed: true, Upgrade: true})
 		newLocalHost = func(string, time.Duration) (checks.Host, error) { return p.Host("mbox2.example.com"), nil }
 		require.NoError(t, os.WriteFile("inventory", []byte(p.Inventory()), 0o600))

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/fixtures/screen"
@@ -54,7 +55,7 @@ func injectEightFaults(node int, o *checks.Observation) {
 func observeHundredNodes(t *testing.T, fault func(int, *checks.Observation)) []runner.Node {
 	t.Helper()
 	var templates []runner.Node
-	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
 		templates = demotest.Start(t, demo.Options{}).ObserveFrom(t.Context(), assembleSuite(t), []string{"mbox1.example.com"}, runner.Options{})
 	})
 

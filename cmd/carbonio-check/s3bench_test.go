@@ -100,8 +100,9 @@ type runningBenchmark struct {
 func startBenchmark(t *testing.T, change func(*runningBenchmark)) *runningBenchmark {
 	t.Helper()
 	for _, s := range []os.Signal{os.Interrupt, syscall.SIGHUP} {
-		if signal.Ignored(s) { // The benchmark would inherit the ignored signal.
-			t.Skipf("this session ignores %v: it was started by nohup, or in the background", s)
+		// Under nohup or in the background, the benchmark would inherit that a signal is ignored. It inherits no handler.
+		if signal.Ignored(s) {
+			signal.Notify(make(chan os.Signal, 1), s)
 		}
 	}
 

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/internal/cli/app"
@@ -236,7 +237,7 @@ func testCountingMatchesListing(t *testing.T, name string) {
 	t.Helper()
 	suite := assembleSuite(t)
 	var templates []runner.Node
-	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{})
 		templates = p.ObserveFrom(t.Context(), suite, []string{"mbox1.example.com"}, runner.Options{})
 	})

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/assert"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
@@ -172,7 +173,7 @@ var filesWithoutReadableSecret = []string{
 
 // A file with a credential that is added to the demo must be added to secretFiles.
 func TestEverySecretFileOfTheDemoIsPlanted(t *testing.T) {
-	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{Installed: true, Upgrade: true})
 
 		for _, node := range p.Vantages() {

@@ -25,6 +25,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/carbonio"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
@@ -91,7 +92,7 @@ func runWithLeak(t *testing.T, leak leak, node string) map[string]string {
 	commonArgs := []string{leak.selection, "-c", "config.yaml", "--debug"}
 
 	var terminal bytes.Buffer
-	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{Installed: true})
 		require.NoError(t, os.WriteFile("inventory", []byte(p.Inventory()), 0o600))
 

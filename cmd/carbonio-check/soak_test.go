@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/demo"
-	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/runner"
 )
 
@@ -27,7 +27,7 @@ func TestSoak(t *testing.T) {
 	for i := range *soakRuns {
 		at := i % len(options)
 		var record runner.MergedRun
-		demotest.RunInSynctestBubble(t, func(t *testing.T) {
+		bubble.Run(t, func(t *testing.T) {
 			var err error
 			record, err = demo.Observe(t.Context(), suite, options[at], runner.Options{})
 			require.NoError(t, err)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/internal/cli/config"
 	"carbonio-check/machine"
 )
@@ -68,9 +69,7 @@ func TestReportMentionsUnusedSystemConfig(t *testing.T) {
 }
 
 func TestWhereTheSystemConfigApplies(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("the system's configuration must belong to root")
-	}
+	need.Root(t)
 	useSystemConfig(t, "use_by_default: true\n"+skipHostsSyntax)
 	const emptyConfig = repositoryRoot + "/packaging/config.yaml"
 

@@ -2,6 +2,7 @@ package path_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -16,6 +17,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/fixtures/netsim"
 	"carbonio-check/machine/path"
 )
@@ -27,9 +29,6 @@ var (
 	deadAddress = netip.MustParseAddr("10.77.255.1")
 	localhost   = netip.MustParseAddr("127.0.0.1")
 )
-
-// shortTimeout is the timeout of the tests that must run into it.
-const shortTimeout = 300 * time.Millisecond
 
 func TestTrace(t *testing.T) {
 	odd := map[int]netip.Addr{2: netip.MustParseAddr("10.76.0.1"), 3: netip.MustParseAddr("127.0.0.1"), 4: netip.MustParseAddr("224.0.0.1")}
@@ -60,11 +59,10 @@ func TestTrace(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			netsim.Start(t, c.net)
-			ctx, cancel := context.WithTimeout(t.Context(), shortTimeout)
-			defer cancel()
-			got, err := path.Trace(ctx, c.target)
-			require.NoError(t, err)
-			require.Equal(t, c.want, formatTrace(t, got))
+			netsim.RequireByDeadline(t, c.want, func(ctx context.Context) (string, error) {
+				got, err := path.Trace(ctx, c.target)
+				return formatTrace(t, got), err
+			})
 		})
 	}
 }
@@ -123,11 +121,14 @@ func TestMTU(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			netsim.Start(t, c.net)
-			ctx, cancel := context.WithTimeout(t.Context(), shortTimeout)
-			defer cancel()
-			got, err := path.DiscoverMTU(ctx, liveAddress, c.limit)
-			require.ErrorIs(t, err, c.err)
-			require.Equal(t, c.want, got)
+			netsim.RequireByDeadline(t, c.want, func(ctx context.Context) (checks.MTU, error) {
+				got, err := path.DiscoverMTU(ctx, liveAddress, c.limit)
+				if c.err != nil {
+					require.ErrorIs(t, err, c.err)
+					return got, nil
+				}
+				return got, err
+			})
 		})
 	}
 }
@@ -166,7 +167,7 @@ func TestNothingLeftTheNode(t *testing.T) {
 		"link add near type veth peer name far", "addr add 192.0.2.1/24 dev near", "link set far up", "link set near up",
 	} {
 		if output, err := exec.Command("ip", strings.Fields(args)...).CombinedOutput(); err != nil {
-			t.Skipf("ip %s: %v: %s", args, err, output)
+			need.Lacks(t, "ip %s: %v: %s", args, err, output)
 		}
 	}
 
@@ -190,13 +191,17 @@ func TestInterrupt(t *testing.T) {
 	_, err := path.Trace(ctx, deadAddress)
 	require.ErrorIs(t, err, context.Canceled)
 
-	const soon = 10 * time.Millisecond
-	checkstest.RetryIfOverloaded(t, soon/4, func(a *checkstest.Attempt) {
+	// It returns what was seen by then. Such a trace may end by itself, so it is interrupted early.
+	netsim.RequireByDeadline(t, "10.76.1.1 10.76.2.1 no reply", func(attempt context.Context) (string, error) {
+		deadline, _ := attempt.Deadline()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
-		time.AfterFunc(soon, cancel)
+		time.AfterFunc(time.Until(deadline)/25, cancel)
+
 		got, err := path.Trace(ctx, deadAddress)
-		require.ErrorIs(a, err, context.Canceled)
-		require.Equal(a, "10.76.1.1 10.76.2.1 no reply", formatTrace(t, got), "what was seen by then")
+		if !errors.Is(err, context.Canceled) {
+			return "not interrupted", err
+		}
+		return formatTrace(t, got), nil
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"carbonio-check/fixtures/need"
 	"carbonio-check/platform/text"
 )
 
@@ -45,7 +46,7 @@ func TestProblemsAreNamed(t *testing.T) {
 
 func TestFixCommandIsIdempotent(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("the commands need GNU tools")
+		need.Lacks(t, "GNU tools")
 	}
 
 	file := filepath.Join(t.TempDir(), "it's a file")
@@ -71,7 +72,7 @@ func TestFixCommandIsIdempotent(t *testing.T) {
 
 func TestFixCommandKeepsTheOriginalAndALink(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("the commands need GNU tools")
+		need.Lacks(t, "GNU tools")
 	}
 
 	for _, test := range problemCases {
@@ -97,8 +98,9 @@ func TestFixCommandKeepsTheOriginalAndALink(t *testing.T) {
 }
 
 func TestFixCommandLeavesAFileThatItCannotConvert(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir()) // The failed command leaves its temporary file.
 	if runtime.GOOS != "linux" {
-		t.Skip("the commands need GNU tools")
+		need.Lacks(t, "GNU tools")
 	}
 
 	const truncatedUTF16 = "\xff\xfea\x00\n\x00b"
@@ -114,7 +116,7 @@ func TestFixCommandLeavesAFileThatItCannotConvert(t *testing.T) {
 
 func TestFixCommandFindsMovedLine(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("the commands need GNU tools")
+		need.Lacks(t, "GNU tools")
 	}
 
 	file := filepath.Join(t.TempDir(), "inventory")

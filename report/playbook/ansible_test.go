@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/platform/text"
 )
 
@@ -101,9 +102,7 @@ func TestCommandsOfActions(t *testing.T) {
 // newPlayer returns a function that plays the play on this machine with the real Ansible, and returns its output.
 func newPlayer(t *testing.T, play *Play) func(args ...string) (string, error) {
 	t.Helper()
-	if _, err := exec.LookPath("ansible-playbook"); err != nil {
-		t.Skip("Ansible is not installed")
-	}
+	need.Tool(t, "ansible-playbook")
 
 	var playbook strings.Builder
 	require.NoError(t, play.Write(&playbook, "an introduction"))
@@ -114,7 +113,8 @@ func newPlayer(t *testing.T, play *Play) func(args ...string) (string, error) {
 		args = append(args, "-i", "localhost,", "-c", "local", "-e", "ansible_become=false",
 			"-e", "ansible_python_interpreter={{ansible_playbook_python}}", path)
 		ansible := exec.CommandContext(t.Context(), "ansible-playbook", args...)
-		ansible.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "ANSIBLE_PIPELINING=1")
+		ansible.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "ANSIBLE_PIPELINING=1",
+			"ANSIBLE_HOME="+t.TempDir(), "ANSIBLE_REMOTE_TEMP="+t.TempDir())
 		output, err := ansible.CombinedOutput()
 		return string(output), err
 	}

@@ -50,6 +50,7 @@ func newNode(t *testing.T) *node {
 	require.NoError(t, err)
 
 	n := &node{t: t, env: app.Env{Suite: suite}, state: t.TempDir()}
+	require.NoError(t, os.Chmod(n.state, 0o755)) // The script leaves a directory alone that the group can write to.
 	n.config = filepath.Join(n.state, "etc/config.yaml")
 	n.files = fstest.MapFS{"opt/zextras/bin/carbonio": {}}
 	n.host = checks.Host{Files: n.files, Machine: checkstest.FakeMachine{}}

@@ -2,7 +2,6 @@ package accountsetup
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/sandbox"
 	"carbonio-check/internal/probe/provisioning"
 )
 
@@ -21,10 +21,7 @@ func TestGoldenScripts(t *testing.T) {
 	compare := func(file string) {
 		checkstest.Golden(t, file, strings.ReplaceAll(n.print(), n.state+"/etc", "/etc/carbonio-check"))
 
-		if _, err := exec.LookPath("shellcheck"); err == nil {
-			output, err := exec.CommandContext(t.Context(), "shellcheck", file).CombinedOutput()
-			assert.NoError(t, err, string(output))
-		}
+		t.Run("shellcheck", func(t *testing.T) { sandbox.Lint(t, readFile(t, file)) })
 	}
 	compare("testdata/single.sh")
 

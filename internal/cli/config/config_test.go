@@ -27,6 +27,7 @@ func assembleSuite(t *testing.T) checks.Suite {
 func writeConfig(t *testing.T, text string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "carbonio-check.yaml")
+	require.NoError(t, os.Chmod(filepath.Dir(file), 0o755)) // A file is not trusted if the group can replace it.
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	return file
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"carbonio-check/fixtures/need"
 	"carbonio-check/internal/cli/notify"
 )
 
@@ -65,7 +66,7 @@ notify:
 }
 
 func TestNotifyOfAnotherUserCannotReadRootsSecret(t *testing.T) {
-	skipUnlessRoot(t)
+	need.Root(t)
 	path := writeConfig(t, "notify: {webhook: {url: {file: url}}}")
 	require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(path), "url"), []byte("no URL"), 0o600))
 	require.NoError(t, os.Chown(path, nobodyUID, 0))

@@ -7,16 +7,11 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"carbonio-check/fixtures/need"
 )
 
 const nobodyUID = 65534
-
-func skipUnlessRoot(t *testing.T) {
-	t.Helper()
-	if os.Getuid() != 0 {
-		t.Skip("the test needs files that belong to root")
-	}
-}
 
 func TestSystemFileWithoutTheKeyDoesNotApply(t *testing.T) {
 	const advice = `add "use_by_default: true"`
@@ -37,7 +32,7 @@ func TestSystemFileWithoutTheKeyDoesNotApply(t *testing.T) {
 
 // An invalid file applies too, so that the run reports its mistake.
 func TestSystemFileWithTheKeyApplies(t *testing.T) {
-	skipUnlessRoot(t)
+	need.Root(t)
 	for _, content := range []string{
 		"{use_by_default: TRUE}", "polcy: 1\nuse_by_default: true", "use_by_default: true\nscenario: [", "use_by_default: 7",
 	} {
@@ -48,7 +43,7 @@ func TestSystemFileWithTheKeyApplies(t *testing.T) {
 }
 
 func TestSystemFileThatOthersCanChangeDoesNotApply(t *testing.T) {
-	skipUnlessRoot(t)
+	need.Root(t)
 	for wantNote, expose := range map[string]func(string) error{
 		"does not belong to root": func(name string) error { return os.Chown(name, nobodyUID, 0) },
 		"chmod go-w":              func(name string) error { return os.Chmod(name, 0o775) },

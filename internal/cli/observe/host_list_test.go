@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/internal/cli/fleetproto"
@@ -41,7 +42,7 @@ func observeListedNodes(t *testing.T, p *demo.Platform, names []string) runner.M
 }
 
 func TestNamesAreEnoughBeforeTheInstallation(t *testing.T) {
-	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{})
 		run := observeListedNodes(t, p, platform.NodeNames(p.Topology().Nodes))
 		judgement := runner.Judge(newTestEnv(t).Suite, run)
@@ -54,7 +55,7 @@ func TestNamesAreEnoughBeforeTheInstallation(t *testing.T) {
 
 // The demo's nodes lack some files that a discovery reads, so they disagree about the members of LDAP and PostgreSQL.
 func TestListedNodesThatDiscoverDifferentRolesRaiseNoAlarm(t *testing.T) {
-	demotest.RunInSynctestBubble(t, func(t *testing.T) {
+	bubble.Run(t, func(t *testing.T) {
 		p := demotest.Start(t, demo.Options{Installed: true})
 		run := observeListedNodes(t, p, platform.NodeNames(p.Topology().Nodes))
 		judgement := runner.Judge(newTestEnv(t).Suite, run)

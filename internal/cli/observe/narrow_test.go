@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/internal/cli/app"
@@ -187,7 +188,7 @@ func TestSlowNoCheckLosesASecret(t *testing.T) {
 	}
 
 	for _, options := range []demo.Options{{}, {Installed: true}} {
-		demotest.RunInSynctestBubble(t, func(t *testing.T) {
+		bubble.Run(t, func(t *testing.T) {
 			p := demotest.Start(t, options)
 			request.Inventory, err = platform.ParseInventory("inventory", strings.NewReader(p.Inventory()))
 			require.NoError(t, err)

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"carbonio-check/checks"
+	"carbonio-check/fixtures/bubble"
 	"carbonio-check/fixtures/demo"
 	"carbonio-check/fixtures/demo/demotest"
 	"carbonio-check/internal/cli/fleetproto"
@@ -83,7 +84,7 @@ func TestOutagesOnTheDemo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			demotest.RunInSynctestBubble(t, func(t *testing.T) {
+			bubble.Run(t, func(t *testing.T) {
 				p := demotest.Start(t, options)
 				inventory, err := platform.ParseInventory("inventory", strings.NewReader(p.Inventory()))
 				require.NoError(t, err)

@@ -130,7 +130,7 @@ func FuzzOfFailedRun(f *testing.F) {
 	f.Fuzz(func(t *testing.T, before, after string) {
 		const prefix = "2026-01-02T10:00:00+0000 mail "
 		if strings.Contains(before+after, "planted") || strings.Contains(before+after, "198.51.100.77") {
-			t.Skip()
+			return
 		}
 
 		for _, data := range []string{"planted@example.com", "from 198.51.100.77", "GET /planted", "DELETE FROM planted"} {

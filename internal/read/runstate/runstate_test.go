@@ -163,8 +163,11 @@ func TestUnitThatBecameActiveDuringTheProbesWasStarting(t *testing.T) {
 func TestAStartFailsAtOnceOnlyForAnErrorThatItCannotOvercome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for message, want := range map[string]State{WrongDatabasePassword.text: Crashing, "Connection refused": Starting} {
-			prefix := time.Now().Format(time.RFC3339) + " a "
-			journal := prefix + "systemd[1]: Starting a.service...\n" + strings.Repeat(prefix+"java[7]: ERROR "+message+"\n", 5)
+			journal := time.Now().Format(time.RFC3339) + " a systemd[1]: Starting a.service...\n"
+			for range 8 {
+				time.Sleep(5 * time.Second)
+				journal += time.Now().Format(time.RFC3339) + " a java[7]: ERROR " + message + "\n"
+			}
 
 			status := units{programs.Mailbox: activating}.readStatus(t, programs.Mailbox, journal)
 			assert.Equal(t, Status{want, RepeatsError}, status, message)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"carbonio-check/checks/checkstest"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/fixtures/sandbox"
 	"carbonio-check/internal/model/invocation"
 	"carbonio-check/internal/remedy/safecmd"
@@ -268,9 +268,7 @@ func TestObservedTextStaysData(t *testing.T) {
 
 func TestOtherShellsAreRefused(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("dash"); err != nil {
-		t.Skip("dash is not installed")
-	}
+	need.Tool(t, "dash")
 	m := newMachine(t)
 	writeFile(t, m, "/etc/fix.sh", usualScript(t))
 

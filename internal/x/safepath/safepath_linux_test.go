@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"carbonio-check/checks/checkstest"
+	"carbonio-check/fixtures/need"
 	"carbonio-check/internal/x/safepath"
 )
 
@@ -138,7 +139,7 @@ func TestRootHasOnlyTheRightsOfALinksOwner(t *testing.T) {
 func TestAnAccessControlListCounts(t *testing.T) {
 	dir := enterTree(t)
 	if exec.Command("sh", "-c", "setfacl -m u:4001:r secret/f && setfacl -m u:4001:- public/f").Run() != nil {
-		t.Skip("needs setfacl, and a file system with access control lists")
+		need.Lacks(t, "setfacl, and a file system with access control lists")
 	}
 
 	for path, isAllowed := range map[string]bool{"ann/secret-file": true, "ann/public-file": false} {
