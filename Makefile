@@ -15,6 +15,9 @@ GO_TEST  := $(GO) test -vet=off $(PACKAGES_IN_PARALLEL) -timeout 30m
 # The packages that take longest start first, so that no core is idle at the end.
 TEST_PACKAGES := ./cmd/carbonio-check ./fixtures/released ./...
 QUICK_TESTS := -skip '^TestSlow' $(TEST_PACKAGES)
+# With TEST_CACHE=1, the race, slow and real tests reuse earlier results, as the quick ones always do.
+COUNT    := $(if $(filter 1,$(TEST_CACHE)),,-count=1)
+GO_TEST_REAL := $(GO) test -vet=off -tags real -parallel 4 -timeout 180m
 TOOL     := $(GO) tool -modfile=tools.mod
 # Use an installed golangci-lint if it works, because building the one in tools.mod takes minutes.
 LINTER    = $(shell golangci-lint linters >/dev/null 2>&1 && echo golangci-lint || echo $(TOOL) golangci-lint)
@@ -39,7 +42,7 @@ MANUAL   := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md ansible/README.md
 MAINTAINER ?= the carbonio-check authors
 ARCHES   ?= amd64 arm64
 
-.PHONY: build help install uninstall packages release reproducible run demo test test-race test-slow generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
+.PHONY: build help install uninstall packages release reproducible run demo test test-race test-slow test-days generate record conformance test-real test-long lint vulnerabilities soak bench bench-peers bench-quick bench-s3 bench-clusters fuzz clean
 
 build: ## build the static binary
 	$(LESS_GC) $(GO) build -tags '$(TAGS)' -ldflags '$(LDFLAGS)' -o $(BIN) ./cmd/carbonio-check
@@ -99,12 +102,15 @@ test: ## run the unit, golden and command-line tests; needs no root and no netwo
 
 # By default every test binary with the race detector sleeps for a second before it exits.
 test-race: export GORACE ?= atexit_sleep_ms=0
-test-race: ## run the same tests with the race detector, and without the test cache; needs a C compiler
-	$(LESS_GC) CGO_ENABLED=1 $(GO_TEST) -race -count=1 $(QUICK_TESTS)
+test-race: ## run the same tests with the race detector; needs a C compiler
+	$(LESS_GC) CGO_ENABLED=1 $(GO_TEST) -race $(COUNT) $(QUICK_TESTS)
 
 # The demo is among the slowest packages, so it starts first.
 test-slow: ## run the tests named TestSlow…, without the race detector
-	$(LESS_GC) $(GO_TEST) -timeout 90m -count=1 -run '^TestSlow' ./fixtures/demo $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
+	$(LESS_GC) $(GO_TEST) -timeout 90m $(COUNT) -run '^TestSlow' ./fixtures/demo $$(grep -rl --include='*_test.go' '^func TestSlow' . | xargs -n 1 dirname | sort -u)
+
+test-days: ## simulate the days of busy servers at every size and seed; takes half an hour
+	$(LESS_GC) $(GO_TEST) -tags long -timeout 180m -count=1 -v -run '^TestLongDays$$/$(RUN)' ./fixtures/busy
 
 generate: ## rewrite the pages, samples and lists that are generated from the catalogue
 	$(GO) test ./cmd/carbonio-check -run 'Page|Sample|^TestMan[A-Z]' -update
@@ -120,15 +126,19 @@ conformance: ## compare our checks with the gates of Carbonio's playbooks in the
 	$(if $(PLAYBOOKS),,$(error name the folders of the collections: make conformance PLAYBOOKS=../carbonio-install-ansible))
 	$(GO) test -count=1 -timeout 30m ./fixtures/conformance -playbooks '$(abspath $(PLAYBOOKS))' $(if $(PYTHON),-python '$(PYTHON)')
 
-test-real: ## test against real servers; needs root on Debian or Ubuntu, and installs what is missing
-	$(GO) test -tags real -count=1 -parallel 4 -timeout 180m -run '$(RUN)' ./fixtures/real/...
+test-real: ## test against real servers, or only some FAMILIES; needs root on Debian or Ubuntu, and installs what is missing
+ifdef FAMILIES
+	fixtures/real/run-families '$(FAMILIES)' $(GO_TEST_REAL)
+else
+	$(GO_TEST_REAL) $(COUNT) -run '$(RUN)' ./fixtures/real/...
+endif
 
 test-long: RUN := ^TestLong
 test-long: ## run the drills, real clusters under load and 10,000 simulated networks; needs root and an hour or two
 	$(GO) test -tags 'real long' -count=1 -parallel 1 -timeout 180m -v -run '$(RUN)' ./checks/network ./fixtures/real/...
 
 lint: ## run golangci-lint, compare the Go API with that of the releases, and build for macOS
-	GOLANGCI_LINT_CACHE='$(LINTER_CACHE)' $(LINTER) run ./...
+	$(LESS_GC) GOLANGCI_LINT_CACHE='$(LINTER_CACHE)' $(LINTER) run ./...
 	$(LESS_GC) fixtures/released/apidiff
 	$(LESS_GC) GOOS=darwin $(GO) build -o /dev/null ./cmd/carbonio-check
 
