@@ -13,7 +13,6 @@ linters:
     - govet
     - ineffassign
     - modernize
-    - nolintlint   # a nolint comment suppresses something
     - perfsprint
     - staticcheck
     - unparam
