@@ -197,7 +197,9 @@ func (s meshState) judgeFailingInstance(instance serviceInstance, failing []heal
 				WithRemedy(finding.Remedy)
 			finding.MayBeConsequence = true
 		}
-		finding = fault.Unhealthy.Of(string(checks.PostgresData), instance.node).Mark(finding).CausedBy(checks.PatroniRefs(instance.node)...)
+		finding = fault.Unhealthy.Of(string(checks.PostgresData), instance.node).Mark(finding).
+			CausedBy(checks.PatroniRefs(instance.node)...).
+			CausedBy(fault.StoppedPatroni.On(instance.node).Ref())
 	}
 
 	service, isSidecar := strings.CutSuffix(instance.service, sidecarSuffix)

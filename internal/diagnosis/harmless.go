@@ -50,6 +50,7 @@ func isStoppedOrSplit(finding *checks.Finding) bool {
 }
 
 // skipLesserClusterProblems leaves, in a run of "outages", only a stopped or split cluster, and the failures behind it.
+// It also leaves a member that is starting, if that explains a failure of another check.
 func (d *diagnosis) skipLesserClusterProblems() {
 	if !outages.IsSelectedBy(d.Selection.RequestedNames()) {
 		return
@@ -60,6 +61,7 @@ func (d *diagnosis) skipLesserClusterProblems() {
 		switch {
 		case finding.Status == checks.Pass, finding.Status == checks.Skip:
 		case !outages.IsClusterCheck(finding.Check.ID), !d.Selection.Has(finding.Check.ID):
+		case finding.Marks.Has(mark.InTransition) && d.explainsFailureOutsideClusters(finding):
 		case isStoppedOrSplit(finding):
 			urgent = append(urgent, finding)
 		default:
@@ -83,4 +85,14 @@ func (d *diagnosis) skipLesserClusterProblems() {
 			finding.Marks.Add(mark.ShowsNoOutage)
 		}
 	}
+}
+
+func (d *diagnosis) explainsFailureOutsideClusters(cause *checks.Finding) bool {
+	for finding := range judged.Findings(d.Outputs) {
+		isNamed := func(name checks.FindingRef) bool { return slices.Contains(finding.Needs, name) }
+		if finding.Status == checks.Fail && !outages.IsClusterCheck(finding.Check.ID) && slices.ContainsFunc(fault.NamesOf(cause), isNamed) {
+			return true
+		}
+	}
+	return false
 }
