@@ -93,6 +93,6 @@ func TestAFailedRunIsReadOnce(t *testing.T) {
 		require.NoError(t, err)
 		assert.True(t, data.HasFailed, state)
 		assert.Contains(t, data.ErrorLines, "ERROR some reason", state)
-		assert.Equal(t, 1, readings, state)
+		assert.Equal(t, 1, readings, "in the state %s", state)
 	}
 }
