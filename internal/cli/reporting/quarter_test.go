@@ -116,7 +116,7 @@ var quarterEvents = []struct {
 	{
 		name: "stopped Files is waived, the waiver expires, and Files is repaired",
 		play: func(_ *testing.T, q *quarter) {
-			until := time.Now().Add(21 * day).Format(time.DateOnly)
+			until := time.Now().UTC().Add(21 * day).Format(time.DateOnly)
 			q.configure(fullConfig + "waivers: [{check: services.units, target: '*carbonio-files*', accept: fail, reason: migration, until: " + until + "}]")
 			for _, daysUntilNextRun := range []time.Duration{7, 1, 14, 1} {
 				q.passDay(filesStopped)
