@@ -141,7 +141,7 @@ func (a automator) automatedSteps(result Result) checks.Remedy {
 }
 
 // withEdits returns the result with the edits of its automated steps in their sentences. Unless keepsCommands is set,
-// the edits replace the commands.
+// the edits replace the commands, provided that a person can type them.
 func (a automator) withEdits(result Result, keepsCommands bool) Result {
 	automated := a.automatedSteps(result)
 
@@ -149,6 +149,9 @@ func (a automator) withEdits(result Result, keepsCommands bool) Result {
 	for i, step := range result.Steps {
 		hasEdits := slices.Contains(automated, step) && len(step.Automation.Edits) > 0 && !step.Automation.HasPlainCommand
 		if !hasEdits || !a.makesWholeStep(result, step) {
+			continue
+		}
+		if !keepsCommands && slices.ContainsFunc(step.Automation.Edits, isOnlyRemark) {
 			continue
 		}
 
@@ -160,6 +163,8 @@ func (a automator) withEdits(result Result, keepsCommands bool) Result {
 	}
 	return result
 }
+
+func isOnlyRemark(edit checks.Edit) bool { return edit.Old == "" && edit.New == "" }
 
 // A fixOffer tells the reader how to apply all automated fixes.
 type fixOffer struct {

@@ -93,7 +93,7 @@ var guardedCommands = []struct{ pattern, guard string }{
 	{`ssh-keygen -R `, `cp -p --backup=numbered ~/.ssh/known_hosts `},
 	{`carbonio prov ms \S+ zimbraMtaMyNetworks `, `.* gs \S+ zimbraMtaMyNetworks' >> `},
 	{`/opt/zextras/libexec/configrewrite `, `cp -(p|aT) --backup=numbered `},
-	{`.*/opt/zextras/libexec/zmmtainit$`, `cp -a --backup=numbered /opt/zextras/conf/ldap-`},
+	{`.*/opt/zextras/libexec/zmmtainit$`, `cp -aT --backup=numbered /opt/zextras/conf/ `},
 	{`/opt/zextras/libexec/zmdomaincertmgr deploycrts$`, `cp -aT --backup=numbered /opt/zextras/conf/domaincerts/ `},
 	{`zmcertmgr (createca|deployca)\b`, `(cp -aT --backup=numbered|mv -T --backup=numbered|test ! -e) /opt/zextras/ssl/carbonio/ca/`},
 	{`carbonio-bootstrap$`, `(cp -p --backup=numbered|test ! -e) /opt/zextras/conf/localconfig.xml`},

@@ -307,7 +307,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	symptoms := slices.Concat(
 		judgeWebmail(scope, observations, cmp.Or(logins.describeFewFailures(userservice.Webmail), trips.describeUnprovenWebmail())),
 		judgeDirectories(observations),
-		judgeOffers(observations),
+		judgeOffers(scope, observations),
 		judgeRoutes(scope, observations),
 		judgeSaslauthd(scope, observations),
 		logins.judge(),

@@ -32,6 +32,13 @@ func listMailstores(scope checks.Scope) []string {
 
 // mailboxAddresses returns the ports on every mailstore, because a proxy does not show which one it has tried.
 func mailboxAddresses(scope checks.Scope, ports ...int) []checks.FindingRef {
+	// A node that has lost its package no longer counts itself as a mailstore.
+	if len(scope.Topology.NodesWith(platform.ComponentMailstore)) == 0 {
+		return xslices.Map(scope.Vantages, func(vantage checks.Vantage) checks.FindingRef {
+			return fault.NoPackage.Of(string(platform.ComponentMailstore), vantage.Node).Ref()
+		})
+	}
+
 	return portAddresses(listMailstores(scope), ports...)
 }
 

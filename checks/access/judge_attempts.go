@@ -352,7 +352,7 @@ func (j tripJudge) sendingRemedy(attempt roundtrip.Attempt) checks.Remedy {
 	case strings.Contains(reply, " 5.3.4 "):
 		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit). Its unit is bytes, and the test message has about 500.").
 			InspectOn(attempt.Node, "%s", fix.AsZextras("postconf message_size_limit")).
-			Then(apply.HowToSetGlobally("zimbraMtaMaxMessageSize"), apply.Postfix.OnNode(attempt.Node))
+			Then(apply.On(j.logins.scope, attempt.Node).Edit(apply.MaxMessageSize).OnNode(attempt.Node))
 	}
 	return checks.Fixf("Look for the reason in the mail log. Postfix logs a warning before it refuses a message for an error of its own.").
 		InspectOn(attempt.Node, "grep -E 'warning:|fatal:|reject' %s | tail", maillog.Path)

@@ -469,7 +469,7 @@ func (j loginsJudge) findSetting(s loginStreak) checks.Remedy {
 		return checks.Fixf("Make the web client's scripts readable for the user zextras, or remove the rule of nginx that denies them.").
 			InspectHere("grep 'GET /static/' %s | tail -n 5", programs.NginxLog)
 	case strings.Contains(reason, "lookup handler"):
-		return lookupHandler{}.remedy()
+		return lookupHandler{}.remedy(apply.On(j.scope, s.node))
 	case s.Protocol == logins.IMAP && s.AreRefusals && j.isIMAPOffByDefault():
 		return checks.Fixf("IMAP is switched off in the default class of service. Switch it on, unless that is intended.").
 			RunHere("%s", fix.AsZextras("carbonio prov mc default zimbraImapEnabled TRUE"))

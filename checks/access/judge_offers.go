@@ -60,15 +60,15 @@ func describeFaults(ports []portOffer) string {
 	return "authentication is not offered on " + english.Named("port", numbers)
 }
 
-func judgeOffers(observations checks.Observations) []checks.Finding {
+func judgeOffers(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	var findings []checks.Finding
 	for result := range offersProbe.Results(observations) {
-		findings = append(findings, judgeOffer(result))
+		findings = append(findings, judgeOffer(scope, result))
 	}
 	return findings
 }
 
-func judgeOffer(result offersResult) checks.Finding {
+func judgeOffer(scope checks.Scope, result offersResult) checks.Finding {
 	data, _ := result.Data()
 	target, node, protocol := result.Target.Name, result.Vantage, result.Target.Ask.Protocol
 
@@ -102,7 +102,7 @@ func judgeOffer(result offersResult) checks.Finding {
 	finding := clientsCheck.Fail(result, target, "mail clients cannot use %s because %s", protocol, describeFaults(faulty)).
 		Got("%s", describeOffers(data.Ports)).
 		Want("TLS and a login on each port").
-		WithRemedy(offerRemedy(protocol, faulty[0].FailedStep)).
+		WithRemedy(offerRemedy(apply.On(scope, result.Vantage), protocol, faulty[0].FailedStep)).
 		CausedBy(checks.UnitRef(info.unit, node)).
 		CausedBy(certificateCauses(info.certificatePath)...).
 		Shows(effect.Through(info.component, node))
@@ -115,12 +115,12 @@ func judgeOffer(result offersResult) checks.Finding {
 	return finding
 }
 
-func offerRemedy(protocol logins.Protocol, step offerStep) checks.Remedy {
+func offerRemedy(node apply.Node, protocol logins.Protocol, step offerStep) checks.Remedy {
 	switch {
 	case protocol == logins.IMAP:
 		return checks.Fixf("Check the directive starttls of nginx's IMAP server, which comes from zimbraReverseProxyImapStartTlsMode.").
 			InspectHere("grep -r starttls /opt/zextras/conf/nginx/includes").
-			Then(apply.HowToSet("zimbraReverseProxyImapStartTlsMode"), apply.Nginx)
+			Then(node.Edit(apply.IMAPStartTLS))
 	case step == stepTLS:
 		return checks.Fixf("Look in the mail log for the reason why Postfix cannot start TLS or SASL.").
 			InspectHere("grep -E 'smtpd.*(warning|fatal):.*(TLS|SASL)' %s | tail -n 5", programs.MailLog)
@@ -129,5 +129,5 @@ func offerRemedy(protocol logins.Protocol, step offerStep) checks.Remedy {
 		InspectHere("%s", fix.AsZextras("postconf smtpd_tls_security_level smtpd_sasl_auth_enable")).
 		InspectHere("%s", fix.AsZextras("postconf -M submission/inet 465/inet")).
 		Then(checks.Fixf(`To restore the defaults, run "carbonio prov ms $(zmhostname) zimbraMtaTlsSecurityLevel may zimbraMtaSaslAuthEnable yes" `+
-			`as the user zextras.`), apply.Postfix)
+			`as the user zextras.`), node.Load(apply.ServerTLSLevel, apply.SASLAuth))
 }

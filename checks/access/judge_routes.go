@@ -74,7 +74,7 @@ func judgeFaultyHandlers(scope checks.Scope, result routesResult, faulty []looku
 	}
 	return finding.Got("%s", english.ListUpTo(xslices.Map(faulty, lookupHandler.describeFault), maxListed)).
 		Want("Auth-Status OK from each address in zm_lookup_handlers").
-		WithRemedy(faulty[0].remedy()).
+		WithRemedy(faulty[0].remedy(apply.On(scope, result.Vantage))).
 		CausedBy(fault.OwnAddressCauses(scope, node)...)
 }
 
@@ -98,7 +98,7 @@ func (h lookupHandler) causes(scope checks.Scope) []checks.FindingRef {
 	return mailboxAddresses(scope, port)
 }
 
-func (h lookupHandler) remedy() checks.Remedy {
+func (h lookupHandler) remedy(proxy apply.Node) checks.Remedy {
 	if h.HasAuthStatus {
 		return checks.Fixf("Look for the reason in mailbox.log on the mailstore at %s, and check the query with which it finds an account.",
 			h.Address.Addr()).
@@ -106,5 +106,5 @@ func (h lookupHandler) remedy() checks.Remedy {
 	}
 	return checks.Fixf("Check that each lookup handler has the address of a running mailstore, and its port, normally 7072.").
 		InspectHere("grep zm_lookup_handlers %s", lookupConfigPath).
-		Then(apply.Nginx)
+		Then(proxy.Load(apply.LookupHandlers))
 }

@@ -72,7 +72,7 @@ func (j webmailJudge) judge() checks.Finding {
 			mailboxPath, mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).
 			Want("HTTP 200").
-			WithRemedy(upstreamRemedy).
+			WithRemedy(j.upstreamRemedy()).
 			CausedBy(mailboxAddresses(j.scope, mailboxHTTPPort)...).
 			Shows(j.through(userservice.Webmail.NotSeen("no mailbox answers its health path; try it in a browser")))
 		finding.MayBeConsequence = true
@@ -211,11 +211,13 @@ func (j webmailJudge) judgeClientFailure() checks.Finding {
 	return finding
 }
 
-var upstreamRemedy = checks.Fixf("Check that nginx's upstream servers are the mailstores, and that their names resolve to the "+
-	"right addresses.").
-	InspectHere("grep -rE 'server +[^ ]+:[0-9]+' /opt/zextras/conf/nginx/includes").
-	InspectHere("%s", fix.AsZextras("carbonio prov -l gas mailbox")).
-	Then(apply.Nginx)
+func (j webmailJudge) upstreamRemedy() checks.Remedy {
+	return checks.Fixf("Check that nginx's upstream servers are the mailstores, and that their names resolve to the "+
+		"right addresses.").
+		InspectHere("grep -rE 'server +[^ ]+:[0-9]+' /opt/zextras/conf/nginx/includes").
+		InspectHere("%s", fix.AsZextras("carbonio prov -l gas mailbox")).
+		Then(apply.On(j.scope, j.node).Load(apply.Upstreams))
+}
 
 // judgeMailboxFailure returns the finding for a proxy that gets no good response from a mailbox.
 func (j webmailJudge) judgeMailboxFailure() checks.Finding {
@@ -238,14 +240,14 @@ func (j webmailJudge) judgeMailboxFailure() checks.Finding {
 	case isGatewayError:
 		finding = webmailCheck.Fail(j.result, j.node, "webmail returns %s because nginx cannot reach a mailstore", mailbox.formatStatus()).
 			Got("%s", mailbox.formatStatus()).
-			WithRemedy(upstreamRemedy).
+			WithRemedy(j.upstreamRemedy()).
 			Shows(affect("the proxy reaches no mailbox (%s)", mailbox.formatStatus()))
 		finding = headline.Mark(finding, "webmail cannot reach the mailbox", "webmail works again")
 		finding.Units = []string{programs.Nginx.Unit}
 	case mailbox.Status == 0:
 		finding = webmailCheck.Fail(j.result, j.node, "the mailstore is not responding to webmail requests").
 			Got("a server that %s", mailbox.Contact).
-			WithRemedy(upstreamRemedy).
+			WithRemedy(j.upstreamRemedy()).
 			Shows(affect("the mailbox does not answer through the proxy"))
 		finding = headline.Mark(finding, "the mailbox does not answer webmail", "webmail works again")
 	default:

@@ -14,15 +14,13 @@ import (
 	"carbonio-check/platform"
 )
 
-// saslauthdRemedy returns the fix for an MTA whose logins do not reach a mailstore. Each start of saslauthd makes configd
-// write its file.
+// saslauthdRemedy returns the fix for an MTA whose logins do not reach a mailstore.
 func saslauthdRemedy(scope checks.Scope, mta string) checks.Remedy {
 	const configPath = "/opt/zextras/conf/saslauthd.conf"
 
 	return checks.Fixf("Check that saslauthd's zimbra_url leads to port 7073 of a mailstore, and look for errors in the mail log.").
 		InspectOn(mta, "grep zimbra_url %s\ngrep -iE 'saslauthd|SASL|fatal' %s | tail", configPath, maillog.Path).
-		Then(checks.Fixf("Then restart saslauthd, which regenerates that file from LDAP."+apply.OverwritesEdits).
-			RunOn(mta, "%s", safecmd.Chain(safecmd.Backup(configPath), programs.Saslauthd.ReloadCommand(scope.Vantage(mta).OS))))
+		Then(apply.InMainTemplate(programs.Saslauthd), apply.On(scope, mta).Load(apply.LoginServers).OnNode(mta))
 }
 
 // cleartextRefusal is the mailbox's reply to an IMAP login from a proxy that does not use TLS.

@@ -7,6 +7,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
@@ -63,10 +64,18 @@ func (n nodeCertificates) withKeyOfCopy(finding checks.Finding, result certFiles
 
 	rightKey := other.result.Target.Ask.Key
 	return finding.WithRemedy(checks.Fixf("Copy %s, which matches the certificate. The wrong key is kept as a numbered backup.", rightKey).
-		RunHere("%s", fix.AsZextras("cp -p --backup=numbered %s %s", rightKey, result.Target.Ask.Key)))
+		RunHere("%s", safecmd.Wrap(fix.AsZextras("cp -p --backup=numbered %s %s", rightKey, result.Target.Ask.Key))))
 }
 
 // hasForeignKey reports whether the key was read, and belongs to no certificate in the file.
 func (d certFilesData) hasForeignKey() bool {
 	return d.Leaf != nil && d.KeyFormat == formatPEM && d.KeyOwner == 0
+}
+
+// findServicesWith returns the node's services for which a certificate is deployed.
+func (n nodeCertificates) findServicesWith(certificate leafCertificate) []certPurpose {
+	return xslices.Filter(servicePurposes, func(service certPurpose) bool {
+		_, hasFile := n.findFile(func(file deployedFile) bool { return file.Leaf.Fingerprint == certificate.Fingerprint }, service)
+		return hasFile || service == purposeMailbox && n.mailboxPresents(certificate)
+	})
 }

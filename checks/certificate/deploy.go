@@ -30,21 +30,29 @@ func (n nodeCertificates) deployRemedy() checks.Remedy {
 		fix.AsZextras("mv /tmp/commercial.key %s/", commercialDir),
 		fix.AsZextras("zmcertmgr deploycrt comm /tmp/commercial.crt /tmp/commercial_ca.crt"),
 	}
-
-	node := n.scope.Node(n.name)
-	for _, program := range []*programs.Program{programs.Nginx, programs.Postfix, programs.LDAP, programs.Mailbox} {
-		if node.Has(program.Components...) && !n.isStopped(program) {
-			commands = append(commands, program.ReloadCommand(n.scope.Vantage(n.name).OS))
-		}
-	}
+	commands = append(commands, n.loadCommands(servicePurposes)...)
 
 	remedy := checks.Fixf("Copy its key, the certificate and the CA's chain to commercial.key, commercial.crt and commercial_ca.crt in /tmp, "+
 		"with the owner zextras and the mode 600. Then deploy them, and make the services load them. A restart disconnects users.").
 		RunHere("%s", safecmd.Commented(commands...))
-	if node.Has(programs.LDAP.Components...) {
+	if n.scope.Node(n.name).Has(programs.LDAP.Components...) {
 		return n.asRestartOfLDAP(remedy)
 	}
 	return remedy
+}
+
+// servicePurposes are those for which zmcertmgr deploys. Postfix is last, because it needs a reload after LDAP's restart.
+var servicePurposes = []certPurpose{purposeProxy, purposeLDAP, purposeMailbox, purposeMTA}
+
+// loadCommands returns the commands that make those of the services load their certificates that run on the node.
+func (n nodeCertificates) loadCommands(services []certPurpose) []shell.Command {
+	var commands []shell.Command
+	for _, service := range services {
+		if program := programsByPurpose[service]; program.BelongsOn(n.scope.Node(n.name)) && !n.isStopped(program) {
+			commands = append(commands, program.ReloadCommand(n.scope.Vantage(n.name).OS))
+		}
+	}
+	return commands
 }
 
 // isStopped reports whether all of a program's ports have refused the connection. Its reload would fail, and end the chain.

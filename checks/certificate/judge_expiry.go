@@ -116,6 +116,8 @@ func judgeValidityPeriod(node nodeCertificates, basis checks.Basis, cert observe
 	}
 
 	finding = finding.WithEvidence("issuer", "%s", cert.Issuer)
+	finding.Marks.SetCertificate(cert.Fingerprint)
+
 	lineage, isFromCertbot := node.findLineage(cert.leafCertificate)
 	if !isFromCertbot || cert.use == purposeToBeDeployed {
 		return finding.WithRemedy(cert.renewalRemedy(node))

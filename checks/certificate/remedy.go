@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/safecmd"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -192,7 +193,8 @@ func (c observedCertificate) renewalRemedy(node nodeCertificates) checks.Remedy 
 		isRenewal := func(file deployedFile) bool {
 			return file.isAcceptable() && file.Leaf.NotAfter.After(c.NotAfter) && file.Leaf.From.After(c.From)
 		}
-		if file, found := node.findFile(isRenewal, purposeProxy, purposeMTA, purposeLDAP); found {
+		isLastCopy := len(node.findServicesWith(c.leafCertificate)) == 1
+		if file, found := node.findFile(isRenewal, purposeProxy, purposeMTA, purposeLDAP); found && isLastCopy {
 			return checks.Fixf("If the new certificate was deployed for the mailbox too, restart the mailbox, which disconnects its users.").
 				RunHere("%s", programs.Mailbox.Command(node.scope.Vantage(file.result.Vantage).OS, programs.Restart)).
 				Then(checks.Fixf("Otherwise first deploy it with zmcertmgr. This node has it in %s.", file.path))
@@ -210,14 +212,25 @@ func (c observedCertificate) renewalRemedy(node nodeCertificates) checks.Remedy 
 		return checks.Fixf("Request a renewed certificate from the CA. The present key is in %s.", commercialDir).Then(node.deployRemedy())
 	}
 
+	return node.selfSignedRemedy(node.findServicesWith(c.leafCertificate))
+}
+
+// selfSignedRemedy returns the remedy that gives one new certificate from Carbonio's own CA to some of the node's services.
+func (n nodeCertificates) selfSignedRemedy(services []certPurpose) checks.Remedy {
 	// Without -deploy, zmcertmgr would also overwrite a commercial certificate of the node's other services.
+	deploy := shell.Commandf("zmcertmgr deploycrt self")
+	if len(services) < len(servicePurposes) {
+		names := xslices.Map(services, func(service certPurpose) string { return zmcertmgrServiceNames[service] })
+		deploy = shell.Commandf("%s -deploy %s", deploy, strings.Join(names, ","))
+	}
+
 	// createcrt first copies all keys and certificates to a dated directory (backupSSLDirs in certmgr.pl).
-	remedy := checks.Fixf("Create a new self-signed certificate, deploy it for this service only, and make the service load it.").
-		RunHere("%s", safecmd.Chain(
-			fix.AsZextras("zmcertmgr createcrt -new -days 1825 && zmcertmgr deploycrt self -deploy %s", zmcertmgrServiceNames[c.use]),
-			programs.ByUnit(c.use.unit()).ReloadCommand(node.scope.Vantage(node.name).OS)))
-	if c.use == purposeLDAP {
-		return node.asRestartOfLDAP(remedy)
+	commands := append([]shell.Command{fix.AsZextras("zmcertmgr createcrt -new -days 1825 && %s", deploy)}, n.loadCommands(services)...)
+	remedy := checks.Fixf("Create a new self-signed certificate, deploy it for the services that have the old one, and make them load it. "+
+		"A restart disconnects users.").
+		RunHere("%s", safecmd.Chain(commands...))
+	if slices.Contains(services, purposeLDAP) {
+		return n.asRestartOfLDAP(remedy)
 	}
 	return remedy
 }
@@ -252,11 +265,13 @@ func renewCarbonioCARemedy(scope checks.Scope, commonName string) checks.Remedy 
 	)
 }
 
-// findRenewal returns a file on any node with a later certificate for the same purpose and names, and whether there is one.
+// findRenewal returns a file on any node with a later, bought certificate for the same names and for one of the same
+// services, and whether there is one.
 func (c observedCertificate) findRenewal(node nodeCertificates) (deployedFile, bool) {
 	const minGain = 30 * 24 * time.Hour
 
 	return nodeCertificates{files: node.platformFiles}.findFile(func(file deployedFile) bool {
-		return file.isAcceptable() && len(c.Names) > 0 && slices.Equal(file.Leaf.Names, c.Names) && file.Leaf.Until.Sub(c.Until) > minGain
-	}, c.use)
+		return file.isAcceptable() && !file.Leaf.isHomeMade() &&
+			len(c.Names) > 0 && slices.Equal(file.Leaf.Names, c.Names) && file.Leaf.Until.Sub(c.Until) > minGain
+	}, node.findServicesWith(c.leafCertificate)...)
 }

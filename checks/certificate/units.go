@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 )
 
@@ -74,6 +75,7 @@ func asCauseOfService(finding checks.Finding, service certPurpose, system checks
 	finding = fault.NoCertificate.Of(unit, finding.Vantage).Mark(finding)
 	finding.Units = []string{unit}
 	finding.ExplainsUnits = true
+	finding.Marks.Add(mark.FixStartsUnits)
 	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).
 		Then(checks.Fixf("When the certificate and key files are correct, restart %s.", unit).
 			RunHere("%s", programs.ByUnit(unit).RecoverCommand(system))))

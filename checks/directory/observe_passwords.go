@@ -12,7 +12,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/silence"
 	"carbonio-check/platform"
@@ -30,8 +29,6 @@ type serviceAccount struct {
 	impact string
 	// isMinor is set if mail delivery and ordinary logins work without the account.
 	isMinor bool
-	// loadedBy lists the programs that keep a copy of the password.
-	loadedBy []*programs.Program
 }
 
 // adminPasswordKey names the password with which the mailbox and Carbonio's commands log in.
@@ -47,28 +44,24 @@ var serviceAccounts = []serviceAccount{
 		dn:          "uid=zimbra,cn=admins,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentAny},
 		impact:      "the node's services cannot open new connections to LDAP",
-		loadedBy:    []*programs.Program{programs.Configd, programs.Mailbox, programs.Milter},
 	},
 	{
 		passwordKey: "ldap_postfix_password",
 		dn:          "uid=zmpostfix,cn=appaccts,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentMTA},
 		impact:      "Postfix cannot look up recipients",
-		loadedBy:    []*programs.Program{programs.Postfix, programs.OpenDKIM},
 	},
 	{
 		passwordKey: "ldap_amavis_password",
 		dn:          "uid=zmamavis,cn=appaccts,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentMTA},
 		impact:      "amavis cannot look up recipients",
-		loadedBy:    []*programs.Program{programs.Amavis},
 	},
 	{
 		passwordKey: "ldap_nginx_password",
 		dn:          "uid=zmnginx,cn=appaccts,cn=zimbra",
 		usedBy:      []platform.Component{platform.ComponentProxy},
 		impact:      "nginx cannot log in on behalf of users",
-		loadedBy:    []*programs.Program{programs.Nginx},
 		isMinor:     true,
 	},
 	{

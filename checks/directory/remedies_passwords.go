@@ -9,7 +9,6 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
-	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
@@ -34,7 +33,7 @@ var zmldappasswdOptions = map[string]shell.Command{
 
 // passwordsRemedy returns the fix for the rejected passwords of one node, or nil if there are none.
 func passwordsRemedy(scope checks.Scope, target checks.Target[passwordParams], keys []string) checks.Remedy {
-	load := loadPasswordsCommand(platform.Node{Components: target.Ask.Components}, scope.Vantage(target.Name).OS, keys)
+	load := apply.On(scope, target.Name).Plan(apply.Named(keys...)...).LimitedTo(target.Ask.Components)
 
 	switch isOnlyMaster := slices.Equal(cluster.NodeNames(target.Ask.Masters), []string{target.Name}); {
 	case len(keys) == 0:
@@ -51,38 +50,9 @@ func passwordsRemedy(scope checks.Scope, target checks.Target[passwordParams], k
 	return setPasswordsRemedy(lookUpOnMaster, keys, load)
 }
 
-// loadPasswordsCommand returns the commands that give the stored passwords to the node's programs.
-func loadPasswordsCommand(node platform.Node, system checks.OS, keys []string) shell.Command {
-	// Any node has the password of these programs.
-	isAbsent := map[*programs.Program]bool{
-		programs.Mailbox: !node.Has(platform.ComponentMailstore),
-		programs.Milter:  !node.Has(platform.ComponentMTA),
-		programs.Configd: !node.Has(platform.ComponentMailstore, platform.ComponentMTA, platform.ComponentProxy) && !node.Has(serverComponents...),
-	}
-
-	var commands []shell.Command
-	for _, account := range serviceAccounts {
-		for _, program := range account.loadedBy {
-			switch {
-			case !slices.Contains(keys, account.passwordKey), isAbsent[program]:
-			case program == programs.Postfix:
-				commands = append(commands, apply.PostfixTablesCommand)
-			case len(program.Generated) > 0:
-				commands = append(commands, apply.Regenerate(program), program.ReloadCommand(system))
-			default:
-				commands = append(commands, program.ReloadCommand(system))
-			}
-		}
-	}
-	return safecmd.Chain(commands...)
-}
-
-// loadAdvice ends the sentences before the commands of loadPasswordsCommand.
-const loadAdvice = " The programs then reload or restart, and manual edits to their generated files are overwritten."
-
 // resetPasswordsRemedy returns the fix for a single server, which has no second copy of its passwords. It is a comment,
 // because a node that the run does not know would be locked out.
-func resetPasswordsRemedy(keys []string, load shell.Command) checks.Remedy {
+func resetPasswordsRemedy(keys []string, load apply.Plan) checks.Remedy {
 	var commands []shell.Command
 	for _, key := range keys {
 		if option, isKnown := zmldappasswdOptions[key]; isKnown {
@@ -90,17 +60,17 @@ func resetPasswordsRemedy(keys []string, load shell.Command) checks.Remedy {
 			commands = append(commands, fix.AsZextras("%s", shell.Join(" ", shell.Commandf("zmldappasswd"), option, storedPassword)))
 		}
 	}
-	return checks.Fixf("If no other node uses this LDAP server, give LDAP the passwords that this server has stored."+loadAdvice).
-		RunHere("%s", safecmd.Commented(append(commands, load)...))
+	return load.Commented(shell.Sentencef("If no other node uses this LDAP server, give LDAP and the programs the passwords that this server has stored."),
+		commands...)
 }
 
 // setPasswordsRemedy returns the steps that set the passwords in a node's local configuration. The commands are one chain,
 // because a prompt would read any that were pasted after it as the password.
-func setPasswordsRemedy(place string, keys []string, load shell.Command) checks.Remedy {
+func setPasswordsRemedy(place string, keys []string, load apply.Plan) checks.Remedy {
 	show := checks.Fixf("Look up the correct passwords on %s:\n%s", place, fix.AsZextras("zmlocalconfig -s %s", keys))
 
 	store := fix.AsZextras("%s &&\n  %s", backUpLocalConfigCommand, shell.Join(" &&\n  ", xslices.Map(keys, storePasswordScript)...))
-	return show.Then(checks.Fixf("Enter the passwords when prompted."+loadAdvice).RunHere("%s", safecmd.Chain(store, load)))
+	return show.Then(load.Remedy(shell.Sentencef("Enter the passwords when prompted, and the programs then load them."), store))
 }
 
 var backUpLocalConfigCommand = safecmd.Backup("/opt/zextras/conf/localconfig.xml")

@@ -46,7 +46,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	}
 	for result := range outgoingMailProbe.Results(observations) {
 		seesInternalZone := findProbingNode(vantages, result.Vantage).seesInternalZone(result.Target.Ask.Domain)
-		tally.Add(judgeOutgoingMail(result, outgoingMailContext{
+		tally.Add(judgeOutgoingMail(scope, result, outgoingMailContext{
 			statedRelay:      setup.stated.RelayHost,
 			isSingleServer:   scope.IsSingleServer(),
 			seesInternalZone: seesInternalZone,

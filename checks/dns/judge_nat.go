@@ -21,16 +21,17 @@ import (
 type observedRoute struct {
 	checks.Origin
 	lmtpRoute
+	mta apply.Node
 }
 
 // collectLMTPRoutes returns the observed routes by the lower-case name of their mailstore.
-func collectLMTPRoutes(observations checks.Observations) map[string][]observedRoute {
+func collectLMTPRoutes(scope checks.Scope, observations checks.Observations) map[string][]observedRoute {
 	routesByMailstore := map[string][]observedRoute{}
 	for result := range lmtpRouteProbe.Results(observations) {
 		routes, _ := result.Data()
 		for _, route := range routes {
 			name := strings.ToLower(route.Mailstore)
-			routesByMailstore[name] = append(routesByMailstore[name], observedRoute{result.Origin, route})
+			routesByMailstore[name] = append(routesByMailstore[name], observedRoute{result.Origin, route, apply.On(scope, result.Vantage)})
 		}
 	}
 	return routesByMailstore
@@ -99,7 +100,7 @@ func judgeBrokenRoute(node platform.Node, route observedRoute) checks.Finding {
 	if route.UsesDNS {
 		remedy = checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and make Postfix read that file. "+
 			"Alternatively, make the resolvers return that address (split DNS).", node.Address, node.Name).
-			Then(apply.PostfixHostsFile(mta))
+			Then(route.mta.Set(apply.LMTPHostLookup, "native"))
 	}
 
 	mailstore := "the mailstore " + node.Name

@@ -148,7 +148,7 @@ type outgoingMailContext struct {
 
 // judgeOutgoingMail returns a finding for each address that an MTA sends from, judged as a receiving mail server would
 // judge it.
-func judgeOutgoingMail(result outgoingMailResult, known outgoingMailContext) []checks.Finding {
+func judgeOutgoingMail(scope checks.Scope, result outgoingMailResult, known outgoingMailContext) []checks.Finding {
 	data, ok := result.Data()
 	mta := result.Target.Name
 	switch {
@@ -175,7 +175,7 @@ func judgeOutgoingMail(result outgoingMailResult, known outgoingMailContext) []c
 
 	var findings []checks.Finding
 	for _, address := range data.Addresses {
-		finding := judgeSenderName(result, answers, data.Helo, address)
+		finding := judgeSenderName(scope, result, answers, data.Helo, address)
 		switch internalName := answers.findPrivatePTRName(address); {
 		case internalName != "" && !slices.Contains(publicResolvers, data.Server):
 			finding = withNote(outgoingMailCheck.Skip(result, address,
@@ -199,7 +199,7 @@ func judgeOutgoingMail(result outgoingMailResult, known outgoingMailContext) []c
 }
 
 // judgeSenderName judges whether address has a PTR name that resolves back to it and equals the MTA's HELO name.
-func judgeSenderName(result outgoingMailResult, answers answersByQuestion, helo, address string) checks.Finding {
+func judgeSenderName(scope checks.Scope, result outgoingMailResult, answers answersByQuestion, helo, address string) checks.Finding {
 	ptrNames, ok := answers.values("PTR", address)
 	if !ok {
 		return outgoingMailCheck.Unknown(result, address, "the PTR record of %s could not be looked up", address).
@@ -245,7 +245,7 @@ func judgeSenderName(result outgoingMailResult, answers answersByQuestion, helo,
 			"%s uses the HELO name %s, but the PTR record of %s is %s, so some servers reject its mail",
 			mta, helo, address, confirmed[0]).
 			WithRemedy(checks.Fixf("Set the MTA's HELO name to the name in the PTR record.").
-				Then(apply.PostfixSetting(mta, "zimbraMtaSmtpHeloName", confirmed[0])))
+				Then(apply.On(scope, mta).Set(apply.HeloName, confirmed[0])))
 	}
 	return outgoingMailCheck.Pass(result, address,
 		"the PTR record for %s matches the HELO name of %s (%s), and SPF allows the address", address, mta, helo)

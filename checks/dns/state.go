@@ -107,7 +107,7 @@ func collectProbingNodes(scope checks.Scope, observations checks.Observations, s
 	for _, vantage := range scope.Vantages {
 		isInstalled[strings.ToLower(vantage.Node)] = vantage.Phase == checks.Health
 	}
-	lmtpRoutes := collectLMTPRoutes(observations)
+	lmtpRoutes := collectLMTPRoutes(scope, observations)
 
 	postfixRelays := map[string]string{}
 	for result := range outgoingMailProbe.Results(observations) {

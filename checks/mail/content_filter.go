@@ -8,12 +8,10 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
-	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
-	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
 	"carbonio-check/internal/remedy/apply"
-	"carbonio-check/internal/remedy/safecmd"
 )
 
 const contentFilterParameter = "content_filter"
@@ -40,17 +38,14 @@ func observeContentFilter(ctx context.Context, host checks.Host, _ targetWithout
 }
 
 // judgeContentFilter returns a warning if the parameter is missing, and otherwise nothing.
-func judgeContentFilter(result checks.LocalResult[contentFilterData]) []checks.Finding {
+func judgeContentFilter(scope checks.Scope, result checks.LocalResult[contentFilterData]) []checks.Finding {
 	if data, _ := result.Data(); !data.IsMissing {
 		return nil
 	}
 	mta := result.Target.Name
 
-	// configd sets this parameter with the files of amavis.
-	rewrite := safecmd.Chain(apply.Regenerate(programs.Amavis, programs.Postfix), programs.Postfix.Reload)
-	remedy := checks.Fixf("Regenerate the settings of Postfix and amavis from LDAP."+apply.OverwritesEdits).RunHere("%s", rewrite).
-		Then(checks.Fixf("If content_filter stays empty, find out why configd cannot run postconf.").
-			InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, contentFilterParameter)))
+	remedy := apply.On(scope, mta).Plan(apply.ContentFilter).Remedy(shell.Sentencef("Regenerate the settings of Postfix and amavis from LDAP.")).
+		Then(checks.Fixf("If content_filter stays empty, find out why configd cannot run postconf."))
 
 	finding := filtersCheck.Warn(result, checks.ServiceTarget(contentFilterParameter, mta),
 		"Postfix's content_filter on %s is empty although amavis is enabled, so mail may be delivered unscanned", mta).

@@ -5,6 +5,7 @@ package mail
 import (
 	"net/netip"
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
@@ -12,6 +13,7 @@ import (
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/xslices"
@@ -47,6 +49,9 @@ func (j trafficJudge) describeStreak(failures failureStreak) mailProblem {
 		faults:     hop.faults(j.scope),
 		effects:    j.effectsOfStreak(failures),
 		errorLines: failures.ErrorLines.Shown(),
+	}
+	if j.isRefusedBySigningPort(hop) {
+		problem.causes = append(problem.causes, openRelayCheck.Ref(j.mta))
 	}
 	if failures.Route == postfixlog.RouteHosted {
 		domains := "the platform's domains"
@@ -107,7 +112,7 @@ func (j trafficJudge) describeRefusedClients(failures failureStreak) mailProblem
 	problem := mailProblem{
 		key:     string(failures.Route),
 		text:    checks.Textf("Postfix recently refused %s and has accepted none since", clients),
-		remedy:  failures.refusalRemedy(j.mta, j.Log.Path),
+		remedy:  failures.refusalRemedy(j.scope, j.mta, j.Log.Path),
 		causes:  j.causesOfRefusal(failures),
 		effects: incomingMail.brokenAt(j.mta, "Postfix refuses mail from outside"),
 	}
@@ -139,7 +144,7 @@ func (j trafficJudge) describeRefusedSubmissions(failures failureStreak) mailPro
 	return mailProblem{
 		key:    string(failures.Route),
 		text:   checks.Textf("Postfix refused the last %s that users sent from mail clients", checks.CountOf(failures.Subjects, "message")),
-		remedy: failures.refusalRemedy(j.mta, j.Log.Path),
+		remedy: failures.refusalRemedy(j.scope, j.mta, j.Log.Path),
 		causes: j.causesOfRefusal(failures),
 		effects: slices.Concat(
 			mailServices{userservice.MailClients}.brokenAt(j.mta, "Postfix refuses their mail"),
@@ -161,11 +166,10 @@ func (j trafficJudge) describeStoppedMail(failures failureStreak) mailProblem {
 	problem := mailProblem{
 		key:     string(failures.Route),
 		text:    checks.Textf("%s stopped the last %s %s", culprit, checks.CountOf(failures.Subjects, "message"), origin),
-		remedy:  failures.stoppedMailRemedy().OnNode(j.mta),
+		remedy:  failures.stoppedMailRemedy(apply.On(j.scope, j.mta)).OnNode(j.mta),
 		effects: services.brokenAt(j.mta, "a filter or a rule stops all mail"),
 	}
-	// The port at which mail is signed admits only mynetworks (carbonio-mta: postfix_master.cf.in).
-	if failures.failingHop().isFromSigningPort() && j.failsForMynetworks(ipv4Loopback) {
+	if j.isRefusedBySigningPort(failures.failingHop()) {
 		problem.causes = []checks.FindingRef{openRelayCheck.Ref(j.mta)}
 	}
 	if failures.IsHeld {
@@ -180,7 +184,7 @@ func (j trafficJudge) describeRefusedOwnMail(failures failureStreak) mailProblem
 	problem := mailProblem{
 		key:     string(failures.Route),
 		text:    checks.Textf("Postfix refused the last %s that users sent from %s", checks.CountOf(failures.Subjects, "message"), client),
-		remedy:  failures.refusalRemedy(j.mta, j.Log.Path),
+		remedy:  failures.refusalRemedy(j.scope, j.mta, j.Log.Path),
 		causes:  j.causesOfRefusal(failures),
 		effects: outgoingMail.brokenAt(j.mta, "Postfix refuses mail from webmail"),
 	}
@@ -189,7 +193,7 @@ func (j trafficJudge) describeRefusedOwnMail(failures failureStreak) mailProblem
 		return problem
 	}
 
-	problem.remedy = relayRestrictionsRemedy.OnNode(j.mta)
+	problem.remedy = relayRestrictionsRemedy(apply.On(j.scope, j.mta)).OnNode(j.mta)
 	problem.causes = []checks.FindingRef{ldapLookupsCheck.Ref(j.mta)}
 	if len(j.current.mynetworks.Networks) > 0 && j.current.mynetworks.Networks.Includes(client) == cluster.No {
 		problem.text = checks.Textf("%s, which is not in mynetworks", problem.text)
@@ -215,6 +219,13 @@ func (j trafficJudge) findRefusedNodes() []netip.Addr {
 	return clients
 }
 
+// isRefusedBySigningPort reports whether a hop fails because the port at which mail is signed admits only mynetworks
+// (carbonio-mta: postfix_master.cf.in). If that port refuses the greeting, amavis does not name it.
+func (j trafficJudge) isRefusedBySigningPort(hop failingHop) bool {
+	isRefused := hop.isFromSigningPort() || hop.role == roleFilter && strings.Contains(hop.reason, "Client host rejected")
+	return isRefused && j.failsForMynetworks(ipv4Loopback)
+}
+
 // failsForMynetworks reports whether mail.relay fails because mynetworks lacks a client.
 func (j trafficJudge) failsForMynetworks(client netip.Addr) bool {
 	return slices.Contains(j.current.mynetworks.findRefusedPaths(j.webmail).clients(), client)
@@ -229,7 +240,7 @@ func (j trafficJudge) describeInternetFailure(failures failureStreak) mailProble
 	problem := mailProblem{
 		key:     string(postfixlog.RouteInternet),
 		text:    checks.Textf("new mail to %s has failed, and no other server has accepted mail since", destinations),
-		remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, failures.Reason),
+		remedy:  refusedByProviderRemedy(j.scope, j.mta, j.Log.Path, failures.Reason),
 		effects: outgoingMail.brokenAt(j.mta, "other mail servers accept no mail"),
 	}
 
@@ -237,15 +248,15 @@ func (j trafficJudge) describeInternetFailure(failures failureStreak) mailProble
 	case failures.Retest.State == peer.Open:
 		problem.remedy = ownNetworkSettingsRemedy.OnNode(j.mta)
 	case requiresTLS(failures.Reason):
-		problem.remedy = tlsRemedy(roleOutside, j.mta).OnNode(j.mta)
+		problem.remedy = tlsRemedy(roleOutside, apply.On(j.scope, j.mta)).OnNode(j.mta)
 	case failures.Step == delivery.StepLookup:
 		problem.remedy = brokenResolverRemedy.OnNode(j.mta)
 		problem.causes = brokenResolverCauses(j.mta)
 	case failures.Reply.Code == 0 && failures.LacksGreeting(failures.Reason):
-		problem.remedy = blockedPort25Remedy
+		problem.remedy = blockedPort25Remedy(apply.On(j.scope, j.mta))
 		problem.causes = []checks.FindingRef{checks.OutboundSMTPRef(), checks.DefaultRouteRef(j.mta)}
 	case delivery.IsLoop(failures.Reason):
-		problem.remedy = loopRemedy.OnNode(j.mta)
+		problem.remedy = loopRemedy(apply.On(j.scope, j.mta)).OnNode(j.mta)
 	}
 	return problem
 }
@@ -259,7 +270,7 @@ func (j trafficJudge) describeRefusingProvider(failures failureStreak) mailProbl
 	return mailProblem{
 		key:     failures.Hop.Provider(),
 		text:    text,
-		remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, failures.Reason),
+		remedy:  refusedByProviderRemedy(j.scope, j.mta, j.Log.Path, failures.Reason),
 		effects: outgoingMail.degraded("one provider refuses mail"),
 	}
 }

@@ -119,6 +119,11 @@ func (h failingHop) causes(scope checks.Scope, mta string) []checks.FindingRef {
 		causes = append(causes, checks.DataDiskRef(checks.MailQueueData, mta), ldapLookupsCheck.Ref(mta))
 	case roleInternal, roleOutside:
 	}
+
+	// A master.cf that lacks a transport and a port of Carbonio's is not Carbonio's.
+	if h.Step == delivery.StepTransport {
+		causes = append(causes, fault.LacksPorts.Of(programs.Postfix.Unit, mta).Ref())
+	}
 	return causes
 }
 
@@ -169,14 +174,15 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		outlook = "Postfix does not retry bounced mail."
 	}
 
+	onMTA := apply.On(scope, mta)
 	isForMailstore := h.role == roleMailstore || h.role == roleMailstoreRoute
 	switch node := findNode(scope, hop); {
 	case requiresTLS(h.reason):
-		return tlsRemedy(h.role, mta)
+		return tlsRemedy(h.role, onMTA)
 	case h.reason == delivery.PausedTransport:
 		return pausedTransportRemedy
 	case h.role == roleRelay && (node.Name == mta || delivery.IsLoop(h.reason)):
-		return ownRelayRemedy
+		return ownRelayRemedy(onMTA)
 	case isForMailstore && node.Name == "" && isPlainKey(hop.Name) && !delivery.IsLoop(h.reason) && !hop.Address.IsLoopback():
 		return unknownMailstoreRemedy(hop.Name, outlook)
 	case h.role == roleMailstore && delivery.IsFullMailbox(h.Failure):
@@ -186,15 +192,15 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case h.Step == delivery.StepLookup && h.role == roleRelay:
 		return checks.Fixf("Correct the name %s in zimbraMtaRelayHost, or make it resolve in DNS. %s", hop.Name, outlook).
 			InspectHere("host %s", hop.Name).
-			Then(changeRelayHostRemedy)
+			Then(changeRelayHostRemedy(onMTA))
 	case h.Step == delivery.StepLookup:
 		return checks.Fixf("Make sure that the name %s resolves in DNS. %s", hop.Name, outlook).InspectHere("host %s", hop.Name)
 	case delivery.IsLoop(h.reason):
-		return loopRemedy
+		return loopRemedy(onMTA)
 	case h.isAtPublicAddress(scope):
 		return checks.Fixf("Make sure that /etc/hosts has the address %s for %s, and make Postfix read that file. "+
 			"Alternatively, make the resolvers return that address (split DNS). %s", findNode(scope, hop).Address, hop.Name, outlook).
-			Then(apply.PostfixHostsFile(mta))
+			Then(onMTA.Set(apply.LMTPHostLookup, "native"))
 	}
 
 	switch h.role {
@@ -211,7 +217,7 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 		if filterOnPort(hop.Port) == otherFilter && hop.Port != dkimPort && h.Step == delivery.StepConnect {
 			return checks.Fixf("Start the filter on port %d, or correct the setting that sends mail there. %s", hop.Port, outlook).
 				InspectHere("%s", showParameters("content_filter", "transport_maps")).
-				Then(apply.Postfix)
+				Then(onMTA.Load(apply.PostfixParameters("content_filter", "transport_maps")...))
 		}
 		return checks.Fixf("Fix the error that the filter has logged. %s "+
 			"This command shows the log entries of Carbonio's mail filters.", outlook).
@@ -219,18 +225,18 @@ func (h failingHop) remedy(scope checks.Scope, mta string) checks.Remedy {
 	case roleRelay:
 		advice := checks.Fixf("Compare the relay host's name and port (zimbraMtaRelayHost) and its credentials with the values that its operator gave you. "+
 			"If they match, report the error to the operator. %s", outlook)
-		change := changeRelayHostRemedy
+		change := changeRelayHostRemedy(onMTA)
 		if delivery.WantsLogin(h.reason) {
-			change = apply.HowToSet("zimbraMtaSmtpSaslPasswordMaps").Then(apply.Postfix)
+			change = onMTA.Edit(apply.RelayPasswords)
 			advice = checks.Fixf("Make Postfix log in to the relay host, with the user and password that its operator gave you "+
 				"(zimbraMtaSmtpSaslAuthEnable and zimbraMtaSmtpSaslPasswordMaps). %s", outlook)
 		}
 		return advice.InspectHere("%s", showParameters("relayhost", "smtp_sasl_auth_enable", "smtp_sasl_password_maps")).Then(change)
 	case rolePostfix, roleMailstoreRoute:
+		parameters := []string{"defer_transports", "default_transport", "virtual_transport", "transport_maps", "content_filter"}
 		return checks.Fixf("Make sure that defer_transports is empty, and fix the transport or table that Postfix warns about. %s", outlook).
-			InspectHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail",
-				showParameters("defer_transports", "default_transport", "virtual_transport", "transport_maps", "content_filter"), programs.MailLog).
-			Then(apply.Postfix)
+			InspectHere("%s\ngrep -E 'postfix/.*: (warning|error|fatal):' %s | tail", showParameters(parameters...), programs.MailLog).
+			Then(onMTA.Load(apply.PostfixParameters(parameters...)...))
 	case roleInternal, roleOutside:
 	}
 	return checks.Fixf("Find the error in the log of the server %s, and correct its cause. %s", hop.Endpoint(), outlook)

@@ -34,7 +34,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 
 	for result := range acceptanceProbe.Results(observations) {
 		mta := result.Target.Name
-		finding := judgeAcceptance(result, refusalCauses(mta), lookupsFail[mta], trafficByMTA[mta].refusalsOfOutsiders())
+		finding := judgeAcceptance(scope, result, refusalCauses(mta), lookupsFail[mta], trafficByMTA[mta].refusalsOfOutsiders())
 		// The mailbox leaves an MTA to which it cannot connect.
 		if data, _ := result.Data(); data.Command != commandConnect {
 			finding = webmail.addRefusal(finding)
@@ -61,13 +61,13 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeFilters(scope, result, webmail)...)
 	}
 	for result := range contentFilterProbe.Results(observations) {
-		findings = append(findings, judgeContentFilter(result)...)
+		findings = append(findings, judgeContentFilter(scope, result)...)
 	}
 	for result := range storeProbe.Results(observations) {
 		findings = append(findings, judgeStore(result))
 	}
 	for result := range lmtpProbe.Results(observations) {
-		findings = append(findings, judgeLMTP(scope.Vantage(result.Vantage).OS, result))
+		findings = append(findings, judgeLMTP(scope, result))
 	}
 	for result := range webmailSMTPProbe.Results(observations) {
 		findings = append(findings, judgeWebmailSMTP(scope, result)...)
@@ -79,7 +79,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, judgeAntivirus(scope, result))
 	}
 	for result := range blocklistsProbe.Results(observations) {
-		findings = append(findings, judgeBlocklists(result))
+		findings = append(findings, judgeBlocklists(scope, result))
 	}
 	for result := range mailFlowProbe.Results(observations) {
 		findings = append(findings, judgeMailFlow(result))

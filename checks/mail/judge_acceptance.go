@@ -22,7 +22,7 @@ import (
 // MTA, the finding is not marked as a second outage, so that it is shown as a consequence.
 // The refusals of outside clients may show which table is at fault.
 func judgeAcceptance(
-	result checks.LocalResult[acceptanceData], causes []checks.FindingRef, lookupsFail bool, refusals failureStreak,
+	scope checks.Scope, result checks.LocalResult[acceptanceData], causes []checks.FindingRef, lookupsFail bool, refusals failureStreak,
 ) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
@@ -61,7 +61,7 @@ func judgeAcceptance(
 			AsOutage()
 		if refusals.FailedTable != "" && refusals.Reloaded.IsZero() && delivery.ParseReplyCode(refusals.Reason) == delivery.ParseReplyCode(data.Refusal) {
 			finding = finding.WithEvidence("unreadable table", "%s", refusals.FailedTable).
-				WithRemedy(refusals.refusalRemedy(mta, programs.MailLog))
+				WithRemedy(refusals.refusalRemedy(scope, mta, programs.MailLog))
 		}
 	case data.Command == commandConnect:
 		finding = acceptanceCheck.Fail(result, mta, "the MTA on %s %s", endpoint, data.Contact).

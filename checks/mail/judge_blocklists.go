@@ -12,7 +12,6 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/remedy/apply"
-	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/lazyregexp"
 	"carbonio-check/internal/x/xslices"
@@ -20,7 +19,7 @@ import (
 
 // judgeBlocklists returns a finding on whether any of an MTA's DNS blocklists wrongly lists senders that are known to
 // be clean.
-func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
+func judgeBlocklists(scope checks.Scope, result checks.LocalResult[blocklistsData]) checks.Finding {
 	mta := result.Target.Name
 	data, ok := result.Data()
 	if !ok {
@@ -33,7 +32,7 @@ func judgeBlocklists(result checks.LocalResult[blocklistsData]) checks.Finding {
 			mta, joinBlocklistZones(rejecting)).
 			Got("%s", formatBlocklistReplies(rejecting)).
 			Want("no DNS record for a sender that is not listed").
-			WithRemedy(removeBlocklistsRemedy(mta, rejecting).Then(useLocalDNSResolverRemedy)).
+			WithRemedy(removeBlocklistsRemedy(apply.On(scope, mta), rejecting).Then(useLocalDNSResolverRemedy)).
 			Shows(incomingMail.brokenAt(mta, "a blocklist lists every sender")...)
 		return headline.Mark(finding, "a blocklist rejects all senders", "incoming mail is accepted again")
 	}
@@ -135,7 +134,7 @@ func formatBlocklistReplies(lists []blocklist) checks.TextLines {
 
 // removeBlocklistsRemedy returns commands that remove the blocklists from Carbonio's global configuration, which is
 // where the admin panel stores them. The remedy is refused for a list whose secret subscription key was redacted.
-func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
+func removeBlocklistsRemedy(mta apply.Node, lists []blocklist) checks.Remedy {
 	commands := xslices.Map(lists, func(list blocklist) shell.Command {
 		if strings.Contains(list.Entry, "…") {
 			return shell.Refused
@@ -146,6 +145,7 @@ func removeBlocklistsRemedy(node string, lists []blocklist) checks.Remedy {
 		return fix.AsZextras("carbonio prov mcf -zimbraMtaRestriction %s", list.Restriction+" "+list.Entry)
 	})
 
-	return checks.Fixf("Disable the failing blocklist on all MTAs until it works again.").
-		Then(apply.PostfixChange(node, safecmd.Chain(commands...)))
+	return mta.Plan(apply.Restrictions, apply.PostscreenLists).
+		Remedy(shell.Sentencef("Disable the failing blocklist on all MTAs until it works again."), commands...).
+		OnNode(mta.Node)
 }

@@ -12,6 +12,7 @@ import (
 	"carbonio-check/internal/judge/streak"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/traffic/delivery"
 	"carbonio-check/internal/traffic/postfixlog"
 	"carbonio-check/internal/x/xnetip"
@@ -116,7 +117,7 @@ func (q queueJudge) findOutgoingOutage() []mailProblem {
 			status: checks.Fail,
 			text: checks.Textf(
 				"no mail can be sent to the Internet because other mail servers are unreachable on port 25 (%s)", waiting),
-			remedy:  blockedPort25Remedy,
+			remedy:  blockedPort25Remedy(apply.On(q.scope, q.mta)),
 			causes:  []checks.FindingRef{checks.OutboundSMTPRef()},
 			key:     string(postfixlog.RouteInternet),
 			effects: q.effectsOfOutgoingOutage("port 25 of other mail servers is unreachable"),

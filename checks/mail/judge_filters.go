@@ -34,7 +34,7 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], w
 
 	var findings []checks.Finding
 	for _, filter := range filters {
-		finding := judgeFilter(result, scope.Vantage(node).OS, node, filter)
+		finding := judgeFilter(result, scope, node, filter)
 		services := servicesOfFilter(filter.port(), hasOriginatingFilter)
 		if filter.IsForOutsideMail {
 			services = incomingMail
@@ -68,7 +68,7 @@ func judgeFilters(scope checks.Scope, result checks.LocalResult[[]mailFilter], w
 }
 
 // judgeFilter returns a finding on whether one filter responds in its protocol.
-func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailFilter) checks.Finding {
+func judgeFilter(basis checks.Basis, scope checks.Scope, node string, filter mailFilter) checks.Finding {
 	target := checks.ServiceTarget(filter.Address, node)
 	daemon := filter.daemon()
 
@@ -94,26 +94,26 @@ func judgeFilter(basis checks.Basis, system checks.OS, node string, filter mailF
 	}
 
 	if daemon == otherFilter {
-		return finding.WithRemedy(otherFilterRemedy(filter))
+		return finding.WithRemedy(otherFilterRemedy(apply.On(scope, node), filter))
 	}
 
-	remedy := daemon.RestartRemedy(system)
+	remedy := daemon.RestartRemedy(scope.Vantage(node).OS)
 	if filter.State == peer.Refused {
 		remedy = remedy.Then(checks.Fixf("If it still refuses connections, make it listen on %s. This shows the open ports.", filter.Address).
-			InspectHere("ss -ltnp"))
+			InspectHere("ss -ltnp"), apply.InMainTemplate(daemon))
 	}
 	return finding.WithRemedy(remedy)
 }
 
 // otherFilterRemedy returns the fix for a filter that is not Carbonio's, or is named with a wrong address.
-func otherFilterRemedy(filter mailFilter) checks.Remedy {
+func otherFilterRemedy(mta apply.Node, filter mailFilter) checks.Remedy {
 	if !filter.Milter {
 		return checks.Fixf("Start the filter. If you no longer use it, remove it from Postfix's settings. Carbonio takes content_filter "+
-			"from a template in /opt/zextras/conf/zmconfigd.").
+			"from the template /opt/zextras/conf/zmconfigd/postfix_content_filter.cf.").
 			InspectHere("%s", showParameters("content_filter")).
-			Then(apply.Postfix)
+			Then(mta.Load(apply.ContentFilter))
 	}
 	return checks.Fixf("Start the milter. If you no longer use it, remove it from zimbraMtaSmtpdMilters and zimbraMtaNonSmtpdMilters.").
 		InspectHere("%s", fix.AsZextras("carbonio prov gs $(zmhostname) zimbraMtaSmtpdMilters zimbraMtaNonSmtpdMilters")).
-		Then(apply.HowToSet("zimbraMtaSmtpdMilters"), apply.Postfix)
+		Then(mta.Edit(apply.Milters))
 }

@@ -9,7 +9,9 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/remedy/apply"
@@ -42,16 +44,18 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 		return judgeClosedTables(result, scope.Vantage(mta).OS, mta, data)
 	case data.QueryFailed:
 		table := strings.TrimPrefix(cmp.Or(data.FailedTable, domainLookupTable), "proxy:")
-		return ldapLookupsCheck.Fail(result, mta,
+		finding := ldapLookupsCheck.Fail(result, mta,
 			"Postfix on %s cannot query LDAP, so it is refusing mail", mta).
 			Got("%s: query error", table).
 			Want("a successful query").
-			WithRemedy(failedQueryRemedy(table)).
+			WithRemedy(failedQueryRemedy(apply.On(scope, mta), table)).
 			CausedBy(checks.DirectoryPasswordsRef(mta), address.LDAP(mta)).
 			Shows(allSessions.refusedAt(mta, "Postfix cannot query LDAP")...).
 			AsOutage()
+		finding.Marks.Add(mark.NeedsPostfixReload)
+		return finding
 	case len(data.MissingFrom) > 0:
-		return judgeMissingRecipient(result, mta, data)
+		return judgeMissingRecipient(result, scope, mta, data)
 	case len(data.FailedIn) > 0:
 		return ldapLookupsCheck.Fail(result, mta, "Postfix on %s gets an error from %s for a recipient in %s, so it defers such mail",
 			mta, strings.Join(data.FailedIn, " and "), data.Domain).
@@ -70,7 +74,7 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 			Got("no result from %s", ownersParameter).
 			WithRemedy(checks.Fixf("Make sure that the Postfix parameter below refers to Carbonio's lookup table ldap-slm.cf.").
 				InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, ownersParameter)).
-				Then(regenerateLookupsRemedy)).
+				Then(regenerateLookupsRemedy(apply.On(scope, mta), ownersParameter))).
 			Shows(userservice.MailClients.Broken(evidence).Through(platform.ComponentMTA, mta), userservice.OutgoingMail.Degraded(evidence))
 	case data.HasNoTables:
 		return ldapLookupsCheck.Skip(result, mta, "Postfix uses no LDAP table")
@@ -93,15 +97,21 @@ func judgeLDAPLookup(scope checks.Scope, result checks.LocalResult[ldapLookupDat
 	return ldapLookupsCheck.Pass(result, mta, "Postfix can query LDAP")
 }
 
-var regenerateLookupsRemedy = checks.Fixf("Then regenerate Postfix's settings and its LDAP tables, and reload it."+apply.OverwritesEdits).
-	RunHere("%s", safecmd.Chain(apply.Regenerate(programs.Postfix), apply.PostfixTablesCommand))
+// regenerateLookupsRemedy returns the step that writes the parameters and their LDAP tables again.
+func regenerateLookupsRemedy(mta apply.Node, parameters ...string) checks.Remedy {
+	return mta.Load(append(apply.PostfixParameters(parameters...), apply.PostfixPassword)...)
+}
 
 // failedQueryRemedy returns the steps for a table whose query fails.
-func failedQueryRemedy(table string) checks.Remedy {
-	return checks.Fixf("Regenerate Postfix's LDAP tables with the current password and URL, and reload it."+apply.OverwritesEdits).
-		RunHere("%s", apply.PostfixTablesCommand).
+func failedQueryRemedy(mta apply.Node, table string) checks.Remedy {
+	return mta.Plan(apply.PostfixPassword).
+		Remedy(shell.Sentencef("Give the current LDAP password and URL to Postfix, and to OpenDKIM, which uses the same account.")).
 		Then(checks.Fixf("If Postfix still refuses mail, this query shows whether the cause is the password, the certificate or the network.").
-			InspectHere("%s", fix.AsZextras("%s -q %s %s", postmapPath, nonexistentDomain, table)))
+			InspectHere("%s", queryCommand(table)))
+}
+
+func queryCommand(table string) shell.Command {
+	return fix.AsZextras("%s -q %s %s", postmapPath, nonexistentDomain, table)
 }
 
 // judgeClosedTables returns the finding for tables whose owner and mode keep Postfix's user out.
@@ -127,7 +137,7 @@ func judgeClosedTables(basis checks.Basis, system checks.OS, mta string, data ld
 }
 
 // judgeMissingRecipient returns the failure for tables that do not return a domain or an account that LDAP has.
-func judgeMissingRecipient(basis checks.Basis, mta string, data ldapLookupData) checks.Finding {
+func judgeMissingRecipient(basis checks.Basis, scope checks.Scope, mta string, data ldapLookupData) checks.Finding {
 	var finding checks.Finding
 	switch {
 	case slices.Contains(data.MissingFrom, domainsParameter):
@@ -152,7 +162,7 @@ func judgeMissingRecipient(basis checks.Basis, mta string, data ldapLookupData) 
 		InspectHere("%s", fix.AsZextras("%s %s", carbonio.PostconfPath, data.MissingFrom)).
 		Then(checks.Fixf("If the Postfix parameters are correct, change the LDAP server's access rules (olcAccess) so that %s can read "+
 			"domains and accounts.", postfixBindDN)).
-		Then(regenerateLookupsRemedy)
+		Then(regenerateLookupsRemedy(apply.On(scope, mta), data.MissingFrom...))
 	return finding.Got("no result from %s", strings.Join(data.MissingFrom, ", ")).
 		Want("the entry that \"carbonio prov -l\" finds").
 		WithRemedy(remedy)

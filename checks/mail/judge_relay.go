@@ -47,7 +47,7 @@ func judgeOpenRelays(
 	}
 
 	for result := range openRelayProbe.Results(observations) {
-		findings = append(findings, judgeOpenRelayAttempt(result, statesByMTA[result.Target.Name].mynetworks))
+		findings = append(findings, judgeOpenRelayAttempt(scope, result, statesByMTA[result.Target.Name].mynetworks))
 	}
 	return findings
 }
@@ -117,7 +117,7 @@ func isAddressOrCIDR(entry string) bool {
 
 // judgeOpenRelayAttempt returns a finding on how an MTA replied to a recipient in a foreign domain.
 func judgeOpenRelayAttempt(
-	result checks.ProbeResult[checks.NoParams, openRelayAttempt], trusted mynetworksData,
+	scope checks.Scope, result checks.ProbeResult[checks.NoParams, openRelayAttempt], trusted mynetworksData,
 ) checks.Finding {
 	mta := result.Target.Name
 	attempt, ok := result.Data()
@@ -134,7 +134,7 @@ func judgeOpenRelayAttempt(
 		remedy := checks.Fixf("Make sure that smtpd_relay_restrictions has reject_unauth_destination. It comes from the file "+
 			"conf/zmconfigd/smtpd_relay_restrictions.cf. This command shows the current value.").
 			InspectOn(mta, "%s", fix.AsZextras("%s smtpd_relay_restrictions", carbonio.PostconfPath)).
-			Then(apply.Postfix.OnNode(mta))
+			Then(apply.On(scope, mta).Load(apply.PostfixParameters("smtpd_relay_restrictions")...).OnNode(mta))
 		finding := openRelayCheck.Fail(result, mta,
 			"%s is an open relay that lets %s send mail to other domains", mta, attempt.Source).
 			Got("mynetworks: %s", strings.Join(trusted.Networks, " ")).

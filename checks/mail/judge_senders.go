@@ -147,6 +147,7 @@ func burstRemedy(account, logPath string) checks.Remedy {
 		Then(
 			checks.Fixf("If the owner did not send the mail, lock the account with this command, and change its password before you unlock it.").
 				RunHere("%s", fix.AsZextras("carbonio prov ma %s zimbraAccountStatus locked", account)),
+			checks.Fixf("The lock does not stop its queued messages, so put those on hold in the Admin Panel, on the MTA's page Queue."),
 			checks.Fixf("If the mail is a newsletter, add a waiver for %s with the account as its target.", sendersCheck.ID))
 }
 

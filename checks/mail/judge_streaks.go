@@ -67,7 +67,7 @@ func (j trafficJudge) findStreakProblems() []mailProblem {
 	for i, failures := range j.streaks {
 		if states[i] != userservice.NotSeen && failures.Route != hidden {
 			problem := j.judgeStreak(failures, states[i])
-			problem.discardsMail = failures.losesMailByContentRule()
+			problem.discardsMail = failures.losesMailByContentRule() || failures.isDiscardedAsSpam()
 			problem.leavesMailWaiting = failures.leavesMailWaiting()
 			problem.forbidsFlush = failures.mayBeThrottling()
 			problems = append(problems, problem)

@@ -27,6 +27,11 @@ func (s failureStreak) losesMailByContentRule() bool {
 	return s.Route == postfixlog.RouteStoppedOut && s.Losers >= streak.FailedPeople.Default && delivery.IsByContentRule(s.Typical())
 }
 
+func (s failureStreak) isDiscardedAsSpam() bool {
+	isStopped := s.Route == postfixlog.RouteStoppedIn || s.Route == postfixlog.RouteStoppedOut
+	return isStopped && delivery.IsSpamVerdict(s.Typical())
+}
+
 // isFormerMailstore reports whether an account's mail goes to a server that is no node, and that has refused this run too.
 func (j trafficJudge) isFormerMailstore(failures failureStreak) bool {
 	return failures.Route == postfixlog.RouteMailstore && failures.Retest.State == peer.Refused && findNode(j.scope, failures.Hop).Name == ""

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/shell"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
@@ -184,7 +185,7 @@ func sendLMTPEnvelope(conn net.Conn, hostname, recipient string, usesTLS bool) (
 func lmtpTarget(node string) string { return checks.ServiceTarget("LMTP", node) }
 
 // judgeLMTP returns a finding on whether a mailstore accepts a recipient.
-func judgeLMTP(system checks.OS, result checks.LocalResult[lmtpData]) checks.Finding {
+func judgeLMTP(scope checks.Scope, result checks.LocalResult[lmtpData]) checks.Finding {
 	node := result.Target.Name
 	target := lmtpTarget(node)
 	data, ok := result.Data()
@@ -214,7 +215,7 @@ func judgeLMTP(system checks.OS, result checks.LocalResult[lmtpData]) checks.Fin
 			Shows(userservice.IncomingMail.MayBeAffectedBy("the mailstore defers a recipient").Through(platform.ComponentMailstore, node))
 		finding.MayBeConsequence = true
 	case data.Command == commandConnect && data.Port != data.BindPort:
-		return judgeTransportPort(system, result, data)
+		return judgeTransportPort(scope, result, data)
 	case data.Refusal != "":
 		finding = mailstoreCheck.Fail(result, target, "the mailstore %s is refusing mail (%s)", node, errortext.Quote(data.Refusal)).
 			Got("%s in reply to %s", data.Refusal, data.Command).
@@ -239,15 +240,16 @@ func judgeLMTP(system checks.OS, result checks.LocalResult[lmtpData]) checks.Fin
 }
 
 // judgeTransportPort returns the failure of a mailstore that is set to listen on another port than Postfix uses.
-func judgeTransportPort(system checks.OS, result checks.LocalResult[lmtpData], data lmtpData) checks.Finding {
+func judgeTransportPort(scope checks.Scope, result checks.LocalResult[lmtpData], data lmtpData) checks.Finding {
 	node := result.Target.Name
 	port, bindPort := strconv.Itoa(data.Port), strconv.Itoa(data.BindPort)
 
+	restart := apply.On(scope, node).Plan(apply.LMTPBindPort).Commented(shell.Sentencef("If you have changed that setting, restart the mailbox."))
 	return mailstoreCheck.Fail(result, lmtpTarget(node),
 		"Postfix delivers mail to port %s of %s, but the mailstore's zimbraLmtpBindPort is %s", port, node, bindPort).
 		WithRemedy(checks.Fixf("Set zimbraLmtpBindPort to %s, or give each account a "+
 			"zimbraMailTransport with port %s.", port, bindPort).
 			InspectHere("%s", fix.AsZextras("carbonio prov gs %s zimbraLmtpBindPort", node)).
-			Then(apply.HowToSet("zimbraLmtpBindPort"), apply.MailboxRestart(system))).
+			Then(apply.HowToSet(apply.LMTPBindPort), restart)).
 		Shows(deliveryBrokenAt(node, "Postfix delivers to the wrong port"))
 }

@@ -413,8 +413,7 @@ var policyServicesCheck = &checks.Check{
 		"The check sends a request without a sender or a recipient to each policy service listed in main.cf.",
 	Manual: fix.AsZextras("%s -n", carbonio.PostconfPath).String() + " | grep check_policy_service\n" +
 		"nc -zv localhost 10031     # cbpolicyd",
-	Remedy: checks.Fixf("Start the policy service. If you no longer use it, remove its check_policy_service from the Postfix restrictions.").
-		Then(apply.RemoveRestriction),
+	Remedy: otherPolicyServiceRemedy(apply.Node{}),
 	Sources: []platform.Source{
 		platform.SourcePostfixDocs.WithDetail("SMTPD_POLICY_README.html"),
 		platform.SourceCoreRepo.WithDetail("smtpd_recipient_restrictions.cf"),
@@ -479,7 +478,8 @@ var ldapLookupsCheck = &checks.Check{
 		"Without root, the check queries as zextras, and compares the owner and mode of each table with Postfix's user.",
 	Manual: fix.AsUser(defaultMailOwner, "%s -q example.com %s", postmapPath, domainLookupTable).String() +
 		"     # with your domain; prints the domain",
-	Remedy: failedQueryRemedy(domainLookupTable),
+	Remedy: checks.Fixf("Find out whether the password, the certificate or the network keeps Postfix from querying LDAP.").
+		InspectHere("%s", queryCommand(domainLookupTable)),
 	Sources: []platform.Source{
 		platform.SourceCoreUtilsRepo.WithDetail("mtainit.sh"),
 		platform.SourcePostfixDocs.WithDetail("postmap.1.html, ldap_table.5.html"),
@@ -527,7 +527,7 @@ var mailstoreCheck = &checks.Check{
 	Title:    "The mailstore can receive, save and send mail",
 	Headline: checks.Headline{Problem: "the mailbox cannot store some mail", Repair: "the mailbox stores mail again"},
 	Why: "A mailstore that cannot save or send messages still reports that it is healthy, although its users cannot receive or send mail. " +
-		"The check tests whether the user zextras can write to the message store. It names a system account as a recipient " +
+		"The check tests whether the user zextras can write to the message store and the search index. It names a system account as a recipient " +
 		"to the LMTP server, and greets the SMTP servers through which webmail sends. It sends no message.",
 	Manual: "su - zextras -c 'test -w " + storeDir + "/incoming && test -w " + storeDir + "/0 && echo writable'\n" +
 		"nc mbox1.example.com 7025     # wait for 220, then type: LHLO me, MAIL FROM:<>, RCPT TO:<ann@example.com>, QUIT\n" +
@@ -544,6 +544,7 @@ var mailstoreCheck = &checks.Check{
 		"The store is tested in " + storeDir + ", down to the directories of the mailboxes with an ID below 4096. " +
 			"Another primary volume is not tested. If you have one, and zextras may not write to the default volume, " +
 			"Community Edition needs a waiver.",
+		"The search index is tested in the same way, only in " + indexDir + ", and not on a read-only file system.",
 		"If the run's own sandbox makes the store read-only, as carbonio-check.service does below /home, only the " +
 			"owners and modes are examined.",
 		"If no system account is active in an active domain, the LMTP session ends before the recipient.",

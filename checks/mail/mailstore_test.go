@@ -377,6 +377,21 @@ func TestObserveStore(t *testing.T) {
 	}
 }
 
+func TestTheIndexIsTestedWithTheStore(t *testing.T) {
+	host := checks.Host{
+		Files: fstest.MapFS{indexDir[1:] + "/0": {Mode: fs.ModeDir}},
+		Zextras: func(context.Context, string, ...string) (string, error) {
+			return "+" + storeDir + "\x00+" + indexDir + "\x00+" + indexDir + "/0\x00-" + indexDir + "/0/5\x00", nil
+		},
+	}
+
+	data, err := observeStore(t.Context(), host, targetWithoutParams{})
+	require.NoError(t, err)
+	assert.True(t, data.isWritable())
+	require.Len(t, data.ClosedIndex, 1)
+	assert.Equal(t, indexDir+"/0", data.ClosedIndex[0].Path)
+}
+
 func TestAMissingStoreIsNoFaultButABrokenTestIsUnknown(t *testing.T) {
 	for stderr, isError := range map[string]bool{"find: No such file or directory": false, "find: Stale file handle": true} {
 		host := checks.Host{Files: fstest.MapFS{}, Zextras: func(context.Context, string, ...string) (string, error) {

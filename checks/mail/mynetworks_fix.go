@@ -13,7 +13,6 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/read/mynetworks"
 	"carbonio-check/internal/remedy/apply"
-	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -31,16 +30,16 @@ type mynetworksFix struct {
 // old list to a file, because the new one derives from Postfix's copy, and LDAP may have had other entries.
 func (f mynetworksFix) remedy() checks.Remedy {
 	corrected, advice := f.correct()
-	byHand := advice.Then(apply.Postfix.OnNode(f.mta))
+	mta := apply.On(f.scope, f.mta)
+	byHand := advice.Then(mta.Edit(apply.MyNetworks).OnNode(f.mta))
 
 	// The meaning of a file, a table or an exclusion depends on what the faulty entry beside it has matched.
 	if slices.ContainsFunc(f.Networks, isFaultyEntry) && !xslices.All(f.Networks, isAddressOrCIDR) {
 		return byHand
 	}
-	return advice.Then(apply.PostfixChange(f.mta, safecmd.Chain(
-		shell.Commandf("%s >> ~/mynetworks.before-fix.bak", fix.AsZextras("carbonio prov gs %s zimbraMtaMyNetworks", f.mta)),
-		fix.AsZextras("carbonio prov ms %s zimbraMtaMyNetworks %s", f.mta, strings.Join(corrected, " ")),
-	))).Or(byHand)
+
+	backUp := shell.Commandf("%s >> ~/mynetworks.before-fix.bak", fix.AsZextras("carbonio prov gs %s zimbraMtaMyNetworks", f.mta))
+	return advice.Then(mta.Set(apply.MyNetworks, strings.Join(corrected, " "), backUp)).Or(byHand)
 }
 
 func isFaultyEntry(entry string) bool {

@@ -112,7 +112,7 @@ func (j trafficJudge) findBouncesInCounts() []mailProblem {
 			status: checks.Warn,
 			text: checks.Textf("other mail servers rejected mail for %s in the last %s and accepted none (%s)",
 				checks.CountOf(j.Outbound.BouncedRecipients, "recipient"), period, quoteReason(j.Outbound.Reason)),
-			remedy:  refusedByProviderRemedy(j.mta, j.Log.Path, j.Outbound.Reason),
+			remedy:  refusedByProviderRemedy(j.scope, j.mta, j.Log.Path, j.Outbound.Reason),
 			effects: outgoingMail.degraded("other mail servers reject mail"),
 		})
 	}

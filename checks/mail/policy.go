@@ -17,6 +17,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/x/lazyregexp"
 )
 
@@ -170,7 +171,7 @@ func judgePolicyServices(scope checks.Scope, result checks.LocalResult[[]policyS
 
 	var findings []checks.Finding
 	for _, service := range services {
-		findings = append(findings, judgePolicyService(result, scope.Vantage(mta).OS, mta, service))
+		findings = append(findings, judgePolicyService(result, scope, mta, service))
 	}
 	if len(services) == 0 {
 		skip := policyServicesCheck.Skip(result, mta, "Postfix uses no policy service")
@@ -180,7 +181,7 @@ func judgePolicyServices(scope checks.Scope, result checks.LocalResult[[]policyS
 	return findings
 }
 
-func judgePolicyService(basis checks.Basis, system checks.OS, mta string, service policyService) checks.Finding {
+func judgePolicyService(basis checks.Basis, scope checks.Scope, mta string, service policyService) checks.Finding {
 	target := checks.ServiceTarget(service.Endpoint, mta)
 
 	switch {
@@ -202,10 +203,18 @@ func judgePolicyService(basis checks.Basis, system checks.OS, mta string, servic
 	finding := policyServicesCheck.Fail(basis, target,
 		"the policy service %s %s, but Postfix depends on it", target, service.describeFailure()).
 		Want("a reply to a policy request").
+		WithRemedy(otherPolicyServiceRemedy(apply.On(scope, mta))).
 		Shows(incomingMail.brokenAt(mta, "a policy service does not respond")...)
 	if daemon := service.daemon(); daemon.Unit != "" {
 		finding = finding.CausedBy(daemon.Ref(mta)).
-			WithRemedy(daemon.RestartRemedy(system).Then(checks.Fixf("If you no longer use the policy service, remove it from the Postfix restrictions.")))
+			WithRemedy(daemon.RestartRemedy(scope.Vantage(mta).OS).
+				Then(checks.Fixf("If you no longer use the policy service, remove it from the Postfix restrictions.")))
 	}
 	return finding
+}
+
+// otherPolicyServiceRemedy returns the fix for a policy service that is not Carbonio's.
+func otherPolicyServiceRemedy(mta apply.Node) checks.Remedy {
+	return checks.Fixf("Start the policy service. If you no longer use it, remove its check_policy_service from the Postfix restrictions.").
+		Then(mta.RemoveRestriction())
 }

@@ -17,23 +17,30 @@ import (
 var (
 	confirmRepairRemedy = checks.Fixf("Send a new message, and run the check again. If mail fails again, the fault is still there.")
 
-	loopRemedy = checks.Fixf("Correct the route that leads back to this MTA. An account's zimbraMailTransport must be lmtp:, "+
-		"its mailstore and port 7025, and the relay host must be another server. Postfix does not retry bounced mail.").
-		InspectHere("%s\ngrep 'loops back to myself' %s | tail",
-			showParameters("relayhost", "transport_maps", "virtual_transport"), programs.MailLog).
-		Then(apply.Postfix)
-
-	relayRestrictionsRemedy = checks.Fixf("Make sure that mynetworks has the platform's nodes, and that the restrictions "+
-		"start with permit_mynetworks.").
-		InspectHere("%s", showParameters("mynetworks", "smtpd_relay_restrictions", "smtpd_recipient_restrictions")).
-		Then(apply.Postfix)
-
-	blockedPort25Remedy = checks.Fixf("Open outgoing port 25 in your firewall and at your provider, " +
-		"or send mail through a relay host (zimbraMtaRelayHost), which configd applies within five minutes. Postfix then retries automatically.")
-
 	brokenResolverRemedy = checks.Fixf("Fix the DNS servers that this node uses. Postfix then retries automatically.").
 				InspectHere("cat /etc/resolv.conf\ngetent hosts %s", platform.PublicMailExchanger)
 )
+
+func loopRemedy(mta apply.Node) checks.Remedy {
+	parameters := []string{"relayhost", "transport_maps", "virtual_transport"}
+	return checks.Fixf("Correct the route that leads back to this MTA. An account's zimbraMailTransport must be lmtp:, "+
+		"its mailstore and port 7025, and the relay host must be another server. Postfix does not retry bounced mail.").
+		InspectHere("%s\ngrep 'loops back to myself' %s | tail", showParameters(parameters...), programs.MailLog).
+		Then(mta.Load(apply.PostfixParameters(parameters...)...))
+}
+
+func relayRestrictionsRemedy(mta apply.Node) checks.Remedy {
+	parameters := []string{"mynetworks", "smtpd_relay_restrictions", "smtpd_recipient_restrictions"}
+	return checks.Fixf("Make sure that mynetworks has the platform's nodes, and that the restrictions start with permit_mynetworks.").
+		InspectHere("%s", showParameters(parameters...)).
+		Then(mta.Load(apply.PostfixParameters(parameters...)...))
+}
+
+func blockedPort25Remedy(mta apply.Node) checks.Remedy {
+	return checks.Fixf("Open outgoing port 25 in your firewall and at your provider, after which Postfix retries automatically. " +
+		"Otherwise send mail through a relay host (zimbraMtaRelayHost), with the following steps.").
+		Then(mta.Edit(apply.RelayHost))
+}
 
 // brokenResolverCauses returns the findings that would explain why no outside name resolves.
 func brokenResolverCauses(mta string) []checks.FindingRef {
@@ -70,12 +77,12 @@ var (
 )
 
 // refusedByProviderRemedy returns the fix that fits the reply with which another organization has refused mail.
-func refusedByProviderRemedy(mta, logPath, reason string) checks.Remedy {
+func refusedByProviderRemedy(scope checks.Scope, mta, logPath, reason string) checks.Remedy {
 	advice := checks.Fixf("Follow the advice in the other server's reply, and check that no account is sending spam.")
 	switch words := delivery.WordsOfReply(reason); {
 	case heloPattern.MatchString(words):
 		return checks.Fixf("Set zimbraMtaSmtpHeloName (smtp_helo_name) to this MTA's full name in public DNS.").
-			Then(apply.HowToSet("zimbraMtaSmtpHeloName"), apply.Postfix.OnNode(mta))
+			Then(apply.On(scope, mta).Edit(apply.HeloName).OnNode(mta))
 	case reverseDNSPattern.MatchString(words):
 		advice = checks.Fixf("Ask the provider of this MTA's public address for a PTR record, whose name must resolve to that address.")
 	case senderAuthPattern.MatchString(words):

@@ -1,7 +1,7 @@
 package mail
 
-// This file tests whether the mailbox can write to its message store. Neither its health page nor its reply to RCPT
-// shows that, and a restore often leaves the files to root.
+// This file tests whether the mailbox can write to its message store and its search index. Neither its health page nor
+// its reply to RCPT shows that, and a restore often leaves the files to root.
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/probe/confine"
 	"carbonio-check/internal/read/procfs"
 	"carbonio-check/internal/remedy/permissions"
@@ -22,6 +23,7 @@ import (
 
 const (
 	storeDir  = "/opt/zextras/store"
+	indexDir  = "/opt/zextras/index"
 	storeUser = "zextras"
 )
 
@@ -43,12 +45,27 @@ type storeData struct {
 	IsPartlyClosed bool `json:"is_partly_closed,omitempty"`
 	// ReadOnlyMount is the mount point of a read-only file system that holds one of the closed directories.
 	ReadOnlyMount string `json:"read_only_mount,omitempty"`
+	// ClosedIndex is like Closed for the search index.
+	ClosedIndex []permissions.Target `json:",omitempty"`
 }
 
 func (d storeData) isWritable() bool { return d.Root != "" && !d.IsUnreachable && len(d.Closed) == 0 }
 
 func observeStore(ctx context.Context, host checks.Host, _ targetWithoutParams) (storeData, error) {
-	data, err := examineVolume(ctx, host, storeDir)
+	data, err := examinePrimaryVolume(ctx, host)
+	if exists, _ := host.Exists(indexDir); err != nil || !exists {
+		return data, err
+	}
+
+	index, err := examineVolume(ctx, host, indexDir, mailboxesDir)
+	if index.ReadOnlyMount == "" { // No change of the owner would help there.
+		data.ClosedIndex = index.Closed
+	}
+	return data, err
+}
+
+func examinePrimaryVolume(ctx context.Context, host checks.Host) (storeData, error) {
+	data, err := examineVolume(ctx, host, storeDir, incomingDir, mailboxesDir)
 	if err != nil || data.isWritable() || carbonio.InstalledEdition(host) != checks.EditionAdvanced {
 		return data, err
 	}
@@ -63,7 +80,7 @@ func observeStore(ctx context.Context, host checks.Host, _ targetWithoutParams) 
 	case root == "":
 		return storeData{}, nil
 	}
-	return examineVolume(ctx, host, root)
+	return examineVolume(ctx, host, root, incomingDir, mailboxesDir)
 }
 
 // findPrimaryVolume returns the directory of the current primary volume of Carbonio Advanced, or "" if it is a bucket.
@@ -89,10 +106,10 @@ func findPrimaryVolume(ctx context.Context, host checks.Host) (string, error) {
 	return storeDir, nil
 }
 
-func examineVolume(ctx context.Context, host checks.Host, root string) (storeData, error) {
-	incoming, mailboxes := path.Join(root, incomingDir), path.Join(root, mailboxesDir)
+func examineVolume(ctx context.Context, host checks.Host, root string, names ...string) (storeData, error) {
+	dirs := xslices.Map(names, func(name string) string { return path.Join(root, name) })
 
-	isOpen, err := testDirs(ctx, host, root, incoming, mailboxes)
+	isOpen, err := testDirs(ctx, host, append([]string{root}, dirs...)...)
 	if err != nil {
 		return storeData{}, err
 	}
@@ -104,7 +121,7 @@ func examineVolume(ctx context.Context, host checks.Host, root string) (storeDat
 	}
 
 	data := storeData{Root: root}
-	for _, dir := range []string{incoming, mailboxes} {
+	for _, dir := range dirs {
 		if _, exists := isOpen[dir]; !exists {
 			dir = root
 		}
@@ -227,6 +244,10 @@ func judgeStore(result checks.LocalResult[storeData]) checks.Finding {
 	switch {
 	case !ok:
 		return mailstoreCheck.UnknownFromProbe(result, target).CausedBy(checks.DataDiskRef(checks.MailboxData, node))
+	case len(data.ClosedIndex) > 0 && (data.Root == "" || data.isWritable()):
+		finding = mailstoreCheck.Warn(result, target, "the user zextras cannot write to all of %s on %s, so searches miss new mail", indexDir, node).
+			WithRemedy(giveToStoreUser(data.ClosedIndex).Remedy(checks.Fixf("Make the user zextras the owner of the search index.")))
+		return headline.Mark(finding, "the search index is not writable", "the search index is writable again")
 	case data.Root == "":
 		return mailstoreCheck.Skip(result, target, "the primary volume is not in %s", storeDir)
 	case data.isWritable():
@@ -255,8 +276,16 @@ func judgeStore(result checks.LocalResult[storeData]) checks.Finding {
 }
 
 func closedStoreRemedy(data storeData) checks.Remedy {
-	change := permissions.Change{Targets: data.Closed, Owner: storeUser, Group: storeUser, Mode: "u+rwX", IsRecursive: true}
+	closed := "the store"
+	if len(data.ClosedIndex) > 0 {
+		closed = "the store and of the search index"
+	}
 
-	return change.Remedy(checks.Fixf("Check that the message store's disk is mounted, and then make the user zextras the owner of the store. " +
-		"For NFS, change the owner on the file server. Postfix then retries the deferred mail."))
+	return giveToStoreUser(slices.Concat(data.Closed, data.ClosedIndex)).
+		Remedy(checks.Fixf("Check that the message store's disk is mounted, and then make the user zextras the owner of %s. "+
+			"For NFS, change the owner on the file server. Postfix then retries the deferred mail.", closed))
+}
+
+func giveToStoreUser(dirs []permissions.Target) permissions.Change {
+	return permissions.Change{Targets: dirs, Owner: storeUser, Group: storeUser, Mode: "u+rwX", IsRecursive: true}
 }

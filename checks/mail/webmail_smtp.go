@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/address"
+	"carbonio-check/internal/model/fault"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/model/userservice"
@@ -273,6 +274,9 @@ func (j smtpRouteJudge) sidecarCauses(server smtpServer) []checks.FindingRef {
 			causes = append(causes,
 				address.Port(mta.Name, smtpPort), acceptanceCheck.Ref(mta.Name), checks.UnitRef("carbonio-mta-sidecar", mta.Name))
 		}
+
+		// A node that has lost this package no longer counts itself as an MTA.
+		causes = append(causes, fault.NoPackage.Of(string(platform.ComponentMTA), j.mailstore).Ref())
 	}
 	return append(causes, checks.MeshAgentRef(j.mailstore))
 }
@@ -303,5 +307,6 @@ func (j smtpRouteJudge) remedy(server smtpServer) checks.Remedy {
 	}
 	return advice.InspectHere("%s", fix.AsZextras("carbonio prov %s %s zimbraSmtpHostname zimbraSmtpPort", show, owner)).
 		Then(apply.HowToSetWith(modify+" "+owner, "zimbraSmtpHostname")).
+		Then(checks.Fixf("The defaults are %s and port %s, which lead to Postfix through the mailbox's sidecar.", sidecarHost, strconv.Itoa(sidecarSMTPPort))).
 		Or(advice)
 }

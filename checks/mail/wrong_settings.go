@@ -24,19 +24,14 @@ func showParameters(names ...string) shell.Command {
 }
 
 var (
-	ownRelayRemedy = checks.Fixf("Empty zimbraMtaRelayHost, or set it to another server. The relay host is this MTA itself.").
-			InspectHere("%s", showParameters("relayhost")).
-			Then(changeRelayHostRemedy)
-
-	changeRelayHostRemedy = checks.Fixf("With an empty zimbraMtaRelayHost, the MTA delivers mail itself.").
-				Then(apply.HowToSet("zimbraMtaRelayHost"), apply.Postfix)
-
-	// configd does not write defer_transports.
+	// configd does not write defer_transports. Root runs postconf, because in some releases only root can write to the
+	// directory of main.cf (Carbonio issue CO-4621).
 	pausedTransportRemedy = checks.Fixf("Empty defer_transports, unless the delivery is still paused on purpose.").
 				RunHere("%s", safecmd.Chain(
 			safecmd.Backup("/opt/zextras/common/conf/main.cf"),
-			fix.AsZextras("%s -e defer_transports=", carbonio.PostconfPath),
-			programs.Postfix.Reload))
+			shell.Commandf("%s -e defer_transports=", carbonio.PostconfPath),
+			programs.Postfix.Reload,
+			shell.Commandf("%s defer_transports", carbonio.PostconfPath)))
 
 	accountStatusRemedy = checks.Fixf("Find out why the accounts are in maintenance (zimbraAccountStatus). Activate them when that reason has ended.").
 				InspectHere("%s", fix.AsZextras("carbonio prov sa zimbraAccountStatus=maintenance")).
@@ -44,8 +39,18 @@ var (
 
 	ownNetworkSettingsRemedy = checks.Fixf("Correct the Postfix settings that make its lookups or connections differ from those of other programs.").
 					InspectHere("%s", showParameters("inet_protocols", "smtp_bind_address", "smtp_host_lookup", "smtp_tcp_port")).
-					Then(apply.PostfixReload, checks.Fixf("A change of inet_protocols needs a restart, and configd sets it from zimbraIPMode."))
+					Then(apply.PostfixReload, checks.Fixf("To change inet_protocols, set zimbraIPMode, and restart Carbonio, because most of its programs read that."))
 )
+
+func ownRelayRemedy(mta apply.Node) checks.Remedy {
+	return checks.Fixf("Empty zimbraMtaRelayHost, or set it to another server. The relay host is this MTA itself.").
+		InspectHere("%s", showParameters("relayhost")).
+		Then(changeRelayHostRemedy(mta))
+}
+
+func changeRelayHostRemedy(mta apply.Node) checks.Remedy {
+	return checks.Fixf("With an empty zimbraMtaRelayHost, the MTA delivers mail itself.").Then(mta.Edit(apply.RelayHost))
+}
 
 // quotaRemedy returns the fix for many full mailboxes. Advanced keeps its quotas elsewhere from 26.6 on (changelog of 26.6,
 // "Unified Quota").
@@ -63,21 +68,19 @@ func requiresTLS(reason string) bool {
 	return strings.HasPrefix(reason, "TLS is required, but") || strings.HasPrefix(reason, "Server certificate not ")
 }
 
-func tlsRemedy(role hopRole, mta string) checks.Remedy {
-	const smtpLevel = "zimbraMtaSmtpTlsSecurityLevel"
-
+func tlsRemedy(role hopRole, mta apply.Node) checks.Remedy {
 	switch role {
 	case roleMailstore:
 		return checks.Fixf("Set zimbraMtaLmtpTlsSecurityLevel to may. Its value demands TLS that the mailstore does not offer.").
-			Then(apply.PostfixSetting(mta, "zimbraMtaLmtpTlsSecurityLevel", "may"))
+			Then(mta.Set(apply.LMTPTLSLevel, "may"))
 	case roleRelay:
 		return checks.Fixf("Use a port of the relay host with TLS and a trusted certificate, or correct zimbraMtaSmtpTlsSecurityLevel.").
 			InspectHere("%s", showParameters("relayhost", "smtp_tls_security_level", "smtp_tls_policy_maps")).
-			Then(apply.HowToSet(smtpLevel), apply.Postfix)
+			Then(mta.Edit(apply.SMTPTLSLevel))
 	case roleOutside:
 		return checks.Fixf("Demand TLS only from servers that offer it. Correct smtp_tls_policy_maps, or set zimbraMtaSmtpTlsSecurityLevel to may.").
 			InspectHere("%s", showParameters("smtp_tls_policy_maps", "smtp_tls_security_level")).
-			Then(apply.HowToSet(smtpLevel), apply.Postfix)
+			Then(mta.Edit(apply.SMTPTLSLevel))
 	case rolePostfix, roleFilter, roleInternal, roleMailstoreRoute:
 	}
 
@@ -85,7 +88,7 @@ func tlsRemedy(role hopRole, mta string) checks.Remedy {
 	return checks.Fixf("Set zimbraMtaSmtpTlsSecurityLevel (smtp_tls_security_level) to \"may\", because the setting applies to every server "+
 		"and filter. In smtp_tls_policy_maps, require TLS only for servers that offer it, such as a relay host.").
 		InspectHere("%s", showParameters("smtp_tls_security_level", "smtp_tls_policy_maps")).
-		Then(apply.HowToSet(smtpLevel), apply.Postfix)
+		Then(mta.Edit(apply.SMTPTLSLevel))
 }
 
 // unknownMailstoreRemedy returns the fix for mail that goes to a mailstore which is not among the known nodes.
@@ -124,10 +127,11 @@ func findRestriction(reply string) restriction {
 }
 
 // refusalRemedy returns the fix for mail that Postfix turns away.
-func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
+func (s failureStreak) refusalRemedy(scope checks.Scope, mta, logPath string) checks.Remedy {
 	const showRefusals = "grep -E 'postfix/.*(warning|fatal|reject):' %s | tail"
 	log := logArgument(logPath)
-	reload, regenerate := apply.PostfixReload.OnNode(mta), apply.Postfix.OnNode(mta)
+	node := apply.On(scope, mta)
+	reload := apply.PostfixReload.OnNode(mta)
 	showLog := checks.Fixf("Fix the error that Postfix logs just before each refusal.").InspectOn(mta, showRefusals, log).Then(reload)
 	reason := s.Typical()
 
@@ -145,13 +149,13 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 	case delivery.IsTooBig(reason):
 		return checks.Fixf("Raise zimbraMtaMaxMessageSize (message_size_limit), which is below 1 MB. Its unit is bytes, and its default is 10240000.").
 			InspectOn(mta, "%s", showParameters("message_size_limit")).
-			Then(apply.HowToSetGlobally("zimbraMtaMaxMessageSize"), regenerate)
+			Then(node.Edit(apply.MaxMessageSize).OnNode(mta))
 	case delivery.IsBlocklistError(reason):
 		return checks.Fixf("Remove this blocklist from zimbraMtaRestriction, or use a resolver that the list serves. It returns an error for every client.").
 			InspectOn(mta, "%s | grep -E 'reject_r(hs)?bl'", fix.AsZextras("%s -n", carbonio.PostconfPath)).
-			Then(apply.RemoveRestriction.OnNode(mta))
+			Then(node.RemoveRestriction().OnNode(mta))
 	case delivery.IsByContentRule(reason):
-		return contentRuleRemedy.OnNode(mta)
+		return contentRuleRemedy(node).OnNode(mta)
 	case reason == postfixlog.DeniedByPostscreen:
 		return checks.Fixf("Remove the entry that covers ordinary senders from the table in postscreen_access_list.").
 			InspectOn(mta, "%s", showParameters("postscreen_access_list")).
@@ -160,7 +164,7 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 		return checks.Fixf("Check Postfix's certificate, and that zimbraMtaTlsSecurityLevel (smtpd_tls_security_level) is may. "+
 			"Postfix logs no refusal if it demands TLS, or if a session breaks off.").
 			InspectOn(mta, "%s\n"+showRefusals, showParameters("smtpd_tls_security_level"), log).
-			Then(apply.HowToSet("zimbraMtaTlsSecurityLevel"), regenerate)
+			Then(node.Edit(apply.ServerTLSLevel).OnNode(mta))
 	case delivery.IsLocalError(reason), s.FailedTable != "":
 		return showLog
 	}
@@ -171,22 +175,25 @@ func (s failureStreak) refusalRemedy(mta, logPath string) checks.Remedy {
 		advice = checks.Fixf("Check this node's DNS resolver. If it works, remove %s.", culprit.name)
 	}
 	return advice.InspectOn(mta, "%s | grep -E '_(restrictions|milters) ='", fix.AsZextras("%s -n", carbonio.PostconfPath)).
-		Then(apply.RemoveRestriction.OnNode(mta))
+		Then(node.RemoveRestriction().OnNode(mta))
 }
 
-var contentRuleRemedy = checks.Fixf("Correct the rule in header_checks (zimbraMtaHeaderChecks) or body_checks that matches ordinary mail. "+
-	"If its file has a template that ends in .in, correct that.").
-	InspectHere("%s", showParameters("header_checks", "body_checks")).
-	Then(apply.Postfix)
+func contentRuleRemedy(mta apply.Node) checks.Remedy {
+	return checks.Fixf("Correct the rule in header_checks (zimbraMtaHeaderChecks) or body_checks that matches ordinary mail. "+
+		"If its file has a template that ends in .in, correct that.").
+		InspectHere("%s", showParameters("header_checks", "body_checks")).
+		Then(mta.Load(apply.PostfixParameters("header_checks", "body_checks")...))
+}
 
 // stoppedMailRemedy returns the fix for mail that a filter or a rule discards, rejects or holds.
-func (s failureStreak) stoppedMailRemedy() checks.Remedy {
+func (s failureStreak) stoppedMailRemedy(mta apply.Node) checks.Remedy {
 	reason := s.Typical()
 
+	var change checks.Remedy
 	advice := checks.Fixf("Correct the rule of the filter that stops ordinary mail.")
 	switch {
 	case delivery.IsByContentRule(reason):
-		return contentRuleRemedy
+		return contentRuleRemedy(mta)
 	case s.Hop.Port == 0:
 		return checks.Fixf("Correct the access table, transport or milter that stops ordinary mail.").
 			InspectHere("grep -E 'postfix/discard|(discard|hold): ' %s | tail", programs.MailLog).
@@ -195,12 +202,14 @@ func (s failureStreak) stoppedMailRemedy() checks.Remedy {
 		advice = checks.Fixf("If these messages have no virus, update ClamAV's signatures, or remove or ignore the one in the reply.")
 	case strings.Contains(reason, " - BANNED"):
 		advice = checks.Fixf("Correct the list of banned attachments (zimbraMtaBlockedExtension), if it matches ordinary mail.")
+		change = checks.Fixf(`To allow one, run "carbonio prov mcf -zimbraMtaBlockedExtension EXTENSION" as the user zextras.`).
+			Then(mta.Load(apply.BlockedExtension))
 	case delivery.IsSpamVerdict(reason):
-		advice = checks.Fixf("If these messages are no spam, correct zimbraSpamKillPercent, or the SpamAssassin rule that scores them.").
-			Then(apply.HowToSetGlobally("zimbraSpamKillPercent"))
+		advice = checks.Fixf("If these messages are no spam, correct zimbraSpamKillPercent, or the SpamAssassin rule that scores them.")
+		change = mta.Edit(apply.SpamKillPercent)
 	case strings.Contains(reason, "Rejected by next-hop MTA"):
 		advice = checks.Fixf("Correct the Postfix rule or the milter that refuses the mail when the filter hands it back.")
 	}
 	return advice.InspectHere("grep -E ' amavis\\[.* Blocked ' %s | tail", programs.MailLog).
-		Then(checks.Fixf("A change in LDAP takes effect within five minutes. Postfix does not retry such mail, but it may be in the quarantine."))
+		Then(change, checks.Fixf("Postfix does not retry such mail, but it may be in the quarantine."))
 }

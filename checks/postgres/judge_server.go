@@ -5,7 +5,9 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
+	"carbonio-check/checks/systemd"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 )
 
@@ -39,6 +41,9 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 		// A PostgreSQL that belongs to Patroni must not be started by systemd, so the units must be known.
 		if data.Contact.State == peer.Refused && len(data.Units) > 0 && !usesPatroni {
 			finding = finding.WithRemedy(startServerRemedy(node))
+			if isServerEnabled(data.Units) {
+				finding.Marks.Add(mark.NeedsOwnFix)
+			}
 		}
 		if !usesPatroni {
 			finding = c.instances[node].explainDownServer(node, finding)
@@ -79,4 +84,10 @@ func (c clusterState) judgeServer(result checks.ProbeResult[checks.NoParams, ser
 		replicasCheck.Ref(node),
 		leaderCheck.Ref(clusterTarget),
 	)
+}
+
+// isServerEnabled reports whether PostgreSQL's units start at boot. On Ubuntu, one unit starts that of each instance.
+func isServerEnabled(units []systemd.Unit) bool {
+	return slices.ContainsFunc(units, func(unit systemd.Unit) bool { return unit.File == "enabled" }) &&
+		!slices.ContainsFunc(units, func(unit systemd.Unit) bool { return unit.Load == "masked" })
 }

@@ -39,9 +39,11 @@ func (n nodeSources) judgeSyntax(file parsedFile) checks.Finding {
 	case len(n.carbonioEntries) > 0:
 		return syntaxCheck.Skip(n, file.Path, "the file has no enabled entry, and %s is used instead", n.carbonioEntries[0].File)
 	}
-	return syntaxCheck.Fail(n, file.Path, "%s contains only comments or disabled entries", file.Path).
+
+	finding := syntaxCheck.Fail(n, file.Path, "%s contains only comments or disabled entries", file.Path).
 		Want("%s", n.sampleCarbonioEntry(n.channel.name)).
 		WithRemedy(n.enableEntryRemedy(file))
+	return n.withCommentedEntries(finding, file.sourceFile)
 }
 
 // findEntryMistake returns the finding for a Carbonio entry that is well-formed but will not work as intended.

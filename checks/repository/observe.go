@@ -59,6 +59,9 @@ type sourceFile struct {
 	Text    string               `json:"text,omitempty"`
 	ReadErr checks.ProbeError    `json:"unseen,omitzero"`
 	Flaw    text.EncodingProblem `json:"flaw,omitzero"`
+	// CommentedEntries are the entries for Carbonio that a .list file has as comments, one a line, without the sign
+	// and any secret.
+	CommentedEntries string `json:",omitempty"`
 }
 
 const (
@@ -226,5 +229,6 @@ func readSourceFile(host checks.Host, filePath string) (file sourceFile, content
 	}
 
 	file.Text = stripSecrets(filePath, decoded)
+	file.CommentedEntries = findCommentedEntries(filePath, decoded)
 	return file, content, hasRelevantName || carbonioOrPGDGPattern.MatchString(decoded)
 }

@@ -45,6 +45,9 @@ func choosePlatformChannel(scope checks.Scope, nodes []nodeSources) platformChan
 		case node.isFullyObserved() && node.isUbuntuOrRHEL():
 			chosen.isAwaited = true
 			mentioned = append(mentioned, documentedChannels(xslices.Filter(node.entries, repoEntry.isCarbonio))...)
+			for _, file := range node.Files {
+				mentioned = append(mentioned, documentedChannels(file.commentedEntries())...)
+			}
 		}
 	}
 	inUse = xslices.SortedUnique(inUse)

@@ -14,10 +14,12 @@ import (
 // keyNote returns the sentence that explains the commands of [installKey], with a leading space. It is empty if there
 // are no such commands.
 func keyNote(install sequence) shell.Command {
-	if len(install) == 0 {
-		return shell.Command{}
+	for _, action := range install {
+		if key, isDownload := action.(installKey); isDownload {
+			return shell.Sentencef(" The fix stops unless the key has the fingerprint %s.", key.vendor.fingerprint)
+		}
 	}
-	return shell.Sentencef(" The fix stops if the key does not have the expected fingerprint.")
+	return shell.Command{}
 }
 
 // keyringDirs are the directories that exist for apt's public keys.

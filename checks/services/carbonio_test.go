@@ -222,7 +222,7 @@ func TestUnitsInTransition(t *testing.T) {
 		unitInState("waiting", "carbonio-nginx.service"), unitInState("waiting", "carbonio.target")))
 
 	require.Len(t, findings, 3)
-	assert.Equal(t, []checks.FindingRef{checks.InstallationRef("a")}, findings[0].Needs, "no other unit explains the hanging one")
+	assert.Equal(t, []checks.FindingRef{address.LDAP("a"), checks.InstallationRef("a")}, findings[0].Needs, "no waiting unit explains the hanging one")
 
 	for _, finding := range findings[1:] {
 		want := []checks.FindingRef{checks.UnitRef("carbonio-configd", "a")}

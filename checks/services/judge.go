@@ -51,7 +51,7 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, nodes.judgeBroker(result)...)
 	}
 
-	findings = append(findings, judgePackages(scope, observations)...)
+	findings = append(findings, nodes.judgePackages(scope, observations)...)
 	findings = append(findings, judgeConfigurations(scope, observations)...)
 
 	movedByNode := map[string]movedPortsResult{}

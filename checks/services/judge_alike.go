@@ -67,7 +67,7 @@ func (r redundantComponent) judgeConfigConsistency(scope checks.Scope, results [
 			return configConsistencyCheck.Skip(basis, target,
 				"the %s run different Carbonio releases, so their configurations cannot be compared", r.pluralName)
 		}
-		return r.judgeSettingDifferences(complete, differences)
+		return r.judgeSettingDifferences(scope, complete, differences)
 	}
 
 	if len(scope.Vantages) < 2 {
@@ -116,7 +116,7 @@ func (r redundantComponent) judgeUnprobedNodes(scope checks.Scope, results []con
 // judgeSettingDifferences returns the warning for settings that differ. If a majority of the nodes agrees on every
 // setting, the warning names the nodes that deviate.
 func (r redundantComponent) judgeSettingDifferences(
-	results []configurationResult, differences []settingDifference,
+	scope checks.Scope, results []configurationResult, differences []settingDifference,
 ) checks.Finding {
 	var names, gotLines, wantLines, outliers []string
 	hasMajority := true
@@ -145,7 +145,7 @@ func (r redundantComponent) judgeSettingDifferences(
 			"%s have different values for %s", english.List(nodes), settings).
 			Got("%s", got).
 			Want("the same values on all of these nodes").
-			WithRemedy(r.reconfigureRemedy(nodes[0], nodes[1], nodes))
+			WithRemedy(r.reconfigureRemedy(scope, names, nodes[0], nodes[1], nodes))
 	}
 
 	reference := nodes[slices.IndexFunc(nodes, func(node string) bool { return !slices.Contains(outliers, node) })]
@@ -155,13 +155,13 @@ func (r redundantComponent) judgeSettingDifferences(
 		english.ByCount(len(names), "setting", "settings"), settings).
 		Got("%s", got).
 		Want("%s", multiline.Join(english.Truncate(wantLines, maxSettingsInEvidence))).
-		WithRemedy(r.reconfigureRemedy(reference, outliers[0], outliers))
+		WithRemedy(r.reconfigureRemedy(scope, names, reference, outliers[0], outliers))
 }
 
 // reconfigureRemedy returns commands that compare the nodes named by reference and outlier, and that rewrite the
 // component's configuration on each of nodesToFix.
-func (r redundantComponent) reconfigureRemedy(reference, outlier string, nodesToFix []string) checks.Remedy {
-	if r.rewriteCommands == (shell.Command{}) {
+func (r redundantComponent) reconfigureRemedy(scope checks.Scope, settings []string, reference, outlier string, nodesToFix []string) checks.Remedy {
+	if r.findSources == nil {
 		return checks.Fixf("Correct the settings in %s on %s. Then restart the service on each node that you changed. A restart ends the active sessions.",
 			r.configPath, nodesToFix)
 	}
@@ -170,9 +170,9 @@ func (r redundantComponent) reconfigureRemedy(reference, outlier string, nodesTo
 	compare := checks.Fixf("Compare the server entries in LDAP, and correct any unintended differences.").
 		InspectOn(outlier, "diff <(%s) <(%s)", showServer(reference), showServer(outlier))
 
-	rewrite := checks.Fixf("Then regenerate the configuration from LDAP." + apply.OverwritesEdits)
+	var rewrite checks.Remedy
 	for _, node := range nodesToFix {
-		rewrite = rewrite.RunOn(node, "%s", r.rewriteCommands)
+		rewrite = rewrite.Then(apply.On(scope, node).Load(r.findSources(settings...)...).OnNode(node))
 	}
 	return compare.Then(rewrite)
 }

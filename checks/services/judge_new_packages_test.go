@@ -30,7 +30,7 @@ func TestPackagesOfARelease(t *testing.T) {
 			observations = append(observations, checks.Observation{Kind: packagesProbe.Kind, Vantage: node, Data: data})
 		}
 
-		for _, finding := range judgePackages(scope, checks.NewObservations(observations)) {
+		for _, finding := range make(servicesByNode).judgePackages(scope, checks.NewObservations(observations)) {
 			if strings.Contains(finding.Message.String(), "is missing the package") {
 				targets = append(targets, finding.Target)
 			}

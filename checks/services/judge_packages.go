@@ -11,6 +11,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
@@ -28,12 +29,13 @@ var componentsInstalledElsewhere = []platform.Component{
 }
 
 // judgePackages returns the findings on the packages of each node, and on the comparison between nodes.
-func judgePackages(scope checks.Scope, observations checks.Observations) []checks.Finding {
+func (nodes servicesByNode) judgePackages(scope checks.Scope, observations checks.Observations) []checks.Finding {
 	results := slices.Collect(packagesProbe.Results(observations))
+	removedRoles := findRemovedRoles(scope, observations)
 
 	var findings []checks.Finding
 	for _, result := range results {
-		findings = append(findings, judgeNodePackages(scope, result)...)
+		findings = append(findings, nodes.judgeNodePackages(scope, result, removedRoles[result.Vantage])...)
 	}
 
 	if len(results) > 0 {
@@ -46,59 +48,39 @@ func judgePackages(scope checks.Scope, observations checks.Observations) []check
 	return findings
 }
 
-// judgeNodePackages returns the findings on whether a node's packages match its components in the inventory.
-func judgeNodePackages(scope checks.Scope, result packagesResult) []checks.Finding {
+// judgeNodePackages returns the findings on whether a node's packages match its components in LDAP and in the inventory.
+func (nodes servicesByNode) judgeNodePackages(scope checks.Scope, result packagesResult, removedRoles []programs.Role) []checks.Finding {
 	node := result.Vantage
 	if !result.Proof().IsComplete() {
 		return []checks.Finding{packagesCheck.UnknownFromProbe(result, node)}
 	}
-	if scope.Topology.Discovery != nil {
-		return judgeDiscoveredNodePackages(scope.Node(node), result)
+
+	var findings []checks.Finding
+	for _, role := range removedRoles {
+		findings = append(findings, nodes.judgeRemovedRole(scope, result, role))
 	}
-	if scope.Topology.Inventory == nil {
+
+	// No package can be surplus on a discovered node, because a discovery also takes components from its packages.
+	isDiscovered := scope.Topology.Discovery != nil
+	if !isDiscovered && scope.Topology.Inventory != nil {
+		for _, mismatch := range judgeComponentPackages(scope, result) {
+			if !slices.ContainsFunc(findings, func(removed checks.Finding) bool { return removed.Target == mismatch.Target }) {
+				findings = append(findings, mismatch)
+			}
+		}
+	}
+
+	switch {
+	case len(findings) > 0:
+		return findings
+	case isDiscovered:
+		return []checks.Finding{packagesCheck.Pass(result, node, "%s has the packages for all its components", node)}
+	case scope.Topology.Inventory == nil:
 		return []checks.Finding{
 			packagesCheck.Skip(result, node, "the expected components of %s are unknown because no inventory was given (-i)", node),
 		}
 	}
-
-	if mismatches := judgeComponentPackages(scope, result); len(mismatches) > 0 {
-		return mismatches
-	}
-	return []checks.Finding{
-		packagesCheck.Pass(result, node, "the packages on %s match its components in the inventory", node),
-	}
-}
-
-// ldapComponents are the components that a server's LDAP entry records.
-var ldapComponents = []platform.Component{
-	platform.ComponentDirectory, platform.ComponentMTA, platform.ComponentProxy, platform.ComponentMailstore,
-}
-
-// judgeDiscoveredNodePackages returns a failure for each component that LDAP gives to the node, but whose package is
-// missing. No package can be surplus, because a discovery also takes components from the node's packages.
-func judgeDiscoveredNodePackages(node platform.Node, result packagesResult) []checks.Finding {
-	data, _ := result.Data()
-
-	var findings []checks.Finding
-	for _, info := range platform.Components {
-		isExpected := slices.Contains(ldapComponents, info.Component) && node.Has(info.Component)
-		if !isExpected || slices.ContainsFunc(info.Packages, data.hasAnyEditionOf) {
-			continue
-		}
-
-		packageName := info.Packages[0]
-		finding := packagesCheck.Fail(result, checks.ServiceTarget(info.Name, node.Name),
-			"LDAP lists %s as %s, but %s is not installed on that node", node.Name, info.Name, packageName).
-			Got("not installed").
-			Want("%s", packageName).
-			WithRemedy(checks.Fixf("Install %s, or remove its service from the zimbraServiceEnabled attribute of %s.", packageName, node.Name))
-		findings = append(findings, finding)
-	}
-
-	if len(findings) > 0 {
-		return findings
-	}
-	return []checks.Finding{packagesCheck.Pass(result, node.Name, "%s has the packages for all its components", node.Name)}
+	return []checks.Finding{packagesCheck.Pass(result, node, "the packages on %s match its components in the inventory", node)}
 }
 
 // judgeComponentPackages returns a failure for each of the node's components whose package is missing, and a warning

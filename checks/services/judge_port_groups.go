@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/internal/remedy/safecmd"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -120,7 +121,8 @@ func listenOnNodeAddressRemedy(unit string) checks.Remedy {
 		return checks.Fixf("Make sure that the name in these URLs does not resolve to a loopback address, and restart %s.", unit).
 			InspectHere("%s", fix.AsZextras("zmlocalconfig ldap_bind_url ldap_url"))
 	}
-	return checks.Fixf("Configure %s to listen on the node's address, and restart it.", unit).InspectHere("ss -ltnp")
+	return checks.Fixf("Configure %s to listen on the node's address, and restart it.", unit).InspectHere("ss -ltnp").
+		Then(apply.InMainTemplate(programs.ByUnit(unit)))
 }
 
 // correctLoggedErrorRemedy returns the remedy for a running service that does not serve its ports.

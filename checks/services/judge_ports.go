@@ -13,6 +13,7 @@ import (
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/movedports"
+	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/platform"
 )
 
@@ -188,6 +189,10 @@ func (nodes servicesByNode) judgePort(scope checks.Scope, result portResult, pro
 	finding.ErrorLines = reply.ErrorLines.Shown()
 
 	remedy = remedy.InspectHere("ss -ltnp 'sport = :%d'", protocol.Port)
+	if service, _ := nodes.findService(unit, result.Vantage); contact.State == peer.Refused && service.state == runStateRunning {
+		remedy = missingPortsRemedy(apply.On(scope, result.Vantage), service.Program).Or(remedy)
+		finding = fault.LacksPorts.Of(unit, result.Vantage).Mark(finding)
+	}
 	return finding.Want("%s", protocol.Name).WithRemedy(remedy)
 }
 

@@ -31,14 +31,14 @@ func (n *nodeServices) judgeUnits() []checks.Finding {
 	}
 	for _, service := range down {
 		finding := n.judgeDownService(service)
-		if indexOfUnit(downTogether, service.Unit) >= 0 {
+		if indexOfUnit(downTogether, service.Unit) >= 0 && n.startsWithAll(service, downTogether) {
 			finding = finding.CausedBy(unitsCheck.Ref(n.Node))
 		} else if n.isOutage(service) {
 			finding = finding.AsWaivableOutage()
 		}
 
 		// The stop of a minor service is only a warning, but it explains the failure of its port.
-		isStoppedAlone := len(downTogether) == 0 && service.stoppedTarget == "" && !service.hasFailed()
+		isStoppedAlone := len(downTogether) == 0 && service.stoppedTarget == "" && !service.hasFailed() && !n.hasLostRoleOf(service)
 		finding.ExplainsUnits = finding.ExplainsUnits || service.IsMinor && isStoppedAlone
 		findings = append(findings, finding)
 	}
@@ -112,12 +112,13 @@ func (n *nodeServices) judgeNodeWideStop(down, running []serviceStatus) checks.F
 		format = "no Carbonio services are running on %s (%d units are down)"
 	}
 
-	units := xslices.Map(down, func(service serviceStatus) string { return service.Unit })
+	units := xslices.Map(down, unitOf)
 	finding := unitsCheck.Fail(n.provenance().AcceptPartial(), n.Node, format, n.Node, len(down)).
 		Got("%s", strings.Join(units, ", ")).
 		Want("all services to be running").
 		WithRemedy(n.startAllRemedy(down))
-	finding.Units = units
+	finding.Units = xslices.Map(xslices.Filter(down, func(service serviceStatus) bool { return n.startsWithAll(service, down) }), unitOf)
+	finding.Marks.Add(mark.FixStartsUnits)
 	if data, _ := n.units.Data(); len(data.findDisabledTargets(down)) > 0 {
 		// The same fix starts the minor services.
 		for _, service := range xslices.Filter(n.services, serviceStatus.IsMailService) {
@@ -194,6 +195,9 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	if slices.ContainsFunc(held, func(port occupiedPort) bool { return isHeldByOtherProgram(service.Program, port) }) {
 		finding.Marks.Add(mark.HasLostItsPort)
 	}
+	if n.needsStart(service) {
+		finding.Marks.Add(mark.NeedsStart)
+	}
 	if service.Impact != "" {
 		finding = finding.WithEvidence("stops", "%s", service.Impact)
 	}
@@ -203,6 +207,14 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 		finding.MayBeConsequence = len(finding.Needs) > 0
 	}
 
+	return n.addCauses(finding, service)
+}
+
+// addCauses returns the finding on a service that is down, with the problems that would explain it.
+func (n *nodeServices) addCauses(finding checks.Finding, service serviceStatus) checks.Finding {
+	if len(n.removedRoles) > 0 {
+		finding = finding.CausedBy(fault.NoPackage.Of(service.Unit, n.Node).Ref())
+	}
 	if service.mayHaveCrashed() && service.UsesHostname {
 		finding = finding.CausedBy(checks.ServerNameRef(n.Node))
 	}
@@ -211,16 +223,20 @@ func (n *nodeServices) judgeDownService(service serviceStatus) checks.Finding {
 	if service.Program == programs.LDAP && service.hasFailed() {
 		finding = finding.CausedBy(n.addressCauses...)
 	}
-	if service.Requires != nil {
+	if service.Requires != nil && n.startsAfter(service, service.Requires) {
 		finding = finding.CausedBy(service.Requires.Ref(n.Node))
 	}
 	if service.Program == programs.Mailbox && service.hasFailed() && !finding.ExplainsUnits {
 		finding = finding.CausedBy(address.LDAP(n.Node))
 	}
-	if service.stoppedTarget != "" {
+	// Its unit tests LDAP's port first (carbonio-configd.service in carbonio-core).
+	if service.Program == programs.Configd && service.mayHaveCrashed() {
+		finding = finding.CausedBy(address.LDAP(n.Node))
+	}
+	if service.stoppedTarget != "" && !service.isHeldBack() {
 		finding = finding.CausedBy(checks.UnitRef(service.stoppedTarget, n.Node))
 	}
-	if service.IsSidecar() || service.NeedsConsul() && service.hasFailed() {
+	if service.IsSidecar() && n.startsAfter(service, programs.Consul) || service.NeedsConsul() && service.hasFailed() {
 		finding = finding.CausedBy(programs.Consul.Ref(n.Node))
 	}
 	if service.Program == programs.Consul && service.problem == problemRestartLoop {

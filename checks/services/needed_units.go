@@ -12,15 +12,6 @@ import (
 // This file decides which units are switched off on purpose. systemd cannot tell, because Carbonio's units still want
 // a unit after the installer or the administrator has switched it off.
 
-// enabledServicesTargets returns the local node, unless zmcontrol starts its mail services.
-// zmcontrol lists only the services that LDAP enables.
-func enabledServicesTargets(scope checks.Scope, host checks.Host) ([]targetWithoutParams, error) {
-	if scope.Self().OS.UsesZmcontrol() {
-		return nil, nil
-	}
-	return checks.ThisNode(scope, host)
-}
-
 // observeEnabledServices returns the values of zimbraServiceEnabled in the node's LDAP entry.
 func observeEnabledServices(ctx context.Context, host checks.Host, _ targetWithoutParams) ([]string, error) {
 	snapshot, err := provisioning.Read(ctx, host)
@@ -28,6 +19,15 @@ func observeEnabledServices(ctx context.Context, host checks.Host, _ targetWitho
 		return nil, err
 	}
 	return snapshot.Server.Values(provisioning.ServiceEnabled), nil
+}
+
+// findEnabledServices returns those values by node.
+func findEnabledServices(observations checks.Observations) map[string][]string {
+	enabled := map[string][]string{}
+	for result := range enabledServicesProbe.Results(observations) {
+		enabled[result.Vantage], _ = result.Data()
+	}
+	return enabled
 }
 
 // isSwitchedOff reports whether the node does not need a unit, whatever state the unit is in. That is so if LDAP

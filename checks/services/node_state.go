@@ -102,6 +102,8 @@ func (s serviceStatus) hasFailed() bool {
 // from a deliberate stop.
 func (s serviceStatus) mayHaveCrashed() bool { return s.hasFailed() || s.isFromZmcontrol() }
 
+func unitOf(service serviceStatus) string { return service.Unit }
+
 // indexOfUnit returns the index of the service with the given unit, or -1.
 func indexOfUnit(services []serviceStatus, unit string) int {
 	return slices.IndexFunc(services, func(service serviceStatus) bool { return service.Unit == unit })
@@ -117,6 +119,7 @@ type nodeServices struct {
 	zmcontrol *zmcontrolResult
 	// enabledServices holds the values of zimbraServiceEnabled. It is empty if LDAP was not read.
 	enabledServices []string
+	removedRoles    []programs.Role
 	services        []serviceStatus
 	// irreplaceableUnits are the units for which no other node can take over.
 	irreplaceableUnits []string
@@ -144,10 +147,8 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 		zmcontrolByNode[result.Vantage] = &result
 	}
 
-	enabledByNode := map[string][]string{}
-	for result := range enabledServicesProbe.Results(observations) {
-		enabledByNode[result.Vantage], _ = result.Data()
-	}
+	enabledByNode := findEnabledServices(observations)
+	removedByNode := findRemovedRoles(scope, observations)
 
 	failuresByNode := map[string]failuresByUnit{}
 	for result := range failuresProbe.Results(observations) {
@@ -170,6 +171,7 @@ func buildServicesByNode(scope checks.Scope, observations checks.Observations, e
 			units:           result,
 			zmcontrol:       zmcontrolByNode[result.Vantage],
 			enabledServices: enabledByNode[result.Vantage],
+			removedRoles:    removedByNode[result.Vantage],
 			addressCauses:   fault.OwnAddressCauses(scope, result.Vantage),
 
 			irreplaceableUnits:  findIrreplaceableUnits(scope, result.Vantage),

@@ -2,6 +2,7 @@ package services
 
 import (
 	"slices"
+	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
@@ -23,22 +24,31 @@ func (n *nodeServices) startAllRemedy(down []serviceStatus) checks.Remedy {
 	}
 
 	data, _ := n.units.Data()
-	units := xslices.Filter(xslices.Map(down, func(service serviceStatus) string { return service.unitFile }), data.canStart)
+	startable := xslices.Filter(down, func(service serviceStatus) bool { return n.startsWithAll(service, down) })
+	units := xslices.Filter(xslices.Map(startable, func(service serviceStatus) string { return service.unitFile }), data.canStart)
 	if len(units) == 0 {
 		return remedy
+	}
+
+	// Postfix starts at once, but amavis only when configd listens. Mail that arrives between the two makes Postfix avoid amavis.
+	var reload checks.Remedy
+	if slices.Contains(units, programs.Postfix.UnitFile()) {
+		reload = checks.Fixf("When all have started, reload Postfix, which otherwise waits five minutes for a filter that was late.").
+			RunHere("%s", programs.Postfix.Reload)
 	}
 
 	// carbonio.target starts only the targets that are enabled.
 	if targets := data.findDisabledTargets(down); len(targets) > 0 {
 		return checks.Fixf("Enable and start Carbonio's systemd targets, unless they were disabled on purpose.").
-			RunHere("systemctl enable --now %s", targets)
+			RunHere("systemctl enable --now %s", targets).
+			Then(reload)
 	}
 
 	// Where zmcontrol starts the mail services, carbonio.target would start them a second time.
 	if data.canStart("carbonio.target") && !n.OS.UsesZmcontrol() {
 		units = xslices.Filter([]string{"service-discover.target", "carbonio.target"}, data.canStart)
 	}
-	return remedy.Then(checks.Fixf("Start Carbonio's units, unless they were stopped on purpose.").RunHere("systemctl start %s", units))
+	return remedy.Then(checks.Fixf("Start Carbonio's units, unless they were stopped on purpose.").RunHere("systemctl start %s", units), reload)
 }
 
 // findDisabledTargets returns the mail targets that must be enabled to start the services, or nil if that is not enough.
@@ -87,7 +97,7 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 		if len(remedy) == 0 && n.wouldFailAgain(service) {
 			remedy = checks.Fixf("Find the error in the log of %s, and correct its cause if it is still current.", unit)
 		}
-		remedy = remedy.Then(zmcontrolStartRemedy)
+		remedy = remedy.Then(service.templateRemedy(), zmcontrolStartRemedy)
 		if unit == programs.Mailbox.Unit {
 			remedy = remedy.InspectHere("tail -n 50 " + programs.MailboxLog + " " + programs.MariaDBLog)
 		}
@@ -127,7 +137,15 @@ func (n *nodeServices) startRemedy(service serviceStatus) checks.Remedy {
 			correct = correct.InspectHere("tail -n 50 %s", file.Path)
 		}
 	}
-	return n.occupiedPortsRemedy(service).Then(correct, service.deniedFileRemedy(), restartRemedy(unit))
+	return n.occupiedPortsRemedy(service).Then(correct, service.templateRemedy(), service.deniedFileRemedy(), restartRemedy(unit))
+}
+
+// templateRemedy returns the sentence that leads from a generated file in the service's errors to its template, or nil.
+func (s serviceStatus) templateRemedy() checks.Remedy {
+	if file, isNamed := s.FindGeneratedFile(strings.Join(s.errorLines.Shown(), "\n")); isNamed {
+		return apply.InTemplate(file)
+	}
+	return nil
 }
 
 // restartRemedy returns the step that follows the correction of a unit that has failed under systemd.

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"carbonio-check/checks"
-	"carbonio-check/checks/shell"
 	"carbonio-check/internal/read/janus"
 	"carbonio-check/internal/remedy/apply"
 	"carbonio-check/platform"
@@ -24,25 +23,25 @@ type redundantComponent struct {
 	// configPath is the main configuration file, which may include others.
 	configPath   string
 	readSettings func(context.Context, checks.Host) (settingValueCounts, error)
-	// rewriteCommands regenerate the configuration from LDAP, and reload it without ending connections.
-	// They are empty if the configuration is edited by hand.
-	rewriteCommands shell.Command
+	// findSources returns the settings from which configd writes the named ones. It is nil if the configuration is edited
+	// by hand.
+	findSources func(names ...string) []apply.Setting
 }
 
 var redundantComponents = []redundantComponent{
 	{
-		component:       platform.ComponentMTA,
-		pluralName:      "MTAs",
-		configPath:      postfixConfigPath,
-		readSettings:    readPostfixSettings,
-		rewriteCommands: apply.PostfixCommand,
+		component:    platform.ComponentMTA,
+		pluralName:   "MTAs",
+		configPath:   postfixConfigPath,
+		readSettings: readPostfixSettings,
+		findSources:  apply.PostfixParameters,
 	},
 	{
-		component:       platform.ComponentProxy,
-		pluralName:      "proxies",
-		configPath:      nginxConfigPath,
-		readSettings:    readNginxSettings,
-		rewriteCommands: apply.NginxCommand,
+		component:    platform.ComponentProxy,
+		pluralName:   "proxies",
+		configPath:   nginxConfigPath,
+		readSettings: readNginxSettings,
+		findSources:  func(...string) []apply.Setting { return []apply.Setting{apply.NginxFiles} },
 	},
 	{
 		component:    platform.ComponentVideo,

@@ -65,7 +65,7 @@ var (
 		Optional: true,
 		Root:     provisioning.RootReason,
 		Timeout:  checks.CarbonioCommandTimeout,
-		Targets:  enabledServicesTargets,
+		Targets:  checks.ThisNode,
 		Observe:  observeEnabledServices,
 		Certain:  checks.AlwaysConclusive[[]string],
 	}
@@ -331,7 +331,7 @@ var packagesCheck = &checks.Check{
 	Remedy:  checks.Fixf("Install or upgrade the packages with Carbonio's playbooks, so that all nodes match."),
 	Sources: []platform.Source{platform.SourceInstallPlaybook.WithDetail("vars")},
 	Phases:  healthPhaseList,
-	Probes:  []checks.AnyProbe{packagesProbe},
+	Probes:  []checks.AnyProbe{packagesProbe, enabledServicesProbe},
 }
 
 var singletonCheck = &checks.Check{

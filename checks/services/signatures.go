@@ -251,10 +251,10 @@ var logSignatures = []logSignature{
 		meaning:     "nginx turns clients away because it has reached its limit of connections",
 		event:       "nginx turns clients away",
 		makesHangUp: programs.Nginx.Unit,
-		remedy: checks.Fixf("Check whether a few clients hold most of the connections. If not, raise "+
+		remedy: checks.Fixf("Check whether a few clients hold most of the connections. If not, raise " +
 			"zimbraReverseProxyWorkerConnections for this server. These commands show the clients and the limit.").
 			InspectHere("ss -tnp state established | grep nginx\ngrep -r worker_connections /opt/zextras/conf/nginx.conf /opt/zextras/conf/nginx/includes").
-			Then(apply.HowToSet("zimbraReverseProxyWorkerConnections"), apply.Nginx),
+			Then(apply.Node{}.Edit(apply.WorkerConnections)),
 		source: platform.SourceProxyRepo.WithDetail("the templates of nginx"),
 	},
 	{

@@ -74,7 +74,7 @@ var passes = []pass{
 	// After waivers and causes, which decide the problem that a service names, and the one that is its outage.
 	{name: "services", run: (*diagnosis).concludeServices},
 
-	// After the fixes are final, because problems are compared by their fixes.
+	// After each problem's own fix is final, because problems are compared by their fixes.
 	{name: "wordings", run: (*diagnosis).compareWordings, regroups: true},
 	// Before the heads are chosen, because a problem that follows from another heads nothing.
 	{name: "dependents", run: (*diagnosis).linkDependents, regroups: true},
@@ -90,6 +90,8 @@ var passes = []pass{
 	{name: "incidents", run: (*diagnosis).gatherIncidents, regroups: true},
 	// After incidents, because each weighs as much as its worst member.
 	{name: "rank", run: (*diagnosis).rank, regroups: true},
+	// After incidents, which decide whose fixes are shown.
+	{name: "folded fixes", run: (*diagnosis).completeFixes},
 	// After rank, because the waiting mail is the last step of all.
 	{name: "waiting mail", run: (*diagnosis).placeWaitingMail},
 

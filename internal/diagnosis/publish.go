@@ -30,7 +30,10 @@ func (d *diagnosis) rewriteFixes(rewrite func([]checks.Finding)) {
 	rewrite(d.graph.Findings)
 
 	for v, original := range originals {
-		original.Remedy = v.Remedy
+		// A folded finding is published without its remedy, which the fix of its cause may still need.
+		if !v.IsFolded || len(v.Remedy) > 0 {
+			original.Remedy = v.Remedy
+		}
 		*v.Finding = original
 	}
 }

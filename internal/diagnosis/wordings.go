@@ -35,6 +35,7 @@ func (d *diagnosis) wordingOf(v *graph.Vertex) similar.Problem {
 		Pattern:     similar.PatternOf(v.Finding),
 		Form:        v.Message.WithoutValues(),
 		Steps:       v.Remedy.ForVantage(v.Vantage),
+		Certificate: v.Marks.Certificate(),
 		SharesFiles: cmp.Or(d.moduleOf(v.Check), &checks.Module{}).SharedFiles,
 	}
 	if root := v.RootCause(); root != nil {

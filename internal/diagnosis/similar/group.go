@@ -14,7 +14,7 @@ const MaxApart = 3
 
 // Group returns the indexes of the problems that belong under one heading. Each group's indexes are sorted.
 //
-// Problems of one status share a heading if they describe the same fault, have the same check and fix, say the same about
+// Problems of one status share a heading if they describe the same fault or certificate, have the same check and fix, say the same about
 // one port of several nodes, or say the same about many targets. Unknowns are not grouped by fault, but across checks if
 // they have the same reason and fix. Outages that have a cause show no fix, and are grouped by that cause.
 func Group(problems []Problem) [][]int {
@@ -112,6 +112,7 @@ type bond struct {
 	fault                                Fault
 	cause                                checks.FindingRef
 	check, reason, remedy, pattern, port string
+	certificate                          string
 }
 
 func (c *claim) bonds(hasSharedReason bool) []bond {
@@ -129,6 +130,9 @@ func (c *claim) bonds(hasSharedReason bool) []bond {
 		return append(bonds, bond{class: class, reason: c.Message, remedy: c.remedy})
 	}
 
+	if c.Certificate != "" {
+		bonds = append(bonds, bond{class: class, check: c.Check, certificate: c.Certificate})
+	}
 	if port := checks.ParseTargetName(c.Target).Port; port != "" {
 		bonds = append(bonds, bond{class: class, check: c.Check, pattern: c.Pattern, port: port})
 	}

@@ -30,6 +30,8 @@ type Problem struct {
 	Steps checks.Remedy
 	// Cause is the root cause of an outage that has one.
 	Cause checks.FindingRef
+	// Certificate is the fingerprint of the certificate that has the problem, if there is one.
+	Certificate string
 	// SharesFiles is the module's [checks.Module.SharedFiles].
 	SharesFiles bool
 	// IsSelfReported is set by [MarkSelfReported].

@@ -91,6 +91,10 @@ const (
 	Unhealthy Kind = "unhealthy"
 	// NoCertificate means that the unit cannot load its certificate, and so serves no TLS client.
 	NoCertificate Kind = "no certificate"
+	// LacksPorts means that the unit runs without some of its ports, so its configuration is wrong.
+	LacksPorts Kind = "lacks ports"
+	// NoPackage means that a role's package has been removed. The part is the role, or a unit that has stopped with it.
+	NoPackage Kind = "no package"
 	// BrokenPath means that the node cannot ping another one, although both are running.
 	BrokenPath Kind = "broken path"
 	// WitnessedSilence means that the node has found another one silent, which shows no sign of life to anybody.

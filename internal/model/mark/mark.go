@@ -37,6 +37,15 @@ const (
 	RefusesWebmail Trait = "refuses mail from webmail"
 	// HasLostItsPort marks the failure of a unit whose port another program holds. A response there shows nothing about the unit.
 	HasLostItsPort Trait = "has lost its port"
+	// NeedsStart marks the problem of a unit that should run, and that nothing will start once its cause is corrected. A
+	// masked or disabled unit never has it.
+	NeedsStart Trait = "needs a start"
+	// NeedsOwnFix is like NeedsStart for a program that only its own fix can start, such as a PostgreSQL without Patroni.
+	NeedsOwnFix Trait = "needs its own fix"
+	// FixStartsUnits marks a cause whose own fix starts its units.
+	FixStartsUnits Trait = "has a fix that starts its units"
+	// NeedsPostfixReload marks a failure that outlasts its cause in some of Postfix's processes.
+	NeedsPostfixReload Trait = "needs a reload of Postfix"
 	// TakesConnections marks the failure of a port that is open, so that a balancer goes on sending clients to it.
 	TakesConnections Trait = "takes connections"
 	// OfServedCertificate marks a problem whose effects hold only if users get the node's own certificate.

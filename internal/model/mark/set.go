@@ -19,6 +19,7 @@ type content struct {
 
 	prerequisites []string
 	plainMessage  string
+	certificate   string
 	wouldFail     string
 	closedPorts   []int
 	lostSpares    []Spare
@@ -110,6 +111,12 @@ func (s Set) PlainMessage() string { return s.read().plainMessage }
 // SetPlainMessage sets the usual message, without its amounts. It takes the place of the finding's message in the
 // fingerprint, so that the problem does not count as changed.
 func (s *Set) SetPlainMessage(message string) { s.detach().plainMessage = message }
+
+// Certificate returns "" unless the finding is about a flaw that all copies of a certificate have.
+func (s Set) Certificate() string { return s.read().certificate }
+
+// SetCertificate sets the fingerprint of that certificate.
+func (s *Set) SetCertificate(fingerprint string) { s.detach().certificate = fingerprint }
 
 // Subject returns the subject under which the screen counts the finding, or "" for that of its check.
 func (s Set) Subject() string { return s.read().subject }

@@ -32,6 +32,7 @@ var coreChecks = []string{
 // furtherChecks also find much that no user notices, which is left to a full run.
 var furtherChecks = []string{
 	checkid.CertificateChain, checkid.CertificateNames, checks.DNSForwardID, checkid.MailRelay, "mesh.pending", checks.PostgresServerID,
+	"services.packages",
 }
 
 // Checks returns the IDs of the checks.

@@ -2,6 +2,7 @@ package programs
 
 import (
 	"cmp"
+	"slices"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
@@ -24,9 +25,17 @@ const (
 // would not stop that process, and must not start a second one.
 func (p *Program) Command(system checks.OS, action Action) shell.Command {
 	if p.IsRunByZmcontrol(system) {
-		return fix.AsZextras("%s %s", p.script, string(action))
+		return fix.AsZextras("%s", p.scriptCommand(action))
 	}
 	return shell.Commandf("systemctl %s %s", string(action), p.Unit)
+}
+
+func (p *Program) scriptCommand(action Action) shell.Command {
+	plain := shell.Commandf("%s %s", p.script, string(action))
+	if action == Restart {
+		return cmp.Or(p.restartByScript, plain)
+	}
+	return plain
 }
 
 // RecoverCommand returns the command that starts the program again after failures.
@@ -56,18 +65,28 @@ func (p *Program) RestartRemedy(system checks.OS) checks.Remedy {
 	return checks.Fixf("Restart %s.", p.Name).Or(checks.Fixf("Restart %s.", p.Unit)).RunHere("%s", p.Command(system, Restart))
 }
 
-// ReloadCommand returns the mildest command that makes the program use its changed files.
+// ReloadCommand returns the mildest command that makes the program use its changed files. It does not start one that
+// may be switched off.
 func (p *Program) ReloadCommand(system checks.OS) shell.Command {
-	if p.IsOptional && !p.IsRunByZmcontrol(system) {
-		return shell.Commandf("systemctl try-restart %s", p.Unit)
+	switch {
+	case !p.IsOptional && !p.isFilter:
+		return cmp.Or(p.Reload, p.Command(system, Restart))
+	case p.IsRunByZmcontrol(system):
+		status, restart := p.scriptCommand(Status), p.scriptCommand(Restart)
+		return fix.AsZextras("if %s; then %s; fi", status, restart).ByHand(fix.AsZextras("%s && %s; true", status, restart))
 	}
-	return cmp.Or(p.Reload, p.Command(system, Restart))
+
+	// Before systemd 254, "try-restart" may fail on a masked unit (systemd issue 16521). A pattern leaves that unit out.
+	return shell.Commandf("systemctl try-restart %s", shell.PerOS(shell.Commandf("%s", p.Unit), shell.Quote(p.Unit+".*")))
 }
 
 // RewriteCommand returns the command with which configd writes the settings in LDAP to the programs' files. It overwrites
-// manual changes, and reloads nothing.
+// manual changes, and reloads nothing. It is empty if the programs have no such files.
 func RewriteCommand(programs ...*Program) shell.Command {
-	sections := xslices.Map(programs, func(p *Program) string { return p.configSection })
+	sections := slices.Concat(xslices.Map(programs, func(p *Program) []string { return p.configSections })...)
+	if len(sections) == 0 {
+		return shell.Command{}
+	}
 	return fix.AsZextras("/opt/zextras/libexec/configrewrite %s", sections)
 }
 

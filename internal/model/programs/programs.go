@@ -55,8 +55,10 @@ type Program struct {
 
 	// Reload makes the running program use its changed files. If it is empty, that takes a restart.
 	Reload shell.Command
-	// Generated are the files and directories that configd writes from LDAP, if a fix may ask for that. A directory ends in a slash.
-	Generated []string
+	// RestartInterrupts completes the sentence "this interrupts …", for a program that a fix restarts to load a setting.
+	RestartInterrupts string
+	// Generated are the files that configd writes for the program. The first is the main one.
+	Generated []GeneratedFile
 
 	// awaits are the further programs that may make this one fail while they start, if they are on the same node.
 	awaits []*Program
@@ -66,8 +68,12 @@ type Program struct {
 	script string
 	// zmcontrolNames are the names under which zmcontrol and configd list the program.
 	zmcontrolNames []string
-	// configSection is the part of configd.cf that writes the program's files from LDAP.
-	configSection string
+	// configSections are the parts of configd.cf that write the program's files from LDAP.
+	configSections []string
+	// restartByScript replaces the script's action "restart", if that can leave the program stopped.
+	restartByScript shell.Command
+	// isFilter is set if an administrator can switch the program off, and keep the MTA.
+	isFilter bool
 }
 
 // A Log is a file in which a program reports its errors.

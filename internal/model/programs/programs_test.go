@@ -47,7 +47,7 @@ func TestEachKeyLeadsToItsProgram(t *testing.T) {
 func TestCommandFitsTheSystem(t *testing.T) {
 	jammy, noble := checks.OS{ID: "ubuntu", Version: "22.04"}, checks.OS{ID: "ubuntu", Version: "24.04"}
 
-	assert.Equal(t, "su - zextras -c 'zmmtactl restart'", Postfix.Command(jammy, Restart).String())
+	assert.Equal(t, "su - zextras -c 'zmmtactl stop && zmmtactl start'", Postfix.Command(jammy, Restart).String())
 	assert.Equal(t, "systemctl restart carbonio-postfix", Postfix.Command(noble, Restart).String())
 	assert.Equal(t, "systemctl start service-discover", Consul.Command(jammy, Start).String())
 }

@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -28,12 +29,7 @@ const (
 const InitScriptUnit = "carbonio.service"
 
 // MailTargets are the systemd targets that group the mail services.
-var MailTargets = []string{
-	"carbonio-directory-server.target",
-	"carbonio-appserver.target",
-	"carbonio-proxy.target",
-	"carbonio-mta.target",
-}
+var MailTargets = xslices.Map(Roles, func(role Role) string { return role.Target })
 
 // All lists the programs. A mail service comes after the one that it requires.
 var All = slices.Concat(
@@ -101,6 +97,8 @@ var (
 		Impact:         "access to the mailboxes on this node",
 		script:         "zmmailboxdctl",
 		zmcontrolNames: []string{"mailbox", "service webapp"},
+
+		RestartInterrupts: "access to the mailboxes",
 	}
 	Nginx = &Program{
 		Name:           "nginx",
@@ -116,8 +114,8 @@ var (
 		Impact:         "webmail, IMAP and POP3 through this node",
 		script:         "zmproxyctl",
 		zmcontrolNames: []string{"proxy"},
-		configSection:  "proxy",
-		Generated:      []string{"/opt/zextras/conf/nginx.conf", "/opt/zextras/conf/nginx/includes/"},
+		configSections: []string{"proxy"},
+		Generated:      []GeneratedFile{{"/opt/zextras/conf/nginx.conf", nginxTemplate("nginx.conf")}},
 		// The source is proxyctl.sh in carbonio-core-utils.
 		Reload: fix.AsZextras("/opt/zextras/common/sbin/nginx -c /opt/zextras/conf/nginx.conf -s reload"),
 	}
@@ -147,9 +145,12 @@ var (
 		awaits:         []*Program{Saslauthd, Milter},
 		script:         "zmmtactl",
 		zmcontrolNames: []string{"mta"},
-		configSection:  "mta",
-		Generated:      []string{"/opt/zextras/common/conf/"},
+		configSections: []string{"mta"},
+		Generated:      []GeneratedFile{generatedInPlace("/opt/zextras/common/conf/master.cf")},
 		Reload:         shell.Commandf("/opt/zextras/common/sbin/postfix reload"),
+
+		// "zmmtactl restart" only reloads, which fails if Postfix is down (mtactl.sh in carbonio-core-utils).
+		restartByScript: shell.Commandf("zmmtactl stop && zmmtactl start"),
 	}
 	Amavis = &Program{
 		Name:           "amavis",
@@ -162,8 +163,15 @@ var (
 		Impact:         "mail filtering, so mail waits in the queue",
 		script:         "zmamavisdctl",
 		zmcontrolNames: []string{"amavis", "antispam"},
-		configSection:  "amavis",
-		Generated:      []string{"/opt/zextras/conf/amavisd.conf"},
+		AsksConfigd:    true,
+		isFilter:       true,
+		configSections: []string{"amavis", "antispam"}, // SpamAssassin runs inside amavis.
+		Generated: []GeneratedFile{
+			generatedInPlace("/opt/zextras/conf/amavisd.conf"),
+			{"/opt/zextras/data/spamassassin/localrules/salocal.cf", "/opt/zextras/conf/salocal.cf.in"},
+		},
+
+		RestartInterrupts: "mail delivery",
 	}
 	ClamAV = &Program{
 		Name:           "ClamAV",
@@ -180,6 +188,12 @@ var (
 		Impact:         "virus scanning, so mail is delivered unscanned",
 		script:         "zmclamdctl",
 		zmcontrolNames: []string{"antivirus"},
+		AsksConfigd:    true,
+		isFilter:       true,
+		configSections: []string{"antivirus"},
+		Generated:      []GeneratedFile{generatedInPlace("/opt/zextras/conf/clamd.conf"), generatedInPlace("/opt/zextras/conf/freshclam.conf")},
+
+		RestartInterrupts: "virus scanning",
 	}
 	OpenDKIM = &Program{
 		Name:           "OpenDKIM",
@@ -192,6 +206,17 @@ var (
 		Impact:         "the mail that users send, because Postfix defers it until it can be signed",
 		script:         "zmopendkimctl",
 		zmcontrolNames: []string{"opendkim"},
+		isFilter:       true,
+		configSections: []string{"opendkim"},
+		Generated: []GeneratedFile{
+			generatedInPlace("/opt/zextras/conf/opendkim.conf"),
+			generatedInPlace("/opt/zextras/conf/opendkim-localnets.conf"),
+		},
+
+		RestartInterrupts: "mail delivery",
+		// OpenDKIM needs up to five seconds to end. The script does not wait for that, and starts nothing while the old
+		// process exists (opendkimctl.sh in carbonio-core-utils).
+		restartByScript: shell.Commandf("zmopendkimctl stop && sleep 10 && zmopendkimctl start"),
 	}
 	Saslauthd = &Program{
 		Name:           "saslauthd",
@@ -202,6 +227,10 @@ var (
 		Impact:         "logins for sending mail",
 		script:         "zmsaslauthdctl",
 		zmcontrolNames: []string{"saslauthd"},
+		configSections: []string{"sasl"},
+		Generated:      []GeneratedFile{generatedInPlace("/opt/zextras/conf/saslauthd.conf"), generatedInPlace("/opt/zextras/conf/sasl2/smtpd.conf")},
+
+		RestartInterrupts: "logins for sending mail",
 	}
 	Freshclam = &Program{
 		Name:           "freshclam",
@@ -231,6 +260,8 @@ var (
 		awaits:         []*Program{Configd},
 		script:         "zmmilterctl",
 		zmcontrolNames: []string{"milter"},
+
+		RestartInterrupts: "mail delivery",
 	}
 	Policyd = &Program{
 		Name:           "cbpolicyd",

@@ -15,8 +15,9 @@ const (
 	MaxWait = 10 * time.Minute
 	// maxGuessedWait replaces MaxWait if the times of the failures are unknown.
 	maxGuessedWait = 2 * time.Minute
-	// shortestRestartDelay is the lowest RestartSec of Carbonio's units.
+	// These are the lowest and the highest usual RestartSec of Carbonio's units.
 	shortestRestartDelay = 3 * time.Second
+	longestRestartDelay  = 15 * time.Second
 )
 
 // countCrashes returns how many of the unit's restarts were crashes, and whether its latest failure was only a wait.
@@ -52,6 +53,8 @@ func (n Node) wasNeedStarting(program *programs.Program, failure Failure) bool {
 	return slices.ContainsFunc(program.Needs(), func(need *programs.Program) bool {
 		warmUp := Margin
 		switch {
+		case need == programs.Configd && failure.IsSilentPreparation && n.Unit(program).Active == "active":
+			return true // configd has served a later request, whatever has happened to it since.
 		case need == programs.Configd && failure.IsSilentPreparation:
 			warmUp = MaxWait // Its unit is active long before it listens, which only the refused request shows.
 		case need == programs.Consul:
@@ -71,10 +74,19 @@ func (n Node) mayHaveWaited(program *programs.Program) bool {
 
 	return slices.ContainsFunc(program.Needs(), func(need *programs.Program) bool {
 		warmUp := Margin
-		if need == programs.Consul || need == programs.Configd && program.AsksConfigd {
+		if need == programs.Consul || need == programs.Configd && program.AsksConfigd && !n.hadConfigdServedBefore(unit) {
 			warmUp = gracePeriod
 		}
 		return n.wasStarting(need, n.At.Add(-unit.For), warmUp)
+	})
+}
+
+// hadConfigdServedBefore reports whether the running configd had let another program start before the unit's latest failure.
+func (n Node) hadConfigdServedBefore(unit systemd.UnitDetails) bool {
+	return slices.ContainsFunc(programs.All, func(program *programs.Program) bool {
+		other := n.Unit(program)
+		return program.AsksConfigd && other.Active == "active" &&
+			other.For <= n.Unit(programs.Configd).For && other.For > unit.For+longestRestartDelay+Margin
 	})
 }
 

@@ -17,10 +17,7 @@ var flushCommand = fix.AsZextras("/opt/zextras/common/sbin/postqueue -f")
 func RetryWaitingMail(mtas []string, last checks.Remedy) checks.Remedy {
 	var reload, flush checks.Remedy
 	for _, mta := range mtas {
-		repeatsReload := slices.ContainsFunc(last, func(step checks.Step) bool {
-			return step.Node == mta && strings.HasSuffix(step.Run, programs.Postfix.Reload.String())
-		})
-		if !repeatsReload {
+		if !ReloadsPostfix(last, mta) {
 			// The queue manager defers even new mail for such a server, until minimal_backoff_time has passed.
 			reload = reload.Then(checks.Fixf("Then reload Postfix, which otherwise waits five minutes before it tries a failed server again.").
 				RunOn(mta, "%s", programs.Postfix.Reload))
@@ -30,4 +27,11 @@ func RetryWaitingMail(mtas []string, last checks.Remedy) checks.Remedy {
 			RunOn(mta, "%s", safecmd.Commented(flushCommand)))
 	}
 	return reload.Then(flush).Or(nil)
+}
+
+// ReloadsPostfix reports whether a remedy has a step that reloads Postfix on an MTA.
+func ReloadsPostfix(remedy checks.Remedy, mta string) bool {
+	return slices.ContainsFunc(remedy, func(step checks.Step) bool {
+		return step.Node == mta && strings.Contains(step.Run, programs.Postfix.Reload.String())
+	})
 }

@@ -19,7 +19,7 @@ func NameEditCaution(scope checks.Scope, node string) string {
 		return SettleFirst(node)
 	case scope.Vantage(node).Phase != checks.Preinstall:
 		return "Carbonio is installed and may depend on how names resolve now, so make the following change by hand. " +
-			"Then restart the services that still fail."
+			"If an address changes, then restart Carbonio, because its programs keep the old one."
 	}
 	return ""
 }
