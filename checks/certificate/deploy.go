@@ -44,7 +44,7 @@ func (n nodeCertificates) deployRemedy() checks.Remedy {
 // servicePurposes are those for which zmcertmgr deploys. Postfix is last, because it needs a reload after LDAP's restart.
 var servicePurposes = []certPurpose{purposeProxy, purposeLDAP, purposeMailbox, purposeMTA}
 
-// loadCommands returns the commands that make those of the services load their certificates that run on the node.
+// loadCommands returns the commands that make the services load their certificates, if they run on the node.
 func (n nodeCertificates) loadCommands(services []certPurpose) []shell.Command {
 	var commands []shell.Command
 	for _, service := range services {

@@ -120,7 +120,7 @@ func (h failingHop) causes(scope checks.Scope, mta string) []checks.FindingRef {
 	case roleInternal, roleOutside:
 	}
 
-	// A master.cf that lacks a transport and a port of Carbonio's is not Carbonio's.
+	// master.cf defines both the transports and the ports, so one wrong file loses both.
 	if h.Step == delivery.StepTransport {
 		causes = append(causes, fault.LacksPorts.Of(programs.Postfix.Unit, mta).Ref())
 	}
