@@ -2,6 +2,7 @@ package checks
 
 import (
 	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/model/member"
 	"carbonio-check/internal/model/stage"
 	"carbonio-check/platform"
 )
@@ -32,6 +33,9 @@ type Module struct {
 	// CombineRemedies may replace the remedies of the module's findings, once waivers and root causes are known. It is
 	// optional, and serves a module whose checks all change one file. It receives the findings of all modules.
 	CombineRemedies func(Scope, Observations, []Finding)
+	// Summarize returns the subject's line of facts, such as "Etc/UTC, accurate to 0.1ms", or "" if the run has seen none.
+	// It is optional. It receives the module's findings as they are published, and the clusters of all modules.
+	Summarize func(Scope, []Finding, []Cluster) string
 
 	// Local is set if each node checks only itself. A report then blames the node that made a finding, even if the
 	// finding is about another node. For example, a wrong line for svc2 in the /etc/hosts of svc1 is a fault of svc1.
@@ -199,4 +203,6 @@ type Cluster struct {
 	// Obstacles maps members to a failure that may keep them from taking over. [Module.Conclude] still finds such a
 	// member in Able, and the report lists it in Unseen.
 	Obstacles map[string]FindingRef
+	// Statuses describe the members for people. Their content is not promised, and may change in any release.
+	Statuses []member.Status
 }

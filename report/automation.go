@@ -5,12 +5,12 @@ package report
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/remedy/fixtext"
+	"carbonio-check/internal/words/english"
 )
 
 // A fixFile is a generated file that applies fixes. Its value is the name of its output format.
@@ -176,19 +176,14 @@ type fixOffer struct {
 func (r Report) offerFixFile() *fixOffer {
 	a := r.recommendedAutomator()
 
-	var numbers []string
+	var entries []*problemEntry
 	for _, entry := range r.overview().entries() {
 		if slices.ContainsFunc(entry.allResults(), func(result Result) bool { return len(a.automatedSteps(result)) > 0 }) {
-			numbers = append(numbers, strconv.Itoa(entry.number))
+			entries = append(entries, entry)
 		}
 	}
-	if len(numbers) == 0 {
+	if len(entries) == 0 {
 		return nil
-	}
-
-	fixes := "the fix for number "
-	if len(numbers) > 1 {
-		fixes = "the fixes for numbers "
 	}
 
 	// The script shows its changes and asks, whereas Ansible makes them at once.
@@ -197,7 +192,7 @@ func (r Report) offerFixFile() *fixOffer {
 		purpose = "To apply "
 	}
 	return &fixOffer{
-		Sentence: purpose + fixes + listWithAnd(numbers, maxPreviewItems) + ":",
+		Sentence: purpose + english.ByCount(len(entries), "the fix for ", "the fixes for ") + r.overview().referToEntries(entries) + ":",
 		Commands: r.commandsToApply(a.file),
 	}
 }

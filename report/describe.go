@@ -50,7 +50,7 @@ func newDescriber(report Report) describer {
 	overview := report.overview()
 	return describer{
 		run:           report.Run,
-		shortNames:    shortenNodeNames(report.AllNodeNames()),
+		shortNames:    english.ShortenNodeNames(report.AllNodeNames()),
 		observedNodes: observed,
 		entryNumbers:  overview.numbersByRef,
 		verdictCounts: overview.verdictCounts,
@@ -63,26 +63,6 @@ func (d describer) limit(maxItems int) int {
 		return math.MaxInt
 	}
 	return maxItems
-}
-
-// shortenNodeNames maps each node name to the part before its first dot.
-// It returns nil if that part is the same for two nodes.
-func shortenNodeNames(nodes []string) map[string]string {
-	shortNames := map[string]string{}
-	isTaken := map[string]bool{}
-	for _, node := range nodes {
-		if shortNames[node] != "" {
-			continue
-		}
-
-		label, _, _ := strings.Cut(node, ".")
-		if isTaken[label] {
-			return nil
-		}
-		isTaken[label] = true
-		shortNames[node] = label
-	}
-	return shortNames
 }
 
 // ShortName returns the node's name without its domain, unless that would be ambiguous.

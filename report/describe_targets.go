@@ -4,6 +4,7 @@ package report
 
 import (
 	"cmp"
+	"fmt"
 	"path"
 	"strings"
 
@@ -79,33 +80,40 @@ func (d describer) messageWithFaultyNodes(line *entryLine, maxNames int) string 
 		return line.message
 	}
 
-	if line.results[0].isSelfReported && strings.Contains(line.message, onSomeNode) {
+	first := line.results[0]
+	original := first.wording().Message
+	if first.isSelfReported && strings.Contains(line.message, onSomeNode) && strings.Count(original, first.Vantage) < 2 {
 		return strings.Replace(line.message, onSomeNode, " on "+nodes, 1)
 	}
 
+	// A list cannot stand in for a node that is the subject, or whose name is a value. One node is then the example.
 	for _, subject := range []string{"the node ", "this node "} {
-		if predicate, ok := strings.CutPrefix(line.message, subject); ok {
-			return asSingularSubject(nodes, len(line.vantages)) + " " + predicate
+		if predicate, ok := strings.CutPrefix(original, subject); ok {
+			return d.ShortName(first.Vantage) + " " + predicate + d.otherNodesSuffix(line, maxNames)
 		}
 	}
+	if original != line.message {
+		return original + d.otherNodesSuffix(line, maxNames)
+	}
 	return "on " + nodes + ", " + line.message
+}
+
+// otherNodesSuffix returns a clause that extends a message about the line's first node to the others, or "".
+func (d describer) otherNodesSuffix(line *entryLine, maxNames int) string {
+	others := xslices.Filter(line.vantages, func(node string) bool { return node != line.results[0].Vantage })
+	switch {
+	case len(others) == 0:
+		return ""
+	case len(others) > 2 && d.areAllObservedNodes(line.vantages):
+		return fmt.Sprintf("; the same applies to the other %d nodes", len(others))
+	}
+	return "; the same applies to " + listWithAnd(xslices.Map(others, d.ShortName), maxNames)
 }
 
 // mentionsNode reports whether the text names the node. A short name such as "mail" does not count, because it is also a word.
 func (d describer) mentionsNode(text, node string) bool {
 	short := d.ShortName(node)
 	return mentionsName(text, node) || d.isProperName(short) && mentionsName(text, short)
-}
-
-// asSingularSubject returns a list of nodes in a form that takes a verb in the singular.
-func asSingularSubject(nodes string, count int) string {
-	if count == 1 {
-		return nodes
-	}
-	if counted, ok := strings.CutPrefix(nodes, "all "); ok {
-		return "each of the " + counted
-	}
-	return "each of " + nodes
 }
 
 // missingPlace returns the part of the line's first target that a reader needs and that its sentence lacks, or "".

@@ -49,8 +49,8 @@ func TestFaultyNodesArePartOfTheSentence(t *testing.T) {
 		{"the clock is slow", []string{"svc1", "svc2"}, "on svc1 and svc2, the clock is slow"},
 		{"the hostname svc2 is short", []string{"svc2"}, "the hostname svc2 is short"},
 		{"the node has 2 CPUs", []string{"svc2"}, "svc2 has 2 CPUs"},
-		{"the node has 2 CPUs", []string{"svc1", "svc2"}, "each of svc1 and svc2 has 2 CPUs"},
-		{"this node has 2 CPUs", []string{"svc1", "svc2", "svc3"}, "each of the 3 nodes has 2 CPUs"},
+		{"the node has 2 CPUs", []string{"svc1", "svc2"}, "svc1 has 2 CPUs; the same applies to svc2"},
+		{"this node has 2 CPUs", []string{"svc1", "svc2", "svc3"}, "svc1 has 2 CPUs; the same applies to svc2 and svc3"},
 	} {
 		findings := xslices.Map(test.nodes, func(node string) checks.Finding {
 			return withVantage(node, newFinding(checks.Fail, "system.cpu", fqdn(node), "%s", test.message))
@@ -114,4 +114,11 @@ func TestRelatedChecksWithOneReasonShareARow(t *testing.T) {
 	got := renderEntries(t, newRun("svc1"), stopped, unchecked("mesh.a", "no agent responded"), unchecked("mesh.b", "no agent responded"))
 	assert.Equal(t, 1, strings.Count(got, "no agent"), got)
 	assert.Contains(t, got, "effect   the checks mesh.a and mesh.b have no result because")
+}
+
+func TestANameThatIsTheValueIsNotReplaced(t *testing.T) {
+	findings := xslices.Map([]string{"svc1", "svc2"}, func(node string) checks.Finding {
+		return withVantage(node, newFinding(checks.Fail, "system.hostname", fqdn(node), "the hostname is %s until the reboot", fqdn(node)))
+	})
+	assert.Equal(t, "the hostname is svc1.example.com until the reboot; the same applies to svc2", describeFirstEntry(findings...))
 }

@@ -37,6 +37,12 @@ func (d describer) factRows(entry *problemEntry) []detailRow {
 		delete(evidence, diagnosis.CausesEvidence)
 	}
 
+	if !d.isVerbose {
+		for _, key := range entry.headline().declarations().Marks.VerboseEvidence() {
+			delete(evidence, key)
+		}
+	}
+
 	// The expected value of a custom check is the administrator's own description of it.
 	if !d.isVerbose && !entry.headline().moduleDefinition().UserNamesTargets {
 		evidence = withoutRepeatedValues(evidence, d.describeLine(entry.lines[0], maxNamesInList))

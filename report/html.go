@@ -26,7 +26,8 @@ var htmlTemplate = sync.OnceValue(func() *template.Template { return browser.Par
 var htmlFuncs = template.FuncMap{
 	"anchorID":               func(title string) string { return strings.ToLower(strings.ReplaceAll(title, " ", "-")) },
 	"countNoun":              english.Count,
-	"describeCounts":         describeCounts,
+	"explainCounts":          explainCounts,
+	"factLines":              Report.factLines,
 	"describeDuration":       describeDuration,
 	"describeTotals":         describeTotals,
 	"describePremise":        describePremise,

@@ -13,6 +13,7 @@ type jsonSubject struct {
 	Name       string       `json:"name"`
 	State      subjectState `json:"state"`
 	AffectedBy []Ref        `json:"affected_by,omitempty"`
+	Facts      string       `json:"facts,omitempty"`
 }
 
 // A jsonResult is a result in the JSON format. It has the error lines, which a stored [Result] must not have.
@@ -24,7 +25,7 @@ type jsonResult struct {
 // WriteJSON writes the report in the format that docs/report.schema.json describes.
 func WriteJSON(w io.Writer, report Report) error {
 	subjects := xslices.Map(report.overview().subjects, func(subject *resultTotals) jsonSubject {
-		return jsonSubject{Name: subject.Name, State: subject.State(), AffectedBy: subject.Causes}
+		return jsonSubject{Name: subject.Name, State: subject.State(), AffectedBy: subject.Causes, Facts: report.facts[subject.Name]}
 	})
 	findings := make([]jsonResult, len(report.Findings))
 	for i := range findings {

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/similar"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -17,6 +18,7 @@ import (
 type testCaseResults struct {
 	*describer
 	name         Ref
+	showsPasses  bool
 	results      []*Result
 	consequences []*Result // the results that a failure in this test case caused
 }
@@ -40,6 +42,7 @@ func collectTestCases(report Report) []*testCaseResults {
 	}
 
 	describer := newDescriber(report)
+	showsPasses := !report.isOutagesRun()
 	var cases []*testCaseResults
 	casesByRef := map[Ref]*testCaseResults{}
 	for result := range xslices.Pointers(report.Findings) {
@@ -51,7 +54,7 @@ func collectTestCases(report Report) []*testCaseResults {
 
 		name := testCaseName(*result)
 		if casesByRef[name] == nil {
-			casesByRef[name] = &testCaseResults{describer: &describer, name: name}
+			casesByRef[name] = &testCaseResults{describer: &describer, name: name, showsPasses: showsPasses}
 			cases = append(cases, casesByRef[name])
 		}
 		testCase := casesByRef[name]
@@ -127,7 +130,10 @@ func (c *testCaseResults) toJUnit(options Options) junitCase {
 	}
 
 	switch outcome {
-	case casePassed: // A passing test case has no child element.
+	case casePassed:
+		if c.showsPasses {
+			element.Out = new(newJUnitText(c.passesText()))
+		}
 	case caseInapplicable:
 		element.Skipped = newOutcome(deciding.Message, deciding.Message)
 	case caseConsequence:
@@ -173,6 +179,17 @@ func formatReportingNodesLine(results []Result) string {
 		return ""
 	}
 	return "seen from: " + listWithAnd(slices.Compact(vantages), maxNamesInList) + "\n"
+}
+
+// passesText returns the distinct messages of a test case that has passed. If they differ, each names its nodes.
+func (c *testCaseResults) passesText() string {
+	lines := mergeEqualPasses(xslices.Filter(c.results, func(result *Result) bool { return result.Status == checks.Pass }))
+	if len(lines) == 1 {
+		return lines[0].first().Message + "\n"
+	}
+
+	texts := xslices.Map(lines, func(line passLine) string { return c.describePass(line, maxNamesInList) })
+	return strings.Join(english.Truncate(texts, maxNamesInList), "\n") + "\n"
 }
 
 // detailsText returns the body of a test case with a problem: its messages, evidence, fixes, consequences and

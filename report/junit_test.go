@@ -81,7 +81,7 @@ func TestJUnitStatuses(t *testing.T) {
 	require.Len(t, cases, 7)
 
 	caseOf := func(check string) junitCase { return cases["platform carbonio.dns "+check+"[mbox1.example.com]"] }
-	require.Equal(t, junitCase{Class: "carbonio.dns", Name: "dns.pass[mbox1.example.com]", Time: "0.012"},
+	require.Equal(t, junitCase{Class: "carbonio.dns", Name: "dns.pass[mbox1.example.com]", Time: "0.012", Out: &junitText{Text: "&lt;said&gt; so\n"}},
 		caseOf("dns.pass"))
 	require.Equal(t, "<said> so", caseOf("dns.fail").Failure.Message)
 	require.Contains(t, caseOf("dns.fail").Failure.Text,

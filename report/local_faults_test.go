@@ -36,7 +36,7 @@ func renderOnScreen(t *testing.T, s scenario) string {
 
 func TestOneFaultOfAllNodesIsOneEntry(t *testing.T) {
 	fixture := localFaultScenario(func(string) checks.Remedy { return remedyHere("echo 'it' > /etc/x").Repeatable() })
-	const once = "on all 15 nodes, the clock of the node is not synchronised [clock.synchronized]"
+	const once = "the clock of svc1.example.com is not synchronised; the same applies to the other 14 nodes [clock.synchronized]"
 	got := renderOnScreen(t, fixture)
 	assert.Contains(t, got, "NOT READY: 1 problem")
 	assert.Contains(t, got, " 1. ✗ "+once)

@@ -12,13 +12,15 @@ import (
 )
 
 // WriteMarkdown writes the report for a ticket or a merge request.
-// It starts with the verdict and with tables of the services and the problems. The details of each problem are folded.
+// It starts with the verdict and with tables of the services, the problems and the facts.
+// The details of each problem are folded.
 func WriteMarkdown(w io.Writer, report Report) error {
 	writer := &markdownWriter{describer: newDescriber(report), shownEdits: shownEdits{}}
 
 	writer.writeVerdict(report)
 	writer.writeServices(report)
 	writer.writeSummary(report.overview().entries())
+	writer.writeFacts(report.factLines())
 	writer.writeCircumstances(report)
 
 	for _, section := range report.overview().sections {
@@ -42,7 +44,7 @@ type markdownWriter struct {
 }
 
 func (w *markdownWriter) writeVerdict(report Report) {
-	fmt.Fprintf(w, "**%s**%s: %s\n", verdictHeadline(report), escapeMarkdown(partialRunSuffix(report)), describeCounts(report))
+	fmt.Fprintf(w, "**%s**%s: %s\n", verdictHeadline(report), escapeMarkdown(partialRunSuffix(report)), escapeMarkdown(explainCounts(report)))
 
 	for _, limit := range describeVerdictLimits(report) {
 		w.WriteString("\n" + escapeMarkdown(limit) + "\n")
@@ -78,6 +80,15 @@ func (w *markdownWriter) writeServices(report Report) {
 	for _, service := range report.Services {
 		state := statusSymbol(service.Status()).Text + " " + service.StateWords()
 		w.writeTableRow(service.Title(), state, report.overview().explainService(service))
+	}
+}
+
+func (w *markdownWriter) writeFacts(lines []factLine) {
+	if len(lines) > 0 {
+		w.WriteString("\n| subject | found |\n|---|---|\n")
+	}
+	for _, line := range lines {
+		w.writeTableRow(line.State.symbol().Text+" "+line.Subject, line.Text())
 	}
 }
 

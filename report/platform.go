@@ -6,6 +6,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/member"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 	"carbonio-check/report/terminal"
@@ -34,6 +35,8 @@ type Cluster struct {
 	// Spare is how many more members, of any role, can fail without stopping the cluster.
 	// If it is negative, the cluster has stopped or may have stopped.
 	Spare int `json:"spare"`
+
+	statuses []member.Status
 }
 
 func newPlatform(nodes []platform.Node, clusters []checks.Cluster) Platform {
@@ -55,6 +58,10 @@ func newPlatform(nodes []platform.Node, clusters []checks.Cluster) Platform {
 			Able:    sanitizeLines(merged.Able),
 			Unseen:  sanitizeLines(merged.Unseen),
 			Spare:   tolerance,
+			statuses: xslices.Map(merged.Statuses, func(status member.Status) member.Status {
+				sanitizeInPlace(&status.Node, &status.Role, &status.Detail)
+				return status
+			}),
 		})
 	}
 	slices.SortStableFunc(published.Clusters, func(a, b Cluster) int { return strings.Compare(a.Service, b.Service) })

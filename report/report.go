@@ -34,6 +34,7 @@ type Report struct {
 
 	acceptedOutages []incident.Incident
 	options         Options
+	facts           map[string]string // the lines of facts, by subject
 	metricDocs      map[string]string // the description of each measured metric, by name
 	modules         []*checks.Module  // the modules that were judged; nil for a report that was read from a file
 	cache           *overviewCache
@@ -44,6 +45,10 @@ type Options struct {
 	FailOnWarn bool // warnings cause a non-zero exit code too
 	// HideErrorLines keeps the lines of [checks.Finding.ErrorLines] out of every format.
 	HideErrorLines bool
+	// ListsEveryPass makes the terminal list each pass on a line of its own.
+	ListsEveryPass bool
+	// ShowsOnlyProblems keeps the facts and the passes off the terminal.
+	ShowsOnlyProblems bool
 	// WritesPlaybook is set if the playbook is among the outputs, so that the report recommends no script.
 	WritesPlaybook bool
 	// Invocation makes the commands that the report recommends fit the user's command line.
@@ -128,6 +133,9 @@ func New(run RunInfo, nodes []platform.Node, judgement runner.Judgement, options
 		metricDocs: map[string]string{},
 	}
 	report.Run.Nodes = len(nodes)
+	if !report.isOutagesRun() {
+		report.facts = sanitizeSummaries(judgement.Summaries)
+	}
 
 	modules := map[string]*checks.Module{}
 	for _, module := range judgement.Modules {

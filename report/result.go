@@ -81,6 +81,10 @@ type Result struct {
 	// messageForm is a problem's message without the values that were formatted into it.
 	// See [checks.Text.WithoutValues].
 	messageForm string
+	// passText is the message of a pass, by which passes are grouped. It is not sanitized, so no format may show it.
+	passText checks.Text
+	// hasRequestedEvidence holds the trait [mark.HasRequestedEvidence].
+	hasRequestedEvidence bool
 	// ungrouped holds the original status and message of this finding, if it was merged with similar findings into one.
 	// Otherwise the field is nil.
 	ungrouped *ungroupedVerdict
@@ -196,6 +200,10 @@ func newResult(finding checks.Finding, module *checks.Module) Result {
 		result.FingerprintVersion = fingerprintVersion
 		result.Pattern = similar.PatternOf(&finding)
 		result.messageForm = finding.Message.WithoutValues()
+	}
+	if result.Status == checks.Pass {
+		result.passText = finding.Message
+		result.hasRequestedEvidence = finding.Marks.Has(mark.HasRequestedEvidence)
 	}
 	if waived := finding.Waived; waived != nil {
 		result.Waived = &Waived{Until: waived.Until.String(), Reason: waived.Reason, Node: waived.Node}
@@ -340,6 +348,10 @@ func (r Result) beforeGrouping() Result {
 func (r Result) whyItMatters() string {
 	if r.Status != checks.Fail && r.Status != checks.Warn {
 		return ""
+	}
+
+	if r.declarations().Marks.Has(mark.AboutWaiver) {
+		return "A problem counts again when its waiver expires, and a forgotten waiver can hide a new one."
 	}
 
 	why := terminal.SanitizeLine(r.checkDefinition().Why)

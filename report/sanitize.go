@@ -82,6 +82,14 @@ func sanitizeRunInfo(run RunInfo) RunInfo {
 	return run
 }
 
+func sanitizeSummaries(summaries map[string]string) map[string]string {
+	sanitized := map[string]string{}
+	for subject, line := range summaries {
+		sanitized[subject] = terminal.SanitizeLine(line)
+	}
+	return sanitized
+}
+
 func sanitizeCoverage(coverage runner.Coverage) runner.Coverage {
 	skipped := map[string]int{}
 	for reason, count := range coverage.Skipped {

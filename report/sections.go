@@ -4,8 +4,11 @@ package report
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -76,4 +79,32 @@ func (e *problemEntry) dangerMark() string {
 		return "DANGER:"
 	}
 	return ""
+}
+
+// referToEntries returns a text such as "numbers 2, 3 and warning 4 (repository.pgdg)". The ending does not list the
+// warnings of a report that has worse entries, so their numbers alone would mean nothing there.
+func (o *overview) referToEntries(entries []*problemEntry) string {
+	var numbers, warnings, warnedChecks []string
+	for _, entry := range entries {
+		if entry.status == checks.Warn && o.sections[0].entries[0].status != checks.Warn {
+			warnings = append(warnings, strconv.Itoa(entry.number))
+			warnedChecks = xslices.AppendMissing(warnedChecks, entry.headline().Check)
+		} else {
+			numbers = append(numbers, strconv.Itoa(entry.number))
+		}
+	}
+
+	label := english.ByCount(len(numbers), "number ", "numbers ")
+	if len(warnings) == 0 {
+		return label + listWithAnd(numbers, maxPreviewItems)
+	}
+
+	named := english.ByCount(len(warnings), "warning ", "warnings ") + listWithAnd(warnings, maxPreviewItems) + " (" + listWithAnd(warnedChecks, 2) + ")"
+	switch {
+	case len(numbers) == 0:
+		return named
+	case len(numbers) > maxPreviewItems:
+		return label + listWithAnd(numbers, maxPreviewItems) + ", and for " + named
+	}
+	return label + strings.Join(numbers, ", ") + " and " + named
 }

@@ -10,11 +10,17 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/outages"
 	"carbonio-check/internal/model/stage"
+	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/runner"
 )
+
+// notConfiguredPrefix starts the reason for skipping a check that lacks a setting.
+const notConfiguredPrefix = "not configured: "
 
 // verdictHeadline returns the verdict in capitals, such as "NOT READY".
 func verdictHeadline(report Report) string {
@@ -35,13 +41,15 @@ func partialRunSuffix(report Report) string { return describePartialRun(report, 
 // describePartialRun is like partialRunSuffix, with up to maxNames names in each list.
 func describePartialRun(report Report, maxNames int) string {
 	observedCount, nodeCount := len(report.platformVantages()), len(report.Platform.Nodes)
-	requested, skipped := report.Run.Asked, report.Run.Skipped
+	requested, skipped := report.typedNames(), report.Run.Skipped
 
 	switch {
 	case report.Verdict == runner.VerdictNothingChecked:
 		return ""
 	case report.Verdict == runner.VerdictReady && observedCount > 1 && observedCount < nodeCount:
 		return fmt.Sprintf(" (%d of %s)", observedCount, english.Count(nodeCount, "node"))
+	case report.hasReachedNoNode():
+		return " (only the control node)"
 	case len(requested) > 0 && len(skipped) > 0:
 		return " (only " + listWithAnd(requested, maxNames) +
 			", without " + listWithAnd(skipped, maxNames) + ")"
@@ -53,9 +61,60 @@ func describePartialRun(report Report, maxNames int) string {
 	return ""
 }
 
+// typedNames returns the subjects and checks as the user has named them, without those that a command has added.
+func (r Report) typedNames() []string {
+	names := r.Run.Asked
+	if r.isOutagesRun() {
+		isAdditional := func(name string) bool {
+			return !slices.Contains(outages.Checks(), name) && !outages.IsClusterCheck(name)
+		}
+		names = append([]string{"outages"}, xslices.Filter(names, isAdditional)...)
+	}
+
+	isImplicit := map[string]bool{}
+	for _, module := range r.modules {
+		for _, check := range module.Checks {
+			isImplicit[check.ID] = check.Implicit && len(names) > 1
+		}
+	}
+	return xslices.Filter(names, func(name string) bool {
+		subject := checkid.SubjectOf(name)
+		return !isImplicit[name] && (name == subject || !slices.Contains(names, subject))
+	})
+}
+
+// hasReachedNoNode reports whether "fleet" has results only from the machine on which it was started. The checks of that
+// machine then stand in place of those that the user has requested.
+func (r Report) hasReachedNoNode() bool {
+	return len(r.Run.Vantages) == 1 && slices.ContainsFunc(r.Findings, func(result Result) bool {
+		return result.checkDefinition().Implicit && (result.IsProblem() || result.isBlocked()) && slices.Contains(r.Run.Asked, result.Check)
+	})
+}
+
+// explainCounts is like describeCounts, but also says what has stopped if no line of a service does.
+func explainCounts(report Report) string {
+	isHarmed := func(service serviceResult) bool {
+		return service.State == userservice.Broken || service.State == userservice.Degraded
+	}
+	if len(report.Services) == 0 || slices.ContainsFunc(report.Services, isHarmed) {
+		return describeCounts(report)
+	}
+
+	var stopped []string
+	for _, entry := range report.overview().entries() {
+		results := entry.allResults()
+		if i := slices.IndexFunc(results, func(result Result) bool { return result.Stopped }); i >= 0 {
+			stopped = xslices.AppendMissing(stopped, results[i].newsHeadline().Problem)
+		}
+	}
+	return formatCounts(report, stopped)
+}
+
 // describeCounts returns a text such as "8 problems, 10 warnings". The numbers are those of the entries that the report
 // lists. Passes are counted only if nothing failed. If nothing was checked, it returns the reasons instead.
-func describeCounts(report Report) string {
+func describeCounts(report Report) string { return formatCounts(report, nil) }
+
+func formatCounts(report Report, stopped []string) string {
 	if report.Verdict == runner.VerdictNothingChecked {
 		return explainNothingChecked(report.Coverage.Skipped)
 	}
@@ -68,7 +127,11 @@ func describeCounts(report Report) string {
 		parts = append(parts, english.Count(counts.problems, "problem"))
 	}
 	if counts.outages > 0 {
-		parts = append(parts, english.Count(counts.outages, "outage"))
+		text := english.Count(counts.outages, "outage")
+		if len(stopped) > 0 {
+			text += " (" + listWithAnd(stopped, 1) + ")"
+		}
+		parts = append(parts, text)
 	}
 	if count := len(overview.waivedOutages); count > 0 {
 		parts = append(parts, english.Count(count, "accepted outage"))
@@ -98,7 +161,14 @@ func explainNothingChecked(skipCounts map[string]int) string {
 	if len(reasons) == 0 {
 		return "nothing was requested"
 	}
-	return strings.Join(reasons[:min(len(reasons), 2)], "; ")
+
+	reasons = reasons[:min(len(reasons), 2)]
+
+	// A second setting is of no use without the first.
+	if xslices.All(reasons, func(reason string) bool { return strings.HasPrefix(reason, notConfiguredPrefix) }) {
+		return reasons[0]
+	}
+	return strings.Join(reasons, "; ")
 }
 
 // skipReasonsByFrequency returns the skip reasons, the most frequent first.
@@ -112,7 +182,7 @@ func skipReasonsByFrequency(skipCounts map[string]int) []string {
 func listMissingSettings(report Report) string {
 	var names []string
 	for _, reason := range slices.Sorted(maps.Keys(report.Coverage.Skipped)) {
-		if setting, ok := strings.CutPrefix(reason, "not configured: "); ok {
+		if setting, ok := strings.CutPrefix(reason, notConfiguredPrefix); ok {
 			name, _, _ := strings.Cut(setting, " ")
 			names = append(names, name)
 		}

@@ -61,9 +61,11 @@ func (p *terminalPage) drawEnding(report Report, e ending) {
 		return
 	}
 
-	// A single entry that the page has just shown is not repeated.
-	if len(all) > 1 || p.firstEntryRow == 0 {
-		e.entries = report.overview().urgentEntries()
+	// The only entry is not repeated, nor is the only urgent one while it can still be seen.
+	urgent := report.overview().urgentEntries()
+	isShown := len(all) == 1 && p.firstEntryRow > 0 || len(urgent) == 1 && p.isFirstEntryOnScreen(p.measureEnding(report, e))
+	if !isShown {
+		e.entries = urgent
 		e.shown = min(len(e.entries), maxPreviewItems)
 	}
 	if e.shown > 0 && !p.isFirstEntryOnScreen(p.measureEnding(report, e)) {
@@ -146,11 +148,49 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 		p.drawMarked(len("  ! "), limit, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
 	}
 	if report.Verdict == runner.VerdictNothingChecked {
-		p.WriteParagraph(2, 4, plainSpan("To see which checks apply here, run"), commandSpan(" carbonio-check list"))
+		p.drawHowToCheckSomething(report)
 	}
 	if len(e.files) > 0 {
 		p.WriteParagraph(0, 2, plainSpan("Wrote "+terminal.SanitizeLine(listWithAnd(e.files, len(e.files)))))
 	}
+}
+
+// drawHowToCheckSomething draws an example of the setting that the checks lack, or else how to find other checks.
+func (p *terminalPage) drawHowToCheckSomething(report Report) {
+	for _, result := range report.Findings {
+		wanted := result.checkDefinition().Wants
+		if wanted == nil || !strings.HasPrefix(result.Message, notConfiguredPrefix) || p.term.Brief {
+			continue
+		}
+
+		if setting := wanted.About(); setting.Flag != "" {
+			p.WriteParagraph(2, 4, plainSpan("To run "+result.Check+", add"), commandSpan(" --"+setting.Flag))
+		} else {
+			p.WriteParagraph(2, 4, plainSpan("Write a file like this one, and pass it with -c:"))
+			for _, line := range formatSample(setting) {
+				p.WriteLine(4, commandSpan(line))
+			}
+		}
+		return
+	}
+	p.WriteParagraph(2, 4, plainSpan("To see which checks apply here, run"), commandSpan(" carbonio-check list"))
+}
+
+// formatSample returns the lines of a YAML file that has only the setting's sample, without its comments.
+func formatSample(setting checks.SettingInfo) []string {
+	var lines []string
+	indent := ""
+	for key := range strings.SplitSeq(setting.Key, ".") {
+		lines = append(lines, indent+key+":")
+		indent += "  "
+	}
+
+	for line := range strings.SplitSeq(setting.Sample, "\n") {
+		if value, _, _ := strings.Cut(line, " #"); strings.TrimSpace(value) != "" {
+			lines = append(lines, indent+strings.TrimRight(value, " "))
+		}
+	}
+	return lines
 }
 
 // drawStartHere draws the numbered lines.
@@ -236,7 +276,7 @@ func (p *terminalPage) drawVerdictLine(report Report) {
 
 	p.WriteParagraph(0, 2,
 		terminal.Span{Text: verdictHeadline(report), Style: style, Whole: true},
-		plainSpan(describePartialRun(report, p.limit(2))+": "+describeCounts(report)),
+		plainSpan(describePartialRun(report, p.limit(2))+": "+explainCounts(report)),
 		terminal.Span{Text: "   " + describeDuration(report.Run), Style: terminal.StyleDim, Whole: true},
 	)
 }

@@ -66,7 +66,7 @@ func TestWarningsShowTheirFixesUnlessThereIsAProblem(t *testing.T) {
 
 	s.add(newFinding(checks.Fail, "a.e", "", "it is broken"))
 	assert.NotContains(t, renderOnScreen(t, s), "Tune it.")
-	assert.Contains(t, renderOnScreen(t, s), "how to fix the warnings")
+	assert.Contains(t, renderOnScreen(t, s), "for the warnings' fixes")
 }
 
 func TestAHereDocumentCanBePastedFromTheScreen(t *testing.T) {

@@ -15,9 +15,10 @@ import (
 // maxPageWidth limits the width of a report in columns, because longer lines are hard to read.
 const maxPageWidth = 120
 
-// WriteTerminal writes the report for a person at a terminal. It lists every problem with its fix, and ends with whether
-// mail and webmail work, what to fix first, and the verdict. A brief terminal gets only the notes and that ending. A
-// verbose one also gets what was skipped, all evidence, and long lists in full.
+// WriteTerminal writes the report for a person at a terminal. It shows the facts, the passes of the named checks, and
+// every problem with its fix. It ends with whether mail and webmail work, what to fix first, and the verdict. A brief
+// terminal gets only the notes and that ending. A verbose one also gets what was skipped, all evidence, long lists in full,
+// and the passes of a single node.
 func WriteTerminal(w io.Writer, report Report, term terminal.Terminal) error {
 	page := newTerminalPage(report, term)
 	page.offerFixes(report)
@@ -38,6 +39,8 @@ type terminalPage struct {
 	*terminal.Canvas
 	describer
 	term terminal.Terminal
+	// typedNames are the subjects and checks whose results the page lists.
+	typedNames []string
 	// focusesOnProblems shortens the warnings and what has passed.
 	focusesOnProblems bool
 	// hasOmissions is set once a list has been shortened, so that the hints can recommend --verbose.
@@ -60,6 +63,9 @@ func newTerminalPage(report Report, term terminal.Terminal) *terminalPage {
 		describer:  newDescriber(report),
 		term:       term,
 		shownEdits: shownEdits{},
+	}
+	if !report.hasReachedNoNode() {
+		page.typedNames = report.typedNames()
 	}
 	page.isVerbose = term.Verbose
 	page.showsFixesByHand = !term.Verbose
@@ -111,7 +117,12 @@ func (p *terminalPage) drawDetails(report Report) {
 		p.WriteParagraph(2, 4, dimSpan("skipped because not configured: "+missing))
 	}
 	p.drawNotes()
-	p.drawSubjects(report.overview())
+	if report.options.ShowsOnlyProblems || report.isOutagesRun() {
+		p.drawSubjects(report.overview(), nil)
+	} else {
+		p.drawSubjects(report.overview(), report.factLines())
+		p.drawResults(report)
+	}
 
 	// The ending does not repeat a single entry, so that must stand last.
 	if len(report.overview().entries()) == 1 {
@@ -200,17 +211,25 @@ func (p *terminalPage) drawNote(note string) {
 	p.WriteParagraph(2, 4, terminal.Span{Text: "note:", Style: terminal.StyleYellow}, plainSpan(" "+note))
 }
 
-// drawSubjects draws a grid of the subjects (such as dns), each with its state.
+// drawSubjects draws the lines of facts, and a grid of the other subjects, each with its state.
 // A verbose page also names the subjects that do not apply.
-func (p *terminalPage) drawSubjects(overview *overview) {
+func (p *terminalPage) drawSubjects(overview *overview, lines []factLine) {
+	if slices.ContainsFunc(overview.screenSubjects, (*resultTotals).Applies) {
+		p.WriteNewline()
+	}
+	p.drawFactLines(lines)
+
+	others := xslices.Filter(overview.screenSubjects, func(subject *resultTotals) bool {
+		return !slices.ContainsFunc(lines, func(line factLine) bool { return line.Subject == subject.Name })
+	})
 	if p.focusesOnProblems {
-		p.drawTroubledSubjects(overview)
+		p.drawTroubledSubjects(overview, others)
 		return
 	}
 
 	var cells [][]terminal.Span
 	var inapplicable []string
-	for _, subject := range overview.screenSubjects {
+	for _, subject := range others {
 		if state := subject.ShownState(); state == stateInapplicable {
 			inapplicable = append(inapplicable, subject.Name)
 		} else {
@@ -219,7 +238,6 @@ func (p *terminalPage) drawSubjects(overview *overview) {
 	}
 
 	if len(cells) > 0 {
-		p.WriteNewline()
 		p.WriteGrid(2, cells)
 	}
 	if overview.hasAffectedSubject() {
@@ -231,8 +249,8 @@ func (p *terminalPage) drawSubjects(overview *overview) {
 }
 
 // drawTroubledSubjects draws the subjects that have not passed as running text, and counts the others if they are many.
-func (p *terminalPage) drawTroubledSubjects(overview *overview) {
-	passed := xslices.Filter(overview.screenSubjects, func(subject *resultTotals) bool { return subject.ShownState() == statePassed })
+func (p *terminalPage) drawTroubledSubjects(overview *overview, subjects []*resultTotals) {
+	passed := xslices.Filter(subjects, func(subject *resultTotals) bool { return subject.ShownState() == statePassed })
 	countsPassed := len(passed) > maxNamesInSummary
 
 	var spans []terminal.Span
@@ -240,7 +258,7 @@ func (p *terminalPage) drawTroubledSubjects(overview *overview) {
 		symbol := state.symbol()
 		spans = append(spans, terminal.Span{Text: "  " + symbol.Text + " " + text, Style: symbol.Style, Whole: true})
 	}
-	for _, subject := range overview.screenSubjects {
+	for _, subject := range subjects {
 		if state := subject.ShownState(); state != stateInapplicable && (state != statePassed || !countsPassed) {
 			add(state, subject.Name)
 		}
@@ -252,8 +270,9 @@ func (p *terminalPage) drawTroubledSubjects(overview *overview) {
 	if overview.hasAffectedSubject() {
 		spans = append(spans, terminal.Span{Text: "  (" + affectedSymbol + " = affected)", Style: terminal.StyleDim, Whole: true})
 	}
-	p.WriteNewline()
-	p.WriteParagraph(0, 2, spans...)
+	if len(spans) > 0 {
+		p.WriteParagraph(0, 2, spans...)
+	}
 }
 
 // drawWaived draws the waived problems, each under its waiver.
@@ -307,20 +326,20 @@ func (p *terminalPage) drawUnexamined() {
 func (p *terminalPage) drawHints(report Report) {
 	hasEntries := len(report.overview().sections) > 0
 
-	var hints []string
+	var hint string
 	switch {
 	case p.hidesFixesOfWarnings:
-		hints = append(hints, "Add --verbose to see more, including how to fix the warnings.")
-	case !p.isVerbose && (hasEntries || p.hasOmissions):
-		hints = append(hints, "Add --verbose to see more.")
-	}
-	if hasEntries {
-		hints = append(hints, `Run "carbonio-check explain CHECK" to learn about a check, `+
-			`or "carbonio-check help waivers" to learn how to accept a problem.`)
+		hint = `Add --verbose for the warnings' fixes. See also "carbonio-check explain CHECK".`
+	case hasEntries && p.isVerbose:
+		hint = `More: "carbonio-check explain CHECK", "carbonio-check help waivers"`
+	case hasEntries:
+		hint = `More: --verbose, "carbonio-check explain CHECK", "carbonio-check help waivers"`
+	case p.hasOmissions && !p.isVerbose:
+		hint = "Add --verbose to see more."
+	default:
+		return
 	}
 
-	if len(hints) > 0 {
-		p.WriteNewline()
-		p.WriteParagraph(0, 0, dimSpan(strings.Join(hints, " ")))
-	}
+	p.WriteNewline()
+	p.WriteParagraph(0, 0, dimSpan(hint))
 }

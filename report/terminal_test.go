@@ -198,7 +198,7 @@ var sectionTitlePattern = regexp.MustCompile(`(?m)^[A-Z]+$`)
 func renderEntries(t *testing.T, r RunInfo, findings ...checks.Finding) string {
 	t.Helper()
 	page := render(t, terminalWriter(terminal.Terminal{}), scenario{run: r, findings: findings}.report(Options{}))
-	return page[sectionTitlePattern.FindStringIndex(page)[0]:strings.LastIndex(page, "\nAdd --verbose")]
+	return page[sectionTitlePattern.FindStringIndex(page)[0]:max(strings.LastIndex(page, "\nAdd --verbose"), strings.LastIndex(page, "\nMore: "))]
 }
 
 // detailsOf returns the part of a terminal report that stands above its numbered summary.

@@ -29,6 +29,8 @@ type Judgement struct {
 	// Incidents become the entries of the report. Their content is not promised. A program that assembles or changes
 	// Findings need not set them, because the report then has the findings grouped again.
 	Incidents incident.Set
+	// Summaries holds the lines of facts by subject; see [checks.Module.Summarize].
+	Summaries map[string]string
 }
 
 // Judge has each module judge its observations, and completes the findings. It skips the checks that do not
@@ -62,6 +64,7 @@ func Judge(suite checks.Suite, run MergedRun) Judgement {
 		Services:  result.Services,
 		Modules:   suite.Modules(),
 		Incidents: result.Incidents,
+		Summaries: c.summarize(result.Findings, result.Clusters),
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/platform"
 )
 
@@ -21,6 +22,7 @@ var Module = &checks.Module{
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{maxBackupAgeSetting},
 	Judge:       judge,
+	Summarize:   summary.Func(summarize),
 	Local:       true,
 	RemedyScope: checks.RemedyOnStorage,
 

@@ -8,6 +8,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/amount"
 )
@@ -144,13 +145,16 @@ func judgeBackupAge(
 	provenance := origin.Proof().AcceptPartial()
 	date := checks.Amount(created.Format("2006-01-02 15:04"))
 
-	if maxAge := time.Duration(maxBackupAgeSetting.Value(scope)); origin.At.Sub(created) > maxAge {
-		return check.Fail(provenance, node, "%s is %s old, which exceeds the limit of %s", item,
-			amount.AgeAbove(origin.At.Sub(created), maxAge), amount.Period(maxAge)).
+	age := origin.At.Sub(created)
+
+	finding := check.Pass(provenance, node, "%s is dated %s UTC", item, date)
+	if maxAge := time.Duration(maxBackupAgeSetting.Value(scope)); age > maxAge {
+		finding = check.Fail(provenance, node, "%s is %s old, which exceeds the limit of %s", item,
+			amount.AgeAbove(age, maxAge), amount.Period(maxAge)).
 			Got("%s UTC", date).
 			Want("at most %s old", amount.Period(maxAge))
 	}
-	return check.Pass(provenance, node, "%s is dated %s UTC", item, date)
+	return summary.With(finding, amount.Age(age))
 }
 
 // judgeSeparateFilesystem returns a warning if the backup shares a file system with the mail store or its database.

@@ -11,6 +11,7 @@ package certificate
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -18,11 +19,12 @@ import (
 
 // Module holds the certificate checks and their judge.
 var Module = &checks.Module{
-	Name:     "certificate",
-	Topic:    "certificates",
-	Checks:   catalogue,
-	Settings: []checks.AnySetting{certToDeploySetting, expiryWarnDaysSetting, expiryFailDaysSetting},
-	Judge:    judge,
+	Name:      "certificate",
+	Topic:     "certificates",
+	Checks:    catalogue,
+	Settings:  []checks.AnySetting{certToDeploySetting, expiryWarnDaysSetting, expiryFailDaysSetting},
+	Judge:     judge,
+	Summarize: summary.Func(summarize),
 
 	FoldsValues: true,
 }

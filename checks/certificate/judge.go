@@ -9,6 +9,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/peer"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/issuer"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/remedy/permissions"
@@ -239,7 +240,7 @@ func judgeChain(result certFilesResult, data certFilesData) checks.Finding {
 			Want("each certificate followed by its issuer")
 	}
 
-	return chainCheck.Pass(result, certFile, "%s has a complete chain", certFile).
+	return chainCheck.Pass(result, certFile, "%s has a complete chain (issuer: %s)", certFile, data.Leaf.Issuer).
 		WithEvidence("issuer", "%s", data.Leaf.Issuer)
 }
 
@@ -281,7 +282,8 @@ func judgeHostnames(scope checks.Scope, basis checks.Basis, target string, leaf 
 		finding.IsSymptom = true
 		return finding
 	case !leaf.Misnamed:
-		return hostnamesCheck.Pass(basis, target, "%s is valid for %s", describeCertificate(target), publicName)
+		return hostnamesCheck.Pass(basis, target, "%s is valid for %s (issued for %s)",
+			describeCertificate(target), publicName, summary.List(leaf.Names))
 	}
 
 	return hostnamesCheck.Fail(basis, target, "%s is not valid for %s", describeCertificate(target), publicName).

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/programs"
 )
@@ -70,7 +71,8 @@ func ldapCertificateRef(node string) checks.FindingRef {
 // judgeExpiry judges the certificate's validity period, and measures the time that remains.
 func judgeExpiry(node nodeCertificates, basis checks.Basis, cert observedCertificate) checks.Finding {
 	remaining := cert.Until.Sub(cert.observedAt).Truncate(time.Second)
-	return judgeValidityPeriod(node, basis, cert).WithMeasurement(remainingValidityMetric, remaining.Seconds())
+	finding := judgeValidityPeriod(node, basis, cert).WithMeasurement(remainingValidityMetric, remaining.Seconds())
+	return summary.With(finding, expiry{target: cert.target, date: cert.Until, remaining: remaining})
 }
 
 // judgeValidityPeriod judges whether the certificate is valid now and does not expire soon. The warning and failure

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checklist"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
@@ -190,6 +191,13 @@ func renderClusterInFull(cluster checks.Cluster) string {
 	}
 	for _, member := range slices.Sorted(maps.Keys(cluster.Obstacles)) {
 		p.add(member+" is hindered by", cluster.Obstacles[member].String())
+	}
+	for _, status := range cluster.Statuses {
+		facts := []string{status.Role, status.Presence.String(), status.Detail}
+		if status.Lag.IsMeasured() {
+			facts = append(facts, "lag "+status.Lag.String())
+		}
+		p.add(status.Node+" is", summary.Join(facts...))
 	}
 	return p.String()
 }

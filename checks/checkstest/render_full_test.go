@@ -11,6 +11,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/member"
 )
 
 // fieldsNotSetByJudges are set by the runner, or copied from the observation.
@@ -40,6 +41,7 @@ var samples = map[reflect.Type]any{
 	reflect.TypeFor[checks.Text]():       checks.Textf("sample"),
 	reflect.TypeFor[checks.TaskValue]():  checks.TaskText("sample"),
 	reflect.TypeFor[checks.FindingRef](): checks.UnitRef("sample", "node"),
+	reflect.TypeFor[member.Lag]():        member.Behind(1, member.Bytes),
 	reflect.TypeFor[time.Time]():         time.Unix(1, 0),
 	reflect.TypeFor[shell.Command]():     shell.Commandf("sample"),
 	reflect.TypeFor[netip.Addr]():        netip.IPv6Loopback(),

@@ -15,18 +15,20 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/platform"
 )
 
 // Module holds the clock checks and their judge.
 var Module = &checks.Module{
-	Name:     checkid.Clock,
-	Topic:    "the clock",
-	Checks:   catalogue,
-	Judge:    judge,
-	Settings: []checks.AnySetting{ntpServersSetting, warnOffsetSetting, failOffsetSetting},
-	Local:    true,
+	Name:      checkid.Clock,
+	Topic:     "the clock",
+	Checks:    catalogue,
+	Judge:     judge,
+	Summarize: summary.Func(summarize),
+	Settings:  []checks.AnySetting{ntpServersSetting, warnOffsetSetting, failOffsetSetting},
+	Local:     true,
 
 	FoldsValues: true,
 }

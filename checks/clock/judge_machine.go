@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
@@ -142,7 +143,7 @@ func judgeRTC(node nodeClock) checks.Finding {
 
 func judgeTimeZone(node nodeClock) checks.Finding {
 	if zone := node.timeZone(); zone != "" {
-		return timezoneCheck.Pass(node.basis, node.name, "the time zone is %s", zone)
+		return summary.With(timezoneCheck.Pass(node.basis, node.name, "the time zone is %s", zone), zone)
 	}
 	return timezoneCheck.CouldNotCheck(node.basis, node.name, "%s", node.machine.ReadErrors["zone"])
 }

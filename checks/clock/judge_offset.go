@@ -10,6 +10,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/x/xslices"
@@ -31,6 +32,7 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 	// The request and the reply may take unequal times, so the offset is accurate only to half the round trip.
 	uncertainty := reply.Delay / 2
 	minOffset := reply.Offset.Abs() - uncertainty
+	measured := measuredOffset{reply.Offset, uncertainty}
 
 	var finding checks.Finding
 	limit := l.warn
@@ -49,13 +51,13 @@ func (l offsetLimits) judgeOffset(node nodeClock) checks.Finding {
 			nearest.Node(), roundDuration(reply.Delay)).
 			Got("a clock that is %s, with an uncertainty of %v", description, roundDuration(uncertainty))
 	default:
-		finding = offsetCheck.Pass(basis, node.name, "the clock is %s", description)
+		finding = offsetCheck.Pass(basis, node.name, "the clock is %s according to %s", measured.describe(), nearest.Node())
 	}
 
 	if finding.Status != checks.Pass {
 		finding = finding.WithRemedy(node.stepClockRemedy())
 	}
-	return finding.WithMeasurement(offsetMetric, -reply.Offset.Seconds()).
+	return summary.With(finding, measured).WithMeasurement(offsetMetric, -reply.Offset.Seconds()).
 		Got("a clock that is %s according to %s (round-trip time %v)", description, nearest.Node(), roundDuration(reply.Delay)).
 		Want("within %s", limit)
 }

@@ -1,9 +1,11 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/member"
 	"carbonio-check/internal/x/xslices"
 )
 
@@ -34,11 +36,11 @@ func mergeReportsOfService(reports []checks.Cluster) checks.Cluster {
 		merged.Needs = max(merged.Needs, report.Needs)
 		merged.Least = max(merged.Least, report.Least)
 
-		for member, obstacle := range report.Obstacles {
+		for node, obstacle := range report.Obstacles {
 			if merged.Obstacles == nil {
 				merged.Obstacles = map[string]checks.FindingRef{}
 			}
-			merged.Obstacles[member] = obstacle
+			merged.Obstacles[node] = obstacle
 		}
 
 		for _, replicaSet := range report.Together {
@@ -58,7 +60,38 @@ func mergeReportsOfService(reports []checks.Cluster) checks.Cluster {
 	if len(leaders) == 1 {
 		merged.Leader = leaders[0]
 	}
+	merged.Statuses = mergeStatuses(merged.Members, reports)
 	return merged
+}
+
+// mergeStatuses returns a status for each member, or nil if no report has any. A member's own node knows best whether it
+// runs, and in which role. The lag is the worst that any node has measured.
+func mergeStatuses(members []string, reports []checks.Cluster) []member.Status {
+	own, others := map[string]member.Status{}, map[string]member.Status{}
+	lags := map[string]member.Lag{}
+	for _, report := range reports {
+		for _, status := range report.Statuses {
+			node := status.Node
+			if known := others[node]; status.Presence > known.Presence || status.Presence == known.Presence && known.Role == "" {
+				others[node] = status
+			}
+			if node == report.Vantage && status.Presence >= member.Down {
+				own[node] = status
+			}
+			if status.Lag.Compare(lags[node]) > 0 {
+				lags[node] = status.Lag
+			}
+		}
+	}
+	if len(others) == 0 {
+		return nil
+	}
+
+	return xslices.Map(members, func(node string) member.Status {
+		status := cmp.Or(own[node], others[node])
+		status.Node, status.Lag = node, lags[node]
+		return status
+	})
 }
 
 // Union returns the distinct strings of a and b, sorted.

@@ -19,6 +19,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/localserver"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/responsetime"
@@ -42,6 +43,7 @@ var Module = &checks.Module{
 		databaseUsageFailSetting,
 	},
 	Judge:       judgeDirectory,
+	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInCluster,
 
 	FoldsValues: true,

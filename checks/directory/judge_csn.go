@@ -1,7 +1,6 @@
 package directory
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/model/member"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/xslices"
 )
@@ -33,27 +33,26 @@ func (d directoryState) judgeCSN(server *serverState, target csnVector) checks.F
 		if !d.willCatchUpOnReconnect(server, lagGaps) {
 			return d.judgeLaggingServer(server, lagGaps)
 		}
-		return csnCheck.Warn(d, node,
-			"%s is missing changes from a restarted LDAP server but will receive them when it reconnects", node).
-			Got("%s", csns.format()).
-			Want("%s", target.format()).
+		finding := csnCheck.Warn(d, node,
+			"%s is missing changes from a restarted LDAP server but will receive them when it reconnects", node)
+		return withCSNs(finding, csns, target).
 			WithMeasurement(lagMetric, d.maxLag(csns).Seconds()).
 			WithRemedy(waitForReconnectRemedy)
 	}
 
 	if len(gaps) > 0 {
-		return csnCheck.Warn(d, node,
+		finding := csnCheck.Warn(d, node,
 			"%s has no LDAP changes from server ID %s (%s), so either that ID was used only during setup "+
 				"or replication is failing",
-			node, formatServerID(gaps[0].serverID), gaps[0].sources[0].Name).
-			Got("%s", csns.format()).
-			Want("%s", target.format()).
+			node, formatServerID(gaps[0].serverID), gaps[0].sources[0].Name)
+		return withCSNs(finding, csns, target).
 			WithRemedy(runCanaryRemedy)
 	}
 
 	if unread := xslices.Filter(d.Members, func(s *serverState) bool { return !s.hasReadableCSNs() }); len(unread) > 0 {
 		finding := csnCheck.Unknown(d, node,
 			"%s has all known LDAP changes, but %s could not be queried", node, formatNodes(unread))
+		finding.Marks.SetVerboseEvidence("seen")
 		return cluster.CausedByMembers(finding, reachableCheck, unread).Got("%s", csns.format())
 	}
 
@@ -138,9 +137,7 @@ func (d directoryState) judgeLaggingServer(server *serverState, gaps []csnGap) c
 		finding = csnCheck.Fail(d, node, "LDAP on %s is receiving changes but is %s behind", node, roundLag(lag))
 	}
 
-	finding = d.addLagDetails(finding, server, gaps).
-		Got("%s", csns.format()).
-		Want("%s", d.newestCSNsAtFirstRead().format()).
+	finding = withCSNs(d.addLagDetails(finding, server, gaps), csns, d.newestCSNsAtFirstRead()).
 		WithMeasurement(lagMetric, lag.Seconds())
 	if finding.Status == checks.Pass {
 		return finding
@@ -187,7 +184,7 @@ func (d directoryState) addLagDetails(finding checks.Finding, server *serverStat
 	var distances checks.TextLines
 	for _, other := range d.Members {
 		if distance := d.describeCSNDifference(csns, other); distance != "" {
-			distances = append(distances, checks.Textf("compared to %s, this server %s", other.Name, distance))
+			distances = append(distances, checks.Textf("%s %s", distance, other.Name))
 			finding = finding.CausedBy(reachableCheck.Ref(other.Name))
 		}
 	}
@@ -226,39 +223,6 @@ func (d directoryState) maxLag(csns csnVector) time.Duration {
 	return lag
 }
 
-// describeCSNDifference returns, for each server ID, how far a server with the given CSNs is behind or ahead of
-// the other server. The times come from the clocks of the writing masters.
-// It returns "" if there is no difference or no data.
-func (d directoryState) describeCSNDifference(csns csnVector, other *serverState) checks.Amount {
-	if !other.hasReadableCSNs() {
-		return ""
-	}
-	otherCSNs := d.latestCSNs(other)
-	serverIDs := cluster.Union(slices.Collect(maps.Keys(csns)), slices.Collect(maps.Keys(otherCSNs)))
-
-	var differences []string
-	for _, serverID := range serverIDs {
-		csn, otherCSN := csns[serverID], otherCSNs[serverID]
-		switch {
-		case csn == otherCSN:
-			continue
-		case csn == "":
-			differences = append(differences, "has no changes from server ID "+formatServerID(serverID))
-		case otherCSN == "":
-			differences = append(differences, "is the only one with changes from server ID "+formatServerID(serverID))
-		default:
-			direction := "ahead"
-			if csn < otherCSN {
-				direction = "behind"
-			}
-			offset := csnTime(csn).Sub(csnTime(otherCSN)).Round(time.Millisecond).Abs()
-			differences = append(differences,
-				fmt.Sprintf("is %.3fs %s for server ID %s", offset.Seconds(), direction, formatServerID(serverID)))
-		}
-	}
-	return checks.Amount(strings.Join(differences, " and "))
-}
-
 // findDivergedServer returns a server that has diverged from the lagging server, or nil if there is none.
 // Two servers have diverged if each has changes that the other lacks. csns and gaps describe the lagging server.
 func (d directoryState) findDivergedServer(csns csnVector, gaps []csnGap) *serverState {
@@ -270,4 +234,45 @@ func (d directoryState) findDivergedServer(csns csnVector, gaps []csnGap) *serve
 		}
 	}
 	return nil
+}
+
+// describeCSNDifference returns words that precede the other server's name, such as "10 minutes behind". It returns ""
+// if both servers have the same changes, or if those of the other are unknown.
+func (d directoryState) describeCSNDifference(csns csnVector, other *serverState) checks.Amount {
+	if !other.hasReadableCSNs() {
+		return ""
+	}
+
+	var differences []string
+	if distance := describeMissingChanges(csns, d.latestCSNs(other)); distance != "" {
+		differences = append(differences, distance+" behind")
+	}
+	if distance := describeMissingChanges(d.latestCSNs(other), csns); distance != "" {
+		differences = append(differences, distance+" ahead of")
+	}
+	return checks.Amount(strings.Join(differences, " and "))
+}
+
+// describeMissingChanges returns the span of the changes that only the other vector has, or "" if there are none.
+func describeMissingChanges(csns, other csnVector) string {
+	var lag time.Duration
+	for _, serverID := range slices.Sorted(maps.Keys(other)) {
+		switch csn := csns[serverID]; {
+		case csn == "":
+			return "the whole history of server ID " + formatServerID(serverID)
+		case csn < other[serverID]:
+			lag = max(lag, csnTime(other[serverID]).Sub(csnTime(csn)), time.Millisecond)
+		}
+	}
+
+	if lag == 0 {
+		return ""
+	}
+	return member.Behind(lag.Milliseconds(), member.Milliseconds).String()
+}
+
+// withCSNs returns the finding with the CSNs that a server has, and those that it should have.
+func withCSNs(finding checks.Finding, csns, target csnVector) checks.Finding {
+	finding.Marks.SetVerboseEvidence("seen", "want")
+	return finding.Got("%s", csns.format()).Want("%s", target.format())
 }

@@ -83,8 +83,8 @@ func (d directoryState) compareEntryCounts(counted, uncounted []*serverState) ch
 		return entryCountCheck.Unknown(d, directoryTarget,
 			"the LDAP entries on %s could not be counted because %s", server.Name, reason)
 	}
-	return entryCountCheck.Pass(d, directoryTarget, "%s LDAP servers have the same number of entries",
-		checks.Amount(english.All(len(d.Members))))
+	return entryCountCheck.Pass(d, directoryTarget, "%s LDAP servers have %s",
+		checks.Amount(english.All(len(d.Members))), formatEntryCount(int(highest)))
 }
 
 // describeMissingEntries returns a clause on which servers are missing entries. It uses the comparison of the masters'

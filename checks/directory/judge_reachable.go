@@ -167,7 +167,7 @@ func (d directoryState) judgeLDAPSPort(server *serverState) checks.Finding {
 	node := server.Name
 	pass := reachableCheck.Pass(d, node, "LDAP on %s responds on port 389 and offers StartTLS", node)
 	if server.StartTLSError != "" {
-		pass = reachableCheck.Pass(d, node, "%s responds on port 389, and localconfig.xml does not require TLS", node)
+		pass = reachableCheck.Pass(d, node, "LDAP on %s responds on port 389, and localconfig.xml does not require TLS", node)
 	}
 	if certificate := server.LDAP.Certificate; certificate != nil {
 		pass = pass.WithEvidence("certificate", "valid until %s", checks.Amount(certificate.Until.Format(time.DateOnly)))

@@ -84,7 +84,7 @@ func (d directoryState) judgeDatabaseSpace(server *serverState) checks.Finding {
 		finding = databaseSpaceCheck.Warn(d, node,
 			"%s on %s is %.0f%% full", fullest.displayName(), node, fullest.usedPercent())
 	default:
-		return databaseSpaceCheck.Pass(d, node, "the LDAP databases on %s have enough free space", node).Got("%s", evidence)
+		return databaseSpaceCheck.Pass(d, node, "the fullest LDAP database on %s is %.0f%% full", node, fullest.usedPercent()).Got("%s", evidence)
 	}
 
 	return finding.

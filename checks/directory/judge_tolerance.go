@@ -65,6 +65,7 @@ func (d directoryState) readAndWriteClusters(readers, writers cluster.PollResult
 	}
 
 	clusters := []checks.Cluster{newCluster(checkid.Directory, d.Members, readers)}
+	clusters[0].Statuses = xslices.Map(d.Members, d.statusOf)
 	if len(d.masters()) < len(d.Members) || len(writers.Yes) != len(readers.Yes) {
 		clusters = append(clusters, newCluster("directory writes", d.masters(), writers))
 	}

@@ -74,7 +74,7 @@ func TestStaysBehind(t *testing.T) {
 		_, findings := env.observeAndJudge(t, generousTimeout)
 		require.Equal(t, map[string]checks.Status{"csn " + secondMaster: checks.Fail}, problemStatuses(findings),
 			checkstest.RenderFindings(findings))
-		require.Contains(t, checkstest.RenderFindings(findings), "to "+firstMaster+", this server is 3.100s behind for server ID 2")
+		require.Contains(t, checkstest.RenderFindings(findings), "3 seconds behind "+firstMaster)
 	})
 }
 

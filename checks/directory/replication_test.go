@@ -66,8 +66,8 @@ func TestJudgeCSN(t *testing.T) {
 			want: []string{
 				"pass a",
 				"pass b",
-				"fail c: LDAP on c is still missing changes from other servers after 3s; compared to a, this server has no changes from server ID 2\n" +
-					"compared to b, this server has no changes from server ID 2",
+				"fail c: LDAP on c is still missing changes from other servers after 3s; the whole history of server ID 2 behind a\n" +
+					"the whole history of server ID 2 behind b",
 			},
 		},
 		"older": {
@@ -79,8 +79,8 @@ func TestJudgeCSN(t *testing.T) {
 			want: []string{
 				"pass a",
 				"pass b",
-				"fail c: LDAP on c is still missing changes from other servers after 3s; compared to a, this server is 7.205s behind for server ID 2\n" +
-					"compared to b, this server is 7.205s behind for server ID 2",
+				"fail c: LDAP on c is still missing changes from other servers after 3s; 7 seconds behind a\n" +
+					"7 seconds behind b",
 			},
 		},
 		"parted": {
@@ -90,9 +90,9 @@ func TestJudgeCSN(t *testing.T) {
 			},
 			want: []string{
 				"fail a: the LDAP servers a and b have diverged, and each was still missing changes from the other " +
-					"after 3s; compared to b, this server is 17.149s ahead for server ID 1 and is 7.205s behind for server ID 2",
+					"after 3s; 7 seconds behind and 17 seconds ahead of b",
 				"fail b: the LDAP servers b and a have diverged, and each was still missing changes from the other " +
-					"after 3s; compared to a, this server is 17.149s behind for server ID 1 and is 7.205s ahead for server ID 2",
+					"after 3s; 17 seconds behind and 7 seconds ahead of a",
 			},
 		},
 		"an ID that nobody wrote under": {

@@ -143,6 +143,9 @@ func TestTolerance(t *testing.T) {
 			for i, want := range test.want {
 				test.want[i].Requires = failoverNeeds(want.Vantage).Of(want.Members)
 			}
+			for i := range clusters {
+				clusters[i].Statuses = nil // The recorded cases compare them.
+			}
 			require.Equal(t, test.want, clusters)
 		})
 	}

@@ -22,6 +22,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/mailsetup"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/probe/provisioning"
 )
 
@@ -36,6 +37,7 @@ var Module = &checks.Module{
 	},
 	AddFacts:    addFacts,
 	Judge:       judge,
+	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyOutsideNode,
 
 	FoldsValues: true,

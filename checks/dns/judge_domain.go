@@ -355,7 +355,7 @@ func (v probingNode) judgePolicyRecord(kind mailPolicyRecordKind, domain, want s
 				"the %s record of %s refers to %s, which could not be looked up", kind.label, name, unresolved.Name).
 				Got("%s", evidence)
 		}
-		return check.Pass(basis, domain, "%s has one %s record", name, kind.label).Got("%s", evidence)
+		return check.Pass(basis, domain, "%s has one %s record (%s)", name, kind.label, evidence).Got("%s", evidence)
 	}
 
 	basis := checks.Combine(v.Members...)

@@ -293,8 +293,7 @@ func (v probingNode) judgeHostsAgreement(node platform.Node) checks.Finding {
 	basis = checks.Combine(basis.AcceptPartial(), v.hostsFile.Proof())
 	differing := slices.IndexFunc(withAddress, func(r resolverReply) bool { return !slices.Equal(r.Values, listed) })
 	if differing < 0 {
-		return hostsFileAgreementCheck.Pass(basis, node.Name, "/etc/hosts and DNS agree on the %s %s",
-			english.ByCount(len(listed), "address", "addresses"), english.List(listed))
+		return hostsFileAgreementCheck.Pass(basis, node.Name, "/etc/hosts and DNS both map %s to %s", node.Name, english.List(listed))
 	}
 
 	if v.isInstalledBehindNAT(node) {

@@ -357,7 +357,7 @@ func (v probingNode) judgeAnyResolverResponds() checks.Finding {
 	switch poll.AtLeast(1) {
 	case cluster.Yes:
 		if len(resolvers) == 1 {
-			return resolversCheck.Pass(basis, v.Vantage, "the resolver responded")
+			return resolversCheck.Pass(basis, v.Vantage, "the only resolver, %s, responded", resolvers[0].Target.Name)
 		}
 		return resolversCheck.Pass(basis, v.Vantage, "%d of %s responded",
 			len(poll.Yes), checks.CountOf(len(resolvers), "resolver"))

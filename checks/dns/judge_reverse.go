@@ -279,6 +279,7 @@ func (v probingNode) judgePTRs(expected expectedPTR) checks.Finding {
 	isAllowed := func(ptr string) bool { return containsName(expected.allowedNames, ptr) }
 
 	var bases []checks.Provenance
+	var names []string
 	for _, address := range expected.addresses {
 		replies, basis := v.repliesTo("PTR", address)
 		if len(replies) == 0 {
@@ -291,12 +292,14 @@ func (v probingNode) judgePTRs(expected expectedPTR) checks.Finding {
 					Want("%s", cmp.Or(expected.name, "the server's public name"))
 			}
 		}
+		names = xslices.AppendMissing(names, xslices.Filter(replies[0].Values, isAllowed)...)
+
 		// One resolver's reply is enough evidence, even if other resolvers did not reply.
 		bases = append(bases, basis.AcceptPartial())
 	}
 
 	return reverseLookupCheck.Pass(checks.Combine(bases...), expected.target,
-		"the PTR record for %s is correct", english.List(expected.addresses))
+		"the PTR record for %s points to %s", english.List(expected.addresses), english.List(names))
 }
 
 // judgeWrongReply returns the finding for a reply that lacks the expected PTR record.

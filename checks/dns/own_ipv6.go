@@ -106,7 +106,7 @@ func (v probingNode) judgeOwnIPv6(result checks.LocalResult[ownIPv6Data]) []chec
 		return !slices.ContainsFunc(own, func(other string) bool { return parseAddress(other) == parseAddress(address) })
 	})
 
-	finding := forwardLookupCheck.Pass(result, target, "the AAAA record of %s has the node's own address", name)
+	finding := forwardLookupCheck.Pass(result, target, "the AAAA record of %s has the node's own address (%s)", name, english.List(published))
 	if len(foreign) > 0 {
 		finding = forwardLookupCheck.Warn(result, target,
 			"the AAAA record of %s points to %s, which this node does not have, and clients try IPv6 first",

@@ -13,6 +13,7 @@ package hosts
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 )
 
@@ -23,6 +24,7 @@ var Module = &checks.Module{
 	Checks:          allChecks,
 	AddFacts:        addFacts,
 	Judge:           judge,
+	Summarize:       summary.Func(summarize),
 	CombineRemedies: combineRemedies,
 	Local:           true,
 

@@ -176,12 +176,12 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 		return f.withCorrection(finding, replaceLine(line, want))
 
 	case len(actual) > 0:
-		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps the node to one of its own addresses (%s)", address)
+		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps %s to its own address, %s", node.Name, address)
 
 	case inInventory:
-		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps the node to %s, which matches the inventory", address)
+		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps %s to %s, which matches the inventory", node.Name, address)
 	}
-	return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps the node to the address %s", address)
+	return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps %s to %s", node.Name, address)
 }
 
 // failWrongAddress returns the failure for a line that gives node the wrong address.

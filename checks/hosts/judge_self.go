@@ -116,7 +116,7 @@ func (f nodeHostsFile) judgeOwnHostnameLine(line platform.HostsLine, want string
 			renamesMachine: fix.MayRename(f.scope, name),
 		})
 	}
-	return ownHostnameCheck.Pass(f, name, "%s resolves to %s, which belongs to this node", name, address)
+	return ownHostnameCheck.Pass(f, name, "%s resolves to %s, which is its own address", name, address)
 }
 
 // offlineCauses returns a reference to the finding on the default route, if the machine has no IPv4 address at all.

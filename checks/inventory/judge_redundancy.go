@@ -63,7 +63,7 @@ func (l *linter) judgeComponentRedundancy(info platform.ComponentInfo, nodes []s
 			Got("1 node").
 			Want("%d nodes", info.HA)
 	}
-	return redundancyCheck.Pass(l, name, "the %s role can tolerate losing %d of its %d nodes", name, canLose, len(nodes)).
+	return redundancyCheck.Pass(l, name, "the %s role can lose %d of its %d nodes (%s)", name, canLose, len(nodes), nodeList).
 		Got("%s", nodeList)
 }
 

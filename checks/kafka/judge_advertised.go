@@ -96,7 +96,7 @@ func (c clusterState) judgeResolvedAddresses(broker brokerState, endpoint broker
 		switch {
 		case !broker.resolvesElsewhere():
 			return advertisedAddressCheck.Pass(broker, node,
-				"the Kafka broker on %s advertises its own name, which this node resolves to %s", node, resolved)
+				"the Kafka broker on %s advertises its own name, which resolves to %s", node, resolved)
 		case addressIsGuess:
 			return advertisedAddressCheck.Unknown(broker, node,
 				"this node resolves %s to %s, but the broker was checked only at its ansible_host address, %s",

@@ -295,5 +295,5 @@ func (c clusterState) judgeTransactionLog() checks.Finding {
 			minISR, len(logPartitions[0].replicaNodes))
 	}
 	return transactionLogCheck.Pass(c, clusterTarget,
-		"transactions can be committed, even after the loss of %s", checks.CountOf(smallestISR-minISR, "broker"))
+		"Kafka transactions can be committed, even after the loss of %s", checks.CountOf(smallestISR-minISR, "broker"))
 }

@@ -51,6 +51,7 @@ func (c clusterState) toToleranceClusters() []checks.Cluster {
 			dependent.Needs = 1
 			dependent.Rests = []string{kafkaServiceName}
 			dependent.Voters = nil
+			dependent.Statuses = nil
 
 			i = len(services)
 			services = append(services, dependent)
@@ -105,6 +106,8 @@ func (c clusterState) brokerToleranceCluster() checks.Cluster {
 	if len(controllers) == 1 && controllers[0] != noControllerLabel {
 		base.Leader = controllers[0]
 	}
+
+	base.Statuses = c.statusesOf(base)
 	return base
 }
 

@@ -12,6 +12,7 @@ package kafka
 
 import (
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
@@ -25,6 +26,7 @@ var Module = &checks.Module{
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{spaceFreeSetting},
 	Judge:       judgeKafka,
+	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInCluster,
 
 	FoldsValues: true,

@@ -154,6 +154,7 @@ func TestClusters(t *testing.T) {
 				}
 
 				w.Requires = failoverNeeds().Of(w.Members)
+				got[i].Statuses = nil // The recorded cases compare them.
 				require.Equal(t, w, got[i])
 			}
 		})

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/programs"
@@ -85,7 +86,7 @@ func judgeQueue(scope checks.Scope, result checks.ProbeResult[postfixlog.Site, q
 		// The queue also becomes empty when its mail expires or is deleted.
 		problem.failures = problem.failures.With(findProblem(queue.logged, problem.key).failures)
 	}
-	finding := markWaitingMail(queue.report(result, problems), problems)
+	finding := summary.With(markWaitingMail(queue.report(result, problems), problems), queue.length())
 	if !queue.isPartial {
 		finding = finding.WithMeasurement(deferredMessagesMetric, float64(data.deferredCount()))
 	}
@@ -136,7 +137,7 @@ func (q queueJudge) report(result checks.ProbeResult[postfixlog.Site, queueData]
 		if q.CorruptErr != (checks.ProbeError{}) {
 			return queueCheck.Unknown(result, q.mta, "could not check for corrupt messages because %s", q.CorruptErr)
 		}
-		return queueCheck.Pass(result, q.mta, "the queue contains %s", checks.CountOf(q.deferredCount(), "deferred message"))
+		return queueCheck.Pass(result, q.mta, "the mail queue contains %s", checks.CountOf(q.deferredCount(), "deferred message"))
 	}
 
 	finding := reportProblems(queueCheck, result, q.mta, problems).Got("%s", q.formatQueues())

@@ -18,6 +18,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/judge/streak"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/judge/testaccount"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/programs"
@@ -47,6 +48,7 @@ var Module = &checks.Module{
 		signatureAgeWarnSetting, signatureAgeFailSetting, testaccount.Setting, mailFlowSetting,
 	},
 	Judge:            judge,
+	Summarize:        summary.Func(summarize),
 	NeedsMailService: true,
 
 	FoldsValues: true,

@@ -110,5 +110,5 @@ func judgePendingSetups(result checks.LocalResult[[]string]) checks.Finding {
 		}
 		return fault.PendingSetups.On(node).Mark(warning)
 	}
-	return pendingSetupsCheck.Pass(result, node, "this node has no pending setup scripts")
+	return pendingSetupsCheck.Pass(result, node, "no setup script is pending")
 }

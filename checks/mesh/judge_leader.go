@@ -66,8 +66,8 @@ func (s meshState) judgeLeader(witnesses []meshState) checks.Finding {
 		return headline.Mark(finding, "Consul has split into two clusters", "Consul is one cluster again")
 	}
 
-	return leaderCheck.Pass(s, wholeMeshTargetName,
-		"Consul has a leader").Got("%s", s.serverAtAddress(s.Leader.Value).Node())
+	leader := s.serverAtAddress(s.Leader.Value).Node()
+	return leaderCheck.Pass(s, wholeMeshTargetName, "%s is the Consul leader", leader).Got("%s", leader)
 }
 
 // judgeMissingLeader returns the failure for a node that sees no leader.

@@ -87,7 +87,7 @@ func (s meshState) judgePeers(witnesses []meshState) checks.Finding {
 		}
 	}
 	return raftPeersCheck.Pass(s, wholeMeshTargetName,
-		"Consul has %s", checks.CountOf(len(peers), "Raft peer")).Got("%s", peerList)
+		"Consul has %s (%s)", checks.CountOf(len(peers), "Raft peer"), peerList).Got("%s", peerList)
 }
 
 // describePeerMismatch returns a clause such as "svc3.example.com is missing and mbox1.example.com is unexpected".

@@ -87,7 +87,7 @@ func (s meshState) judgeServices() []checks.Finding {
 		return findings
 	}
 	return []checks.Finding{
-		serviceHealthCheck.Pass(s, wholeMeshTargetName, "no Consul health check is critical").
+		serviceHealthCheck.Pass(s, wholeMeshTargetName, "no Consul health check is critical (%d checked)", health.Count).
 			Got("%s passing for %s",
 				checks.CountOf(health.Count, "check"), checks.CountOf(len(health.NodesByService), "service")),
 	}

@@ -62,6 +62,8 @@ func (s meshState) serverCluster() checks.Cluster {
 		Service: wholeMeshTargetName,
 		Members: cluster.NodeNames(s.possibleVoters()),
 		Needs:   s.quorum(),
+
+		Statuses: xslices.Map(s.possibleVoters(), s.statusOf),
 	}
 	servers.Requires = failoverNeeds().Of(servers.Members)
 

@@ -16,6 +16,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/localserver"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/provisioning"
@@ -31,6 +32,7 @@ var Module = &checks.Module{
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{meshTokenSetting, certificateWarnSetting},
 	Judge:       judge,
+	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInCluster,
 
 	FoldsValues: true,

@@ -76,6 +76,7 @@ func TestClusters(t *testing.T) {
 			got[i].Vantage = ""
 			got[i].Requires = nil
 			got[i].Leader = ""
+			got[i].Statuses = nil // The recorded cases compare them.
 		}
 
 		assert.ElementsMatch(t, want, got, file)

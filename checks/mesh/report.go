@@ -102,6 +102,8 @@ type raftServer struct {
 	SerfStatus string `json:"SerfStatus,omitempty"`
 	Voter      bool   `json:"Voter"`
 	Healthy    bool   `json:"Healthy"`
+	// LastIndex is the last entry of the server's Raft log, or 0 if it is unknown.
+	LastIndex int64 `json:"LastIndex,omitempty"`
 	// StableSince is the time at which Healthy last changed.
 	StableSince time.Time `json:"StableSince,omitzero"`
 	// Joining is set if the server's health changed so recently (within maxVoterPromotionDelay) that it may still be

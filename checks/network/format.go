@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/words/english"
 )
 
 // These are two values of checks.Path.Stop, which gives the reason why a traceroute ended before its destination.
@@ -89,4 +90,19 @@ func formatRoundTrips(ping checks.Echo) checks.Text {
 
 func formatMillis(duration time.Duration) checks.Amount {
 	return checks.Amount(checks.FormatNumber(float64(duration)/float64(time.Millisecond), 3) + " ms")
+}
+
+// describeRouters returns a suffix such as ", through 10.0.0.1" for a path that has reached its end.
+func describeRouters(path checks.Path) string {
+	var routers []string
+	for i, hop := range path.Hops {
+		if hop.Address.IsValid() && i < len(path.Hops)-1 {
+			routers = append(routers, hop.Address.String())
+		}
+	}
+
+	if len(routers) == 0 {
+		return ""
+	}
+	return ", through " + english.List(routers)
 }

@@ -341,7 +341,7 @@ func (p measuredPeer) judgePath() checks.Finding {
 	var finding checks.Finding
 	switch {
 	case path.Reached:
-		finding = tracePathCheck.Pass(p, p.name, "%s is %s away", p.name, hops)
+		finding = tracePathCheck.Pass(p, p.name, "%s is %s away%s", p.name, hops, describeRouters(path))
 	case p.answeredPing() && path.Stop == traceStopLoop:
 		finding = tracePathCheck.Warn(p, p.name, "%s responds, but %s", p.name, describePathEnd(path)).
 			WithRemedy(tracePathRemedy(p.Target.Address))
@@ -357,6 +357,9 @@ func (p measuredPeer) judgePath() checks.Finding {
 	default:
 		finding = tracePathCheck.Fail(p, p.name, "%s is unreachable, and %s", p.name, describePathEnd(path)).
 			WithRemedy(tracePathRemedy(p.Target.Address))
+	}
+	if p.Target.Ask.Trace && finding.Status == checks.Pass {
+		finding.Marks.Add(mark.HasRequestedEvidence)
 	}
 	return finding.WithEvidence("path", "%s", formatHops(path))
 }

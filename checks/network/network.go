@@ -23,6 +23,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/firewall"
 	"carbonio-check/checks/packages"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/probe/movedports"
 	"carbonio-check/platform"
@@ -35,6 +36,7 @@ var Module = &checks.Module{
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{maxRTTSetting, minMTUSetting, outboundSetting, alwaysTraceSetting},
 	Judge:       judge,
+	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInNetwork,
 	ChecksPaths: true,
 

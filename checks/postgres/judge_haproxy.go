@@ -290,7 +290,7 @@ func (c clusterState) judgePostgresRouting(
 			Want("%s marked as up", leader.Node())
 		return headline.Mark(finding, "HAProxy misdirects writes", "HAProxy writes to the leader again")
 	}
-	return haproxyCheck.Pass(result, target, "HAProxy is forwarding to the leader, %s", upNode)
+	return haproxyCheck.Pass(result, target, "HAProxy is forwarding to the PostgreSQL leader, %s", upNode)
 }
 
 // judgeLDAPRouting checks that HAProxy forwards to every LDAP master that it knows.

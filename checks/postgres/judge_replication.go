@@ -72,6 +72,11 @@ func (c clusterState) judgeReplica(replica clusterMember) checks.Finding {
 	if leader.Status.WAL.Written != 0 {
 		finding = finding.WithMeasurement(replayLagMetric, float64(lag.unreplayed()))
 	}
+	if behind := c.lagOf(replica, leader); behind.Amount > 0 && finding.Status != checks.Pass {
+		finding = finding.WithEvidence("lag", "%s behind %s", checks.Amount(behind.String()), leader.Node())
+	}
+
+	finding.Marks.SetVerboseEvidence("seen")
 	return finding.Got("%s", describeWALPositions(replica, leader, lag.written))
 }
 
@@ -214,10 +219,10 @@ func (c clusterState) overdueReplayLag(replica, leader clusterMember) time.Durat
 func describeWALPositions(replica, leader clusterMember, written int64) checks.TextLines {
 	status := replica.latestStatus()
 	lines := checks.TextLines{
-		checks.Textf("%s is on timeline %s, and has received WAL up to position %d and replayed it up to %d",
-			replica.Node(), strconv.Itoa(status.Timeline), status.WAL.Received, status.WAL.Replayed),
-		checks.Textf("%s is on timeline %s, and has written WAL up to position %d",
-			leader.Node(), strconv.Itoa(leader.Status.Timeline), written),
+		checks.Textf("%s is on timeline %s, and has received WAL up to %s and replayed it up to %s",
+			replica.Node(), strconv.Itoa(status.Timeline), formatLSN(status.WAL.Received), formatLSN(status.WAL.Replayed)),
+		checks.Textf("%s is on timeline %s, and has written WAL up to %s",
+			leader.Node(), strconv.Itoa(leader.Status.Timeline), formatLSN(written)),
 	}
 
 	if leader.findListedMember(replica.Target).Lag == unknownLag {

@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/peer"
 	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
 )
 
@@ -164,6 +165,8 @@ func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMe
 		Members: cluster.NodeNames(c.Members),
 		Able:    cluster.NodeNames(available.Yes),
 		Unseen:  cluster.NodeNames(available.Unseen),
+
+		Statuses: xslices.Map(c.Members, c.statusOf),
 	}
 	service.Requires = failoverRequirements(c.Vantage, service.Members)
 	// In strict synchronous mode every commit waits for a second member.
@@ -194,6 +197,7 @@ func (c clusterState) toToleranceClusters(available cluster.PollResult[clusterMe
 
 	failover := service
 	failover.Service = "PostgreSQL failover"
+	failover.Statuses = nil
 	failover.Rests = []string{"mesh"}
 	return []checks.Cluster{service, failover}
 }

@@ -2,6 +2,8 @@ package postgres
 
 import (
 	"context"
+	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -148,4 +150,9 @@ func (c clusterState) measureLag(replica, leader clusterMember) lagReading {
 	lag := replica.compareWithLeader(replica.Target, written, limits)
 	lag.listed = max(lag.listed, leader.findListedMember(replica.Target).Lag)
 	return lag
+}
+
+// formatLSN returns a position in the WAL as PostgreSQL prints a pg_lsn, such as "2/4C000148".
+func formatLSN(position int64) checks.Amount {
+	return checks.Amount(fmt.Sprintf("%X/%X", position>>32, position&math.MaxUint32))
 }

@@ -21,6 +21,7 @@ import (
 	"carbonio-check/checks/cluster"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/systemd"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
@@ -46,6 +47,7 @@ var Module = &checks.Module{
 		lockWaitSetting,
 	},
 	Judge:       judgePostgres,
+	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInCluster,
 
 	FoldsValues: true,

@@ -232,6 +232,7 @@ func TestClusters(t *testing.T) {
 
 			got.Able = nil
 			got.Unseen = nil
+			got.Statuses = nil // The recorded cases compare them.
 			want.Able = nil
 			want.Unseen = nil
 

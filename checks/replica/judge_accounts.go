@@ -6,6 +6,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/address"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/english"
@@ -35,8 +36,12 @@ var problemDescriptions = map[replicaProblem]string{
 // may have no replica on purpose.
 func judgeAccounts(result accountsResult) checks.Finding {
 	finding := judgeReplicasOfAccounts(result)
-	if data, _ := result.Data(); data.Replicated > 0 {
+	data, _ := result.Data()
+	if data.Replicated > 0 {
 		finding.Marks.Add(mark.HasReplicatedAccounts)
+	}
+	if result.Proof().IsComplete() && data.LDAPError == "" {
+		finding = summary.With(finding, data.countReplicas(result.Target.Name))
 	}
 	return finding
 }
@@ -154,7 +159,7 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 		return orphanedReplicasCheck.UnknownFromProbe(result, mailstore).CausedBy(replicationServiceCheck.Ref(mailstore), address.LDAP(result.Vantage))
 	}
 
-	count, summary := data.countProblems(problemUnknownDestination, problemAccountGone)
+	count, reasons := data.countProblems(problemUnknownDestination, problemAccountGone)
 	if count == 0 {
 		if data.LDAPError != "" {
 			return orphanedReplicasCheck.Unknown(result, mailstore,
@@ -175,7 +180,7 @@ func judgeOrphanedReplicas(result accountsResult) checks.Finding {
 	orphans := xslices.Filter(data.Worst, func(account problemAccount) bool {
 		return account.Problem == problemUnknownDestination || account.Problem == problemAccountGone
 	})
-	finding := newFinding(result, mailstore, "some mailbox replicas are orphaned, because %s", summary).
+	finding := newFinding(result, mailstore, "some mailbox replicas are orphaned, because %s", reasons).
 		Got("%s", formatProblemAccounts(orphans))
 	if len(orphans) == 0 {
 		return finding

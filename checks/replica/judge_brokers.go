@@ -111,7 +111,7 @@ func judgeBrokerList(scope checks.Scope, result brokersResult) checks.Finding {
 				"Carbonio's global setting \"brokers\"."))
 		finding = headline.Mark(finding, "Carbonio lists an unknown Kafka broker", "Carbonio's Kafka brokers are all known now")
 	default:
-		finding = brokersCheck.Pass(result, target, "Carbonio is configured with %s", checks.CountOf(len(configured), "Kafka broker"))
+		finding = brokersCheck.Pass(result, target, "Carbonio is configured with the %s", english.Named("Kafka broker", configured))
 	}
 	return finding.Got("%s", multiline.Join(configured)).Want("%s", multiline.Join(expected))
 }

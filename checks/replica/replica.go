@@ -12,6 +12,7 @@ package replica
 import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/carbonio"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/platform"
 )
@@ -23,6 +24,7 @@ var Module = &checks.Module{
 	Checks:      allChecks,
 	Settings:    []checks.AnySetting{targetMailstoreSetting, maxLagSetting, carbonio.LicenceWarnDaysSetting},
 	Judge:       judge,
+	Summarize:   summary.Func(summarize),
 	Conclude:    concludePromotability,
 	RemedyScope: checks.RemedyInCluster,
 

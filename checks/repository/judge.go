@@ -71,7 +71,7 @@ func (n nodeSources) judgeNode() []checks.Finding {
 		n.judgeSuites(),
 		judgeEachOrFallback(n.carbonioEntries, n.judgeChannel, n.noCarbonioEntryFinding(channelCheck)),
 		n.judgeKeys(),
-		[]checks.Finding{n.judgePGDG(), n.judgeMixedEntries()},
+		[]checks.Finding{n.judgePGDG(), n.withChannels(n.judgeMixedEntries())},
 	)
 
 	for _, finding := range findings {

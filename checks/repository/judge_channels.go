@@ -31,11 +31,13 @@ func (n nodeSources) judgeChannel(entry repoEntry) checks.Finding {
 
 	switch {
 	case slices.Contains(channels, channelRC):
-		return channelCheck.Warn(n, entry.String(),
+		finding := channelCheck.Warn(n, entry.String(),
 			"the Carbonio repository at %s is set to the RC channel, which is not suitable for production", entry).
 			Got("%s", urls).
 			Want("the RELEASE channel").
 			WithRemedy(n.leaveRCRemedy(entry))
+		finding.Marks.SetVerboseEvidence("seen", "want") // The message has the channel, and the fix shows the URL.
+		return finding
 
 	case len(unknownChannels) > 0:
 		return channelCheck.Warn(n, entry.String(), "the Carbonio repository at %s is set to the %s channel instead of RELEASE",

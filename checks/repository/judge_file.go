@@ -37,7 +37,7 @@ func (n nodeSources) judgeFile(file parsedFile) checks.Finding {
 		return sourceFileCheck.Fail(n, file.Path, "%s is empty, so %s cannot install Carbonio", file.Path, n.managerName()).
 			WithRemedy(n.addCarbonioRemedy())
 	}
-	return sourceFileCheck.Pass(n, file.Path, "the repository file exists and is readable")
+	return sourceFileCheck.Pass(n, file.Path, "%s exists and is readable", file.Path)
 }
 
 // describeDeniedFile returns the message for a file that may not be read. Even root can be denied, as by SELinux.
@@ -56,7 +56,7 @@ func (n nodeSources) judgeMissingFile() checks.Finding {
 	}
 
 	if n.CarbonioMirror != "" {
-		return sourceFileCheck.Pass(n, n.CarbonioMirror, "a repository in this file provides Carbonio's packages")
+		return sourceFileCheck.Pass(n, n.CarbonioMirror, "a repository in %s provides Carbonio's packages", n.CarbonioMirror)
 	}
 
 	finding := sourceFileCheck.Fail(n, n.standardPath,

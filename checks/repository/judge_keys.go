@@ -50,7 +50,7 @@ func (n nodeSources) judgeKeys() []checks.Finding {
 		findings = append(findings, n.noCarbonioEntryFinding(signingKeyCheck))
 	case len(findings) == 0:
 		findings = append(findings,
-			signingKeyCheck.Pass(n, n.carbonioEntries[0].String(), "the repository entry contains its signing key or the key's URL"))
+			signingKeyCheck.Pass(n, n.carbonioEntries[0].String(), "the entry at %s contains its signing key or the key's URL", n.carbonioEntries[0]))
 	}
 	return findings
 }
@@ -146,7 +146,7 @@ func (n nodeSources) judgeKeyFile(keyPath string, entry repoEntry) checks.Findin
 			WithEvidence("for", "%s", entry).
 			WithRemedy(withoutAutomation(n.keyFileRemedy(key, entry)))
 	}
-	return signingKeyCheck.Pass(n, keyPath, "the key file exists, is readable and has the correct format")
+	return signingKeyCheck.Pass(n, keyPath, "the key file %s is readable and has the correct format", keyPath)
 }
 
 // A keyFileFault describes why a package manager cannot use a key file. The zero value means that no fault was found.

@@ -35,7 +35,7 @@ func (n nodeSources) judgeSyntax(file parsedFile) checks.Finding {
 
 	switch {
 	case hasEnabledEntry:
-		return syntaxCheck.Pass(n, file.Path, "the repository entry is valid and enabled")
+		return syntaxCheck.Pass(n, file.Path, "the entry in %s is valid and enabled", file.Path)
 	case len(n.carbonioEntries) > 0:
 		return syntaxCheck.Skip(n, file.Path, "the file has no enabled entry, and %s is used instead", n.carbonioEntries[0].File)
 	}

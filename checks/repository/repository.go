@@ -21,17 +21,19 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/checks/packages"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/platform"
 )
 
 // Module holds the checks whose IDs begin with "repository.".
 var Module = &checks.Module{
-	Name:   checkid.Repository,
-	Topic:  "the repositories",
-	Checks: catalogue,
-	Judge:  judge,
-	Local:  true,
+	Name:      checkid.Repository,
+	Topic:     "the repositories",
+	Checks:    catalogue,
+	Judge:     judge,
+	Summarize: summary.Func(summarize),
+	Local:     true,
 
 	FoldsValues: true,
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/s3bench"
 )
@@ -82,7 +83,7 @@ func verdictToFinding(
 		finding = finding.WithEvidence("throttled", "the object storage throttled %s",
 			checks.CountOf(int(throttled), "request"))
 	}
-	return withLeftoverObjects(finding, run.Left)
+	return withLeftoverObjects(summary.With(finding, result.Target.Ask.Bucket), run.Left)
 }
 
 // withLeftoverObjects returns the finding with evidence that lists the objects that could not be deleted, if there are

@@ -9,6 +9,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
@@ -40,7 +41,7 @@ func (b bucketResult) judge(scope checks.Scope) []checks.Finding {
 	}
 
 	return append(b.judgeRegionAndCredentials(),
-		b.judgeBucket(),
+		summary.With(b.judgeBucket(), b.Target.Ask.Bucket),
 		b.judgeLifecycle(),
 		b.judgeOperations(),
 		b.judgePermissions(),
@@ -244,11 +245,11 @@ func (b bucketResult) judgeBucket() checks.Finding {
 			WithRemedy(remedy)
 	}
 	if unknown := strings.Join(b.unknownBucketProperties(), ", "); unknown != "" {
-		return bucketCheck.Pass(b, target, "the bucket exists, but the access keys cannot read its %s settings",
+		return bucketCheck.Pass(b, target, "the bucket %s exists, but the access keys cannot read its %s settings", target,
 			english.List(b.unknownBucketProperties())).
 			WithEvidence("not seen", "%s", unknown)
 	}
-	return bucketCheck.Pass(b, target, "the bucket exists, and has no versioning or object lock")
+	return bucketCheck.Pass(b, target, "the bucket %s exists, and has no versioning or object lock", target)
 }
 
 // judgeServerErrors returns a finding that reports an outage.

@@ -8,6 +8,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/fix"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/errortext"
 	"carbonio-check/internal/words/multiline"
@@ -166,7 +167,7 @@ func judgeCarbonioConnectionTests(result carbonioResult) []checks.Finding {
 		return []checks.Finding{carbonioConnectionCheck.Skip(result, node, "Carbonio has no bucket")}
 	}
 	return xslices.Map(data.Buckets, func(bucket carbonioBucket) checks.Finding {
-		return judgeCarbonioConnectionTest(result, bucket)
+		return summary.With(judgeCarbonioConnectionTest(result, bucket), bucket.Name)
 	})
 }
 

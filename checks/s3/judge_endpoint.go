@@ -91,11 +91,11 @@ func (e endpointResult) judgeEndpoint() checks.Finding {
 		return headline.Mark(finding, "S3 traffic is not encrypted", "S3 traffic is now encrypted")
 	case len(e.Addresses) == 1:
 		return endpointCheck.Pass(e, target,
-			"the object storage responds over TLS; its certificate is valid until %s", e.earliestExpiryDate())
+			"the object storage at %s responds over TLS; its certificate is valid until %s", target, e.earliestExpiryDate())
 	}
 	return endpointCheck.Pass(e, target,
-		"%s addresses of the object storage respond over TLS; the certificate is valid until %s",
-		checks.Amount(english.All(len(e.Addresses))), e.earliestExpiryDate())
+		"%s addresses of the object storage at %s respond over TLS; the certificate is valid until %s",
+		checks.Amount(english.All(len(e.Addresses))), target, e.earliestExpiryDate())
 }
 
 func (e endpointResult) judgeUnresolvedName() checks.Finding {
@@ -335,7 +335,7 @@ func (e endpointResult) judgeClock() checks.Finding {
 			Got("a clock that is %s", description).
 			Want("synchronized clocks")
 	}
-	return clockSkewCheck.Pass(e, target, "the object storage's clock matches this node's")
+	return clockSkewCheck.Pass(e, target, "the clock of the object storage at %s matches this node's", target)
 }
 
 // formatClockSkew returns a phrase about the server's clock, such as "1 hour behind this node's".

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench"
 )
@@ -32,6 +33,7 @@ var Module = &checks.Module{
 		maxWriteTimeSetting,
 	},
 	Judge:       judge,
+	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyOutsideNode,
 
 	FoldsValues: true,

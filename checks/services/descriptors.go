@@ -152,7 +152,7 @@ func judgeFileDescriptors(result checks.LocalResult[[]fileDescriptorUsage]) chec
 	}
 
 	if len(nearLimit) == 0 {
-		return fileDescriptorsCheck.Pass(result, node, "the services on %s have enough free file descriptors", node)
+		return fileDescriptorsCheck.Pass(result, node, "each service on %s uses less than %d%% of its file descriptors", node, fileDescriptorWarnPercent)
 	}
 	nearLimit = xslices.SortedUnique(nearLimit)
 	finding := fileDescriptorsCheck.Warn(result, node,

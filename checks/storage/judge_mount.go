@@ -236,7 +236,7 @@ func (l mountLayout) judgeDataDisks() []checks.Finding {
 		findings = append(findings, dataDisksCheck.Unknown(l, l.Vantage,
 			"could not check for missing mounts under /opt or /var because %s", l.FstabErr))
 	case len(findings) == 0:
-		findings = append(findings, dataDisksCheck.Pass(l, l.Vantage, "no separate disk is mounted under /opt or /var"))
+		findings = append(findings, dataDisksCheck.Pass(l, l.Vantage, "no further disk is mounted inside /opt or /var"))
 	}
 	return findings
 }

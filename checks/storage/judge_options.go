@@ -50,7 +50,7 @@ func (l mountLayout) judgeMountOptions(dir string, volume mountedVolume) checks.
 			WithRemedy(configured.askIfShared(configured.replaceOptionsRemedy(oppositeMountOptions, byPlaybook)))
 
 	case len(restrictedNow) == 0:
-		return optMountOptionsCheck.Pass(l, dir, "%s is mounted read-write, with exec and suid", dir)
+		return optMountOptionsCheck.Pass(l, dir, "%s is mounted read-write, with exec and suid (%s on %s)", dir, volume.Mount.Type, volume.Mount.Source)
 	}
 
 	lift := l.liftRestrictionsRemedy(volume, restrictedNow, restrictedAtBoot)

@@ -166,10 +166,11 @@ func (l mountLayout) judgeTotalSize(
 
 	basis := checks.Combine(measured...)
 	size := amount.Size(totalBytes)
+	capacity := checks.Textf("%s of %s", english.ByCount(len(measuredNames), "capacity", "total capacity"), english.List(measuredNames))
 	switch {
 	case required.isMetBy(totalBytes):
 		return required.system.Complete(
-			diskSizeCheck.Pass(basis, target, "the disk capacity is %s (%s)", size, required.describe()))
+			diskSizeCheck.Pass(basis, target, "the %s is %s (%s)", capacity, size, required.describe()))
 	case len(filesystems) == 0:
 		return diskSizeCheck.Unknown(l, target, "the size of %s was not checked", target)
 	case len(unmeasuredNames) > 0:
@@ -182,8 +183,7 @@ func (l mountLayout) judgeTotalSize(
 		verdict, need = diskSizeCheck.Fail, checks.Textf("even the smallest role needs %g GB", smallestGB)
 	}
 
-	finding := verdict(basis, target, "the %s of %s is %s, but %s",
-		english.ByCount(len(measuredNames), "capacity", "total capacity"), english.List(measuredNames), size, need).
+	finding := verdict(basis, target, "the %s is %s, but %s", capacity, size, need).
 		Got("%s (%s)%s", size, amount.BinarySize(totalBytes), mostGrowable.spareSpaceNote()).
 		Want("%g GB (%s)", required.gigabytes(), amount.BinarySize(required.gigabytes()*bytesPerGB)).
 		WithEvidence("sum", "%s", required.calculation()).

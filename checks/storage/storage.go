@@ -18,6 +18,7 @@ package storage
 import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/sizing"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/growth"
 	"carbonio-check/internal/words/limits"
@@ -34,6 +35,7 @@ var Module = &checks.Module{
 		spaceFreeSetting, inodesFreeSetting, checks.SizingProfilesSetting, plannedUsersSetting, userQuotaSetting,
 	},
 	Judge:       judge,
+	Summarize:   summary.Func(summarize),
 	Local:       true,
 	RemedyScope: checks.RemedyOnStorage,
 
@@ -65,13 +67,20 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	for result := range filesystemProbe.Results(observations) {
 		filesystemsByNode[result.Vantage] = append(filesystemsByNode[result.Vantage], result)
 	}
+	layouts := map[string]mountLayoutData{}
+	for result := range mountLayoutProbe.Results(observations) {
+		layouts[result.Vantage], _ = result.Data()
+	}
+
 	for result := range filesystemProbe.Results(observations) {
 		ofNode := filesystemsByNode[result.Vantage]
 		usage := judgeUsage(scope, result, storesOn(result, ofNode))
 		if holdsCurrentStore(scope, result, ofNode) {
 			usage = xslices.Map(usage, func(finding checks.Finding) checks.Finding { return withEffectsOfFullStore(finding, result) })
 		}
-		findings = append(findings, usage...)
+		for _, finding := range usage {
+			findings = append(findings, withFreeSpace(scope, finding, result, layouts[result.Vantage]))
+		}
 	}
 
 	for result := range mountLayoutProbe.Results(observations) {

@@ -105,7 +105,7 @@ func judgeAvailableMemory(result pernode.Result[memoryUseData]) checks.Finding {
 	ratio := float64(data.Available) / float64(data.Total)
 	minPercent := availableMemorySetting.Value(result.Scope)
 
-	finding := availableMemoryCheck.Pass(result, node, "%.0f%% of the memory is available", ratio*100)
+	finding := availableMemoryCheck.Pass(result, node, "%s of memory is available (%.0f%%)", amount.BinarySize(data.Available), ratio*100)
 	if ratio*100 < minPercent {
 		finding = availableMemoryCheck.Warn(result, node,
 			"only %.1f%% of the memory is available, which is below the minimum of %g%%", ratio*100, minPercent).

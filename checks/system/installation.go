@@ -313,9 +313,11 @@ func compareCarbonioEditions(input judgeInput) []checks.Finding {
 
 	basis := checks.Combine(results...).PlatformWide()
 	if len(withoutAdvanced) == 0 || len(withoutAdvanced) == len(results) {
-		return []checks.Finding{
-			installationCheck.Pass(basis, target, "all checked mailstores have the same edition"),
+		edition := "Carbonio Advanced"
+		if len(withoutAdvanced) > 0 {
+			edition = "the Community Edition"
 		}
+		return []checks.Finding{installationCheck.Pass(basis, target, "all checked mailstores have %s", edition)}
 	}
 
 	install := shell.PerOS(shell.Commandf("apt-get install carbonio-advanced"), shell.Commandf("dnf install carbonio-advanced"))

@@ -10,6 +10,7 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/headline"
 	"carbonio-check/internal/model/mark"
@@ -105,14 +106,14 @@ func judgeOS(result pernode.Result[osData]) checks.Finding {
 	isSupportedUbuntu := isUbuntu(os) && slices.Contains(ubuntuVersions, os.Version)
 	hasSupportedRHELVersion := slices.Contains(rhelVersions, majorVersion(os))
 
-	name := cmp.Or(os.Pretty, strings.TrimSpace(os.ID+" "+os.Version))
+	name := nameOfOS(os)
 	want := fmt.Sprintf("Ubuntu Server %s, or RHEL %s",
 		strings.Join(ubuntuVersions, " or "), strings.Join(rhelVersions, " or "))
 
 	var finding checks.Finding
 	switch {
 	case isSupportedUbuntu, os.ID == "rhel" && hasSupportedRHELVersion:
-		return osCheck.Pass(result, node, "%s is supported by Carbonio %s", name, release)
+		return summary.With(osCheck.Pass(result, node, "%s is supported by Carbonio %s", name, release), os)
 	case os.ID == "rhel" && majorVersion(os) == "9":
 		finding = osCheck.Warn(result, node, "Carbonio %s supports RHEL 9 only as a beta", release)
 	case os.ID == "rocky" && hasSupportedRHELVersion:
@@ -123,8 +124,10 @@ func judgeOS(result pernode.Result[osData]) checks.Finding {
 		finding = osCheck.Fail(result, node, "the node runs %s, but Carbonio %s needs %s", name, release, want).
 			WithRemedy(unsupportedOSRemedy(result, want))
 	}
-	return finding.Got("%s", name).Want("%s", want)
+	return summary.With(finding, os).Got("%s", name).Want("%s", want)
 }
+
+func nameOfOS(os checks.OS) string { return cmp.Or(os.Pretty, strings.TrimSpace(os.ID+" "+os.Version)) }
 
 // unsupportedOSRemedy returns the remedy for a system that is none of the wanted ones. A machine with another
 // distribution and no inventory is probably no candidate at all, such as the laptop on which somebody tries this program.

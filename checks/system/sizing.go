@@ -7,6 +7,7 @@ import (
 	"carbonio-check/checks/shell"
 	"carbonio-check/internal/judge/pernode"
 	"carbonio-check/internal/judge/sizing"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
@@ -75,6 +76,10 @@ const (
 )
 
 func judgeCPU(result pernode.Result[int]) checks.Finding {
+	return summary.With(compareCPUsWithProfile(result), result.Data)
+}
+
+func compareCPUsWithProfile(result pernode.Result[int]) checks.Finding {
 	node, cpus := result.Vantage, result.Data
 	minimum := sizing.MinimumFor(result.Scope, node)
 	cpuCount := checks.CountOf(cpus, "CPU")
@@ -92,7 +97,7 @@ func judgeCPU(result pernode.Result[int]) checks.Finding {
 	case minimum.IsForSingleServer():
 		return minimum.Complete(cpuCheck.Pass(result, node, "the node has %s (%s)", cpuCount, need))
 	default:
-		return cpuCheck.Pass(result, node, "the node has %s", cpuCount)
+		return cpuCheck.Pass(result, node, "the node has %s (%s)", cpuCount, need)
 	}
 
 	return minimum.Complete(finding.
@@ -102,6 +107,10 @@ func judgeCPU(result pernode.Result[int]) checks.Finding {
 }
 
 func judgeMemory(result pernode.Result[uint64]) checks.Finding {
+	return summary.With(compareMemoryWithProfile(result), amount.BinarySize(result.Data))
+}
+
+func compareMemoryWithProfile(result pernode.Result[uint64]) checks.Finding {
 	node, memoryBytes := result.Vantage, result.Data
 	minimum := sizing.MinimumFor(result.Scope, node)
 	memory := amount.BinarySize(memoryBytes)
@@ -128,7 +137,7 @@ func judgeMemory(result pernode.Result[uint64]) checks.Finding {
 	case minimum.IsForSingleServer():
 		return minimum.Complete(memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need))
 	default:
-		return memoryCheck.Pass(result, node, "the node has %s of memory", memory)
+		return memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need)
 	}
 
 	return minimum.Complete(finding.

@@ -13,6 +13,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/pernode"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
 )
 
@@ -28,6 +29,7 @@ var Module = &checks.Module{
 	AddFacts:    addFacts,
 	GuardProbes: guardProbes,
 	Judge:       judge,
+	Summarize:   summary.Func(summarize),
 	Local:       true,
 
 	FoldsValues: true,

@@ -34,5 +34,5 @@ func judgeRunningOperations(result checks.LocalResult[runningOperationsData]) ch
 		return runningOperationsCheck.Fail(result, node,
 			"the upgrade would interrupt %s on %s", checks.CountOf(data.Count, "running operation"), node)
 	}
-	return runningOperationsCheck.Pass(result, node, "no operations are running")
+	return runningOperationsCheck.Pass(result, node, "no Carbonio Advanced operation is running")
 }

@@ -350,10 +350,10 @@ func (e ensembleState) judgeRegisteredBrokers() checks.Finding {
 		return headline.Mark(finding, "ZooKeeper lists an unknown broker", "ZooKeeper's brokers are all known now")
 	}
 	if e.scope.Topology.Inventory == nil {
-		return registeredBrokersCheck.Pass(e, ensembleTarget, "every discovered broker is registered with ZooKeeper").
+		return registeredBrokersCheck.Pass(e, ensembleTarget, "every discovered broker is registered with ZooKeeper (IDs %s)", registered).
 			Got("registered broker IDs: %s", registered)
 	}
-	return registeredBrokersCheck.Pass(e, ensembleTarget, "every broker in the inventory is registered with ZooKeeper").
+	return registeredBrokersCheck.Pass(e, ensembleTarget, "every broker in the inventory is registered with ZooKeeper (IDs %s)", registered).
 		Got("registered broker IDs: %s", registered)
 }
 

@@ -167,6 +167,8 @@ func (e ensembleState) toToleranceCluster() checks.Cluster {
 		Members: cluster.NodeNames(e.Members),
 		Able:    cluster.NodeNames(xslices.Filter(e.working.Yes, e.isVoter)),
 		Unseen:  cluster.NodeNames(e.working.Unseen),
+
+		Statuses: xslices.Map(e.Members, e.statusOf),
 	}
 	summary.Requires = failoverNeeds().Of(summary.Members)
 	for _, host := range e.voterHosts() {

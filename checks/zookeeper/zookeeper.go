@@ -9,6 +9,7 @@ package zookeeper
 import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/localserver"
+	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/responsetime"
 	"carbonio-check/internal/words/limits"
@@ -21,6 +22,7 @@ var Module = &checks.Module{
 	Topic:       "ZooKeeper",
 	Checks:      allChecks,
 	Judge:       judgeEnsemble,
+	Summarize:   summary.Func(summarize),
 	RemedyScope: checks.RemedyInCluster,
 
 	FoldsValues: true,

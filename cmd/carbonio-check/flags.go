@@ -152,7 +152,7 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 	// "script" stands outside the list of formats, because programs read that list and expect each to work in any run.
 	outputFlag := flags.Lookup("output")
 	outputFlag.Usage = strings.TrimSuffix(outputFlag.Usage, ", script") + ". For one node there is also script, which saves its fixes for bash"
-	flags.BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show the fixes of warnings, skipped subjects, all evidence, and long lists in full")
+	flags.BoolVarP(&opts.Verbose, "verbose", "v", false, "Also show the fixes of warnings, skipped subjects, all evidence, long lists in full, and what has passed on a single node")
 	flags.BoolVar(&opts.Brief, "brief", false, "Show only the end of the report, with one line for every problem and warning")
 	flags.StringVar(&opts.FailOn, "fail-on", reporting.FailOnFail,
 		"Exit with a nonzero status for results of the given `LEVEL`: "+
@@ -162,7 +162,8 @@ func addReportFlags(cmd *cobra.Command, opts *reporting.Options) {
 		"Also save the report and the collected data in `FILE`, a .tar.gz archive to send to support")
 	flags.BoolVar(&opts.Pseudonymise, "pseudonymise", false, "Replace account names with pseudonyms")
 	flags.BoolVar(&opts.EveryPass, "every-pass", false,
-		fmt.Sprintf("List every passed result. By default, the results of a check are summarized if it has more than %d", checks.MaxListedFindings))
+		fmt.Sprintf("List every passed result. By default, the terminal merges similar results, "+
+			"and the other formats summarize a check that has more than %d", checks.MaxListedFindings))
 	help.GroupFlags(flags, outputFlagGroup)
 
 	flags.BoolVar(&opts.ChangesOnly, "changes", false,

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
 	"carbonio-check/internal/cli/catalogue"
 	"carbonio-check/internal/cli/help"
 	"carbonio-check/internal/cli/observe"
@@ -110,7 +111,12 @@ func writeOverview(page *help.Page, root *cobra.Command, suite checks.Suite) {
 	}
 	page.Tables(tables)
 
-	subjectNames := xslices.Map(suite.Modules(), func(module *checks.Module) string { return module.Name })
+	subjectNames := xslices.Map(suite.Modules(), func(module *checks.Module) string {
+		if program := cluster.DisplayName(module.Name); !strings.HasPrefix(strings.ToLower(program), module.Name) {
+			return module.Name + " (" + program + ")"
+		}
+		return module.Name
+	})
 	page.Table("Subjects, to run only some of the checks", []help.Row{{Text: strings.Join(subjectNames, ", ")}})
 	page.Table("Common flags", []help.Row{
 		{Name: "-i PATH", Text: "Read the nodes from an Ansible inventory"},
@@ -141,6 +147,11 @@ func writeSubjectHelp(page *help.Page, suite checks.Suite, selection runner.Sele
 			}
 		}
 		page.Table(describeSubject(module.Name), rows)
+
+		if usage := howToNameTargets[module.Name]; usage != "" && len(rows) > 0 {
+			page.BlankLine()
+			page.Prose(usage)
+		}
 	}
 
 	page.BlankLine()
@@ -158,4 +169,20 @@ func describeSubject(subject string) string {
 
 func listCommandNames(root *cobra.Command) []string {
 	return xslices.Map(xslices.Filter(root.Commands(), (*cobra.Command).IsAvailableCommand), (*cobra.Command).Name)
+}
+
+const howToNameServers = "Run it on one of the servers, which finds the others. To name them yourself, add -i INVENTORY. " +
+	"From another machine, use carbonio-check fleet."
+
+// howToNameTargets says, by subject, how to name the servers or files that it checks.
+var howToNameTargets = map[string]string{
+	"directory": howToNameServers,
+	"mesh":      howToNameServers,
+	"postgres":  howToNameServers,
+	"zookeeper": howToNameServers,
+	"kafka":     howToNameServers,
+	"certificate": "The deployed certificates are found automatically. To check other files, pass a configuration with -c that has this line:\n\n" +
+		"  certificate: {certificate: commercial.crt, key: commercial.key, chain: ca.crt}",
+	"s3":           "To name a bucket, set s3 in a configuration (-c). To measure its speed, add --benchmark.",
+	"loadbalancer": "To name the load balancer, set loadbalancer in a configuration (-c).",
 }

@@ -83,7 +83,7 @@ func TestSlowEightFaultsOnAHundredNodes(t *testing.T) {
 
 		return b.String()
 	}
-	everyNodePattern := regexp.MustCompile(`on all 99 nodes, |each of the 99 nodes |; all other nodes have a similar problem`)
+	everyNodePattern := regexp.MustCompile(`on all 99 nodes, |; the same applies to the other 98 nodes|; all other nodes have a similar problem`)
 	countOnAllNodes := func(text string) int {
 		entries, _, _ := strings.Cut(text, "START HERE")
 		return len(everyNodePattern.FindAllString(screen.Unwrap(entries), -1))

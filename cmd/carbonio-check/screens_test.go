@@ -10,7 +10,7 @@ import (
 )
 
 // durationPattern matches the duration at the end of the verdict.
-var durationPattern = regexp.MustCompile(`(?m)   [\d.]+ s$`)
+var durationPattern = regexp.MustCompile(`(?m)\s{3}[\d.]+ s$`)
 
 // drawDemo returns the output of a demo on 80 columns, without its duration.
 func drawDemo(t *testing.T, commandLine string) string {
@@ -32,10 +32,12 @@ func assertScreen(t *testing.T, name, commandLine string) {
 	screen = regexp.MustCompile(`[\d-]{10}T[\d:]{8}Z`).ReplaceAllString(screen, "TIME")
 	// The demo issues its certificates when it starts, so the day on which they expire moves.
 	screen = regexp.MustCompile(`[\d-]{10}( \[certificate\.expiry\])`).ReplaceAllString(screen, "DATE$1")
+	screen = regexp.MustCompile(`\([\d-]{10}\)`).ReplaceAllString(screen, "(DATE)")
 	checkstest.Golden(t, "testdata/screens/"+name+".txt", screen)
 }
 
 func TestScreensOfASingleServer(t *testing.T) {
+	assertScreen(t, "prepared-server", "demo --single")
 	assertScreen(t, "stopped-service", "demo --single --installed --broken")
 	assertScreen(t, "stock-server", "demo --single --broken")
 }

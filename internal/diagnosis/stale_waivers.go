@@ -24,6 +24,7 @@ func (d *diagnosis) addWaiverWarnings() {
 	isNode := judged.NodeNames(d.Scope)
 	for _, warning := range d.waiverWarnings {
 		judged.FillNode(&warning, isNode)
+		warning.Marks.Add(mark.AboutWaiver)
 		d.graph.Add(warning.WithSources(platform.SourcePolicy))
 	}
 }

@@ -8,15 +8,42 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 1]" time="0.012"></testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 2]" time="0.012"></testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 3]" time="0.012"></testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 4]" time="0.012"></testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 5]" time="0.012"></testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 6]" time="0.012"></testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 7]" time="0.012"></testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 8]" time="0.012"></testcase>
-    <testcase classname="carbonio.inventory" name="inventory.groups[target 9]" time="0.012"></testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 6]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 7]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 8]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.inventory" name="inventory.groups[target 9]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
     <testcase classname="carbonio.hosts" name="hosts.syntax[/etc/hosts:4]" time="0.012">
       <failure type="hosts.syntax" message="the name stands before the address: the system skips the line">the name stands before the address: the system skips the line
 seen from: svc1.example.com
@@ -147,22 +174,70 @@ fix: # keep one line for each node, and comment out the others: a name that has 
 source: Carbonio documentation, Requirements (26.6): network (https://docs.zextras.com/carbonio/html/install/requirements.html)
 </failure>
     </testcase>
-    <testcase classname="carbonio.hosts" name="hosts.localhost[target 1]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.localhost[target 2]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.localhost[target 3]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.localhost[target 4]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 1]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 2]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 3]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 4]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 5]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 6]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 7]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 8]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 9]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 10]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 11]" time="0.012"></testcase>
-    <testcase classname="carbonio.system" name="system.os[target 12]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.localhost[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.localhost[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.localhost[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.localhost[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 6]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 7]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 8]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 9]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 10]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 11]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.system" name="system.os[target 12]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
     <testcase classname="carbonio.system" name="system.ports[25/tcp]" time="0.012">
       <failure type="system.ports" message="port 25/tcp is held by master">port 25/tcp is held by master
 seen from: svc1.example.com
@@ -193,32 +268,110 @@ source: Carbonio documentation, Requirements (26.6): network (https://docs.zextr
     <testcase classname="carbonio.system" name="system.rhel-repositories" time="0.012">
       <skipped type="system.rhel-repositories" message="not RHEL">not RHEL</skipped>
     </testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 1]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 2]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 3]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 4]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 5]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 6]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 7]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 8]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 9]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 10]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 11]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 12]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 13]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 14]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 15]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 16]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 17]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 18]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 19]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 20]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 21]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 22]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 23]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 24]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 25]" time="0.012"></testcase>
-    <testcase classname="carbonio.dns" name="dns.forward[target 26]" time="0.012"></testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 6]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 7]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 8]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 9]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 10]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 11]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 12]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 13]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 14]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 15]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 16]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 17]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 18]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 19]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 20]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 21]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 22]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 23]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 24]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 25]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.dns" name="dns.forward[target 26]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
     <testcase classname="carbonio.dns" name="dns.forward[svc2.example.com]" time="0.012">
       <skipped type="dns.forward" message="blocked by network.ping svc2.example.com">a consequence of network.ping svc2.example.com
 seen from: svc1.example.com
@@ -229,19 +382,58 @@ seen from: svc1.example.com
 seen from: svc1.example.com
 </skipped>
     </testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 1]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 2]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 3]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 4]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 5]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 6]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 7]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 8]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 9]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 10]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 11]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 12]" time="0.012"></testcase>
-    <testcase classname="carbonio.network" name="network.ping[target 13]" time="0.012"></testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 6]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 7]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 8]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 9]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 10]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 11]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 12]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.network" name="network.ping[target 13]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
     <testcase classname="carbonio.network" name="network.ping[svc2.example.com]" time="0.012">
       <failure type="network.ping" message="svc2.example.com does not answer (3 of 3 lost), the path stops at 10.0.0.1">svc2.example.com does not answer (3 of 3 lost), the path stops at 10.0.0.1
 seen from: svc1.example.com
@@ -306,18 +498,54 @@ seen from: svc1.example.com
 seen from: svc1.example.com
 </error>
     </testcase>
-    <testcase classname="carbonio.clock" name="clock.offset[target 1]" time="0.012"></testcase>
-    <testcase classname="carbonio.clock" name="clock.offset[target 2]" time="0.012"></testcase>
-    <testcase classname="carbonio.clock" name="clock.offset[target 3]" time="0.012"></testcase>
-    <testcase classname="carbonio.clock" name="clock.offset[target 4]" time="0.012"></testcase>
-    <testcase classname="carbonio.clock" name="clock.offset[target 5]" time="0.012"></testcase>
-    <testcase classname="carbonio.clock" name="clock.offset[target 6]" time="0.012"></testcase>
-    <testcase classname="carbonio.repository" name="repository.file[target 1]" time="0.012"></testcase>
-    <testcase classname="carbonio.repository" name="repository.file[target 2]" time="0.012"></testcase>
-    <testcase classname="carbonio.repository" name="repository.file[target 3]" time="0.012"></testcase>
-    <testcase classname="carbonio.repository" name="repository.file[target 4]" time="0.012"></testcase>
-    <testcase classname="carbonio.repository" name="repository.file[target 5]" time="0.012"></testcase>
-    <testcase classname="carbonio.repository" name="repository.file[target 6]" time="0.012"></testcase>
+    <testcase classname="carbonio.clock" name="clock.offset[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.clock" name="clock.offset[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.clock" name="clock.offset[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.clock" name="clock.offset[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.clock" name="clock.offset[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.clock" name="clock.offset[target 6]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.repository" name="repository.file[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.repository" name="repository.file[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.repository" name="repository.file[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.repository" name="repository.file[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.repository" name="repository.file[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.repository" name="repository.file[target 6]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
     <testcase classname="carbonio.repository" name="repository.channel[/etc/apt/sources.list.d/zextras.list]" time="0.012">
       <system-out>warning: zextras.list uses rc: not for production
 seen from: svc1.example.com

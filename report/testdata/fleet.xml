@@ -170,7 +170,10 @@ source: Carbonio documentation, Requirements (26.6): network (https://docs.zextr
       <property name="version" value="0.1.0"></property>
       <property name="release" value="26.6"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[/etc/hosts]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[/etc/hosts]" time="0.012">
+      <system-out>readable
+</system-out>
+    </testcase>
     <testcase classname="carbonio.storage" name="storage.opt-mount[/opt]" time="0.012">
       <failure type="storage.opt-mount" message="/opt is not a mount of its own">/opt is not a mount of its own
 seen from: mbox1.example.com

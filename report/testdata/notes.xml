@@ -33,11 +33,26 @@
       <property name="version" value="0.1.0"></property>
       <property name="release" value="26.6"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
     <testcase classname="carbonio.hosts" name="hosts.nodes" time="0.012">
       <error type="hosts.nodes" message="not checked because the observations of svc2.example.com are not whole">not checked because the observations of svc2.example.com are not whole
 seen from: svc2.example.com

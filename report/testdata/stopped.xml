@@ -8,11 +8,26 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
     <testcase classname="carbonio.network" name="network.ping[svc2.example.com]" time="0.012">
       <failure type="network.ping" message="svc2.example.com does not respond">svc2.example.com does not respond
 seen from: svc1.example.com

@@ -8,7 +8,10 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.directory" name="directory.csn[target 1]" time="0.012"></testcase>
+    <testcase classname="carbonio.directory" name="directory.csn[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
     <testcase classname="carbonio.directory" name="directory.canary" time="0.012">
       <skipped type="directory.canary" message="not configured: --canary">not configured: --canary</skipped>
     </testcase>

@@ -8,11 +8,26 @@
       <property name="phase" value="preinstall"></property>
       <property name="os" value="Ubuntu 24.04.1 LTS"></property>
     </properties>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012"></testcase>
-    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012"></testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 1]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 2]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 3]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 4]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
+    <testcase classname="carbonio.hosts" name="hosts.syntax[target 5]" time="0.012">
+      <system-out>as it should be
+</system-out>
+    </testcase>
     <testcase classname="carbonio.system" name="system.ports[25/tcp]" time="0.012">
       <system-out>warning: the waiver for this check expires on 2027-01-31
 seen from: svc1.example.com

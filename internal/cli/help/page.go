@@ -123,6 +123,11 @@ func (p *Page) Command(cmd *cobra.Command) {
 
 	p.flags(cmd)
 
+	// The overview lists the commands of the root.
+	if !cmd.HasParent() {
+		return
+	}
+
 	var subcommands []Row
 	for _, subcommand := range cmd.Commands() {
 		if !subcommand.Hidden {

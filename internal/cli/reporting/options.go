@@ -109,10 +109,12 @@ func (o Options) reportOptions() report.Options {
 	invoked.ScriptPath, invoked.PlaybookPath = o.pathOf("script"), o.pathOf("playbook")
 
 	return report.Options{
-		Invocation:     invoked,
-		FailOnWarn:     o.FailOn == FailOnWarn,
-		WritesPlaybook: o.HasFormat("playbook"),
-		HideErrorLines: o.Pseudonymise || o.ChangesOnly || os.Getenv(hideErrorLinesVariable) != "",
+		Invocation:        invoked,
+		FailOnWarn:        o.FailOn == FailOnWarn,
+		ListsEveryPass:    o.EveryPass,
+		ShowsOnlyProblems: o.ChangesOnly,
+		WritesPlaybook:    o.HasFormat("playbook"),
+		HideErrorLines:    o.Pseudonymise || o.ChangesOnly || os.Getenv(hideErrorLinesVariable) != "",
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"carbonio-check/checks"
 	"carbonio-check/internal/diagnosis/judged"
 	"carbonio-check/internal/model/fault"
+	"carbonio-check/internal/model/member"
+	"carbonio-check/internal/x/xslices"
 )
 
 // withdrawClusterVerdicts makes unknown what a cluster's module has concluded from one probing node, which is cut off
@@ -38,6 +40,7 @@ func withdrawClusterVerdicts(output judged.Output, vantage string, reason checks
 			cluster.Able = nil
 			cluster.Unseen = slices.Clone(cluster.Members)
 			cluster.Leader = ""
+			cluster.Statuses = xslices.Filter(cluster.Statuses, func(status member.Status) bool { return status.Node == vantage })
 		}
 	}
 }

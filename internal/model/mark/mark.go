@@ -74,6 +74,10 @@ const (
 	StopsAnsibleInstallation Trait = "stops an installation with Ansible"
 	// StopsManualInstallation marks a problem that Carbonio's playbook corrects by itself.
 	StopsManualInstallation Trait = "stops a manual installation"
+	// HasRequestedEvidence marks a pass whose evidence the user has asked for with a flag, such as the hops of --trace.
+	HasRequestedEvidence Trait = "has requested evidence"
+	// AboutWaiver marks a warning that is about a waiver, and not about the check under which it is reported.
+	AboutWaiver Trait = "about a waiver"
 )
 
 // An Omission is something that a finding has left unchecked, although it may keep the node from serving users.

@@ -16,13 +16,15 @@ type content struct {
 	omission *Omission
 	reserve  *Reserve
 	headline Headline
+	reading  any
 
-	prerequisites []string
-	plainMessage  string
-	certificate   string
-	wouldFail     string
-	closedPorts   []int
-	lostSpares    []Spare
+	prerequisites   []string
+	verboseEvidence []string
+	plainMessage    string
+	certificate     string
+	wouldFail       string
+	closedPorts     []int
+	lostSpares      []Spare
 
 	occupiedBytes, diskBytes uint64
 
@@ -142,3 +144,15 @@ func (s Set) DiskBytes() uint64 { return s.read().diskBytes }
 
 // SetDiskBytes sets the size of that file system.
 func (s *Set) SetDiskBytes(bytes uint64) { s.detach().diskBytes = bytes }
+
+// Reading returns nil unless the finding has a value for its subject's line of facts; see the package summary.
+func (s Set) Reading() any { return s.read().reading }
+
+// SetReading sets that value. Only the finding's module knows its type.
+func (s *Set) SetReading(value any) { s.detach().reading = value }
+
+// VerboseEvidence returns the keys of the evidence that few readers need, such as positions in a log.
+func (s Set) VerboseEvidence() []string { return s.read().verboseEvidence }
+
+// SetVerboseEvidence sets those keys. The terminal shows their evidence only with --verbose.
+func (s *Set) SetVerboseEvidence(keys ...string) { s.detach().verboseEvidence = keys }

@@ -1,0 +1,64 @@
+package postgres
+
+import (
+	"cmp"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/cluster"
+	"carbonio-check/internal/judge/summary"
+	"carbonio-check/internal/model/member"
+)
+
+func summarize(subject summary.Subject) string {
+	return subject.Cluster(summary.Cluster{
+		Members:     "nodes",
+		Tolerance:   failureToleranceCheck,
+		Leader:      leaderCheck,
+		Replication: []*checks.Check{replicasCheck},
+	})
+}
+
+// statusOf describes a member as "patronictl list" does.
+func (c clusterState) statusOf(node clusterMember) member.Status {
+	status := member.Status{Node: node.Node(), Presence: member.Up, Detail: node.latestStatus().State}
+	leader, hasLeader := c.soleLeader()
+	connection := c.replicationState(node)
+
+	switch {
+	case c.isLeader(node) == cluster.Yes:
+		status.Role = "leader"
+		return status
+	case node.lacksStatus() && connection == "":
+		status.Presence = summary.PresenceAfter(node.Contact)
+		return status
+	case node.isPostgresDown(), node.latestStatus().isInTransition():
+		status.Presence = member.Down
+		return status
+	}
+
+	status.Role = "replica"
+	if leader.findListedMember(node.Target).isSynchronousStandby() {
+		status.Role = "sync standby"
+	}
+	if node.lacksStatus() {
+		// The leader may list the connection of a node that has just gone.
+		status.Presence = min(summary.PresenceAfter(node.Contact), member.Silent)
+		return status
+	}
+
+	if hasLeader && leader.hasStatus() {
+		status.Detail = cmp.Or(connection, "not streaming")
+		status.Lag = c.lagOf(node, leader)
+	}
+	return status
+}
+
+// lagOf returns the WAL that a replica has yet to replay. Positions in different histories cannot be compared.
+func (c clusterState) lagOf(replica, leader clusterMember) member.Lag {
+	_, isForked := c.memberWithForkedTimeline()
+	timeline := replica.latestStatus().Timeline
+	if leader.Status.WAL.Written == 0 || isForked || c.isFromOtherCluster(replica) || timeline > 0 && timeline != leader.Status.Timeline {
+		return member.Lag{}
+	}
+	return member.Behind(c.measureLag(replica, leader).unreplayed(), member.Bytes)
+}

@@ -1,0 +1,38 @@
+package repository
+
+import (
+	"strings"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/judge/summary"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
+)
+
+// withChannels adds the node's channels, unless an unread file may hold another one.
+func (n nodeSources) withChannels(finding checks.Finding) checks.Finding {
+	if n.incompleteReason != "" {
+		return finding
+	}
+	return summary.With(finding, n.channelsInUse())
+}
+
+// summarize returns a line such as "RELEASE channel".
+func summarize(subject summary.Subject) string {
+	return summary.Read[[]string](subject, mixedChannelsCheck).Common(describeChannels)
+}
+
+func describeChannels(channels []string) string {
+	if len(channels) == 0 {
+		return "no channel"
+	}
+
+	// Carbonio's manual writes its two channels in capitals.
+	names := xslices.Map(channels, func(channel string) string {
+		if channel == channelRelease || channel == channelRC {
+			return strings.ToUpper(channel)
+		}
+		return channel
+	})
+	return listInSentence(names) + english.ByCount(len(names), " channel", " channels")
+}
