@@ -176,7 +176,7 @@ func (f nodeHostsFile) judgeNodeLine(node platform.Node, line platform.HostsLine
 		return f.withCorrection(finding, replaceLine(line, want))
 
 	case len(actual) > 0:
-		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps %s to its own address, %s", node.Name, address)
+		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps %s to %s, which that node uses", node.Name, address)
 
 	case inInventory:
 		return nodeEntriesCheck.Pass(f, node.Name, "/etc/hosts maps %s to %s, which matches the inventory", node.Name, address)

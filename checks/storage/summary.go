@@ -48,7 +48,8 @@ func summarize(subject summary.Subject) string {
 	isOpt := func(space freeSpace) bool { return space.holdsCarbonio && (space.isOnMailstore || !hasMailstore) }
 	isOther := func(space freeSpace) bool { return !isOpt(space) }
 
-	opt := all.Only(isOpt).Worst(freeSpace.usedShare, freeSpace.describeOpt)
+	// A small /opt is the worst one even while it is empty.
+	opt := all.Only(isOpt).Worst(func(space freeSpace) float64 { return summary.Lowest(space.free) }, freeSpace.describeOpt)
 	other := all.Only(isOther).Worst(freeSpace.usedShare, freeSpace.describe)
 	if opt == "" || other == "" {
 		return opt + other
