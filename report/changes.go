@@ -58,6 +58,7 @@ func WriteChanges(w io.Writer, report Report, since time.Time, changes []Change,
 
 	// A report that was read from a file has no verdict.
 	if report.Verdict != "" {
+		report.Run.Reminders = nil // They are no news.
 		page.WriteNewline()
 		page.drawEnding(report, ending{})
 	}

@@ -81,9 +81,18 @@ func (p *terminalPage) drawPremises() {
 	}
 }
 
-// describeVerdictLimits returns the lines beside the verdict: the caveats, one for each way of installing that will fail,
-// and one for what was not checked.
+// describeVerdictLimits returns all lines beside the verdict, at their full length.
 func describeVerdictLimits(report Report) []string {
+	lines := describeVerdictWarnings(report)
+	if versions := describeReminders(report); len(versions) > 0 {
+		lines = append(lines, versions[0])
+	}
+	return lines
+}
+
+// describeVerdictWarnings returns the caveats, a line for each way of installing that will fail, and one for what was not
+// checked.
+func describeVerdictWarnings(report Report) []string {
 	lines := xslices.Map(report.Run.FailingMethods, func(failing preinstall.FailingMethod) string {
 		return failing.Method.Describe() + " will fail (see " + listWithAnd(failing.Checks, maxNamesInList) + ")"
 	})
@@ -126,6 +135,6 @@ func describeOmissions(omissions []preinstall.Omission) string {
 	}
 
 	return strings.Join(xslices.Map(reasons, func(reason string) string {
-		return listWithAnd(namesByReason[reason], len(omissions)) + " (" + reason + ")"
+		return withReason(listWithAnd(namesByReason[reason], len(omissions)), reason)
 	}), ", ")
 }

@@ -47,7 +47,7 @@ type Options struct {
 	HideErrorLines bool
 	// ListsEveryPass makes the terminal list each pass on a line of its own.
 	ListsEveryPass bool
-	// ShowsOnlyProblems keeps the facts and the passes off the terminal.
+	// ShowsOnlyProblems keeps the facts, the passes and the reminders off the terminal.
 	ShowsOnlyProblems bool
 	// WritesPlaybook is set if the playbook is among the outputs, so that the report recommends no script.
 	WritesPlaybook bool
@@ -96,6 +96,8 @@ type RunInfo struct {
 	Premises []premise.Premise `json:"premises,omitempty"`
 	// NotChecked lists the essential checks that did not run before the installation, and rules that were not interpreted.
 	NotChecked []preinstall.Omission `json:"not_checked,omitempty"`
+	// Reminders lists what else the installation needs or the configuration names, and the run has left open.
+	Reminders []preinstall.Reminder `json:"reminders,omitempty"`
 	// FailingMethods lists the ways of installing that will fail, although their problems are only warnings.
 	FailingMethods []preinstall.FailingMethod `json:"failing_methods,omitempty"`
 	// Caveats are lines for below the verdict. They name the warnings with which the server may not work.

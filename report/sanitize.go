@@ -57,6 +57,12 @@ func sanitizeRunInfo(run RunInfo) RunInfo {
 		omission := &run.NotChecked[i]
 		sanitizeInPlace(&omission.Name, &omission.Check, &omission.Reason)
 	}
+	run.Reminders = slices.Clone(run.Reminders)
+	for i := range run.Reminders {
+		reminder := &run.Reminders[i]
+		sanitizeInPlace(&reminder.Name, &reminder.Check, &reminder.Reason, &reminder.Hint)
+		reminder.FailsOn = sanitizeLines(reminder.FailsOn)
+	}
 	run.FailingMethods = slices.Clone(run.FailingMethods)
 	for i := range run.FailingMethods {
 		failing := &run.FailingMethods[i]

@@ -144,8 +144,11 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 	p.drawStartHere(e)
 	p.drawHowToFix(report)
 	p.drawVerdictLine(report)
-	for _, limit := range describeVerdictLimits(report) {
-		p.drawMarked(len("  ! "), limit, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
+	for _, limit := range describeVerdictWarnings(report) {
+		p.drawVerdictLimit(limit)
+	}
+	if !report.options.ShowsOnlyProblems {
+		p.drawReminders(report)
 	}
 	if report.Verdict == runner.VerdictNothingChecked {
 		p.drawHowToCheckSomething(report)
@@ -153,6 +156,10 @@ func (p *terminalPage) drawEndingAs(report Report, e ending) {
 	if len(e.files) > 0 {
 		p.WriteParagraph(0, 2, plainSpan("Wrote "+terminal.SanitizeLine(listWithAnd(e.files, len(e.files)))))
 	}
+}
+
+func (p *terminalPage) drawVerdictLimit(limit string) {
+	p.drawMarked(len("  ! "), limit, terminal.Span{Text: "  !", Style: terminal.StyleYellow})
 }
 
 // drawHowToCheckSomething draws an example of the setting that the checks lack, or else how to find other checks.

@@ -45,13 +45,15 @@ func (v probingNode) skipReason(
 	hasInventory := scope.Topology.InventoryOrList() != nil
 	isRequested := check.Wants != nil && selection.IsNamed(check.ID) && check.Wants.Given(scope)
 	switch {
-	case isRequested && scope.Topology.HostList != nil:
+	case isRequested && (scope.Topology.HostList != nil || len(check.Components) == 0):
 		return "" // This includes the control node, which has the files of a new certificate.
 	case hasInventory && !v.inTopology && !module.RunsAnywhere:
 		return "this machine is not a node of the platform"
-	case len(check.Components) == 0, v.node.Has(check.Components...), isRequested, v.mayNeed(check, scope):
+	case len(check.Components) == 0, v.node.Has(check.Components...), isRequested, v.mayNeed(check, scope), v.triesSetting(check, scope):
 		return ""
-	case len(v.node.Components) == 0 && !scope.Topology.IsMembershipKnown():
+	case check.Wants != nil && soleserver.MayBe(scope, v.Node) && !check.Wants.Given(scope):
+		return notConfiguredReason(check.Wants)
+	case len(v.node.Components) == 0 && !scope.Topology.IsMembershipKnown(), soleserver.MayBe(scope, v.Node):
 		return "the components of this node are unknown without an inventory (-i)"
 	}
 
@@ -60,10 +62,18 @@ func (v probingNode) skipReason(
 }
 
 // mayNeed reports whether the check is for components that the node has if it is a single server, while its roles are
-// unknown. Such a check runs, but only warns. A check that needs a setting, such as a bucket, runs only if it is named.
+// unknown. Such a check runs, but only warns. For a check that needs a setting, see [probingNode.triesSetting].
 func (v probingNode) mayNeed(check *checks.Check, scope checks.Scope) bool {
 	return len(check.Components) > 0 && check.Wants == nil && soleserver.MayBe(scope, v.Node) &&
 		soleserver.Node(v.Node).Has(check.Components...)
+}
+
+// triesSetting reports whether a node of a list of names tries what the configuration names for some role, such as a
+// bucket. What a flag asks for, such as a benchmark, is too costly for every node, and runs only if its check is named.
+func (v probingNode) triesSetting(check *checks.Check, scope checks.Scope) bool {
+	hasSecrets, _ := soleserver.HasEverySecret.Value(scope)
+	return hasSecrets && check.Wants != nil && soleserver.IsOneOfListed(scope, v.Node) &&
+		check.Wants.About().Flag == "" && check.Wants.Given(scope)
 }
 
 // scenarioSkipReason returns why the check does not apply to the platform's scenario, or "" if it applies.

@@ -43,6 +43,9 @@ func (c *findingCollector) collectCheckFindings(module *checks.Module, check *ch
 		if onlyWarns[finding.Vantage] && !failsEveryRole {
 			*finding = soleserver.AsWarning(c.run.Scope, *finding, check.Components...)
 		}
+		if finding.Marks.Has(mark.OtherNodeMayServe) && !c.run.Asked.IsNamed(check.ID) {
+			*finding = soleserver.AsSkip(*finding)
+		}
 		if skipsEachTarget {
 			*finding = check.Skip(checks.Inferred(finding.Vantage), finding.Target, "%s", scenarioSkipReason(check, c.run.Scope))
 		}
@@ -166,6 +169,8 @@ func (c *findingCollector) fallbackFinding(module *checks.Module, check *checks.
 		finding := check.Unknown(basis, "", "%s", checks.DefectMessage("%s ran but returned no result", check.ID))
 		finding.Defect = true
 		return finding
+	case check.Wants != nil && check.Wants.Given(c.run.Scope) && len(check.Components) == 0:
+		return check.Skip(basis, "", "the configuration names nothing to check on this node")
 	case check.Wants != nil:
 		return check.Skip(basis, "", "%s", notConfiguredReason(check.Wants))
 	case c.allProbesPlanned(module, check, node):

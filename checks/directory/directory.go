@@ -20,6 +20,7 @@ import (
 	"carbonio-check/checks/fix"
 	"carbonio-check/internal/judge/localserver"
 	"carbonio-check/internal/judge/summary"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/internal/model/programs"
 	"carbonio-check/internal/probe/ldapclient"
 	"carbonio-check/internal/probe/responsetime"
@@ -276,7 +277,7 @@ var serverIDCheck = &checks.Check{
 }
 
 var syncAgreementsCheck = &checks.Check{
-	ID:       "directory.agreements",
+	ID:       checkid.DirectoryAgreements,
 	Title:    "Each LDAP master replicates from all other masters, and each replica replicates from a master",
 	Headline: checks.Headline{Problem: "LDAP does not copy from a master", Repair: "LDAP copies from all masters again"},
 	Why: "If a replication agreement is missing, changes from the other server never arrive, and no error is " +

@@ -238,7 +238,7 @@ var dmarcCheck = &checks.Check{
 }
 
 var dkimCheck = &checks.Check{
-	ID:       "dns.dkim",
+	ID:       checkid.DNSDKIM,
 	Title:    "The DKIM signing key is published in DNS",
 	Headline: checks.Headline{Problem: "DKIM signatures cannot be verified", Repair: "DKIM signatures are valid now"},
 	Why: "If the DKIM key in DNS is missing or wrong, receivers cannot verify signatures and may treat mail as " +
@@ -258,7 +258,7 @@ var dkimCheck = &checks.Check{
 }
 
 var outgoingMailCheck = &checks.Check{
-	ID:       "dns.outgoing",
+	ID:       checkid.DNSOutgoing,
 	Title:    "Every sending address has a matching PTR record and is allowed by SPF",
 	Headline: checks.Headline{Problem: "outgoing mail may be rejected", Repair: "outgoing mail now passes SPF and PTR"},
 	Why: "Large providers reject mail from an address that has no matching PTR record or that SPF does not allow. The " +

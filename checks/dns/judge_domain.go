@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/model/userservice"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
@@ -363,7 +365,13 @@ func (v probingNode) judgePolicyRecord(kind mailPolicyRecordKind, domain, want s
 	case v.doesNotExist(domain):
 		return check.Skip(basis, domain, "%s does not exist in DNS", domain)
 	case v.seesInternalZone(domain):
-		return check.Skip(basis, domain, notInInternalZoneReason, domain, kind.label)
+		skip := check.Skip(basis, domain, notInInternalZoneReason, domain, kind.label)
+		skip.Marks.SetReminder(mark.Reminder{
+			Name:   kind.label,
+			Reason: "split DNS",
+			Hint:   shell.Commandf("dig @1.1.1.1 %s TXT _dmarc.%[1]s TXT", domain).String(),
+		})
+		return skip
 	}
 	return check.Warn(basis, domain, "%s has no %s record", domain, kind.label).Want("%s", want)
 }

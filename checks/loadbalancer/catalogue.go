@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/platform"
 )
 
@@ -35,7 +36,7 @@ var idleTestSetting = &checks.Setting[bool]{
 var componentsThatRunProbes = []platform.Component{platform.ComponentMailstore}
 
 var forwardedPortsCheck = &checks.Check{
-	ID:       "loadbalancer.ports",
+	ID:       checkid.LoadBalancerPorts,
 	Title:    "Every service responds at its public hostname",
 	Headline: checks.Headline{Problem: "a port fails at the public name", Repair: "the public name responds again"},
 	Why: "Users and other mail servers cannot reach a service if the load balancer does not forward its port " +

@@ -312,7 +312,7 @@ var failureToleranceCheck = &checks.Check{
 }
 
 var adminTokenCheck = &checks.Check{
-	ID:       "mesh.token",
+	ID:       checkid.MeshToken,
 	Title:    "The Consul administration token is available and valid",
 	Headline: checks.Headline{Problem: "Consul rejects the admin token", Repair: "Consul accepts the token again"},
 	Why: "Without this token, the voting rights and the health of the Consul servers cannot be checked. Members and " +

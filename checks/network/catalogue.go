@@ -89,7 +89,9 @@ var portCheck = &checks.Check{
 	Remedy:  checks.Fixf("In every firewall between the nodes, allow access to the port from the other nodes only."),
 	Sources: []platform.Source{platform.SourceManualRequirements.WithDetail("network"), platform.SourceHAPlaybook},
 	// The ping probe is needed because a ping may show that a node is alive although none of its ports responds.
-	Probes: []checks.AnyProbe{pingTraceMTUProbe, portsProbe, arpProbe, firewallProbe, exportersProbe, movedPortsProbe, movedPeerPortsProbe},
+	Probes: []checks.AnyProbe{
+		pingTraceMTUProbe, portsProbe, rolePortsProbe, arpProbe, firewallProbe, exportersProbe, movedPortsProbe, movedPeerPortsProbe,
+	},
 	Limits: []string{
 		"A firewall that rejects with a TCP reset looks like a stopped service. They are told apart only if another " +
 			"node of the run reaches the port, or the service accepts connections on another port. Otherwise the fix " +
@@ -100,6 +102,9 @@ var portCheck = &checks.Check{
 			"later. Otherwise a refused port 9256 or 9810 is skipped even if its exporter is installed, and a dropped one " +
 			"fails even if it is not.",
 		"Only default ports are tested. One that LDAP has moved is skipped, and fails if no node of the run can read LDAP directly.",
+		"While the roles are unknown, only the ports that every node has are required. \"fleet --listen\" also tries the TCP " +
+			"ports of LDAP, PostgreSQL, the Consul server and the mailstore, and fails those that no node accepts. It does so " +
+			"even if one node is to hold a role together with all its clients.",
 		"The syslog server is known only from an inventory.",
 		"The fix knows the firewalld zone only if the blocking node ran the checks too, as with fleet. Otherwise it " +
 			"changes the default zone, and says so.",

@@ -22,10 +22,12 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	vantage := &probingNode{networkDiagnosis: diagnosis, tally: tally}
 	isolated := map[string]bool{}
 	responses := newResponseLog()
+	hasTriedPorts := false
 	for name, vantageObservations := range observations.ByVantage() {
 		vantage.loadProbeResults(name, vantageObservations)
 		vantage.judgePeersAndPorts()
 		responses.add(vantage)
+		hasTriedPorts = hasTriedPorts || len(vantage.portsProbes) > 0
 
 		outbound := judgeOutboundServices(scope, vantage.Vantage, vantageObservations)
 		gateway := vantage.judgeGateway(vantageObservations, outbound)
@@ -62,6 +64,9 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 	findings = append(findings, diagnosis.rootCauseFindings()...)
 	explainAssumedNodes(scope, findings)
 	responses.markOutages(scope, findings)
+	if index.hasUnknownRoles() && hasTriedPorts {
+		findings = append(findings, index.judgeRolePorts(observations))
+	}
 	return findings, nil
 }
 

@@ -294,8 +294,8 @@ func (p probedPort) openFirewallRemedy() checks.Remedy {
 		Ports:    []firewall.PortRange{portRangeOf(*p.spec)},
 	}.Remedy().OnNode(p.to.Name)
 
-	if p.By.IsValid() || p.from.failsFromOtherNodes(p.from.self, p.to, p.asTrafficSet()) {
-		return remedy
+	if !p.By.IsValid() && !p.from.failsFromOtherNodes(p.from.self, p.to, p.asTrafficSet()) {
+		remedy = withSenderFirewall(remedy, p.from.self, p.to)
 	}
-	return withSenderFirewall(remedy, p.from.self, p.to)
+	return p.from.withRolePortsLeft(remedy)
 }

@@ -63,6 +63,9 @@ func listenerTargets(scope checks.Scope, _ checks.Host) ([]checks.Target[listene
 			required[portOfRequiredConnection(edge)] = true
 		}
 	}
+	for _, number := range possibleRolePorts(scope) {
+		required[transportPort{number, protocolTCP}] = true
+	}
 
 	params := listenerParams{Address: nodeAddress(self), Ports: groupByProtocol(required), MarkerPath: markerPath}
 	return []checks.Target[listenerParams]{{Name: self.Name, Ask: params}}, nil

@@ -56,6 +56,13 @@ var (
 		Targets: portTargets,
 		Observe: observePorts,
 	}
+	rolePortsProbe = &checks.Probe[portsByProtocol, []portsWithSameOutcome]{
+		Kind:     "role-ports",
+		Common:   true,
+		Optional: true,
+		Targets:  rolePortTargets,
+		Observe:  observePorts,
+	}
 	interfacesProbe = &checks.LocalProbe[interfacesData]{
 		Kind:    "interfaces",
 		Targets: interfacesTargets,

@@ -184,6 +184,9 @@ func (d *networkDiagnosis) openFirewallsRemedy(edges []trafficEdge) checks.Remed
 	for _, remedy := range distinct {
 		all = all.Then(onEachNode(nodesByText[remedy.String()], remedy))
 	}
+	if combinedTraffic(edges).overlaps(allPortTraffic) {
+		return d.withRolePortsLeft(all)
+	}
 	return all
 }
 

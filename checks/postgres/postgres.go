@@ -418,7 +418,7 @@ const loginLimit = "The check must log in to PostgreSQL. Run it as root on a dat
 	"logins.postgres."
 
 var connectionsCheck = &checks.Check{
-	ID:       "postgres.connections",
+	ID:       checkid.PostgresConnections,
 	Title:    "PostgreSQL accepts logins and has free connections on every database node",
 	Headline: checks.Headline{Problem: "PostgreSQL is low on connections", Repair: "PostgreSQL has connections again"},
 	Why: "When all connections are in use, Carbonio's services cannot log in to their databases. Patroni keeps its own " +

@@ -18,6 +18,7 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/summary"
+	"carbonio-check/internal/model/checkid"
 	"carbonio-check/platform"
 	"carbonio-check/s3bench"
 )
@@ -196,8 +197,9 @@ var endpointCheck = &checks.Check{
 	Probes:     []checks.AnyProbe{endpointProbe, bucketProbe},
 	Wants:      BucketsSetting,
 	Limits: []string{
-		"While the node's roles are unknown, the checks of a configured bucket run only if you name them, as in " +
-			"\"carbonio-check s3\".",
+		"With a list of names, every node tries a configured bucket before the installation. The checks fail only if no node " +
+			"can use it, or if you name them, as in \"fleet s3\". With --phase preinstall, or if the other nodes come from " +
+			"/etc/hosts, they run only if you name them.",
 	},
 }
 
@@ -245,7 +247,7 @@ var credentialsCheck = &checks.Check{
 }
 
 var bucketCheck = &checks.Check{
-	ID:       "s3.bucket",
+	ID:       checkid.S3Bucket,
 	Title:    "The bucket exists, accepts data, and has no versioning or object lock",
 	Headline: checks.Headline{Problem: "an S3 bucket is unfit for mail", Repair: "the S3 bucket is usable now"},
 	Why: "Carbonio cannot store mail in a missing or full bucket, and cannot free space in a bucket with versioning or " +
@@ -375,7 +377,7 @@ var writeTimeCheck = &checks.Check{
 }
 
 var sharedBucketCheck = &checks.Check{
-	ID:       "s3.shared",
+	ID:       checkid.S3Shared,
 	Title:    "All mailstores use the same bucket and see each other's objects",
 	Headline: checks.Headline{Problem: "the mailstores do not share a bucket", Repair: "the mailstores now share a bucket"},
 	Why:      "If the mailstores use different buckets, users cannot open their mail after a failover.",
@@ -441,7 +443,7 @@ var readRateMetric = &checks.Metric{
 }
 
 var throughputCheck = &checks.Check{
-	ID:       "s3.throughput",
+	ID:       checkid.S3Throughput,
 	Title:    "Reads from the object storage reach 100 MB/s or more",
 	Headline: checks.Headline{Problem: "reads from S3 are slow", Repair: "reads from S3 are fast enough"},
 	Why: "If reads are slow, opening and moving mail is slow for all users. According to Carbonio's documentation, " +

@@ -8,6 +8,8 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/checks/shell"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/words/multiline"
 	"carbonio-check/internal/x/lazyregexp"
 )
@@ -35,7 +37,24 @@ func judge(scope checks.Scope, observations checks.Observations) ([]checks.Findi
 		findings = append(findings, executed...)
 		findings = append(findings, judgeCommandsNotRun(scope, vantage.Node, executed)...)
 	}
+	markCommandsRunNowhere(scope, findings)
 	return findings, nil
+}
+
+// markCommandsRunNowhere gives the findings from before the installation a reminder of the commands that no node has run.
+func markCommandsRunNowhere(scope checks.Scope, findings []checks.Finding) {
+	var names []string
+	for _, entry := range siteCommandsSetting.Value(scope) {
+		if !slices.ContainsFunc(scope.Vantages, func(vantage checks.Vantage) bool { return entry.runsOn(scope.Node(vantage.Node)) }) {
+			names = append(names, entry.Name)
+		}
+	}
+
+	for i := range findings {
+		if len(names) > 0 && scope.Vantage(findings[i].Vantage).Phase == checks.Preinstall {
+			findings[i].Marks.SetReminder(mark.Reminder{Name: english.Count(len(names), "custom check"), Reason: "no matching node", Hint: english.List(names)})
+		}
+	}
 }
 
 func judgeCommand(result commandResult) checks.Finding {

@@ -6,7 +6,6 @@ import (
 
 	"carbonio-check/checks"
 	"carbonio-check/internal/judge/sizing"
-	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
@@ -21,12 +20,9 @@ const (
 	// A disk that is sold as 100 GB shows a few per cent less.
 	minUsableDiskFraction = 0.95
 
-	// minUsableSmallDiskFraction applies instead to the sizes of Community Edition and of the smallest role. The
+	// minUsableSmallDiskFraction applies instead to the sizes of Community Edition and to the floor. The
 	// partitions for EFI and swap take a larger share of such a small disk.
 	minUsableSmallDiskFraction = 0.90
-
-	// minInstallableDiskGB is the disk of the smallest role. A single server has that role too.
-	minInstallableDiskGB = 30
 )
 
 // A diskRequirement is the disk space that some of a node's file systems must have together.
@@ -34,8 +30,6 @@ type diskRequirement struct {
 	// system is the node's minimum. It is zero for file systems that hold only mail.
 	system sizing.Minimum
 	mail   mailRequirement
-	// rulesOutInstallation is set for a single server whose disks together are too small to begin with.
-	rulesOutInstallation bool
 }
 
 // A mailRequirement is the disk space for the planned users.
@@ -66,6 +60,11 @@ func (r diskRequirement) describe() checks.Text {
 	})
 }
 
+// addTo returns the finding with the required size as its evidence.
+func (r diskRequirement) addTo(finding checks.Finding) checks.Finding {
+	return finding.Want("%g GB (%s)", r.gigabytes(), amount.BinarySize(r.gigabytes()*bytesPerGB)).WithEvidence("sum", "%s", r.calculation())
+}
+
 // calculation returns a text that shows how the required size was calculated.
 func (r diskRequirement) calculation() string {
 	system := fmt.Sprintf("%g GB for the system (profile %s)", r.system.DiskGB, r.system.Name)
@@ -80,23 +79,34 @@ func (r diskRequirement) calculation() string {
 	return fmt.Sprintf("%s + %s = %g GB", system, mail, r.gigabytes())
 }
 
-// judgeSize returns the findings on whether the disks are large enough for the node's sizing profile and, on a
-// mailstore, for its users. If /opt is on the root file system, that disk must hold both the system and the mail.
+// judgeSize returns the findings on whether the disks are large enough. The first has the target "/", which stands for
+// the whole node, and also reports the floors.
 func (l mountLayout) judgeSize(scope checks.Scope, filesystems []filesystemResult) []checks.Finding {
-	system := sizing.MinimumFor(scope, l.Vantage)
-
-	var mail mailRequirement
-	if l.isMailstore || system.HasUnknownRoles {
-		mail = mailRequirement{plannedUsersSetting.Value(scope), userQuotaSetting.Value(scope)}
+	required := diskRequirement{system: sizing.MinimumFor(scope, l.Vantage)}
+	if l.isMailstore || required.system.HasUnknownRoles {
+		required.mail = mailRequirement{plannedUsersSetting.Value(scope), userQuotaSetting.Value(scope)}
+	}
+	if !required.system.Floor.Applies() {
+		return l.judgeProfile(filesystems, required)
 	}
 
-	required := diskRequirement{system: system}
-	if scope.IsSingleServer() && scope.Vantage(l.Vantage).Phase == checks.Preinstall {
-		required.rulesOutInstallation = isSmallerThan(filesystems, min(system.DiskGB, minInstallableDiskGB))
+	filesystems = xslices.Filter(filesystems, l.willBeUsed)
+	findings := l.judgeProfile(filesystems, required)
+	if failure, isBelowFloor := l.judgeFloors(filesystems, required); isBelowFloor {
+		findings[0] = failure
+	} else if !slices.ContainsFunc(findings[1:], isWarning) {
+		findings[0] = l.withSmallMailDisk(findings[0], filesystems, required)
 	}
+	return findings
+}
 
+func isWarning(finding checks.Finding) bool { return finding.Status == checks.Warn }
+
+// judgeProfile returns the findings on whether the disks are large enough for the node's sizing profile and, on a
+// mailstore, for its users. If /opt is on the root file system, that disk must hold both the system and the mail.
+func (l mountLayout) judgeProfile(filesystems []filesystemResult, required diskRequirement) []checks.Finding {
+	system, mail := required.system, required.mail
 	if l.isOptOnRootDevice() || !l.isMailstore {
-		required.mail = mail
 		return []checks.Finding{l.judgeTotalSize("/", filesystems, required)}
 	}
 
@@ -112,24 +122,58 @@ func (l mountLayout) judgeSize(scope checks.Scope, filesystems []filesystemResul
 		}
 	}
 
-	findings := []checks.Finding{l.judgeTotalSize("/", systemFilesystems, required)}
+	findings := []checks.Finding{l.judgeTotalSize("/", systemFilesystems, diskRequirement{system: system})}
 	if mail.gigabytes() > 0 {
 		findings = append(findings, l.judgeTotalSize(optDir, mailFilesystems, diskRequirement{mail: mail}))
 	}
 	return findings
 }
 
-// isSmallerThan reports whether the file systems together are known to be smaller than a small disk of the given size.
-func isSmallerThan(filesystems []filesystemResult, gigabytes float64) bool {
-	var totalBytes uint64
+// A capacity is the size of several file systems together.
+type capacity struct {
+	bytes                uint64
+	basis                checks.Provenance
+	measured, unmeasured []string
+	mostGrowable         filesystemData
+}
+
+func addUp(filesystems []filesystemResult) capacity {
+	var total capacity
+	var results []filesystemResult
 	for _, result := range filesystems {
 		usage, hasData := result.Data()
 		if !hasData || usage.isUnreadable() {
-			return false
+			total.unmeasured = append(total.unmeasured, result.Target.Name)
+			continue
 		}
-		totalBytes += usage.Total
+
+		total.bytes += usage.Total
+		results = append(results, result)
+		total.measured = append(total.measured, result.Target.Name)
+		if usage.SpareBytes > total.mostGrowable.SpareBytes {
+			total.mostGrowable = usage
+		}
 	}
-	return float64(totalBytes) < gigabytes*bytesPerGB*minUsableSmallDiskFraction
+
+	slices.Sort(total.measured)
+	slices.Sort(total.unmeasured)
+	total.basis = checks.Combine(results...)
+	return total
+}
+
+// isBelow reports whether the file systems are known to be smaller than the given size.
+func (c capacity) isBelow(gigabytes float64) bool {
+	return c.bytes > 0 && len(c.unmeasured) == 0 && float64(c.bytes) < gigabytes*bytesPerGB
+}
+
+// describe returns a clause such as "the total capacity of / and /var is 25.0 GB".
+func (c capacity) describe() checks.Text {
+	noun := english.ByCount(len(c.measured), "capacity", "total capacity")
+	return checks.Textf("the %s of %s is %s", noun, english.List(c.measured), amount.Size(c.bytes))
+}
+
+func (c capacity) evidence() checks.Text {
+	return checks.Textf("%s (%s)%s", amount.Size(c.bytes), amount.BinarySize(c.bytes), c.mostGrowable.spareSpaceNote())
 }
 
 // judgeTotalSize returns the finding on whether the file systems together meet the requirement.
@@ -141,59 +185,22 @@ func (l mountLayout) judgeTotalSize(
 		return diskSizeCheck.Skip(l, target, "policy.profiles sets no disk size for this node's components")
 	}
 
-	var (
-		totalBytes                     uint64
-		mostGrowable                   filesystemData
-		measured                       []filesystemResult
-		measuredNames, unmeasuredNames []string
-	)
-	for _, result := range filesystems {
-		usage, hasData := result.Data()
-		if !hasData || usage.isUnreadable() {
-			unmeasuredNames = append(unmeasuredNames, result.Target.Name)
-			continue
-		}
-
-		totalBytes += usage.Total
-		measured = append(measured, result)
-		measuredNames = append(measuredNames, result.Target.Name)
-		if usage.SpareBytes > mostGrowable.SpareBytes {
-			mostGrowable = usage
-		}
-	}
-	slices.Sort(measuredNames)
-	slices.Sort(unmeasuredNames)
-
-	basis := checks.Combine(measured...)
-	size := amount.Size(totalBytes)
-	capacity := checks.Textf("%s of %s", english.ByCount(len(measuredNames), "capacity", "total capacity"), english.List(measuredNames))
+	total := addUp(filesystems)
 	switch {
-	case required.isMetBy(totalBytes):
+	case required.isMetBy(total.bytes):
 		return required.system.Complete(
-			diskSizeCheck.Pass(basis, target, "the %s is %s (%s)", capacity, size, required.describe()))
+			diskSizeCheck.Pass(total.basis, target, "%s (%s)", total.describe(), required.describe()))
 	case len(filesystems) == 0:
 		return diskSizeCheck.Unknown(l, target, "the size of %s was not checked", target)
-	case len(unmeasuredNames) > 0:
-		return diskSizeCheck.Unknown(l, target, "could not check the size of %s", english.List(unmeasuredNames)).
-			CausedBy(xslices.Map(unmeasuredNames, diskErrorsCheck.Ref)...)
+	case len(total.unmeasured) > 0:
+		return diskSizeCheck.Unknown(l, target, "could not check the size of %s", english.List(total.unmeasured)).
+			CausedBy(xslices.Map(total.unmeasured, diskErrorsCheck.Ref)...)
 	}
 
-	verdict, need := diskSizeCheck.Warn, required.describe()
-	if smallestGB := required.system.SmallestRole.DiskGB; isSmallerThan(filesystems, smallestGB) {
-		verdict, need = diskSizeCheck.Fail, checks.Textf("even the smallest role needs %g GB", smallestGB)
-	}
-
-	finding := verdict(basis, target, "the %s is %s, but %s", capacity, size, need).
-		Got("%s (%s)%s", size, amount.BinarySize(totalBytes), mostGrowable.spareSpaceNote()).
-		Want("%g GB (%s)", required.gigabytes(), amount.BinarySize(required.gigabytes()*bytesPerGB)).
-		WithEvidence("sum", "%s", required.calculation()).
-		WithRemedy(l.enlargeRemedy(required, mostGrowable))
-
-	if required.rulesOutInstallation && finding.Status == checks.Warn {
-		finding.Status = checks.Fail
-		finding.Marks.Add(mark.WasWarning)
-	}
-	return required.system.Complete(finding)
+	finding := diskSizeCheck.Warn(total.basis, target, "%s, but %s", total.describe(), required.describe()).
+		Got("%s", total.evidence()).
+		WithRemedy(l.enlargeRemedy(required, total.mostGrowable))
+	return required.system.Complete(required.addTo(finding))
 }
 
 // enlargeRemedy returns the remedy for disks that are too small, or nil if the check's general remedy applies.

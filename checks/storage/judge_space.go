@@ -72,7 +72,7 @@ func judgeFreeSpace(
 		starvedStores:  starved,
 		free:           checks.Amount(amount.Size(usage.Free).String()),
 		summary:        checks.Textf("%s of %s free", amount.Size(usage.Free), amount.Size(usage.Total)),
-		listLargest:    shell.Commandf("du -xh --max-depth=3 %s | sort -h | tail -20", result.Target.Name),
+		listLargest:    listLargestCommand(result.Target.Name),
 	})
 
 	if finding.Status == checks.Warn {
@@ -91,6 +91,10 @@ func judgeFreeSpace(
 	return finding.
 		WithMeasurement(freeRatioMetric, float64(usage.Free)/float64(usage.Total)).
 		WithMeasurement(freeBytesMetric, float64(usage.Free))
+}
+
+func listLargestCommand(point string) shell.Command {
+	return shell.Commandf("du -xh --max-depth=3 %s | sort -h | tail -20", point)
 }
 
 // predictFull returns the forecast for a file system that is running out of space. Only a run with --changes has one.

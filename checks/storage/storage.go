@@ -316,9 +316,13 @@ var diskSizeCheck = &checks.Check{
 	},
 	Probes: []checks.AnyProbe{mountLayoutProbe, filesystemProbe},
 	Limits: []string{
-		limits.Sentence("A small disk is only a warning, except before the installation of a single server or of a node whose "+
-			"roles are unknown. There the check fails below %s GB, of which the file systems may lack a tenth.", minInstallableDiskGB),
-		"A separate /opt has no minimum of its own, except on a mailstore for which policy.users is set.",
+		limits.Sentence("A small disk is a warning. Until Carbonio's packages are installed, a node fails without %s GB free for "+
+			"/opt/zextras and %s GB each for /usr and /var, added up on a shared file system. Mounts below those directories "+
+			"have no minimum.", sizing.ZextrasFreeGB, sizing.SystemFreeGB),
+		limits.Sentence("Until then, a node that is or may be a mailstore also fails below %s GB in all, less 10 %%. It gets a "+
+			"warning if /opt/zextras will have less than %s GB. Disks for /tmp, for the backup and for other directories in "+
+			"/opt do not count.", sizing.MailstoreDiskGB, sizing.MailDiskGB),
+		limits.OwnFloors,
 		limits.CommunitySize,
 	},
 }

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -28,7 +27,7 @@ func withFreeSpace(scope checks.Scope, finding checks.Finding, result filesystem
 		return finding
 	}
 
-	device := cmp.Or(layout.ZextrasMount.Device, layout.OptMount.Device)
+	device := layout.zextrasDevice()
 	return summary.With(finding, freeSpace{
 		point:         result.Target.Name,
 		free:          amount.Size(usage.Free),

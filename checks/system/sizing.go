@@ -1,6 +1,7 @@
 package system
 
 import (
+	"cmp"
 	"context"
 
 	"carbonio-check/checks"
@@ -9,6 +10,7 @@ import (
 	"carbonio-check/internal/judge/sizing"
 	"carbonio-check/internal/judge/summary"
 	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/words/amount"
 	"carbonio-check/internal/words/limits"
 	"carbonio-check/platform"
@@ -25,7 +27,7 @@ var cpuCheck = &checks.Check{
 	Sources: sizingDocumentationSources,
 	Probes:  []checks.AnyProbe{cpuProbe},
 	Limits: []string{
-		"Too few CPUs are only a warning, unless the node's roles are unknown and it has too few for every role.",
+		"Too few CPUs are only a warning.",
 		limits.CommunitySize,
 	},
 }
@@ -41,7 +43,12 @@ var memoryCheck = &checks.Check{
 	Remedy:  checks.Fixf("Add memory to the machine, or set policy.profiles to the sizes agreed with Zextras."),
 	Sources: sizingDocumentationSources,
 	Probes:  []checks.AnyProbe{memoryProbe},
-	Limits:  []string{limits.CommunitySize},
+	Limits: []string{
+		limits.Sentence("Too little memory is a warning. Until Carbonio's packages are installed, a node fails below %s GB, less "+
+			"15 %% for the kernel. One that is or may be a mailstore fails below %s GB, less 10 %%.", sizing.MemoryGB, sizing.MailstoreMemoryGB),
+		limits.OwnFloors,
+		limits.CommunitySize,
+	},
 }
 
 var sizingDocumentationSources = []platform.Source{
@@ -68,6 +75,8 @@ const (
 	// maxReservedMemoryFraction is the part of the memory that the kernel and the firmware may keep for themselves.
 	// RHEL 9 reserves up to 256 MiB for its crash kernel alone.
 	maxReservedMemoryFraction = 0.10
+	// maxReservedSmallMemoryFraction applies instead to the lowest floor, of which the same reserve is a larger part.
+	maxReservedSmallMemoryFraction = 0.15
 
 	// minCarbonioFilesMemoryGB is the least memory that a node with Carbonio Files needs.
 	minCarbonioFilesMemoryGB = 6
@@ -85,22 +94,14 @@ func compareCPUsWithProfile(result pernode.Result[int]) checks.Finding {
 	cpuCount := checks.CountOf(cpus, "CPU")
 	need := minimum.Describe(func(profile platform.Profile) checks.Text { return checks.Textf("%d", profile.CPUs) })
 
-	var finding checks.Finding
 	switch {
 	case minimum.CPUs == 0:
 		return cpuCheck.Skip(result, node, "policy.profiles sets no CPU count for this node's components")
-	case cpus < minimum.SmallestRole.CPUs:
-		finding = cpuCheck.Fail(result, node,
-			"the node has %s, but even the smallest role needs %d", cpuCount, minimum.SmallestRole.CPUs)
-	case cpus < minimum.CPUs:
-		finding = cpuCheck.Warn(result, node, "the node has %s, but %s", cpuCount, need)
-	case minimum.IsForSingleServer():
+	case cpus >= minimum.CPUs:
 		return minimum.Complete(cpuCheck.Pass(result, node, "the node has %s (%s)", cpuCount, need))
-	default:
-		return cpuCheck.Pass(result, node, "the node has %s (%s)", cpuCount, need)
 	}
 
-	return minimum.Complete(finding.
+	return minimum.Complete(cpuCheck.Warn(result, node, "the node has %s, but %s", cpuCount, need).
 		Got("%d", cpus).
 		Want("%d (%s)", minimum.CPUs, minimum.Name).
 		WithRemedy(enlargeRemedy(minimum, shell.Sentencef("Increase the number of CPUs on %s to %d", node, minimum.CPUs))))
@@ -116,7 +117,7 @@ func compareMemoryWithProfile(result pernode.Result[uint64]) checks.Finding {
 	memory := amount.BinarySize(memoryBytes)
 	need := minimum.Describe(func(profile platform.Profile) checks.Text { return checks.Textf("%g GB", profile.MemoryGB) })
 
-	var finding checks.Finding
+	floorFailure, isBelowFloor := judgeMemoryFloor(result, minimum)
 	switch {
 	case result.Scope.Node(node).Has(platform.ComponentFiles) && isBelowNominalMemory(memoryBytes, minCarbonioFilesMemoryGB):
 		advice := checks.Fixf("Increase the memory of %s to %g GB.", node, max(minimum.MemoryGB, minCarbonioFilesMemoryGB))
@@ -127,23 +128,47 @@ func compareMemoryWithProfile(result pernode.Result[uint64]) checks.Finding {
 			WithSources(platform.SourceManualRequirements).
 			WithRemedy(advice)
 
+	case isBelowFloor:
+		return floorFailure
 	case minimum.MemoryGB == 0:
 		return memoryCheck.Skip(result, node, "policy.profiles sets no memory size for this node's components")
-	case isBelowNominalMemory(memoryBytes, minimum.SmallestRole.MemoryGB):
-		finding = memoryCheck.Fail(result, node,
-			"the node has %s of memory, but even the smallest role needs %g GB", memory, minimum.SmallestRole.MemoryGB)
-	case isBelowNominalMemory(memoryBytes, minimum.MemoryGB):
-		finding = memoryCheck.Warn(result, node, "the node has %s of memory, but %s", memory, need)
-	case minimum.IsForSingleServer():
+	case !isBelowNominalMemory(memoryBytes, minimum.MemoryGB):
 		return minimum.Complete(memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need))
-	default:
-		return memoryCheck.Pass(result, node, "the node has %s of memory (%s)", memory, need)
 	}
 
-	return minimum.Complete(finding.
+	return minimum.Complete(memoryCheck.Warn(result, node, "the node has %s of memory, but %s", memory, need).
 		Got("%s", memory).
 		Want("%g GB (%s)", minimum.MemoryGB, minimum.Name).
 		WithRemedy(enlargeRemedy(minimum, shell.Sentencef("Increase the memory of %s to %g GB", node, minimum.MemoryGB))))
+}
+
+// judgeMemoryFloor returns the failure of a node with too little memory for an installation, or false.
+func judgeMemoryFloor(result pernode.Result[uint64], minimum sizing.Minimum) (checks.Finding, bool) {
+	node, memory := result.Vantage, amount.BinarySize(result.Data)
+	fail := func(subject string, floorGB float64) checks.Finding {
+		wantedGB := max(minimum.MemoryGB, floorGB)
+		finding := memoryCheck.Fail(result, node, "the node has %s of memory, but %s", memory, sizing.DescribeFloor(subject, floorGB)).
+			Got("%s", memory).
+			Want("%g GB (%s)", wantedGB, cmp.Or(minimum.Name, subject)).
+			WithRemedy(enlargeRemedy(minimum, shell.Sentencef("Increase the memory of %s to %g GB", node, wantedGB)))
+		finding.Marks.Add(mark.WasWarning)
+		return finding
+	}
+
+	floor := minimum.Floor
+	anyNodeGB, mailstoreGB := floor.Memory(sizing.MemoryGB), floor.Memory(sizing.MailstoreMemoryGB)
+	failsAnyNode := float64(result.Data) < anyNodeGB*bytesPerGiB*(1-maxReservedSmallMemoryFraction)
+	failsMailstore := floor.Mailstore != "" && mailstoreGB > anyNodeGB && isBelowNominalMemory(result.Data, mailstoreGB)
+
+	switch {
+	case failsMailstore && failsAnyNode:
+		return fail(floor.Mailstore, mailstoreGB), true
+	case failsMailstore:
+		return minimum.WithHowToNameRoles(fail(floor.Mailstore, mailstoreGB)), true
+	case failsAnyNode:
+		return fail("any node", anyNodeGB), true
+	}
+	return checks.Finding{}, false
 }
 
 // enlargeRemedy completes the advice to increase a size. Only the sizes of Advanced are agreed with Zextras.

@@ -52,8 +52,7 @@ var waiverExceptions = map[mark.Trait]exception{
 	// Earlier releases asked for the larger minimum, so there are waivers for sizes that now pass.
 	mark.MeetsSmallerMinimum: keepsWaiver,
 
-	// Releases up to 0.5.0 only warned of a single server's disk, however small it was, and up to 0.6.0 of a
-	// mynetworks without the node.
+	// Releases up to 0.7.0 only warned of most sizes below the floors, and up to 0.6.0 of a mynetworks without the node.
 	mark.WasWarning: countsAsWarning,
 }
 
@@ -92,7 +91,7 @@ func (d *diagnosis) applyWaivers() {
 
 		refusal := ""
 		for i, waiver := range d.waivers {
-			if !waiver.Matches(finding) {
+			if !namesFinding(waiver, finding) {
 				continue
 			}
 			isMatched[i] = true
@@ -114,6 +113,13 @@ func (d *diagnosis) applyWaivers() {
 			d.waiverWarnings = append(d.waiverWarnings, warning)
 		}
 	}
+}
+
+// namesFinding reports whether the waiver matches the finding under its own name or a former one.
+func namesFinding(waiver checks.Waiver, finding checks.Finding) bool {
+	return waiver.Matches(finding) || slices.ContainsFunc(finding.Marks.FormerNames(), func(former mark.Name) bool {
+		return waiver.Matches(checks.Finding{Check: &checks.Check{ID: former.Check}, Target: former.Target, Vantage: finding.Vantage})
+	})
 }
 
 func (d *diagnosis) waiveForMaintenance(v *graph.Vertex) {

@@ -54,6 +54,8 @@ type Request struct {
 	IsBucketFromFlags bool `json:"is_bucket_from_flags,omitempty"`
 	// ControlNodeTestsLogins is set if the control node tests the SSH logins itself, so that no node needs to.
 	ControlNodeTestsLogins bool `json:"controlled,omitempty"`
+	// NodesListen is set for fleet --listen.
+	NodesListen bool `json:"nodes_listen,omitempty"`
 	// NeedsKnownHostKeys makes the playbook log in only with ssh, and only to nodes whose host keys are known.
 	NeedsKnownHostKeys bool `json:"needs_known_host_keys,omitempty"`
 	// RoundTrips is set for a scheduled run. It holds JSON, in which servers are quoted; see [Request.RoundTripRecords].

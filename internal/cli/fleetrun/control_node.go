@@ -87,9 +87,9 @@ func (r *controlNodeRun) observeEarly(ctx context.Context) error {
 }
 
 // certificateCheckIDs returns the requested checks of the configured certificate, whose files are on this machine.
-// With an inventory there are none, because such runs have always ignored that setting.
+// There are none on an installed node, where they would examine the deployed certificates a second time.
 func (r *controlNodeRun) certificateCheckIDs() []string {
-	if r.scope.Topology.HostList == nil || r.scope.Self().Phase != checks.Preinstall {
+	if r.scope.Self().Phase != checks.Preinstall {
 		return nil
 	}
 

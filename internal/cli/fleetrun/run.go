@@ -69,6 +69,7 @@ func Observe(
 		return runner.MergedRun{}, err
 	}
 	request.ControlNodeTestsLogins = true
+	request.NodesListen = opts.Listen
 	request.NeedsKnownHostKeys = opts.Unattended
 	if trips := opts.Probes.RoundTrips; trips != nil {
 		request.SetRoundTripRecords(trips.Records())
@@ -111,6 +112,10 @@ func Observe(
 		env.Warn(leftovers...)
 		return runner.MergedRun{}, app.ExitInterrupted
 	}
+	var secretsNotes []string
+	if len(nodes) > 0 {
+		secretsNotes = describeSharedSecrets(env.Suite, opts.Probes, request, loaded.Settings, play.Subjects)
+	}
 	addLoginOptions(visits, play.Inventory, play.Ansible)
 
 	controlCtx, cancel := controlNodeContext(ctx, play.Time-time.Since(started))
@@ -130,7 +135,7 @@ func Observe(
 	if err != nil {
 		return runner.MergedRun{}, err
 	}
-	record.Notes = slices.Concat(record.Notes, playbookNotes, leftovers)
+	record.Notes = slices.Concat(secretsNotes, record.Notes, playbookNotes, leftovers)
 
 	loaded.ApplyTo(&record.Scope)
 	return record, nil

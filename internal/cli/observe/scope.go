@@ -104,10 +104,12 @@ func setFleetInputs(inputs *checks.Inputs, opts Options) {
 	}
 	if request := opts.FleetRequest; request != nil {
 		roundtrip.InFleet.Set(inputs, true)
+		soleserver.NodesListen.Set(inputs, request.NodesListen)
 		if records, isScheduled := request.RoundTripRecords(); isScheduled {
 			roundtrip.Schedule.Set(inputs, records)
 		}
 	}
+	soleserver.HasEverySecret.Set(inputs, opts.Phase == "")
 	if opts.ListenFile != "" {
 		network.ListenFile.Set(inputs, opts.ListenFile)
 	}

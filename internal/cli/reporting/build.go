@@ -24,6 +24,7 @@ func Build(suite checks.Suite, record runner.MergedRun, configPaths []string, op
 
 	header := buildReportHeader(record, configPaths)
 	header.NotChecked = preinstall.ListOmissions(record.Scope, judgement.Findings)
+	header.Reminders = preinstall.ListReminders(record.Scope, judgement.Findings)
 	header.FailingMethods = preinstall.ListFailingMethods(record.Scope, judgement.Findings)
 	header.Caveats = preinstall.ListCaveats(record.Scope, judgement.Findings, judgement.Incidents.Open)
 	explainConfiguredSkips(suite, record, &header, &judgement.Coverage)

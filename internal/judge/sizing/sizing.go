@@ -1,4 +1,7 @@
 // Package sizing determines the minimum hardware of a node from its roles, the edition and the setting policy.profiles.
+//
+// One rule serves a single server, a list of names and an inventory: a node gets a warning below its profile, and fails
+// below the [Floor].
 package sizing
 
 import (
@@ -22,37 +25,49 @@ type Minimum struct {
 	// Profile holds the sizes below which the node gets a warning. If the roles are unknown, they are a single server's,
 	// or the smallest role's for a node that the user has listed among several.
 	platform.Profile
-	// SmallestRole holds the sizes below which the node fails. It is zero unless the roles are unknown.
-	SmallestRole platform.Profile
+	// Floor holds the sizes below which the node fails.
+	Floor Floor
 
+	// HasUnknownRoles is set if Profile is a single server's only because the node may be one.
 	HasUnknownRoles bool
 	// IsCommunity is set if Profile is that of Community Edition, which also applies while the edition is unknown.
 	IsCommunity bool
 
+	isSmallestRole bool
 	// advanced is the built-in profile of a single server with Advanced. It is zero if that cannot apply to the node.
 	advanced platform.Profile
-	// howToNameRoles is set with HasUnknownRoles.
+	// howToNameRoles is set if the roles are unknown.
 	howToNameRoles checks.Remedy
 }
 
 // MinimumFor returns the hardware that the node needs.
 func MinimumFor(scope checks.Scope, node string) Minimum {
 	profiles := checks.SizingProfilesSetting.Value(scope)
-	hasUnknownRoles := soleserver.MayBe(scope, node)
-	if !hasUnknownRoles && len(scope.Topology.Nodes) != 1 {
-		return Minimum{Profile: platform.SizingProfileFor(profiles, scope.Node(node), scope.Topology)}
+
+	if soleserver.MayBe(scope, node) {
+		minimum := singleServerMinimum(scope)
+		minimum.HasUnknownRoles = true
+		smallest := smallestRole(profiles, minimum.Profile)
+		if soleserver.IsOneOfListed(scope, node) {
+			minimum = Minimum{Profile: smallest, isSmallestRole: true}
+		}
+
+		minimum.Floor = floorFor(scope, node, smallest)
+		minimum.howToNameRoles = soleserver.HowToNameRoles(scope)
+		return minimum
 	}
 
-	minimum := singleServerMinimum(scope)
-	if hasUnknownRoles {
-		minimum.HasUnknownRoles = true
-		minimum.SmallestRole = smallestRole(profiles, minimum.Profile)
-		minimum.howToNameRoles = soleserver.HowToNameRoles(scope)
+	minimum := Minimum{Profile: platform.SizingProfileFor(profiles, scope.Node(node), scope.Topology)}
+	if len(scope.Topology.Nodes) == 1 {
+		minimum = singleServerMinimum(scope)
 	}
-	if soleserver.IsOneOfListed(scope, node) {
-		return Minimum{Profile: minimum.SmallestRole, SmallestRole: minimum.SmallestRole}
-	}
+	minimum.Floor = floorFor(scope, node, minimum.Profile)
 	return minimum
+}
+
+func hasOwnProfiles(scope checks.Scope) bool {
+	_, isConfigured := scope.Settings[checks.SizingProfilesSetting.Name()]
+	return isConfigured
 }
 
 // singleServerMinimum returns the hardware that a single server needs. The user's profiles apply to every edition, even
@@ -60,10 +75,9 @@ func MinimumFor(scope checks.Scope, node string) Minimum {
 func singleServerMinimum(scope checks.Scope) Minimum {
 	oneNode := platform.Topology{Nodes: make([]platform.Node, 1)}
 	profile := platform.SizingProfileFor(checks.SizingProfilesSetting.Value(scope), platform.Node{}, oneNode)
-	_, isConfigured := scope.Settings[checks.SizingProfilesSetting.Name()]
 
 	switch {
-	case isConfigured:
+	case hasOwnProfiles(scope):
 		return Minimum{Profile: profile}
 	case scope.Edition() == checks.EditionAdvanced:
 		return Minimum{Profile: profile, advanced: profile}
@@ -113,20 +127,25 @@ func (m Minimum) Describe(size func(platform.Profile) checks.Text) checks.Text {
 		return checks.Textf("a single server needs %s to run Carbonio Advanced", size(m.Profile))
 	case m.HasUnknownRoles:
 		return checks.Textf("a single server needs %s", size(m.Profile))
-	case m.SmallestRole.Name != "":
+	case m.isSmallestRole:
 		return checks.Textf("the smallest role needs %s", size(m.Profile))
 	}
 	return checks.Textf("its components need %s", size(m.Profile))
 }
 
-// Complete returns a finding on the node's size with what follows from the origin of the minimum. A problem says how to
+// Complete returns a finding on the node's size with what follows from the origin of the minimum. A warning says how to
 // name unknown roles. A pass is marked if another edition or role could need more.
 func (m Minimum) Complete(finding checks.Finding) checks.Finding {
 	switch {
 	case finding.Status == checks.Pass && (m.IsCommunity || m.HasUnknownRoles):
 		finding.Marks.Add(mark.MeetsSmallerMinimum)
-	case m.HasUnknownRoles && (finding.Status == checks.Warn || finding.Status == checks.Fail):
-		return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(m.howToNameRoles))
+	case m.HasUnknownRoles && finding.Status == checks.Warn:
+		return m.WithHowToNameRoles(finding)
 	}
 	return finding
+}
+
+// WithHowToNameRoles returns a problem that only some roles have. If the roles are unknown, its fix says how to name them.
+func (m Minimum) WithHowToNameRoles(finding checks.Finding) checks.Finding {
+	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(m.howToNameRoles))
 }

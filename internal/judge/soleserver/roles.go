@@ -5,8 +5,17 @@ import (
 	"strings"
 
 	"carbonio-check/checks"
+	"carbonio-check/internal/model/mark"
 	"carbonio-check/internal/x/xslices"
 	"carbonio-check/platform"
+)
+
+// These inputs widen the probes of a node whose roles are unknown.
+var (
+	// NodesListen is set on the nodes of fleet --listen.
+	NodesListen = checks.Input[bool]{Name: "nodes listen"}
+	// HasEverySecret is set without --phase. The nodes of a list of names then get the secrets of every role.
+	HasEverySecret = checks.Input[bool]{Name: "has every secret"}
 )
 
 // MayBe reports whether the node's roles are unknown, so that it may need everything that a single server does. That is
@@ -44,6 +53,11 @@ func HowToNameRoles(scope checks.Scope) checks.Remedy {
 		"Otherwise name each node's roles in an inventory (-i).")
 }
 
+// Reminder returns the note on something that cannot be checked while the roles are unknown.
+func Reminder(name string) mark.Reminder {
+	return mark.Reminder{Name: name, Reason: "roles unknown", Hint: "use an inventory"}
+}
+
 // WithHowToNameRoles returns the finding with [HowToNameRoles] at the end of its remedy.
 func WithHowToNameRoles(scope checks.Scope, finding checks.Finding) checks.Finding {
 	return finding.WithRemedy(finding.Remedy.Or(finding.Check.Remedy).Then(HowToNameRoles(scope)))
@@ -68,6 +82,14 @@ func AsWarning(scope checks.Scope, finding checks.Finding, roles ...platform.Com
 		finding.Remedy[i].Automation = nil
 	}
 	return WithHowToNameRoles(scope, finding)
+}
+
+// AsSkip returns a problem with the trait [mark.OtherNodeMayServe] as a skip that keeps its message and that trait.
+func AsSkip(problem checks.Finding) checks.Finding {
+	role := problem.Check.Components[0].Title()
+	skip := problem.Check.Skip(checks.Inferred(problem.Vantage), problem.Target, "%s; this matters only for the %s role", problem.Message, role)
+	skip.Marks.Add(mark.OtherNodeMayServe)
+	return skip
 }
 
 // describeAffected returns a noun phrase for the servers that have one of the roles.

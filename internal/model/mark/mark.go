@@ -68,6 +68,8 @@ const (
 	MeetsSmallerMinimum Trait = "meets a smaller minimum"
 	// FailsEveryRole marks a failure that stands whatever roles the node has, although its check is meant for only some.
 	FailsEveryRole Trait = "fails every role"
+	// OtherNodeMayServe marks a problem that matters only for a role, which another node of a list of names could take.
+	OtherNodeMayServe Trait = "another node may serve"
 	// WasWarning marks a failure that earlier releases reported as a warning.
 	WasWarning Trait = "was a warning"
 	// StopsAnsibleInstallation marks a problem at which Carbonio's playbook fails, but a manual installation does not.
@@ -85,6 +87,15 @@ type Omission struct {
 	// Name is a noun phrase, and Reason is a clause.
 	Name, Reason string
 }
+
+// A Reminder is like an [Omission], but is usual on a healthy platform, so alerts and --changes leave it out.
+type Reminder struct {
+	// Name is a noun phrase. Reason is a few words, and Hint says how to check it.
+	Name, Reason, Hint string
+}
+
+// A Name identifies a finding among those of one node.
+type Name struct{ Check, Target string }
 
 // An Obstacle names the failure that refutes a promise of redundancy.
 type Obstacle struct {

@@ -14,6 +14,7 @@ type content struct {
 	subject  string
 	layout   *Layout
 	omission *Omission
+	reminder *Reminder
 	reserve  *Reserve
 	headline Headline
 	reading  any
@@ -25,6 +26,7 @@ type content struct {
 	wouldFail       string
 	closedPorts     []int
 	lostSpares      []Spare
+	formerNames     []Name
 
 	occupiedBytes, diskBytes uint64
 
@@ -82,6 +84,21 @@ func (s Set) Omission() *Omission { return s.read().omission }
 
 // SetOmission sets what the finding has left unchecked.
 func (s *Set) SetOmission(omission Omission) { s.detach().omission = &omission }
+
+// Reminder returns nil unless the finding leaves something for the reader to check.
+func (s Set) Reminder() *Reminder { return s.read().reminder }
+
+// SetReminder sets what is left to check.
+func (s *Set) SetReminder(reminder Reminder) { s.detach().reminder = &reminder }
+
+// FormerNames returns the findings as which earlier releases reported the same fault. Their waivers cover this finding.
+func (s Set) FormerNames() []Name { return s.read().formerNames }
+
+// AddFormerName adds such a finding.
+func (s *Set) AddFormerName(name Name) {
+	c := s.detach()
+	c.formerNames = append(slices.Clip(c.formerNames), name)
+}
 
 // WouldFail returns "" unless the finding is only a warning because the roles are unknown.
 func (s Set) WouldFail() string { return s.read().wouldFail }

@@ -36,3 +36,7 @@ const DuplicatePackages = "A package whose name starts with kernel may be instal
 // CommunitySize is the limit of the checks that compare a node with the minimum hardware.
 const CommunitySize = "The smaller size of Community Edition applies only to a single server. The nodes of a larger " +
 	"platform need the sizes of their roles in every edition."
+
+// OwnFloors follows the limits that state the sizes below which a node fails.
+const OwnFloors = "The sizes below which a node fails are carbonio-check's own. They never exceed those in your policy.profiles, " +
+	"and a waiver that accepts a warning covers them."

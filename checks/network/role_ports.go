@@ -1,0 +1,162 @@
+package network
+
+// While the roles are unknown, only the ports of the service mesh are required between the nodes. This file covers the
+// ports of the roles: it fails those that no node could serve, and leaves the rest to a run with an inventory.
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"carbonio-check/checks"
+	"carbonio-check/checks/peer"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/judge/summary"
+	"carbonio-check/internal/model/headline"
+	"carbonio-check/internal/words/english"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+const rolePortsTarget = "ports of the roles"
+
+// A requiredRole is a role that every platform has, and to which other roles connect.
+type requiredRole struct {
+	component platform.Component
+	name      string
+	// clients are the roles that connect to it. If there are none, every node does.
+	clients []platform.Component
+}
+
+var requiredRoles = []requiredRole{
+	{platform.ComponentDirectory, "LDAP", nil},
+	{platform.ComponentDatabase, "PostgreSQL", []platform.Component{platform.ComponentDBConnector}},
+	{platform.ComponentMesh, "the Consul server", nil},
+	{platform.ComponentMailstore, "the mailstore", []platform.Component{platform.ComponentMTA, platform.ComponentProxy}},
+}
+
+// lifeSignPorts, those of SSH and Consul's gossip, tell a closed port from a node that cannot be reached at all.
+var lifeSignPorts = []int{22, 8301}
+
+// ports returns the role's TCP ports, without those that only HA or the Advanced edition needs.
+func (r requiredRole) ports(release platform.Release) []int {
+	const patroniPort = 8008
+	client, server := platform.Node{Components: r.clients}, platform.Node{Components: []platform.Component{r.component}}
+
+	var numbers []int
+	for _, edge := range platform.EdgesBetween(client, server, release) {
+		isOptional := edge.Number == patroniPort || slices.Contains(advancedEditionPorts, edge.Number)
+		if edge.Port.Component == r.component && edge.Port.Protocol == protocolTCP && !isOptional {
+			numbers = append(numbers, edge.Number)
+		}
+	}
+	return xslices.SortedUnique(numbers)
+}
+
+// possibleRolePorts returns the TCP ports of all required roles, or nil if this node's roles are known.
+func possibleRolePorts(scope checks.Scope) []int {
+	if !soleserver.MayBe(scope, scope.Self().Node) {
+		return nil
+	}
+	return slices.Concat(xslices.Map(requiredRoles, func(role requiredRole) []int { return role.ports(scope.Release) })...)
+}
+
+// rolePortTargets returns the other nodes, if they listen on the ports of the required roles.
+func rolePortTargets(scope checks.Scope, host checks.Host) ([]checks.Target[portsByProtocol], error) {
+	ports := possibleRolePorts(scope)
+	if areListening, _ := soleserver.NodesListen.Value(scope); !areListening || ports == nil {
+		return nil, nil
+	}
+
+	targets, err := portTargets(scope, host)
+	for i := range targets {
+		targets[i].Ask = portsByProtocol{protocolTCP: slices.Concat(lifeSignPorts, ports)}
+	}
+	return targets, err
+}
+
+// hasUnknownRoles reports whether the platform has several nodes, and nothing says what they will run.
+func (p *platformIndex) hasUnknownRoles() bool {
+	return len(p.nodes) > 1 && !p.anyInstalled && soleserver.MayBe(p.scope, p.nodes[0].Name) && !p.scope.IsSingleServer()
+}
+
+// withRolePortsLeft returns the remedy for a firewall, followed by what it leaves closed while the roles are unknown.
+func (p *platformIndex) withRolePortsLeft(remedy checks.Remedy) checks.Remedy {
+	if !p.hasUnknownRoles() {
+		return remedy
+	}
+	return remedy.Then(checks.Fixf("The roles' ports, such as LDAP's, remain to be checked. For that, name the roles in an inventory (-i)."))
+}
+
+// countBlockedClients returns, by node and port, how many nodes reach that node but not that port.
+func (p *platformIndex) countBlockedClients(observations checks.Observations) map[*indexedNode]map[int]int {
+	counts := map[*indexedNode]map[int]int{}
+	for result := range rolePortsProbe.Results(observations) {
+		groups, _ := result.Data()
+		to := p.nodeNamed(result.Target.Node)
+		if to.listener == nil || !slices.ContainsFunc(groups, portsWithSameOutcome.ReachedHost) {
+			continue
+		}
+
+		for _, port := range newPortResults(groups) {
+			isBlocked := !port.ReachedHost() || port.State == peer.Refused && to.listener.listenedOn(port.transportPort)
+			if !isBlocked || port.ProbeError.Code != "" || slices.Contains(lifeSignPorts, port.number) {
+				continue
+			}
+			if counts[to] == nil {
+				counts[to] = map[int]int{}
+			}
+			counts[to][port.number]++
+		}
+	}
+	return counts
+}
+
+// judgeRolePorts returns the one finding on the ports of unknown roles. It never passes, because the optional roles and
+// UDP are not tested. A node that was not seen may still take a role, so it prevents a failure.
+func (p *platformIndex) judgeRolePorts(observations checks.Observations) checks.Finding {
+	blockedClients := p.countBlockedClients(observations)
+
+	var roles, evidence []string
+	for _, role := range requiredRoles {
+		// A firewall may rightly admit only one node to a role, unless every node is its client.
+		tooMany := len(p.nodes) - 1
+		if role.clients == nil {
+			tooMany = 1
+		}
+
+		closed := xslices.Filter(role.ports(p.scope.Release), func(port int) bool {
+			return xslices.All(p.nodes, func(node *indexedNode) bool { return blockedClients[node][port] >= tooMany })
+		})
+		if len(closed) > 0 {
+			roles = append(roles, role.name)
+			evidence = append(evidence, fmt.Sprintf("%s (%s)", english.Named("TCP port", xslices.Map(closed, strconv.Itoa)), role.name))
+		}
+	}
+	if len(roles) == 0 {
+		return p.skipRolePorts(xslices.Filter(p.nodes, func(node *indexedNode) bool { return blockedClients[node] != nil }))
+	}
+
+	failure := portCheck.Fail(checks.Inferred(""), rolePortsTarget,
+		"no node accepts the other nodes' connections for %s, so none can take %s",
+		english.List(roles), english.ByCount(len(roles), "that role", "those roles")).
+		Got("blocked on every node: %s", english.List(evidence)).
+		WithRemedy(checks.Fixf("In the firewalls, open each role's ports on the node that will have that role, only to the other " +
+			"nodes. For the commands, and to check the remaining ports, name the roles in an inventory (-i)."))
+	return headline.Mark(failure, "a firewall blocks other nodes", "nodes reach the port again")
+}
+
+// skipRolePorts returns the finding for ports that remain to be checked. Some of them are closed on the given nodes.
+func (p *platformIndex) skipRolePorts(closedOn []*indexedNode) checks.Finding {
+	const maxNames = 3
+	reminder := soleserver.Reminder("the roles' ports")
+	skip := portCheck.Skip(checks.Inferred(""), rolePortsTarget, "the roles' ports remain to be checked, because only an inventory (-i) names the roles")
+
+	if len(closedOn) > 0 {
+		names := xslices.Map(closedOn, func(node *indexedNode) string { return node.Name })
+		reminder.Reason = "some are closed on " + english.ListUpTo(xslices.Map(names, summary.Subject{Scope: p.scope}.ShortName), maxNames)
+		skip.Message = checks.Textf("%s; %s", skip.Message, reminder.Reason)
+	}
+	skip.Marks.SetReminder(reminder)
+	return skip
+}

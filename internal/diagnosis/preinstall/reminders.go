@@ -1,0 +1,179 @@
+package preinstall
+
+import (
+	"cmp"
+	"slices"
+
+	"carbonio-check/checks"
+	"carbonio-check/internal/diagnosis/judged"
+	"carbonio-check/internal/judge/soleserver"
+	"carbonio-check/internal/model/checkid"
+	"carbonio-check/internal/model/mark"
+	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
+)
+
+// A Reminder names something that the installation needs or the configuration names, and that the run has left open.
+// Unlike an [Omission], it is usual on a healthy platform.
+type Reminder struct {
+	Name   string `json:"name"`
+	Check  string `json:"check"`
+	Reason string `json:"reason"`
+	// Hint says how to check it.
+	Hint string `json:"hint,omitempty"`
+	// FailsOn is set if it was tried, and lists the nodes that cannot use it.
+	FailsOn []string `json:"fails_on,omitempty"`
+}
+
+// laterSettings lists the settings whose checks need a running Carbonio.
+var laterSettings = []struct{ key, checkID, name string }{
+	{"loadbalancer", checkid.LoadBalancerPorts, "the load balancer"},
+	{"mailbox", checkid.AccessRoundTrip, "the test account"},
+	{"logins.directory", checkid.DirectoryAgreements, "logins"},
+	{"logins.postgres", checkid.PostgresConnections, "logins"},
+	{"logins.mesh_token", checkid.MeshToken, "logins"},
+	{"dkim_selector", checkid.DNSDKIM, "DKIM"},
+	{"mail_addresses", checkid.DNSOutgoing, "mail_addresses"},
+}
+
+// A reminderList collects the reminders of one run.
+type reminderList struct {
+	scope           checks.Scope
+	findingsByCheck map[string][]*checks.Finding
+	reminders       []Reminder
+}
+
+// ListReminders returns what is left to check. A check that was not selected has no findings, and so no reminder.
+func ListReminders(scope checks.Scope, findings []checks.Finding) []Reminder {
+	l := reminderList{scope: scope, findingsByCheck: map[string][]*checks.Finding{}}
+	for i := range findings {
+		id := findings[i].Check.ID
+		l.findingsByCheck[id] = append(l.findingsByCheck[id], &findings[i])
+	}
+
+	l.addNodesWithoutBucket(findings)
+	l.addMarked(findings)
+	l.addCertificate()
+
+	vantages := scope.PlatformVantages()
+	if len(vantages) > 0 && xslices.All(vantages, func(v checks.Vantage) bool { return v.Phase == checks.Preinstall }) {
+		if soleserver.IsOneOfListed(scope, vantages[0].Node) {
+			l.addRoles()
+		}
+		l.addBucket(vantages[0].Node)
+		l.addLaterSettings()
+	}
+	return l.reminders
+}
+
+func (l *reminderList) add(checkID string, reminder mark.Reminder) {
+	isSame := func(other Reminder) bool { return other.Name == reminder.Name && other.Hint == reminder.Hint }
+	if len(l.findingsByCheck[checkID]) > 0 && !slices.ContainsFunc(l.reminders, isSame) {
+		l.reminders = append(l.reminders, Reminder{Name: reminder.Name, Check: checkID, Reason: reminder.Reason, Hint: reminder.Hint})
+	}
+}
+
+func (l *reminderList) isConfigured(key string) bool {
+	_, isSet := l.scope.Settings[key]
+	return isSet
+}
+
+func wasTried(finding *checks.Finding) bool {
+	return judged.OwnStatus(finding) != checks.Skip || finding.Marks.Has(mark.OtherNodeMayServe)
+}
+
+func (l *reminderList) hasRun(checkID string) bool {
+	return slices.ContainsFunc(l.findingsByCheck[checkID], wasTried)
+}
+
+func (l *reminderList) hasRunFor(checkID, target string) bool {
+	return slices.ContainsFunc(l.findingsByCheck[checkID], func(f *checks.Finding) bool { return f.Target == target && wasTried(f) })
+}
+
+func (l *reminderList) addNodesWithoutBucket(findings []checks.Finding) {
+	reminder := Reminder{Name: "the S3 bucket", Reason: "only mailstores need it", Hint: `the subject "s3" shows why`}
+	for i := range findings {
+		if finding := &findings[i]; finding.Marks.Has(mark.OtherNodeMayServe) && judged.OwnStatus(finding) == checks.Skip {
+			reminder.Check = cmp.Or(reminder.Check, finding.Check.ID)
+			reminder.FailsOn = append(reminder.FailsOn, finding.Vantage)
+		}
+	}
+
+	if reminder.FailsOn = xslices.SortedUnique(reminder.FailsOn); len(reminder.FailsOn) > 0 {
+		l.reminders = append(l.reminders, reminder)
+	}
+}
+
+// addMarked adds the judges' reminders, unless another node has checked what one has skipped.
+func (l *reminderList) addMarked(findings []checks.Finding) {
+	isSeen := map[mark.Name]bool{}
+	for i := range findings {
+		finding := &findings[i]
+		name, reminder := mark.Name{Check: finding.Check.ID, Target: finding.Target}, finding.Marks.Reminder()
+		if reminder == nil || isSeen[name] {
+			continue
+		}
+
+		isSeen[name] = true
+		if wasTried(finding) || !l.hasRunFor(name.Check, name.Target) {
+			l.add(name.Check, *reminder)
+		}
+	}
+}
+
+func (l *reminderList) addCertificate() {
+	files, _ := l.scope.Settings["certificate"].(platform.CertificateFiles)
+	if files.Certificate != "" && !l.hasRunFor(checkid.CertificatePEM, files.Certificate) {
+		l.add(checkid.CertificatePEM, mark.Reminder{Name: "the configured certificate", Reason: "not read", Hint: `run "certificate" without fleet`})
+	}
+}
+
+// addRoles adds what a list of names leaves open, apart from the ports.
+func (l *reminderList) addRoles() {
+	l.add(checkid.SystemMemory, soleserver.Reminder("the roles' sizes"))
+	l.add(checkid.StorageSize, soleserver.Reminder("the roles' sizes"))
+	if !xslices.All(l.findingsByCheck[checkid.StorageOptMount], func(f *checks.Finding) bool { return f.Target == "" || wasTried(f) }) {
+		l.add(checkid.StorageOptMount, soleserver.Reminder("a mailstore's /opt"))
+	}
+	if l.isConfigured("policy.users") {
+		l.add(checkid.StorageSize, soleserver.Reminder("policy.users"))
+	}
+}
+
+func (l *reminderList) addBucket(node string) {
+	const name = "the S3 bucket"
+	isHA := l.scope.Scenario() == checks.HA
+	buckets, _ := l.scope.Settings["s3"].([]platform.Bucket)
+
+	switch {
+	case l.hasRun(checkid.S3Bucket):
+		if isHA && !l.hasRun(checkid.S3Shared) {
+			l.add(checkid.S3Shared, mark.Reminder{Name: "shared access to S3", Reason: "needs both mailstores"})
+		}
+		if (isHA || l.isConfigured("--benchmark")) && !l.hasRun(checkid.S3Throughput) {
+			l.add(checkid.S3Throughput, mark.Reminder{Name: "S3's speed", Reason: `needs "s3 --benchmark"`})
+		}
+	case len(buckets) > 0 && soleserver.MayBe(l.scope, node):
+		l.add(checkid.S3Bucket, mark.Reminder{Name: name, Reason: `name the subject "s3"`})
+	case len(buckets) > 0:
+		l.add(checkid.S3Bucket, mark.Reminder{Name: name, Reason: "no mailstore has tried it"})
+	case isHA:
+		l.add(checkid.S3Bucket, neededByHA(name))
+	}
+}
+
+func (l *reminderList) addLaterSettings() {
+	if l.scope.Scenario() == checks.HA && !l.isConfigured("loadbalancer") {
+		l.add(checkid.LoadBalancerPorts, neededByHA("the load balancer"))
+	}
+
+	for _, setting := range laterSettings {
+		if l.isConfigured(setting.key) {
+			l.add(setting.checkID, mark.Reminder{Name: setting.name, Reason: "possible only after the installation"})
+		}
+	}
+}
+
+func neededByHA(name string) mark.Reminder {
+	return mark.Reminder{Name: name, Reason: "needed for HA, but not configured"}
+}
