@@ -11,14 +11,17 @@ import (
 	"carbonio-check/internal/diagnosis/similar"
 	"carbonio-check/internal/words/english"
 	"carbonio-check/internal/x/xslices"
+	"carbonio-check/platform"
 )
 
 // A testCaseResults holds the results that make up one JUnit test case. They point into the report, because copies
 // would double its memory.
 type testCaseResults struct {
 	*describer
-	name         Ref
-	showsPasses  bool
+	name        Ref
+	showsPasses bool
+	// nodes holds the platform's nodes by name.
+	nodes        map[string]Node
 	results      []*Result
 	consequences []*Result // the results that a failure in this test case caused
 }
@@ -41,6 +44,11 @@ func collectTestCases(report Report) []*testCaseResults {
 		}
 	}
 
+	nodes := map[string]Node{}
+	for _, node := range report.Platform.Nodes {
+		nodes[node.Name] = node
+	}
+
 	describer := newDescriber(report)
 	showsPasses := !report.isOutagesRun()
 	var cases []*testCaseResults
@@ -54,7 +62,7 @@ func collectTestCases(report Report) []*testCaseResults {
 
 		name := testCaseName(*result)
 		if casesByRef[name] == nil {
-			casesByRef[name] = &testCaseResults{describer: &describer, name: name, showsPasses: showsPasses}
+			casesByRef[name] = &testCaseResults{describer: &describer, name: name, showsPasses: showsPasses, nodes: nodes}
 			cases = append(cases, casesByRef[name])
 		}
 		testCase := casesByRef[name]
@@ -135,7 +143,8 @@ func (c *testCaseResults) toJUnit(options Options) junitCase {
 			element.Out = new(newJUnitText(c.passesText()))
 		}
 	case caseInapplicable:
-		element.Skipped = newOutcome(deciding.Message, deciding.Message)
+		reason := c.skipReason()
+		element.Skipped = newOutcome(reason, reason)
 	case caseConsequence:
 		text := "a consequence of " + deciding.rootCause().String() + "\n" + formatReportingNodesLine(c.relevantResults())
 		element.Skipped = newOutcome(deciding.beforeGrouping().Message, text)
@@ -251,4 +260,22 @@ func (c *testCaseResults) writeConsequences(text *strings.Builder) {
 	if checkIDs := blocked.blockedCheckIDs(); len(checkIDs) > 0 {
 		fmt.Fprintf(text, "blocks: %s\n", listWithAnd(checkIDs, maxNamesInList))
 	}
+}
+
+// skipReason returns why a check ran nowhere. The nodes that it is meant for know that best, because the others only
+// lack its components.
+func (c *testCaseResults) skipReason() string {
+	relevance := func(result *Result) int {
+		node, isNode := c.nodes[result.Vantage]
+		has := func(component platform.Component) bool { return slices.Contains(node.Components, component.Title()) }
+
+		switch {
+		case slices.ContainsFunc(result.checkDefinition().Components, has):
+			return 2
+		case isNode != result.moduleDefinition().RunsAnywhere:
+			return 1
+		}
+		return 0
+	}
+	return slices.MaxFunc(c.results, func(a, b *Result) int { return relevance(a) - relevance(b) }).Message
 }

@@ -369,7 +369,7 @@ func (v probingNode) judgePolicyRecord(kind mailPolicyRecordKind, domain, want s
 		skip.Marks.SetReminder(mark.Reminder{
 			Name:   kind.label,
 			Reason: "split DNS",
-			Hint:   shell.Commandf("dig @1.1.1.1 %s TXT _dmarc.%[1]s TXT", domain).String(),
+			Hint:   shell.Commandf("dig @1.1.1.1 TXT %s", names[0]).String(),
 		})
 		return skip
 	}

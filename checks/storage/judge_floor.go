@@ -106,8 +106,8 @@ func (s shortage) remedy() checks.Remedy {
 		InspectHere("%s", listLargestCommand(point))
 }
 
-// judgeFloors returns the failure of disks that are too small or too full for an installation, or false.
-func (l mountLayout) judgeFloors(filesystems []filesystemResult, required diskRequirement) (checks.Finding, bool) {
+// withFloors returns the finding on the node's disks, or a failure if they are too small or too full for an installation.
+func (l mountLayout) withFloors(finding checks.Finding, filesystems []filesystemResult, required diskRequirement) checks.Finding {
 	floor := required.system.Floor
 	floorGB := floor.Disk(sizing.MailstoreDiskGB)
 	total := addUp(filesystems)
@@ -129,7 +129,7 @@ func (l mountLayout) judgeFloors(filesystems []filesystemResult, required diskRe
 		remedy = slices.Concat(xslices.Map(shortages, shortage.remedy)...).Then(remedy)
 	}
 	if len(clauses) == 0 {
-		return checks.Finding{}, false
+		return finding
 	}
 
 	failure := diskSizeCheck.Fail(total.basis, "/", "%s", checks.JoinTexts(clauses, "; ")).
@@ -137,6 +137,8 @@ func (l mountLayout) judgeFloors(filesystems []filesystemResult, required diskRe
 		WithRemedy(remedy)
 	if isTooSmall {
 		failure = required.addTo(failure)
+	} else if isWarning(finding) {
+		failure = failure.WithEvidence("also", "%s", finding.Message) // A disk should have to be enlarged only once.
 	}
 	if len(shortages) == 0 {
 		failure = required.system.WithHowToNameRoles(failure)
@@ -144,7 +146,7 @@ func (l mountLayout) judgeFloors(filesystems []filesystemResult, required diskRe
 	if l.OptMount.Point != optDir && l.OptBoot.effectiveEntry() != nil {
 		failure = failure.CausedBy(optMountCheck.Ref(optDir)) // The disk exists, but is not mounted.
 	}
-	return withFormerWarnings(failure, shortages), true
+	return withFormerWarnings(failure, shortages)
 }
 
 // withFormerWarnings returns the failure with the warnings that releases up to 0.7.0 gave for the same disks, so that

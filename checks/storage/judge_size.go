@@ -92,11 +92,10 @@ func (l mountLayout) judgeSize(scope checks.Scope, filesystems []filesystemResul
 
 	filesystems = xslices.Filter(filesystems, l.willBeUsed)
 	findings := l.judgeProfile(filesystems, required)
-	if failure, isBelowFloor := l.judgeFloors(filesystems, required); isBelowFloor {
-		findings[0] = failure
-	} else if !slices.ContainsFunc(findings[1:], isWarning) {
+	if !slices.ContainsFunc(findings[1:], isWarning) {
 		findings[0] = l.withSmallMailDisk(findings[0], filesystems, required)
 	}
+	findings[0] = l.withFloors(findings[0], filesystems, required)
 	return findings
 }
 

@@ -57,6 +57,9 @@ func ListReminders(scope checks.Scope, findings []checks.Finding) []Reminder {
 
 	vantages := scope.PlatformVantages()
 	if len(vantages) > 0 && xslices.All(vantages, func(v checks.Vantage) bool { return v.Phase == checks.Preinstall }) {
+		if len(vantages) == 1 && len(scope.Topology.Nodes) > 1 && scope.Topology.InventoryOrList() != nil {
+			l.add(checks.SystemOSID, mark.Reminder{Name: "the other nodes", Reason: `"fleet" checks them all`})
+		}
 		if soleserver.IsOneOfListed(scope, vantages[0].Node) {
 			l.addRoles()
 		}
